@@ -1,6 +1,17 @@
-// `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. They need no installation: each contains
-// Node, the packages, the built program, and scripts to start it.
-import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+// `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. They
+// need no installation: each contains Node, the packages, the built program, and scripts to start
+// it.
+import {
+	chmodSync,
+	copyFileSync,
+	cpSync,
+	existsSync,
+	mkdirSync,
+	readdirSync,
+	readFileSync,
+	rmSync,
+	writeFileSync,
+} from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import yazl from "yazl";
@@ -9,7 +20,10 @@ import { installRuntime, npm, pinnedNodes, ROOT, run } from "./runtime.js";
 const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 const FOLDER = join(ROOT, "archives");
 const CONTENT = ["bin", "dist", "docs", "README.md", "LICENSE", "package.json", "package-lock.json"];
-/** Node 26 needs this library, which some Linux systems do not have. The archive for Linux gets a copy if this machine has one. */
+/**
+ * Node 26 needs this library, which some Linux systems do not have. The archive for Linux gets a
+ * copy if this machine has one.
+ */
 const LIBATOMIC_PATHS = ["/usr/lib/x86_64-linux-gnu/libatomic.so.1", "/usr/lib64/libatomic.so.1"];
 
 /** Templates of the launcher scripts. SCRIPT stands for the file in bin/ that the launcher runs. */
@@ -27,7 +41,8 @@ for (const os of ["linux", "win32"]) {
 	const name = `gimps-node-${version}-${isWindows ? "windows" : "linux"}-x64`;
 	const staging = join(FOLDER, name);
 	mkdirSync(staging, { recursive: true });
-	for (const part of CONTENT) if (existsSync(join(ROOT, part))) cpSync(join(ROOT, part), join(staging, part), { recursive: true });
+	for (const part of CONTENT)
+		if (existsSync(join(ROOT, part))) cpSync(join(ROOT, part), join(staging, part), { recursive: true });
 	const npmOptions = ["--omit=dev", `--os=${os}`, "--cpu=x64", "--ignore-scripts", "--no-audit", "--no-fund"];
 	npm(process.execPath, ["ci", "--prefix", staging, ...npmOptions]);
 
@@ -41,7 +56,8 @@ for (const os of ["linux", "win32"]) {
 	chmodSync(join(staging, node), 0o755);
 	for (const [launcher, script] of Object.entries(LAUNCHERS)) {
 		let text = (isWindows ? WINDOWS_LAUNCHER : LINUX_LAUNCHER).replace("SCRIPT", script);
-		// Keeps the window open at the end, so that a user who double-clicked the script can read its output.
+		// Keeps the window open at the end, so that a user who double-clicked the script can read its
+		// output.
 		if (isWindows && launcher === "start") text += "pause\r\n";
 		writeFileSync(join(staging, isWindows ? `${launcher}.cmd` : launcher), text, { mode: 0o755 });
 	}

@@ -1,5 +1,5 @@
-// Runs when a user double-clicks `start` in an archive: asks once for the name on mersenne.org and the number of workers, then does work for GIMPS in
-// the folder `work` of the archive.
+// Runs when a user double-clicks `start` in an archive: asks once for the name on mersenne.org and
+// the number of workers, then does work for GIMPS in the folder `work` of the archive.
 import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
@@ -9,10 +9,14 @@ import { passSignals, ROOT } from "./runtime.js";
 
 const folder = join(ROOT, "work");
 const answersFile = join(folder, "answers.json");
-/** One worker per physical core, assuming two hardware threads each. A second worker on the same core would gain little. */
+/**
+ * One worker per physical core, assuming two hardware threads each. A second worker on the same
+ * core would gain little.
+ */
 const defaultWorkers = Math.max(1, Math.floor(availableParallelism() / 2));
 
-// Like the command `work`, this script continues if the reader of its output has gone, as in `./start | head`.
+// Like the command `work`, this script continues if the reader of its output has gone, as in
+// `./start | head`.
 process.stdout.on("error", (error) => {
 	if (error.code !== "EPIPE") throw error;
 });
@@ -33,14 +37,31 @@ if (!existsSync(answersFile)) {
 	writeFileSync(answersFile, JSON.stringify({ user, workers }));
 }
 const { user, workers } = JSON.parse(readFileSync(answersFile, "utf8"));
-process.stdout.write(`${user} works with ${workers} workers in ${folder}; delete ${answersFile} to be asked again. Ctrl-C saves.\n`);
+process.stdout.write(
+	`${user} works with ${workers} workers in ${folder}; delete ${answersFile} to be asked again. Ctrl-C saves.\n`,
+);
 
 const hasAutoPrimeNet = existsSync(join(folder, "autoprimenet.py"));
 if (!hasAutoPrimeNet) {
-	process.stdout.write(`To fetch work and send results automatically, put autoprimenet.py into ${folder} (see docs/GIMPS.md).\n`);
-	process.stdout.write(`Otherwise put lines from https://www.mersenne.org/manual_assignment/ into ${join(folder, "worktodo.txt")}.\n`);
+	process.stdout.write(
+		`To fetch work and send results automatically, put autoprimenet.py into ${folder} (see docs/GIMPS.md).\n`,
+	);
+	process.stdout.write(
+		`Otherwise put lines from https://www.mersenne.org/manual_assignment/ into ${join(folder, "worktodo.txt")}.\n`,
+	);
 }
-const args = ["work", "--dir", folder, "--user", user, "--workers", workers, ...(hasAutoPrimeNet ? ["--primenet"] : [])];
-const child = spawn(process.execPath, [join(ROOT, "bin", "gimps-node.js"), ...args], { stdio: ["inherit", "inherit", "inherit", "ipc"] });
+const args = [
+	"work",
+	"--dir",
+	folder,
+	"--user",
+	user,
+	"--workers",
+	workers,
+	...(hasAutoPrimeNet ? ["--primenet"] : []),
+];
+const child = spawn(process.execPath, [join(ROOT, "bin", "gimps-node.js"), ...args], {
+	stdio: ["inherit", "inherit", "inherit", "ipc"],
+});
 passSignals(child);
 child.on("exit", (code) => void (process.exitCode = code ?? 1));

@@ -1,5 +1,7 @@
-// Bundles the sources into dist/, because Node loads one file in half the time of a hundred. There is a bundle for the command line, with further files for
-// code that only some commands need, and a bundle for each other process and thread. Packages stay in node_modules, except those in BUNDLED_PACKAGES.
+// Bundles the sources into dist/, because Node loads one file in half the time of a hundred. There
+// is a bundle for the command line, with further files for code that only some commands need, and a
+// bundle for each other process and thread. Packages stay in node_modules, except those in
+// BUNDLED_PACKAGES.
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
@@ -18,37 +20,61 @@ const ENTRY_POINTS = [
 	"protocol/respond.ts",
 	"storage/database-thread.ts",
 ];
-/** The entry points of the package. They are bundled together, so that they share their common code. */
+/**
+ * The entry points of the package. They are bundled together, so that they share their common code.
+ */
 const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", "library/simulation.ts"];
-/** How bundles are split. Node needs a millisecond for each file, so modules that at least four commands use share one file. */
+/**
+ * How bundles are split. Node needs a millisecond for each file, so modules that at least four
+ * commands use share one file.
+ */
 const SPLITTING = {
 	"cli/main.ts": { groups: [{ name: "common", minShareCount: 4 }] },
 	"engine/process/compute-main.ts": true,
 	[LIBRARY[0]]: true,
 };
-/** Packages that are included in the bundles, with their dependencies. Node would need ten milliseconds to find the files of a small package. */
+/**
+ * Packages that are included in the bundles, with their dependencies. Node would need ten
+ * milliseconds to find the files of a small package.
+ */
 const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
 const OUTPUT_OF_OTHER_STEPS = /^(\.built-)?(kernels|python|page|standalone|types)$/;
 
-/** Built-in modules that load slowly and that most commands do not use. Only functions may be imported from them. */
+/**
+ * Built-in modules that load slowly and that most commands do not use. Only functions may be
+ * imported from them.
+ */
 const LAZY_MODULES = /(crypto|v8|vm)$/;
 
-/** Stubs out the package that measures Chinese characters and emoji for yargs. It takes 80 % of yargs's load time, and our help is in English. */
+/**
+ * Stubs out the package that measures Chinese characters and emoji for yargs. It takes 80 % of
+ * yargs's load time, and our help is in English.
+ */
 const stubStringWidth = {
 	name: "stub string-width",
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
 };
 
-/** Replaces imports of built-in modules with process.getBuiltinModule(). An import would evaluate all their exports, and load further modules for that. */
+/**
+ * Replaces imports of built-in modules with process.getBuiltinModule(). An import would evaluate
+ * all their exports, and load further modules for that.
+ */
 const directBuiltins = {
 	name: "direct builtins",
-	renderChunk: (code) => ({ code: code.replaceAll(/^import \{ (.*) \} from "([\w:/]+)";$/gm, replaceImport), map: null }),
+	renderChunk: (code) => ({
+		code: code.replaceAll(/^import \{ (.*) \} from "([\w:/]+)";$/gm, replaceImport),
+		map: null,
+	}),
 };
 
-for (const name of readdirSync("dist")) if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
+for (const name of readdirSync("dist"))
+	if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
 const bundles = await Promise.all([...ENTRY_POINTS.map((file) => bundle(file)), bundle(...LIBRARY)]);
-writeFileSync("dist/LICENSES", licensesOf(bundles.flatMap(({ output }) => output.flatMap(({ moduleIds = [] }) => moduleIds))));
+writeFileSync(
+	"dist/LICENSES",
+	licensesOf(bundles.flatMap(({ output }) => output.flatMap(({ moduleIds = [] }) => moduleIds))),
+);
 
 /** Makes dist/a/b.js from src/a/b.ts. Further files must be in the same folder. */
 function bundle(file, ...others) {
@@ -59,7 +85,10 @@ function bundle(file, ...others) {
 		external: (id, importer = "") =>
 			!id.startsWith(".") && !isAbsolute(id) && !BUNDLED_PACKAGES.includes(id) && !importer.includes("node_modules"),
 		plugins: [
-			{ name: "preserve module URLs", transform: (code, id) => preserveModuleUrl(code, relative(resolve("src", folder), id)) },
+			{
+				name: "preserve module URLs",
+				transform: (code, id) => preserveModuleUrl(code, relative(resolve("src", folder), id)),
+			},
 			stubStringWidth,
 			directBuiltins,
 		],
@@ -73,17 +102,25 @@ function bundle(file, ...others) {
 	});
 }
 
-/** Modules locate other files through import.meta.url, so it is rewritten to the URL that the module would have unbundled. `path` is relative to the bundle. */
+/**
+ * Modules locate other files through import.meta.url, so it is rewritten to the URL that the module
+ * would have unbundled. `path` is relative to the bundle.
+ */
 function preserveModuleUrl(code, path) {
 	const url = path.replaceAll("\\", "/").replace(/ts$/, "js");
 	return { code: code.replaceAll("import.meta.url", `new URL("${url}", import.meta.url).href`), map: null };
 }
 
-/** Returns the code that replaces an import, on one line to preserve line numbers. A lazy module is loaded when one of its functions is first called. */
+/**
+ * Returns the code that replaces an import, on one line to preserve line numbers. A lazy module is
+ * loaded when one of its functions is first called.
+ */
 function replaceImport(statement, names, id) {
 	if (!isBuiltin(id)) return statement;
 	const from = `process.getBuiltinModule("${id}")`;
 	if (!LAZY_MODULES.test(id)) return `const { ${names.replaceAll(" as ", ": ")} } = ${from};`;
 	const imports = names.split(", ").map((name) => name.split(" as "));
-	return imports.map(([name, local = name]) => `let ${local} = (...args) => (${local} = ${from}.${name})(...args);`).join(" ");
+	return imports
+		.map(([name, local = name]) => `let ${local} = (...args) => (${local} = ${from}.${name})(...args);`)
+		.join(" ");
 }

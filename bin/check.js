@@ -1,4 +1,5 @@
-// `npm run check`: checks format and lint rules in all code, and types in src. Changes no file. The exit code is 1 if a check fails.
+// `npm run check`: checks format and lint rules in all code, and types in src. Changes no file. The
+// exit code is 1 if a check fails.
 import { spawnSync } from "node:child_process";
 
 const CHECKS = [

@@ -9,8 +9,9 @@ const PACKAGE = "node_modules/pyodide";
 const SOURCES = "src/python/gimps_node";
 const TARGET = "dist/python";
 
-// Pyodide ships the library as source code, and compiling it is most of the time that a start takes.
-// So the modules that every start imports go in compiled, and so do those that solutions often use.
+// Pyodide ships the library as source code, and compiling it is most of the time that a start
+// takes. So the modules that every start imports go in compiled, and so do those that solutions
+// often use.
 const REPACK = `
 import importlib.util, marshal, pathlib, sys, zipfile
 import gimps_node.program
@@ -52,7 +53,10 @@ async function pack() {
 	const notice = readFileSync("src/python/NOTICE", "utf8").replaceAll("VERSION_OF_PYODIDE", version);
 	mkdirSync(TARGET, { recursive: true });
 	writeFileSync(`${TARGET}/python_stdlib.zip`, library);
-	writeFileSync(`${TARGET}/pyodide.js`, `/* ${notice}*/\nvar GIMPS_NODE_PYTHON = ${JSON.stringify({ files, lock })};\n`);
+	writeFileSync(
+		`${TARGET}/pyodide.js`,
+		`/* ${notice}*/\nvar GIMPS_NODE_PYTHON = ${JSON.stringify({ files, lock })};\n`,
+	);
 }
 
 function compress(bytes) {

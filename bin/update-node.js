@@ -1,5 +1,6 @@
-// `npm run update:node`: pins in runtimes.json the newest Node that npm has for each platform, with the hash of its package, and prints what changed.
-// It stays within the major versions that are pinned: to move to another, change the first number of a version by hand, then run this.
+// `npm run update:node`: pins in runtimes.json the newest Node that npm has for each platform, with
+// the hash of its package, and prints what changed. It stays within the major versions that are
+// pinned: to move to another, change the first number of a version by hand, then run this.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { RUNTIMES_FILE } from "./runtime.js";
@@ -10,7 +11,9 @@ for (const { version, integrity } of JSON.parse(readFileSync(RUNTIMES_FILE, "utf
 	for (const name of Object.keys(integrity)) {
 		const found = newestOf(name, Number.parseInt(version, 10));
 		(newest[found.version] ??= {})[name] = found["dist.integrity"];
-		process.stdout.write(`${name} ${version}${found.version === version ? " is npm's newest" : ` -> ${found.version}`}\n`);
+		process.stdout.write(
+			`${name} ${version}${found.version === version ? " is npm's newest" : ` -> ${found.version}`}\n`,
+		);
 	}
 const runtimes = Object.keys(newest)
 	.toSorted((a, b) => compare(b, a))

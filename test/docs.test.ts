@@ -7,13 +7,19 @@ import { LOG_LINES } from "../src/daemon/reports/log-lines.ts";
 import { surface } from "./promises/surface.ts";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
-const pages = ["README.md", ...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((file) => join("docs", file))]
+const pages = [
+	"README.md",
+	...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((file) => join("docs", file)),
+]
 	.map((file) => file.replaceAll("\\", "/"))
 	.filter((file) => file.endsWith(".md"));
 const textOf = (file: string): string => readFileSync(join(root, file), "utf8");
 const { scripts } = JSON.parse(textOf("package.json")) as { readonly scripts: Readonly<Record<string, string>> };
 
-/** Returns the anchor that GitHub makes from a heading: in lower case, with hyphens for spaces, without punctuation. */
+/**
+ * Returns the anchor that GitHub makes from a heading: in lower case, with hyphens for spaces,
+ * without punctuation.
+ */
 function anchorsOf(file: string): string[] {
 	const headings = textOf(file)
 		.replaceAll(/^```[\s\S]*?^```/gm, "")
@@ -30,7 +36,9 @@ describe.each(pages)("%s", (page) => {
 	const text = textOf(page);
 
 	it("links to pages and headings that exist", () => {
-		const links = [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = ""]) => link).filter((link) => !/^(https?|mailto):/.test(link));
+		const links = [...text.matchAll(/\]\(([^)\s]+)\)/g)]
+			.map(([, link = ""]) => link)
+			.filter((link) => !/^(https?|mailto):/.test(link));
 		const broken = links.filter((link) => {
 			const [path = "", anchor] = link.split("#");
 			const file = path === "" ? page : join(dirname(page), path);
@@ -54,7 +62,9 @@ it("docs/LOGS.md explains each text of the log under its level, and no others", 
 		.split(/^## (?=error|warn|info|debug)/m)
 		.slice(1);
 	const documented = sections.flatMap((section) => {
-		const rows = [...section.matchAll(/^\| (`[^|]*`) \|/gm)].flatMap(([, texts = ""]) => [...texts.matchAll(/`([^`]+)`/g)]);
+		const rows = [...section.matchAll(/^\| (`[^|]*`) \|/gm)].flatMap(([, texts = ""]) => [
+			...texts.matchAll(/`([^`]+)`/g),
+		]);
 		return rows.map(([, text = ""]) => `${section.split(":")[0]}: ${text}`);
 	});
 	expect(documented.toSorted()).toEqual(
@@ -66,13 +76,21 @@ it("docs/LOGS.md explains each text of the log under its level, and no others", 
 
 it("the pages for users name options that exist", async () => {
 	const known = new Set(Object.values((await surface()).words).flat());
-	const documented = ["README.md", "docs/COMMANDS.md", "docs/GIMPS.md", "docs/LOGS.md", "docs/RUNNING.md", "docs/SEARCH.md"].flatMap(
-		(page) => {
-			// In a sentence the code starts with the option; in a block the option follows the name of the program.
-			const code = [...textOf(page).matchAll(/`(--[^`\n]+)`|^gimps-node (.*?)(?: {2,}|$)/gm)];
-			return code.flatMap(([, inline = "", line = ""]) => [...`${inline} ${line}`.matchAll(/--[a-z][a-z-]+/g)].map(([option]) => option));
-		},
-	);
+	const documented = [
+		"README.md",
+		"docs/COMMANDS.md",
+		"docs/GIMPS.md",
+		"docs/LOGS.md",
+		"docs/RUNNING.md",
+		"docs/SEARCH.md",
+	].flatMap((page) => {
+		// In a sentence the code starts with the option; in a block the option follows the name of the
+		// program.
+		const code = [...textOf(page).matchAll(/`(--[^`\n]+)`|^gimps-node (.*?)(?: {2,}|$)/gm)];
+		return code.flatMap(([, inline = "", line = ""]) =>
+			[...`${inline} ${line}`.matchAll(/--[a-z][a-z-]+/g)].map(([option]) => option),
+		);
+	});
 	expect(documented.length).toBeGreaterThan(50);
 	expect(documented.filter((option) => !known.has(option))).toEqual([]);
 });

@@ -1,4 +1,5 @@
-// Checks the architecture: which folder may import from which, that protocol and search are pure, and that the engine has a single interface.
+// Checks the architecture: which folder may import from which, that protocol and search are pure,
+// and that the engine has a single interface.
 import { readFileSync, readdirSync } from "node:fs";
 import { builtinModules } from "node:module";
 import { dirname, join } from "node:path";
@@ -28,7 +29,11 @@ function importsOf(file: string): Import[] {
 	return [...statements].map(([, type, fixed, dynamic]) => {
 		const from = (fixed ?? dynamic)!;
 		const isNode = from.startsWith("node:") || builtinModules.includes(from);
-		const target = from.startsWith(".") ? join(dirname(file), from).replaceAll("\\", "/") : isNode ? "node:" : "package";
+		const target = from.startsWith(".")
+			? join(dirname(file), from).replaceAll("\\", "/")
+			: isNode
+				? "node:"
+				: "package";
 		return { file, target, isTypeOnly: type !== undefined };
 	});
 }
@@ -36,8 +41,8 @@ function importsOf(file: string): Import[] {
 const imports = files.flatMap(importsOf);
 
 /**
- * The folders from which each folder may import, besides itself. Protocol and net do not import from each other, nor from the engine: `daemon` and the
- * folders above it connect them.
+ * The folders from which each folder may import, besides itself. Protocol and net do not import
+ * from each other, nor from the engine: `daemon` and the folders above it connect them.
  */
 const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	common: [],
@@ -70,7 +75,20 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"package",
 	],
 	library: ["config", "daemon", "engine", "http", "node", "protocol", "search", "simulation", "node:", "package"],
-	lab: ["common", "platform", "config", "daemon", "engine", "http", "net", "protocol", "search", "simulation", "storage", "node:"],
+	lab: [
+		"common",
+		"platform",
+		"config",
+		"daemon",
+		"engine",
+		"http",
+		"net",
+		"protocol",
+		"search",
+		"simulation",
+		"storage",
+		"node:",
+	],
 	web: ["common", "engine", "http", "lab", "node", "protocol", "python", "search", "simulation", "node:", "package"],
 	cli: [
 		"common",
@@ -102,27 +120,36 @@ describe("each folder uses only those below it", () => {
 
 	it.each([...new Set(files.map(folderOf))])("%s", (folder) => {
 		const allowed = [folder, ...ALLOWED_IMPORTS[folder]!];
-		const found = imports.filter(({ file, target }) => folderOf(file) === folder && !allowed.includes(folderOf(target)));
+		const found = imports.filter(
+			({ file, target }) => folderOf(file) === folder && !allowed.includes(folderOf(target)),
+		);
 		expect(found.filter((one) => !importsLimits(one))).toEqual([]);
 	});
 });
 
 it("no files import each other in a circle, not even for types", () => {
-	// Removes each file whose imports have all been removed. Circles remain, with the files that import them.
+	// Removes each file whose imports have all been removed. Circles remain, with the files that
+	// import them.
 	const remaining = new Map(files.map((file) => [file, importsOf(file).map(({ target }) => target)]));
 	for (let size = -1; size !== remaining.size;) {
 		size = remaining.size;
-		for (const [file, targets] of remaining) if (!targets.some((target) => remaining.has(target))) remaining.delete(file);
+		for (const [file, targets] of remaining)
+			if (!targets.some((target) => remaining.has(target))) remaining.delete(file);
 	}
 	expect([...remaining.keys()]).toEqual([]);
 });
 
 describe("the protocol and the search are pure", () => {
-	it.each(files.filter((file) => PURE.includes(folderOf(file))))("%s has no clock, randomness, timer or process", (file) => {
-		const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
-		expect(code).not.toMatch(/\b(Date|Math\.random|performance|crypto|process|console|globalThis|fetch|queueMicrotask)\b/);
-		expect(code).not.toMatch(/\b(set|clear)(Timeout|Interval|Immediate)\b/);
-	});
+	it.each(files.filter((file) => PURE.includes(folderOf(file))))(
+		"%s has no clock, randomness, timer or process",
+		(file) => {
+			const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
+			expect(code).not.toMatch(
+				/\b(Date|Math\.random|performance|crypto|process|console|globalThis|fetch|queueMicrotask)\b/,
+			);
+			expect(code).not.toMatch(/\b(set|clear)(Timeout|Interval|Immediate)\b/);
+		},
+	);
 });
 
 describe("the base protocol", () => {
@@ -145,11 +172,16 @@ describe("the engine", () => {
 		expect(entered.filter(({ target }) => dirname(target) !== "engine")).toEqual([]);
 	});
 
-	it.each(["compute-main", "measure-main"])("%s does not load the code generator, which would delay each start", (main) => {
-		const loaded = reachedFrom(`engine/process/${main}.ts`);
-		expect(loaded).toEqual(expect.arrayContaining(["engine/transform/transform.ts", "engine/transform/team-thread.ts"]));
-		expect(loaded.filter((file) => /^engine\/(kernel\/generator|native\/compiler)\//.test(file))).toEqual([]);
-	});
+	it.each(["compute-main", "measure-main"])(
+		"%s does not load the code generator, which would delay each start",
+		(main) => {
+			const loaded = reachedFrom(`engine/process/${main}.ts`);
+			expect(loaded).toEqual(
+				expect.arrayContaining(["engine/transform/transform.ts", "engine/transform/team-thread.ts"]),
+			);
+			expect(loaded.filter((file) => /^engine\/(kernel\/generator|native\/compiler)\//.test(file))).toEqual([]);
+		},
+	);
 });
 
 describe("the build", () => {
@@ -157,14 +189,18 @@ describe("the build", () => {
 		const bundles = readFileSync(join(src, "../bin/bundle.js"), "utf8");
 		const loaded = files.filter((file) => read(file).includes(": string = import.meta.url;"));
 		const started = files.flatMap(startedBy);
-		expect([...loaded, ...started]).toEqual(expect.arrayContaining(["engine/squaring/tune.ts", "engine/process/compute-main.ts"]));
+		expect([...loaded, ...started]).toEqual(
+			expect.arrayContaining(["engine/squaring/tune.ts", "engine/process/compute-main.ts"]),
+		);
 		expect([...loaded, ...started].filter((file) => !bundles.includes(`"${file}"`))).toEqual([]);
 	});
 
 	it("builds the page again when any file that it contains has changed", () => {
 		const setup = readFileSync(join(src, "../bin/setup.js"), "utf8");
 		const inputs: string[] = JSON.parse(/build\("page", (\[.*?\])/.exec(setup)![1]!);
-		expect(reachedFrom("web/main.tsx").filter((file) => !inputs.some((input) => `src/${file}`.startsWith(input)))).toEqual([]);
+		expect(
+			reachedFrom("web/main.tsx").filter((file) => !inputs.some((input) => `src/${file}`.startsWith(input))),
+		).toEqual([]);
 	});
 });
 

@@ -1,5 +1,6 @@
-// The command bench: measures how fast this machine squares large numbers, which is nearly all the work of a test, and how fast it tries factors.
-// Prints a table or JSON on stdout, and stores nothing.
+// The command bench: measures how fast this machine squares large numbers, which is nearly all the
+// work of a test, and how fast it tries factors. Prints a table or JSON on stdout, and stores
+// nothing.
 import { availableParallelism, cpus } from "node:os";
 import { SHARED_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
@@ -11,7 +12,11 @@ import { defineCommand, switchOption } from "./command.ts";
 import { duration, plural } from "./terminal/format.ts";
 
 const BENCH_OPTIONS = optionGroup("Bench:", {
-	exponents: { help: "exponents to measure, separated by commas", fallback: BENCH_EXPONENTS.join(","), read: parseExponents },
+	exponents: {
+		help: "exponents to measure, separated by commas",
+		fallback: BENCH_EXPONENTS.join(","),
+		read: parseExponents,
+	},
 	threads: { ...SHARED_OPTIONS.threads, help: "threads for each squaring" },
 	kernel: SHARED_OPTIONS.kernel,
 });
@@ -22,7 +27,10 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 	builder: (yargs) =>
 		yargs
 			.option("json", switchOption("print a JSON array instead of a table"))
-			.example("$0 bench --threads 2 --exponents 20996011,136279841", "measure two large exponents, with two threads each"),
+			.example(
+				"$0 bench --threads 2 --exponents 20996011,136279841",
+				"measure two large exponents, with two threads each",
+			),
 	handler: async ({ exponents, threads, kernel }, { json }) => {
 		const runtime = `node ${process.versions.node}, V8 ${process.versions.v8}, ${BENCH_FLAGS.join(" ")}`;
 		const processor = `${cpus()[0]?.model.trim() ?? process.arch}, ${availableParallelism()} cores`;
@@ -37,21 +45,34 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 			process.stdout.write(tableLine(String(exponent), transform, row.kernel, msPerIteration.toPrecision(3), ...times));
 		};
 		const onKernels = ({ kernels, refused }: KernelReport): void => {
-			process.stderr.write([`kernels: ${kernels.join(", ")}`, ...refused.map((line) => `not used: ${line}`), ""].join("\n"));
-			if (!json) process.stdout.write(tableLine("exponent", "words", "kernel", "ms", "complete test", "factors from 2^65 to 2^66"));
+			process.stderr.write(
+				[`kernels: ${kernels.join(", ")}`, ...refused.map((line) => `not used: ${line}`), ""].join("\n"),
+			);
+			if (!json)
+				process.stdout.write(
+					tableLine("exponent", "words", "kernel", "ms", "complete test", "factors from 2^65 to 2^66"),
+				);
 		};
 		await bench({ exponents, threads, kernel }, onRow, onKernels).catch((error: Error) => {
 			throw new CommandError(`bench: ${error.message}`);
 		});
-		const results = rows.map((row) => ({ ...row, days: testSeconds(row) / 86_400, processor, runtime, flags: BENCH_FLAGS }));
+		const results = rows.map((row) => ({
+			...row,
+			days: testSeconds(row) / 86_400,
+			processor,
+			runtime,
+			flags: BENCH_FLAGS,
+		}));
 		if (json) process.stdout.write(`${JSON.stringify(results, null, "\t")}\n`);
 	},
 });
 
 function parseExponents(text: string): number[] {
 	const exponents = text.split(",").map(Number);
-	const isValid = (p: number): boolean => Number.isInteger(p) && p >= MIN_TRANSFORM_EXPONENT && p <= MAX_TRANSFORM_EXPONENT;
-	if (!exponents.every(isValid)) throw new Error(`must be whole numbers from ${MIN_TRANSFORM_EXPONENT} to ${MAX_TRANSFORM_EXPONENT}`);
+	const isValid = (p: number): boolean =>
+		Number.isInteger(p) && p >= MIN_TRANSFORM_EXPONENT && p <= MAX_TRANSFORM_EXPONENT;
+	if (!exponents.every(isValid))
+		throw new Error(`must be whole numbers from ${MIN_TRANSFORM_EXPONENT} to ${MAX_TRANSFORM_EXPONENT}`);
 	return exponents;
 }
 

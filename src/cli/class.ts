@@ -1,4 +1,5 @@
-// The command class: a lesson on a LAN. The teacher's machine runs a network and its page; every student's machine adds a node of its own.
+// The command class: a lesson on a LAN. The teacher's machine runs a network and its page; every
+// student's machine adds a node of its own.
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
@@ -13,11 +14,17 @@ import { CommandError } from "../platform/shutdown.ts";
 import { builtInNodeCommand, runCluster } from "./cluster.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
 
-/** The network starts with this many nodes of gimps-node itself, so that students' nodes can be given a neighbour that works. */
+/**
+ * The network starts with this many nodes of gimps-node itself, so that students' nodes can be
+ * given a neighbour that works.
+ */
 const BUILT_IN_NODES = 3;
 /** A hundred students, and room for those who return under another name or from another device. */
 const MAX_STUDENTS = 150;
-/** If the default port of the page for browsers is in use, for example by another class, this many ports are tried. */
+/**
+ * If the default port of the page for browsers is in use, for example by another class, this many
+ * ports are tried.
+ */
 const VISITORS_PORTS_TRIED = 10;
 const ADDRESS_CHECK_INTERVAL_MS = 3_000;
 
@@ -25,12 +32,23 @@ type ClassConfig = Config<typeof CLASS_OPTIONS>;
 
 const CLASS_OPTIONS = optionGroup("Class:", {
 	join: { help: "join a class: HOST:PORT of the teacher's machine, which prints this address", read: parse.address },
-	name: { help: "with --join: name shown to the others; default: your user name, or for root the host name", read: parse.nodeName },
-	wait: { help: "with --join: seconds to wait if the class cannot be reached", fallback: "60", read: parse.integer(0, 3_600) },
+	name: {
+		help: "with --join: name shown to the others; default: your user name, or for root the host name",
+		read: parse.nodeName,
+	},
+	wait: {
+		help: "with --join: seconds to wait if the class cannot be reached",
+		fallback: "60",
+		read: parse.integer(0, 3_600),
+	},
 	port: { help: "port at which students join the class", fallback: "7200", read: parse.port },
 	http: CLUSTER_OPTIONS.http,
 	...HTTP_ACCESS_OPTIONS,
-	visitors: { help: "port of the page on which students write a node in their browser, or off", fallback: "8090", read: parsePortOrOff },
+	visitors: {
+		help: "port of the page on which students write a node in their browser, or off",
+		fallback: "8090",
+		read: parsePortOrOff,
+	},
 	"public-url": {
 		...CLUSTER_OPTIONS["public-url"],
 		help: "URL at which students reach the page of --visitors, if it has a DNS name or a proxy; its host also goes into the command to join",
@@ -67,7 +85,11 @@ export const classCommand = defineCommand(CLASS_OPTIONS, {
 });
 
 /** Joins a class with the student's own node, or with a built-in node if the command is empty. */
-async function attend({ name, wait, "data-dir": dataFolder }: ClassConfig, teacher: string, command: readonly string[]): Promise<void> {
+async function attend(
+	{ name, wait, "data-dir": dataFolder }: ClassConfig,
+	teacher: string,
+	command: readonly string[],
+): Promise<void> {
 	const { attendClass } = await import("../lab/programs/student.ts");
 	await attendClass({
 		teacher: parseAddress(teacher)!,
@@ -79,7 +101,10 @@ async function attend({ name, wait, "data-dir": dataFolder }: ClassConfig, teach
 	});
 }
 
-/** A user may have no entry in the system's list of users, as in a container or with some logins of a school. */
+/**
+ * A user may have no entry in the system's list of users, as in a container or with some logins of
+ * a school.
+ */
 function defaultStudentName(): string {
 	const username = attempt(() => userInfo().username, process.env["USER"] ?? "");
 	return username === "" || username === "root" ? hostname() : username;
@@ -111,11 +136,20 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		const lastIndex = ids.findLastIndex((id) => earlierIds.includes(id));
 		for (let index = BUILT_IN_NODES; index <= lastIndex; index++) cluster.addStopped();
 		await classroom.open(port).catch(({ code }: NodeJS.ErrnoException) => {
-			throw new CommandError(`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: give another with --port`);
+			throw new CommandError(
+				`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: give another with --port`,
+			);
 		});
 		return classroom;
 	};
-	const network = { nodes: BUILT_IN_NODES, ours: BUILT_IN_NODES, links: 3, http, "base-port": basePort, "data-dir": folder };
+	const network = {
+		nodes: BUILT_IN_NODES,
+		ours: BUILT_IN_NODES,
+		links: 3,
+		http,
+		"base-port": basePort,
+		"data-dir": folder,
+	};
 	// The JSON format turns off the live view, which would hide the command for the students.
 	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
 	// Every student may learn of a built-in node and dial it.
@@ -125,7 +159,10 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 	await runCluster({ ...clusterConfig, ...access }, nodeOptions, builtInNodeCommand(nodeOptions), lesson);
 }
 
-/** How students join. It follows the address of this machine, which changes when a laptop joins the room's Wi-Fi. */
+/**
+ * How students join. It follows the address of this machine, which changes when a laptop joins the
+ * room's Wi-Fi.
+ */
 class Invitation {
 	onChange: () => void = () => {};
 	readonly #config: ClassConfig;
@@ -155,8 +192,11 @@ class Invitation {
 
 	#print(visitors: number | null): void {
 		const publicUrl = this.#config["public-url"];
-		const browser = visitors === null ? [] : [`or, without installing anything, in a browser: ${reachableUrl(visitors, publicUrl)}`];
+		const browser =
+			visitors === null ? [] : [`or, without installing anything, in a browser: ${reachableUrl(visitors, publicUrl)}`];
 		const ownNode = `To join with a node of their own, they add: -- ${EXAMPLE_COMMAND}`;
-		process.stderr.write(`${["students join with this command:", `  ${this.command}`, ...browser, ownNode].join("\n\n")}\n`);
+		process.stderr.write(
+			`${["students join with this command:", `  ${this.command}`, ...browser, ownNode].join("\n\n")}\n`,
+		);
 	}
 }

@@ -1,7 +1,15 @@
-// The command cluster: runs several nodes as child processes, with a dashboard in the browser and a live view on the terminal. The nodes run either
-// gimps-node itself or a program of the user's. This file only connects the parts; lab/cluster/cluster.ts starts and supervises the processes.
+// The command cluster: runs several nodes as child processes, with a dashboard in the browser and a
+// live view on the terminal. The nodes run either gimps-node itself or a program of the user's.
+// This file only connects the parts; lab/cluster/cluster.ts starts and supervises the processes.
 import { join } from "node:path";
-import { checkCluster, MAX_CLUSTER_NODES, CLUSTER_OPTIONS, type ClusterConfig, clusterPort, SHARED_OPTIONS } from "../config/options.ts";
+import {
+	checkCluster,
+	MAX_CLUSTER_NODES,
+	CLUSTER_OPTIONS,
+	type ClusterConfig,
+	clusterPort,
+	SHARED_OPTIONS,
+} from "../config/options.ts";
 import { gatherOptions, UsageError } from "../config/reading.ts";
 import type { WatchedNodes } from "../http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../http/serve.ts";
@@ -21,7 +29,10 @@ import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
 
-/** The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that outgoing connections do not take them. */
+/**
+ * The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that
+ * outgoing connections do not take them.
+ */
 const HTTP_PORTS = { lowest: 10_000, highest: 15_000 } as const;
 
 /** What turns a cluster into a class. */
@@ -44,7 +55,10 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 			.example("$0 cluster", "four nodes on the ports 5001 to 5004")
 			.example("$0 cluster --nodes 8 --log-level debug", "eight nodes that log every message")
 			.example(`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of a node of your own, in any language")
-			.example("$0 cluster --nodes 12 --searchers 4 --links 3", "twelve nodes with about three links each; four nodes search"),
+			.example(
+				"$0 cluster --nodes 12 --searchers 4 --links 3",
+				"twelve nodes with about three links each; four nodes search",
+			),
 	handler: async (parsed, argv) => {
 		const { nodes, searchers } = parsed;
 		const config = searchers === null ? parsed : { ...parsed, listeners: Math.max(0, nodes - searchers) };
@@ -58,14 +72,16 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		// The options from the config file are already included.
 		nodeOptions.delete("config");
 		// With --workers all, the nodes share the cores of this machine.
-		if (nodeOptions.get("workers") === "all") nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
+		if (nodeOptions.get("workers") === "all")
+			nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
 		await runCluster(config, nodeOptions, nodeCommand(argv));
 	},
 });
 
 /**
- * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed on to the nodes that run gimps-node. command: starts
- * a node of another program (a class passes builtInNodeCommand()); if it is empty, all nodes run gimps-node.
+ * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed
+ * on to the nodes that run gimps-node. command: starts a node of another program (a class passes
+ * builtInNodeCommand()); if it is empty, all nodes run gimps-node.
  */
 export async function runCluster(
 	config: ClusterConfig,
@@ -77,18 +93,22 @@ export async function runCluster(
 	/** Prints on stderr until step 2 has opened the output. */
 	let warn = (text: string): void => void process.stderr.write(`${text}\n`);
 
-	// 1. Create the cluster. No node starts before step 3. Other programs are connected through a relay, which lets the dashboard see their messages.
+	// 1. Create the cluster. No node starts before step 3. Other programs are connected through a
+	//    relay, which lets the dashboard see their messages.
 	const programs = command.length === 0 ? null : await openPrograms(config, (text) => warn(text));
 	const startNode = (member: Member, events: NodeEvents): NodeProcess => {
 		if (programs === null) return startOwnNode(member, config, nodeOptions, events);
 		const { port: id, peers, isOurs: isBuiltIn } = member;
 		programs.makeReachable(id);
 		const studentProgram = classroom?.start(id, peers, events);
-		const program = studentProgram ?? programs.start(isBuiltIn ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
+		const program =
+			studentProgram ?? programs.start(isBuiltIn ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
 		return asNodeProcess(member, program, programs.relay);
 	};
 	const cluster = new Cluster(config, {
-		slots: await reserveSlots(lesson?.ids ?? Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => clusterPort(config, index))),
+		slots: await reserveSlots(
+			lesson?.ids ?? Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => clusterPort(config, index)),
+		),
 		start: startNode,
 		onNodeAdded: (node) => dashboard.nodes.add(node),
 		onAllDone: requestStop,
@@ -98,13 +118,16 @@ export async function runCluster(
 	// 2. Start the web servers and the output on the terminal.
 	const dashboard = await startDashboard(config, cluster);
 	const ports = lesson?.visitorsPorts ?? (config.visitors === null ? [] : [config.visitors]);
-	const visitors = await openVisitors(config, ports, { cluster, nodes: dashboard.nodes, classroom, warn: (text) => warn(text) }).catch(
-		async (error: unknown) => {
-			// An open server would keep the process alive.
-			await dashboard.close();
-			throw error;
-		},
-	);
+	const visitors = await openVisitors(config, ports, {
+		cluster,
+		nodes: dashboard.nodes,
+		classroom,
+		warn: (text) => warn(text),
+	}).catch(async (error: unknown) => {
+		// An open server would keep the process alive.
+		await dashboard.close();
+		throw error;
+	});
 	if (visitors !== undefined) dashboard.visitors = visitors.list;
 	dashboard.visitorsPort = visitors?.port ?? null;
 	lesson?.onReady(dashboard.visitorsPort);
@@ -125,7 +148,8 @@ export async function runCluster(
 	void stopRequested.then(() => close(`logs in ${join(config["data-dir"], "node-*.log")}`)).then(() => process.exit(0));
 	process.on("exit", () => cluster.killAll());
 	onStopSignal(requestStop);
-	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after head has exited.
+	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after
+	// head has exited.
 	ignoreOutputErrors();
 	await cluster.run(output).catch(async (error: unknown) => {
 		await close();
@@ -134,11 +158,19 @@ export async function runCluster(
 	classroom?.admitStudents(() => dashboard.history.all.finds);
 }
 
-/** Returns the command that runs gimps-node among other programs. The cluster rewrites ids, which breaks signatures, hence --search alone. */
+/**
+ * Returns the command that runs gimps-node among other programs. The cluster rewrites ids, which
+ * breaks signatures, hence --search alone.
+ */
 export function builtInNodeCommand(nodeOptions: ReadonlyMap<string, string>): string[] {
 	const overrides = { port: "{port}", peers: "{peers}", search: "alone", workers: "0" };
 	const options = { "log-level": "error", ...Object.fromEntries(nodeOptions), ...overrides };
-	return [process.execPath, process.argv[1]!, "run", ...Object.entries(options).map(([name, text]) => `--${name}=${text}`)];
+	return [
+		process.execPath,
+		process.argv[1]!,
+		"run",
+		...Object.entries(options).map(([name, text]) => `--${name}=${text}`),
+	];
 }
 
 async function openPrograms(config: ClusterConfig, warn: (text: string) => void): Promise<Programs> {
@@ -149,8 +181,14 @@ async function openPrograms(config: ClusterConfig, warn: (text: string) => void)
 	return programs;
 }
 
-/** Opens the live view if stdout can show it and JSON is not wanted. Otherwise the nodes' logs go to stdout, and messages of the cluster to stderr. */
-async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cluster" | "dashboard" | "onQuit">): Promise<ClusterOutput> {
+/**
+ * Opens the live view if stdout can show it and JSON is not wanted. Otherwise the nodes' logs go to
+ * stdout, and messages of the cluster to stderr.
+ */
+async function openOutput(
+	config: ClusterConfig,
+	view: Pick<LiveViewOptions, "cluster" | "dashboard" | "onQuit">,
+): Promise<ClusterOutput> {
 	const dashboardUrl = view.dashboard.url.replace("127.0.0.1", "localhost");
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const paint = createPaint(style === "coloured");
@@ -160,7 +198,8 @@ async function openOutput(config: ClusterConfig, view: Pick<LiveViewOptions, "cl
 	}
 	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
 	process.stderr.write(`dashboard: ${dashboardUrl}\n`);
-	if (config.visitors !== null) process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
+	if (config.visitors !== null)
+		process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
 		report: (line) => void process.stderr.write(`${line}\n`),
@@ -184,7 +223,9 @@ function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Dashbo
 	return startClusterHttp(options)
 		.catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`))
 		.catch((error: unknown) => {
-			throw isSystemError(error) ? new CommandError(`the dashboard cannot listen: ${error.message}; check --http-host and --http`) : error;
+			throw isSystemError(error)
+				? new CommandError(`the dashboard cannot listen: ${error.message}; check --http-host and --http`)
+				: error;
 		});
 }
 
@@ -195,26 +236,44 @@ interface VisitorsDependencies {
 	readonly warn: (text: string) => void;
 }
 
-/** Serves the page on which browsers become nodes, on the first of the ports that is free. Their connections are forwarded to the nodes of the cluster. */
-async function openVisitors(config: ClusterConfig, ports: readonly number[], { cluster, nodes, classroom, warn }: VisitorsDependencies) {
+/**
+ * Serves the page on which browsers become nodes, on the first of the ports that is free. Their
+ * connections are forwarded to the nodes of the cluster.
+ */
+async function openVisitors(
+	config: ClusterConfig,
+	ports: readonly number[],
+	{ cluster, nodes, classroom, warn }: VisitorsDependencies,
+) {
 	const { from, to } = config;
 	if (ports.length === 0) return undefined;
 	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
-	const attend = classroom && acceptWebSockets({ lineLimitBytes: MAX_CLASS_LINE_BYTES, accept: ({ stream }) => classroom.accept(stream) });
+	const attend =
+		classroom &&
+		acceptWebSockets({ lineLimitBytes: MAX_CLASS_LINE_BYTES, accept: ({ stream }) => classroom.accept(stream) });
 	const runningNodes = (): Host[] => {
 		const ids = new Set(cluster.state().nodes.flatMap(({ id, pid }) => (pid === null ? [] : id)));
-		return nodes.list.flatMap(({ id, name }) => (id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : []));
+		return nodes.list.flatMap(({ id, name }) =>
+			id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : [],
+		);
 	};
 	const options: Omit<VisitorsOptions, "port"> = {
 		publicUrl: config["public-url"],
 		allowedHosts: config["http-allow"],
 		warn,
-		network: () => ({ nodes: runningNodes(), from, to, ttl: config["prime-ttl"], double_check: config["double-check"] }),
+		network: () => ({
+			nodes: runningNodes(),
+			from,
+			to,
+			ttl: config["prime-ttl"],
+			double_check: config["double-check"],
+		}),
 		attend,
 		classNetwork: classroom && (() => classroom.network),
-		connect: (id, request, socket, head) => forwardUpgrade(nodes.list.find((node) => node.id === id)!.url, request, socket, head),
+		connect: (id, request, socket, head) =>
+			forwardUpgrade(nodes.list.find((node) => node.id === id)!.url, request, socket, head),
 	};
 	const open = async (port: number) => ({ ...(await startVisitors({ ...options, port })), port });
 	for (const port of ports.slice(0, -1)) {
@@ -224,13 +283,17 @@ async function openVisitors(config: ClusterConfig, ports: readonly number[], { c
 	return open(ports.at(-1)!).catch(explainBusyPort("give visitors another one with --visitors"));
 }
 
-/** Reserves a port for the HTTP server of each node. Other clusters do not get these ports while this process runs. */
+/**
+ * Reserves a port for the HTTP server of each node. Other clusters do not get these ports while
+ * this process runs.
+ */
 async function reserveSlots(ids: readonly number[]): Promise<Slot[]> {
 	const allocator = createPortAllocator(MAX_CLUSTER_NODES + 1, HTTP_PORTS);
 	const ports: number[] = [];
 	while (ports.length < ids.length) {
 		const first = await allocator.row();
-		// The ports of the nodes and their programs are still free at this point, so a row that overlaps them has to be skipped.
+		// The ports of the nodes and their programs are still free at this point, so a row that
+		// overlaps them has to be skipped.
 		if (first <= ids.at(-1)! + PORT_OFFSET && first + MAX_CLUSTER_NODES >= ids[0]!) continue;
 		ports.push(...Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => first + index));
 	}

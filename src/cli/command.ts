@@ -1,5 +1,6 @@
-// What the files of all commands share: defineCommand(), which turns a table of options into a command for yargs, and common arguments and error texts.
-// yargs only splits the command line into strings; config/reading.ts parses them.
+// What the files of all commands share: defineCommand(), which turns a table of options into a
+// command for yargs, and common arguments and error texts. yargs only splits the command line into
+// strings; config/reading.ts parses them.
 import type { ArgumentsCamelCase, Argv, CommandModule, Options as YargsOption } from "yargs";
 import { type Config, environmentName, type Options, parseOption, readConfig, UsageError } from "../config/reading.ts";
 import { path } from "../config/values.ts";
@@ -13,15 +14,22 @@ export interface Command {
 interface Definition<Table extends Options, Args> extends Pick<CommandModule, "command" | "describe"> {
 	/** Adds examples, positional arguments, and options that exist only on the command line. */
 	readonly builder: (yargs: Argv) => Argv<Args>;
-	/** Runs the command. config: the parsed options of the table. argv: the command line as yargs has split it. */
+	/**
+	 * Runs the command. config: the parsed options of the table. argv: the command line as yargs has
+	 * split it.
+	 */
 	readonly handler: (config: Config<Table>, argv: ArgumentsCamelCase<Args>) => void | Promise<void>;
 }
 
 export const NO_OPTIONS = {};
 
-export function defineCommand<Table extends Options, Args>(options: Table, definition: Definition<Table, Args>): Command {
+export function defineCommand<Table extends Options, Args>(
+	options: Table,
+	definition: Definition<Table, Args>,
+): Command {
 	const { builder, handler, ...help } = definition;
-	const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> => handler(readConfig(options, argv, process.env), argv);
+	const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
+		handler(readConfig(options, argv, process.env), argv);
 	const build = (yargs: Argv): Argv<Args> => addOptions(builder(yargs), options);
 	return { addTo: (yargs) => yargs.command({ ...help, builder: build, handler: run }), options };
 }
@@ -29,7 +37,9 @@ export function defineCommand<Table extends Options, Args>(options: Table, defin
 function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
 	for (const [name, option] of Object.entries(table)) yargs.option(name, toYargsOption(option));
 	const [first] = Object.keys(table);
-	return first === undefined ? yargs : yargs.epilogue(`Most options can also be set in the environment, as in ${environmentName(first)}.`);
+	return first === undefined
+		? yargs
+		: yargs.epilogue(`Most options can also be set in the environment, as in ${environmentName(first)}.`);
 }
 
 function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[string]): YargsOption {
@@ -52,7 +62,10 @@ export function parseFileArgument(text: string): string {
 	return parseOption(path, { source: "file", text });
 }
 
-/** How a user might start a node of their own. The quotes are for PowerShell, which would treat {port} as a block of code. */
+/**
+ * How a user might start a node of their own. The quotes are for PowerShell, which would treat
+ * {port} as a block of code.
+ */
 export const EXAMPLE_COMMAND = 'python3 node.py "{port}" "{peers}"';
 /** PowerShell drops a bare -- when it calls the script that npm installs for gimps-node. */
 export const NODE_COMMAND_HINT = `give the command that starts your node after --, as in judge -- ${EXAMPLE_COMMAND} (in PowerShell write "--" in quotes)`;
@@ -66,7 +79,10 @@ export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly s
 	return command;
 }
 
-/** Returns options as the user has to type them: "--http 8081", or "npm start -- --http 8081" if the program was started by `npm start`. */
+/**
+ * Returns options as the user has to type them: "--http 8081", or "npm start -- --http 8081" if the
+ * program was started by `npm start`.
+ */
 export function asTyped(options: string): string {
 	return isNpmStart() ? `npm start -- ${options}` : options;
 }
@@ -75,7 +91,10 @@ export function isNpmStart(): boolean {
 	return process.env["npm_lifecycle_event"] === "start" && process.env["npm_package_name"] === "gimps-node";
 }
 
-/** Returns a handler for catch() that turns the error of a busy or forbidden port into a message with this remedy, and rethrows other errors. */
+/**
+ * Returns a handler for catch() that turns the error of a busy or forbidden port into a message
+ * with this remedy, and rethrows other errors.
+ */
 export function explainBusyPort(remedy: string): (error: NodeJS.ErrnoException & { readonly port?: number }) => never {
 	return (error) => {
 		if (error.code === "EADDRINUSE") throw new CommandError(`port ${error.port} is in use: ${remedy}`);

@@ -1,4 +1,5 @@
-// The commands by name. Their modules are loaded on demand, because loading all of them takes longer than testing a small exponent.
+// The commands by name. Their modules are loaded on demand, because loading all of them takes
+// longer than testing a small exponent.
 import type { Command } from "./command.ts";
 
 /** In the order in which the help lists them. */

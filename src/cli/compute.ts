@@ -1,15 +1,32 @@
-// The commands that run one computation on the engine: test (is 2^p - 1 prime?), factor (search for a factor), verify (check the proof that a PRP test
-// was done correctly), and certify (do the squarings that GIMPS's server needs to verify such a proof). Each prints its result as a GIMPS JSON line on
-// stdout, and progress on stderr. All but verify write save files, from which the same command resumes after an interruption.
+// The commands that run one computation on the engine: test (is 2^p - 1 prime?), factor (search for
+// a factor), verify (check the proof that a PRP test was done correctly), and certify (do the
+// squarings that GIMPS's server needs to verify such a proof). Each prints its result as a GIMPS
+// JSON line on stdout, and progress on stderr. All but verify write save files, from which the same
+// command resumes after an interruption.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";
 import { SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, optionGroup, UsageError } from "../config/reading.ts";
 import { integer, path } from "../config/values.ts";
-import type { Engine, FactorProgress, FactorResult, FactorSearch, ProofVerdict, TestResult, WorkOptions } from "../engine/engine.ts";
+import type {
+	Engine,
+	FactorProgress,
+	FactorResult,
+	FactorSearch,
+	ProofVerdict,
+	TestResult,
+	WorkOptions,
+} from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
-import { gimpsCertificate, gimpsFactorResult, gimpsProofVerdict, gimpsResult, type GimpsResult, wholeBits } from "../gimps/result.ts";
+import {
+	gimpsCertificate,
+	gimpsFactorResult,
+	gimpsProofVerdict,
+	gimpsResult,
+	type GimpsResult,
+	wholeBits,
+} from "../gimps/result.ts";
 import { duration } from "./terminal/format.ts";
 import { defineCommand, switchOption, withFile } from "./command.ts";
 import { progressLine } from "./progress.ts";
@@ -18,7 +35,10 @@ import { chooseProof, PROOF_OPTIONS } from "./proof-choice.ts";
 
 const JSON_OPTION = switchOption("print only the result, as one JSON line, without progress");
 
-/** Runs a task and prints its result; with `json`, nothing else. subject: what it is about, such as "M11213". Returns undefined if it is interrupted. */
+/**
+ * Runs a task and prints its result; with `json`, nothing else. subject: what it is about, such as
+ * "M11213". Returns undefined if it is interrupted.
+ */
 async function runTask<Result>(
 	{ json, subject, ...settings }: TaskOptions & { readonly json: boolean; readonly subject: string },
 	task: (engine: Engine, options: WorkOptions<FactorProgress>) => Promise<Result>,
@@ -67,7 +87,10 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 		withExponent(yargs)
 			.example("$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves it, and the same command continues it")
 			.example("$0 test 110527 --type prp", "a probable-prime test with Gerbicz error checking, and its proof")
-			.example("$0 test 57885161 --iterations 1000 --json", "a residue of an unfinished test, to compare with other programs"),
+			.example(
+				"$0 test 57885161 --iterations 1000 --json",
+				"a residue of an unfinished test, to compare with other programs",
+			),
 	handler: async (config, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
 		const { type: kind, threads, nice, kernel, "data-dir": dataDir } = config;
@@ -85,7 +108,10 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 		await runTask(
 			{ json: argv.json, subject: `M${exponent}`, threads, nice, kernel, dataDir },
 			(engine, options) => engine.test(exponent, { ...request, ...options }),
-			(result) => [interim === undefined ? testSentence(result) : `M${exponent}: ${interim} iterations`, gimpsResult(result, { interim })],
+			(result) => [
+				interim === undefined ? testSentence(result) : `M${exponent}: ${interim} iterations`,
+				gimpsResult(result, { interim }),
+			],
 		);
 	},
 });
@@ -102,11 +128,15 @@ function parseExponent(text: string): number {
 	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be 1 to 15 digits, as in 11213, not "${text}"`);
 	const exponent = Number(text);
 	if (exponent === 2) throw new UsageError("2^2 - 1 = 3 is prime; the tests begin at the exponent 3");
-	if (!limits.isPrime(exponent)) throw new UsageError(`${text} is not prime, so 2^${text} - 1 is not prime either: give a prime exponent`);
+	if (!limits.isPrime(exponent))
+		throw new UsageError(`${text} is not prime, so 2^${text} - 1 is not prime either: give a prime exponent`);
 	return exponent;
 }
 
-/** Squarings modulo 2^exponent - 1 work only up to a maximum exponent. Trial factoring needs no such squarings, and can go higher. */
+/**
+ * Squarings modulo 2^exponent - 1 work only up to a maximum exponent. Trial factoring needs no such
+ * squarings, and can go higher.
+ */
 function parseTestableExponent(text: string): number {
 	const exponent = parseExponent(text);
 	if (exponent <= limits.MAX_TRANSFORM_EXPONENT) return exponent;
@@ -118,7 +148,8 @@ function parseTestableExponent(text: string): number {
 function chooseProofFor(exponent: number, config: Config<typeof TEST_OPTIONS>): ReturnType<typeof chooseProof> {
 	const { "proof-power": power, "proof-disk": diskGib, proof, "data-dir": dataDir } = config;
 	const destination = proof ?? join(dataDir, "proof/");
-	const isFolder = /[/\\]$/.test(destination) || statSync(destination, { throwIfNoEntry: false })?.isDirectory() === true;
+	const isFolder =
+		/[/\\]$/.test(destination) || statSync(destination, { throwIfNoEntry: false })?.isDirectory() === true;
 	const file = (chosen: number): string => (isFolder ? join(destination, `M${exponent}-${chosen}.proof`) : destination);
 	return chooseProof({ exponent, power, diskGib, file, dataDir });
 }
@@ -131,9 +162,18 @@ function parseKind(text: string): "LL" | "PRP" {
 
 const FACTOR_OPTIONS = {
 	...optionGroup("Factor:", {
-		bits: { help: "look for factors below 2^BITS; default: as far as it pays off", read: integer(1, limits.MAX_FACTOR_BITS) },
-		b1: { help: "use P-1, which finds a factor 2kp + 1 if all prime powers in k are at most B1", read: integer(0, limits.MAX_B1) },
-		b2: { help: "with --b1: also run stage 2, which allows one prime factor of k up to B2", read: integer(0, limits.MAX_B2) },
+		bits: {
+			help: "look for factors below 2^BITS; default: as far as it pays off",
+			read: integer(1, limits.MAX_FACTOR_BITS),
+		},
+		b1: {
+			help: "use P-1, which finds a factor 2kp + 1 if all prime powers in k are at most B1",
+			read: integer(0, limits.MAX_B1),
+		},
+		b2: {
+			help: "with --b1: also run stage 2, which allows one prime factor of k up to B2",
+			read: integer(0, limits.MAX_B2),
+		},
 		memory: SHARED_OPTIONS.memory,
 		threads: { ...SHARED_OPTIONS.threads, help: "threads that P-1 uses" },
 		nice: SHARED_OPTIONS.nice,
@@ -148,13 +188,23 @@ export const factorCommand = defineCommand(FACTOR_OPTIONS, {
 		withExponent(yargs)
 			.example("$0 factor 60000359 --bits 40", "a factor below 2^40, if there is one")
 			.example("$0 factor 1000003", "search as long as it pays off: a factor makes the test unnecessary")
-			.example("$0 factor 1000003 --b1 20000 --b2 500000", "both stages of P-1; Ctrl-C saves them, and the same command continues them"),
+			.example(
+				"$0 factor 1000003 --b1 20000 --b2 500000",
+				"both stages of P-1; Ctrl-C saves them, and the same command continues them",
+			),
 	handler: async (config, argv) => {
 		const exponent = config.b1 === null ? parseExponent(argv.exponent) : parseTestableExponent(argv.exponent);
 		const search = chooseSearch(exponent, config);
 		const { threads, nice, memory, "data-dir": dataDir } = config;
 		await runTask(
-			{ json: argv.json, subject: `M${exponent}`, threads, nice, dataDir, ...(memory === null ? {} : { memoryMib: memory }) },
+			{
+				json: argv.json,
+				subject: `M${exponent}`,
+				threads,
+				nice,
+				dataDir,
+				...(memory === null ? {} : { memoryMib: memory }),
+			},
 			(engine, options) => engine.factor(exponent, search, options),
 			(result) => [factorSentence(result, config.bits !== null), gimpsFactorResult(result)],
 		);
@@ -174,10 +224,14 @@ function factorSentence(result: FactorResult, hasExplicitBits: boolean): string 
 		: `M${exponent}: not searched for factors, because a test is faster; use --bits to search anyway`;
 }
 
-function chooseSearch(exponent: number, { bits, b1, b2 }: Readonly<Record<"bits" | "b1" | "b2", number | null>>): FactorSearch {
+function chooseSearch(
+	exponent: number,
+	{ bits, b1, b2 }: Readonly<Record<"bits" | "b1" | "b2", number | null>>,
+): FactorSearch {
 	if (exponent > limits.MAX_FACTORED_EXPONENT)
 		throw new UsageError(`the exponent can be at most ${limits.MAX_FACTORED_EXPONENT}: give a smaller one`);
-	if (b1 !== null && bits !== null) throw new UsageError("--bits and --b1 choose different methods of factoring: give only one of them");
+	if (b1 !== null && bits !== null)
+		throw new UsageError("--bits and --b1 choose different methods of factoring: give only one of them");
 	if (b1 === null && b2 !== null) throw new UsageError("--b2 is the bound of the second stage: give --b1 as well");
 	if (b1 !== null) {
 		const refusal = b2 !== null && b2 <= b1 ? "B2 must be above B1" : limits.problemWithBounds({ b1, b2: b2 ?? 0 });
@@ -194,7 +248,10 @@ function chooseSearch(exponent: number, { bits, b1, b2 }: Readonly<Record<"bits"
 const CERTIFY_OPTIONS = {
 	...optionGroup("Certify:", {
 		squarings: { help: "number of squarings: the last number in a Cert= line", read: integer(1, 2 ** 31) },
-		start: { help: "file with the start value: little-endian, optionally after an MD5 hash as the server sends it", read: path },
+		start: {
+			help: "file with the start value: little-endian, optionally after an MD5 hash as the server sends it",
+			read: path,
+		},
 		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: parseAid },
 		threads: { ...SHARED_OPTIONS.threads, help: "threads to use" },
 	}),
@@ -205,7 +262,10 @@ export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	command: "certify <exponent>",
 	describe: "Compute the squarings of a GIMPS certificate modulo 2^EXPONENT - 1",
 	builder: (yargs) =>
-		withExponent(yargs).example("$0 certify 110503 --squarings 432 --start M110503.start", "Ctrl-C saves, and the same command resumes"),
+		withExponent(yargs).example(
+			"$0 certify 110503 --squarings 432 --start M110503.start",
+			"Ctrl-C saves, and the same command resumes",
+		),
 	handler: async ({ squarings, start, aid, threads, "data-dir": dataDir }, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
 		if (squarings === null || start === null)
@@ -253,6 +313,8 @@ function proofSentence(verdict: ProofVerdict): string {
 	const { number, base, proof, multiplicity, refusal, seconds } = verdict;
 	const kind = `proof of power ${proof.power}${multiplicity === 1 ? "" : `x${multiplicity}`} for ${number}`;
 	if (refusal !== null) return `the ${kind} is invalid: ${refusal}`;
-	const proved = verdict.prime ? "a probable prime" : `composite, residue ${verdict.res64} of type ${verdict.residueType}`;
+	const proved = verdict.prime
+		? "a probable prime"
+		: `composite, residue ${verdict.res64} of type ${verdict.residueType}`;
 	return `the ${kind} is valid: ${proved}, to base ${base}; checked in ${duration(seconds)}`;
 }

@@ -1,4 +1,5 @@
-// The command dashboard: shows nodes that run elsewhere on one web page. It does not start or stop their processes.
+// The command dashboard: shows nodes that run elsewhere on one web page. It does not start or stop
+// their processes.
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
 import { httpRoots } from "../config/values.ts";
@@ -21,7 +22,8 @@ function parseNodes(text: string): string[] {
 export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	command: "dashboard",
 	describe: "Show nodes that run elsewhere on a web page",
-	builder: (yargs) => yargs.example("$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"),
+	builder: (yargs) =>
+		yargs.example("$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"),
 	handler: async (config) => {
 		const http = await startClusterHttp({
 			host: config["http-host"],

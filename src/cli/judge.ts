@@ -1,10 +1,20 @@
-// The command judge: runs a conformance test (lab/judge/) on a node that a user has written, and prints the report on stdout. The checks are grouped into
-// levels of increasing difficulty. The exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started.
+// The command judge: runs a conformance test (lab/judge/) on a node that a user has written, and
+// prints the report on stdout. The checks are grouped into levels of increasing difficulty. The
+// exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started.
 import { sanitize } from "../common/printable-name.ts";
 import { NODE_OPTIONS } from "../config/options.ts";
 import { closestMatch, optionGroup, UsageError } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
-import { CHECK_IDS, type CheckId, CHECKS, checksUpTo, UNTESTED_RULES, type Part, PARTS, PART_TITLES } from "../lab/judge/checks.ts";
+import {
+	CHECK_IDS,
+	type CheckId,
+	CHECKS,
+	checksUpTo,
+	UNTESTED_RULES,
+	type Part,
+	PARTS,
+	PART_TITLES,
+} from "../lab/judge/checks.ts";
 import { judge, type Verdict } from "../lab/judge/judge.ts";
 import type { Entry } from "../lab/judge/conversation.ts";
 import type { Outcome } from "../lab/judge/trial.ts";
@@ -14,17 +24,29 @@ import { parseMessage } from "../protocol/messages/parse.ts";
 import { chooseStyle, createPaint } from "./terminal/style.ts";
 import { defineCommand, EXAMPLE_COMMAND, NODE_COMMAND_HINT, nodeCommand, switchOption } from "./command.ts";
 
-/** How long the checks up to each level usually take, for the message at the start. Level 5 has two parts. */
+/**
+ * How long the checks up to each level usually take, for the message at the start. Level 5 has two
+ * parts.
+ */
 const USUAL_SECONDS: Readonly<Record<Part, number>> = { 1: 3, 2: 12, 3: 20, 4: 20, "5a": 40, "5b": 40, 6: 45, 7: 45 };
 const MAX_LEVEL = PARTS.at(-1);
 const paint = createPaint(chooseStyle("pretty", { isTerminal: process.stdout.isTTY }) === "coloured");
 
 const JUDGE_OPTIONS = {
 	...optionGroup("Judge:", {
-		// Level 7 was added later. It is off by default, so that nodes that have passed before still pass.
-		level: { help: `highest level to test, from 1 to ${MAX_LEVEL}; level 5 has the parts 5a and 5b`, fallback: "6", read: parseLevel },
+		// Level 7 was added later. It is off by default, so that nodes that have passed before still
+		// pass.
+		level: {
+			help: `highest level to test, from 1 to ${MAX_LEVEL}; level 5 has the parts 5a and 5b`,
+			fallback: "6",
+			read: parseLevel,
+		},
 		check: { help: "run a single check, by the name that the report shows, such as redials", read: parseCheck },
-		"start-within": { help: "seconds to wait until the node listens on its port", fallback: "100", read: integer(1, 3_600) },
+		"start-within": {
+			help: "seconds to wait until the node listens on its port",
+			fallback: "100",
+			read: integer(1, 3_600),
+		},
 	}),
 	...optionGroup("Timing that the node is expected to follow:", {
 		"ping-every": NODE_OPTIONS["ping-every"],
@@ -42,7 +64,9 @@ const JUDGE_OPTIONS = {
 function parseLevel(text: string): Part {
 	const part = PARTS.findLast((candidate) => candidate === text || String(Number.parseInt(candidate)) === text);
 	if (part === undefined)
-		throw new Error(`must be a whole number from 1 to ${MAX_LEVEL}, 5a or 5b (levels 8 to 11 are those of judge --network)`);
+		throw new Error(
+			`must be a whole number from 1 to ${MAX_LEVEL}, 5a or 5b (levels 8 to 11 are those of judge --network)`,
+		);
 	return part;
 }
 
@@ -59,13 +83,19 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 	builder: (yargs) =>
 		yargs
 			.option("json", switchOption("print the report as one JSON object"))
-			.option("network", switchOption("run 25 copies of the node instead, and measure how well they work as a network (levels 8 to 11)"))
+			.option(
+				"network",
+				switchOption("run 25 copies of the node instead, and measure how well they work as a network (levels 8 to 11)"),
+			)
 			.usage(
 				"$0 judge [options] -- COMMAND ARGS\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
 			)
 			.example(`$0 judge --level 1 -- ${EXAMPLE_COMMAND}`, "test only whether it answers PING")
 			.example(`$0 judge --check redials -- ${EXAMPLE_COMMAND}`, "run a single check")
-			.example(`$0 judge --network -- ${EXAMPLE_COMMAND}`, "measure the reach, speed and traffic of a message among 25 copies")
+			.example(
+				`$0 judge --network -- ${EXAMPLE_COMMAND}`,
+				"measure the reach, speed and traffic of a message among 25 copies",
+			)
 			.example('$0 judge -- ./node --port "{port}" --peers "{peers}"', "test levels 1 to 6"),
 	handler: async (config, argv) => {
 		const command = nodeCommand(argv);
@@ -81,7 +111,8 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		let finished = 0;
 		let isSlow = false;
 		const onSlowStart = (reason: string): void => {
-			if (!argv.json && !isSlow) process.stderr.write(`${reason}. It may take ${config["start-within"]} s (--start-within)\n`);
+			if (!argv.json && !isSlow)
+				process.stderr.write(`${reason}. It may take ${config["start-within"]} s (--start-within)\n`);
 			isSlow = true;
 		};
 		const showsProgress = !argv.json && process.stderr.isTTY;
@@ -104,7 +135,9 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 	},
 });
 
-/** Measures a network of the user's nodes, and compares it with gimps-node and with plain flooding. */
+/**
+ * Measures a network of the user's nodes, and compares it with gimps-node and with plain flooding.
+ */
 async function judgeAsNetwork(command: readonly string[], startWithinMs: number, isJson: boolean): Promise<void> {
 	const { judgeNetwork } = await import("../lab/judge/network.ts");
 	const report = (text: string): void => void process.stderr.write(`${text}\n`);
@@ -122,7 +155,10 @@ async function judgeAsNetwork(command: readonly string[], startWithinMs: number,
 	process.exitCode = passed ? 0 : 1;
 }
 
-/** For a failed check, the report shows the conversation: the messages between the node and the judge. Only its beginning is printed. */
+/**
+ * For a failed check, the report shows the conversation: the messages between the node and the
+ * judge. Only its beginning is printed.
+ */
 const MAX_SHOWN_ENTRIES = 12;
 const MAX_SHOWN_CHARACTERS = 200;
 const MAX_OUTPUT_LINES = 12;
@@ -138,7 +174,10 @@ function jsonReport(verdict: Verdict, seconds: number): string {
 	const rows = checks.map(({ outcome, ...check }) => {
 		const { is, ...rest } = outcome;
 		if (!("conversation" in rest)) return { ...check, outcome: is, ...rest };
-		const conversation = rest.conversation.map(({ parsed: _parsed, ...entry }) => ({ ...entry, at: Math.round(entry.at) }));
+		const conversation = rest.conversation.map(({ parsed: _parsed, ...entry }) => ({
+			...entry,
+			at: Math.round(entry.at),
+		}));
 		return { ...check, outcome: is, ...rest, conversation };
 	});
 	const crashes = failedNodes.flatMap(({ isCrashed, ending, stderr }) => (isCrashed ? { ending, stderr } : []));
@@ -150,9 +189,14 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number): string {
 		const lines = partChecks.map(checkReport);
 		return `${paint.bold(`Level ${part}: ${PART_TITLES[part]}`)}\n${lines.join("")}`;
 	});
-	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program, so the output of one of them is enough.
-	const withOutput = failedNodes.filter(({ isCrashed, stdout, stderr }) => isCrashed || (stdout + stderr).trim() !== "");
-	const outputs = [...new Map(withOutput.map((node) => [node.isCrashed ? node.stderr : null, node])).values()].map(formatOutput);
+	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program,
+	// so the output of one of them is enough.
+	const withOutput = failedNodes.filter(
+		({ isCrashed, stdout, stderr }) => isCrashed || (stdout + stderr).trim() !== "",
+	);
+	const outputs = [...new Map(withOutput.map((node) => [node.isCrashed ? node.stderr : null, node])).values()].map(
+		formatOutput,
+	);
 	const count = (is: Outcome["is"]): number => checks.filter(({ outcome }) => outcome.is === is).length;
 	const summary = `${count("passed")} passed, ${count("failed")} failed, ${count("not reached")} not reached, in ${seconds.toFixed(0)} s`;
 	const legend =
@@ -163,7 +207,8 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number): string {
 function checkReport({ id, sentence, section, outcome }: Verdict["checks"][number]): string {
 	if (outcome.is === "passed") return `  ${paint.green("ok  ")} ${sentence}\n`;
 	const where = paint.dim(`[${id}; read docs/PROTOCOL.md, section ${section}]`);
-	if (outcome.is === "not reached") return `  ${paint.dim("--  ")} ${sentence}\n         not reached: ${outcome.reason}   ${where}\n`;
+	if (outcome.is === "not reached")
+		return `  ${paint.dim("--  ")} ${sentence}\n         not reached: ${outcome.reason}   ${where}\n`;
 	const shown = outcome.conversation.slice(0, MAX_SHOWN_ENTRIES).map((entry) => `         ${formatEntry(entry)}\n`);
 	const hidden = outcome.conversation.length - MAX_SHOWN_ENTRIES;
 	const more = hidden > 0 ? `         ... ${hidden} more\n` : "";
@@ -176,14 +221,19 @@ function formatEntry({ at, by, peer, link, what, text }: Entry): string {
 	return `${paint.dim(`${(at / 1_000).toFixed(3).padStart(7)} s  ${peer} (${link})`)} ${by === "node" ? ">" : "<"} ${cut}`;
 }
 
-/** Abbreviates a message. Returns null if the user should see the JSON, because the message is invalid or has an unusual type or fields. */
+/**
+ * Abbreviates a message. Returns null if the user should see the JSON, because the message is
+ * invalid or has an unusual type or fields.
+ */
 function abbreviate(text: string): string | null {
 	const read = parseMessage(text);
 	if (read.kind !== "message" || Object.keys(JSON.parse(text) as object).length > BASE_PROTOCOL_FIELDS) return null;
 	const { msg_type: type, msg_id, msg_forwarder: forwarder, msg_originator: originator, ttl } = read.message;
 	if (read.message.msg_type === "PRIME")
 		return `PRIME  data ${read.message.data}, ttl ${ttl}, msg_id ${msg_id}, originator ${originator}, forwarder ${forwarder}`;
-	return ttl === 0 && (type === "PING" || type === "PONG") ? `${type}   msg_id ${msg_id}, forwarder ${forwarder}` : null;
+	return ttl === 0 && (type === "PING" || type === "PONG")
+		? `${type}   msg_id ${msg_id}, forwarder ${forwarder}`
+		: null;
 }
 
 /** Returns the last lines that a node wrote, and how it ended. */

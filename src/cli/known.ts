@@ -1,5 +1,5 @@
-// The command known: imports lists of factors and tests that GIMPS publishes into a data folder, so that its nodes need not repeat that work. It can be used
-// while the nodes are running.
+// The command known: imports lists of factors and tests that GIMPS publishes into a data folder, so
+// that its nodes need not repeat that work. It can be used while the nodes are running.
 import { checkRange, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, optionGroup } from "../config/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
@@ -30,7 +30,10 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 				demandOption: true,
 				describe: "lists to import; they can be compressed as .xz, .gz or .zip; - reads the standard input",
 			})
-			.example("$0 known mersenneca_known_factors_0G.txt.xz --from 140000000", "import the known factors of large exponents"),
+			.example(
+				"$0 known mersenneca_known_factors_0G.txt.xz --from 140000000",
+				"import the known factors of large exponents",
+			),
 	handler: async (config, { file }) => {
 		checkRange(config);
 		makeFolder(config["data-dir"]);
@@ -43,11 +46,20 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 	},
 });
 
-/** A list may start with this many lines of titles and notes before its format must be recognized. */
+/**
+ * A list may start with this many lines of titles and notes before its format must be recognized.
+ */
 const MAX_PREAMBLE_LINES = 10;
 
-/** Imports a list, and prints what was imported and what was left out. Throws CommandError and imports nothing if the format is unknown. */
-async function importList(store: KnownStore, list: ListFile, { from, to }: Config<typeof KNOWN_OPTIONS>): Promise<void> {
+/**
+ * Imports a list, and prints what was imported and what was left out. Throws CommandError and
+ * imports nothing if the format is unknown.
+ */
+async function importList(
+	store: KnownStore,
+	list: ListFile,
+	{ from, to }: Config<typeof KNOWN_OPTIONS>,
+): Promise<void> {
 	const parser = new ListParser(from, to ?? Number.POSITIVE_INFINITY);
 	const importedCounts = new Map<string, number>();
 	const skippedCounts = new Map<string, number>();
@@ -55,7 +67,9 @@ async function importList(store: KnownStore, list: ListFile, { from, to }: Confi
 	const checkFormat = (): void => {
 		const start = parser.unknownFormat?.slice(0, 80);
 		if (start !== undefined)
-			throw new CommandError(`${list.name} has an unknown format. It begins with "${start}"; give lists of ${SUPPORTED_LISTS}`);
+			throw new CommandError(
+				`${list.name} has an unknown format. It begins with "${start}"; give lists of ${SUPPORTED_LISTS}`,
+			);
 	};
 	async function* facts(): AsyncGenerator<Fact> {
 		let lines = 0;

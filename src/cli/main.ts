@@ -1,8 +1,17 @@
-// The entry point of the command line: parses the arguments with yargs, runs the command, and turns expected errors into one-line messages.
-// Results, logs and the help go to stdout; progress and errors go to stderr. Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted before a result.
+// The entry point of the command line: parses the arguments with yargs, runs the command, and turns
+// expected errors into one-line messages. Results, logs and the help go to stdout; progress and
+// errors go to stderr. Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted before a
+// result.
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
-import { closestMatch, hasOptionVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
+import {
+	closestMatch,
+	hasOptionVariables,
+	ignoredVariables,
+	parseOption,
+	toKebabCase,
+	UsageError,
+} from "../config/reading.ts";
 import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { installProcessHandlers } from "../platform/shutdown.ts";
@@ -16,7 +25,9 @@ const MAX_HELP_COLUMNS = 110;
 /** A message may quote an input of any length. */
 const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
-/** The names of errors whose messages are written for users. They are printed without a stack trace. */
+/**
+ * The names of errors whose messages are written for users. They are printed without a stack trace.
+ */
 const USER_ERRORS = ["CommandError", "EngineError", "StorageError", "MissingPackageError", "RespondFileError"];
 
 installProcessHandlers();
@@ -24,14 +35,17 @@ await bypassProxyForLocalhost();
 
 // 1. Find the command, and load its module.
 const args = process.argv.slice(2);
-/** "--" and what follows it: the command line of another program, as in `judge -- python3 node.py`. */
+/**
+ * "--" and what follows it: the command line of another program, as in `judge -- python3 node.py`.
+ */
 const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
 // A GIMPS_NODE_ variable may be an option of any command, so all of them are loaded to check it.
 const commands = await loadCommands(hasOptionVariables(process.env) ? undefined : guessCommand());
 const options = commands.flatMap((command) => Object.entries(command.options));
 const optionNames = options.map(([name]) => name);
-// The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the value of --json.
+// The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the
+// value of --json.
 const commandArg = extractCommand();
 
 // 2. Configure the parser.
@@ -86,27 +100,41 @@ async function bypassProxyForLocalhost(): Promise<void> {
 	const excluded = process.env["no_proxy"] ?? process.env["NO_PROXY"] ?? "";
 	if (excluded !== "*") process.env["no_proxy"] = `${excluded},localhost,127.0.0.1,::1,[::1]`;
 	if (process.env["NODE_USE_ENV_PROXY"] !== "1") return;
-	// fetch() reads no_proxy for each request, but Node's http module has read it already, so it needs a new agent.
+	// fetch() reads no_proxy for each request, but Node's http module has read it already, so it
+	// needs a new agent.
 	const { default: http } = await import("node:http");
 	http.globalAgent = new http.Agent({ keepAlive: true, proxyEnv: process.env });
 }
 
-/** Names the one command that has to be loaded: the first argument, or `run` if there are only options. Returns undefined if it could be any. */
+/**
+ * Names the one command that has to be loaded: the first argument, or `run` if there are only
+ * options. Returns undefined if it could be any.
+ */
 function guessCommand(): string | undefined {
 	if (args[0]?.startsWith("-") === false) return args[0];
-	return args.some((arg) => ALL_COMMANDS.includes(arg) || /^(-h|--help|--get-yargs-completions)/.test(arg)) ? undefined : "run";
+	return args.some((arg) => ALL_COMMANDS.includes(arg) || /^(-h|--help|--get-yargs-completions)/.test(arg))
+		? undefined
+		: "run";
 }
 
-/** Removes the command, the first argument that is not part of an option, from `args`. Returns [command], or [] if there is none. */
+/**
+ * Removes the command, the first argument that is not part of an option, from `args`. Returns
+ * [command], or [] if there is none.
+ */
 function extractCommand(): string[] {
 	const index = args.findIndex((arg, i) => !arg.startsWith("-") && !takesValue(args[i - 1]));
 	return ALL_COMMANDS.includes(args[index] ?? "") ? args.splice(index, 1) : [];
 }
 
-/** Chat programs and word processors replace -- by a long dash. The value of an option may begin with one. */
+/**
+ * Chat programs and word processors replace -- by a long dash. The value of an option may begin
+ * with one.
+ */
 function refuseLongDashes(): void {
 	for (const [index, arg] of args.entries()) {
-		const name = /^-?[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]?([a-z][\w\u2010-\u2015\u2212-]*|)(=|$)/i.exec(arg)?.[1];
+		const name = /^-?[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]?([a-z][\w\u2010-\u2015\u2212-]*|)(=|$)/i.exec(
+			arg,
+		)?.[1];
 		if (name === undefined || takesValue(args[index - 1])) continue;
 		const meant = name.length === 1 ? `-${name}` : `--${name.replaceAll(/[\u2010-\u2015\u2212]/g, "-")}`;
 		throw new UsageError(`${arg} has a long dash, as chat programs write it: type ${meant} with the minus key`);
@@ -117,7 +145,10 @@ function takesValue(arg = ""): boolean {
 	return options.some(([name, { isFlag }]) => !isFlag && arg.startsWith("--") && name === toKebabCase(arg.slice(2)));
 }
 
-/** Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. Spells out the file "-", which yargs would drop. */
+/**
+ * Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. Spells out the
+ * file "-", which yargs would drop.
+ */
 function normalizeArgument(arg: string): string {
 	if (arg === "-" && commandArg[0] === "known") return "/dev/stdin";
 	const [, name, value = ""] = /^--([a-z]+[A-Z]\w*)(=.*)?$/s.exec(arg) ?? [];
@@ -128,16 +159,22 @@ function normalizeArgument(arg: string): string {
 function checkArguments(argv: Parsed["argv"]): void {
 	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0])))
 		throw new UsageError(`unknown argument ${foreignArgs[1]} after --`);
-	// yargs reads --flag=VALUE as false for every value except "true", even a misspelt one, so these values are parsed again.
+	// yargs reads --flag=VALUE as false for every value except "true", even a misspelt one, so these
+	// values are parsed again.
 	for (const arg of args) {
 		const [, name = "", text = ""] = /^--([\w-]+)=(.*)$/s.exec(arg) ?? [];
-		if (typeof argv[toKebabCase(name)] === "boolean") argv[toKebabCase(name)] = parseOption(flag, { source: `--${name}`, text });
+		if (typeof argv[toKebabCase(name)] === "boolean")
+			argv[toKebabCase(name)] = parseOption(flag, { source: `--${name}`, text });
 	}
 	const ignored = ignoredVariables(process.env, optionNames);
-	if (ignored.length > 0) process.stderr.write(`ignored variables in the environment, which are not options: ${ignored.join(", ")}\n`);
+	if (ignored.length > 0)
+		process.stderr.write(`ignored variables in the environment, which are not options: ${ignored.join(", ")}\n`);
 }
 
-/** After a failed parse, names the first unknown command or option, with a suggestion. Returns undefined if all are known. */
+/**
+ * After a failed parse, names the first unknown command or option, with a suggestion. Returns
+ * undefined if all are known.
+ */
 function describeUnknownName(): string | undefined {
 	if (!parser.parsed) return undefined;
 	const { argv, aliases } = parser.parsed;

@@ -1,4 +1,5 @@
-// The command page: writes an HTML file that simulates a network in the browser, without a server. It overwrites only files that it wrote itself.
+// The command page: writes an HTML file that simulates a network in the browser, without a server.
+// It overwrites only files that it wrote itself.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -18,22 +19,30 @@ const PAGE: BuiltFile = {
 };
 /** A Python interpreter, which the page loads from its own folder for exercises in Python. */
 const PYTHON_NAME = "pyodide.js";
-const PYTHON: BuiltFile = { source: new URL(`../../dist/python/${PYTHON_NAME}`, import.meta.url), marker: "on the page of gimps-node" };
+const PYTHON: BuiltFile = {
+	source: new URL(`../../dist/python/${PYTHON_NAME}`, import.meta.url),
+	marker: "on the page of gimps-node",
+};
 
 export const pageCommand = defineCommand(NO_OPTIONS, {
 	command: "page <file>",
 	describe: "Write an HTML file that shows how gossip works, without a server",
 	builder: (yargs) =>
-		withFile(yargs, "HTML file to write").example("$0 page gossip.html", "write the file, then open it in a browser or send it to others"),
+		withFile(yargs, "HTML file to write").example(
+			"$0 page gossip.html",
+			"write the file, then open it in a browser or send it to others",
+		),
 	handler: (_, { file }) => {
-		if (!existsSync(PAGE.source)) throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
+		if (!existsSync(PAGE.source))
+			throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
 		const problem = copy(PAGE, file);
 		if (problem !== null) throw new CommandError(`cannot write the page: ${problem}`);
 		process.stderr.write(`open this page in a browser: ${pathToFileURL(resolve(file)).href}\n`);
 		const pythonProblem = existsSync(PYTHON.source)
 			? copy(PYTHON, join(dirname(file), PYTHON_NAME))
 			: "the optional package pyodide is not installed; install it with npm install --include=optional";
-		if (pythonProblem === null) process.stderr.write(`the exercise in Python also needs ${PYTHON_NAME}, in the same folder\n`);
+		if (pythonProblem === null)
+			process.stderr.write(`the exercise in Python also needs ${PYTHON_NAME}, in the same folder\n`);
 		else process.stderr.write(`the exercise will have no Python: ${pythonProblem}\n`);
 	},
 });

@@ -1,5 +1,7 @@
-// The commands key and dht, for private networks. key writes a new network key to a file that (on Unix) only its owner can read, and never overwrites a file.
-// dht runs a bootstrap node of a distributed hash table, through which nodes with --join find each other. It learns their addresses, but cannot read their messages.
+// The commands key and dht, for private networks. key writes a new network key to a file that (on
+// Unix) only its owner can read, and never overwrites a file. dht runs a bootstrap node of a
+// distributed hash table, through which nodes with --join find each other. It learns their
+// addresses, but cannot read their messages.
 import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
@@ -20,7 +22,10 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 	command: "key <file>",
 	describe: "Create a key for a private network",
 	builder: (yargs) =>
-		withFile(yargs, "file to write; it must not exist yet").example("$0 key club.key", "create a key for --network-key club.key"),
+		withFile(yargs, "file to write; it must not exist yet").example(
+			"$0 key club.key",
+			"create a key for --network-key club.key",
+		),
 	handler: (_, { file }) => {
 		try {
 			writeFileSync(file, formatNetworkKey(randomBytes(KEY_BYTES)), { mode: OWNER_ONLY, flag: "wx", flush: true });
@@ -28,7 +33,9 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 			const { code } = error as NodeJS.ErrnoException;
 			// On a full disk, the failed write leaves an empty file.
 			if (code !== "EEXIST") rmSync(file, { force: true });
-			throw new CommandError(code === "EEXIST" ? `${file} exists already: give another name` : explainFileError(error, file));
+			throw new CommandError(
+				code === "EEXIST" ? `${file} exists already: give another name` : explainFileError(error, file),
+			);
 		}
 		process.stderr.write(
 			`${file} contains the key: copy it securely to each machine of the network, and start the nodes there with --network-key FILE\n`,
@@ -38,18 +45,25 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 
 /** The DHT uses four consecutive ports. */
 const MAX_FIRST_PORT = 65_532;
-/** Without --host, the DHT is reopened when the machine's address changes, for example because the network came up after the start. */
+/**
+ * Without --host, the DHT is reopened when the machine's address changes, for example because the
+ * network came up after the start.
+ */
 const ADDRESS_CHECK_INTERVAL_MS = 5_000;
 
 const DHT_OPTIONS = optionGroup("Network:", {
 	port: { help: "first of the four consecutive UDP ports to use", fallback: "49737", read: integer(1, MAX_FIRST_PORT) },
-	host: { help: "IPv4 address at which nodes reach this machine; default: one of its network addresses", read: parseHost },
+	host: {
+		help: "IPv4 address at which nodes reach this machine; default: one of its network addresses",
+		read: parseHost,
+	},
 });
 
 export const dhtCommand = defineCommand(DHT_OPTIONS, {
 	command: "dht",
 	describe: "Run a DHT bootstrap node for a private network",
-	builder: (yargs) => yargs.example("$0 dht", "run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737"),
+	builder: (yargs) =>
+		yargs.example("$0 dht", "run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737"),
 	handler: async ({ port, host }) => {
 		let address = host ?? reachableAddress();
 		const isDetected = host === null;
@@ -71,7 +85,10 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 	},
 });
 
-/** Returns a function that closes the node. isDetected: whether the address was chosen by this command, not by the user. */
+/**
+ * Returns a function that closes the node. isDetected: whether the address was chosen by this
+ * command, not by the user.
+ */
 async function openBootstrapNode(host: string, port: number, isDetected: boolean): Promise<() => Promise<void>> {
 	const { loadDht, openDht, describePorts } = await import("../net/swarm/dht.ts");
 	const close = await openDht({ package: await loadDht(), host, port }).catch((error: NodeJS.ErrnoException) => {
@@ -81,11 +98,16 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;
 	process.stderr.write(`DHT bootstrap node on the UDP ports ${describePorts(port)}: ${instruction}\n`);
 	if (isDetected && host === LOOPBACK)
-		process.stderr.write("found no network, so only nodes on this machine can connect: give the address of your network with --host\n");
+		process.stderr.write(
+			"found no network, so only nodes on this machine can connect: give the address of your network with --host\n",
+		);
 	return close;
 }
 
-/** Returns null for 0.0.0.0, which the container image sets for all commands, but which is not an address that nodes can connect to. */
+/**
+ * Returns null for 0.0.0.0, which the container image sets for all commands, but which is not an
+ * address that nodes can connect to.
+ */
 function parseHost(text: string): string | null {
 	if (text === "0.0.0.0") return null;
 	if (!isIPv4(text)) throw new Error("must be an IPv4 address at which other machines reach this one");

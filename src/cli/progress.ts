@@ -1,10 +1,14 @@
-// Shows the progress of tests and of searches for factors: on a terminal as one line that is updated in place, otherwise as a new line every 30 s.
+// Shows the progress of tests and of searches for factors: on a terminal as one line that is
+// updated in place, otherwise as a new line every 30 s.
 import { RemainingTime } from "../common/remaining-time.ts";
 import type { FactorProgress, StepProgress, TestProgress } from "../engine/engine.ts";
 import { duration, plural } from "./terminal/format.ts";
 import { canDraw } from "./terminal/style.ts";
 
-/** For output that is not a terminal. The first line comes sooner, to show that the work has started. */
+/**
+ * For output that is not a terminal. The first line comes sooner, to show that the work has
+ * started.
+ */
 const LINE_INTERVAL_MS = 30_000;
 const FIRST_LINE_DELAY_MS = 5_000;
 const CLEAR_LINE = "\r\u001B[K";
@@ -21,7 +25,9 @@ export interface ProgressOptions {
 type ExtraParts = (secondsToGo: number) => readonly string[];
 
 export function progressLine({ stream, now = () => performance.now() }: ProgressOptions) {
-	/** Smooths the remaining time. It starts afresh for each computation, which the label identifies. */
+	/**
+	 * Smooths the remaining time. It starts afresh for each computation, which the label identifies.
+	 */
 	let estimate = { label: "", smoother: new RemainingTime() };
 	let nextLineAt = now() + FIRST_LINE_DELAY_MS;
 	let isDrawn = false;
@@ -88,7 +94,10 @@ export function remainingSeconds(progress: Progress): number {
 	return (Math.max(0, iterations - iteration) * msPerIteration) / 1_000;
 }
 
-/** Shortens a line at a comma or, failing that, at a space, so that it never ends in the middle of a number. */
+/**
+ * Shortens a line at a comma or, failing that, at a space, so that it never ends in the middle of a
+ * number.
+ */
 function cutAtComma(line: string, columns: number): string {
 	const end = [",", " "].map((separator) => line.lastIndexOf(separator, columns)).find((index) => index > 0);
 	return line.length <= columns ? line : line.slice(0, end ?? 0);

@@ -1,5 +1,7 @@
-// Chooses the proof that a PRP test makes, so that others can check the test without repeating it. A proof of power n is checked in about 1/2^n of the
-// test's time, but the test must store 2^n intermediate values on disk. The power is the default or the user's choice, lowered if disk space is short.
+// Chooses the proof that a PRP test makes, so that others can check the test without repeating it.
+// A proof of power n is checked in about 1/2^n of the test's time, but the test must store 2^n
+// intermediate values on disk. The power is the default or the user's choice, lowered if disk space
+// is short.
 import { dirname } from "node:path";
 import { optionGroup, UsageError } from "../config/reading.ts";
 import { gib, integer } from "../config/values.ts";
@@ -30,10 +32,14 @@ interface ProofRequest {
 	readonly workers?: number;
 }
 
-/** Returns the proof's options, if any, and a description for the user. Rejects if the power is too high for the exponent, or a folder is not writable. */
+/**
+ * Returns the proof's options, if any, and a description for the user. Rejects if the power is too
+ * high for the exponent, or a folder is not writable.
+ */
 export async function chooseProof({ exponent, power: requested, diskGib, file, dataDir, workers = 1 }: ProofRequest) {
 	const maxPower = powers.maxPower(exponent);
-	if (requested !== null && requested > maxPower) throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
+	if (requested !== null && requested > maxPower)
+		throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
 	makeFolder(dataDir);

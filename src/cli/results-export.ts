@@ -1,5 +1,5 @@
-// `gimps-node results --export`: writes the results that a node computed itself, with their proofs, into
-// a folder for GIMPS. With --primenet it also has AutoPrimeNet upload that folder.
+// `gimps-node results --export`: writes the results that a node computed itself, with their proofs,
+// into a folder for GIMPS. With --primenet it also has AutoPrimeNet upload that folder.
 import { join } from "node:path";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { path } from "../config/values.ts";
@@ -24,7 +24,10 @@ export const EXPORT_OPTIONS = optionGroup("Report to GIMPS:", {
 	primenet: flagOption("with --export: let AutoPrimeNet upload the folder"),
 	user,
 	computer,
-	autoprimenet: { ...autoprimenet, help: "path of autoprimenet.py, if it is not in that folder, your home folder or the PATH" },
+	autoprimenet: {
+		...autoprimenet,
+		help: "path of autoprimenet.py, if it is not in that folder, your home folder or the PATH",
+	},
 });
 
 interface Range {
@@ -33,8 +36,13 @@ interface Range {
 }
 
 /** `nodeFolder` contains the node's database, and `folder` is the value of --export. */
-export async function exportForGimps(nodeFolder: string, folder: string, config: Config<typeof EXPORT_OPTIONS> & Range): Promise<void> {
-	if (config.primenet && config.user === null) throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
+export async function exportForGimps(
+	nodeFolder: string,
+	folder: string,
+	config: Config<typeof EXPORT_OPTIONS> & Range,
+): Promise<void> {
+	if (config.primenet && config.user === null)
+		throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
 	const log = (line: string): void => void process.stderr.write(`${line}\n`);
 	const describe = ({ results, proofs }: ReturnType<typeof countUnsent>): string =>
 		`${plural(results, "result")} and ${plural(proofs, "proof")}`;
@@ -49,14 +57,25 @@ export async function exportForGimps(nodeFolder: string, folder: string, config:
 	if (waiting.results + waiting.proofs === 0) return;
 	if (!config.primenet) return log(`to upload ${describe(waiting)}, repeat this command with --primenet --user NAME`);
 	const flags = { "--username": credit.user, "-H": credit.computer };
-	const client = await AutoPrimeNet.find({ folder, dataDir: join(folder, DATA_DIR), file: config.autoprimenet, flags, log });
+	const client = await AutoPrimeNet.find({
+		folder,
+		dataDir: join(folder, DATA_DIR),
+		file: config.autoprimenet,
+		flags,
+		log,
+	});
 	await client.upload();
 	const left = countUnsent(folder);
 	if (left.results + left.proofs === 0) return log(`uploaded ${describe(waiting)}`);
-	throw new CommandError(`could not upload ${describe(left)}: see autoprimenet.log in ${folder}, and repeat this command later`);
+	throw new CommandError(
+		`could not upload ${describe(left)}: see autoprimenet.log in ${folder}, and repeat this command later`,
+	);
 }
 
-/** The node may have given up a key because of a wrong residue, so only what can be verified is taken from its former keys. */
+/**
+ * The node may have given up a key because of a wrong residue, so only what can be verified is
+ * taken from its former keys.
+ */
 function ownResults(nodeFolder: string, range: Range): ExportedResult[] {
 	const isVerifiable = ({ record, proof }: ExportedResult): boolean => record.kind === "factor" || proof !== undefined;
 	const reader = new DatabaseReader(nodeFolder);
@@ -74,10 +93,14 @@ function resultsOfKey(reader: DatabaseReader, key: string, nodeFolder: string, {
 	// A result and its proof may be in different batches.
 	const proofs = new Map<number, StoredProof>();
 	for (const batch of reader.batches({ key, from, to: last })) {
-		const records = recordsOf(batch).filter((record) => record.exponent >= from && record.exponent <= last && !isComputedByOthers(record));
+		const records = recordsOf(batch).filter(
+			(record) => record.exponent >= from && record.exponent <= last && !isComputedByOthers(record),
+		);
 		results.push(...records.map((record) => ({ record, time: new Date(1_000 * batch.time) })));
 		for (const { exponent, power, hash } of proofsOf(batch))
 			proofs.set(exponent, { power, hash, file: join(nodeFolder, "proofs", `${hash}.proof`) });
 	}
-	return results.map((result) => (result.record.kind === "PRP" ? { ...result, proof: proofs.get(result.record.exponent) } : result));
+	return results.map((result) =>
+		result.record.kind === "PRP" ? { ...result, proof: proofs.get(result.record.exponent) } : result,
+	);
 }

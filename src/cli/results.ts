@@ -1,5 +1,6 @@
-// The command results: prints the results in a node's database as GIMPS JSON lines. It can be used while the node is running.
-// Results are stored in batches, each signed with the key of the node that published it. By default a batch is printed only if its key is our own or trusted.
+// The command results: prints the results in a node's database as GIMPS JSON lines. It can be used
+// while the node is running. Results are stored in batches, each signed with the key of the node
+// that published it. By default a batch is printed only if its key is our own or trusted.
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +19,10 @@ import { defineCommand } from "./command.ts";
 import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
 
 const RESULTS_OPTIONS = optionGroup("Results:", {
-	"data-dir": { ...SHARED_OPTIONS["data-dir"], help: "the node's data folder, or the folder in it that contains ledger.sqlite" },
+	"data-dir": {
+		...SHARED_OPTIONS["data-dir"],
+		help: "the node's data folder, or the folder in it that contains ledger.sqlite",
+	},
 	port: { ...NODE_OPTIONS.port, help: "port of the node; needed only if several nodes use the data folder" },
 	id: { ...NODE_OPTIONS.id, help: "id of the node, if it was started with --id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
@@ -39,13 +43,18 @@ export const resultsCommand = defineCommand(
 			yargs
 				.example("$0 results --port 5001", "print the results of the whole network that this node has stored")
 				.example("$0 results --mine --from 20000 --to 40000", "print the node's own results in a range")
-				.example("$0 results --export for-gimps --primenet --user NAME", "send the node's own results and proofs to GIMPS"),
+				.example(
+					"$0 results --export for-gimps --primenet --user NAME",
+					"send the node's own results and proofs to GIMPS",
+				),
 		handler: async (config, argv) => {
 			checkRange(config);
 			// The port has a default, so `config` does not show whether the user gave one.
 			const isNodeSpecified = "port" in argv || config.id !== null;
-			if (config.export === null && "primenet" in argv) throw new UsageError("--primenet needs --export: give a folder for the results");
-			if (config.export !== null && config.all) throw new UsageError("--export takes only the node's own results: leave out --all");
+			if (config.export === null && "primenet" in argv)
+				throw new UsageError("--primenet needs --export: give a folder for the results");
+			if (config.export !== null && config.all)
+				throw new UsageError("--export takes only the node's own results: leave out --all");
 			const folder = findDatabaseFolder(config, isNodeSpecified);
 			await (config.export === null ? print(config, folder) : exportForGimps(folder, config.export, config));
 		},
@@ -60,7 +69,8 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 		const exclusionReason = config.all || config.mine ? () => null : excludeUntrusted(reader, folder);
 		const { batches, repeatedExponents, excluded } = scan(reader, range, exclusionReason);
 		const reasons = [...excluded].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
-		if (reasons.length > 0) process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
+		if (reasons.length > 0)
+			process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
 		let printed = 0;
 		// Batches that the node has added since scan() are not printed.
 		for (const batch of reader.batches(range).take(batches)) {
@@ -81,7 +91,10 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 /** Returns why the results of a key are left out, or null if they are printed. */
 type ExclusionReason = (key: string) => string | null;
 
-/** Leaves out the results of keys that are not trusted yet, that published a false result, or that signed two versions of one batch ("forked"). */
+/**
+ * Leaves out the results of keys that are not trusted yet, that published a false result, or that
+ * signed two versions of one batch ("forked").
+ */
 function excludeUntrusted(reader: DatabaseReader, folder: string): ExclusionReason {
 	const { standing, forks } = reader.values();
 	const trusted = new Set(standing.known).add(readPublicKey(folder));
@@ -94,18 +107,29 @@ function excludeUntrusted(reader: DatabaseReader, folder: string): ExclusionReas
 	};
 }
 
-/** If there is no id and no --port on the command line, and the data folder has only one node, that node is used. */
-function findDatabaseFolder({ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIONS>, isNodeSpecified: boolean): string {
+/**
+ * If there is no id and no --port on the command line, and the data folder has only one node, that
+ * node is used.
+ */
+function findDatabaseFolder(
+	{ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIONS>,
+	isNodeSpecified: boolean,
+): string {
 	if (existsSync(databasePath(dataDir))) return dataDir;
 	const folder = join(dataDir, `node-${id ?? port}`);
 	if (existsSync(databasePath(folder))) return folder;
 	const names = attempt(() => readdirSync(dataDir), []).filter((name) => name.startsWith("node-"));
 	const [only, ...others] = names.map((name) => join(dataDir, name)).filter((path) => existsSync(databasePath(path)));
 	if (!isNodeSpecified && only !== undefined && others.length === 0) return only;
-	throw new CommandError(`there is no database in ${folder}: give the data folder with --data-dir, and the node with --port or --id`);
+	throw new CommandError(
+		`there is no database in ${folder}: give the data folder with --data-dir, and the node with --port or --id`,
+	);
 }
 
-/** The first of two passes. Counts the batches and, for each reason, the results that are left out, and finds the exponents that have several results. */
+/**
+ * The first of two passes. Counts the batches and, for each reason, the results that are left out,
+ * and finds the exponents that have several results.
+ */
 function scan(reader: DatabaseReader, range: BatchRange, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();
 	const repeatedExponents = new Set<number>();
@@ -125,7 +149,10 @@ function scan(reader: DatabaseReader, range: BatchRange, exclusionReason: Exclus
 	return { batches, repeatedExponents, excluded };
 }
 
-/** Returns the results in a batch that belong to the range. With a key (--mine), imported factors and verified proofs are left out: others computed them. */
+/**
+ * Returns the results in a batch that belong to the range. With a key (--mine), imported factors
+ * and verified proofs are left out: others computed them.
+ */
 function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange) {
 	const inRange = recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= to);
 	return key === undefined ? inRange : inRange.filter((record) => !isComputedByOthers(record));

@@ -1,5 +1,6 @@
-// The command run: runs one node (daemon/running-node.ts) in the foreground, and explains why if it cannot start. Ctrl-C and SIGTERM shut the node down
-// cleanly. A cluster of gimps-node processes starts each with this command, and exchanges messages with it over an IPC channel.
+// The command run: runs one node (daemon/running-node.ts) in the foreground, and explains why if it
+// cannot start. Ctrl-C and SIGTERM shut the node down cleanly. A cluster of gimps-node processes
+// starts each with this command, and exchanges messages with it over an IPC channel.
 import { setFlagsFromString } from "node:v8";
 import { IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import type { CheckAnswer, CheckRequest } from "../daemon/shared-checks.ts";
@@ -18,14 +19,21 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 		yargs
 			.example("$0 --port 5001", "the first node")
 			.example("$0 --port 5002 --peers 5001", "a second node on the same machine")
-			.example("$0 --host 0.0.0.0 --advertise lab7:5001 --peers lab1:5001 --id 7", "a node on a LAN, where each needs its own id")
+			.example(
+				"$0 --host 0.0.0.0 --advertise lab7:5001 --peers lab1:5001 --id 7",
+				"a node on a LAN, where each needs its own id",
+			)
 			.example("$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"),
 	handler: run,
 });
 
 async function run(config: NodeConfig): Promise<void> {
-	// These modules are imported this late because the help and some other commands load this file too, and would be delayed by them.
-	const [{ runNode }, { openLog }] = await Promise.all([import("../daemon/running-node.ts"), import("../daemon/reports/log.ts")]);
+	// These modules are imported this late because the help and some other commands load this file
+	// too, and would be delayed by them.
+	const [{ runNode }, { openLog }] = await Promise.all([
+		import("../daemon/running-node.ts"),
+		import("../daemon/reports/log.ts"),
+	]);
 	// A node keeps running if nobody reads its log.
 	process.stdout.off("error", exitOnOutputError);
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
@@ -35,11 +43,13 @@ async function run(config: NodeConfig): Promise<void> {
 	const node = runNode(config, log);
 	onStopSignal(node.stop);
 	node.whenStarted(() => {
-		// A cluster sends simulated network conditions, and the results of prime checks that it runs once for all its nodes.
+		// A cluster sends simulated network conditions, and the results of prime checks that it runs
+		// once for all its nodes.
 		const onMessage = (message: ConditionerMessage | CheckAnswer): void =>
 			node.whenStarted((daemon) => daemon.handleClusterMessage(message, sendToCluster));
 		if (process.connected) process.on("message", onMessage);
-		// Under a flood of messages V8 would let the heap grow to three times its live size. The flag is set this late because it would slow the start.
+		// Under a flood of messages V8 would let the heap grow to three times its live size. The flag
+		// is set this late because it would slow the start.
 		setFlagsFromString("--memory-saver-mode");
 		sendToCluster({ type: "ready" });
 	});
@@ -57,7 +67,10 @@ function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
 	if (process.connected) process.send?.(message);
 }
 
-/** The remedy for each option with an unusable value. A cluster chooses most of these values itself, so its users get different advice. */
+/**
+ * The remedy for each option with an unusable value. A cluster chooses most of these values itself,
+ * so its users get different advice.
+ */
 function remediesFor({ port }: NodeConfig) {
 	const remedies = {
 		port: "give another with --port",
@@ -70,15 +83,27 @@ function remediesFor({ port }: NodeConfig) {
 	if (process.env[IN_CLUSTER_VARIABLE] === undefined) return remedies;
 	const restart = "start the cluster again";
 	const anotherFolder = `give another folder with ${asTyped("--data-dir FOLDER")}`;
-	return { ...remedies, port: suggestBasePort(port), http: restart, host: restart, "http-host": restart, "data-dir": anotherFolder };
+	return {
+		...remedies,
+		port: suggestBasePort(port),
+		http: restart,
+		host: restart,
+		"http-host": restart,
+		"data-dir": anotherFolder,
+	};
 }
 
-/** Explains an error of the operating system or the database, or a missing package. Rethrows other errors, so that their stack trace is shown. */
+/**
+ * Explains an error of the operating system or the database, or a missing package. Rethrows other
+ * errors, so that their stack trace is shown.
+ */
 function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): string {
 	const { name, code, syscall, message } = error;
 	const remedies = remediesFor(config);
-	if (error instanceof StorageError && error.code === "in-use") return `${message}: stop that process first, or ${remedies["data-dir"]}`;
-	// These messages contain the remedy. Another data folder would not help, since this node's key and results are in this one.
+	if (error instanceof StorageError && error.code === "in-use")
+		return `${message}: stop that process first, or ${remedies["data-dir"]}`;
+	// These messages contain the remedy. Another data folder would not help, since this node's key
+	// and results are in this one.
 	if (error instanceof StorageError || name === "MissingPackageError") return message;
 	if (code === undefined || syscall === undefined) throw error;
 	if (syscall === "listen" || syscall === "bind") {
@@ -87,7 +112,8 @@ function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): st
 		const host = option === "http" ? "http-host" : "host";
 		if (code === "EADDRINUSE") return `port ${port} is in use: stop the program that uses it, or ${remedies[option]}`;
 		if (code === "EACCES") return `this user may not use port ${port}: ${remedies[option]}, 1024 or higher`;
-		if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND") return `this machine has no address ${config[host]}: ${remedies[host]}`;
+		if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND")
+			return `this machine has no address ${config[host]}: ${remedies[host]}`;
 	}
 	if (syscall === "getaddrinfo") {
 		const host = "hostname" in error ? String(error.hostname) : config.host;

@@ -1,12 +1,22 @@
-// The command status: asks running nodes for their state over HTTP, and prints it as a table or as JSON. Values that a node does not report, because it is
-// an older release or another program, are shown as "?". For a folder of `gimps-node work`, it prints the progress there instead (work/folder-report.ts).
+// The command status: asks running nodes for their state over HTTP, and prints it as a table or as
+// JSON. Values that a node does not report, because it is an older release or another program, are
+// shown as "?". For a folder of `gimps-node work`, it prints the progress there instead
+// (work/folder-report.ts).
 import { setTimeout as sleep } from "node:timers/promises";
 import stringWidth from "string-width";
 import { attempt } from "../common/attempt.ts";
 import { excerpt, sanitize } from "../common/printable-name.ts";
 import { optionGroup } from "../config/reading.ts";
 import { httpRoot } from "../config/values.ts";
-import { describeStage, formatShare, longTests, otherReservations, readState, type ShownSearch, type ShownState } from "../http/reading.ts";
+import {
+	describeStage,
+	formatShare,
+	longTests,
+	otherReservations,
+	readState,
+	type ShownSearch,
+	type ShownState,
+} from "../http/reading.ts";
 import { fieldsOf, textOf } from "../http/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { duration } from "./terminal/format.ts";
@@ -15,16 +25,37 @@ import { truncate, openScreen, pad } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
 import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 
-/** Longer than a dashboard waits for a node that does not answer, so that the other nodes are still shown. */
+/**
+ * Longer than a dashboard waits for a node that does not answer, so that the other nodes are still
+ * shown.
+ */
 const ANSWER_TIMEOUT_MS = 8_000;
 const WATCH_INTERVAL_MS = 2_000;
 /** The state of a node has about 10 KB. */
 const MAX_ANSWER_BYTES = 16 * 1_048_576;
 const MAX_NODES = 1_000;
 
-/** "largest" is the node's largest prime, "frontier" the lowest unresolved exponent, and "twice" the share of the node's tests that checked a result. */
-const COLUMNS = ["node", "name", "state", "largest", "frontier", "testing", "done", "to go", "tests/s", "twice", "peers", "keys"];
-/** If the table is wider than the terminal, these columns are left out one by one, in this order. */
+/**
+ * "largest" is the node's largest prime, "frontier" the lowest unresolved exponent, and "twice" the
+ * share of the node's tests that checked a result.
+ */
+const COLUMNS = [
+	"node",
+	"name",
+	"state",
+	"largest",
+	"frontier",
+	"testing",
+	"done",
+	"to go",
+	"tests/s",
+	"twice",
+	"peers",
+	"keys",
+];
+/**
+ * If the table is wider than the terminal, these columns are left out one by one, in this order.
+ */
 const OPTIONAL_COLUMNS = ["twice", "keys", "tests/s", "frontier", "to go", "peers"];
 const GAP = "  ";
 const MAX_NAME_WIDTH = 24;
@@ -39,12 +70,16 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 	describe: "Show the state of a running node",
 	builder: (yargs) =>
 		yargs
-			.positional("address", { type: "string", describe: "HTTP port or address of a node or a dashboard, as with --http" })
+			.positional("address", {
+				type: "string",
+				describe: "HTTP port or address of a node or a dashboard, as with --http",
+			})
 			.middleware((argv) => void (argv["http"] = argv["address"] ?? argv["http"]))
 			.option("dir", {
 				type: "string",
 				coerce: parseFileArgument,
-				describe: "show the progress of gimps-node work in this folder instead; default: the current folder, if it has such work",
+				describe:
+					"show the progress of gimps-node work in this folder instead; default: the current folder, if it has such work",
 			})
 			.option("json", switchOption("print JSON, one line for each node"))
 			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C"))
@@ -53,7 +88,8 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			.example("$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder")
 			.example("$0 status lab7:8080", "show a node on another computer"),
 	handler: async ({ http: root }, argv) => {
-		// Without --dir or an address, the work in the current folder is shown if there is any, followed by any running nodes.
+		// Without --dir or an address, the work in the current folder is shown if there is any,
+		// followed by any running nodes.
 		const isFolderGuessed = argv.dir === undefined && argv["http"] === undefined && isWorkFolder(".");
 		const dir = isFolderGuessed ? "." : argv.dir;
 		if (dir !== undefined) checkFolder(dir);
@@ -67,7 +103,10 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 	},
 });
 
-/** Returns a handler for catch() that substitutes another report if no node answers. Any other error is a bug, and is rethrown. */
+/**
+ * Returns a handler for catch() that substitutes another report if no node answers. Any other error
+ * is a bug, and is rethrown.
+ */
 function ifNoAnswer(report: (message: string) => string): (error: unknown) => string {
 	return (error) => {
 		if (error instanceof CommandError) return report(error.message);
@@ -81,7 +120,10 @@ async function nodesReport(root: string, isJson: boolean, maxWidth: number): Pro
 	return statusTable(states, maxWidth) + silent.map((node) => `node ${node} does not answer\n`).join("");
 }
 
-/** Prints the report repeatedly: in place on a terminal, otherwise one after another. Keeps going if no node answers, since one may start later. */
+/**
+ * Prints the report repeatedly: in place on a terminal, otherwise one after another. Keeps going if
+ * no node answers, since one may start later.
+ */
 async function watch(render: (maxWidth: number) => Promise<string>): Promise<never> {
 	let text = "";
 	const draw = (): void => {
@@ -91,7 +133,9 @@ async function watch(render: (maxWidth: number) => Promise<string>): Promise<nev
 	const screen = canUseFullScreen() ? openScreen({ onRedraw: draw, onQuit: () => process.exit(0) }) : undefined;
 	onStopSignal(() => process.exit(0));
 	for (;;) {
-		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(ifNoAnswer((message) => `${message}\n`));
+		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(
+			ifNoAnswer((message) => `${message}\n`),
+		);
 		if (screen === undefined) process.stdout.write(text);
 		else draw();
 		await sleep(WATCH_INTERVAL_MS);
@@ -107,13 +151,19 @@ async function fetchStates(root: string): Promise<{ states: unknown[]; silent: (
 		const { id, url } = fieldsOf(node);
 		return { id: typeof id === "number" ? id : null, url: excerpt(textOf(url)) };
 	});
-	const answers = await Promise.all(nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`))));
+	const answers = await Promise.all(
+		nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`))),
+	);
 	const states = answers.filter((state) => state !== null);
-	if (states.length === 0) throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
+	if (states.length === 0)
+		throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
 	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
 }
 
-/** Returns the JSON object or list at a URL, or null if the server answers with an error status such as 404. */
+/**
+ * Returns the JSON object or list at a URL, or null if the server answers with an error status such
+ * as 404.
+ */
 async function fetchJson(url: string, isList = false): Promise<object | null> {
 	const { origin } = new URL(url);
 	const remedy = "start a cluster, or a node with --http PORT, and give its HTTP port with --http";
@@ -140,7 +190,10 @@ async function fetchJson(url: string, isList = false): Promise<object | null> {
 	throw new CommandError(`another program answers at ${origin}, not a node: ${remedy}`);
 }
 
-/** Returns a row for each node, followed by the progress of the whole search. reports: the nodes' answers, not yet validated. */
+/**
+ * Returns a row for each node, followed by the progress of the whole search. reports: the nodes'
+ * answers, not yet validated.
+ */
 function statusTable(reports: readonly unknown[], maxWidth: number): string {
 	const states = reports.map((state) => readState(state));
 	const rows = [COLUMNS, ...states.map(rowOf)].map((row) => row.map(sanitize));
@@ -155,13 +208,15 @@ function statusTable(reports: readonly unknown[], maxWidth: number): string {
 function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
 	let shown = COLUMNS.map((_, column) => column);
 	const width = (): number => shown.reduce((sum, column) => sum + widths[column]! + GAP.length, -GAP.length);
-	for (const name of OPTIONAL_COLUMNS) if (width() > maxWidth) shown = shown.filter((column) => COLUMNS[column] !== name);
+	for (const name of OPTIONAL_COLUMNS)
+		if (width() > maxWidth) shown = shown.filter((column) => COLUMNS[column] !== name);
 	return shown;
 }
 
 function rowOf(state: ShownState): string[] {
 	const { search, reported } = state;
-	const ifReported = (field: string, text: string | number | null): string => (reported.has(field) ? String(text) : UNKNOWN);
+	const ifReported = (field: string, text: string | number | null): string =>
+		reported.has(field) ? String(text) : UNKNOWN;
 	return [
 		String(state.id),
 		truncate(sanitize(state.name), MAX_NAME_WIDTH),
@@ -176,8 +231,15 @@ function rowOf(state: ShownState): string[] {
 	];
 }
 
-/** Returns three cells: the first test and the number of others, its progress, and its remaining time. */
-function testCells({ reported, search: { testing, workers }, awake }: ShownState): [test: string, done: string, toGo: string] {
+/**
+ * Returns three cells: the first test and the number of others, its progress, and its remaining
+ * time.
+ */
+function testCells({
+	reported,
+	search: { testing, workers },
+	awake,
+}: ShownState): [test: string, done: string, toGo: string] {
 	if (!reported.has("search.testing")) return [UNKNOWN, "", ""];
 	const [first, ...more] = testing;
 	if (first === undefined) return [workers === 0 || !awake ? "nothing" : "nothing now", "", ""];
@@ -187,30 +249,40 @@ function testCells({ reported, search: { testing, workers }, awake }: ShownState
 }
 
 function keysOf({ keys, standing }: ShownSearch): string {
-	// A key is trusted ("known") once enough of the results that it signed are confirmed. "(2 of 3)" is the progress of the best untrusted key ("stranger").
+	// A key is trusted ("known") once enough of the results that it signed are confirmed. "(2 of 3)"
+	// is the progress of the best untrusted key ("stranger").
 	const bestConfirmed = Math.max(0, ...standing.map(({ confirmed = 0 }) => confirmed));
 	const needed = standing.find(({ state }) => state === "stranger")?.confirmed_needed;
 	const parts = [
 		keys.known > 0 ? `${keys.known} trusted` : "",
-		keys.stranger > 0 ? `${keys.stranger} untrusted${needed === undefined ? "" : ` (${bestConfirmed} of ${needed})`}` : "",
+		keys.stranger > 0
+			? `${keys.stranger} untrusted${needed === undefined ? "" : ` (${bestConfirmed} of ${needed})`}`
+			: "",
 		keys.wrong > 0 ? `${keys.wrong} rejected` : "",
 		keys.forked > 0 ? `${keys.forked} forked` : "",
 	];
 	return parts.filter((part) => part !== "").join(", ") || "none";
 }
 
-/** Lists the long tests for which the table has no room, and the exponents that other machines have reserved. */
+/**
+ * Lists the long tests for which the table has no room, and the exponents that other machines have
+ * reserved.
+ */
 function testLines(states: readonly ShownState[]): string[] {
 	const running = states.flatMap((state) => {
 		const tests = longTests(state).slice(0, state.search.workers);
 		return tests.length < 2
 			? []
-			: tests.map((test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on node ${state.id}`);
+			: tests.map(
+					(test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on node ${state.id}`,
+				);
 	});
 	const reporter = bestInformed(states);
-	const reserved = (reporter === undefined ? [] : otherReservations(reporter, states)).map(({ exponent, done, holder, last_seen: at }) => {
-		return `M${exponent} ${formatShare(done)}, by ${holder}, last seen ${duration(Math.max(0, Date.now() / 1_000 - at))} ago`;
-	});
+	const reserved = (reporter === undefined ? [] : otherReservations(reporter, states)).map(
+		({ exponent, done, holder, last_seen: at }) => {
+			return `M${exponent} ${formatShare(done)}, by ${holder}, last seen ${duration(Math.max(0, Date.now() / 1_000 - at))} ago`;
+		},
+	);
 	const titled = (title: string, lines: readonly string[]): string[] =>
 		lines.map((line, index) => sanitize(pad(index === 0 ? title : "", 9) + line));
 	return [...titled("tests", running), ...titled("reserved", reserved)];
@@ -222,10 +294,15 @@ function bestInformed(states: readonly ShownState[]): ShownState | undefined {
 	return inSharedSearch.toSorted((a, b) => b.search.records - a.search.records)[0];
 }
 
-/** If the table has a single node, returns a line for each of its links (`ways`), which says how the peer is reached. */
+/**
+ * If the table has a single node, returns a line for each of its links (`ways`), which says how the
+ * peer is reached.
+ */
 function linkLines([state, ...others]: readonly ShownState[]): string[] {
 	if (state === undefined || others.length > 0 || state.ways.size === 0) return [];
-	const shown = [...state.ways].map(([peer, { text, key }]) => `         ${peer}: ${text}${key === "" ? "" : `, key ${key}`}`);
+	const shown = [...state.ways].map(
+		([peer, { text, key }]) => `         ${peer}: ${text}${key === "" ? "" : `, key ${key}`}`,
+	);
 	return ["links", ...shown].map(sanitize);
 }
 

@@ -1,4 +1,5 @@
-// The command torture: a stress test that checks whether this machine computes reliably. Prints a report on stdout and progress on stderr, and stores nothing.
+// The command torture: a stress test that checks whether this machine computes reliably. Prints a
+// report on stdout and progress on stderr, and stores nothing.
 import { availableParallelism } from "node:os";
 import { SHARED_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
@@ -12,7 +13,11 @@ import { duration, plural } from "./terminal/format.ts";
 const PROGRESS_INTERVAL_MS = 30_000;
 
 const TORTURE_OPTIONS = optionGroup("Torture:", {
-	minutes: { help: "how many minutes to run", fallback: "60", read: decimal(Number.MIN_VALUE, 100_000, "a number of minutes above 0") },
+	minutes: {
+		help: "how many minutes to run",
+		fallback: "60",
+		read: decimal(Number.MIN_VALUE, 100_000, "a number of minutes above 0"),
+	},
 	workers: { help: "number of compute processes", fallback: String(availableParallelism()), read: workerCount(1) },
 	nice: SHARED_OPTIONS.nice,
 });
@@ -37,9 +42,11 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 		// The report is printed even if the run fails or is interrupted.
 		let failure: string | undefined;
 		await untilInterrupted(async (signal) => {
-			await torture({ workers, seconds: minutes * 60, nice, signal }, (row) => totals.add(row)).catch((error: Error) => {
-				failure = error.message;
-			});
+			await torture({ workers, seconds: minutes * 60, nice, signal }, (row) => totals.add(row)).catch(
+				(error: Error) => {
+					failure = error.message;
+				},
+			);
 			signal.throwIfAborted();
 		}).finally(() => clearInterval(progress));
 		const seconds = (performance.now() - started) / 1000;
@@ -60,7 +67,10 @@ interface Total {
 	errors: number;
 }
 
-/** Adds up the measurements as they arrive, overall and for each squaring kernel. A long run has too many to store. */
+/**
+ * Adds up the measurements as they arrive, overall and for each squaring kernel. A long run has too
+ * many to store.
+ */
 export class TortureTotals {
 	readonly all = emptyTotal();
 	readonly kernels = new Map<string, Total>();

@@ -1,23 +1,30 @@
-// Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The engine saves its state when the user presses Ctrl-C.
-// Unless the task is read-only, the data folder is locked while the engine runs, so that two processes never use the same save file.
+// Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The
+// engine saves its state when the user presses Ctrl-C. Unless the task is read-only, the data
+// folder is locked while the engine runs, so that two processes never use the same save file.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
 import { StorageError } from "../storage/types.ts";
 
-const SLOW_SAVE_MESSAGE = "saving, which can take minutes on a busy machine; press Ctrl-C again to exit without waiting";
+const SLOW_SAVE_MESSAGE =
+	"saving, which can take minutes on a busy machine; press Ctrl-C again to exit without waiting";
 
 export interface TaskOptions extends Omit<EngineOptions, "workers"> {
 	readonly workers?: number;
 	readonly dataDir: string;
-	/** The option that chooses the folder, for the error message if it is locked. Default: --data-dir. */
+	/**
+	 * The option that chooses the folder, for the error message if it is locked. Default: --data-dir.
+	 */
 	readonly folderOption?: string;
 	/** Set for tasks without save files. */
 	readonly isReadOnly?: true;
 }
 
-/** Returns undefined if the user interrupted the task. Rejects with EngineError if the engine cannot do it. */
+/**
+ * Returns undefined if the user interrupted the task. Rejects with EngineError if the engine cannot
+ * do it.
+ */
 export async function withEngine<T>(
 	options: TaskOptions,
 	task: (engine: Engine, signal: AbortSignal) => Promise<T>,

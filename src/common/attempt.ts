@@ -1,4 +1,5 @@
-// For operations whose failure is expected and harmless, such as reading an optional file or parsing text from outside.
+// For operations whose failure is expected and harmless, such as reading an optional file or
+// parsing text from outside.
 
 export function attempt<T>(run: () => T, fallback: T): T {
 	try {

@@ -1,8 +1,12 @@
-// Protocol violations and their penalties. A bad message costs the peer that sent it penalty points (protocol/links/links.ts). A false signed statement costs
-// the key that signed it its trust (search/shared/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work and never doing it, has no
-// penalty: the message is dropped, or the reservation expires.
+// Protocol violations and their penalties. A bad message costs the peer that sent it penalty points
+// (protocol/links/links.ts). A false signed statement costs the key that signed it its trust
+// (search/shared/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work
+// and never doing it, has no penalty: the message is dropped, or the reservation expires.
 
-/** The penalty points for each violation, with the reason. At 100 points (BAN_POINTS) the link is closed, and usually the host is banned. */
+/**
+ * The penalty points for each violation, with the reason. At 100 points (BAN_POINTS) the link is
+ * closed, and usually the host is banned.
+ */
 export const HOST_PENALTIES = {
 	"line-too-long": 50, // No correct program sends a line this long.
 	"invalid-utf8": 50, // JSON is always valid UTF-8.
@@ -19,7 +23,10 @@ export const HOST_PENALTIES = {
 	"relayed-false-claim": 0, // The peer only forwarded the claim, and need not test it.
 } as const;
 
-/** The violations of a key: false statements that it signed. The key is rejected. The peer that forwarded the statement is not penalised. */
+/**
+ * The violations of a key: false statements that it signed. The key is rejected. The peer that
+ * forwarded the statement is not penalised.
+ */
 export type KeyFault =
 	| "false-factor" // A single division disproves it.
 	| "false-residue" // The result of a test contradicts a factor, or a result that this node has confirmed itself.

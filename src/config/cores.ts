@@ -18,5 +18,7 @@ export function checkCores({
 	readonly threads: number;
 }): void {
 	if (cores !== null && (workers !== 1 || threads !== 1))
-		throw new UsageError(`--cores chooses ${workers === 1 ? "--threads" : "--workers"} itself: give only one of the two`);
+		throw new UsageError(
+			`--cores chooses ${workers === 1 ? "--threads" : "--workers"} itself: give only one of the two`,
+		);
 }

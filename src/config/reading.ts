@@ -1,5 +1,7 @@
-// Reads the options of a command, as described by a table such as those in options.ts. Each option is taken from the first source that has it: the command
-// line, the environment, the config file, or the table's default. A bad value causes a UsageError that says what is wrong and what to give instead.
+// Reads the options of a command, as described by a table such as those in options.ts. Each option
+// is taken from the first source that has it: the command line, the environment, the config file,
+// or the table's default. A bad value causes a UsageError that says what is wrong and what to give
+// instead.
 import { excerpt } from "../common/printable-name.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import * as parse from "./values.ts";
@@ -35,7 +37,9 @@ export function flagOption(help: string) {
 	return { help, fallback: "false", isFlag: true, read: parse.flag } as const;
 }
 
-/** The values of all options in a table. An option without a default is null if it was not given. */
+/**
+ * The values of all options in a table. An option without a default is null if it was not given.
+ */
 export type Config<Table extends Options> = {
 	readonly [Name in keyof Table]: Table[Name] extends { readonly fallback: string }
 		? ReturnType<Table[Name]["read"]>
@@ -54,8 +58,15 @@ type CommandLine = Readonly<Record<string, unknown>>;
 type OptionText = Readonly<Record<"source" | "text", string>>;
 
 /** Finds the text of each option, without parsing it. */
-export function gatherOptions(table: Options, commandLine: CommandLine, environment: NodeJS.ProcessEnv): Map<string, OptionText> {
-	const fromFile = "config" in table ? readConfigFile(table, toText(commandLine["config"]) ?? fromEnvironment(environment, "config")) : {};
+export function gatherOptions(
+	table: Options,
+	commandLine: CommandLine,
+	environment: NodeJS.ProcessEnv,
+): Map<string, OptionText> {
+	const fromFile =
+		"config" in table
+			? readConfigFile(table, toText(commandLine["config"]) ?? fromEnvironment(environment, "config"))
+			: {};
 	const gathered = new Map<string, OptionText>();
 	for (const [name, option] of Object.entries(table)) {
 		const sources = [
@@ -70,13 +81,18 @@ export function gatherOptions(table: Options, commandLine: CommandLine, environm
 	return gathered;
 }
 
-export function readConfig<Table extends Options>(table: Table, commandLine: CommandLine, environment: NodeJS.ProcessEnv): Config<Table> {
+export function readConfig<Table extends Options>(
+	table: Table,
+	commandLine: CommandLine,
+	environment: NodeJS.ProcessEnv,
+): Config<Table> {
 	const gathered = gatherOptions(table, commandLine, environment);
 	const values: Record<string, unknown> = {};
 	for (const [name, option] of Object.entries(table)) {
 		const found = gathered.get(name);
 		values[name] = found === undefined ? null : parseOption(option.read, found);
-		// The values of a repeated option are joined with commas. That suits a list, but would silently change a name or a path.
+		// The values of a repeated option are joined with commas. That suits a list, but would silently
+		// change a name or a path.
 		if (Array.isArray(commandLine[name]) && typeof values[name] === "string")
 			throw new UsageError(`--${name} is given more than once: remove all but one`);
 	}
@@ -87,7 +103,9 @@ export function parseOption<T>(read: (text: string) => T, { source, text }: Opti
 	try {
 		return read(text);
 	} catch (error) {
-		throw new UsageError(`${source}: ${error instanceof Error ? error.message : String(error)}, not "${excerpt(text)}"`);
+		throw new UsageError(
+			`${source}: ${error instanceof Error ? error.message : String(error)}, not "${excerpt(text)}"`,
+		);
 	}
 }
 
@@ -115,17 +133,23 @@ function readConfigFile(table: Options, pathText: string | undefined): Record<st
 		const hint = suggestion === undefined ? "" : ` (did you mean "${suggestion}"?)`;
 		throw new UsageError(`--config: ${path} holds "${excerpt(unknown)}", which is not an option here${hint}`);
 	}
-	const isNested = (option: unknown): boolean => [option].flat().some((item) => typeof item === "object" && item !== null);
+	const isNested = (option: unknown): boolean =>
+		[option].flat().some((item) => typeof item === "object" && item !== null);
 	const [nested] = Object.entries(value).find(([, option]) => isNested(option)) ?? [];
 	if (nested !== undefined)
-		throw new UsageError(`--config: "${nested}" in ${path} must be a text, a number, true, false, or a plain list of these`);
+		throw new UsageError(
+			`--config: "${nested}" in ${path} must be a text, a number, true, false, or a plain list of these`,
+		);
 	// Programs that generate config files often write null for options that are not set.
 	const entries = Object.entries(value).filter(([, option]) => option !== null);
 	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option) ?? ""]));
 }
 
 const PREFIX = environmentName("");
-/** The variables that Kubernetes and Docker set for a service called gimps-node, such as GIMPS_NODE_SERVICE_HOST and GIMPS_NODE_PORT_5001_TCP_ADDR. */
+/**
+ * The variables that Kubernetes and Docker set for a service called gimps-node, such as
+ * GIMPS_NODE_SERVICE_HOST and GIMPS_NODE_PORT_5001_TCP_ADDR.
+ */
 const SERVICE_VARIABLE = /(^|_)(SERVICE_(HOST|PORT)(_\w+)?|PORT_\d+_(TCP|UDP|SCTP)(_\w+)?)$/;
 /** Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, which does not mean --port. */
 const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
@@ -139,14 +163,19 @@ function fromEnvironment(environment: NodeJS.ProcessEnv, option: string): string
 	return text === undefined || SERVICE_ADDRESS.test(text) ? undefined : parse.withoutQuotes(text);
 }
 
-/** Returns the GIMPS_NODE_ variables that are not options, such as those that Kubernetes sets. Throws UsageError if one looks like a misspelt option. */
+/**
+ * Returns the GIMPS_NODE_ variables that are not options, such as those that Kubernetes sets.
+ * Throws UsageError if one looks like a misspelt option.
+ */
 export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): string[] {
 	const variables = new Set(optionNames.map(environmentName));
 	return Object.entries(environment).flatMap(([name, text = ""]) => {
 		if (!name.startsWith(PREFIX)) return [];
 		if (variables.has(name)) return SERVICE_ADDRESS.test(text) ? name : [];
 		const rest = name.slice(PREFIX.length);
-		const suggestion = SERVICE_VARIABLE.test(rest) ? undefined : closestMatch(rest.toLowerCase().replaceAll("_", "-"), optionNames);
+		const suggestion = SERVICE_VARIABLE.test(rest)
+			? undefined
+			: closestMatch(rest.toLowerCase().replaceAll("_", "-"), optionNames);
 		if (suggestion === undefined) return name;
 		throw new UsageError(`${name} in the environment is not an option (did you mean ${environmentName(suggestion)}?)`);
 	});
@@ -156,7 +185,10 @@ export function toKebabCase(name: string): string {
 	return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** Returns the candidate that needs the fewest edits, allowing one for every three letters. Failing that, returns one that starts with the word. */
+/**
+ * Returns the candidate that needs the fewest edits, allowing one for every three letters. Failing
+ * that, returns one that starts with the word.
+ */
 export function closestMatch(word: string, candidates: readonly string[]): string | undefined {
 	for (let edits = 0; edits <= word.length / 3; edits++) {
 		const match = candidates.find((candidate) => isWithinEditDistance(edits, word, candidate));
@@ -165,12 +197,16 @@ export function closestMatch(word: string, candidates: readonly string[]): strin
 	return candidates.find((candidate) => candidate.startsWith(word));
 }
 
-/** Whether the Damerau-Levenshtein distance is at most `edits`. An edit deletes, inserts or changes a letter, or swaps two neighbours. */
+/**
+ * Whether the Damerau-Levenshtein distance is at most `edits`. An edit deletes, inserts or changes
+ * a letter, or swaps two neighbours.
+ */
 function isWithinEditDistance(edits: number, a: string, b: string): boolean {
 	if (a === b) return true;
 	if (a[0] === b[0]) return isWithinEditDistance(edits, a.slice(1), b.slice(1));
 	if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
-	const matchesAfter = (skipA: number, skipB: number): boolean => isWithinEditDistance(edits - 1, a.slice(skipA), b.slice(skipB));
+	const matchesAfter = (skipA: number, skipB: number): boolean =>
+		isWithinEditDistance(edits - 1, a.slice(skipA), b.slice(skipB));
 	const isSwapped = a[0] === b[1] && a[1] === b[0];
 	return matchesAfter(1, 0) || matchesAfter(0, 1) || matchesAfter(1, 1) || (isSwapped && matchesAfter(2, 2));
 }

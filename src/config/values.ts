@@ -1,5 +1,7 @@
-// Parsers for the values of options, which the option tables refer to. A parser takes a text and returns the value. For a bad text it throws an Error
-// such as "must be a number from 0 to 1", to which reading.ts adds the name of the option. Functions such as integer(min, max) create a parser.
+// Parsers for the values of options, which the option tables refer to. A parser takes a text and
+// returns the value. For a bad text it throws an Error such as "must be a number from 0 to 1", to
+// which reading.ts adds the name of the option. Functions such as integer(min, max) create a
+// parser.
 import { existsSync } from "node:fs";
 import { availableParallelism, homedir } from "node:os";
 import { formatAddress, parseAddress, parseHost } from "../common/address.ts";
@@ -55,18 +57,26 @@ export function oneOf<T extends string>(values: readonly T[]): (text: string) =>
 /** The ways to write the home folder that a shell or cmd.exe would expand. */
 const HOME_PREFIX = /^(~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[/\\])/;
 
-/** Parses a path. Quotes are removed and the home folder is expanded here, because no shell does that for config files, services, or --dir=~/x. */
+/**
+ * Parses a path. Quotes are removed and the home folder is expanded here, because no shell does
+ * that for config files, services, or --dir=~/x.
+ */
 export function path(text: string): string {
 	const unquoted = withoutQuotes(text);
 	// Earlier releases created a folder literally called ~, and its data must still be found.
 	if (existsSync(unquoted)) return unquoted;
-	if (/^~[^/\\]/.test(unquoted)) throw new Error("must begin with / or ~/, as only a shell knows the home folders of other users");
+	if (/^~[^/\\]/.test(unquoted))
+		throw new Error("must begin with / or ~/, as only a shell knows the home folders of other users");
 	return unquoted.replace(HOME_PREFIX, () => homedir());
 }
 
-/** Removes quotes around the whole text. Docker's --env-file and cmd.exe, unlike a shell, make them part of the value. */
+/**
+ * Removes quotes around the whole text. Docker's --env-file and cmd.exe, unlike a shell, make them
+ * part of the value.
+ */
 export function withoutQuotes(text: string): string {
-	// Earlier releases created folders with the quotes in their names, and their data must still be found.
+	// Earlier releases created folders with the quotes in their names, and their data must still be
+	// found.
 	return existsSync(text) ? text : text.replace(/^(["'])(.*)\1$/s, "$2");
 }
 
@@ -83,18 +93,27 @@ export function address(text: string): string {
 	return formatAddress(parsed);
 }
 
-/** Suggests a correction for a host without a port, an IPv6 address without brackets, a name with non-ASCII letters, or a URL. */
+/**
+ * Suggests a correction for a host without a port, an IPv6 address without brackets, a name with
+ * non-ASCII letters, or a URL.
+ */
 function suggestAddress(text: string): string | undefined {
 	const bare = text.replace(/^\w+:\/\//, "").replace(/\/.*$/, "");
-	// A number with fewer than four digits is more likely the last group of an IPv6 address than a port.
+	// A number with fewer than four digits is more likely the last group of an IPv6 address than a
+	// port.
 	const [, host = bare, portText = "PORT"] = /^(.*):(\d{4,5})$/.exec(bare) ?? [];
 	const isIpv6 = host.includes(":") && parseHost(host) !== undefined;
 	const corrected = isIpv6 ? `[${host}]:${portText}` : `${asciiName(host) ?? host}:${portText}`;
 	const looksLikeAddress = /[:./\P{ASCII}]/u.test(text);
-	return looksLikeAddress && corrected !== text && parseAddress(corrected.replace("PORT", "1")) !== undefined ? corrected : undefined;
+	return looksLikeAddress && corrected !== text && parseAddress(corrected.replace("PORT", "1")) !== undefined
+		? corrected
+		: undefined;
 }
 
-/** Converts a name with non-ASCII letters to Punycode, as DNS requires. Returns undefined for other names. */
+/**
+ * Converts a name with non-ASCII letters to Punycode, as DNS requires. Returns undefined for other
+ * names.
+ */
 function asciiName(name: string): string | undefined {
 	return /\P{ASCII}/u.test(name) ? URL.parse(`http://${name}/`)?.hostname : undefined;
 }
@@ -109,7 +128,10 @@ export function hostName(text: string): string {
 	return host;
 }
 
-/** Parses the HTTP address of a node: PORT on this machine, HOST:PORT, or a URL. Returns a URL without a slash at the end. */
+/**
+ * Parses the HTTP address of a node: PORT on this machine, HOST:PORT, or a URL. Returns a URL
+ * without a slash at the end.
+ */
 export function httpRoot(text: string): string {
 	const parsed = parseAddress(text);
 	const url = URL.parse(parsed === undefined ? text : `http://${formatAddress(parsed)}`);
@@ -118,10 +140,14 @@ export function httpRoot(text: string): string {
 	throw new Error(`must be ${suggestion ?? "PORT, HOST:PORT or http://HOST:PORT"}`);
 }
 
-/** Parses the URL of a page. Returns it with a slash at the end, so that the page's relative links work. */
+/**
+ * Parses the URL of a page. Returns it with a slash at the end, so that the page's relative links
+ * work.
+ */
 export function pageUrl(text: string): string {
 	const url = URL.parse(text);
-	if (url === null || !/^https?:$/.test(url.protocol)) throw new Error("must be a URL such as http://NAME:8090 or https://NAME");
+	if (url === null || !/^https?:$/.test(url.protocol))
+		throw new Error("must be a URL such as http://NAME:8090 or https://NAME");
 	return `${url.origin}${url.pathname.replace(/\/*$/, "/")}`;
 }
 
@@ -129,7 +155,10 @@ export function httpRoots(text: string): string[] {
 	return list(text).map(httpRoot);
 }
 
-/** Parses the name of a network to join. Values such as "true" are refused, because they mean that the user mistook --join for a flag. */
+/**
+ * Parses the name of a network to join. Values such as "true" are refused, because they mean that
+ * the user mistook --join for a flag.
+ */
 export function networkName(text: string): string {
 	if (!/^[\p{L}\p{N}][\p{L}\p{N} ._-]{0,63}$/u.test(text) || /^(true|false|yes|no)$/.test(text))
 		throw new Error("must be the name of a network: up to 64 letters, digits, spaces, dots, _ and -");
@@ -153,18 +182,26 @@ export function networkKey(file: string): NetworkKey {
 	return key;
 }
 
-/** Reads a text file in an encoding that editors commonly use: UTF-8 or UTF-16, with or without a byte-order mark, or else Windows-1252. */
+/**
+ * Reads a text file in an encoding that editors commonly use: UTF-8 or UTF-16, with or without a
+ * byte-order mark, or else Windows-1252.
+ */
 export function readTextFile(file: string): string {
 	const bytes = readLimitedSync(file, MAX_FILE_MIB);
 	try {
 		return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
 	} catch {
-		process.stderr.write(`${file} is not in UTF-8, so it is read as Windows-1252: save it as UTF-8 if a name comes out garbled\n`);
+		process.stderr.write(
+			`${file} is not in UTF-8, so it is read as Windows-1252: save it as UTF-8 if a name comes out garbled\n`,
+		);
 		return new TextDecoder("windows-1252").decode(bytes);
 	}
 }
 
-/** Accepts 0, n, no, off, false and the empty string as false, as early releases did, but only "true" as true: a mistyped value never turns anything on. */
+/**
+ * Accepts 0, n, no, off, false and the empty string as false, as early releases did, but only
+ * "true" as true: a mistyped value never turns anything on.
+ */
 export function flag(text: string): boolean {
 	if (/^(|0|n|no|off|false)$/i.test(text)) return false;
 	if (!/^true$/i.test(text)) throw new Error("must be true or false");

@@ -5,7 +5,9 @@ import { isIPv4, isIPv6 } from "node:net";
 import { isLoopback, isName, parseAddress } from "../common/address.ts";
 import type { NodeConfig } from "../config/options.ts";
 
-/** Returns a sentence for each mistake, with its remedy. bound: the address of the node's TCP port. */
+/**
+ * Returns a sentence for each mistake, with its remedy. bound: the address of the node's TCP port.
+ */
 export async function addressWarnings(
 	config: Pick<NodeConfig, "host" | "advertise" | "http" | "http-host">,
 	bound: string,

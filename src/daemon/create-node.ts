@@ -1,9 +1,11 @@
-// The composition root: createNode() builds the components of a daemon and wires them together. daemon.ts calls it, and starts and stops the result.
-// At the centre is the core, a state machine without I/O that contains the protocol and the search. Data flows in a circle:
+// The composition root: createNode() builds the components of a daemon and wires them together.
+// daemon.ts calls it, and starts and stops the result. At the centre is the core, a state machine
+// without I/O that contains the protocol and the search. Data flows in a circle:
 //
 //   transport, engine, database, ...  --feed(input)-->  driver  -->  core  --outputs-->  driver  -->  transport, engine, database, ...
 //
-// The driver also shows each output to the recorder, which turns it into log lines and into what the HTTP API reports.
+// The driver also shows each output to the recorder, which turns it into log lines and into what
+// the HTTP API reports.
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { DhtPackage } from "hyperdht";
@@ -37,7 +39,10 @@ import { SharedChecks } from "./shared-checks.ts";
 import { clockLagMs, SystemClock, unixSeconds } from "./system-clock.ts";
 import { createVerifier } from "./verifier.ts";
 
-/** Keeps a worker busy: it tests up to eight small exponents at a time, and the next ones should already be waiting. */
+/**
+ * Keeps a worker busy: it tests up to eight small exponents at a time, and the next ones should
+ * already be waiting.
+ */
 const QUEUED_TESTS_PER_WORKER = 20;
 
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */
@@ -45,10 +50,16 @@ export interface Resources {
 	readonly log: Logger;
 	readonly database: NodeDatabase;
 	readonly identity: Identity;
-	/** Two pools of compute processes, so that checking peers' primes and proofs need not wait for the long tests of our own search. */
+	/**
+	 * Two pools of compute processes, so that checking peers' primes and proofs need not wait for the
+	 * long tests of our own search.
+	 */
 	readonly searchEngine: Engine;
 	readonly checkEngine: Engine;
-	/** The library for the distributed hash table (DHT) in which nodes find each other over the internet; null without --join. */
+	/**
+	 * The library for the distributed hash table (DHT) in which nodes find each other over the
+	 * internet; null without --join.
+	 */
 	readonly dht: DhtPackage | null;
 	/** The user's own function for answering messages (--respond). */
 	readonly respond: Respond | undefined;
@@ -65,10 +76,12 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	const logFailure = (name: LogName, facts: object): void => {
 		if (!isStopping()) recorder.write(name, facts);
 	};
-	// Callbacks like this one may name components that are created further down, since those are not needed before createNode() has returned.
+	// Callbacks like this one may name components that are created further down, since those are not
+	// needed before createNode() has returned.
 	const feed = (input: Input): void => driver.feed(input);
 
-	// The core gets randomness, cryptography, arithmetic and time estimates as synchronous functions, which a simulation can replace.
+	// The core gets randomness, cryptography, arithmetic and time estimates as synchronous functions,
+	// which a simulation can replace.
 	const core = createCore(coreOptions(config, id, identity), {
 		random: Math.random,
 		challenge: () => randomBytes(32).toString("base64url"),
@@ -85,7 +98,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		...(respond && { respond: withReloading(respond, config.respond!, recorder, isStopping) }),
 	});
 
-	// Network: the transport owns the connections. Most events on a connection ("link") become inputs of the core.
+	// Network: the transport owns the connections. Most events on a connection ("link") become inputs
+	// of the core.
 	const limits = {
 		linkLimit: config["max-links"],
 		remoteRooms: config["remote-room"],
@@ -100,9 +114,14 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			dialFailed: (address, reason) => feed({ type: "dial-failed", address, reason }),
 			line: (link, line) => {
 				const received = parseMessage(line);
-				// An invalid line is a protocol violation ("fault"). The hint helps people who write their own node to find their mistake.
+				// An invalid line is a protocol violation ("fault"). The hint helps people who write their
+				// own node to find their mistake.
 				if (received.kind === "fault")
-					feed({ type: "received", link, received: { ...received, fault: { ...received.fault, hint: mistakeIn(line) } } });
+					feed({
+						type: "received",
+						link,
+						received: { ...received, fault: { ...received.fault, hint: mistakeIn(line) } },
+					});
 				else if (conditioner.admits(received)) feed({ type: "received", link, received });
 			},
 			fault: (link, code) => feed({ type: "received", link, received: { kind: "fault", fault: { code } } }),
@@ -115,7 +134,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			visitorRefused: (connection, reason) => recorder.onVisitorRefused(connection, reason),
 		},
 	);
-	// Messages pass through the conditioner, with which the user of a local cluster can delay them or cut a link. Normally it just passes them on.
+	// Messages pass through the conditioner, with which the user of a local cluster can delay them or
+	// cut a link. Normally it just passes them on.
 	const conditioner = new LinkConditioner({
 		send: (to, message) => {
 			const links = to.map(({ link }) => link);
@@ -127,7 +147,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		wake: () => feed({ type: "timer" }),
 	});
 
-	// Computation: `lists` are imported results of the GIMPS project, `proofs` the files that prove long tests, and `tests` runs the primality tests.
+	// Computation: `lists` are imported results of the GIMPS project, `proofs` the files that prove
+	// long tests, and `tests` runs the primality tests.
 	const lists = new KnownLists({
 		config,
 		key: identity.publicKey,
@@ -157,12 +178,14 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		// Logs whether the number that our test ended with (its residue) matches the one in the lists.
 		onResidue: (exponent, outcome) => {
 			const agrees = lists.agreesWith(exponent, outcome);
-			if (agrees !== null) recorder.write(agrees ? "residue-confirmed" : "residue-contradicted", { exponent, res64: outcome.res64 });
+			if (agrees !== null)
+				recorder.write(agrees ? "residue-confirmed" : "residue-contradicted", { exponent, res64: outcome.res64 });
 		},
 		onFailure: (name, error) => logFailure(name, { err: error }),
 	});
 
-	// Storage. Peers may ask for a damaged batch of results again and again, so an error that equals the previous one is not logged.
+	// Storage. Peers may ask for a damaged batch of results again and again, so an error that equals
+	// the previous one is not logged.
 	let lastReadError = "";
 	const readBatches = async (requestId: number, wants: readonly Want[]): Promise<void> => {
 		const result = await database.batches(wants).catch(({ message }: Error) => {
@@ -187,7 +210,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),
 		},
 		storage: {
-			write: (records, durable, onStored) => void database.write(records, { durable }).then(() => onStored(null), onStored),
+			write: (records, durable, onStored) =>
+				void database.write(records, { durable }).then(() => onStored(null), onStored),
 			"read-batches": (output) => void readBatches(output.id, output.wants),
 		},
 		signatures: createVerifier(feed),
@@ -205,7 +229,21 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	});
 	const engines = [searchEngine, checkEngine];
 	const workDone = () => ({ tests: tests.testsDone, squarings: searchEngine.squarings() + checkEngine.squarings() });
-	return { core, driver, clock, transport, conditioner, engines, tests, proofs, sharedChecks, database, lists, recorder, workDone };
+	return {
+		core,
+		driver,
+		clock,
+		transport,
+		conditioner,
+		engines,
+		tests,
+		proofs,
+		sharedChecks,
+		database,
+		lists,
+		recorder,
+		workDone,
+	};
 }
 
 /** The folder for this node's own files, such as its key and its database. */
@@ -213,16 +251,22 @@ export function nodeFolder(config: NodeConfig): string {
 	return join(config["data-dir"], `node-${config.id ?? config.port}`);
 }
 
-export function coreOptions(config: NodeConfig, id: number, { publicKey: key }: Pick<Identity, "publicKey">): CoreOptions {
+export function coreOptions(
+	config: NodeConfig,
+	id: number,
+	{ publicKey: key }: Pick<Identity, "publicKey">,
+): CoreOptions {
 	const { host, port, workers, from, to, "double-check": doubleCheck } = config;
 	return {
 		id,
 		peers: config.peers,
-		// On one machine, peers assume that a node's id is its port. A node for which that is false has to advertise its address.
+		// On one machine, peers assume that a node's id is its port. A node for which that is false has
+		// to advertise its address.
 		advertise: config.advertise ?? (id !== port && isLoopback(host) ? formatAddress({ host, port }) : null),
 		timing: {
 			...TIMING,
-			// A node pauses after each prime so that users can follow. A run that exits at the end of its search range needs no pauses.
+			// A node pauses after each prime so that users can follow. A run that exits at the end of its
+			// search range needs no pauses.
 			generateEveryMs: config["generate-every"] ?? (config["exit-when-done"] ? 0 : TIMING.generateEveryMs),
 			pingEveryMs: config["ping-every"],
 			evictEveryMs: config["evict-every"],
@@ -238,12 +282,20 @@ export function coreOptions(config: NodeConfig, id: number, { publicKey: key }: 
 	};
 }
 
-/** The options for finding peers over the internet, in the DHT ("table"). Undefined without --join. */
-function swarmOptions(config: NodeConfig, resources: Resources, recorder: EventRecorder, feed: Driver["feed"]): SwarmOptions | undefined {
+/**
+ * The options for finding peers over the internet, in the DHT ("table"). Undefined without --join.
+ */
+function swarmOptions(
+	config: NodeConfig,
+	resources: Resources,
+	recorder: EventRecorder,
+	feed: Driver["feed"],
+): SwarmOptions | undefined {
 	const { join: name, quiet } = config;
 	if (name === null || resources.dht === null) return undefined;
 	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
-	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered connections.
+	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered
+	// connections.
 	const isRelay = config.relay ?? (isPublicNetwork && !quiet);
 	const hint = "nodes find each other only with the same --join name and the same network key (--network-key)";
 	return {

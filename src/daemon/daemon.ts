@@ -1,5 +1,6 @@
-// The life cycle of a node, as `gimps-node run` starts it: open the database, the key and the compute engines, listen, join the network, do periodic
-// maintenance, and shut down in the right order. create-node.ts builds and connects the components in between.
+// The life cycle of a node, as `gimps-node run` starts it: open the database, the key and the
+// compute engines, listen, join the network, do periodic maintenance, and shut down in the right
+// order. create-node.ts builds and connects the components in between.
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { isLoopback } from "../common/address.ts";
@@ -26,10 +27,16 @@ import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "./shared-checks.ts";
 
-/** How often running tests are saved, and so how much work a power cut costs. The engine saves large tests less often. */
+/**
+ * How often running tests are saved, and so how much work a power cut costs. The engine saves large
+ * tests less often.
+ */
 const SAVE_INTERVAL_SECONDS = 25;
 const MAINTENANCE_INTERVAL_MS = 60_000;
-/** The search must stay finished for this long before we report it, because a last result of another node may still be on its way. */
+/**
+ * The search must stay finished for this long before we report it, because a last result of another
+ * node may still be on its way.
+ */
 const DONE_DELAY_MS = 250;
 const POLL_INTERVAL_MS = 100;
 
@@ -37,14 +44,18 @@ type Dependencies = Omit<DaemonLog, "end"> & { readonly respond?: Respond | unde
 
 export type Daemon = Awaited<ReturnType<typeof startNode>>;
 
-/** Resolves once the node listens and has loaded its stored results. Rejects if it cannot listen, or cannot use its data folder. */
+/**
+ * Resolves once the node listens and has loaded its stored results. Rejects if it cannot listen, or
+ * cannot use its data folder.
+ */
 export async function startDaemon(given: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
 	const { log, respond } = dependencies;
 	const dht = given.join === null ? null : await loadDht();
 	const folder = nodeFolder(given);
 	const onLog = (line: string): void => log.warn({ engine: line }, LOG_LINES.engine.text);
 	const onReport = (line: string): void => log.warn({ ledger: line }, LOG_LINES.ledger.text);
-	// A node with --throttle shares its machine with other work, so it saves the memory of a database thread.
+	// A node with --throttle shares its machine with other work, so it saves the memory of a database
+	// thread.
 	const database = await openNodeDatabase({ folder, onReport, hasThread: given.throttle === 100 });
 	try {
 		const identity = openIdentity({ folder, whyRetired: (key) => whyRetired(database.restored, key), onReport });
@@ -54,8 +65,16 @@ export async function startDaemon(given: NodeConfig, dependencies: Dependencies)
 		const onReady = (report: object): void => log.debug(report, LOG_LINES.kernels.text);
 		const saves = { dataDir: folder, saveEverySeconds: SAVE_INTERVAL_SECONDS };
 		const searchEngine = await createEngine({ ...limits, ...saves, keepsTrying: true, onLog, onReady });
-		// Two workers, so that a peer's claim of a prime need not wait for the check of a proof. They exit soon when idle, because claims are rare.
-		const checkEngine = await createEngine({ workers: 2, threads: 1, nice, idleSeconds: 2, dataDir: join(folder, "claims"), onLog });
+		// Two workers, so that a peer's claim of a prime need not wait for the check of a proof. They
+		// exit soon when idle, because claims are rare.
+		const checkEngine = await createEngine({
+			workers: 2,
+			threads: 1,
+			nice,
+			idleSeconds: 2,
+			dataDir: join(folder, "claims"),
+			onLog,
+		});
 		return await startNode(config, dependencies, { log, database, identity, searchEngine, checkEngine, dht, respond });
 	} catch (error) {
 		await database.close();
@@ -98,10 +117,12 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
 	recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
 	const hint = "everybody who can reach this port can join; use --network-key to prevent that";
-	if (!isLoopback(address.host) && config["network-key"] === null) recorder.write("open-to-all", { host: address.host, hint });
+	if (!isLoopback(address.host) && config["network-key"] === null)
+		recorder.write("open-to-all", { host: address.host, hint });
 	for (const warning of await addressWarnings(config, address.host)) recorder.write("not-reachable", { hint: warning });
 
-	// Join the network right away. A shared search begins with the input "loaded", after the stored results and any imported GIMPS lists are read.
+	// Join the network right away. A shared search begins with the input "loaded", after the stored
+	// results and any imported GIMPS lists are read.
 	driver.feed({ type: "start", restored: restoreCore(database.restored, key) });
 	transport.join();
 	await node.lists.read();
@@ -123,21 +144,33 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	return {
 		/** Plain data: the answer to GET /state. */
 		status: () => view.state(),
-		/** Resolves when the search has finished its range and, if it is shared, has waited up to a minute for its peers (search/shared/termination.ts). */
+		/**
+		 * Resolves when the search has finished its range and, if it is shared, has waited up to a
+		 * minute for its peers (search/shared/termination.ts).
+		 */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS, timers),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => waitUntil(() => core.needsNewKey, 0, timers),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
 		gaveUp: () => waitUntil(() => core.hasGivenUp, 0, timers),
-		/** Handles a message from the cluster that started this node. `sendToCluster` is used for all later messages in the other direction. */
-		handleClusterMessage(message: ConditionerMessage | CheckAnswer, sendToCluster: (message: HeldReport | CheckRequest) => void): void {
-			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks the cluster to test the primes that peers announce.
+		/**
+		 * Handles a message from the cluster that started this node. `sendToCluster` is used for all
+		 * later messages in the other direction.
+		 */
+		handleClusterMessage(
+			message: ConditionerMessage | CheckAnswer,
+			sendToCluster: (message: HeldReport | CheckRequest) => void,
+		): void {
+			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks
+			// the cluster to test the primes that peers announce.
 			node.conditioner.onHeld = (count) => sendToCluster({ type: "held", count });
 			node.sharedChecks.sendToCluster = sendToCluster;
 			if (message.type === "check") node.sharedChecks.onAnswer(message);
 			else node.conditioner.handleCommand(message);
 		},
-		/** Saves running tests, stores the last results and closes everything. May be called repeatedly. */
+		/**
+		 * Saves running tests, stores the last results and closes everything. May be called repeatedly.
+		 */
 		stop,
 	};
 }
@@ -160,7 +193,8 @@ function maintain(
 	{ core, clock, engines, database, tests, recorder, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
-	// Delete, after a grace period, the save files of tests whose exponents have been resolved, unless they are checks that will continue.
+	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
+	// unless they are checks that will continue.
 	for (const engine of engines)
 		engine
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
@@ -172,7 +206,10 @@ function maintain(
 	logProgress({ now: clock.now(), above: core.status().searchedAbove, ...work });
 }
 
-/** Polls the condition, and resolves once it has been true at every poll for `durationMs`. Adds its timer to `timers`. */
+/**
+ * Polls the condition, and resolves once it has been true at every poll for `durationMs`. Adds its
+ * timer to `timers`.
+ */
 function waitUntil(condition: () => boolean, durationMs: number, timers: NodeJS.Timeout[]): Promise<void> {
 	let trueSince: number | null = null;
 	return new Promise((resolve) => {
@@ -184,7 +221,10 @@ function waitUntil(condition: () => boolean, durationMs: number, timers: NodeJS.
 	});
 }
 
-/** The default name with --join. Undefined if the host name says nothing: it is empty, "localhost", a number, or the hex id of a container. */
+/**
+ * The default name with --join. Undefined if the host name says nothing: it is empty, "localhost",
+ * a number, or the hex id of a container.
+ */
 function computerName(): string | undefined {
 	const [name = ""] = hostname().split(".");
 	return /^(|localhost|\d+|[0-9a-f]{12})$/.test(name) ? undefined : name;

@@ -1,9 +1,22 @@
-// Runs the primality tests that the core requests on the engine (pools of compute processes), and feeds the results back to the core. There are two kinds:
-// - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled test is never answered.
-// - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It should not wait behind other, long tests of the search.
-// A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times; the final value (the residue) shows whether 2^p - 1 is prime.
+// Runs the primality tests that the core requests on the engine (pools of compute processes), and
+// feeds the results back to the core. There are two kinds:
+// - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled
+//   test is never answered.
+// - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It
+//   should not wait behind other, long tests of the search.
+// A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times;
+// the final value (the residue) shows whether 2^p - 1 is prime.
 import type { NodeConfig } from "../config/options.ts";
-import type { Engine, OverallProgress, Stage, TestKind, TestOptions, TestProgress, TestResult, TriedElsewhere } from "../engine/engine.ts";
+import type {
+	Engine,
+	OverallProgress,
+	Stage,
+	TestKind,
+	TestOptions,
+	TestProgress,
+	TestResult,
+	TriedElsewhere,
+} from "../engine/engine.ts";
 import type { TestingState } from "../http/contract.ts";
 import type { Input } from "../node/events.ts";
 import type { Verdict } from "../protocol/base/events.ts";
@@ -13,11 +26,19 @@ import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
 
-/** If the search engine is busy but will be free within this time, it also tests claims. That saves starting a process of the check engine. */
+/**
+ * If the search engine is busy but will be free within this time, it also tests claims. That saves
+ * starting a process of the check engine.
+ */
 const MAX_CLAIM_WAIT_SECONDS = 3;
-/** Claims of smaller exponents are tested in the daemon's own process, which takes up to about 2 ms. */
+/**
+ * Claims of smaller exponents are tested in the daemon's own process, which takes up to about 2 ms.
+ */
 const MIN_ENGINE_EXPONENT = 1_300;
-/** The core requests only checks that should be short (secondsPerCheck), but the estimate may be wrong, or the machine busy. */
+/**
+ * The core requests only checks that should be short (secondsPerCheck), but the estimate may be
+ * wrong, or the machine busy.
+ */
 const CLAIM_TIMEOUT_MS = 300_000;
 /** A shorter test reports its progress within a second or so. */
 const MIN_SLOW_START_TEST_SECONDS = 3_600;
@@ -29,7 +50,10 @@ const FAILURE_PAUSE_MS = { min: 1_000, max: 300_000 };
 
 interface RunningTest {
 	readonly exponent: number;
-	/** The engine's latest reports: on the current stage (such as factoring or squaring), and on all stages together. */
+	/**
+	 * The engine's latest reports: on the current stage (such as factoring or squaring), and on all
+	 * stages together.
+	 */
 	stageProgress?: TestProgress;
 	overallProgress?: OverallProgress;
 }
@@ -45,7 +69,9 @@ interface Dependencies {
 	readonly checkEngine: Pick<Engine, "test">;
 	readonly proofs: Pick<ProofFiles, "plan" | "addOwn" | "drop">;
 	readonly feed: (input: Input) => void;
-	/** How far others have already looked for factors, according to imported lists of GIMPS results. */
+	/**
+	 * How far others have already looked for factors, according to imported lists of GIMPS results.
+	 */
 	readonly triedElsewhere: (exponent: number) => TriedElsewhere | undefined;
 	/** Called when a test of the search has ended with a residue, not with a factor. */
 	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
@@ -55,17 +81,25 @@ interface Dependencies {
 export class EngineAdapter {
 	testsDone = 0;
 	readonly #dependencies: Dependencies;
-	/** An exponent can be in both collections, because the search may reach it while a claim of it is being tested. */
+	/**
+	 * An exponent can be in both collections, because the search may reach it while a claim of it is
+	 * being tested.
+	 */
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
-	/** When the first of the latest failures in a row happened; null if the latest test had a result. */
+	/**
+	 * When the first of the latest failures in a row happened; null if the latest test had a result.
+	 */
 	#failingSince: number | null = null;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	/** Answers with the input "tested" or "test-failed", unless the test is cancelled. isConfirmation: the second run of a prime that is already published. */
+	/**
+	 * Answers with the input "tested" or "test-failed", unless the test is cancelled. isConfirmation:
+	 * the second run of a prime that is already published.
+	 */
 	test(exponent: number, kind?: TestKind, isConfirmation = false): void {
 		const test = { exponent, abort: new AbortController() };
 		this.#searchTests.set(exponent, test);
@@ -94,22 +128,31 @@ export class EngineAdapter {
 
 	/** The tests that have reported progress or will take long, for GET /state. */
 	running(): TestingState[] {
-		const searches = [...this.#searchTests.values()].flatMap((test) => testingState(test, "search") ?? this.#startingState(test) ?? []);
+		const searches = [...this.#searchTests.values()].flatMap(
+			(test) => testingState(test, "search") ?? this.#startingState(test) ?? [],
+		);
 		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
 	}
 
-	/** Before its first report, a long test spends a while measuring the speed of the machine. Null for a short test. */
+	/**
+	 * Before its first report, a long test spends a while measuring the speed of the machine. Null
+	 * for a short test.
+	 */
 	#startingState({ exponent }: RunningTest): TestingState | null {
 		const secondsToGo = this.#dependencies.searchEngine.estimateSeconds(exponent);
 		if (secondsToGo < MIN_SLOW_START_TEST_SECONDS) return null;
-		return testingState({ exponent, overallProgress: { exponent, stage: "TF", step: "tuning", done: 0, secondsToGo } }, "search");
+		return testingState(
+			{ exponent, overallProgress: { exponent, stage: "TF", step: "tuning", done: 0, secondsToGo } },
+			"search",
+		);
 	}
 
 	async #runSearchTest(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<void> {
 		const { proofs, feed, onResidue, onFailure } = this.#dependencies;
 		const { exponent } = test;
 		try {
-			// Assigned before the first await, so that a claim of the same exponent can wait for this result.
+			// Assigned before the first await, so that a claim of the same exponent can wait for this
+			// result.
 			test.result = this.#compute(test, kind, isConfirmation);
 			const result = await test.result;
 			this.#failingSince = null;
@@ -121,7 +164,8 @@ export class EngineAdapter {
 			const outcome = outcomeOf(result, proof);
 			if (outcome.kind !== "factor") onResidue(exponent, outcome);
 			if (this.#removeIfCurrent(test)) feed({ type: "tested", exponent, outcome });
-			// The test was cancelled, so its result will not be published, and no node will ask for its proof.
+			// The test was cancelled, so its result will not be published, and no node will ask for its
+			// proof.
 			else if (proof !== undefined) proofs.drop(proof.hash);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
@@ -144,12 +188,20 @@ export class EngineAdapter {
 		test.abort.signal.addEventListener("abort", () => clearTimeout(timer));
 	}
 
-	/** The second run of a prime takes as long as the first. A prime with a proof needs no second opinion to be believed, so it is returned before that run. */
+	/**
+	 * The second run of a prime takes as long as the first. A prime with a proof needs no second
+	 * opinion to be believed, so it is returned before that run.
+	 */
 	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
 		const { searchEngine, triedElsewhere } = this.#dependencies;
 		const { exponent, abort } = test;
 		const run = (request: TestOptions): Promise<TestResult> =>
-			searchEngine.test(exponent, { triedElsewhere: triedElsewhere(exponent), signal: abort.signal, ...trackProgress(test), ...request });
+			searchEngine.test(exponent, {
+				triedElsewhere: triedElsewhere(exponent),
+				signal: abort.signal,
+				...trackProgress(test),
+				...request,
+			});
 		if (isConfirmation) return run({ kind: kind ?? "PRP", factorFirst: false });
 		const plan = await this.#chooseKindAndProof(exponent, kind);
 		if (plan.proof === undefined) return run(plan);
@@ -163,10 +215,15 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Chooses between the two kinds of test. Lucas-Lehmer (LL) is faster for small exponents. A probable-prime test (PRP) can produce a proof, which spares
-	 * other nodes the repetition of a long test. In order of precedence: the core's request, an interrupted test that we can resume, --kind, the duration.
+	 * Chooses between the two kinds of test. Lucas-Lehmer (LL) is faster for small exponents. A
+	 * probable-prime test (PRP) can produce a proof, which spares other nodes the repetition of a
+	 * long test. In order of precedence: the core's request, an interrupted test that we can resume,
+	 * --kind, the duration.
 	 */
-	async #chooseKindAndProof(exponent: number, requestedKind: TestKind | undefined): Promise<Pick<TestOptions, "kind" | "proof">> {
+	async #chooseKindAndProof(
+		exponent: number,
+		requestedKind: TestKind | undefined,
+	): Promise<Pick<TestOptions, "kind" | "proof">> {
 		const { config, searchEngine, proofs } = this.#dependencies;
 		// Proofs are for other nodes, so a node that searches alone makes none.
 		const isProofUseful = config.search === "shared" && searchEngine.estimateSeconds(exponent) > config["prove-above"];
@@ -178,23 +235,33 @@ export class EngineAdapter {
 		return { kind, ...(proof && { proof }) };
 	}
 
-	/** If the engine ran a new test for the claim, `outcome` is its result, which the node can publish like a result of its search. */
+	/**
+	 * If the engine ran a new test for the claim, `outcome` is its result, which the node can publish
+	 * like a result of its search.
+	 */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
 		const { searchEngine, checkEngine, onFailure } = this.#dependencies;
 		if (exponent < MIN_ENGINE_EXPONENT) {
 			this.testsDone++;
 			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
 		}
-		// If the search is testing the same exponent, we use its result, unless that test is cancelled or fails.
+		// If the search is testing the same exponent, we use its result, unless that test is cancelled
+		// or fails.
 		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
-		const queuedSeconds = [...this.#searchTests.keys()].reduce((sum, queued) => sum + searchEngine.estimateSeconds(queued), 0);
+		const queuedSeconds = [...this.#searchTests.keys()].reduce(
+			(sum, queued) => sum + searchEngine.estimateSeconds(queued),
+			0,
+		);
 		// An idle search engine is not used, because its processes may have exited.
 		const engine = this.#searchTests.size > 0 && queuedSeconds < MAX_CLAIM_WAIT_SECONDS ? searchEngine : checkEngine;
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);
 		try {
-			const result = await engine.test(exponent, { signal: AbortSignal.timeout(CLAIM_TIMEOUT_MS), ...trackProgress(test) });
+			const result = await engine.test(exponent, {
+				signal: AbortSignal.timeout(CLAIM_TIMEOUT_MS),
+				...trackProgress(test),
+			});
 			this.testsDone++;
 			return { verdict: result.prime ? "prime" : "composite", outcome: outcomeOf(result, undefined) };
 		} catch (error) {
@@ -209,24 +276,42 @@ export class EngineAdapter {
 }
 
 function trackProgress(test: RunningTest): Pick<TestOptions, "onProgress" | "onOverall"> {
-	return { onProgress: (progress) => (test.stageProgress = progress), onOverall: (progress) => (test.overallProgress = progress) };
+	return {
+		onProgress: (progress) => (test.stageProgress = progress),
+		onOverall: (progress) => (test.overallProgress = progress),
+	};
 }
 
 function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
-	if ("factor" in result) return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
+	if ("factor" in result)
+		return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
 	const { kind, res64, shift, isUnconfirmed } = result;
 	return { kind, res64, shift, ...(proof && { proof }), ...(isUnconfirmed && { isUnconfirmed }) };
 }
 
 /** Describes a running test for GET /state. Returns null before the engine's first report. */
-function testingState({ exponent, stageProgress, overallProgress }: RunningTest, purpose: "search" | "claim"): TestingState | null {
+function testingState(
+	{ exponent, stageProgress, overallProgress }: RunningTest,
+	purpose: "search" | "claim",
+): TestingState | null {
 	if (stageProgress === undefined && overallProgress === undefined) return null;
-	// The search for small factors has only an overall report. Clients divide by `iterations`, so we give the number of squarings that will follow.
-	const { iteration, iterations, msPerIteration } = stageProgress ?? { iteration: 0, iterations: exponent, msPerIteration: 0 };
-	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
-	// A small exponent has only reports on its stage, which then stand for the whole test. "confirmation" is the second run that a prime needs.
+	// The search for small factors has only an overall report. Clients divide by `iterations`, so we
+	// give the number of squarings that will follow.
+	const { iteration, iterations, msPerIteration } = stageProgress ?? {
+		iteration: 0,
+		iterations: exponent,
+		msPerIteration: 0,
+	};
+	const eta =
+		stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
+	// A small exponent has only reports on its stage, which then stand for the whole test.
+	// "confirmation" is the second run that a prime needs.
 	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
-	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? { stage, done: iteration / iterations, secondsToGo: eta };
+	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? {
+		stage,
+		done: iteration / iterations,
+		secondsToGo: eta,
+	};
 	return {
 		exponent,
 		purpose,
@@ -242,7 +327,10 @@ function testingState({ exponent, stageProgress, overallProgress }: RunningTest,
 	};
 }
 
-/** Estimates the duration of check(). The special value 0 means "too long": the core then relies on the list of known primes instead. */
+/**
+ * Estimates the duration of check(). The special value 0 means "too long": the core then relies on
+ * the list of known primes instead.
+ */
 export function secondsPerCheck(engine: Pick<Engine, "estimateSeconds">, exponent: number): number {
 	const seconds = exponent > LARGEST_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);
 	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;

@@ -1,5 +1,6 @@
-// Opens the HTTP servers of a daemon: its own page and API (--http), and the page for visitors, whose browsers become peers of this node over WebSockets
-// (--visitors). The modules for them are imported only if the option is given, because loading them delays the start.
+// Opens the HTTP servers of a daemon: its own page and API (--http), and the page for visitors,
+// whose browsers become peers of this node over WebSockets (--visitors). The modules for them are
+// imported only if the option is given, because loading them delays the start.
 import { join } from "node:path";
 import type { NodeConfig } from "../config/options.ts";
 import { clientAddress } from "../http/client-address.ts";
@@ -23,7 +24,10 @@ export class HttpServers {
 		this.#node = node;
 	}
 
-	/** Returns the URL of the node's page; null without --http. Rejects with the system's error, such as EADDRINUSE. */
+	/**
+	 * Returns the URL of the node's page; null without --http. Rejects with the system's error, such
+	 * as EADDRINUSE.
+	 */
 	async open(self: Host, view: NodeView, control: NodeControl): Promise<string | null> {
 		const config = this.#config;
 		const { transport, recorder } = this.#node;
@@ -44,7 +48,10 @@ export class HttpServers {
 			});
 		}
 		if (config.visitors !== null) {
-			const [{ startVisitors }, upgrade] = await Promise.all([import("../http/visitors.ts"), loadWebSockets(transport)]);
+			const [{ startVisitors }, upgrade] = await Promise.all([
+				import("../http/visitors.ts"),
+				loadWebSockets(transport),
+			]);
 			const { from, to, "prime-ttl": ttl, "double-check": double_check } = config;
 			const server = await startVisitors({
 				port: config.visitors,
@@ -65,7 +72,10 @@ export class HttpServers {
 	}
 }
 
-/** A cluster has one page for visitors. It forwards each visitor's WebSocket to /connect of a node, with the browser's address in x-forwarded-for. */
+/**
+ * A cluster has one page for visitors. It forwards each visitor's WebSocket to /connect of a node,
+ * with the browser's address in x-forwarded-for.
+ */
 function acceptClusterVisitors(transport: Transport): ServerOptions["upgrade"] {
 	let loading: Promise<Upgrade> | undefined;
 	return ({ path }, request, socket, head) => {

@@ -1,6 +1,9 @@
-// Makes a running node use the lists of GIMPS results that `gimps-node known` has imported into known.sqlite, including lists that are imported later:
-// - If the search is shared, their factors are verified and then published in the node's journal, its signed log of results.
-// - The shared search can ask whether an exponent is listed as composite, and the engine how far others have already looked for factors.
+// Makes a running node use the lists of GIMPS results that `gimps-node known` has imported into
+// known.sqlite, including lists that are imported later:
+// - If the search is shared, their factors are verified and then published in the node's journal,
+//   its signed log of results.
+// - The shared search can ask whether an exponent is listed as composite, and the engine how far
+//   others have already looked for factors.
 // The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { NodeConfig } from "../config/options.ts";
@@ -21,7 +24,10 @@ interface KnownListsOptions {
 	readonly config: Pick<NodeConfig, "data-dir" | "from" | "to">;
 	/** The node's public key. */
 	readonly key: string;
-	/** The number of results that wait to be written to the journal; null if the node has no journal, because it searches alone. */
+	/**
+	 * The number of results that wait to be written to the journal; null if the node has no journal,
+	 * because it searches alone.
+	 */
 	readonly unpublishedRecords: () => number | null;
 	readonly isResolved: (exponent: number) => boolean;
 	readonly feed: (input: Input) => void;
@@ -52,7 +58,10 @@ export class KnownLists {
 		}
 	}
 
-	/** Loads the composite exponents if there is a new list. Call it before the shared search begins. Never rejects, whatever the file contains. */
+	/**
+	 * Loads the composite exponents if there is a new list. Call it before the shared search begins.
+	 * Never rejects, whatever the file contains.
+	 */
 	async read(): Promise<void> {
 		try {
 			const { "data-dir": dataDir, from, to } = this.#options.config;
@@ -95,13 +104,19 @@ export class KnownLists {
 		return this.#composites[low] === exponent;
 	}
 
-	/** How far others looked for factors, by trial division (up to `bits`) and by the P-1 method (bound `b1`); undefined if no list reports any such work. */
+	/**
+	 * How far others looked for factors, by trial division (up to `bits`) and by the P-1 method
+	 * (bound `b1`); undefined if no list reports any such work.
+	 */
 	triedElsewhere(exponent: number): ReportedWork | undefined {
 		const work = this.#store?.reported(exponent);
 		return work !== undefined && work.bits + work.b1 > 0 ? work : undefined;
 	}
 
-	/** Whether the final residue of one of our tests equals the listed one; null if no list has a residue for this kind of test. */
+	/**
+	 * Whether the final residue of one of our tests equals the listed one; null if no list has a
+	 * residue for this kind of test.
+	 */
 	agreesWith(exponent: number, { kind, res64 }: ResidueOutcome): boolean | null {
 		const { ll, prp } = this.#store?.reported(exponent) ?? {};
 		const known = kind === "LL" ? ll : prp;
@@ -114,7 +129,8 @@ export class KnownLists {
 		const store = this.#store;
 		const newestList = this.#lastListId;
 		if (store === null || unpublishedRecords() === null || store.lastImportPublishedBy(key) === newestList) return;
-		// Nodes that share the lists take turns. The later ones skip the factors that they have received from the first one by then.
+		// Nodes that share the lists take turns. The later ones skip the factors that they have
+		// received from the first one by then.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
 		const lastPublishedList = store.lastImportPublishedBy(key);
@@ -125,7 +141,9 @@ export class KnownLists {
 			if (last === undefined) return store.markPublished(key, newestList);
 			above = last.exponent;
 			// Each factor is checked by division, since this node will sign it.
-			const newFactors = factors.filter(({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor));
+			const newFactors = factors.filter(
+				({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor),
+			);
 			if (newFactors.length > 0) feed({ type: "factors-listed", factors: newFactors });
 			do await sleep(JOURNAL_POLL_INTERVAL_MS);
 			while (!this.#isStopped && (unpublishedRecords() ?? 0) > 0);

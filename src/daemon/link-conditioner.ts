@@ -1,6 +1,8 @@
-// Simulates network conditions for a node of a cluster. On the cluster's page a user can delay all messages, pause them and step through them, or cut the
-// link between two nodes. All outgoing messages of the node pass through here, and keep their order on each link; normally they are sent at once.
-// A pause also suspends the node's timer, so that it does not evict its silent peers meanwhile.
+// Simulates network conditions for a node of a cluster. On the cluster's page a user can delay all
+// messages, pause them and step through them, or cut the link between two nodes. All outgoing
+// messages of the node pass through here, and keep their order on each link; normally they are sent
+// at once. A pause also suspends the node's timer, so that it does not evict its silent peers
+// meanwhile.
 import type { Recipient } from "../protocol/events.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
@@ -11,7 +13,10 @@ export interface StartReport {
 	readonly type: "ready";
 }
 
-/** Enough for minutes of gossip in a busy network, with 16 copies of each message. Beyond this the oldest are sent, even during a pause. */
+/**
+ * Enough for minutes of gossip in a busy network, with 16 copies of each message. Beyond this the
+ * oldest are sent, even during a pause.
+ */
 const MAX_HELD = 160_000;
 
 export interface LinkConditions {
@@ -24,9 +29,15 @@ export interface LinkConditions {
 /** A command from the cluster. */
 export type ConditionerMessage =
 	| { readonly type: "conditions"; readonly conditions: LinkConditions }
-	/** One step of a pause: releases the messages that were sent before this time (ms since 1970). The answers to them wait for the next step. */
+	/**
+	 * One step of a pause: releases the messages that were sent before this time (ms since 1970). The
+	 * answers to them wait for the next step.
+	 */
 	| { readonly type: "step"; readonly before: number }
-	/** Sent instead of a step if no node holds a message: the node runs its timers that are due, such as the next PING. */
+	/**
+	 * Sent instead of a step if no node holds a message: the node runs its timers that are due, such
+	 * as the next PING.
+	 */
 	| { readonly type: "turn" };
 
 /** Reports to the cluster how many messages a pause holds. */
@@ -35,7 +46,10 @@ export interface HeldReport {
 	readonly count: number;
 }
 
-/** `Sent` is the type of the messages. It is a parameter because a cluster also uses this class for the raw lines of users' own programs. */
+/**
+ * `Sent` is the type of the messages. It is a parameter because a cluster also uses this class for
+ * the raw lines of users' own programs.
+ */
 interface Dependencies<Sent> {
 	readonly send: (to: readonly Recipient[], message: Sent) => void;
 	readonly hangUp: (link: number, reason: string) => void;
@@ -90,7 +104,9 @@ export class LinkConditioner<Sent = AnyMessage> {
 	/** False for a message from a node that is cut off from this one. */
 	admits(received: Received): boolean {
 		if (received.kind === "fault") return true;
-		return !this.#conditions.cut.includes(received.kind === "message" ? received.message.msg_forwarder : received.forwarder);
+		return !this.#conditions.cut.includes(
+			received.kind === "message" ? received.message.msg_forwarder : received.forwarder,
+		);
 	}
 
 	send(to: readonly Recipient[], message: Sent): void {
@@ -136,11 +152,14 @@ export class LinkConditioner<Sent = AnyMessage> {
 		const [first] = this.#held;
 		if (first === undefined || this.#isReleaseScheduled || this.#conditions.isPaused) return;
 		this.#isReleaseScheduled = true;
-		this.#dependencies.clock.after(Math.max(0, first.sentAt + this.#conditions.delayMs - this.#dependencies.now()), () => {
-			this.#isReleaseScheduled = false;
-			const dueBefore = this.#dependencies.now() - this.#conditions.delayMs;
-			if (!this.#conditions.isPaused) this.#releaseWhile(({ sentAt }) => sentAt <= dueBefore);
-			this.#scheduleRelease();
-		});
+		this.#dependencies.clock.after(
+			Math.max(0, first.sentAt + this.#conditions.delayMs - this.#dependencies.now()),
+			() => {
+				this.#isReleaseScheduled = false;
+				const dueBefore = this.#dependencies.now() - this.#conditions.delayMs;
+				if (!this.#conditions.isPaused) this.#releaseWhile(({ sentAt }) => sentAt <= dueBefore);
+				this.#scheduleRelease();
+			},
+		);
 	}
 }

@@ -1,5 +1,7 @@
-// The node's folder of proof files. A proof lets other nodes verify a long primality test in a fraction of its time; they download it in pieces, by its
-// SHA-256 hash. When the proofs take too much space, the oldest are deleted, those of other nodes first. That does not affect the results. The files are:
+// The node's folder of proof files. A proof lets other nodes verify a long primality test in a
+// fraction of its time; they download it in pieces, by its SHA-256 hash. When the proofs take too
+// much space, the oldest are deleted, those of other nodes first. That does not affect the results.
+// The files are:
 //   M<exponent>-<power>.new   being written by a test of this node
 //   <hash>.part               being downloaded from a peer; the download continues after a restart
 //   <hash>.proof              complete, and either our own or verified; offered to peers
@@ -20,7 +22,10 @@ import { PROOF_PIECE_BYTES } from "../search/limits.ts";
 import type { Proof } from "../search/payloads.ts";
 import type { PartialDownload, ProofVerdict } from "../search/shared/events.ts";
 
-/** The header of a proof file, see docs/ENGINE.md. Files with several proofs have an x in POWER, and do not match. */
+/**
+ * The header of a proof file, see docs/ENGINE.md. Files with several proofs have an x in POWER, and
+ * do not match.
+ */
 const HEADER = /^PRP PROOF\n(?:[A-Z]+=\d+\n)*?POWER=(\d+)\n(?:[A-Z]+=\d+\n)*?NUMBER=M(\d+)\n/;
 const MAX_HEADER_BYTES = 256;
 const MAX_SHARE_OF_FREE_DISK = 0.9;
@@ -30,9 +35,14 @@ interface ProofFilesOptions {
 	readonly folder: string;
 	/** How many tests share the disk. Default: 1. */
 	readonly workers?: number;
-	/** Called for each planned proof. Power 0 means none, and `wanted` is the power if there were room. */
+	/**
+	 * Called for each planned proof. Power 0 means none, and `wanted` is the power if there were
+	 * room.
+	 */
 	readonly onPlan?: (plan: { exponent: number; power: number; wanted: number; disk_mb: number }) => void;
-	/** Limits the stored proofs together, and separately the intermediate data of one running test. */
+	/**
+	 * Limits the stored proofs together, and separately the intermediate data of one running test.
+	 */
 	readonly maxBytes: number;
 	readonly engine: Pick<Engine, "verifyProof">;
 	readonly feed: (input: Input) => void;
@@ -45,7 +55,10 @@ export class ProofFiles {
 	readonly #downloads: Set<string>;
 	/** The .part files that earlier runs have left. The search continues or drops each. */
 	readonly interrupted: readonly PartialDownload[];
-	/** The file operations of storePiece() and drop() run one after another. Resolves when the last one has ended. */
+	/**
+	 * The file operations of storePiece() and drop() run one after another. Resolves when the last
+	 * one has ended.
+	 */
 	#queue: Promise<void> = Promise.resolve();
 
 	constructor(options: ProofFilesOptions) {
@@ -56,16 +69,31 @@ export class ProofFiles {
 		this.interrupted = [...this.#downloads].map((hash) => ({ hash, bytes: statSync(this.#path(hash, "part")).size }));
 	}
 
-	/** Plans the proof of a new test. With power n it is verified about 2^n times faster than the test; a higher n needs more disk. Undefined if none fits. */
+	/**
+	 * Plans the proof of a new test. With power n it is verified about 2^n times faster than the
+	 * test; a higher n needs more disk. Undefined if none fits.
+	 */
 	async plan(exponent: number): Promise<ProofOptions | undefined> {
 		const { folder, maxBytes, workers = 1, onPlan } = this.#options;
 		const wanted = defaultPower(exponent);
-		const power = powerWithin(exponent, wanted, Math.min(maxBytes, await proofSpace({ dataDir: dirname(folder), exponent, workers })));
-		onPlan?.({ exponent, power, wanted, disk_mb: power === 0 ? 0 : Math.ceil(residueDiskBytes(exponent, power) / 1e6) });
+		const power = powerWithin(
+			exponent,
+			wanted,
+			Math.min(maxBytes, await proofSpace({ dataDir: dirname(folder), exponent, workers })),
+		);
+		onPlan?.({
+			exponent,
+			power,
+			wanted,
+			disk_mb: power === 0 ? 0 : Math.ceil(residueDiskBytes(exponent, power) / 1e6),
+		});
 		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
 	}
 
-	/** Stores the finished proof of one of our tests under its hash. Returns undefined if that fails. `prime` is the exponent, if it gives one. */
+	/**
+	 * Stores the finished proof of one of our tests under its hash. Returns undefined if that fails.
+	 * `prime` is the exponent, if it gives one.
+	 */
 	async addOwn({ file, power }: ProofSummary, prime?: number): Promise<Proof | undefined> {
 		try {
 			const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
@@ -80,7 +108,10 @@ export class ProofFiles {
 		}
 	}
 
-	/** Answers with the input "piece-read". The piece is in base64url, and empty if we do not have the proof. */
+	/**
+	 * Answers with the input "piece-read". The piece is in base64url, and empty if we do not have the
+	 * proof.
+	 */
 	readPiece(id: number, hash: string, offset: number): void {
 		void readBytes(this.#path(hash, "proof"), offset, PROOF_PIECE_BYTES)
 			.catch(() => Buffer.alloc(0))
@@ -96,7 +127,10 @@ export class ProofFiles {
 		});
 	}
 
-	/** Verifies a complete download, and keeps it if it is valid. Answers with the input "proof-checked". */
+	/**
+	 * Verifies a complete download, and keeps it if it is valid. Answers with the input
+	 * "proof-checked".
+	 */
 	check(exponent: number, hash: string): void {
 		void this.#verify(exponent, hash)
 			.catch((error: unknown): ProofVerdict => this.#report(error) ?? { type: "failed" })
@@ -129,20 +163,30 @@ export class ProofFiles {
 		await copyFile(this.#path(hash, "proof"), join(folder, `M${exponent}.proof`));
 	}
 
-	/** Keeps the proofs that fit into the limits, our own and then the newest first, and deletes the others. */
+	/**
+	 * Keeps the proofs that fit into the limits, our own and then the newest first, and deletes the
+	 * others.
+	 */
 	async #deleteOldest(): Promise<void> {
 		const { folder } = this.#options;
 		const paths = new Set((await readdir(folder)).map((name) => join(folder, name)));
 		const proofs = [...paths].filter((path) => path.endsWith(".proof"));
-		const files = await Promise.all(proofs.map(async (path) => ({ path, isOwn: paths.has(markerOf(path)), stats: await stat(path) })));
+		const files = await Promise.all(
+			proofs.map(async (path) => ({ path, isOwn: paths.has(markerOf(path)), stats: await stat(path) })),
+		);
 		let budget = await this.#usableBytes(files.reduce((sum, { stats }) => sum + stats.size, 0));
-		for (const { path, stats } of files.toSorted((a, b) => Number(b.isOwn) - Number(a.isOwn) || b.stats.mtimeMs - a.stats.mtimeMs)) {
+		for (const { path, stats } of files.toSorted(
+			(a, b) => Number(b.isOwn) - Number(a.isOwn) || b.stats.mtimeMs - a.stats.mtimeMs,
+		)) {
 			budget -= stats.size;
 			if (budget < 0) await remove(path);
 		}
 	}
 
-	/** How much disk space may be used. `ownBytes` is space that our files occupy now, and that counts as free. */
+	/**
+	 * How much disk space may be used. `ownBytes` is space that our files occupy now, and that counts
+	 * as free.
+	 */
 	async #usableBytes(ownBytes = 0): Promise<number> {
 		const { bavail, bsize } = await statfs(this.#options.folder);
 		return Math.min(this.#options.maxBytes, (ownBytes + bavail * bsize) * MAX_SHARE_OF_FREE_DISK);
@@ -171,7 +215,10 @@ async function remove(path: string): Promise<void> {
 	for (const each of new Set([path, markerOf(path)])) await rm(each, { force: true });
 }
 
-/** A cheap check of header and size before the verification, which could take days if a peer sent us the proof of a much larger exponent. */
+/**
+ * A cheap check of header and size before the verification, which could take days if a peer sent us
+ * the proof of a much larger exponent.
+ */
 async function looksLikeProofOf(exponent: number, path: string): Promise<boolean> {
 	const start = await readBytes(path, 0, MAX_HEADER_BYTES);
 	const [header = "", power, statedExponent] = HEADER.exec(start.toString("latin1")) ?? [];

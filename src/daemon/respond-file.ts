@@ -27,20 +27,33 @@ export class RespondFileError extends Error {
 }
 
 const MAX_LOGGED_PROBLEMS = 64;
-/** While the function runs, the node does nothing else and does not even react to Ctrl-C. After this time its peers normally evict it anyway. */
+/**
+ * While the function runs, the node does nothing else and does not even react to Ctrl-C. After this
+ * time its peers normally evict it anyway.
+ */
 const RESPOND_TIMEOUT_MS = 10_000;
-/** The limit for a version that has timed out before. With the full one, every message would stall the node again. */
+/**
+ * The limit for a version that has timed out before. With the full one, every message would stall
+ * the node again.
+ */
 const REPEATED_TIMEOUT_MS = 200;
 /** Polling also notices editors that replace a file instead of writing to it. */
 const WATCH_INTERVAL_MS = 500;
 
-/** For the first version of a file, the latest one. A node that restarts with a new key continues with that. */
+/**
+ * For the first version of a file, the latest one. A node that restarts with a new key continues
+ * with that.
+ */
 const latestVersions = new WeakMap<UserRespond, UserRespond>();
 
-/** The function that the file exports as its default or as "respond", with its routines. Throws RespondFileError. */
+/**
+ * The function that the file exports as its default or as "respond", with its routines. Throws
+ * RespondFileError.
+ */
 export async function readRespond(file: string): Promise<UserRespond> {
 	const path = resolve(file);
-	// Checked here because the error of import() would name one of our own files, which confuses users.
+	// Checked here because the error of import() would name one of our own files, which confuses
+	// users.
 	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
 		throw new RespondFileError({ at: file, reason: "there is no such file" });
 	try {
@@ -50,7 +63,10 @@ export async function readRespond(file: string): Promise<UserRespond> {
 	}
 }
 
-/** Returns functions that call the latest version of the user's. If a saved version cannot be loaded, the previous one stays in use. */
+/**
+ * Returns functions that call the latest version of the user's. If a saved version cannot be
+ * loaded, the previous one stays in use.
+ */
 export function withReloading(
 	first: UserRespond,
 	file: string,
@@ -74,15 +90,24 @@ export function withReloading(
 	let loading = Promise.resolve();
 	const onChange = ({ mtimeMs }: { readonly mtimeMs: number }): void => {
 		if (isStopping()) unwatchFile(file, onChange);
-		// A time of 0 means that the file is gone, perhaps only until an editor has written the new one.
+		// A time of 0 means that the file is gone, perhaps only until an editor has written the new
+		// one.
 		else if (mtimeMs > 0) loading = loading.then(reload);
 	};
 	watchFile(file, { interval: WATCH_INTERVAL_MS, persistent: false }, onChange);
 	return respond;
 }
 
-/** Wraps the user's functions so that an error, a timeout or an invalid result gives no actions, and is reported to `onProblem`. */
-export function guarded(respond: UserRespond, file: string, onProblem: ProblemListener, timeout = RESPOND_TIMEOUT_MS): UserRespond {
+/**
+ * Wraps the user's functions so that an error, a timeout or an invalid result gives no actions, and
+ * is reported to `onProblem`.
+ */
+export function guarded(
+	respond: UserRespond,
+	file: string,
+	onProblem: ProblemListener,
+	timeout = RESPOND_TIMEOUT_MS,
+): UserRespond {
 	const logged = new Set<string>();
 	let timeoutMs = timeout;
 	return wrapCalls(respond, ({ name }, run) => {
@@ -91,7 +116,8 @@ export function guarded(respond: UserRespond, file: string, onProblem: ProblemLi
 		} catch (error) {
 			if (isTimeout(error)) timeoutMs = Math.min(timeout, REPEATED_TIMEOUT_MS);
 			const { reason, at } = describeError(error, file);
-			// Numbers and quoted messages are removed, so that repetitions of the same mistake are recognized.
+			// Numbers and quoted messages are removed, so that repetitions of the same mistake are
+			// recognized.
 			const text = `${name} ${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
 			if (!logged.has(text) && logged.size < MAX_LOGGED_PROBLEMS) {
 				logged.add(text);

@@ -13,11 +13,20 @@ import { LOAD_TIMEOUT_MS, PYODIDE_OPTIONS, Python } from "../python/python-respo
 
 /** The path works from both src/daemon and dist/cli. */
 const PYTHON_LIBRARY = new URL("../../dist/python/python_stdlib.zip", import.meta.url);
-/** Python stops its own code in time, and tells the line. Only a loop in C needs to be terminated, this much later. */
+/**
+ * Python stops its own code in time, and tells the line. Only a loop in C needs to be terminated,
+ * this much later.
+ */
 const PYTHON_GRACE_MS = 5_000;
-/** `import { type Respond } from "gimps-node/respond"` still imports a module, also in a folder that does not have this package. */
+/**
+ * `import { type Respond } from "gimps-node/respond"` still imports a module, also in a folder that
+ * does not have this package.
+ */
 const ALIASES: Readonly<Record<string, string>> = { "gimps-node/respond": "data:text/javascript," };
-/** The code of the thread in importIfItEnds(). It reports that the import has ended, in whichever way. */
+/**
+ * The code of the thread in importIfItEnds(). It reports that the import has ended, in whichever
+ * way.
+ */
 const TRIAL_IMPORT = `
 import { registerHooks } from "node:module";
 import { parentPort, workerData } from "node:worker_threads";
@@ -49,7 +58,10 @@ function isPython(file: string): boolean {
 	return extname(file).toLowerCase() === ".py";
 }
 
-/** Node can put a timeout on a script but not on a function call, so the function is called from a one-line script. */
+/**
+ * Node can put a timeout on a script but not on a function call, so the function is called from a
+ * one-line script.
+ */
 function terminateAfter<Result>(timeout: number, call: () => Result): Result {
 	context ??= createContext({});
 	context["call"] = call;
@@ -68,7 +80,10 @@ async function importIfItEnds(path: string): Promise<Readonly<Record<string, unk
 		stderr: true,
 	});
 	const timer = setTimeout(() => void thread.terminate(), LOAD_TIMEOUT_MS);
-	const hasEnded = await Promise.race([once(thread, "message").then(() => true), once(thread, "exit").then(() => false)]).finally(() => {
+	const hasEnded = await Promise.race([
+		once(thread, "message").then(() => true),
+		once(thread, "exit").then(() => false),
+	]).finally(() => {
 		clearTimeout(timer);
 		void thread.terminate();
 	});
@@ -91,9 +106,15 @@ async function createPython(): Promise<Python> {
 	const { loadPyodide } = await import(name).catch(() => {
 		throw new Error(`Python needs the optional package ${name}: install it with npm install --include=optional`);
 	});
-	if (!existsSync(PYTHON_LIBRARY)) throw new Error("Python is not built yet: run `npm run build` in the project's folder");
+	if (!existsSync(PYTHON_LIBRARY))
+		throw new Error("Python is not built yet: run `npm run build` in the project's folder");
 	// What the user's code prints goes to stderr, because stdout carries the log.
 	const print = (line: string): void => void process.stderr.write(`${line}\n`);
-	const interpreter = await loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL: fileURLToPath(PYTHON_LIBRARY), stdout: print, stderr: print });
+	const interpreter = await loadPyodide({
+		...PYODIDE_OPTIONS,
+		stdLibURL: fileURLToPath(PYTHON_LIBRARY),
+		stdout: print,
+		stderr: print,
+	});
 	return new Python(interpreter, { now: Date.now, print });
 }

@@ -1,4 +1,5 @@
-// Interprets what the node's database contained at the start: the state with which the core resumes, and whether the node may still use its key.
+// Interprets what the node's database contained at the start: the state with which the core
+// resumes, and whether the node may still use its key.
 import type { RestoredCore } from "../node/events.ts";
 import type { PrimeMessage } from "../protocol/messages/kinds.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
@@ -6,7 +7,8 @@ import type { Retired } from "../storage/identity.ts";
 import type { StoredState } from "../storage/types.ts";
 
 export function restoreCore(stored: StoredState, ownKey: string): RestoredCore {
-	// `standing` lists the trusted and the rejected keys. `lostKey` is our key if an earlier database was lost: peers must then send us our own results.
+	// `standing` lists the trusted and the rejected keys. `lostKey` is our key if an earlier database
+	// was lost: peers must then send us our own results.
 	const { primes, peers, standing, lostKey, ...search } = stored;
 	return {
 		node: { primes: primes.map((prime) => ({ ...prime, message: parsePrimeMessage(prime.message) })), peers },

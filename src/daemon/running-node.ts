@@ -7,7 +7,10 @@ import { type Daemon, startDaemon } from "./daemon.ts";
 import type { DaemonLog } from "./reports/log.ts";
 import { readRespond } from "./respond-file.ts";
 
-/** Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after too many wrong results. */
+/**
+ * Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after
+ * too many wrong results.
+ */
 export type StopReason = "requested" | "done" | "gave-up";
 
 export interface RunningNode {
@@ -17,7 +20,10 @@ export interface RunningNode {
 	readonly stopped: Promise<StopReason>;
 	/** Available once `started` has resolved. */
 	readonly status: () => NodeState;
-	/** Calls the action with the current daemon. During a start it waits; if that fails, it is dropped. */
+	/**
+	 * Calls the action with the current daemon. During a start it waits; if that fails, it is
+	 * dropped.
+	 */
 	readonly whenStarted: (action: (daemon: Daemon) => unknown) => void;
 	/** Asks the node to save its work and stop. May be called at any time, and repeatedly. */
 	readonly stop: () => void;

@@ -1,6 +1,7 @@
-// When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a compute process of 20 MB for that at the same moment. So they
-// send short tests to the cluster's main process instead, which runs them in one shared process (lab/cluster/shared-checks.ts).
-// This is the node's side. Outside a cluster it just passes each test to the node's own engine.
+// When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a
+// compute process of 20 MB for that at the same moment. So they send short tests to the cluster's
+// main process instead, which runs them in one shared process (lab/cluster/shared-checks.ts). This
+// is the node's side. Outside a cluster it just passes each test to the node's own engine.
 import { once } from "node:events";
 import type { Engine, TestOptions, TestResult } from "../engine/engine.ts";
 
@@ -35,7 +36,9 @@ export class SharedChecks {
 		this.#pending.set(exponent, answer);
 		this.sendToCluster({ type: "check", exponent });
 		options.onOverall?.({ exponent, stage: "LL", done: 0, secondsToGo: seconds });
-		return options.signal === undefined ? answer.promise : Promise.race([answer.promise, rejectOnAbort(options.signal)]);
+		return options.signal === undefined
+			? answer.promise
+			: Promise.race([answer.promise, rejectOnAbort(options.signal)]);
 	}
 
 	onAnswer({ exponent, result }: CheckAnswer): void {

@@ -1,5 +1,6 @@
-// Verifies Ed25519 signatures for the core, in Node's thread pool: of single messages, of batches of results, and of leases (reservations of exponents).
-// Each request gets exactly one reply, as an input of the core with the same id.
+// Verifies Ed25519 signatures for the core, in Node's thread pool: of single messages, of batches
+// of results, and of leases (reservations of exponents). Each request gets exactly one reply, as an
+// input of the core with the same id.
 import type { Handlers } from "../node/driver.ts";
 import type { Input, SignatureOutput } from "../node/events.ts";
 import { byteLength, batchText } from "../search/batch.ts";
@@ -7,7 +8,10 @@ import { leaseText } from "../search/payloads.ts";
 import type { VerifiedBatch } from "../search/shared/events.ts";
 import { hashText, verifyText } from "../storage/signatures.ts";
 
-/** Many checks can end at once, and the core needs milliseconds for each batch. So replies are queued, and after this long we let other events run. */
+/**
+ * Many checks can end at once, and the core needs milliseconds for each batch. So replies are
+ * queued, and after this long we let other events run.
+ */
 const MAX_TURN_MS = 4;
 
 export function createVerifier(feed: (input: Input) => void): Handlers<SignatureOutput> {
@@ -23,11 +27,14 @@ export function createVerifier(feed: (input: Input) => void): Handlers<Signature
 		if (answers.length > 0) setImmediate(feedAnswers);
 	};
 	return {
-		verify: ({ id, key, text, sig }) => void verifyText(key, text, sig).then((isValid) => enqueue({ type: "verified", id, isValid })),
+		verify: ({ id, key, text, sig }) =>
+			void verifyText(key, text, sig).then((isValid) => enqueue({ type: "verified", id, isValid })),
 		"verify-batches": ({ id, batches }) => {
 			const checks = batches.map(async (batch): Promise<VerifiedBatch> => {
 				const text = batchText(batch);
-				return (await verifyText(batch.key, text, batch.sig)) ? { hash: hashText(text), bytes: byteLength(text) } : null;
+				return (await verifyText(batch.key, text, batch.sig))
+					? { hash: hashText(text), bytes: byteLength(text) }
+					: null;
 			});
 			void Promise.all(checks).then((all) => enqueue({ type: "batches-verified", id, answers: all }));
 		},

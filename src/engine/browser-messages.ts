@@ -1,12 +1,19 @@
-// The messages between a node in a browser (src/web/join) and the web worker that runs its primality tests (browser/worker.ts).
+// The messages between a node in a browser (src/web/join) and the web worker that runs its
+// primality tests (browser/worker.ts).
 import type { SequenceState } from "./saves/save-file.ts";
 
 export type { Point, SequenceState } from "./saves/save-file.ts";
 
 export type ToEngine =
-	/** The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first message. */
+	/**
+	 * The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first
+	 * message.
+	 */
 	| { readonly type: "kernel"; readonly bytes: ArrayBuffer }
-	/** Starts a test. `resume` is the last "state" that an unfinished test of this exponent reported, or null. */
+	/**
+	 * Starts a test. `resume` is the last "state" that an unfinished test of this exponent reported,
+	 * or null.
+	 */
 	| { readonly type: "test"; readonly exponent: number; readonly resume: SequenceState | null }
 	| { readonly type: "cancel"; readonly exponent: number }
 	/** Pauses all tests, or resumes them. */

@@ -1,7 +1,7 @@
 // Implements --cores: divides a number of cores into workers, which each run a test, and threads
 // for each test. Separate tests usually get the most done. But a test on more threads ends sooner,
-// needs less disk, and is less often lost when its owner quits. So long tests get as many threads as
-// cost little speed, which is measured once and stored in cores.json.
+// needs less disk, and is less often lost when its owner quits. So long tests get as many threads
+// as cost little speed, which is measured once and stored in cores.json.
 import { mkdir, statfs } from "node:fs/promises";
 import { cpus } from "node:os";
 import { join } from "node:path";
@@ -31,7 +31,10 @@ const ACCEPTED_SHARE = 0.9;
 const MAX_THREADS = 16;
 /** Without a measurement, a test gets up to this many threads. */
 const DEFAULT_THREADS = 4;
-/** A compute process needs this much memory, and more for each bit of its number. P-1 has its own limit. */
+/**
+ * A compute process needs this much memory, and more for each bit of its number. P-1 has its own
+ * limit.
+ */
 const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 4 } as const;
 /** The tests may use this share of the memory, and their proofs this share of the free disk. */
 const SHARE_OF = { memory: 0.5, disk: 0.8 } as const;
@@ -46,14 +49,23 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 	readonly onMeasure: () => void;
 }
 
-/** For long tests, later calls with the same folder and similar work get the same answer, so that all tests that have begun continue. */
+/**
+ * For long tests, later calls with the same folder and similar work get the same answer, so that
+ * all tests that have begun continue.
+ */
 export async function divideCores(request: Request): Promise<CoreChoice> {
 	const { exponent, dataDir } = request;
 	const cores = request.cores === "all" ? physicalCores() : request.cores;
-	const byMemory = Math.floor((SHARE_OF.memory * memoryBytes()) / (PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent));
+	const byMemory = Math.floor(
+		(SHARE_OF.memory * memoryBytes()) / (PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent),
+	);
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
 		const reason =
-			byMemory < cores ? "the memory allows no more" : cores === 1 ? "there is one core" : "this work gains nothing from threads";
+			byMemory < cores
+				? "the memory allows no more"
+				: cores === 1
+					? "there is one core"
+					: "this work gains nothing from threads";
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
 	}
 	const path = join(dataDir, "cores.json");
@@ -61,7 +73,8 @@ export async function divideCores(request: Request): Promise<CoreChoice> {
 	const text = (await readIfPresent(path))?.toString() ?? "";
 	const stored: Record<string, Partial<Division> | null> = { ...attempt(() => JSON.parse(text), {}) };
 	const { workers = 0, threads = 0 } = stored[key] ?? {};
-	const isValid = [workers, threads].every((count) => Number.isInteger(count) && count >= 1) && workers * threads <= cores;
+	const isValid =
+		[workers, threads].every((count) => Number.isInteger(count) && count >= 1) && workers * threads <= cores;
 	if (isValid) return { workers, threads, reason: `as chosen before; delete ${path} to measure again` };
 
 	await mkdir(dataDir, { recursive: true });
@@ -72,16 +85,25 @@ export async function divideCores(request: Request): Promise<CoreChoice> {
 	const rates = divisions.length > 1 ? await measureAll(divisions, request) : [1];
 	if (rates === undefined) {
 		const usual = divisions.find((division) => division.threads <= DEFAULT_THREADS) ?? divisions[divisions.length - 1]!;
-		return { ...usual, reason: "a guess, because the machine is too busy for a measurement; the next start tries again" };
+		return {
+			...usual,
+			reason: "a guess, because the machine is too busy for a measurement; the next start tries again",
+		};
 	}
 	const { division, share } = preferFewerTests(divisions, rates);
 	// If the file cannot be written, the next start measures again.
 	await explainIfRefused(writeAtomically(path, [`${JSON.stringify({ ...stored, [key]: division }, null, "\t")}\n`]));
 	const limit = `the ${byDisk < byMemory ? "disk" : "memory"} allows no more tests at once`;
-	return { ...division, reason: divisions.length > 1 ? `measured at ${Math.round(100 * share)} % of the best throughput` : limit };
+	return {
+		...division,
+		reason: divisions.length > 1 ? `measured at ${Math.round(100 * share)} % of the best throughput` : limit,
+	};
 }
 
-/** The ways to use the cores with at most maxWorkers tests, the fewest workers first. Each leaves at most an eighth of them idle, if that is possible. */
+/**
+ * The ways to use the cores with at most maxWorkers tests, the fewest workers first. Each leaves at
+ * most an eighth of them idle, if that is possible.
+ */
 export function possibleDivisions(cores: number, maxWorkers: number): Division[] {
 	const all: Division[] = [];
 	for (let workers = 1; workers <= Math.max(1, Math.min(cores, maxWorkers)); workers++) {
@@ -94,8 +116,14 @@ export function possibleDivisions(cores: number, maxWorkers: number): Division[]
 	return all.filter(({ workers, threads }) => 8 * workers * threads >= 7 * most);
 }
 
-/** Returns the first division that is almost as fast as the fastest, and its share of that one's rate. */
-export function preferFewerTests(divisions: readonly Division[], rates: readonly number[]): { division: Division; share: number } {
+/**
+ * Returns the first division that is almost as fast as the fastest, and its share of that one's
+ * rate.
+ */
+export function preferFewerTests(
+	divisions: readonly Division[],
+	rates: readonly number[],
+): { division: Division; share: number } {
 	const shares = rates.map((rate) => rate / Math.max(...rates));
 	const index = shares.findIndex((share) => share >= ACCEPTED_SHARE);
 	return { division: divisions[index]!, share: shares[index]! };
@@ -107,13 +135,18 @@ const MIN_CPU_SHARE = 0.85;
 /** Enough squarings for the window, and too few for the engine to tune them first. */
 const MAX_SQUARINGS = 50_000;
 
-/** Returns the squarings per second of each division, or undefined if other programs disturb the measurement or it fails. */
+/**
+ * Returns the squarings per second of each division, or undefined if other programs disturb the
+ * measurement or it fails.
+ */
 async function measureAll(divisions: readonly Division[], request: Request): Promise<number[] | undefined> {
 	const rates: number[] = [];
 	for (const division of divisions.toReversed()) {
 		const { rate, cpuShare } = await measure(division, request);
-		// Threads sleep while they wait for each other, so only the division with the fewest is judged, and less strictly if it has several.
-		if (rate === 0 || (rates.length === 0 && cpuShare < MIN_CPU_SHARE ** Math.min(2, division.threads))) return undefined;
+		// Threads sleep while they wait for each other, so only the division with the fewest is judged,
+		// and less strictly if it has several.
+		if (rate === 0 || (rates.length === 0 && cpuShare < MIN_CPU_SHARE ** Math.min(2, division.threads)))
+			return undefined;
 		rates.unshift(rate);
 	}
 	return rates;
@@ -134,7 +167,11 @@ async function measure(
 	const record = (worker: number, iteration: number): void => {
 		const at = performance.now() / 1_000;
 		if (latest.set(worker, { iteration, at }).size < workers || stop.signal.aborted) return;
-		const { reports, cpuSeconds, at: startedAt } = (start ??= { reports: new Map(latest), at, cpuSeconds: engine.cpuSeconds() });
+		const {
+			reports,
+			cpuSeconds,
+			at: startedAt,
+		} = (start ??= { reports: new Map(latest), at, cpuSeconds: engine.cpuSeconds() });
 		if ([...latest.values()].some((report) => report.at < startedAt + WINDOW_SECONDS)) return;
 		let [rate, seconds] = [0, 0];
 		for (const [each, last] of latest) {
@@ -146,11 +183,13 @@ async function measure(
 		stop.abort();
 	};
 	const options = { kind: "PRP", factorFirst: false, iterations: MAX_SQUARINGS, signal: stop.signal } as const;
-	const run = (worker: number) => engine.test(prime, { ...options, onProgress: ({ iteration }) => record(worker, iteration) });
+	const run = (worker: number) =>
+		engine.test(prime, { ...options, onProgress: ({ iteration }) => record(worker, iteration) });
 	try {
 		await Promise.all(Array.from({ length: workers }, (_, worker) => run(worker)));
 	} catch (error) {
-		// If the machine cannot run the tests now, the result is that of a busy one. The real work reports the cause.
+		// If the machine cannot run the tests now, the result is that of a busy one. The real work
+		// reports the cause.
 		if (!stop.signal.aborted && !(error instanceof EngineError)) throw error;
 	} finally {
 		stop.abort();

@@ -1,7 +1,16 @@
-// Implements the Engine (engine.ts) as a pool of child processes, called compute processes. Requests wait in a queue, and processes are started on
-// demand up to a fixed number. If a process dies, its jobs resume from their saves (checkpoint files) in another one. After a crash, new processes
-// use slower but safer code. While the machine cannot run processes, the pool tries again after growing pauses.
-import { type Engine, EngineError, type EngineOptions, type FactorProgress, NoProcessError, type TestOptions } from "./engine.ts";
+// Implements the Engine (engine.ts) as a pool of child processes, called compute processes.
+// Requests wait in a queue, and processes are started on demand up to a fixed number. If a process
+// dies, its jobs resume from their saves (checkpoint files) in another one. After a crash, new
+// processes use slower but safer code. While the machine cannot run processes, the pool tries again
+// after growing pauses.
+import {
+	type Engine,
+	EngineError,
+	type EngineOptions,
+	type FactorProgress,
+	NoProcessError,
+	type TestOptions,
+} from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
 import { defaultMemoryMib, LOWEST_PRIORITY } from "./host/machine.ts";
 import { MAX_LANE_EXPONENT } from "./limits.ts";
@@ -19,7 +28,10 @@ const PAUSE_SECONDS = { min: 1, max: 60 } as const;
 const MAX_FAILED_STARTS = 5;
 /** With this, a test near 160 million saves every half hour, as Prime95 does by default. */
 const SAVE_BYTES_PER_DAY = 3e9;
-/** Short tests are sent to a busy process in advance, so that it does not idle and can run several of them side by side. */
+/**
+ * Short tests are sent to a busy process in advance, so that it does not idle and can run several
+ * of them side by side.
+ */
 const MAX_PREFETCHED_JOBS = 20;
 const SHORT_JOB_SECONDS = 2;
 /** For shorter work it does not matter to the user that it could be faster. */
@@ -44,7 +56,8 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 		},
 		async removeSupersededSaves(isSuperseded) {
 			const inUse = pool.requestedExponents();
-			if (dataDir !== null) await removeSuperseded(testsFolder(dataDir), (exponent) => !inUse.has(exponent) && isSuperseded(exponent));
+			if (dataDir !== null)
+				await removeSuperseded(testsFolder(dataDir), (exponent) => !inUse.has(exponent) && isSuperseded(exponent));
 		},
 		estimateSeconds: (exponent) => pool.costs.testSeconds(exponent),
 		squarings: () => pool.usage.squarings,
@@ -53,14 +66,20 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 	};
 }
 
-/** One request to the engine. It waits in the queue, is then sent to a compute process, and is resolved or rejected exactly once. */
+/**
+ * One request to the engine. It waits in the queue, is then sent to a compute process, and is
+ * resolved or rejected exactly once.
+ */
 interface Job extends Pick<TestOptions, "signal" | "onStep" | "onOverall"> {
 	readonly id: number;
 	readonly order: WorkOrder;
 	readonly onProgress?: ((progress: never) => void) | undefined;
 	readonly resolve: (result: WorkResult) => void;
 	readonly reject: (reason: unknown) => void;
-	/** How often a process died while it held this job. The count is reset whenever the job resumes from a later iteration than before. */
+	/**
+	 * How often a process died while it held this job. The count is reset whenever the job resumes
+	 * from a later iteration than before.
+	 */
 	deaths: number;
 	/** The latest iteration from which the job has been resumed. */
 	resumedAt?: number;
@@ -92,7 +111,9 @@ class Pool {
 	/** No process is started while this timer runs. */
 	#pause: NodeJS.Timeout | undefined;
 	#closed = false;
-	/** Why the processes are slower than they could be. It is logged once, when that first matters. */
+	/**
+	 * Why the processes are slower than they could be. It is logged once, when that first matters.
+	 */
 	#whySlow: string | undefined;
 	#hasLoggedSlowness = false;
 
@@ -123,7 +144,10 @@ class Pool {
 		);
 	}
 
-	/** Adds a job to the queue. The caller must pick the result and progress types that match the order. */
+	/**
+	 * Adds a job to the queue. The caller must pick the result and progress types that match the
+	 * order.
+	 */
 	submit<Result extends WorkResult>(
 		order: WorkOrder,
 		options: Pick<Job, "signal" | "onProgress" | "onStep" | "onOverall"> = {},
@@ -132,7 +156,14 @@ class Pool {
 		if (this.#closed) return Promise.reject(new EngineError("the engine is closed"));
 		if (signal?.aborted) return Promise.reject(signal.reason);
 		const { promise, resolve, reject } = Promise.withResolvers<Result>();
-		const job: Job = { ...options, id: this.#nextId++, order, resolve: (result) => resolve(result as Result), reject, deaths: 0 };
+		const job: Job = {
+			...options,
+			id: this.#nextId++,
+			order,
+			resolve: (result) => resolve(result as Result),
+			reject,
+			deaths: 0,
+		};
 		const abort = (): void => this.#abort(job);
 		signal?.addEventListener("abort", abort, { once: true });
 		this.#queue.push(job);
@@ -156,13 +187,18 @@ class Pool {
 		}
 	}
 
-	/** Prefers an idle process, then a new one. Failing that, a short job goes to the least loaded process that has only short jobs and room for more. */
+	/**
+	 * Prefers an idle process, then a new one. Failing that, a short job goes to the least loaded
+	 * process that has only short jobs and room for more.
+	 */
 	#workerFor(job: Job): Worker | undefined {
 		const workers = [...this.#workers].toSorted((a, b) => a.jobs.size - b.jobs.size);
 		if (workers[0]?.jobs.size === 0) return workers[0];
 		if (this.#workers.size < this.#options.workers && this.#pause === undefined) return this.#startWorker();
 		if (!this.#isShort(job)) return undefined;
-		return workers.find(({ jobs }) => jobs.size <= MAX_PREFETCHED_JOBS && [...jobs.values()].every((other) => this.#isShort(other)));
+		return workers.find(
+			({ jobs }) => jobs.size <= MAX_PREFETCHED_JOBS && [...jobs.values()].every((other) => this.#isShort(other)),
+		);
 	}
 
 	#isShort({ order, deaths }: Job): boolean {
@@ -171,7 +207,11 @@ class Pool {
 	}
 
 	#startWorker(): Worker {
-		const settings = { ...settingsWithDefaults(this.#options), crashCount: this.#crashCount, slotShare: this.#slotShare };
+		const settings = {
+			...settingsWithDefaults(this.#options),
+			crashCount: this.#crashCount,
+			slotShare: this.#slotShare,
+		};
 		const process = new ComputeProcess(settings, {
 			onReport: (report) => this.#onReport(worker, report),
 			// A process that was stopped for being idle is no longer in the set, and needs no handling.
@@ -224,8 +264,10 @@ class Pool {
 				this.costs.recordResult(report.result);
 				return this.#finishJob(worker, report.id, (job) => job.resolve(report.result));
 			case "aborted":
-				// A process that was stopped from outside also reports its jobs as aborted. Those jobs stay here, and #onEnd() queues them again.
-				if (worker.jobs.get(report.id)?.signal?.aborted) this.#finishJob(worker, report.id, (job) => job.reject(job.signal?.reason));
+				// A process that was stopped from outside also reports its jobs as aborted. Those jobs stay
+				// here, and #onEnd() queues them again.
+				if (worker.jobs.get(report.id)?.signal?.aborted)
+					this.#finishJob(worker, report.id, (job) => job.reject(job.signal?.reason));
 				return;
 			case "failed":
 				return this.#finishJob(worker, report.id, (job) => job.reject(new EngineError(report.reason)));
@@ -234,10 +276,13 @@ class Pool {
 
 	#logSlowness(progress: FactorProgress): void {
 		if (this.#whySlow === undefined || this.#hasLoggedSlowness) return;
-		const seconds = progress.kind === "TF" ? progress.secondsToGo : (progress.iterations * progress.msPerIteration) / 1_000;
+		const seconds =
+			progress.kind === "TF" ? progress.secondsToGo : (progress.iterations * progress.msPerIteration) / 1_000;
 		if (seconds < MIN_SECONDS_TO_LOG_SLOWNESS) return;
 		this.#hasLoggedSlowness = true;
-		this.#options.onLog?.(`this work takes a fifth longer than it could, or more, without machine code; ${this.#whySlow}`);
+		this.#options.onLog?.(
+			`this work takes a fifth longer than it could, or more, without machine code; ${this.#whySlow}`,
+		);
 	}
 
 	#finishJob(worker: Worker, id: number, settle: (job: Job) => void): void {
@@ -265,7 +310,10 @@ class Pool {
 		job.cancelKill = process?.killIfHung();
 	}
 
-	/** Puts the jobs of a process that has ended back at the head of the queue, unless they were aborted or have failed too often. */
+	/**
+	 * Puts the jobs of a process that has ended back at the head of the queue, unless they were
+	 * aborted or have failed too often.
+	 */
 	#onEnd(worker: Worker, end: ProcessEnd): void {
 		if (this.#closed) return;
 		clearTimeout(worker.idleTimer);
@@ -289,7 +337,9 @@ class Pool {
 		if (this.#failedStarts === 0) this.#options.onLog?.(`${problem}: trying again after growing pauses`);
 		this.#pauseStarts(this.#failedStarts++);
 		if (this.#options.keepsTrying === true || this.#failedStarts < MAX_FAILED_STARTS || this.#workers.size > 0) return;
-		const error = new NoProcessError(`${problem}: check the free memory, and that Node and gimps-node are still installed`);
+		const error = new NoProcessError(
+			`${problem}: check the free memory, and that Node and gimps-node are still installed`,
+		);
 		for (const job of this.#queue.splice(0)) job.reject(error);
 	}
 
@@ -297,15 +347,21 @@ class Pool {
 	#onDeath({ jobs, settings }: Worker, { cause, reason }: ProcessEnd): void {
 		if (cause === "crashed") this.#crashCount++;
 		const [running] = jobs.values();
-		const activity = running === undefined ? "" : ` while ${ACTIVITY[running.order.type]} ${describeSubject(running.order)}`;
+		const activity =
+			running === undefined ? "" : ` while ${ACTIVITY[running.order.type]} ${describeSubject(running.order)}`;
 		// The system kills the largest process when it runs out of memory.
 		const isOutOfMemory = reason === "SIGKILL" && running?.isInStageTwo === true;
 		if (isOutOfMemory) this.#slotShare = Math.min(this.#slotShare, settings.slotShare / 2);
-		const remedy = isOutOfMemory ? ", probably for lack of memory: P-1 continues with half as much; set a lower limit with --memory" : "";
+		const remedy = isOutOfMemory
+			? ", probably for lack of memory: P-1 continues with half as much; set a lower limit with --memory"
+			: "";
 		this.#options.onLog?.(`a compute process died (${reason})${activity}${remedy}`);
 	}
 
-	/** Counts a death against a job, which then no longer counts as short. Returns false if the job was rejected. */
+	/**
+	 * Counts a death against a job, which then no longer counts as short. Returns false if the job
+	 * was rejected.
+	 */
 	#survives(job: Job, { cause, reason }: ProcessEnd): boolean {
 		job.isInStageTwo = false;
 		if (++job.deaths < MAX_DEATHS) return true;
@@ -313,7 +369,9 @@ class Pool {
 			this.#pauseStarts(job.deaths - MAX_DEATHS);
 			return true;
 		}
-		job.reject(new EngineError(`${describeSubject(job.order)}: its compute process died ${job.deaths} times, ${reason}`));
+		job.reject(
+			new EngineError(`${describeSubject(job.order)}: its compute process died ${job.deaths} times, ${reason}`),
+		);
 		return false;
 	}
 

@@ -1,6 +1,7 @@
-// Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial factoring. torture() looks for hardware errors by
-// running self-checking squarings with many transform lengths and several kernels. The work runs in child processes (process/measure-main.ts), because it
-// needs V8 flags. Both functions reject if a child dies.
+// Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial
+// factoring. torture() looks for hardware errors by running self-checking squarings with many
+// transform lengths and several kernels. The work runs in child processes
+// (process/measure-main.ts), because it needs V8 flags. Both functions reject if a child dies.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { extname } from "node:path";
@@ -9,12 +10,17 @@ import { flagsFor } from "./host/flags.ts";
 import type { BenchOrder, TortureOrder } from "./process/messages.ts";
 
 /** Exponents of known Mersenne primes, for transforms from 512 words to about 8 million. */
-export const BENCH_EXPONENTS = [11_213, 44_497, 86_243, 216_091, 1_257_787, 6_972_593, 20_996_011, 57_885_161, 136_279_841] as const;
+export const BENCH_EXPONENTS = [
+	11_213, 44_497, 86_243, 216_091, 1_257_787, 6_972_593, 20_996_011, 57_885_161, 136_279_841,
+] as const;
 
 /** The flags of a compute process after 0 crashes, which enable all features. */
 export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 
-/** Calls onKernels with the kernels that are measured, and then onRow with each measurement. Rejects if the chosen kernel cannot be used. */
+/**
+ * Calls onKernels with the kernels that are measured, and then onRow with each measurement. Rejects
+ * if the chosen kernel cannot be used.
+ */
 export async function bench(
 	order: BenchOrder,
 	onRow: (row: BenchRow) => void,
@@ -29,7 +35,10 @@ export async function bench(
 	if (reasons.length > 0) throw new Error(reasons.join("; "));
 }
 
-/** Calls onRow after each run of one kernel with one transform length. Aborting discards the runs in progress. */
+/**
+ * Calls onRow after each run of one kernel with one transform length. Aborting discards the runs in
+ * progress.
+ */
 export async function torture(
 	{ signal, ...common }: Omit<TortureOrder, "worker"> & { readonly signal: AbortSignal },
 	onRow: (row: TortureRow) => void,
@@ -41,7 +50,10 @@ export async function torture(
 	if (failed !== undefined) throw failed.reason;
 }
 
-/** Sends an order to a new process, and calls onAnswer with each answer until the process exits. `description` names it in error messages. */
+/**
+ * Sends an order to a new process, and calls onAnswer with each answer until the process exits.
+ * `description` names it in error messages.
+ */
 async function runProcess(
 	order: BenchOrder | TortureOrder,
 	description: string,
@@ -61,5 +73,6 @@ async function runProcess(
 	// Send errors are ignored: they mean that the child has exited, which is handled below.
 	child.send(order, () => {});
 	const [code, killedBy] = await once(child, "exit").finally(() => signal?.removeEventListener("abort", stop));
-	if (code !== 0 && signal?.aborted !== true) throw new Error(`${description} ended with ${killedBy ?? `exit code ${code}`}`);
+	if (code !== 0 && signal?.aborted !== true)
+		throw new Error(`${description} ended with ${killedBy ?? `exit code ${code}`}`);
 }

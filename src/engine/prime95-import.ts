@@ -1,6 +1,7 @@
-// Imports tests that Prime95 or mprime (the usual GIMPS clients) left unfinished in a work folder. It converts the most advanced save (checkpoint
-// file) of a test, and copies the residues (intermediate results) stored for its proof. Prime95's files are never changed. Work on a Mersenne
-// number that cannot be imported is logged.
+// Imports tests that Prime95 or mprime (the usual GIMPS clients) left unfinished in a work folder.
+// It converts the most advanced save (checkpoint file) of a test, and copies the residues
+// (intermediate results) stored for its proof. Prime95's files are never changed. Work on a
+// Mersenne number that cannot be imported is logged.
 import { hash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -13,9 +14,21 @@ import { saveName, saveStoreFor } from "./saves/saves.ts";
 import { shiftAfter } from "./sequence/prp.ts";
 import { open, readFileSync } from "../platform/retrying-files.ts";
 
-/** The first letter of a save's name gives the kind of work. Only "p", a primality test, can be imported. */
-const UNSUPPORTED_WORK: Readonly<Record<string, string>> = { m: "P-1", e: "ECM", n: "P+1", f: "search for factors", c: "certificate" };
-/** That letter, the exponent (letters may replace the first digits of a large one), and an optional suffix for backups. */
+/**
+ * The first letter of a save's name gives the kind of work. Only "p", a primality test, can be
+ * imported.
+ */
+const UNSUPPORTED_WORK: Readonly<Record<string, string>> = {
+	m: "P-1",
+	e: "ECM",
+	n: "P+1",
+	f: "search for factors",
+	c: "certificate",
+};
+/**
+ * That letter, the exponent (letters may replace the first digits of a large one), and an optional
+ * suffix for backups.
+ */
 const SAVE_FILE_NAME = /^([pmenfc])[0-9A-Z]{3}\d{4,}(\.(bu\d*|write|bad\d+))?$/;
 const MD5_BYTES = 16;
 
@@ -28,11 +41,17 @@ interface ImportOptions {
 interface UnfinishedTest {
 	readonly exponent: number;
 	readonly kind: TestKind;
-	/** Whether a run with this final shift (the random bit rotation that tells runs apart) has a result. A new test must not reuse that run's save. */
+	/**
+	 * Whether a run with this final shift (the random bit rotation that tells runs apart) has a
+	 * result. A new test must not reuse that run's save.
+	 */
 	readonly hasResultWithShift: (shift: number) => boolean;
 }
 
-/** Logs Prime95's unfinished work on Mersenne numbers that is not a primality test, and so cannot be continued here. */
+/**
+ * Logs Prime95's unfinished work on Mersenne numbers that is not a primality test, and so cannot be
+ * continued here.
+ */
 export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	for (const { name, file } of savesIn(folder)) {
 		const kind = UNSUPPORTED_WORK[name.charAt(0)];
@@ -41,7 +60,10 @@ export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	}
 }
 
-/** Converts Prime95's save of this test into our format, unless none is usable or its run has a result. Rejects if reading or writing a save fails. */
+/**
+ * Converts Prime95's save of this test into our format, unless none is usable or its run has a
+ * result. Rejects if reading or writing a save fails.
+ */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
 	const { exponent, kind, hasResultWithShift } = test;
 	const { folder, dataDir, log } = options;
@@ -50,7 +72,8 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 		if (!name.startsWith("p") || exponentOfPrime95(file) !== exponent) continue;
 		try {
 			const save = decodePrime95Save(file);
-			if (save.state.kind !== kind) throw new InvalidSaveError(`it is a ${save.state.kind} test, and the line asks for another`);
+			if (save.state.kind !== kind)
+				throw new InvalidSaveError(`it is a ${save.state.kind} test, and the line asks for another`);
 			if (save.state.current.iteration > (furthest?.save.state.current.iteration ?? 0)) furthest = { name, save };
 		} catch (error) {
 			if (!(error instanceof InvalidSaveError)) throw error;
@@ -64,15 +87,26 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 	const residues = await copyResidues(options, name, save);
 	await saveStoreFor(dataDir, saveName(exponent, kind), log)?.write(save);
 	const proof = residues > 0 ? `, with ${residues} residues for its proof` : "";
-	log(`M${exponent}: continues where Prime95 stopped, at iteration ${iteration} of ${save.iterations} (${name})${proof}`);
+	log(
+		`M${exponent}: continues where Prime95 stopped, at iteration ${iteration} of ${save.iterations} (${name})${proof}`,
+	);
 }
 
-/** Copies the residues for the proof and returns how many. Prime95 stores them in order in one file, each preceded by its MD5. */
+/**
+ * Copies the residues for the proof and returns how many. Prime95 stores them in order in one file,
+ * each preceded by its MD5.
+ */
 async function copyResidues({ folder, dataDir, log }: ImportOptions, name: string, save: Prime95Save): Promise<number> {
 	const { exponent, current } = save.state;
 	const power = save.proofPower;
 	await using file = await open(join(folder, `${name.split(".")[0]}.residues`), "r").catch(() => undefined);
-	const store = new ResidueStore({ folder: residueFolder(dataDir, exponent), exponent, power, resumedAt: 0, onWarning: log });
+	const store = new ResidueStore({
+		folder: residueFolder(dataDir, exponent),
+		exponent,
+		power,
+		resumedAt: 0,
+		onWarning: log,
+	});
 	const length = MD5_BYTES + Math.ceil(exponent / 8);
 	let count = 0;
 	for (const [i, point] of proofPoints(exponent, power).entries()) {

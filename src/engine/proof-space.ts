@@ -18,8 +18,14 @@ interface ProofSpaceRequest {
 	readonly workers: number;
 }
 
-/** The bytes that one test may use for its residues and its proof, including the residues that it has stored already. */
-export async function proofSpace({ dataDir, exponent, workers }: ProofSpaceRequest, freeBytesOf = freeDiskBytes): Promise<number> {
+/**
+ * The bytes that one test may use for its residues and its proof, including the residues that it
+ * has stored already.
+ */
+export async function proofSpace(
+	{ dataDir, exponent, workers }: ProofSpaceRequest,
+	freeBytesOf = freeDiskBytes,
+): Promise<number> {
 	const saves = RESIDUES_IN_SAVES * Math.ceil(exponent / 8);
 	const ownFolder = residueFolder(dataDir, exponent);
 	const own = (await measure(ownFolder)).bytes;
@@ -32,7 +38,8 @@ export async function proofSpace({ dataDir, exponent, workers }: ProofSpaceReque
 	// Older folders belong to tests that wait, and will not become free soon.
 	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);
 	const equalShare = (free + own + running.reduce((sum, { bytes }) => sum + bytes, 0)) / workers;
-	// A test keeps what it has, even if that is above its share, and never counts on what others hold.
+	// A test keeps what it has, even if that is above its share, and never counts on what others
+	// hold.
 	return Math.max(0, own + free / workers, Math.min(equalShare, own + free));
 }
 
@@ -41,11 +48,19 @@ async function freeDiskBytes(folder: string): Promise<number> {
 	return bavail * bsize;
 }
 
-/** The total size of the files in a folder, and when the last one was written. Both are 0 without a folder. */
+/**
+ * The total size of the files in a folder, and when the last one was written. Both are 0 without a
+ * folder.
+ */
 async function measure(folder: string): Promise<{ readonly bytes: number; readonly changedAt: number }> {
-	const found = await Promise.all((await namesIn(folder)).map((name) => stat(join(folder, name)).catch(() => undefined)));
+	const found = await Promise.all(
+		(await namesIn(folder)).map((name) => stat(join(folder, name)).catch(() => undefined)),
+	);
 	const files = found.filter((file) => file !== undefined);
-	return { bytes: files.reduce((sum, { size }) => sum + size, 0), changedAt: Math.max(0, ...files.map(({ mtimeMs }) => mtimeMs)) };
+	return {
+		bytes: files.reduce((sum, { size }) => sum + size, 0),
+		changedAt: Math.max(0, ...files.map(({ mtimeMs }) => mtimeMs)),
+	};
 }
 
 function namesIn(folder: string): Promise<string[]> {

@@ -1,10 +1,13 @@
-// Parses the lines of worktodo.txt. Most lines are assignments: pieces of work that GIMPS's server has handed out. For example,
+// Parses the lines of worktodo.txt. Most lines are assignments: pieces of work that GIMPS's server
+// has handed out. For example,
 //
 //   PRP=0123456789ABCDEF0123456789ABCDEF,1,2,110527,-1,70,1
 //
-// has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and fields that depend on the keyword. The kinds of work
-// are primality tests (LL, PRP), searches for factors (TF for trial factoring, and P-1), and certificates (Cert), which verify the proof of another
-// user's test. The parser reads the dialects of GIMPS's programs Prime95, PRPLL, Mlucas and AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
+// has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and
+// fields that depend on the keyword. The kinds of work are primality tests (LL, PRP), searches for
+// factors (TF for trial factoring, and P-1), and certificates (Cert), which verify the proof of
+// another user's test. The parser reads the dialects of GIMPS's programs Prime95, PRPLL, Mlucas and
+// AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
 import type { TestKind } from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
 
@@ -15,19 +18,31 @@ interface BaseAssignment {
 	readonly exponent: number;
 }
 
-/** The bounds of the two stages of P-1. If b2 is 0, this program chooses it; any other b2 up to b1 means that there is no second stage. */
+/**
+ * The bounds of the two stages of P-1. If b2 is 0, this program chooses it; any other b2 up to b1
+ * means that there is no second stage.
+ */
 export type Bounds = Readonly<Record<"b1" | "b2", number>>;
 
 export interface TestAssignment extends BaseAssignment {
 	readonly type: "test";
 	readonly kind: TestKind;
-	/** Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention trial factoring. */
+	/**
+	 * Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention
+	 * trial factoring.
+	 */
 	readonly tfBits: number | undefined;
-	/** How many tests a factor would save, which determines how much P-1 is worthwhile. 0 if P-1 is done or not wanted. */
+	/**
+	 * How many tests a factor would save, which determines how much P-1 is worthwhile. 0 if P-1 is
+	 * done or not wanted.
+	 */
 	readonly testsSaved: number;
 	/** The bounds for the P-1 before the test, if the line has any. */
 	readonly bounds: Bounds | undefined;
-	/** Fields meant for other programs, such as "FFT2=2560K,". They are preserved when the line is rewritten. */
+	/**
+	 * Fields meant for other programs, such as "FFT2=2560K,". They are preserved when the line is
+	 * rewritten.
+	 */
 	readonly hints: string;
 }
 
@@ -53,7 +68,10 @@ export type Assignment = TestAssignment | TrialAssignment | PMinusOneAssignment 
 
 /** A line that this program cannot do. */
 export class Refusal extends Error {}
-/** A line that is work for other programs, or just a note. Unlike other refusals, it is not a mistake that the user should correct. */
+/**
+ * A line that is work for other programs, or just a note. Unlike other refusals, it is not a
+ * mistake that the user should correct.
+ */
 export class Unsupported extends Refusal {}
 
 /** What follows the "=" of a line, and the bounds in front of its keyword. */
@@ -65,11 +83,20 @@ const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
 const MAX_LINE_LENGTH = 4_000;
 /** The length of the longest test. No certificate needs more. */
 const MAX_SQUARINGS = limits.MAX_TRANSFORM_EXPONENT;
-/** Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and "KEYWORD=FIELDS". */
+/**
+ * Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and
+ * "KEYWORD=FIELDS".
+ */
 const LINE = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
-/** A line that starts with a letter, or with a number or an id, as an incompletely copied assignment does. Lines that do not match are comments. */
+/**
+ * A line that starts with a letter, or with a number or an id, as an incompletely copied assignment
+ * does. Lines that do not match are comments.
+ */
 const NOT_A_COMMENT = /^\uFEFF?([a-z]|[\da-f]+\s*(,|$))/i;
-/** An assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like M86243, which is an exponent. */
+/**
+ * An assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like
+ * M86243, which is an exponent.
+ */
 const AID = /^([0-9a-f]{32}|0||(?!m\d+$)[^\d"+.-][^"=]*)$/i;
 const AID_OF_WRONG_LENGTH = /^(?!.{32}$)[\da-f]{16,}$/i;
 const HINT = /^(FFT2?|EXT)=/i;
@@ -92,14 +119,21 @@ const PARSERS = new Map<string, (parts: LineParts) => Assignment>([
 	["cert", parseCert],
 ]);
 
-/** Returns undefined for a comment. An assignment that is indented or in quotes is refused instead, so that the user notices it. */
+/**
+ * Returns undefined for a comment. An assignment that is indented or in quotes is refused instead,
+ * so that the user notices it.
+ */
 export function parseLine(line: string): Assignment | Refusal | undefined {
 	if (line.length > MAX_LINE_LENGTH)
-		return NOT_A_COMMENT.test(line.slice(0, 100)) ? new Refusal(`it is longer than ${MAX_LINE_LENGTH} characters`) : undefined;
+		return NOT_A_COMMENT.test(line.slice(0, 100))
+			? new Refusal(`it is longer than ${MAX_LINE_LENGTH} characters`)
+			: undefined;
 	const text = line.normalize("NFKC").replace(DASHES, "-");
 	if (!NOT_A_COMMENT.test(text)) {
 		const keyword = LINE.exec(text.replace(/^[\s"']+/, ""))?.[2]?.toLowerCase() ?? "";
-		return PARSERS.has(keyword) ? new Unsupported("it is indented or in quotes, so GIMPS's programs treat it as a comment") : undefined;
+		return PARSERS.has(keyword)
+			? new Unsupported("it is indented or in quotes, so GIMPS's programs treat it as a comment")
+			: undefined;
 	}
 	const [, prefix, keyword, rest] = LINE.exec(text.trim()) ?? [];
 	if (keyword === undefined || rest === undefined) return new Unsupported("it is not an assignment");
@@ -115,10 +149,24 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 	}
 }
 
-/** Formats the assignment of a primality test as a line, for example to note in worktodo.txt how much factoring has been done. */
-export function formatLine({ keyword, aid, exponent, kind, tfBits = 0, testsSaved, bounds, hints }: TestAssignment): string {
-	const prefix = bounds === undefined || testsSaved === 0 ? "" : `B1=${bounds.b1}${bounds.b2 === 0 ? "" : `,B2=${bounds.b2}`};`;
-	const fields = kind === "LL" ? [exponent, tfBits, testsSaved === 0 ? 1 : 0] : [1, 2, exponent, -1, tfBits, testsSaved];
+/**
+ * Formats the assignment of a primality test as a line, for example to note in worktodo.txt how
+ * much factoring has been done.
+ */
+export function formatLine({
+	keyword,
+	aid,
+	exponent,
+	kind,
+	tfBits = 0,
+	testsSaved,
+	bounds,
+	hints,
+}: TestAssignment): string {
+	const prefix =
+		bounds === undefined || testsSaved === 0 ? "" : `B1=${bounds.b1}${bounds.b2 === 0 ? "" : `,B2=${bounds.b2}`};`;
+	const fields =
+		kind === "LL" ? [exponent, tfBits, testsSaved === 0 ? 1 : 0] : [1, 2, exponent, -1, tfBits, testsSaved];
 	return `${prefix}${keyword}=${aid === undefined ? "" : `${aid},`}${hints}${fields.join(",")}`;
 }
 
@@ -127,11 +175,26 @@ export function serverId({ aid = "" }: Assignment): string | undefined {
 	return /^[0-9a-f]{32}$/i.test(aid) ? aid : undefined;
 }
 
-/** Test=p,bits,done, where p is the exponent, bits is tfBits, and done is 0 if P-1 has not been run. */
-function parseLucasLehmer(keyword: keyof typeof TESTS_SAVED, { aid, hints, bounds, fields }: LineParts): TestAssignment {
+/**
+ * Test=p,bits,done, where p is the exponent, bits is tfBits, and done is 0 if P-1 has not been run.
+ */
+function parseLucasLehmer(
+	keyword: keyof typeof TESTS_SAVED,
+	{ aid, hints, bounds, fields }: LineParts,
+): TestAssignment {
 	const [p, bits, done] = atMost(3, isMersenne(fields) ? reduceToExponent(fields) : fields);
 	const testsSaved = done !== undefined && parseNumber(done, "field for P-1") === 0 ? TESTS_SAVED[keyword] : 0;
-	return { type: "test", keyword, aid, exponent: parseExponent(p), kind: "LL", tfBits: parseBits(bits), testsSaved, hints, bounds };
+	return {
+		type: "test",
+		keyword,
+		aid,
+		exponent: parseExponent(p),
+		kind: "LL",
+		tfBits: parseBits(bits),
+		testsSaved,
+		hints,
+		bounds,
+	};
 }
 
 /** PRP=1,2,p,-1,bits,tests saved,base,residue type. PRPLL also accepts PRP=p. */
@@ -143,7 +206,17 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type)))
 		throw new Unsupported(`this program supports only base 3 and residue type 1, not ${base} and ${type}`);
 	const testsSaved = parseNumber(saved, "tests saved");
-	return { type: "test", keyword, aid, exponent: parseExponent(p), kind: "PRP", tfBits: parseBits(bits), testsSaved, hints, bounds };
+	return {
+		type: "test",
+		keyword,
+		aid,
+		exponent: parseExponent(p),
+		kind: "PRP",
+		tfBits: parseBits(bits),
+		testsSaved,
+		hints,
+		bounds,
+	};
 }
 
 /** Factor=p,from,to, both in bits. An older form has no upper limit. */
@@ -158,7 +231,10 @@ function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 	return { type: "TF", keyword: "Factor", aid, exponent, from, to };
 }
 
-/** Pfactor=1,2,p,-1,bits,tests saved. An older form is Pfactor=p,bits,flag, where flag is 0 for a first test and 1 for a double check. */
+/**
+ * Pfactor=1,2,p,-1,bits,tests saved. An older form is Pfactor=p,bits,flag, where flag is 0 for a
+ * first test and 1 for a double check.
+ */
 function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
 	const isOldForm = fields.length < 4;
 	refuseKnownFactors(fields, "exclude known factors");
@@ -234,14 +310,21 @@ function parseBound(name: string, text: string | undefined, max = Number.POSITIV
 	return bound;
 }
 
-/** Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so numbers that are too large are capped, and unusable ones dropped. */
+/**
+ * Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so numbers that
+ * are too large are capped, and unusable ones dropped.
+ */
 function parseBoundsPrefix(text: string): Bounds | undefined {
-	const find = (name: string): number => parseBound(name, new RegExp(`${name}=([^,]*)`, "i").exec(text)?.[1]?.trim() ?? "0");
+	const find = (name: string): number =>
+		parseBound(name, new RegExp(`${name}=([^,]*)`, "i").exec(text)?.[1]?.trim() ?? "0");
 	const bounds = { b1: Math.min(find("B1"), limits.MAX_B1), b2: Math.min(find("B2"), limits.MAX_B2) };
 	return limits.problemWithBounds(bounds) === undefined ? bounds : undefined;
 }
 
-/** Splits the text at commas outside quotes, drops empty fields at the end, and takes the id and the hints off the front. */
+/**
+ * Splits the text at commas outside quotes, drops empty fields at the end, and takes the id and the
+ * hints off the front.
+ */
 function splitFields(text: string): Omit<LineParts, "bounds"> {
 	const fields = text.match(/("[^"]*"|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];
 	while (fields.at(-1) === "") fields.pop();

@@ -1,8 +1,12 @@
-// Runs AutoPrimeNet (https://github.com/tdulcet/AutoPrimeNet) as a child process of `gimps-node work`. It is a Python client of GIMPS's server: it writes
-// new assignments to worktodo.txt, and uploads results, proofs and progress. It is started through bin/start-autoprimenet.py, which adapts it to this program.
+// Runs AutoPrimeNet (https://github.com/tdulcet/AutoPrimeNet) as a child process of
+// `gimps-node work`. It is a Python client of GIMPS's server: it writes new assignments to
+// worktodo.txt, and uploads results, proofs and progress. It is started through
+// bin/start-autoprimenet.py, which adapts it to this program.
 //
-// AutoPrimeNet asks for work whenever it starts. So to get work for an idle worker, requestWork() makes the child exit, and the loop in start() runs a new
-// one. To spare the server, the child ignores such requests until it has run for a minimum time, which doubles, up to an hour, while no work arrives.
+// AutoPrimeNet asks for work whenever it starts. So to get work for an idle worker, requestWork()
+// makes the child exit, and the loop in start() runs a new one. To spare the server, the child
+// ignores such requests until it has run for a minimum time, which doubles, up to an hour, while no
+// work arrives.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
@@ -24,7 +28,10 @@ const MAX_BACKOFF_SECONDS = 3_600;
 /** The waits between the attempts of exchange(). */
 const RETRY_DELAYS_SECONDS = [10, 30, 60];
 
-/** Errors after which the same request may succeed later. The server's answers 40 (no work) and 43 to 48 (it refuses an assignment or a result) are final. */
+/**
+ * Errors after which the same request may succeed later. The server's answers 40 (no work) and 43
+ * to 48 (it refuses an assignment or a result) are final.
+ */
 const RETRYABLE_ERROR = /PrimeNet error (?!4[03-8]:)|(Error|Timeout): /;
 
 /** On Windows "python" may only open the Microsoft Store, while "py" is installed. */
@@ -59,7 +66,10 @@ export class AutoPrimeNet {
 		this.#python = python;
 	}
 
-	/** Finds AutoPrimeNet and a Python that runs it. Rejects with EngineError if the user has to install one of them. */
+	/**
+	 * Finds AutoPrimeNet and a Python that runs it. Rejects with EngineError if the user has to
+	 * install one of them.
+	 */
 	static async find(options: AutoPrimeNetOptions): Promise<AutoPrimeNet> {
 		const { folder, dataDir, file, log } = options;
 		const home = attempt(homedir, ".");
@@ -74,7 +84,10 @@ export class AutoPrimeNet {
 		return new AutoPrimeNet(options, found, await findPython(probe, join(dataDir, "python"), log));
 	}
 
-	/** Keeps AutoPrimeNet running until stop() is called. It uploads each result at once, and requests work from time to time. */
+	/**
+	 * Keeps AutoPrimeNet running until stop() is called. It uploads each result at once, and requests
+	 * work from time to time.
+	 */
 	start(): void {
 		this.#stopped = new AbortController();
 		const keepRunning = async (): Promise<void> => {
@@ -86,7 +99,10 @@ export class AutoPrimeNet {
 		this.#background = keepRunning();
 	}
 
-	/** Sends all results and fetches work, once. Returns whether that succeeded. Rejects with EngineError if the options are wrong. */
+	/**
+	 * Sends all results and fetches work, once. Returns whether that succeeded. Rejects with
+	 * EngineError if the options are wrong.
+	 */
 	exchange(): Promise<boolean> {
 		return this.#runUntilDone("--timeout", "0");
 	}
@@ -112,12 +128,20 @@ export class AutoPrimeNet {
 		}
 	}
 
-	/** Runs AutoPrimeNet and returns its exit code, if it has one. The child ignores requestWork() for this many seconds, or always if that is 0. */
+	/**
+	 * Runs AutoPrimeNet and returns its exit code, if it has one. The child ignores requestWork() for
+	 * this many seconds, or always if that is 0.
+	 */
 	run(seconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
 		const { folder, flags, log } = this.#options;
-		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) => (value ? [name, value] : []));
+		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) =>
+			value ? [name, value] : [],
+		);
 		const env = { ...process.env, PYTHONIOENCODING: "utf-8", PYTHONUNBUFFERED: "1" };
-		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], { env, windowsHide: true });
+		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], {
+			env,
+			windowsHide: true,
+		});
 		for (const stream of [child.stdout, child.stderr])
 			readOutputLines(stream, (line) => {
 				if (line.includes("Got assignment")) this.#backoffSeconds = MIN_BACKOFF_SECONDS;
@@ -141,7 +165,10 @@ export class AutoPrimeNet {
 		this.#child?.stdin?.write("\n");
 	}
 
-	/** Ends the child by closing its stdin, and waits for the loop of start(). Results that are not sent by then are sent after the next start. */
+	/**
+	 * Ends the child by closing its stdin, and waits for the loop of start(). Results that are not
+	 * sent by then are sent after the next start.
+	 */
 	stop(): Promise<void> {
 		this.#stopped.abort();
 		this.#child?.stdin?.end();
@@ -150,17 +177,22 @@ export class AutoPrimeNet {
 }
 
 /**
- * Finds a Python that can run `probe`, a program that is empty or imports the package Requests. If the package is missing, it is installed into a virtual
- * environment, because Debian, Ubuntu and Homebrew do not let pip change the system's Python (PEP 668).
+ * Finds a Python that can run `probe`, a program that is empty or imports the package Requests. If
+ * the package is missing, it is installed into a virtual environment, because Debian, Ubuntu and
+ * Homebrew do not let pip change the system's Python (PEP 668).
  */
 async function findPython(probe: string, environmentDir: string, log: (line: string) => void): Promise<string> {
-	const ownPython = join(environmentDir, ...(process.platform === "win32" ? ["Scripts", "python.exe"] : ["bin", "python"]));
+	const ownPython = join(
+		environmentDir,
+		...(process.platform === "win32" ? ["Scripts", "python.exe"] : ["bin", "python"]),
+	);
 	for (const python of [...SYSTEM_PYTHONS, ownPython]) if (await succeeds(python, "-c", probe)) return python;
 	for (const python of SYSTEM_PYTHONS) {
 		if (!(await succeeds(python, "--version"))) continue;
 		log(`installing the Python package Requests for AutoPrimeNet, in ${environmentDir}`);
 		const isCreated = await succeeds(python, "-m", "venv", "--clear", environmentDir);
-		if (isCreated && (await succeeds(ownPython, "-m", "pip", "install", "--retries", "1", "requests"))) return ownPython;
+		if (isCreated && (await succeeds(ownPython, "-m", "pip", "install", "--retries", "1", "requests")))
+			return ownPython;
 		throw new EngineError(
 			process.platform === "linux"
 				? 'AutoPrimeNet needs the Python package Requests: type "sudo apt install python3-requests" (on Debian and Ubuntu; other systems have a similar package), and start again'

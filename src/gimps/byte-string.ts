@@ -1,5 +1,7 @@
-// Byte strings hold the text of files that users and other programs also edit, such as worktodo.txt. A byte string has one character for each byte of the
-// text in UTF-8 (Node calls this "latin1"), so even a file that is not valid UTF-8 can be changed without losing a byte. UTF-16 is converted both ways.
+// Byte strings hold the text of files that users and other programs also edit, such as
+// worktodo.txt. A byte string has one character for each byte of the text in UTF-8 (Node calls this
+// "latin1"), so even a file that is not valid UTF-8 can be changed without losing a byte. UTF-16 is
+// converted both ways.
 import { isUtf8 } from "node:buffer";
 import { encodingOf } from "../common/text-encoding.ts";
 
@@ -7,7 +9,9 @@ import { encodingOf } from "../common/text-encoding.ts";
 export type ByteString = string;
 
 const UTF8_BOM: ByteString = "\u00EF\u00BB\u00BF";
-/** Byte-order marks (BOMs). PowerShell's > and Notepad's "Unicode" write UTF-16 with one of these. */
+/**
+ * Byte-order marks (BOMs). PowerShell's > and Notepad's "Unicode" write UTF-16 with one of these.
+ */
 const UTF16_BOMS = [Buffer.of(0xff, 0xfe), Buffer.of(0xfe, 0xff)];
 
 export function toByteString(text: string): ByteString {
@@ -24,12 +28,19 @@ export function withoutBom(text: ByteString): ByteString {
 	return text.startsWith(UTF8_BOM) ? text.slice(UTF8_BOM.length) : text;
 }
 
-/** Detects the encoding of a file. Returns its UTF-16 byte-order mark, if any, and functions that convert between its bytes and byte strings. */
+/**
+ * Detects the encoding of a file. Returns its UTF-16 byte-order mark, if any, and functions that
+ * convert between its bytes and byte strings.
+ */
 export function codecFor(file: Buffer) {
 	const encoding = encodingOf(file);
 	const bom = UTF16_BOMS.find((mark) => file.subarray(0, mark.length).equals(mark)) ?? Buffer.alloc(0);
 	if (encoding === "utf-8")
-		return { bom, decode: (bytes: Buffer) => bytes.toString("latin1"), encode: (text: ByteString) => Buffer.from(text, "latin1") };
+		return {
+			bom,
+			decode: (bytes: Buffer) => bytes.toString("latin1"),
+			encode: (text: ByteString) => Buffer.from(text, "latin1"),
+		};
 	const swapIfBigEndian = (units: Buffer): Buffer => (encoding === "utf-16be" ? units.swap16() : units);
 	return {
 		bom,

@@ -1,5 +1,6 @@
-// Copes with a full disk. Until a result is written, it may exist only in memory, and would then be lost with the process. So a file of random
-// bytes reserves some space, and is deleted when a write fails. If that is not enough, the write is retried until the user frees space.
+// Copes with a full disk. Until a result is written, it may exist only in memory, and would then be
+// lost with the process. So a file of random bytes reserves some space, and is deleted when a write
+// fails. If that is not enough, the write is retried until the user frees space.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -27,7 +28,10 @@ export function createDiskReserve({ folder, dataDir, signal, log }: FolderOption
 				attempt(() => rmSync(path, { force: true }), undefined);
 			}
 		},
-		/** Repeats the action until it no longer fails for lack of space, or the signal is aborted. onWait is called before each wait. */
+		/**
+		 * Repeats the action until it no longer fails for lack of space, or the signal is aborted.
+		 * onWait is called before each wait.
+		 */
 		retryWhileFull: async <T>(action: () => T | Promise<T>, onWait?: () => void): Promise<T> => {
 			for (;;) {
 				try {

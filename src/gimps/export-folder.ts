@@ -1,6 +1,6 @@
-// Writes results and their proofs into a folder as AutoPrimeNet expects them: lines in results.json.txt,
-// and files in proof/. It adds only results that the folder does not have yet, so an export can be
-// repeated at any time, and nothing is uploaded twice.
+// Writes results and their proofs into a folder as AutoPrimeNet expects them: lines in
+// results.json.txt, and files in proof/. It adds only results that the folder does not have yet, so
+// an export can be repeated at any time, and nothing is uploaded twice.
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -49,7 +49,8 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 			present.add(identity);
 			const md5 = proof && (await copyProof(proof, join(folder, "proof", `${record.exponent}-${proof.power}.proof`)));
 			if (md5 !== undefined) proofs++;
-			else if (proof !== undefined) log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
+			else if (proof !== undefined)
+				log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
 			const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
 			lines.push(`${JSON.stringify(gimpsRecordResult(record, { time, ...credit }, summary))}\n`);
 		}
@@ -60,12 +61,18 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 	});
 }
 
-/** How many results and proofs in the folder AutoPrimeNet has not uploaded yet. It lists the former in a file, and deletes the latter. */
+/**
+ * How many results and proofs in the folder AutoPrimeNet has not uploaded yet. It lists the former
+ * in a file, and deletes the latter.
+ */
 export function countUnsent(folder: string): { readonly results: number; readonly proofs: number } {
 	const linesOf = (name: string): string[] => attempt(() => readText(join(folder, name)).split(/\r?\n/), []);
 	const sent = new Set(linesOf("results_sent.txt"));
 	const proofs = attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(".proof"));
-	return { results: linesOf(RESULTS_FILE).filter((line) => line !== "" && !sent.has(line)).length, proofs: proofs.length };
+	return {
+		results: linesOf(RESULTS_FILE).filter((line) => line !== "" && !sent.has(line)).length,
+		proofs: proofs.length,
+	};
 }
 
 /** What makes a result the same, whichever version of the program wrote its line, and for whom. */
@@ -73,7 +80,10 @@ function identityOf({ exponent, res64, factors }: GimpsResult): string {
 	return JSON.stringify([exponent, res64, factors]);
 }
 
-/** Returns the MD5 of the file, by which GIMPS matches it with its result, or undefined if it is missing or damaged. */
+/**
+ * Returns the MD5 of the file, by which GIMPS matches it with its result, or undefined if it is
+ * missing or damaged.
+ */
 async function copyProof({ file, hash }: StoredProof, target: string): Promise<string | undefined> {
 	if (!existsSync(file)) return undefined;
 	const [md5, sha256] = [createHash("md5"), createHash("sha256")];

@@ -1,4 +1,5 @@
-// Lock files, as GIMPS's programs use them for files that several of them change: only the process that has created FILE.lck may change FILE.
+// Lock files, as GIMPS's programs use them for files that several of them change: only the process
+// that has created FILE.lck may change FILE.
 import { existsSync, linkSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
@@ -6,10 +7,16 @@ import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.
 
 /** Most locks are held for milliseconds, so a longer wait is reported. */
 const REPORT_AFTER_MS = 2_000;
-/** AutoPrimeNet holds a lock for minutes while it talks to GIMPS's server. After this long, the lock was probably left by a killed program. */
+/**
+ * AutoPrimeNet holds a lock for minutes while it talks to GIMPS's server. After this long, the lock
+ * was probably left by a killed program.
+ */
 const ADVISE_AFTER_MS = 600_000;
 const POLL_INTERVAL_MS = 50;
-/** Our locks contain this name. Only one gimps-node works in a folder at a time, so an existing lock with this name was left by a killed process. */
+/**
+ * Our locks contain this name. Only one gimps-node works in a folder at a time, so an existing lock
+ * with this name was left by a killed process.
+ */
 const OWNER = "gimps-node";
 /** Errors of file systems without hard links. Windows reports EISDIR on a memory stick. */
 const NO_HARD_LINKS: ReadonlySet<string> = new Set(["EPERM", "ENOTSUP", "ENOSYS", "EISDIR"]);
@@ -19,8 +26,15 @@ export interface FileLockOptions {
 	readonly log: (line: string) => void;
 }
 
-/** Runs the action while holding the lock of a file. If aborted while waiting for it, rejects with the signal's reason. */
-export async function withFileLock<T>(path: string, { signal, log }: FileLockOptions, action: () => T | Promise<T>): Promise<T> {
+/**
+ * Runs the action while holding the lock of a file. If aborted while waiting for it, rejects with
+ * the signal's reason.
+ */
+export async function withFileLock<T>(
+	path: string,
+	{ signal, log }: FileLockOptions,
+	action: () => T | Promise<T>,
+): Promise<T> {
 	const lock = `${path}.lck`;
 	const started = performance.now();
 	const notices = [
@@ -38,7 +52,10 @@ export async function withFileLock<T>(path: string, { signal, log }: FileLockOpt
 	}
 }
 
-/** Where possible, creates the lock as a hard link to a complete file, so that a killed process does not leave a lock without our name in it. */
+/**
+ * Where possible, creates the lock as a hard link to a complete file, so that a killed process does
+ * not leave a lock without our name in it.
+ */
 function tryLock(lock: string): boolean {
 	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OWNER} `), false);
 	if (isStale) rmSync(lock, { force: true });

@@ -1,5 +1,6 @@
-// Checks of the folder in which `gimps-node work` runs. They find problems that would otherwise show up only at the end of a test, or never: files that
-// are not writable, lists of assignments under the wrong name, missing input files, and temporary files of a killed process.
+// Checks of the folder in which `gimps-node work` runs. They find problems that would otherwise
+// show up only at the end of a test, or never: files that are not writable, lists of assignments
+// under the wrong name, missing input files, and temporary files of a killed process.
 import { accessSync, constants, existsSync, lstatSync, readdirSync, readlinkSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -10,9 +11,15 @@ import type { CertAssignment } from "./assignment.ts";
 import { readText } from "./text-file.ts";
 import { Worktodo } from "./worktodo.ts";
 
-/** PRPLL, another GIMPS program, moves each line that it starts from worktodo.txt to a file with such a name. */
+/**
+ * PRPLL, another GIMPS program, moves each line that it starts from worktodo.txt to a file with
+ * such a name.
+ */
 const PRPLL_LIST = /^worktodo-\d+\.txt$/;
-/** Names that other programs and people give to a list: worktodo.ini, worktodo (1).txt, work-to-do.txt. */
+/**
+ * Names that other programs and people give to a list: worktodo.ini, worktodo (1).txt,
+ * work-to-do.txt.
+ */
 const SIMILAR_LIST = /^work[ _-]?to[ _-]?do(?!.*\.(lck|new)$)/i;
 /** A file that has not changed for this long is assumed to be no longer downloading. */
 const DOWNLOAD_STALL_MS = 5_000;
@@ -22,12 +29,17 @@ function hasWorktodo(folder: string): boolean {
 	return lstatSync(join(folder, "worktodo.txt"), { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Returns a warning if worktodo.txt is missing but a file has a similar name, or if PRPLL has moved assignments out of it. */
+/**
+ * Returns a warning if worktodo.txt is missing but a file has a similar name, or if PRPLL has moved
+ * assignments out of it.
+ */
 export function ignoredListsWarning(folder: string): string | undefined {
 	const names = readdirSync(folder);
 	if (!hasWorktodo(folder)) {
 		const similar = names.filter((name) => SIMILAR_LIST.test(name)).join(", ");
-		return similar === "" ? undefined : `there is no worktodo.txt here, only ${similar}: rename the list that you want to use`;
+		return similar === ""
+			? undefined
+			: `there is no worktodo.txt here, only ${similar}: rename the list that you want to use`;
 	}
 	const hasLines = (name: string): boolean => new Worktodo(readText(join(folder, name))).assignments.length > 0;
 	const started = names.filter((name) => PRPLL_LIST.test(name) && attempt(() => hasLines(name), false)).join(", ");
@@ -36,10 +48,14 @@ export function ignoredListsWarning(folder: string): string | undefined {
 }
 
 /**
- * A certificate verifies another user's proof by repeatedly squaring a start value, which is downloaded from GIMPS's server. This looks for that download.
- * problem: why the file cannot be used yet. fingerprint: changes when the file does.
+ * A certificate verifies another user's proof by repeatedly squaring a start value, which is
+ * downloaded from GIMPS's server. This looks for that download. problem: why the file cannot be
+ * used yet. fingerprint: changes when the file does.
  */
-export function findStartValue(folder: string, { exponent }: CertAssignment): { file: string; fingerprint: string; problem?: string } {
+export function findStartValue(
+	folder: string,
+	{ exponent }: CertAssignment,
+): { file: string; fingerprint: string; problem?: string } {
 	const file = join(folder, `M${exponent}.cert`);
 	const { size, mtimeMs = 0 } = statSync(file, { throwIfNoEntry: false }) ?? {};
 	const found = { file, fingerprint: `${size} ${mtimeMs}` };
@@ -47,10 +63,16 @@ export function findStartValue(folder: string, { exponent }: CertAssignment): { 
 	if (size === expected || size === MD5_DIGITS + expected) return found;
 	const isDownloading = size === undefined || (size < expected && Date.now() - mtimeMs < DOWNLOAD_STALL_MS);
 	if (isDownloading) return { ...found, problem: `waits for its start value, ${file}` };
-	return { ...found, problem: `waits: ${file} has ${size} bytes instead of ${expected}, or ${MD5_DIGITS + expected} with a leading MD5` };
+	return {
+		...found,
+		problem: `waits: ${file} has ${size} bytes instead of ${expected}, or ${MD5_DIGITS + expected} with a leading MD5`,
+	};
 }
 
-/** Deletes temporary files of a killed process. Safe because only one gimps-node works in a folder, and no computation has started yet. */
+/**
+ * Deletes temporary files of a killed process. Safe because only one gimps-node works in a folder,
+ * and no computation has started yet.
+ */
 export function removeTemporaryFiles(folder: string, dataDir: string): void {
 	const patterns = [
 		[folder, /^worktodo\.(txt|adding)\.new$|\.txt\.lck\.new$/],
@@ -58,16 +80,22 @@ export function removeTemporaryFiles(folder: string, dataDir: string): void {
 		[dataDir, /\.(new|tmp)$/],
 	] as const;
 	for (const [dir, pattern] of patterns)
-		for (const name of existsSync(dir) ? readdirSync(dir) : []) if (pattern.test(name)) rmSync(join(dir, name), { force: true });
+		for (const name of existsSync(dir) ? readdirSync(dir) : [])
+			if (pattern.test(name)) rmSync(join(dir, name), { force: true });
 }
 
-/** Throws EngineError if worktodo.txt is a link into a folder that does not exist, for example on a disk that is not mounted. */
+/**
+ * Throws EngineError if worktodo.txt is a link into a folder that does not exist, for example on a
+ * disk that is not mounted.
+ */
 export function checkLink(folder: string): void {
 	const worktodo = join(folder, "worktodo.txt");
 	if (!hasWorktodo(folder) || existsSync(worktodo)) return;
 	const target = resolve(folder, readlinkSync(worktodo));
 	if (!existsSync(dirname(target)))
-		throw new EngineError(`worktodo.txt is a link to ${target}, which is missing: mount its disk, or delete the link, and start again`);
+		throw new EngineError(
+			`worktodo.txt is a link to ${target}, which is missing: mount its disk, or delete the link, and start again`,
+		);
 }
 
 /** Throws the system's error if files are not writable, for example after a run as root. */

@@ -1,15 +1,35 @@
-// Does the work that one line of worktodo.txt asks for (an assignment), and records its results in the folder. The workers in workers.ts call runJob().
+// Does the work that one line of worktodo.txt asks for (an assignment), and records its results in
+// the folder. The workers in workers.ts call runJob().
 //
-// A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate (Cert: the squarings that verify another user's proof),
-// or for a primality test. A factor makes a test unnecessary, so the searches that a test's line leaves open are done first. If a test finds a prime, the
-// result is written at once, and the folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
-import type { Engine, FactorProgress, FactorResult, FactorSearch, ProofOptions, TestResult, WorkOptions } from "../engine/engine.ts";
+// A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate
+// (Cert: the squarings that verify another user's proof), or for a primality test. A factor makes a
+// test unnecessary, so the searches that a test's line leaves open are done first. If a test finds
+// a prime, the result is written at once, and the folder lists the line as `unconfirmed`. A later
+// job confirms the prime with a second run.
+import type {
+	Engine,
+	FactorProgress,
+	FactorResult,
+	FactorSearch,
+	ProofOptions,
+	TestResult,
+	WorkOptions,
+} from "../engine/engine.ts";
 import { type Assignment, type Bounds, serverId, type TestAssignment } from "./assignment.ts";
 import { findStartValue } from "./folder-checks.ts";
-import { gimpsCertificate, gimpsFactorResult, gimpsResult, type GimpsResult, type GimpsResultOptions } from "./result.ts";
+import {
+	gimpsCertificate,
+	gimpsFactorResult,
+	gimpsResult,
+	type GimpsResult,
+	type GimpsResultOptions,
+} from "./result.ts";
 import type { RecordOptions, WorkFolder } from "./work-folder.ts";
 
-/** If a line asks for P-1 although no bounds would pay off, GIMPS's server still expects a result. This bound B1 gives one quickly. */
+/**
+ * If a line asks for P-1 although no bounds would pay off, GIMPS's server still expects a result.
+ * This bound B1 gives one quickly.
+ */
 const MIN_B1 = 100;
 
 export interface JobDependencies {
@@ -25,9 +45,15 @@ export type EngineRequest<T> = (options: WorkOptions<FactorProgress>) => Promise
 
 interface Job extends JobDependencies {
 	readonly assignment: Assignment;
-	/** Runs a request to the engine. All computations go through this function, so that the worker can pause and stop them. */
+	/**
+	 * Runs a request to the engine. All computations go through this function, so that the worker can
+	 * pause and stop them.
+	 */
 	readonly compute: <T>(request: EngineRequest<T>) => Promise<T>;
-	/** Called once for each result: after it is recorded, or earlier if the disk is full or recording fails. */
+	/**
+	 * Called once for each result: after it is recorded, or earlier if the disk is full or recording
+	 * fails.
+	 */
 	readonly onResult: (result: GimpsResult) => void;
 }
 
@@ -52,12 +78,17 @@ export async function runJob(job: Job): Promise<void> {
 			const result = await factor(job, { method: "TF", from, ...(to === undefined ? {} : { bits: to }) });
 			if (result.method !== "TF" || result.bits > from) return record(job, gimpsFactorResult(result, credit));
 			// Like GIMPS's program Prime95, this writes no result for work that was not needed.
-			log(`M${exponent}: trial factoring above 2^${from} would cost more than it saves, so its line is removed without a result`);
+			log(
+				`M${exponent}: trial factoring above 2^${from} would cost more than it saves, so its line is removed without a result`,
+			);
 			return record(job, null);
 		}
 		case "P-1": {
 			const { bound } = assignment;
-			let result = await factor(job, "b1" in bound ? withBounds(bound) : withBestBounds(bound.tfBits, bound.testsSaved));
+			let result = await factor(
+				job,
+				"b1" in bound ? withBounds(bound) : withBestBounds(bound.tfBits, bound.testsSaved),
+			);
 			if (wasSkipped(result)) result = await factor(job, { method: "P-1", b1: MIN_B1 });
 			return record(job, gimpsFactorResult(result, credit));
 		}
@@ -76,13 +107,20 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	if (!hasSaveFile() && (await findFactor(job, assignment))) return;
 	const result = await test(job, assignment, { confirm: false });
 	const isUnconfirmed = "isUnconfirmed" in result;
-	if (isUnconfirmed) job.log(`M${exponent} is prime according to its first run: the result is written, and a second run confirms it`);
+	if (isUnconfirmed)
+		job.log(`M${exponent} is prime according to its first run: the result is written, and a second run confirms it`);
 	await record(job, gimpsResult(result, job.credit), { isUnconfirmed });
 }
 
-/** Continues trial factoring above 2^tfBits, if given, and then tries P-1 unless testsSaved is 0. Returns whether a factor was found. */
+/**
+ * Continues trial factoring above 2^tfBits, if given, and then tries P-1 unless testsSaved is 0.
+ * Returns whether a factor was found.
+ */
 async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignment): Promise<boolean> {
-	/** Without a factor, the line is updated with what was done, so that a later process does not repeat it. */
+	/**
+	 * Without a factor, the line is updated with what was done, so that a later process does not
+	 * repeat it.
+	 */
 	const recordSearch = (result: FactorResult, done: RecordOptions["factoringDone"]): Promise<void> =>
 		record(job, gimpsFactorResult(result, job.credit), { factoringDone: result.factor === null ? done : undefined });
 	if (tfBits !== undefined) {
@@ -101,13 +139,19 @@ async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignme
 
 async function confirmPrime(job: Job, assignment: TestAssignment): Promise<void> {
 	const result = await test(job, assignment, { confirm: true });
-	const outcome = result.prime ? "prime, confirmed by a second run" : "not prime: its first run was wrong, and the correct result follows";
+	const outcome = result.prime
+		? "prime, confirmed by a second run"
+		: "not prime: its first run was wrong, and the correct result follows";
 	job.log(`M${assignment.exponent} is ${outcome}`);
 	if (!result.prime) await record(job, gimpsResult(result, job.credit));
 	await job.folder.markConfirmed(assignment);
 }
 
-function test(job: Job, { exponent, kind }: TestAssignment, { confirm }: { readonly confirm: boolean }): Promise<TestResult> {
+function test(
+	job: Job,
+	{ exponent, kind }: TestAssignment,
+	{ confirm }: { readonly confirm: boolean },
+): Promise<TestResult> {
 	return job.compute(async (options) => {
 		const proof = kind === "PRP" && !confirm ? await job.proofFor(exponent) : undefined;
 		return job.engine.test(exponent, { kind, factorFirst: false, confirm, ...options, ...(proof && { proof }) });
@@ -119,7 +163,11 @@ function factor(job: Job, search: FactorSearch): Promise<FactorResult> {
 }
 
 /** Records a result in the folder. With null, the line is removed without a result. */
-async function record({ assignment, folder, onResult }: Job, result: GimpsResult | null, options: RecordOptions = {}): Promise<void> {
+async function record(
+	{ assignment, folder, onResult }: Job,
+	result: GimpsResult | null,
+	options: RecordOptions = {},
+): Promise<void> {
 	const withId: GimpsResult | null = result && { ...result, aid: serverId(assignment) };
 	let isReported = false;
 	const reportOnce = (written = withId): void => {

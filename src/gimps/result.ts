@@ -1,9 +1,19 @@
-// Formats results as the JSON lines that GIMPS's programs write and its server accepts, following their field names and order. The program's name is
-// our own, and the secret security code of GIMPS's program Prime95 is never imitated. The `worktype` of a line is a primality test (LL, or PRP-3
-// to base 3), a search for factors (TF for trial factoring, or P-1), or a certificate (Cert). A test's residue is the number that it ends with.
+// Formats results as the JSON lines that GIMPS's programs write and its server accepts, following
+// their field names and order. The program's name is our own, and the secret security code of
+// GIMPS's program Prime95 is never imitated. The `worktype` of a line is a primality test (LL, or
+// PRP-3 to base 3), a search for factors (TF for trial factoring, or P-1), or a certificate (Cert).
+// A test's residue is the number that it ends with.
 import { crc32 } from "node:zlib";
 import { attempt } from "../common/attempt.ts";
-import type { Certificate, FactorResult, ProofSummary, ProofVerdict, ResidueResult, TestKind, TestResult } from "../engine/engine.ts";
+import type {
+	Certificate,
+	FactorResult,
+	ProofSummary,
+	ProofVerdict,
+	ResidueResult,
+	TestKind,
+	TestResult,
+} from "../engine/engine.ts";
 import { VERSION } from "../platform/version.ts";
 import { type ResultRecord, claimsPrime } from "../search/record.ts";
 import type { Assignment } from "./assignment.ts";
@@ -11,7 +21,9 @@ import type { Assignment } from "./assignment.ts";
 export interface GimpsResultOptions {
 	/** When the work ended. Default: now. */
 	readonly time?: Date;
-	/** Set if the test was asked to stop after this many iterations. The line then has no `status`. */
+	/**
+	 * Set if the test was asked to stop after this many iterations. The line then has no `status`.
+	 */
 	readonly interim?: number | undefined;
 	/** The user and computer that GIMPS credits. */
 	readonly user?: string | undefined;
@@ -20,7 +32,10 @@ export interface GimpsResultOptions {
 	readonly aid?: string | undefined;
 }
 
-/** A result line. Its `status`, if any, is P (prime), C (composite), F (factor found) or NF (no factor found). Undefined fields are left out of the JSON. */
+/**
+ * A result line. Its `status`, if any, is P (prime), C (composite), F (factor found) or NF (no
+ * factor found). Undefined fields are left out of the JSON.
+ */
 export type GimpsResult = Readonly<Record<string, unknown>>;
 
 export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}): GimpsResult {
@@ -94,12 +109,16 @@ export function gimpsFactorResult(result: FactorResult, options: GimpsResultOpti
 	const common = { status: factor === null ? "NF" : "F", exponent, worktype: method };
 	const factors = factor === null ? undefined : [factor];
 	// The server computes the credit for P-1 from the transform length.
-	if (method === "P-1") return { ...common, ...boundFields(result), factors, "fft-length": fftLength(result), ...commonFields(options) };
+	if (method === "P-1")
+		return { ...common, ...boundFields(result), factors, "fft-length": fftLength(result), ...commonFields(options) };
 	const searched = { bitlo: Math.floor(result.from), bithi: wholeBits(result.bits), rangecomplete: factor === null };
 	return withChecksum({ ...common, ...searched, factors, ...commonFields(options), os: OPERATING_SYSTEM });
 }
 
-/** Rounds down the bound of trial factoring. It is computed as a logarithm, so a rounding error can put it just below a whole number. */
+/**
+ * Rounds down the bound of trial factoring. It is computed as a logarithm, so a rounding error can
+ * put it just below a whole number.
+ */
 export function wholeBits(bits: number): number {
 	return Math.floor(bits + 1e-9);
 }
@@ -115,7 +134,10 @@ interface TrialFactoringResult extends GimpsResult {
 	readonly os: typeof OPERATING_SYSTEM;
 }
 
-/** Adds the checksum that GIMPS has required for trial factoring since 2026, as mfaktc 0.24 defined it. Fields that our lines do not have stay empty. */
+/**
+ * Adds the checksum that GIMPS has required for trial factoring since 2026, as mfaktc 0.24 defined
+ * it. Fields that our lines do not have stay empty.
+ */
 function withChecksum(line: GimpsResult): GimpsResult {
 	const { exponent, factors = [], bitlo, bithi, rangecomplete, program, os, timestamp } = line as TrialFactoringResult;
 	const search = [exponent, "TF", factors.join(), "", bitlo, bithi, Number(rangecomplete), "", ""];
@@ -123,18 +145,27 @@ function withChecksum(line: GimpsResult): GimpsResult {
 	return { ...line, checksum: { version: 1, checksum: toHex32(crc32(text)) } };
 }
 
-/** True for a factor from an imported list, and for a residue from the check of another node's proof. */
+/**
+ * True for a factor from an imported list, and for a residue from the check of another node's
+ * proof.
+ */
 export function isComputedByOthers(record: ResultRecord): boolean {
 	return (record.kind === "factor" ? record.isListed : record.isByProof) === true;
 }
 
 /** Formats a result from a node's database, which stores fewer details than the engine reports. */
-export function gimpsRecordResult(record: ResultRecord, options: GimpsResultOptions, proof?: Omit<ProofSummary, "file">): GimpsResult {
+export function gimpsRecordResult(
+	record: ResultRecord,
+	options: GimpsResultOptions,
+	proof?: Omit<ProofSummary, "file">,
+): GimpsResult {
 	const { exponent } = record;
 	if (record.kind === "factor") {
 		const { factor, b1 } = record;
-		if (b1 !== undefined) return { status: "F", exponent, worktype: "P-1", b1, factors: [factor], ...commonFields(options) };
-		// The range that was searched is not stored, so the line claims only a part of the factor's own bit level.
+		if (b1 !== undefined)
+			return { status: "F", exponent, worktype: "P-1", b1, factors: [factor], ...commonFields(options) };
+		// The range that was searched is not stored, so the line claims only a part of the factor's own
+		// bit level.
 		const bits = BigInt(factor).toString(2).length;
 		return gimpsFactorResult({ method: "TF", exponent, factor, from: bits - 1, bits, seconds: 0 }, options);
 	}
@@ -158,8 +189,9 @@ function fftLength({ transformLength = 0 }: { readonly transformLength?: number 
 }
 
 /**
- * Error counts in Prime95's layout: failed Jacobi checks in bits 4 to 7, round-off errors in bits 8 to 13, failed Gerbicz checks in bits 20 to 23.
- * Each count is capped to fit its bits. GIMPS's server uses them to judge how reliable a Lucas-Lehmer test is.
+ * Error counts in Prime95's layout: failed Jacobi checks in bits 4 to 7, round-off errors in bits 8
+ * to 13, failed Gerbicz checks in bits 20 to 23. Each count is capped to fit its bits. GIMPS's
+ * server uses them to judge how reliable a Lucas-Lehmer test is.
  */
 function errorCode(result: Pick<ResidueResult, "errors" | "failedChecks"> & { readonly kind?: TestKind }): string {
 	const { kind, errors, failedChecks = 0 } = result;
@@ -177,8 +209,14 @@ function boundFields({ b1 = 0, b2 = 0 }: { readonly b1?: number; readonly b2?: n
 	return { b1: b1 > 0 ? b1 : undefined, b2: b2 > b1 ? b2 : undefined };
 }
 
-/** The fields that end most lines: program, time (UTC), and who gets the credit. `details` go after the time, as in GIMPS's programs. */
-function commonFields({ time = new Date(), user, computer, aid }: GimpsResultOptions = {}, details: GimpsResult = {}): GimpsResult {
+/**
+ * The fields that end most lines: program, time (UTC), and who gets the credit. `details` go after
+ * the time, as in GIMPS's programs.
+ */
+function commonFields(
+	{ time = new Date(), user, computer, aid }: GimpsResultOptions = {},
+	details: GimpsResult = {},
+): GimpsResult {
 	const timestamp = time.toISOString().slice(0, 19).replace("T", " ");
 	return { program: { name: "gimps-node", version: VERSION }, timestamp, ...details, user, computer, aid };
 }
@@ -191,21 +229,29 @@ export function resultSentence(result: GimpsResult): string {
 	if (result["status"] === "F") return `${number} has the factor ${field("factors")}, found by ${field("worktype")}`;
 	if (result["worktype"] === "TF") return `${number} has no factor between 2^${field("bitlo")} and 2^${field("bithi")}`;
 	if (result["worktype"] === "P-1") return `${number}: P-1 with B1 = ${field("b1")} finds no factor`;
-	if (result["worktype"] === "Cert") return `${number}: the proof of another test was checked, hash ${field("sha3-hash")}`;
-	return result["status"] === "P" ? `${number} is prime${proof}` : `${number} is not prime: residue ${field("res64")}${proof}`;
+	if (result["worktype"] === "Cert")
+		return `${number}: the proof of another test was checked, hash ${field("sha3-hash")}`;
+	return result["status"] === "P"
+		? `${number} is prime${proof}`
+		: `${number} is not prime: residue ${field("res64")}${proof}`;
 }
 
-/** True if this result line completes the assignment. A factor completes any assignment for its exponent; other results must be for the same work. */
+/**
+ * True if this result line completes the assignment. A factor completes any assignment for its
+ * exponent; other results must be for the same work.
+ */
 export function completes(assignment: Assignment, line: string): boolean {
 	const result: Readonly<Record<string, unknown>> = attempt(() => JSON.parse(line), {});
 	const { exponent, status, worktype } = result;
 	if (Number(exponent) !== assignment.exponent) return false;
 	if (status === "F") return true;
 	// Some programs write the names of fields in upper case.
-	const isAtLeast = (name: string, min: number): boolean => Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= min;
+	const isAtLeast = (name: string, min: number): boolean =>
+		Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= min;
 	if (assignment.type === "test") return worktype === "LL" || String(worktype).startsWith("PRP-");
 	if (worktype !== assignment.type) return false;
-	if (assignment.type === "TF") return Number(result["bitlo"]) <= assignment.from && isAtLeast("bithi", assignment.to ?? 0);
+	if (assignment.type === "TF")
+		return Number(result["bitlo"]) <= assignment.from && isAtLeast("bithi", assignment.to ?? 0);
 	if (assignment.type === "P-1") return !("b1" in assignment.bound) || isAtLeast("b1", assignment.bound.b1);
 	return Number(result["squarings"]) === assignment.squarings;
 }

@@ -1,13 +1,26 @@
-// Reads and changes text files that users and other programs also edit. A changed file keeps its encoding, its links, and if possible its permissions and
-// owner. Changes are synced to disk, except those of truncateText(). To change a file, the caller must hold its lock (file-lock.ts).
-import { closeSync, existsSync, lstatSync, readlinkSync, readSync, realpathSync, statSync, truncateSync } from "node:fs";
+// Reads and changes text files that users and other programs also edit. A changed file keeps its
+// encoding, its links, and if possible its permissions and owner. Changes are synced to disk,
+// except those of truncateText(). To change a file, the caller must hold its lock (file-lock.ts).
+import {
+	closeSync,
+	existsSync,
+	lstatSync,
+	readlinkSync,
+	readSync,
+	realpathSync,
+	statSync,
+	truncateSync,
+} from "node:fs";
 import { dirname, resolve } from "node:path";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { openSync, readLimitedSync, rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
 import { type ByteString, codecFor, fromByteString } from "./byte-string.ts";
 
-/** Errors for files that can be written but not replaced: the file is a mount point, or its folder is not writable. */
+/**
+ * Errors for files that can be written but not replaced: the file is a mount point, or its folder
+ * is not writable.
+ */
 const NOT_REPLACEABLE = new Set(["EBUSY", "EXDEV", "EACCES", "EPERM", "EROFS"]);
 
 /** About a million results. */
@@ -25,13 +38,18 @@ export function readText(path: string): ByteString {
 	return codecFor(bytes).decode(bytes);
 }
 
-/** Reads one of this program's JSON files; undefined if it is missing or empty. Throws EngineError if it is damaged. */
+/**
+ * Reads one of this program's JSON files; undefined if it is missing or empty. Throws EngineError
+ * if it is damaged.
+ */
 export function readJson(path: string): unknown {
 	const text = fromByteString(readText(path));
 	try {
 		return text === "" ? undefined : JSON.parse(text);
 	} catch {
-		throw new EngineError(`${path} is damaged: copy any results that you can still read in it, delete it, and start again`);
+		throw new EngineError(
+			`${path} is damaged: copy any results that you can still read in it, delete it, and start again`,
+		);
 	}
 }
 
@@ -47,8 +65,10 @@ export function truncateText(path: string, length: number): void {
 }
 
 /**
- * Replaces a file's text, atomically if possible. Some files must be overwritten in place: a mount point, or a file with several hard links, whose other
- * names would keep the old text. In that case the change is first written to the file `redoLog`, so that finishReplacing() can complete it after a crash.
+ * Replaces a file's text, atomically if possible. Some files must be overwritten in place: a mount
+ * point, or a file with several hard links, whose other names would keep the old text. In that case
+ * the change is first written to the file `redoLog`, so that finishReplacing() can complete it
+ * after a crash.
  */
 export function replaceText(path: string, text: ByteString, redoLog: string): void {
 	const before = readBytes(path);
@@ -66,13 +86,17 @@ export function replaceText(path: string, text: ByteString, redoLog: string): vo
 	finishReplacing(path, redoLog);
 }
 
-/** Applies the redo log, if there is one, and deletes it. If another program has changed the file since the log was written, the file is left as it is. */
+/**
+ * Applies the redo log, if there is one, and deletes it. If another program has changed the file
+ * since the log was written, the file is left as it is.
+ */
 export function finishReplacing(path: string, redoLog: string): void {
 	const change = readJson(redoLog) as RedoLog | undefined;
 	if (change === undefined) return;
 	const { before, after } = change;
 	const current = readBytes(path).toString("latin1");
-	// An interrupted overwrite leaves a file in which each byte is that of the old content or that of the new one.
+	// An interrupted overwrite leaves a file in which each byte is that of the old content or that of
+	// the new one.
 	const isUntouchedByOthers =
 		existsSync(path) &&
 		current.length >= Math.min(before.length, after.length) &&

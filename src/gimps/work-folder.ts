@@ -1,9 +1,12 @@
-// The folder in which `gimps-node work` runs, in the layout that GIMPS's programs share: assignments are lines in worktodo.txt, and results are appended
-// to results.json.txt. The workers of that command read and change these files through this class.
+// The folder in which `gimps-node work` runs, in the layout that GIMPS's programs share:
+// assignments are lines in worktodo.txt, and results are appended to results.json.txt. The workers
+// of that command read and change these files through this class.
 //
-// Recording a result changes two files: the result is appended, and then the assignment's line is removed. The process may be killed in between, and no
-// result may be lost or written twice. So the intended changes (a Recording) are first saved in a write-ahead log, recordings.json, which recover() replays
-// at the next start. Calls of read() and record() are queued and run one at a time. On a full disk they wait until there is space (disk-reserve.ts).
+// Recording a result changes two files: the result is appended, and then the assignment's line is
+// removed. The process may be killed in between, and no result may be lost or written twice. So the
+// intended changes (a Recording) are first saved in a write-ahead log, recordings.json, which
+// recover() replays at the next start. Calls of read() and record() are queued and run one at a
+// time. On a full disk they wait until there is space (disk-reserve.ts).
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -23,36 +26,59 @@ import { type FolderOptions, openWorktodoFile } from "./worktodo-file.ts";
 import { keyOf, Worktodo } from "./worktodo.ts";
 
 interface WorkFolderOptions extends FolderOptions {
-	/** Deletes the engine's save files for an exponent. Called once the result of its test is on disk. */
+	/**
+	 * Deletes the engine's save files for an exponent. Called once the result of its test is on disk.
+	 */
 	readonly deleteSaves: (exponent: number) => Promise<void>;
 }
 
 type FactoringDone = Pick<TestAssignment, "tfBits" | "testsSaved">;
 
 export interface RecordOptions {
-	/** For a result of the factoring before a test: the line is updated with these values instead of being removed. */
+	/**
+	 * For a result of the factoring before a test: the line is updated with these values instead of
+	 * being removed.
+	 */
 	readonly factoringDone?: FactoringDone | undefined;
 	/** Called if the disk is full and the result has to wait in memory. */
 	readonly onWait?: () => void;
-	/** For the first run of a test that found a prime: its save files are kept, and it is listed in `unconfirmed` until markConfirmed() is called. */
+	/**
+	 * For the first run of a test that found a prime: its save files are kept, and it is listed in
+	 * `unconfirmed` until markConfirmed() is called.
+	 */
 	readonly isUnconfirmed?: boolean;
 }
 
-/** An entry of the write-ahead log, with the data for each of the four steps of #apply(). The names of its fields are part of the file format. */
+/**
+ * An entry of the write-ahead log, with the data for each of the four steps of #apply(). The names
+ * of its fields are part of the file format.
+ */
 interface Recording {
-	/** Step 1: the text to append to the results file. `offset` is that file's length before the first try; a replay looks for the text from there on. */
+	/**
+	 * Step 1: the text to append to the results file. `offset` is that file's length before the first
+	 * try; a replay looks for the text from there on.
+	 */
 	readonly result: { line: ByteString; offset: number | null } | null;
 	/** Step 2: a text that identifies the assignment's line in worktodo.txt (see keyOf). */
 	readonly key: string;
-	/** Step 2: the values to update that line with, or null to remove it. Earlier versions stored the whole new line as a string. */
+	/**
+	 * Step 2: the values to update that line with, or null to remove it. Earlier versions stored the
+	 * whole new line as a string.
+	 */
 	readonly rest: FactoringDone | string | null;
-	/** Step 2: how many lines matched the key when this step was first reached. If a replay finds another number, it assumes that the step is done. */
+	/**
+	 * Step 2: how many lines matched the key when this step was first reached. If a replay finds
+	 * another number, it assumes that the step is done.
+	 */
 	count: number | null;
 	/** Step 3: the line to add to the list of unconfirmed primes. */
 	readonly unconfirmed?: string | undefined;
 	/** Step 4: the exponent of a finished test, whose save files are deleted. */
 	readonly tested: number | null;
-	/** Step 4: the input file of a finished certificate (a check of another user's proof), which is deleted. Earlier versions stored null for none. */
+	/**
+	 * Step 4: the input file of a finished certificate (a check of another user's proof), which is
+	 * deleted. Earlier versions stored null for none.
+	 */
 	readonly used?: string | null | undefined;
 }
 
@@ -80,7 +106,10 @@ export class WorkFolder {
 		this.#reserve = createDiskReserve(options);
 	}
 
-	/** Completes what a killed process left unfinished. Like the other methods, it rejects with the signal's reason or with an error about a file. */
+	/**
+	 * Completes what a killed process left unfinished. Like the other methods, it rejects with the
+	 * signal's reason or with an error about a file.
+	 */
 	recover(): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
 		return this.#enqueue(async () => {
@@ -90,7 +119,9 @@ export class WorkFolder {
 			this.#unconfirmed = new Worktodo(readText(this.#paths.unconfirmed));
 			// Earlier versions stored a single recording, in this file.
 			const oldLog = join(dataDir, "recording.json");
-			const logged = [oldLog, this.#paths.recordings].flatMap((path) => (readJson(path) ?? []) as Recording | Recording[]);
+			const logged = [oldLog, this.#paths.recordings].flatMap(
+				(path) => (readJson(path) ?? []) as Recording | Recording[],
+			);
 			for (const recording of logged) this.#pendingRecordings.add(recording);
 			for (const recording of logged) await this.#apply(recording);
 			rmSync(oldLog, { force: true });
@@ -112,7 +143,10 @@ export class WorkFolder {
 		return this.#enqueue(() => this.#reserve.retryWhileFull(this.#worktodo.read));
 	}
 
-	/** Writes the result, if any, and then removes or updates its line. Returns the result as written, with the assignment id that the line has by then. */
+	/**
+	 * Writes the result, if any, and then removes or updates its line. Returns the result as written,
+	 * with the assignment id that the line has by then.
+	 */
 	record(assignment: Assignment, result: GimpsResult | null, options: RecordOptions = {}): Promise<GimpsResult | null> {
 		const { factoringDone, onWait, isUnconfirmed = false } = options;
 		const isTest = assignment.type === "test";
@@ -131,7 +165,8 @@ export class WorkFolder {
 			try {
 				await this.#reserve.retryWhileFull(() => this.#apply(recording), onWait);
 			} catch (error) {
-				// The user interrupted the work, or a file cannot be written. The next process will replay the recording.
+				// The user interrupted the work, or a file cannot be written. The next process will replay
+				// the recording.
 				attempt(() => this.#saveRecordings(), undefined);
 				throw error;
 			}
@@ -152,33 +187,49 @@ export class WorkFolder {
 		});
 	}
 
-	/** Whether the results file already has a result that completes this assignment. Always false for assignments without an id. */
+	/**
+	 * Whether the results file already has a result that completes this assignment. Always false for
+	 * assignments without an id.
+	 */
 	isRecorded(assignment: Assignment): boolean {
 		const aid = serverId(assignment);
 		if (aid === undefined) return false;
 		const aidField = new RegExp(`"aid"\\s*:\\s*"${aid}"`, "i");
-		return this.#results.linesAbout(assignment.exponent).some((line) => aidField.test(line) && completes(assignment, line));
+		return this.#results
+			.linesAbout(assignment.exponent)
+			.some((line) => aidField.test(line) && completes(assignment, line));
 	}
 
-	/** Imports a test that Prime95 left unfinished in this folder, unless the results show that it has ended. A random number, the shift, identifies the run. */
+	/**
+	 * Imports a test that Prime95 left unfinished in this folder, unless the results show that it has
+	 * ended. A random number, the shift, identifies the run.
+	 */
 	async importPrime95Test(exponent: number, kind: TestKind): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
 		const hasResultWithShift = (shift: number): boolean =>
 			this.#results.linesAbout(exponent).some((line) => new RegExp(`"shift-count":\\s*${shift}\\b`).test(line));
-		await this.#reserve.retryWhileFull(() => importUnfinishedTest({ folder, dataDir, log }, { exponent, kind, hasResultWithShift }));
+		await this.#reserve.retryWhileFull(() =>
+			importUnfinishedTest({ folder, dataDir, log }, { exponent, kind, hasResultWithShift }),
+		);
 	}
 
-	/** Makes the changes that a recording describes. It can be repeated after a failure, because it skips the steps that are done. */
+	/**
+	 * Makes the changes that a recording describes. It can be repeated after a failure, because it
+	 * skips the steps that are done.
+	 */
 	async #apply(recording: Recording): Promise<void> {
 		const { key, result, tested: testedExponent, used: certificateInput, unconfirmed } = recording;
 		await this.#worktodo.withLock(async () => {
 			const worktodo = this.#worktodo.load();
 			const matches = worktodo.matching(key);
 			const [line] = matches;
-			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in the same order, so there is no deadlock.
+			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in
+			//    the same order, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
-			if (result !== null) await withFileLock(this.#results.path, lockOptions, () => this.#appendResult(result, line && serverId(line)));
-			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users may edit the file while a full disk delays that step.
+			if (result !== null)
+				await withFileLock(this.#results.path, lockOptions, () => this.#appendResult(result, line && serverId(line)));
+			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users
+			//    may edit the file while a full disk delays that step.
 			recording.count ??= matches.length;
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
@@ -187,7 +238,8 @@ export class WorkFolder {
 		// 3. List a prime for its second run.
 		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0)
 			this.#saveUnconfirmed(this.#unconfirmed.appended(`${unconfirmed}\n`));
-		// 4. Delete the files of the finished work. A second line for this exponent is a double check, which must not resume from these save files.
+		// 4. Delete the files of the finished work. A second line for this exponent is a double check,
+		//    which must not resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
 		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
 		this.#pendingRecordings.delete(recording);
@@ -195,7 +247,10 @@ export class WorkFolder {
 		attempt(() => this.#saveRecordings(), undefined);
 	}
 
-	/** Appends a result to the results file, unless an earlier attempt did. aid: the id that its assignment has now, which may be new. */
+	/**
+	 * Appends a result to the results file, unless an earlier attempt did. aid: the id that its
+	 * assignment has now, which may be new.
+	 */
 	#appendResult(result: NonNullable<Recording["result"]>, aid: string | undefined): void {
 		if (result.offset === null) {
 			const { offset, isTerminated } = this.#results.end;
@@ -218,7 +273,10 @@ export class WorkFolder {
 		this.#unconfirmed = list;
 	}
 
-	/** Another program may hold a lock for minutes, and this process may be killed meanwhile, so the waiting results are saved first. */
+	/**
+	 * Another program may hold a lock for minutes, and this process may be killed meanwhile, so the
+	 * waiting results are saved first.
+	 */
 	readonly #onLongLockWait = (message: string): void => {
 		attempt(() => this.#saveRecordings(), undefined);
 		this.#options.log(message);

@@ -1,8 +1,11 @@
-// The workers of `gimps-node work`. Each worker is a loop: it takes a free line of worktodo.txt, and has job.ts do the work that the line asks for.
-// Two workers never work on the same exponent, because they would share its save files. A line that cannot be done is reported once, and stays in the file.
+// The workers of `gimps-node work`. Each worker is a loop: it takes a free line of worktodo.txt,
+// and has job.ts do the work that the line asks for. Two workers never work on the same exponent,
+// because they would share its save files. A line that cannot be done is reported once, and stays
+// in the file.
 //
-// Aborting a computation makes the engine save it. That happens when the workers stop, when they pause, and when a job is preempted for a certificate
-// (a line "Cert=", which verifies another user's proof and expires within days).
+// Aborting a computation makes the engine save it. That happens when the workers stop, when they
+// pause, and when a job is preempted for a certificate (a line "Cert=", which verifies another
+// user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
 import { excerpt } from "../common/printable-name.ts";
 import { EngineError, type FactorProgress, NoProcessError, type StepProgress } from "../engine/engine.ts";
@@ -17,7 +20,9 @@ const POLL_INTERVAL_MS = 1_000;
 interface WorkersOptions extends JobDependencies {
 	readonly workers: number;
 	readonly exitWhenDone: boolean;
-	/** While this returns true, no computation starts. The caller stops the running ones with pause(). */
+	/**
+	 * While this returns true, no computation starts. The caller stops the running ones with pause().
+	 */
 	readonly isPaused: () => boolean;
 	/** When aborted, all workers save and stop. */
 	readonly signal: AbortSignal;
@@ -31,7 +36,9 @@ interface WorkersOptions extends JobDependencies {
 
 interface RunningJob {
 	readonly assignment: Assignment;
-	/** The 2 in the progress text "line 2 of 5". Jobs are numbered in the order in which they start. */
+	/**
+	 * The 2 in the progress text "line 2 of 5". Jobs are numbered in the order in which they start.
+	 */
 	readonly number: number;
 	readonly preempt: AbortController;
 }
@@ -46,7 +53,9 @@ export interface QueueState {
 
 export class Workers {
 	readonly #options: WorkersOptions;
-	/** The lines that can be done, including the running ones, as of the last read of worktodo.txt. */
+	/**
+	 * The lines that can be done, including the running ones, as of the last read of worktodo.txt.
+	 */
 	#doable: readonly Assignment[] = [];
 	/** Whether that read also found work that should be done but cannot be. */
 	#hasSkippedWork = false;
@@ -58,7 +67,10 @@ export class Workers {
 	readonly #freedJobNumbers: number[] = [];
 	readonly #loggedMessages = new Set<string>();
 	#hasLoggedOutOfWork = false;
-	/** The running requests to the engine. pause() aborts them through #nextPause, and waits until they have saved. */
+	/**
+	 * The running requests to the engine. pause() aborts them through #nextPause, and waits until
+	 * they have saved.
+	 */
 	readonly #computations = new Set<Promise<unknown>>();
 	#nextPause = new AbortController();
 
@@ -68,25 +80,34 @@ export class Workers {
 
 	get queue(): QueueState {
 		// If the file has two equal lines, only the first is running.
-		const taken = [...this.#jobsByWorker.values()].map(({ assignment }) => matchingIndexes(keyOf(assignment), this.#doable)[0]);
+		const taken = [...this.#jobsByWorker.values()].map(
+			({ assignment }) => matchingIndexes(keyOf(assignment), this.#doable)[0],
+		);
 		const waiting = this.#doable.filter((_, index) => !taken.includes(index));
 		return { started: this.#lastJobNumber - this.#freedJobNumbers.length, running: this.#jobsByWorker, waiting };
 	}
 
-	/** Resolves when all workers have saved. They keep their lines, and resume them after the pause. */
+	/**
+	 * Resolves when all workers have saved. They keep their lines, and resume them after the pause.
+	 */
 	async pause(): Promise<void> {
 		this.#nextPause.abort();
 		this.#nextPause = new AbortController();
 		await Promise.allSettled(this.#computations);
 	}
 
-	/** With exitWhenDone, resolves when no doable line is left: with false if work was skipped. Rejects with the signal's reason or a worker's error. */
+	/**
+	 * With exitWhenDone, resolves when no doable line is left: with false if work was skipped.
+	 * Rejects with the signal's reason or a worker's error.
+	 */
 	async run(): Promise<boolean> {
 		const { workers, signal } = this.#options;
 		// If one worker fails, the others stop too.
 		const failure = new AbortController();
 		const stop = AbortSignal.any([signal, failure.signal]);
-		const loops = Array.from({ length: workers }, (_, i) => this.#runWorker(i + 1, stop).catch((error) => failure.abort(error)));
+		const loops = Array.from({ length: workers }, (_, i) =>
+			this.#runWorker(i + 1, stop).catch((error) => failure.abort(error)),
+		);
 		const finished = new AbortController();
 		const watching = this.#watchFolder(AbortSignal.any([stop, finished.signal]));
 		await Promise.all(loops);
@@ -96,17 +117,22 @@ export class Workers {
 		return !this.#hasSkippedWork;
 	}
 
-	/** Reads the folder even while all workers are busy, which may last weeks, so that new lines in worktodo.add are merged before that file is overwritten. */
+	/**
+	 * Reads the folder even while all workers are busy, which may last weeks, so that new lines in
+	 * worktodo.add are merged before that file is overwritten.
+	 */
 	async #watchFolder(signal: AbortSignal): Promise<void> {
 		const { folder, isPaused, workers } = this.#options;
 		while (await sleep(POLL_INTERVAL_MS, true, { signal }).catch(() => false)) {
 			if (folder.isLocked) continue;
-			// If the files cannot be read, tests continue, and the next worker that needs a line reports the error.
+			// If the files cannot be read, tests continue, and the next worker that needs a line reports
+			// the error.
 			const worktodo = await folder.read().catch(() => undefined);
 			if (worktodo !== undefined) this.#updateDoable(worktodo);
 			// A waiting certificate preempts a job only if all workers are busy with other kinds of work.
 			const otherJobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
-			if (!isPaused() && otherJobs.length === workers && this.#nextLine()?.type === "Cert") otherJobs[0]?.preempt.abort();
+			if (!isPaused() && otherJobs.length === workers && this.#nextLine()?.type === "Cert")
+				otherJobs[0]?.preempt.abort();
 		}
 	}
 
@@ -155,7 +181,10 @@ export class Workers {
 		}
 	}
 
-	/** Sends a request to the engine, and repeats it after each pause. The engine then resumes from its save file. */
+	/**
+	 * Sends a request to the engine, and repeats it after each pause. The engine then resumes from
+	 * its save file.
+	 */
 	async #compute<T>(worker: number, request: EngineRequest<T>, stop: AbortSignal): Promise<T> {
 		const onProgress = (progress: FactorProgress): void => this.#options.onProgress(worker, progress);
 		const onStep = (progress: StepProgress): void => this.#options.onStep?.(worker, progress);
@@ -174,20 +203,29 @@ export class Workers {
 		}
 	}
 
-	/** Among the lines whose exponent no worker has, returns the first certificate, or else the first line. */
+	/**
+	 * Among the lines whose exponent no worker has, returns the first certificate, or else the first
+	 * line.
+	 */
 	#nextLine(): Assignment | undefined {
 		const busy = new Set(this.#jobsByWorker.values().map(({ assignment }) => assignment.exponent));
 		const free = this.#doable.filter(({ exponent }) => !busy.has(exponent));
 		return free.find(({ type }) => type === "Cert") ?? free[0];
 	}
 
-	/** Finds the lines that can be done, and reports each of the others once. A certificate must wait until the file with its start value is downloaded. */
+	/**
+	 * Finds the lines that can be done, and reports each of the others once. A certificate must wait
+	 * until the file with its start value is downloaded.
+	 */
 	#updateDoable(worktodo: Worktodo): void {
 		const { folder } = this.#options;
 		const doable = worktodo.assignments.filter((assignment) => {
 			const problem = assignment.type === "Cert" ? findStartValue(folder.path, assignment).problem : undefined;
 			if (problem !== undefined) this.#logOnce(`${nameOf(assignment)}: ${problem}`);
-			return problem === undefined && (this.#failedAttempts.size === 0 || !this.#failedAttempts.has(this.#attemptId(assignment)));
+			return (
+				problem === undefined &&
+				(this.#failedAttempts.size === 0 || !this.#failedAttempts.has(this.#attemptId(assignment)))
+			);
 		});
 		const warning = ignoredListsWarning(folder.path);
 		if (warning !== undefined) this.#logOnce(warning);
@@ -198,11 +236,15 @@ export class Workers {
 		}
 		const hasMistakes = worktodo.refused.some(({ refusal }) => !(refusal instanceof Unsupported));
 		this.#hasSkippedWork = doable.length < worktodo.assignments.length || hasMistakes || warning !== undefined;
-		// Primes that still need their second run come first. Otherwise another line for the same exponent would resume from their save files.
+		// Primes that still need their second run come first. Otherwise another line for the same
+		// exponent would resume from their save files.
 		this.#doable = [...folder.unconfirmed, ...doable];
 	}
 
-	/** Identifies a line together with its input file, so that a failed certificate is tried again when its start value is downloaded again. */
+	/**
+	 * Identifies a line together with its input file, so that a failed certificate is tried again
+	 * when its start value is downloaded again.
+	 */
 	#attemptId(assignment: Assignment): string {
 		return `${keyOf(assignment)} ${assignment.type === "Cert" ? findStartValue(this.#options.folder.path, assignment).fingerprint : ""}`;
 	}

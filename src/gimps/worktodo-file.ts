@@ -1,5 +1,7 @@
-// Reads and rewrites worktodo.txt, the list of assignments, under the lock that GIMPS's programs share. Users add assignments by creating a file called
-// worktodo.add. It is renamed to worktodo.adding, appended to the list, and deleted, so that no line is lost or added twice if the process is killed.
+// Reads and rewrites worktodo.txt, the list of assignments, under the lock that GIMPS's programs
+// share. Users add assignments by creating a file called worktodo.add. It is renamed to
+// worktodo.adding, appended to the list, and deleted, so that no line is lost or added twice if the
+// process is killed.
 import { statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
@@ -9,7 +11,10 @@ import { type FileLockOptions, withFileLock } from "./file-lock.ts";
 import { finishReplacing, readText, replaceText } from "./text-file.ts";
 import { Worktodo } from "./worktodo.ts";
 
-/** The files with new lines. Windows hides the last extension, so users may save worktodo.add or worktodo.txt with an extra ".txt" by mistake. */
+/**
+ * The files with new lines. Windows hides the last extension, so users may save worktodo.add or
+ * worktodo.txt with an extra ".txt" by mistake.
+ */
 const ADD_FILES = ["worktodo.add", "worktodo.add.txt", "worktodo.txt.txt"];
 
 export interface FolderOptions extends FileLockOptions {
@@ -32,7 +37,8 @@ export function openWorktodoFile(options: FolderOptions) {
 	/** Returns the content, after merging new lines into it. */
 	async function read(): Promise<Worktodo> {
 		if (fingerprint() === cachedFingerprint) return cached;
-		// Other programs overwrite the file in place, so reading without the lock could return half a line.
+		// Other programs overwrite the file in place, so reading without the lock could return half a
+		// line.
 		await withLock(() => {
 			resumeMerge();
 			for (const addPath of addPaths) mergeFrom(addPath);
@@ -44,11 +50,16 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	/** Returns a text that changes whenever worktodo.txt or a file with new lines changes. */
 	function fingerprint(): string {
-		const stats = [path, addingPath, ...addPaths].map((file) => statSync(file, { throwIfNoEntry: false, bigint: true }));
+		const stats = [path, addingPath, ...addPaths].map((file) =>
+			statSync(file, { throwIfNoEntry: false, bigint: true }),
+		);
 		return stats.map((file) => `${file?.ino} ${file?.size} ${file?.mtimeNs} ${file?.ctimeNs}`).join();
 	}
 
-	/** Runs an action while holding the lock, which all functions below need. First completes a write that a crash or a full disk interrupted. */
+	/**
+	 * Runs an action while holding the lock, which all functions below need. First completes a write
+	 * that a crash or a full disk interrupted.
+	 */
 	function withLock(action: () => void | Promise<void>): Promise<void> {
 		return withFileLock(path, options, () => {
 			finishReplacing(path, redoLog);
@@ -86,7 +97,8 @@ export function openWorktodoFile(options: FolderOptions) {
 		const text = readText(addingPath);
 		if (text === "") return;
 		const isMerged = `\n${readText(path)}`.includes(`\n${withoutBom(text)}`);
-		// If the process was killed after copying a mount point and before emptying it, the lines will be merged from there.
+		// If the process was killed after copying a mount point and before emptying it, the lines will
+		// be merged from there.
 		const isCopy = addPaths.some((addPath) => readText(addPath) === text);
 		if (!isMerged && !isCopy) save(load().appended(withoutBom(text)));
 		rmSync(addingPath, { force: true });

@@ -1,18 +1,24 @@
-// The types that the HTTP server shares with the daemon and the cluster behind it, and with the page in front of it: what a node reports (NodeState,
-// NodeView), what can be done to a node (NodeControl) or a cluster (ClusterControl), the routes, and the counters of /metrics.
-// The field names are part of the public API. Timestamps are Unix seconds.
+// The types that the HTTP server shares with the daemon and the cluster behind it, and with the
+// page in front of it: what a node reports (NodeState, NodeView), what can be done to a node
+// (NodeControl) or a cluster (ClusterControl), the routes, and the counters of /metrics. The field
+// names are part of the public API. Timestamps are Unix seconds.
 //
-// NODE_STATE describes the answer of GET /state as an example object, from which schema.ts derives the type, the defaults and a parser. In such an
-// example `[0]` means a list of numbers, NUMBER a number or null, and TIME a timestamp.
+// NODE_STATE describes the answer of GET /state as an example object, from which schema.ts derives
+// the type, the defaults and a parser. In such an example `[0]` means a list of numbers, NUMBER a
+// number or null, and TIME a timestamp.
 import { type Immutable, parseLike, nullable, NUMBER, NUMBER_OR_NAN, TIME } from "./schema.ts";
 
 /**
- * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted. "stranger": not trusted yet. "wrong": rejected because
- * of a false result. "forked": rejected because the key signed two different versions of its journal (its append-only log of results).
+ * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted.
+ * "stranger": not trusted yet. "wrong": rejected because of a false result. "forked": rejected
+ * because the key signed two different versions of its journal (its append-only log of results).
  */
 export type Standing = "own" | "known" | "stranger" | "wrong" | "forked";
 
-/** How many exponents have each kind of result. `count` is one number, or a list with a number for each column of STRIP_STATE. */
+/**
+ * How many exponents have each kind of result. `count` is one number, or a list with a number for
+ * each column of STRIP_STATE.
+ */
 const countsByResult = <Count>(count: Count) => ({
 	factored: count,
 	/** Tested, but not double-checked. */
@@ -31,30 +37,44 @@ const TESTING_STATE = {
 	ms_per_iteration: 0,
 	/** Remaining seconds. */
 	eta: 0,
-	/** "check": repeats a test of another node. "claim": verifies a prime that a peer has announced. */
+	/**
+	 * "check": repeats a test of another node. "claim": verifies a prime that a peer has announced.
+	 */
 	purpose: "search" as "search" | "check" | "claim",
-	/** TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second run that a prime needs. */
+	/**
+	 * TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second
+	 * run that a prime needs.
+	 */
 	stage: "LL" as "TF" | "P-1" | "P-1 stage 2" | "LL" | "PRP" | "confirmation",
 	/**
-	 * step: what the node does before or after the squarings of that stage, if anything. stage_done: the
-	 * progress of that step, or else of the stage, from 0 to 1. Older nodes report neither.
+	 * step: what the node does before or after the squarings of that stage, if anything. stage_done:
+	 * the progress of that step, or else of the stage, from 0 to 1. Older nodes report neither.
 	 */
 	...({ step: nullable(""), stage_done: NUMBER_OR_NAN } as {
 		readonly step?: "tuning" | "gcd" | "proof" | null;
 		readonly stage_done?: number;
 	}),
-	/** The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes report neither. */
+	/**
+	 * The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes
+	 * report neither.
+	 */
 	done: NUMBER_OR_NAN,
 	to_go: NUMBER_OR_NAN,
 };
 
 /** The strip: the search range divided into columns, which the page draws as a bar chart. */
 const STRIP_STATE = {
-	/** linear: all columns are equally wide; log: each is wider than the one before by the same factor, from 1,024 up. */
+	/**
+	 * linear: all columns are equally wide; log: each is wider than the one before by the same
+	 * factor, from 1,024 up.
+	 */
 	scale: "linear" as "linear" | "log",
 	/** Ascending; column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
 	bounds: [0],
-	/** Exponents without a trusted result or a small factor. Partly an estimate, where this node has not looked for small factors yet. */
+	/**
+	 * Exponents without a trusted result or a small factor. Partly an estimate, where this node has
+	 * not looked for small factors yet.
+	 */
 	open: [0],
 	...countsByResult([0]),
 	/** The leases with a block that starts in each column, as indices into SEARCH_STATE.leases. */
@@ -65,9 +85,15 @@ const SEARCH_STATE = {
 	/** Compute processes; 0: this node does not search. */
 	workers: 0,
 	testing: [TESTING_STATE],
-	/** The search looks for the next Mersenne exponent above this one; null while no search runs, as in a pause or after its end. */
+	/**
+	 * The search looks for the next Mersenne exponent above this one; null while no search runs, as
+	 * in a pause or after its end.
+	 */
 	above: NUMBER,
-	/** When the current pause ends and the search continues; null if the node is not pausing between two searches. */
+	/**
+	 * When the current pause ends and the search continues; null if the node is not pausing between
+	 * two searches.
+	 */
 	next_look: nullable(TIME),
 	tests_done: 0,
 	squarings_done: 0,
@@ -75,7 +101,10 @@ const SEARCH_STATE = {
 	checks_done: 0,
 	/** checks_done / tests_done. */
 	share_done_twice: 0,
-	/** "shared": the nodes divide the work and publish signed results. "alone": each node searches on its own. */
+	/**
+	 * "shared": the nodes divide the work and publish signed results. "alone": each node searches on
+	 * its own.
+	 */
 	mode: "alone" as "shared" | "alone",
 	/** Bounds of the search range, inclusive; to: null if it has no end. */
 	from: 2,
@@ -85,10 +114,16 @@ const SEARCH_STATE = {
 	/** Over the last minute. */
 	tests_per_second: 0,
 	squarings_per_second: 0,
-	/** This node's speed plus that of all trusted keys, which is estimated from the results that they signed in the last five minutes. */
+	/**
+	 * This node's speed plus that of all trusted keys, which is estimated from the results that they
+	 * signed in the last five minutes.
+	 */
 	network_tests_per_second: 0,
 	network_squarings_per_second: 0,
-	/** At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the trusted ones. */
+	/**
+	 * At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the
+	 * trusted ones.
+	 */
 	standing: [
 		{
 			/** The first eight characters. */
@@ -97,13 +132,22 @@ const SEARCH_STATE = {
 			pages: 0,
 			records: 0,
 			state: "stranger" as Standing,
-			/** Only for state "stranger": how many of its results were confirmed, and how many must be before the key is trusted. */
+			/**
+			 * Only for state "stranger": how many of its results were confirmed, and how many must be
+			 * before the key is trusted.
+			 */
 			...({ confirmed: 0, confirmed_needed: 0 } as { readonly confirmed?: number; readonly confirmed_needed?: number }),
 		},
 	],
-	/** The first intervals that may still need tests, below the highest exponent with a result: from <= p < below. is_held: a node has a lease or a reservation there. */
+	/**
+	 * The first intervals that may still need tests, below the highest exponent with a result: from
+	 * <= p < below. is_held: a node has a lease or a reservation there.
+	 */
 	gaps: [{ from: 0, below: 0, is_held: false }],
-	/** The exponents of the search range with trusted results; all 0 in mode "alone". Those with a small factor need no test, and are not counted. */
+	/**
+	 * The exponents of the search range with trusted results; all 0 in mode "alone". Those with a
+	 * small factor need no test, and are not counted.
+	 */
 	settled: countsByResult(0),
 	/** The journals that this node stores, and the results in all of them. */
 	journals: 0,
@@ -111,22 +155,30 @@ const SEARCH_STATE = {
 	/** Null in mode "alone". */
 	strip: nullable(STRIP_STATE),
 	/**
-	 * With a lease a node reserves blocks of neighbouring exponents, here called cells. At most 64 leases are listed, this node's first.
-	 * cells: the number of blocks. from: the lowest exponent. until: when the lease expires, unless it is renewed.
+	 * With a lease a node reserves blocks of neighbouring exponents, here called cells. At most 64
+	 * leases are listed, this node's first. cells: the number of blocks. from: the lowest exponent.
+	 * until: when the lease expires, unless it is renewed.
 	 */
 	leases: [{ key: "", cells: 0, from: 0, until: TIME }],
 	/**
-	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by ascending exponent.
-	 * done: the share of the test, as its holder last published it. last_seen: the holder's latest sign of life.
+	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by
+	 * ascending exponent. done: the share of the test, as its holder last published it. last_seen:
+	 * the holder's latest sign of life.
 	 */
 	reservations: [{ exponent: 0, key: "", done: 0, last_seen: TIME }],
-	/** The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's lease. */
+	/**
+	 * The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's
+	 * lease.
+	 */
 	keys_at_work: 0,
 	cells_leased: 0,
 	cells_held: 0,
 	/** The number of other keys in each standing. */
 	keys: { known: 0, stranger: 0, wrong: 0, forked: 0 },
-	/** For how many exponents of the range the imported GIMPS lists have a factor, a test, or the bounds of earlier factoring; null without lists. */
+	/**
+	 * For how many exponents of the range the imported GIMPS lists have a factor, a test, or the
+	 * bounds of earlier factoring; null without lists.
+	 */
 	listed: nullable({ factors: 0, tests: 0, bounds: 0 }),
 };
 
@@ -137,7 +189,10 @@ export const NODE_STATE = {
 	/** The node's public key: Ed25519, 43 characters of base64url. */
 	key: "",
 	version: "",
-	/** When each peer was last seen, by its id. parseLike() cannot read an object with arbitrary keys, so reading.ts parses this field. */
+	/**
+	 * When each peer was last seen, by its id. parseLike() cannot read an object with arbitrary keys,
+	 * so reading.ts parses this field.
+	 */
 	peers: {} as Readonly<Record<string, number>>,
 	/** Exponent of the largest Mersenne prime that this node knows. */
 	biggest_prime: 0,
@@ -154,7 +209,10 @@ export const NODE_STATE = {
 		{
 			peer: NUMBER_OR_NAN,
 			direction: "accepted" as "dialled" | "accepted",
-			/** punched: UDP with hole punching through the routers of both ends. relayed: through a third node that both can reach. */
+			/**
+			 * punched: UDP with hole punching through the routers of both ends. relayed: through a third
+			 * node that both can reach.
+			 */
 			way: "tcp" as "tcp" | "punched" | "relayed",
 			/** HOST:PORT of the other end, or of the relay. Starts with "udp:" if the link is not TCP. */
 			address: "",
@@ -170,20 +228,32 @@ export const NODE_STATE = {
 	search: SEARCH_STATE,
 	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
 	unverified: [{ exponent: 0, originator: 0 }],
-	/** The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted it. */
+	/**
+	 * The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted
+	 * it.
+	 */
 	discoveries: [{ exponent: 0, finder: 0, timestamp: TIME }],
-	/** The latest 64 primes of other nodes that a test of this node confirmed, oldest first. finder: null if unknown. */
+	/**
+	 * The latest 64 primes of other nodes that a test of this node confirmed, oldest first. finder:
+	 * null if unknown.
+	 */
 	confirmations: [{ exponent: 0, finder: NUMBER, timestamp: TIME }],
 	/** Seconds of silence after which a peer is evicted. */
 	stale_after: 10,
-	/** Up to 64 nodes with which this node has exchanged messages since it started. The one that has been silent the longest is forgotten first. */
+	/**
+	 * Up to 64 nodes with which this node has exchanged messages since it started. The one that has
+	 * been silent the longest is forgotten first.
+	 */
 	acquaintances: [
 		{
 			/** Null in the one entry for all connections whose node was not identified. */
 			peer: NUMBER,
 			/** When its last message arrived; null before the first. */
 			heard: nullable(TIME),
-			/** When it was evicted because it had been silent for too long; null if it was not evicted, or has returned. */
+			/**
+			 * When it was evicted because it had been silent for too long; null if it was not evicted, or
+			 * has returned.
+			 */
 			evicted: nullable(TIME),
 			messages_received: 0,
 			messages_sent: 0,
@@ -240,9 +310,15 @@ export interface SeenFind {
 	readonly exponent: number;
 	/** The finder according to this node; null until this node has accepted the prime. */
 	readonly finder: number | null;
-	/** When this node accepted the prime, found it itself, or started the test broadcast; null if it has not. */
+	/**
+	 * When this node accepted the prime, found it itself, or started the test broadcast; null if it
+	 * has not.
+	 */
 	readonly agreed: number | null;
-	/** Whether this node confirmed another node's prime by a test. If a test would take too long, it relies on the list of known primes. */
+	/**
+	 * Whether this node confirmed another node's prime by a test. If a test would take too long, it
+	 * relies on the list of known primes.
+	 */
 	readonly tested: boolean;
 	/** The PRIME messages about it that this node sent and received, oldest first. */
 	readonly messages: readonly MessageEntry[];
@@ -252,10 +328,16 @@ export interface SeenFind {
 
 /** The answer of GET /finds. */
 export interface SeenFinds {
-	/** Increases with each change. It starts at the current time in milliseconds, so that it also increases across restarts. */
+	/**
+	 * Increases with each change. It starts at the current time in milliseconds, so that it also
+	 * increases across restarts.
+	 */
 	readonly revision: number;
 	readonly finds: readonly SeenFind[];
-	/** Test broadcasts, which are PRIME messages about 2^2 - 1. Also the PRIMEs about it with which nodes introduce themselves on new links. */
+	/**
+	 * Test broadcasts, which are PRIME messages about 2^2 - 1. Also the PRIMEs about it with which
+	 * nodes introduce themselves on new links.
+	 */
 	readonly rumours?: readonly SeenFind[];
 	/** The time on the node's clock, from which a dashboard can tell whether that clock is wrong. */
 	readonly now?: number;
@@ -263,12 +345,18 @@ export interface SeenFinds {
 
 export interface NodeView {
 	state(): NodeState;
-	/** Returns the latest primes and test broadcasts whose records have changed after the given revision; with 0 all of them. */
+	/**
+	 * Returns the latest primes and test broadcasts whose records have changed after the given
+	 * revision; with 0 all of them.
+	 */
 	finds(after: number): SeenFinds;
 	/** Returns the latest 200 entries, preceded by up to 50 older PRIME messages. Oldest first. */
 	messageLog(): readonly LogEntry[];
 	counters(): NodeCounters;
-	/** The id of the latest log entry, as BOOT-SEQUENCE. BOOT changes with each start of the node, and SEQUENCE counts the entries. */
+	/**
+	 * The id of the latest log entry, as BOOT-SEQUENCE. BOOT changes with each start of the node, and
+	 * SEQUENCE counts the entries.
+	 */
 	lastEntryId(): string;
 	/** Calls the listener with each new log entry. Returns the function that unsubscribes. */
 	onEntry(listener: (entry: LogEntry) => void): () => void;
@@ -278,7 +366,10 @@ export interface NodeControl {
 	sleep(): void;
 	wakeUp(): void;
 	reset(): void;
-	/** Starts a test broadcast that travels `hops` hops (null: as far as a prime). Returns its msg_id, or null if it could not be sent. */
+	/**
+	 * Starts a test broadcast that travels `hops` hops (null: as far as a prime). Returns its msg_id,
+	 * or null if it could not be sent.
+	 */
 	rumour(hops: number | null): number | null;
 }
 
@@ -286,9 +377,15 @@ export interface ClusterState {
 	readonly nodes: readonly ClusterNode[];
 	/** Added to the latency of each message. */
 	readonly delay_ms: number;
-	/** A pause holds back messages and suspends the nodes' timers. In a cluster of users' programs, the timers keep running, and PINGs and PONGs pass. */
+	/**
+	 * A pause holds back messages and suspends the nodes' timers. In a cluster of users' programs,
+	 * the timers keep running, and PINGs and PONGs pass.
+	 */
 	readonly is_paused: boolean;
-	/** The number of messages that the pause holds back; null if the cluster is not paused, or no node has reported yet. */
+	/**
+	 * The number of messages that the pause holds back; null if the cluster is not paused, or no node
+	 * has reported yet.
+	 */
 	readonly under_way: number | null;
 	/** Pairs of nodes between which no message arrives, the lower id first. */
 	readonly cut: readonly (readonly [number, number])[];
@@ -305,18 +402,25 @@ export interface Lesson {
 export interface Student {
 	readonly id: number;
 	readonly name: string;
-	/** The highest level up to which the student's node passes the judge, which tests conformance to the protocol; 0: none yet. */
+	/**
+	 * The highest level up to which the student's node passes the judge, which tests conformance to
+	 * the protocol; 0: none yet.
+	 */
 	readonly level: number;
 	/**
-	 * starting: nothing listens yet. listening: not judged, since the student runs our own daemon. judging: the judge is at work. judged: see `next`.
-	 * flooding: the node sends far too many messages and is slowed down. ended: the program ended, see `last_words`. away: the student left.
+	 * starting: nothing listens yet. listening: not judged, since the student runs our own daemon.
+	 * judging: the judge is at work. judged: see `next`. flooding: the node sends far too many
+	 * messages and is slowed down. ended: the program ended, see `last_words`. away: the student
+	 * left.
 	 */
 	readonly condition: "starting" | "listening" | "judging" | "judged" | "flooding" | "ended" | "away";
 	/** When `condition` began. */
 	readonly since: number;
 	/** The first rule that the node breaks; "" if it breaks none, or was not judged yet. */
 	readonly next: string;
-	/** For a student in a browser: whether each rule on the student's page holds. Empty for a program. */
+	/**
+	 * For a student in a browser: whether each rule on the student's page holds. Empty for a program.
+	 */
 	readonly rules: readonly boolean[];
 	/** How the program ended, with the last lines that it wrote to stderr; "" while it runs. */
 	readonly last_words: string;
@@ -344,7 +448,10 @@ export interface ClusterControl {
 	delay(ms: number): void;
 	pause(): void;
 	resume(): void;
-	/** While paused: delivers the messages that were sent, but not the answers to them. If there are none, suspended timers that are due run. */
+	/**
+	 * While paused: delivers the messages that were sent, but not the answers to them. If there are
+	 * none, suspended timers that are due run.
+	 */
 	step(): void;
 	/** This command and those below return false if they had no effect. */
 	kill(node: number): boolean;
@@ -367,7 +474,10 @@ export const CLUSTER_COMMANDS = {
 	mend: ["NODE", "NODE"],
 } as const satisfies Partial<Record<keyof ClusterControl, readonly string[]>>;
 
-/** The HTTP endpoints of a node, and the method of each. The node serves them at /ENDPOINT, and a dashboard forwards requests for /PORT/ENDPOINT to it. */
+/**
+ * The HTTP endpoints of a node, and the method of each. The node serves them at /ENDPOINT, and a
+ * dashboard forwards requests for /PORT/ENDPOINT to it.
+ */
 export const NODE_ENDPOINTS = {
 	state: "GET",
 	message_log: "GET",
@@ -387,7 +497,10 @@ export function isNodeEndpoint(name: string): name is NodeEndpoint {
 	return Object.hasOwn(NODE_ENDPOINTS, name);
 }
 
-/** The counters of a daemon. Each row has the name in /metrics (after "gimps_node_"), the help text, and the label if the counter is broken down by one. */
+/**
+ * The counters of a daemon. Each row has the name in /metrics (after "gimps_node_"), the help text,
+ * and the label if the counter is broken down by one.
+ */
 export const COUNTERS = {
 	duplicates: ["duplicate_messages_total", "Messages received that had been seen before."],
 	evictions: ["evictions_total", "Peers evicted because they were silent for too long."],
@@ -402,7 +515,10 @@ export const COUNTERS = {
 	claims_refuted: ["claims_refuted_total", "Claimed primes that a test or the list of known primes refuted."],
 	pages_written: ["pages_written_total", "Signed batches of results that this node added to its own journal."],
 	pages_taken: ["pages_taken_total", "Signed batches of other nodes' journals that were stored here."],
-	pages_refused: ["pages_refused_total", "Signed batches refused, for example for a wrong signature or for not continuing their journal."],
+	pages_refused: [
+		"pages_refused_total",
+		"Signed batches refused, for example for a wrong signature or for not continuing their journal.",
+	],
 	disputes: ["disputes_total", "Exponents for which nodes reported different results."],
 	checks_done: ["checks_total", "Tests of exponents that already had a result of another node."],
 	tests_done: ["tests_total", "Tests completed."],
@@ -418,7 +534,9 @@ export const COUNTERS = {
 
 /** A number for each counter; for a counter with a label, a number for each value of the label. */
 export type NodeCounters = {
-	-readonly [Name in keyof typeof COUNTERS]: (typeof COUNTERS)[Name]["length"] extends 3 ? Record<string, number> : number;
+	-readonly [Name in keyof typeof COUNTERS]: (typeof COUNTERS)[Name]["length"] extends 3
+		? Record<string, number>
+		: number;
 };
 
 export function countersAtStart(): NodeCounters {

@@ -1,5 +1,6 @@
-// The sending side of server-sent events (HTML standard, section 9.2), used by GET /events and GET /nodes/events.
-// A client that stops reading is disconnected, so that it cannot fill our memory. Browsers reconnect automatically.
+// The sending side of server-sent events (HTML standard, section 9.2), used by GET /events and GET
+// /nodes/events. A client that stops reading is disconnected, so that it cannot fill our memory.
+// Browsers reconnect automatically.
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { NO_STORE, type HttpResponse, text } from "./http.ts";
@@ -13,7 +14,10 @@ const HEARTBEAT_INTERVAL_MS = 5_000;
 export const UNBUFFERED = { "x-accel-buffering": "no" } as const;
 
 interface EventStreamOptions {
-	/** Events that come sooner after a write are queued and written together: many small chunks cost a browser far more than a few large ones. */
+	/**
+	 * Events that come sooner after a write are queued and written together: many small chunks cost a
+	 * browser far more than a few large ones.
+	 */
 	readonly minWriteIntervalMs: number;
 	/** The client is disconnected when more than this waits for it. */
 	readonly maxUnreadBytes: number;
@@ -22,7 +26,10 @@ interface EventStreamOptions {
 interface SendOptions {
 	/** A client that reconnects sends the last id that it received, in the header Last-Event-ID. */
 	readonly id?: string | undefined;
-	/** Any name. If an event that was sent with the same name is still queued, the new event replaces it. */
+	/**
+	 * Any name. If an event that was sent with the same name is still queued, the new event replaces
+	 * it.
+	 */
 	readonly replaces?: string;
 	/** Write it immediately, because a user is waiting for it. */
 	readonly isUrgent?: boolean;
@@ -39,7 +46,10 @@ export class EventRoute {
 		this.#maxClients = maxClients;
 	}
 
-	/** `subscribe` starts to send events to the new client. It returns the function that stops this, which is called when the connection ends. */
+	/**
+	 * `subscribe` starts to send events to the new client. It returns the function that stops this,
+	 * which is called when the connection ends.
+	 */
 	respond(options: EventStreamOptions, subscribe: (stream: EventStream) => () => void): HttpResponse {
 		if (this.#clients >= this.#maxClients) return text(`too many readers of ${this.#path}\n`, 503);
 		const body = (response: ServerResponse): void => {
@@ -56,7 +66,10 @@ export class EventRoute {
 export class EventStream {
 	readonly #output: Writable;
 	readonly #options: EventStreamOptions;
-	/** The text of the next write, by the `replaces` name of each event. Events without one get a serial number. */
+	/**
+	 * The text of the next write, by the `replaces` name of each event. Events without one get a
+	 * serial number.
+	 */
 	readonly #queue = new Map<string | number, string>();
 	#nextSerial = 0;
 	#writeTimer: NodeJS.Timeout | undefined;

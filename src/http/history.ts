@@ -1,6 +1,7 @@
-// What a dashboard remembers, so that a page that is opened late can also show the past: how each prime spread, and the speed
-// of each node over time. It polls GET /finds of every node and collects the answers (finds.ts); serve.ts sends each change to the browsers.
-// The primes are also written to a file, if one is given, so that they survive a restart of the dashboard.
+// What a dashboard remembers, so that a page that is opened late can also show the past: how each
+// prime spread, and the speed of each node over time. It polls GET /finds of every node and
+// collects the answers (finds.ts); serve.ts sends each change to the browsers. The primes are also
+// written to a file, if one is given, so that they survive a restart of the dashboard.
 import { setTimeout as delay } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
@@ -11,21 +12,33 @@ import type { Find } from "./merge-finds.ts";
 import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
 import { fieldsOf, listOf } from "./schema.ts";
 
-/** Polling is needed because a node sends no message when it confirms a prime. It is faster while somebody watches. */
+/**
+ * Polling is needed because a node sends no message when it confirms a prime. It is faster while
+ * somebody watches.
+ */
 const POLL_INTERVAL_MS = 5_000;
 const WATCHED_POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 5_000;
 const FIRST_SAMPLE_INTERVAL_MS = 15_000;
-/** When there are this many samples, every second one is dropped and the interval doubles: to 30 s after 2 hours, to 1 min after 4 hours. */
+/**
+ * When there are this many samples, every second one is dropped and the interval doubles: to 30 s
+ * after 2 hours, to 1 min after 4 hours.
+ */
 const MAX_SAMPLES = 480;
-/** Smaller differences between two clocks are ignored, because a request cannot measure them reliably. */
+/**
+ * Smaller differences between two clocks are ignored, because a request cannot measure them
+ * reliably.
+ */
 const CLOCK_TOLERANCE_SECONDS = 1;
 
 /** The speed of all nodes at one moment. */
 export interface PaceSample {
 	/** Unix seconds. */
 	readonly at: number;
-	/** Squarings per second of each node, in the order of the list of nodes; null for a node that reported no speed. */
+	/**
+	 * Squarings per second of each node, in the order of the list of nodes; null for a node that
+	 * reported no speed.
+	 */
 	readonly squarings: readonly (number | null)[];
 }
 
@@ -40,7 +53,10 @@ export class History {
 	readonly #file: string | undefined;
 	readonly #finds = new Finds();
 	readonly #listeners = new Set<(change: HistoryPart) => void>();
-	/** The revision in each node's last answer. The next request asks only for what has changed since then. */
+	/**
+	 * The revision in each node's last answer. The next request asks only for what has changed since
+	 * then.
+	 */
 	readonly #revisions = new Map<WatchedNode, number>();
 	readonly #closing = new AbortController();
 	readonly #closed: Promise<void>;
@@ -87,13 +103,20 @@ export class History {
 		await this.#save();
 	}
 
-	/** Does not wait for the next poll if a node has sent or received a PRIME, or has become reachable. */
+	/**
+	 * Does not wait for the next poll if a node has sent or received a PRIME, or has become
+	 * reachable.
+	 */
 	#onNodeEvent({ node, event, value }: MergedEvent): void {
-		const hasPrime = event === "message" && listOf(value["entries"]).some((message) => fieldsOf(message)["msg_type"] === "PRIME");
+		const hasPrime =
+			event === "message" && listOf(value["entries"]).some((message) => fieldsOf(message)["msg_type"] === "PRIME");
 		if (hasPrime || value["reachable"] === true) void this.update(node);
 	}
 
-	/** Asks a node what it has seen of primes and test broadcasts since the last request, and adds that to the history. */
+	/**
+	 * Asks a node what it has seen of primes and test broadcasts since the last request, and adds
+	 * that to the history.
+	 */
 	async update(node: WatchedNode): Promise<void> {
 		if (node.name === null) this.#nodes.identify(node, await this.#fetchState(node));
 		const revision = this.#revisions.get(node) ?? 0;
@@ -106,7 +129,8 @@ export class History {
 
 		const changedKeys = new Set<string>();
 		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
-			// A time that the offset would move into the future was recorded before the node's clock fell behind, so it needs no correction.
+			// A time that the offset would move into the future was recorded before the node's clock fell
+			// behind, so it needs no correction.
 			const isFromBeforeChange = Number(fieldsOf(raw)["agreed"]) + node.clockOffset > now + CLOCK_TOLERANCE_SECONDS;
 			const seen = readSeenFind(raw, isFromBeforeChange ? 0 : node.clockOffset);
 			const key = seen && this.#finds.add(node.id, seen);
@@ -136,7 +160,10 @@ export class History {
 	}
 
 	#fetch<Answer>({ url }: WatchedNode, path: string): Promise<Answer | null> {
-		return fetchJson<Answer>(`${url}/${path}`, AbortSignal.any([this.#closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]));
+		return fetchJson<Answer>(
+			`${url}/${path}`,
+			AbortSignal.any([this.#closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
+		);
 	}
 
 	/** The file has one Find per line. Invalid lines are skipped. */
@@ -146,8 +173,10 @@ export class History {
 		for (const line of text.split("\n"))
 			attempt(() => {
 				const find = readFind(JSON.parse(line));
-				// A cluster with other ids may have used this folder. Its primes are left out, so that the page shows when our nodes find them.
-				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) this.#finds.restore(find);
+				// A cluster with other ids may have used this folder. Its primes are left out, so that the
+				// page shows when our nodes find them.
+				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed))
+					this.#finds.restore(find);
 			}, undefined);
 	}
 
@@ -163,10 +192,14 @@ export class History {
 	}
 }
 
-/** The node read `nodeTime` between our request and its answer. If it lies outside that interval, the distance to it is the error of the node's clock. */
+/**
+ * The node read `nodeTime` between our request and its answer. If it lies outside that interval,
+ * the distance to it is the error of the node's clock.
+ */
 function updateClockOffset(node: WatchedNode, nodeTime: number, requestedAt: number, answeredAt: number): void {
 	const offset = Math.min(Math.max(nodeTime, requestedAt), answeredAt) - nodeTime;
-	// A small change is ignored: with a slightly different timestamp, a message that we already have would look like a new one.
+	// A small change is ignored: with a slightly different timestamp, a message that we already have
+	// would look like a new one.
 	const hasChanged = Math.abs(offset - node.clockOffset) > CLOCK_TOLERANCE_SECONDS;
 	if (hasChanged) node.clockOffset = Math.abs(offset) > CLOCK_TOLERANCE_SECONDS ? offset : 0;
 }

@@ -1,12 +1,15 @@
-// The HTTP endpoints of one node: its state, message log, events and metrics, and the commands that change it. serve.ts routes requests here.
-// The endpoints use only the interfaces NodeView and NodeControl, so they can serve our own daemon as well as a user's program that we observe.
+// The HTTP endpoints of one node: its state, message log, events and metrics, and the commands that
+// change it. serve.ts routes requests here. The endpoints use only the interfaces NodeView and
+// NodeControl, so they can serve our own daemon as well as a user's program that we observe.
 import { NODE_ENDPOINTS, type NodeControl, type NodeEndpoint, type NodeView, type LogEntry } from "./contract.ts";
 import { EventRoute } from "./event-stream.ts";
 import { NO_STORE, json, type HttpRequest, type HttpResponse, text } from "./http.ts";
 import type { createNodeMetrics } from "./metrics.ts";
 
 const MAX_EVENT_CLIENTS = 64;
-/** Far more than the state and the message log of a node, which a new client receives all at once. */
+/**
+ * Far more than the state and the message log of a node, which a new client receives all at once.
+ */
 const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
 const STATE_POLL_INTERVAL_MS = 1_000;
 /** New log entries are collected for this long, and then sent as one event. */
@@ -14,7 +17,10 @@ const ENTRY_DELAY_MS = 100;
 /** With the default --prime-ttl, nodes forward a message at most this far, whatever its ttl is. */
 const MAX_HOPS = 4;
 
-/** An event of GET /events: "state" with a NodeState, or "message" with new log entries and the id of the last one (NodeView.lastEntryId). */
+/**
+ * An event of GET /events: "state" with a NodeState, or "message" with new log entries and the id
+ * of the last one (NodeView.lastEntryId).
+ */
 export interface NodeEvent {
 	readonly event: string;
 	readonly value: unknown;
@@ -41,13 +47,21 @@ export class NodeApi {
 			case "message_log":
 				return json(this.view.messageLog(), 200, NO_STORE);
 			case "finds":
-				return json({ now: Date.now() / 1_000, ...this.view.finds(Number(parameters.get("after")) || 0) }, 200, NO_STORE);
+				return json(
+					{ now: Date.now() / 1_000, ...this.view.finds(Number(parameters.get("after")) || 0) },
+					200,
+					NO_STORE,
+				);
 			case "events":
 				return this.#events.respond({ minWriteIntervalMs: 0, maxUnreadBytes: MAX_UNREAD_BYTES }, (stream) =>
-					this.subscribe(({ event, value, id }) => stream.send(event, value, { id }), request.headers["last-event-id"]?.toString()),
+					this.subscribe(
+						({ event, value, id }) => stream.send(event, value, { id }),
+						request.headers["last-event-id"]?.toString(),
+					),
 				);
 			case "metrics": {
-				// Loaded at the first scrape: the library takes a while to load, and from then on it monitors the event loop, which costs a little.
+				// Loaded at the first scrape: the library takes a while to load, and from then on it
+				// monitors the event loop, which costs a little.
 				this.#metrics ??= import("./metrics.ts").then((module) => module.createNodeMetrics(this.view));
 				const metrics = await this.#metrics;
 				return { headers: { "content-type": metrics.contentType }, body: await metrics.text() };
@@ -65,8 +79,9 @@ export class NodeApi {
 	}
 
 	/**
-	 * Sends the node's state and message log to the listener, and from then on new log entries and, at most once a second, a changed state. A client that
-	 * reconnects passes `lastEventId`, and then receives at most as many old entries as it has missed. Returns the function that unsubscribes.
+	 * Sends the node's state and message log to the listener, and from then on new log entries and,
+	 * at most once a second, a changed state. A client that reconnects passes `lastEventId`, and then
+	 * receives at most as many old entries as it has missed. Returns the function that unsubscribes.
 	 */
 	subscribe(listener: (event: NodeEvent) => void, lastEventId = ""): () => void {
 		let lastStateJson = "";
@@ -111,12 +126,20 @@ export class NodeApi {
 		const msg_id = this.#control.rumour(hops === null ? null : Number(hops));
 		const { id, awake } = this.view.state();
 		if (msg_id !== null) return json({ msg_originator: id, msg_id });
-		return json({ error: awake ? "too many test broadcasts: wait a second" : "the node is asleep: wake it up first" }, 409);
+		return json(
+			{ error: awake ? "too many test broadcasts: wait a second" : "the node is asleep: wake it up first" },
+			409,
+		);
 	}
 }
 
-/** Returns the error response if the request does not use the endpoint's HTTP method, otherwise null. */
+/**
+ * Returns the error response if the request does not use the endpoint's HTTP method, otherwise
+ * null.
+ */
 export function wrongMethodResponse({ method }: HttpRequest, endpoint: NodeEndpoint): HttpResponse | null {
 	const allowed = NODE_ENDPOINTS[endpoint];
-	return method.replace("HEAD", "GET") === allowed ? null : json({ error: `${endpoint} is for ${allowed}` }, 405, { allow: allowed });
+	return method.replace("HEAD", "GET") === allowed
+		? null
+		: json({ error: `${endpoint} is for ${allowed}` }, 405, { allow: allowed });
 }

@@ -1,6 +1,7 @@
-// Serves the static files of the web pages, which the build puts into dist/. Each file gets a Content-Security-Policy, which prevents the page from
-// loading anything from other servers or connecting to them. A file is compressed only once, and a browser that has it need not
-// load it again, so that a whole class can load the Python interpreter from a laptop.
+// Serves the static files of the web pages, which the build puts into dist/. Each file gets a
+// Content-Security-Policy, which prevents the page from loading anything from other servers or
+// connecting to them. A file is compressed only once, and a browser that has it need not load it
+// again, so that a whole class can load the Python interpreter from a laptop.
 import { readFile, stat } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -18,15 +19,23 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 	svg: "image/svg+xml",
 };
 
-/** Returns a Content-Security-Policy. Each of these five kinds of content may come from this server only, unless `allowed` gives its sources. */
-export function contentPolicy(allowed: { readonly [Kind in "script" | "style" | "img" | "connect" | "worker"]?: string }): string {
+/**
+ * Returns a Content-Security-Policy. Each of these five kinds of content may come from this server
+ * only, unless `allowed` gives its sources.
+ */
+export function contentPolicy(allowed: {
+	readonly [Kind in "script" | "style" | "img" | "connect" | "worker"]?: string;
+}): string {
 	const sources = { script: "'self'", style: "'self'", img: "'self'", connect: "'self'", worker: "'self'", ...allowed };
 	const rules = Object.entries(sources).map(([kind, from]) => `${kind}-src ${from}`);
 	return ["default-src 'none'", ...rules, "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"].join("; ");
 }
 
 const POLICY = contentPolicy({});
-/** gossip.html simulates a network and runs code that the user types. Its policy forbids fetch() to servers, so the code cannot control our nodes. */
+/**
+ * gossip.html simulates a network and runs code that the user types. Its policy forbids fetch() to
+ * servers, so the code cannot control our nodes.
+ */
 const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
 	"pyodide.js": "../python/pyodide.js",
@@ -45,7 +54,10 @@ const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 /** By path. It holds promises, so that requests at the same moment share one compression. */
 const compressedFiles = new Map<string, { readonly etag: string; readonly bytes: Promise<Buffer> }>();
 
-/** path: relative to the folder of the page; "" is the page itself. A missing file gives null, except that a missing page gives a 503. */
+/**
+ * path: relative to the folder of the page; "" is the page itself. A missing file gives null,
+ * except that a missing page gives a 503.
+ */
 export async function readPageFile(path: string, acceptsGzip: boolean): Promise<HttpResponse | null> {
 	const name = path === "" ? "index.html" : path;
 	const type = CONTENT_TYPES[name.split(".").at(-1) ?? ""];
@@ -54,7 +66,9 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 	const file = fileURLToPath(new URL(simulation ?? name, BUILT_PAGE));
 	const found = await stat(file).catch(() => undefined);
 	if (found?.isFile() !== true)
-		return path === "" ? text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503) : null;
+		return path === ""
+			? text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503)
+			: null;
 	// The tag is weak, because it is the same with and without compression.
 	const etag = `W/"${found.size}-${found.mtimeMs}"`;
 	const headers = {

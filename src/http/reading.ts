@@ -1,9 +1,13 @@
-// Parses a node's state (GET /state) and the entries of its message log into the form in which the page and `gimps-node status` show them.
-// The node may be an older version, or a user's own program, so any input is accepted: missing fields get defaults, and nothing throws.
+// Parses a node's state (GET /state) and the entries of its message log into the form in which the
+// page and `gimps-node status` show them. The node may be an older version, or a user's own
+// program, so any input is accepted: missing fields get defaults, and nothing throws.
 import { type LinkState, NODE_STATE, type SearchState, type TestingState } from "./contract.ts";
 import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "./schema.ts";
 
-/** The page has no view for these fields. It lists them as raw values, together with fields that it does not know. */
+/**
+ * The page has no view for these fields. It lists them as raw values, together with fields that it
+ * does not know.
+ */
 const RAW_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
 
 export type ShownState = ReturnType<typeof readState>;
@@ -20,7 +24,9 @@ export function readState(raw: unknown, clockOffset = 0) {
 		if (Number.isInteger(Number(peer)) && time !== null) peers.set(Number(peer), time);
 	}
 	/** How each peer is connected, by its id. */
-	const ways = new Map(links.filter(({ peer }) => !Number.isNaN(peer)).map((link) => [link.peer, describeLink(link)] as const));
+	const ways = new Map(
+		links.filter(({ peer }) => !Number.isNaN(peer)).map((link) => [link.peer, describeLink(link)] as const),
+	);
 	return {
 		...state,
 		id,
@@ -28,17 +34,28 @@ export function readState(raw: unknown, clockOffset = 0) {
 		search: readSearch(state.search),
 		peers,
 		biggest_prime_sender: firstReported(state.biggest_prime_sender, id),
-		biggest_prime_digits: firstReported(state.biggest_prime_digits, Math.floor(state.biggest_prime * Math.log10(2)) + 1),
-		// A node that implements only the base protocol reports no links. Each of its peers then counts as linked.
+		biggest_prime_digits: firstReported(
+			state.biggest_prime_digits,
+			Math.floor(state.biggest_prime * Math.log10(2)) + 1,
+		),
+		// A node that implements only the base protocol reports no links. Each of its peers then counts
+		// as linked.
 		linked: [...(fields["links"] === undefined ? peers : ways).keys()],
 		ways,
 		acquaintances: acquaintances.map(({ evicted, ...peer }) => ({
 			...peer,
-			// An eviction long after the last message is not shown: that node was in the peer list only because other nodes had mentioned it.
+			// An eviction long after the last message is not shown: that node was in the peer list only
+			// because other nodes had mentioned it.
 			evicted: peer.heard !== null && evicted !== null && evicted - peer.heard < 2 * state.stale_after ? evicted : null,
 		})),
-		/** Which fields of the state and of its `search` the node really reported, such as "name" or "search.frontier". The missing ones have defaults. */
-		reported: new Set([...Object.keys(fields), ...Object.keys(fieldsOf(fields["search"])).map((field) => `search.${field}`)]),
+		/**
+		 * Which fields of the state and of its `search` the node really reported, such as "name" or
+		 * "search.frontier". The missing ones have defaults.
+		 */
+		reported: new Set([
+			...Object.keys(fields),
+			...Object.keys(fieldsOf(fields["search"])).map((field) => `search.${field}`),
+		]),
 		/** The fields that the page lists as raw values. */
 		further: Object.entries(fields).filter(([field]) => !(field in NODE_STATE) || RAW_FIELDS.has(field)),
 	};
@@ -81,7 +98,10 @@ function readSearch({ testing, listed, strip, ...search }: SearchState) {
 		}),
 		/** For example "33,012 exponents with a factor, ...". Null if the node has imported no list. */
 		listed: listed === null ? null : describeImportedLists(listed),
-		/** Null if the bounds of its columns are missing or not ascending, since it cannot be drawn then. */
+		/**
+		 * Null if the bounds of its columns are missing or not ascending, since it cannot be drawn
+		 * then.
+		 */
 		strip: bounds.length > 1 && isAscending ? strip : null,
 	};
 }
@@ -94,12 +114,18 @@ function describeImportedLists({ factors, tests, bounds }: NonNullable<SearchSta
 /** A shorter test ends before a user has read about it. */
 const LONG_TEST_SECONDS = 15;
 
-/** The running tests that are long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives the total duration. */
+/**
+ * The running tests that are long enough to be shown. `to_go` seconds remain for the share 1 -
+ * done, which gives the total duration.
+ */
 export function longTests({ search: { testing } }: ShownState): ShownTest[] {
 	return testing.filter(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
 }
 
-/** Rounds down, so that 100 % means done. With two decimals, even a test of months moves several times an hour. */
+/**
+ * Rounds down, so that 100 % means done. With two decimals, even a test of months moves several
+ * times an hour.
+ */
 export function formatShare(share: number): string {
 	return `${(Math.floor(10_000 * asShare(share) + 1e-6) / 100).toFixed(2)} %`;
 }
@@ -109,7 +135,10 @@ export function describeStage({ stage, step, stage_done }: ShownTest): string {
 	return `${step ?? stage} ${formatShare(stage_done)}`;
 }
 
-/** The reservations that `reporter` knows, without the tests that are running in one of `states`. `holder` is a node's name if one is known. */
+/**
+ * The reservations that `reporter` knows, without the tests that are running in one of `states`.
+ * `holder` is a node's name if one is known.
+ */
 export function otherReservations(reporter: ShownState, states: readonly ShownState[]) {
 	return reporter.search.reservations.flatMap((reservation) => {
 		const { key, exponent } = reservation;
@@ -140,9 +169,13 @@ export function readLine(raw: unknown, node: number): LogLine {
 	return typeof type === "string" ? readMessage(raw, type, node) : readFault(raw);
 }
 
-/** Reads each field separately instead of using parseLike(), which would be too slow for thousands of messages per second. */
+/**
+ * Reads each field separately instead of using parseLike(), which would be too slow for thousands
+ * of messages per second.
+ */
 function readMessage(raw: unknown, type: string, node: number) {
-	const { msg_id, msg_originator, msg_forwarder, peer, ttl, timestamp, data, about, received, duplicate } = fieldsOf(raw);
+	const { msg_id, msg_originator, msg_forwarder, peer, ttl, timestamp, data, about, received, duplicate } =
+		fieldsOf(raw);
 	const isReceived = received === true;
 	return {
 		kind: "message" as const,

@@ -1,18 +1,24 @@
-// Lenient parsing of JSON from other programs, with an example object as the schema. The example gives the TypeScript type, and the default for each
-// field that is missing, an empty text, or of the wrong type. Unknown fields are dropped, and no input makes it throw:
+// Lenient parsing of JSON from other programs, with an example object as the schema. The example
+// gives the TypeScript type, and the default for each field that is missing, an empty text, or of
+// the wrong type. Unknown fields are dropped, and no input makes it throw:
 //   parseLike({ name: "?", ports: [0], parent: NUMBER }, { name: 7, ports: [80, 443], x: 1 })   gives   { name: "?", ports: [80, 443], parent: null }
-// A validator such as valibot would need a type and a fallback for each field, where this needs one example.
-// The default of a list is the empty list. Very long lists and texts are cut. The functions at the end read single values in the same lenient way.
+// A validator such as valibot would need a type and a fallback for each field, where this needs one
+// example. The default of a list is the empty list. Very long lists and texts are cut. The
+// functions at the end read single values in the same lenient way.
 
 /** Far more than the links of a node, or the tests that it can run. */
 const MAX_LIST_LENGTH = 1_024;
 const MAX_TEXT_LENGTH = 4_096;
 
-// Markers for use in examples. Each is cast to the type of the value that it stands for, so that `typeof example` is the type of the result.
+// Markers for use in examples. Each is cast to the type of the value that it stands for, so that
+// `typeof example` is the type of the result.
 
 const NULLABLE = Symbol("nullable");
 
-/** For an example that is a number, a text or an object: a value like it, or null if the field is missing or has another type. */
+/**
+ * For an example that is a number, a text or an object: a value like it, or null if the field is
+ * missing or has another type.
+ */
 export function nullable<Example>(example: Example): Example | null {
 	return { [NULLABLE]: example } as Example;
 }
@@ -38,9 +44,12 @@ function parse(example: unknown, raw: unknown, clockOffset: number): unknown {
 	if (typeof example === "boolean") return typeof raw === "boolean" ? raw : example;
 	if (typeof example !== "object" || example === null) return numberOf(raw) ?? example;
 	if (NULLABLE in example) return hasTypeOf(example[NULLABLE], raw) ? parse(example[NULLABLE], raw, clockOffset) : null;
-	if (Array.isArray(example)) return Array.from(listOf(raw).slice(0, MAX_LIST_LENGTH), (item) => parse(example[0], item, clockOffset));
+	if (Array.isArray(example))
+		return Array.from(listOf(raw).slice(0, MAX_LIST_LENGTH), (item) => parse(example[0], item, clockOffset));
 	const fields = fieldsOf(raw);
-	return Object.fromEntries(Object.entries(example).map(([name, field]) => [name, parse(field, fields[name], clockOffset)]));
+	return Object.fromEntries(
+		Object.entries(example).map(([name, field]) => [name, parse(field, fields[name], clockOffset)]),
+	);
 }
 
 function hasTypeOf(example: unknown, raw: unknown): boolean {
@@ -58,7 +67,10 @@ export function numberOf(raw: unknown): number | null {
 	return typeof raw === "number" && Number.isFinite(raw) ? raw : null;
 }
 
-export function hasNumbers<Name extends string>(raw: unknown, ...names: readonly Name[]): raw is Readonly<Record<Name, number>> {
+export function hasNumbers<Name extends string>(
+	raw: unknown,
+	...names: readonly Name[]
+): raw is Readonly<Record<Name, number>> {
 	const fields = fieldsOf(raw);
 	return names.every((name) => numberOf(fields[name]) !== null);
 }

@@ -1,5 +1,6 @@
-// The routes of a dashboard: the HTTP server that shows one or more nodes on a live page. A node with --http runs one for itself, and a cluster runs
-// one for all its nodes. docs/HTTP.md describes the routes for users.
+// The routes of a dashboard: the HTTP server that shows one or more nodes on a live page. A node
+// with --http runs one for itself, and a cluster runs one for all its nodes. docs/HTTP.md describes
+// the routes for users.
 //   /                              the page (page-files.ts)
 //   /ENDPOINT                      an endpoint of the node in this process, if there is one, such as /state (node-api.ts)
 //   /PORT/ENDPOINT                 the same for the node with the id PORT; the request is forwarded if that node runs in another process
@@ -10,11 +11,27 @@
 //   /cluster/...                   the state of a cluster, and commands for it
 import type { ServerResponse } from "node:http";
 import { reachableUrl } from "../platform/own-addresses.ts";
-import { CLUSTER_COMMANDS, type ClusterControl, MAX_DELAY_MS, isNodeEndpoint, type NodeControl, type NodeView } from "./contract.ts";
+import {
+	CLUSTER_COMMANDS,
+	type ClusterControl,
+	MAX_DELAY_MS,
+	isNodeEndpoint,
+	type NodeControl,
+	type NodeView,
+} from "./contract.ts";
 import { EventRoute, type EventStream, UNBUFFERED } from "./event-stream.ts";
 import { findKey, TEST_BROADCAST_EXPONENT } from "./finds.ts";
 import { History, type HistoryPart } from "./history.ts";
-import { NO_STORE, json, listen, type HttpRequest, type HttpResponse, type HttpServer, type ServerOptions, text } from "./http.ts";
+import {
+	NO_STORE,
+	json,
+	listen,
+	type HttpRequest,
+	type HttpResponse,
+	type HttpServer,
+	type ServerOptions,
+	text,
+} from "./http.ts";
 import { NodeApi, wrongMethodResponse } from "./node-api.ts";
 import { describeError, type NodeAddress, sendRequest, WatchedNodes } from "./nodes.ts";
 import { readPageFile } from "./page-files.ts";
@@ -23,16 +40,27 @@ import type { Host } from "./visitors.ts";
 const PROXY_TIMEOUT_MS = 5_000;
 const MAX_EVENT_CLIENTS = 32;
 const MIN_WRITE_INTERVAL_MS = 500;
-/** What may wait for a client of /nodes/events. The limit grows with the nodes, because a new client receives the state and log of each at once. */
+/**
+ * What may wait for a client of /nodes/events. The limit grows with the nodes, because a new client
+ * receives the state and log of each at once.
+ */
 const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
 const MAX_UNREAD_BYTES_PER_NODE = 128 * 1024;
 
 interface HttpOptions extends ServerOptions {
-	/** The file that stores how the latest primes spread. Without it, that is lost when the process ends. */
+	/**
+	 * The file that stores how the latest primes spread. Without it, that is lost when the process
+	 * ends.
+	 */
 	readonly findsFile?: string;
-	/** Controls the cluster that these nodes belong to. Absent if the nodes were started separately. */
+	/**
+	 * Controls the cluster that these nodes belong to. Absent if the nodes were started separately.
+	 */
 	readonly cluster?: ClusterControl;
-	/** The port of the page for visitors, or null if that page is turned off. Without this option there is no route /visitors. */
+	/**
+	 * The port of the page for visitors, or null if that page is turned off. Without this option
+	 * there is no route /visitors.
+	 */
 	readonly visitors?: number | null;
 	/** The value of --public-url. */
 	readonly visitorsUrl?: string | null;
@@ -49,11 +77,16 @@ interface NodeHttpOptions extends HttpOptions {
 export function startNodeHttp(options: NodeHttpOptions): Promise<Dashboard> {
 	const { view, control, peerUrls = [] } = options;
 	const peers = peerUrls.map((url) => ({ url }));
-	return start(options, (ownUrl) => [{ url: ownUrl, port: view.state().id, api: new NodeApi(view, control) }, ...peers]);
+	return start(options, (ownUrl) => [
+		{ url: ownUrl, port: view.state().id, api: new NodeApi(view, control) },
+		...peers,
+	]);
 }
 
 /** Starts a dashboard for a list of nodes, such as those of a cluster. */
-export function startClusterHttp(options: HttpOptions & { readonly nodes: readonly NodeAddress[] }): Promise<Dashboard> {
+export function startClusterHttp(
+	options: HttpOptions & { readonly nodes: readonly NodeAddress[] },
+): Promise<Dashboard> {
 	return start(options, () => options.nodes);
 }
 
@@ -66,7 +99,10 @@ async function start(options: HttpOptions, listNodes: (ownUrl: string) => readon
 }
 
 function notFound({ method, path }: HttpRequest): HttpResponse {
-	return text(`not found: ${method} /${path.join("/")}; a node's own methods are at /PORT/METHOD, and GET /nodes lists the nodes\n`, 404);
+	return text(
+		`not found: ${method} /${path.join("/")}; a node's own methods are at /PORT/METHOD, and GET /nodes lists the nodes\n`,
+		404,
+	);
 }
 
 export class Dashboard {
@@ -110,17 +146,25 @@ export class Dashboard {
 				return json(this.#listNodes());
 			case "nodes/events": {
 				const maxUnreadBytes = MAX_UNREAD_BYTES + MAX_UNREAD_BYTES_PER_NODE * this.nodes.list.length;
-				return this.#events.respond({ minWriteIntervalMs: MIN_WRITE_INTERVAL_MS, maxUnreadBytes }, (stream) => this.#sendEvents(stream));
+				return this.#events.respond({ minWriteIntervalMs: MIN_WRITE_INTERVAL_MS, maxUnreadBytes }, (stream) =>
+					this.#sendEvents(stream),
+				);
 			}
 			case "nodes/finds":
 			case "nodes/rumours": {
 				const wantsRumours = second === "rumours";
-				const finds = this.history.all.finds.filter(({ exponent }) => (exponent === TEST_BROADCAST_EXPONENT) === wantsRumours);
+				const finds = this.history.all.finds.filter(
+					({ exponent }) => (exponent === TEST_BROADCAST_EXPONENT) === wantsRumours,
+				);
 				return json(finds, 200, NO_STORE);
 			}
 			case "visitors":
 				if (visitors === undefined) return null;
-				return json({ url: visitors && reachableUrl(visitors, this.#options.visitorsUrl), visitors: this.visitors() }, 200, NO_STORE);
+				return json(
+					{ url: visitors && reachableUrl(visitors, this.#options.visitorsUrl), visitors: this.visitors() },
+					200,
+					NO_STORE,
+				);
 			default:
 				return readPageFile(path.join("/"), /\bgzip\b/.test(String(request.headers["accept-encoding"])));
 		}
@@ -138,7 +182,8 @@ export class Dashboard {
 	/** Answers /PORT/ENDPOINT. Only known endpoints are forwarded, and only to known nodes. */
 	async #answerForNode(request: HttpRequest, id: number, endpoint: string): Promise<HttpResponse> {
 		if (!isNodeEndpoint(endpoint)) return json({ error: `no such method: ${endpoint}` }, 404);
-		// Checked before forwarding: any website can send GET requests, and a user's own node might accept a command by GET.
+		// Checked before forwarding: any website can send GET requests, and a user's own node might
+		// accept a command by GET.
 		const wrongMethod = wrongMethodResponse(request, endpoint);
 		if (wrongMethod !== null) return wrongMethod;
 		const node = await this.nodes.find(id);
@@ -150,13 +195,15 @@ export class Dashboard {
 	}
 
 	/**
-	 * Sends everything that the page needs in one stream, because a browser opens only six connections to a host. Each kind of event is sent at the
-	 * start, and again when something changes. Returns the function that stops sending.
+	 * Sends everything that the page needs in one stream, because a browser opens only six
+	 * connections to a host. Each kind of event is sent at the start, and again when something
+	 * changes. Returns the function that stops sending.
 	 * - nodes: the same list as GET /nodes
 	 * - cluster: the state of the cluster, if there is one
 	 * - find, rumour: how one prime or one test broadcast spread
 	 * - pace: samples of the nodes' speed
-	 * - reach, state, message: the events of one node (see MergedEvent), with its index in the list as `node`
+	 * - reach, state, message: the events of one node (see MergedEvent), with its index in the list
+	 *   as `node`
 	 */
 	#sendEvents(stream: EventStream): () => void {
 		const { cluster } = this.#options;
@@ -177,15 +224,27 @@ export class Dashboard {
 			this.history.onChange(sendHistory),
 			this.nodes.subscribe(({ node, event, value }) => {
 				if (event === "added") return sendNodes();
-				stream.send(event, { node: node.index, ...value }, event === "message" ? {} : { replaces: `${event} ${node.index}` });
+				stream.send(
+					event,
+					{ node: node.index, ...value },
+					event === "message" ? {} : { replaces: `${event} ${node.index}` },
+				);
 			}),
 		];
 		return () => subscriptions.forEach((unsubscribe) => unsubscribe?.());
 	}
 }
 
-/** Forwards a request to a node in another process, and streams its answer back. The timeout ends with the headers, since /events never ends. */
-async function proxy({ method, query, headers }: HttpRequest, id: number, url: string, endpoint: string): Promise<HttpResponse> {
+/**
+ * Forwards a request to a node in another process, and streams its answer back. The timeout ends
+ * with the headers, since /events never ends.
+ */
+async function proxy(
+	{ method, query, headers }: HttpRequest,
+	id: number,
+	url: string,
+	endpoint: string,
+): Promise<HttpResponse> {
 	const unbuffered = endpoint === "events" ? UNBUFFERED : {};
 	const timeout = new AbortController();
 	const timer = setTimeout(() => timeout.abort(), PROXY_TIMEOUT_MS);
@@ -230,7 +289,8 @@ function answerForCluster({ method, path }: HttpRequest, cluster: ClusterControl
 		return json({ error: `a cluster takes these by POST: ${usage.join(", ")}` }, 404);
 	}
 	const [a = 0, b = 0] = args.map(Number);
-	if (command === "delay" && a > MAX_DELAY_MS) return json({ error: `a message may be delayed by at most ${MAX_DELAY_MS} ms` }, 400);
+	if (command === "delay" && a > MAX_DELAY_MS)
+		return json({ error: `a message may be delayed by at most ${MAX_DELAY_MS} ms` }, 400);
 	if (cluster[command](a, b) === false) return json({ error: NO_EFFECT[command]?.(a, b) }, 409);
 	return json(cluster.state(), 200, NO_STORE);
 }

@@ -1,5 +1,6 @@
-// The server of the page for visitors (--visitors): a browser that opens this page becomes a node of the network. The server is open to other machines,
-// so it has a port of its own and offers neither logs nor control over nodes. Its routes, apart from the files of the page:
+// The server of the page for visitors (--visitors): a browser that opens this page becomes a node
+// of the network. The server is open to other machines, so it has a port of its own and offers
+// neither logs nor control over nodes. Its routes, apart from the files of the page:
 //   /network      the nodes that a visitor can connect to, the other visitors, and the settings of the search
 //   /connect/ID   a WebSocket to the node with this id
 //   /class        the WebSocket of a student, if this is a class: there each visitor writes the function with which their node answers messages
@@ -18,11 +19,17 @@ import { contentPolicy, readPageFile } from "./page-files.ts";
 
 /** Files of the built page that visitors get. */
 const PUBLIC_FILES = /^(join\.html|favicon\.svg|LICENSES\.txt|pyodide\.js|assets\/[\w.-]+)$/;
-/** The squaring code for primality tests in the browser, in the variant for all processors. The path works from both src/http and dist/cli. */
+/**
+ * The squaring code for primality tests in the browser, in the variant for all processors. The path
+ * works from both src/http and dist/cli.
+ */
 const KERNEL = new URL("../../dist/kernels/wasm-128.wasm", import.meta.url);
 const WEBASSEMBLY = "'self' 'wasm-unsafe-eval'";
 const POLICY = contentPolicy({ script: WEBASSEMBLY, img: "'self' data:" });
-/** In a class the page loads the student's own code from a blob. That code can still connect to this server only. */
+/**
+ * In a class the page loads the student's own code from a blob. That code can still connect to this
+ * server only.
+ */
 const CLASS_POLICY = contentPolicy({
 	script: `${WEBASSEMBLY} blob:`,
 	img: "'self' data:",
@@ -70,13 +77,17 @@ export interface VisitorsOptions {
 	readonly classNetwork?: (() => unknown) | undefined;
 }
 
-/** How many visitors' names are remembered, so that their finds can be credited after they have left. */
+/**
+ * How many visitors' names are remembered, so that their finds can be credited after they have
+ * left.
+ */
 const MAX_VISITORS = 200;
 /** A whole room scans the code at the same moment, and each browser opens up to six connections. */
 const MAX_CONNECTIONS = 1_024;
 const REFUSED_HINT =
 	"a browser was refused because it came from a page with another URL; if that is your proxy or DNS name, give it with --public-url";
-const NO_CLIENT_ADDRESS_HINT = "the proxy does not send X-Forwarded-For, so no limits or bans apply to visitors; make it set that header";
+const NO_CLIENT_ADDRESS_HINT =
+	"the proxy does not send X-Forwarded-For, so no limits or bans apply to visitors; make it set that header";
 
 /** Rejects with the system's error, such as EADDRINUSE. */
 export async function startVisitors(options: VisitorsOptions) {
@@ -84,7 +95,9 @@ export async function startVisitors(options: VisitorsOptions) {
 	const publicPath = publicUrl === null ? [] : new URL(publicUrl).pathname.split("/").slice(1, -1);
 	/** Some proxies pass on the path of the public URL, and others remove it. */
 	const routeOf = (path: readonly string[]) =>
-		path.length > publicPath.length && publicPath.every((part, index) => part === path[index]) ? path.slice(publicPath.length) : path;
+		path.length > publicPath.length && publicPath.every((part, index) => part === path[index])
+			? path.slice(publicPath.length)
+			: path;
 	const givenHints = new Set<string>();
 	const warnOnce = (hint: string): void => {
 		if (!givenHints.has(hint)) options.warn(hint);
@@ -114,27 +127,43 @@ export async function startVisitors(options: VisitorsOptions) {
 				if (first !== "connect" || node === undefined) return refuseUpgrade(socket, "404 Not Found");
 				remember(Number(new URLSearchParams(query).get("id")), visitorName(query));
 				const client = clientAddress(request);
-				const isProxied = publicUrl?.startsWith(`${headers.origin}/`) === true && new URL(publicUrl).port !== String(port);
-				if (isProxied && isLoopback(client) && headers["x-forwarded-for"] === undefined) warnOnce(NO_CLIENT_ADDRESS_HINT);
+				const isProxied =
+					publicUrl?.startsWith(`${headers.origin}/`) === true && new URL(publicUrl).port !== String(port);
+				if (isProxied && isLoopback(client) && headers["x-forwarded-for"] === undefined)
+					warnOnce(NO_CLIENT_ADDRESS_HINT);
 				options.connect(node.id, request, socket, head, client);
 			},
 		},
 		async ({ path, headers }) => {
 			const file = routeOf(path).join("/");
 			if (file === "network")
-				return json({ ...network(), visitors: list(), is_class: attend !== undefined } satisfies NetworkInfo, 200, NO_STORE);
-			if (file === "class/network" && options.classNetwork !== undefined) return json(options.classNetwork(), 200, NO_STORE);
-			if (file === "kernel.wasm") return { headers: { "content-type": "application/wasm" }, body: await readFile(KERNEL) };
+				return json(
+					{ ...network(), visitors: list(), is_class: attend !== undefined } satisfies NetworkInfo,
+					200,
+					NO_STORE,
+				);
+			if (file === "class/network" && options.classNetwork !== undefined)
+				return json(options.classNetwork(), 200, NO_STORE);
+			if (file === "kernel.wasm")
+				return { headers: { "content-type": "application/wasm" }, body: await readFile(KERNEL) };
 			const name = file === "" ? "join.html" : file;
-			const response = PUBLIC_FILES.test(name) ? await readPageFile(name, /\bgzip\b/.test(String(headers["accept-encoding"]))) : null;
+			const response = PUBLIC_FILES.test(name)
+				? await readPageFile(name, /\bgzip\b/.test(String(headers["accept-encoding"])))
+				: null;
 			if (response === null) return text(`not found: /${file}\n`, 404);
-			return { ...response, headers: { ...response.headers, "content-security-policy": attend === undefined ? POLICY : CLASS_POLICY } };
+			return {
+				...response,
+				headers: { ...response.headers, "content-security-policy": attend === undefined ? POLICY : CLASS_POLICY },
+			};
 		},
 	);
 	return { ...server, list };
 }
 
-/** Forwards a WebSocket request to the HTTP server of a cluster's node, with the browser's address in x-forwarded-for. */
+/**
+ * Forwards a WebSocket request to the HTTP server of a cluster's node, with the browser's address
+ * in x-forwarded-for.
+ */
 export function forwardUpgrade(url: string, request: IncomingMessage, socket: Duplex, head: Buffer): void {
 	const node = new URL(url);
 	const forwarded = connect(Number(node.port), node.hostname, () => {

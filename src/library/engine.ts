@@ -4,10 +4,22 @@ import { createEngine as createPool } from "../engine/create-engine.ts";
 import type * as Inner from "../engine/engine.ts";
 
 export { EngineError } from "../engine/engine.ts";
-export type { FactorProgress, FactorResult, FactorSearch, ProofVerdict, TestProgress, TestResult } from "../engine/engine.ts";
+export type {
+	FactorProgress,
+	FactorResult,
+	FactorSearch,
+	ProofVerdict,
+	TestProgress,
+	TestResult,
+} from "../engine/engine.ts";
 
-/** By default one worker with one thread, at the lowest priority. Without `dataDir` nothing is saved. */
-export type EngineOptions = Partial<Pick<Inner.EngineOptions, "workers" | "threads" | "dataDir" | "memoryMib" | "nice" | "onLog">>;
+/**
+ * By default one worker with one thread, at the lowest priority. Without `dataDir` nothing is
+ * saved.
+ */
+export type EngineOptions = Partial<
+	Pick<Inner.EngineOptions, "workers" | "threads" | "dataDir" | "memoryMib" | "nice" | "onLog">
+>;
 
 export type TestOptions = Pick<Inner.TestOptions, "kind" | "factorFirst" | "proof" | "signal" | "onProgress">;
 
@@ -23,7 +35,8 @@ export interface Engine extends Pick<Inner.Engine, "factor" | "verifyProof" | "c
 export async function createEngine(options: EngineOptions = {}): Promise<Engine> {
 	const { workers = 1, threads = 1 } = options;
 	for (const [name, count] of Object.entries({ workers, threads }))
-		if (!Number.isInteger(count) || count < 1) throw new RangeError(`${name} must be a whole number of at least 1, not ${count}`);
+		if (!Number.isInteger(count) || count < 1)
+			throw new RangeError(`${name} must be a whole number of at least 1, not ${count}`);
 	const engine = await createPool({ ...options, workers, threads });
 	return {
 		test: (exponent, testOptions) => engine.test(exponent, testOptions),

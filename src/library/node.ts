@@ -38,13 +38,21 @@ export interface Node extends AsyncDisposable {
 	/** Returns a function that removes the listener. */
 	on<Name extends keyof NodeEvents>(event: Name, listener: (fields: NodeEvents[Name]) => void): () => void;
 	once<Name extends keyof NodeEvents>(event: Name): Promise<NodeEvents[Name]>;
-	/** Saves running tests, stores the last results and closes everything. May be called repeatedly. */
+	/**
+	 * Saves running tests, stores the last results and closes everything. May be called repeatedly.
+	 */
 	stop(): Promise<void>;
-	/** Resolves when the node has stopped, with the reason. "gave-up": this machine computed too many wrong results. */
+	/**
+	 * Resolves when the node has stopped, with the reason. "gave-up": this machine computed too many
+	 * wrong results.
+	 */
 	readonly stopped: Promise<"requested" | "done" | "gave-up">;
 }
 
-/** Resolves when the node listens. Rejects with UsageError for bad options, or with the system's error, such as EADDRINUSE. */
+/**
+ * Resolves when the node listens. Rejects with UsageError for bad options, or with the system's
+ * error, such as EADDRINUSE.
+ */
 export async function startNode({ logger, ...options }: NodeOptions = {}): Promise<Node> {
 	const given = Object.fromEntries(Object.entries(options).map(([name, value]) => [toKebabCase(name), value]));
 	const unknown = Object.keys(options).find((name) => !Object.hasOwn(NODE_OPTIONS, toKebabCase(name)));
@@ -64,7 +72,12 @@ export async function startNode({ logger, ...options }: NodeOptions = {}): Promi
 	};
 	const log = pino({ level: "debug", hooks: { logMethod } }, { write: () => {} });
 
-	const { started, stopped, status, stop: requestStop } = runNode(config, { log, linesLost: () => 0, setNodeId: (own) => void (id = own) });
+	const {
+		started,
+		stopped,
+		status,
+		stop: requestStop,
+	} = runNode(config, { log, linesLost: () => 0, setNodeId: (own) => void (id = own) });
 	await Promise.race([started, stopped]);
 	const stop = async (): Promise<void> => {
 		requestStop();

@@ -1,5 +1,6 @@
 // The entry point `gimps-node/protocol`: the base protocol (PING, PONG, PRIME) as a state machine
-// without I/O, for a transport of one's own. It also runs in browsers. docs/LIBRARY.md has an example.
+// without I/O, for a transport of one's own. It also runs in browsers. docs/LIBRARY.md has an
+// example.
 import { BASE_RULES, type Input, type Output } from "../protocol/base/events.ts";
 import { PRIME_TTL } from "../protocol/base/limits.ts";
 import { type Message, READERS, readLine, type Received } from "../protocol/base/messages.ts";
@@ -28,7 +29,10 @@ export interface CoreStatus {
 }
 
 export interface Core {
-	/** Takes what has happened at the time `now`, in milliseconds. Returns what must be done, in order. */
+	/**
+	 * Takes what has happened at the time `now`, in milliseconds. Returns what must be done, in
+	 * order.
+	 */
 	handle(now: number, input: Input): readonly Output[];
 	/** When the input "timer" is due. It may change with every input. */
 	timerAt(): number;
@@ -43,7 +47,12 @@ export function createCore({ id, firstMessageId = 1, searches = false, random = 
 		timerAt: () => node.timerAt(),
 		status: () => {
 			const { exponent, finder } = node.primes.largest;
-			return { id, awake: node.awake, peers: Array.from(node.peers.values(), (peer) => peer.id), largest: { exponent, finder } };
+			return {
+				id,
+				awake: node.awake,
+				peers: Array.from(node.peers.values(), (peer) => peer.id),
+				largest: { exponent, finder },
+			};
 		},
 	};
 }

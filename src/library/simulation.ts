@@ -12,7 +12,10 @@ const SETTLE_MS = 5_000;
 export interface NetworkOptions {
 	/** Nodes are numbered from 0. On the wire, node 0 has the id 5001, and so on. */
 	readonly nodes: number;
-	/** About how many links each node has at the start: two for a ring, the others at random. Default: 4. */
+	/**
+	 * About how many links each node has at the start: two for a ring, the others at random.
+	 * Default: 4.
+	 */
 	readonly links?: number;
 	/** Default: 1. */
 	readonly seed?: number;
@@ -40,14 +43,20 @@ export interface Network {
 	mend(a: number, b: number): void;
 	/** Lets virtual time pass. */
 	advance(ms: number): void;
-	/** Floods a test message, and lets five seconds pass. It may be forwarded `ttl` times, by default 63. */
+	/**
+	 * Floods a test message, and lets five seconds pass. It may be forwarded `ttl` times, by
+	 * default 63.
+	 */
 	broadcast(from: number, options?: { readonly ttl?: number }): Broadcast;
 }
 
 /** Returns the network once its nodes have connected. */
 export function createNetwork({ nodes, links = 4, seed = 1, maxDelayMs = 20, respond }: NetworkOptions): Network {
-	if (!Number.isInteger(nodes) || nodes < 1) throw new RangeError(`nodes must be a whole number of at least 1, not ${nodes}`);
-	let flood: { readonly from: number; readonly reachedAt: Map<number, number>; messages: number; duplicates: number } | undefined;
+	if (!Number.isInteger(nodes) || nodes < 1)
+		throw new RangeError(`nodes must be a whole number of at least 1, not ${nodes}`);
+	let flood:
+		| { readonly from: number; readonly reachedAt: Map<number, number>; messages: number; duplicates: number }
+		| undefined;
 	const simulation: Simulation = new Simulation({
 		peers: ringWithChords(nodes, links, new SeededRandom(seed)),
 		firstPort: FIRST_ID,
@@ -66,7 +75,10 @@ export function createNetwork({ nodes, links = 4, seed = 1, maxDelayMs = 20, res
 		if (node === undefined) throw new RangeError(`there is no node ${index}: they are numbered from 0 to ${nodes - 1}`);
 		return node;
 	};
-	const directions = (a: number, b: number): string[] => [`${nodeAt(a).port}>${nodeAt(b).port}`, `${nodeAt(b).port}>${nodeAt(a).port}`];
+	const directions = (a: number, b: number): string[] => [
+		`${nodeAt(a).port}>${nodeAt(b).port}`,
+		`${nodeAt(b).port}>${nodeAt(a).port}`,
+	];
 	const { silent } = simulation.connections;
 	simulation.advance(SETTLE_MS);
 	return {

@@ -1,6 +1,8 @@
-// Two defences against floods of inbound connections, besides the slots of connection-slots.ts. ConnectionGate refuses banned hosts and those that connect too
-// often. PendingConnections limits how many connections may be open without having sent anything valid.
-// Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network" (a /24 or a /48), so that changing addresses helps an attacker less.
+// Two defences against floods of inbound connections, besides the slots of connection-slots.ts.
+// ConnectionGate refuses banned hosts and those that connect too often. PendingConnections limits
+// how many connections may be open without having sent anything valid. Hosts are counted by
+// "source" (an IPv4 address or a public IPv6 /64) and by "network" (a /24 or a /48), so that
+// changing addresses helps an attacker less.
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
@@ -17,7 +19,10 @@ export class ConnectionGate {
 		this.#limits = limits;
 	}
 
-	/** Counts a new connection against the rate limit of its source. Returns why it is refused, or undefined if it is not. */
+	/**
+	 * Counts a new connection against the rate limit of its source. Returns why it is refused, or
+	 * undefined if it is not.
+	 */
 	check(host: string, nowMs: number, isInRoom = false): string | undefined {
 		if (isExempt(host, this.#limits)) return undefined;
 		const source = sourceOf(host);
@@ -49,8 +54,9 @@ export function isExempt(host: string, limits: TransportLimits): boolean {
 }
 
 /**
- * Connections that have not sent anything valid yet. When there are too many, it drops the oldest connection of the busiest source in the busiest network.
- * So a flood of connections displaces its own members, and a lone peer still has time to send its first message.
+ * Connections that have not sent anything valid yet. When there are too many, it drops the oldest
+ * connection of the busiest source in the busiest network. So a flood of connections displaces its
+ * own members, and a lone peer still has time to send its first message.
  */
 export class PendingConnections<Item> {
 	readonly #limit: number;
@@ -63,11 +69,16 @@ export class PendingConnections<Item> {
 		this.#random = random;
 	}
 
-	/** Adds a connection. If that exceeds the limit, removes and returns the connection that the caller must close, which may be the new one. */
+	/**
+	 * Adds a connection. If that exceeds the limit, removes and returns the connection that the
+	 * caller must close, which may be the new one.
+	 */
 	enter(item: Item, host: string): Item | undefined {
 		this.hosts.set(item, host);
 		if (this.hosts.size <= this.#limit) return undefined;
-		const inBusiestNetworks = largestGroups([...this.hosts.keys()], (other) => networkOf(this.hosts.get(other)!)).flat();
+		const inBusiestNetworks = largestGroups([...this.hosts.keys()], (other) =>
+			networkOf(this.hosts.get(other)!),
+		).flat();
 		const busiestSources = largestGroups(inBusiestNetworks, (other) => sourceOf(this.hosts.get(other)!));
 		// Ties are broken at random, so that nobody gains by connecting first.
 		const oldest = busiestSources[Math.floor(this.#random() * busiestSources.length)]![0]!;

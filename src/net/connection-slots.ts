@@ -1,11 +1,17 @@
-// The transport has a limited number of slots for inbound links. When another node connects and no slot is free, this file decides which link is closed
-// ("evicted") for it, or refuses it. The aim is that an attacker cannot push out the honest peers. The rules resemble those of Bitcoin Core:
-// - Each source (an IPv4 address or IPv6 /64) and each network (a /24 or /48) has a limit. The network with the most links loses one first.
-// - A new link has a few seconds to send its first message. Within a network, links that are still "silent" after that are evicted first.
-// - Some links are protected: the most recently useful, the fastest, and about half of the rest, preferring the oldest of each network.
+// The transport has a limited number of slots for inbound links. When another node connects and no
+// slot is free, this file decides which link is closed ("evicted") for it, or refuses it. The aim
+// is that an attacker cannot push out the honest peers. The rules resemble those of Bitcoin Core:
+// - Each source (an IPv4 address or IPv6 /64) and each network (a /24 or /48) has a limit. The
+//   network with the most links loses one first.
+// - A new link has a few seconds to send its first message. Within a network, links that are still
+//   "silent" after that are evicted first.
+// - Some links are protected: the most recently useful, the fastest, and about half of the rest,
+//   preferring the oldest of each network.
 // Visitors (browsers) come in crowds, which changes two rules:
-// - Those in a room share a Wi-Fi or a router. The limits of sources and networks do not apply to them, and they do not count towards those limits.
-// - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or a crowd that is too large would keep evicting itself.
+// - Those in a room share a Wi-Fi or a router. The limits of sources and networks do not apply to
+//   them, and they do not count towards those limits.
+// - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or
+//   a crowd that is too large would keep evicting itself.
 import { networkOf, sourceOf } from "../common/address.ts";
 import type { ConnectionInfo, Credit } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";
@@ -30,9 +36,15 @@ type Client = Pick<ConnectionInfo, "host" | "isVisitor" | "isInRoom">;
 /** The property by which links are grouped, so that the largest group loses a link. */
 type Grouping = "source" | "network";
 
-/** The fraction of all links that is protected for being useful, again for being fast, and again for being the first of its group. */
+/**
+ * The fraction of all links that is protected for being useful, again for being fast, and again for
+ * being the first of its group.
+ */
 const PROTECTED_FRACTION = 1 / 8;
-/** The evicted link is a random one of this many newest candidates. So a flood mostly churns these slots, and an honest link among them has a chance. */
+/**
+ * The evicted link is a random one of this many newest candidates. So a flood mostly churns these
+ * slots, and an honest link among them has a chance.
+ */
 const MAX_CANDIDATES = 16;
 
 export class ConnectionSlots {
@@ -46,7 +58,10 @@ export class ConnectionSlots {
 		this.#silent = new PendingConnections(limits.silentLinkLimit, Math.random);
 	}
 
-	/** Frees a slot for a connection from this host, if necessary. Returns why the connection is refused, or any evicted link, which the caller must close. */
+	/**
+	 * Frees a slot for a connection from this host, if necessary. Returns why the connection is
+	 * refused, or any evicted link, which the caller must close.
+	 */
 	makeRoom(
 		{ host, isVisitor, isInRoom }: Client,
 		slotCount: number,
@@ -68,12 +83,16 @@ export class ConnectionSlots {
 				: evictable(isNetworkFull ? sameNetwork : all, newcomer, isNetworkFull ? "source" : "network", nowMs);
 		const newest = candidates.toReversed().slice(0, MAX_CANDIDATES);
 		const evicted = newest[Math.floor(Math.random() * newest.length)]?.link;
-		if (evicted === undefined) return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
+		if (evicted === undefined)
+			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
 		this.remove(evicted);
 		return { evicted };
 	}
 
-	/** Gives a new link its slot. If too many links are now silent, evicts one of them and returns it, and the caller must close it. */
+	/**
+	 * Gives a new link its slot. If too many links are now silent, evicts one of them and returns it,
+	 * and the caller must close it.
+	 */
 	add(link: number, { host, isInRoom = false }: Client, nowMs: number): number | undefined {
 		const slot = { link, source: sourceOf(host), network: networkOf(host), isInRoom, openedAtMs: nowMs };
 		this.#slots.set(link, { ...slot, isSilent: true, usefulAtMs: -Infinity, minPingMs: Infinity });
@@ -101,7 +120,10 @@ export class ConnectionSlots {
 	}
 }
 
-/** Returns the links that may be evicted for the newcomer, all from the largest groups that have unprotected links. Keeps the order of the slots. */
+/**
+ * Returns the links that may be evicted for the newcomer, all from the largest groups that have
+ * unprotected links. Keeps the order of the slots.
+ */
 function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, grouping: Grouping, nowMs: number): Slot[] {
 	const groups = Map.groupBy(slots, (slot) => slot[grouping]);
 	const groupSize = (slot: Pick<Slot, Grouping>): number => groups.get(slot[grouping])?.length ?? 0;
@@ -119,14 +141,19 @@ function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, group
 	return active.length > 0 ? active : candidates;
 }
 
-/** Returns the links that a visitor may evict: silent ones, or those of a network or source that would still have no fewer links than the visitor's. */
+/**
+ * Returns the links that a visitor may evict: silent ones, or those of a network or source that
+ * would still have no fewer links than the visitor's.
+ */
 function evictableForVisitor(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, nowMs: number): Slot[] {
 	const overdue = slots.filter((slot) => isOverdue(slot, nowMs));
 	if (overdue.length > 0) return overdue;
 	const ofLargerGroups = (among: readonly Slot[], grouping: Grouping): Slot[] => {
 		const groups = Map.groupBy(among, (slot) => slot[grouping]);
 		const ownSize = groups.get(newcomer[grouping])?.length ?? 0;
-		return evictable(among, newcomer, grouping, nowMs).filter((slot) => groups.get(slot[grouping])!.length > ownSize + 1);
+		return evictable(among, newcomer, grouping, nowMs).filter(
+			(slot) => groups.get(slot[grouping])!.length > ownSize + 1,
+		);
 	};
 	const ofLargerNetworks = ofLargerGroups(slots, "network");
 	const sameNetwork = slots.filter(({ network }) => network === newcomer.network);
@@ -137,11 +164,17 @@ function isOverdue({ isSilent, openedAtMs }: Slot, nowMs: number): boolean {
 	return isSilent && nowMs - openedAtMs >= FIRST_MESSAGE_GRACE_MS;
 }
 
-/** Filters out the protected links. A silent link is never protected. The slots must be sorted oldest first. */
+/**
+ * Filters out the protected links. A silent link is never protected. The slots must be sorted
+ * oldest first.
+ */
 function unprotected(slots: readonly Slot[], grouping: Grouping): Slot[] {
 	const quota = Math.floor(slots.length * PROTECTED_FRACTION);
 	const remaining = new Set(slots.filter(({ isSilent }) => !isSilent));
-	/** Protects the links with the highest scores, and among equals the oldest. A score of -Infinity does not qualify. */
+	/**
+	 * Protects the links with the highest scores, and among equals the oldest. A score of -Infinity
+	 * does not qualify.
+	 */
 	const protect = (count: number, scoreOf: (slot: Slot) => number): void => {
 		const qualified = [...remaining].filter((slot) => scoreOf(slot) > -Infinity);
 		const best = qualified.sort((a, b) => scoreOf(b) - scoreOf(a)).slice(0, count);
@@ -150,7 +183,8 @@ function unprotected(slots: readonly Slot[], grouping: Grouping): Slot[] {
 	protect(quota, ({ usefulAtMs }) => usefulAtMs);
 	protect(quota, ({ minPingMs }) => -minPingMs);
 
-	// Every group's first link is protected before any group's second link. Otherwise a few early groups could hold half of all slots forever.
+	// Every group's first link is protected before any group's second link. Otherwise a few early
+	// groups could hold half of all slots forever.
 	const groups = [...Map.groupBy(remaining, (slot) => slot[grouping]).values()];
 	const indexInGroup = new Map(groups.flatMap((members) => members.map((slot, index) => [slot, index])));
 	const halfOfRest = Math.floor((remaining.size - quota) / 2);

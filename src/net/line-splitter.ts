@@ -1,13 +1,18 @@
-// Splits a stream of bytes into lines, in linear time whatever the size of the chunks. The caller feed()s a chunk, then calls take() once for each line,
-// so it can pause between any two lines. At most one chunk and one unfinished line are held in memory.
-// A line ends with "\n". One "\r" before it is removed but counts towards the limit. Empty lines are ignored, and invalid UTF-8 is an error.
+// Splits a stream of bytes into lines, in linear time whatever the size of the chunks. The caller
+// feed()s a chunk, then calls take() once for each line, so it can pause between any two lines. At
+// most one chunk and one unfinished line are held in memory. A line ends with "\n". One "\r" before
+// it is removed but counts towards the limit. Empty lines are ignored, and invalid UTF-8 is an
+// error.
 import { isAscii, isUtf8 } from "node:buffer";
 
 /** Errors in the bytes themselves. After "line-too-long" nothing more is delivered. */
 export type ByteFault = "line-too-long" | "invalid-utf8";
 
 export interface LineSplitterSink {
-	/** A complete line without its end. The string may share the memory of its chunk, so copy a line that you keep for long. */
+	/**
+	 * A complete line without its end. The string may share the memory of its chunk, so copy a line
+	 * that you keep for long.
+	 */
 	line(text: string): void;
 	fault(code: ByteFault): void;
 }
@@ -24,9 +29,15 @@ const MAX_RETAINED_BUFFER_BYTES = 1024;
 export class LineSplitter {
 	#chunk: Buffer = EMPTY;
 	#position = 0;
-	/** The whole chunk as a string if it is plain ASCII, as most are. Its lines are then substrings, which need no copy and no UTF-8 check. */
+	/**
+	 * The whole chunk as a string if it is plain ASCII, as most are. Its lines are then substrings,
+	 * which need no copy and no UTF-8 check.
+	 */
 	#text: string | undefined;
-	/** The start of a line from earlier chunks, in the first #unfinishedBytes of this buffer. It is a copy, so that those chunks can be freed. */
+	/**
+	 * The start of a line from earlier chunks, in the first #unfinishedBytes of this buffer. It is a
+	 * copy, so that those chunks can be freed.
+	 */
 	#unfinished: Buffer = EMPTY;
 	#unfinishedBytes = 0;
 	#isClosed = false;
@@ -47,7 +58,10 @@ export class LineSplitter {
 		this.#text = isAscii(chunk) ? chunk.toString("latin1") : undefined;
 	}
 
-	/** Passes the next line or its error to the sink; an empty line is skipped. Returns false when the chunk is used up or the splitter is closed. */
+	/**
+	 * Passes the next line or its error to the sink; an empty line is skipped. Returns false when the
+	 * chunk is used up or the splitter is closed.
+	 */
 	take(): boolean {
 		const start = this.#position;
 		if (start >= this.#chunk.length) return this.#releaseChunk();
@@ -96,11 +110,17 @@ export class LineSplitter {
 		else this.#sink.fault("invalid-utf8");
 	}
 
-	/** take() has already checked the limit. The buffer grows by doubling, so each byte is copied about twice. */
+	/**
+	 * take() has already checked the limit. The buffer grows by doubling, so each byte is copied
+	 * about twice.
+	 */
 	#appendToUnfinished(start: number, end: number): void {
 		const neededBytes = this.#unfinishedBytes + end - start;
 		if (neededBytes > this.#unfinished.length) {
-			const bufferBytes = Math.min(this.limitBytes, Math.max(MIN_BUFFER_BYTES, 2 * this.#unfinished.length, neededBytes));
+			const bufferBytes = Math.min(
+				this.limitBytes,
+				Math.max(MIN_BUFFER_BYTES, 2 * this.#unfinished.length, neededBytes),
+			);
 			const buffer = Buffer.allocUnsafeSlow(bufferBytes);
 			this.#unfinished.copy(buffer, 0, 0, this.#unfinishedBytes);
 			this.#unfinished = buffer;

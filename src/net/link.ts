@@ -1,5 +1,6 @@
-// A link is one open connection to a peer. It splits the received bytes into lines, writes lines, and closes; it does not interpret messages.
-// transport.ts creates the links, and read-scheduler.ts decides when each may read. A link reports closed() exactly once and asynchronously, delivers no
+// A link is one open connection to a peer. It splits the received bytes into lines, writes lines,
+// and closes; it does not interpret messages. transport.ts creates the links, and read-scheduler.ts
+// decides when each may read. A link reports closed() exactly once and asynchronously, delivers no
 // line once it has begun to close, and leaves no timer or socket behind.
 import type { Duplex } from "node:stream";
 import type { ConnectionInfo, LinkInfo } from "../common/connection.ts";
@@ -9,7 +10,10 @@ import { SendQueue, type OutboundLine, type Traffic } from "./send-queue.ts";
 import { LineSplitter, type LineSplitterSink } from "./line-splitter.ts";
 import type { Reader, ReadScheduler } from "./read-scheduler.ts";
 
-/** What TCP, the DHT and WebSockets each provide for a link: a connected stream of newline-terminated lines, and what is known about the other end. */
+/**
+ * What TCP, the DHT and WebSockets each provide for a link: a connected stream of
+ * newline-terminated lines, and what is known about the other end.
+ */
 export interface Connection extends ConnectionInfo {
 	readonly stream: Duplex;
 }
@@ -26,7 +30,9 @@ export class Link implements Reader {
 	readonly #dependencies: LinkDependencies;
 	readonly #socket: Duplex;
 	readonly #splitter: LineSplitter;
-	/** Undefined while the link is open. The first reason for closing it is the one that is reported. */
+	/**
+	 * Undefined while the link is open. The first reason for closing it is the one that is reported.
+	 */
 	#closeReason: string | undefined;
 	#flushTimer: NodeJS.Timeout | undefined;
 	#discardedBytes = 0;
@@ -37,7 +43,12 @@ export class Link implements Reader {
 	virtualTimeMs = 0;
 	heavyUntilMs = 0;
 
-	constructor(info: LinkInfo, socket: Duplex, dependencies: LinkDependencies, events: LineSplitterSink & { closed(reason: string): void }) {
+	constructor(
+		info: LinkInfo,
+		socket: Duplex,
+		dependencies: LinkDependencies,
+		events: LineSplitterSink & { closed(reason: string): void },
+	) {
 		this.info = info;
 		this.#socket = socket;
 		this.#dependencies = dependencies;
@@ -92,7 +103,8 @@ export class Link implements Reader {
 	#feedSplitter(): boolean {
 		const chunk = this.#closeReason === undefined ? this.#readChunk() : null;
 		if (chunk === null) return false;
-		// Recognise a peer that has a network key while this node has none: it starts with a handshake, or with a refusal if this node dialled it over TCP.
+		// Recognise a peer that has a network key while this node has none: it starts with a handshake,
+		// or with a refusal if this node dialled it over TCP.
 		const isFirstChunk = this.bytesRead === chunk.length;
 		if (isFirstChunk && (chunk[0] === HANDSHAKE_BYTE || KEY_REQUIRED_BYTES.equals(chunk))) {
 			if (chunk[0] === HANDSHAKE_BYTE) this.#socket.write(NO_KEY_BYTES);
@@ -103,7 +115,10 @@ export class Link implements Reader {
 		return true;
 	}
 
-	/** Discards what still arrives, up to a limit. Closing a socket with unread bytes would send a TCP reset, and the peer would lose our last lines. */
+	/**
+	 * Discards what still arrives, up to a limit. Closing a socket with unread bytes would send a TCP
+	 * reset, and the peer would lose our last lines.
+	 */
 	#discard(): void {
 		for (let chunk = this.#readChunk(); chunk !== null; chunk = this.#readChunk()) {
 			this.#discardedBytes += chunk.length;
@@ -111,9 +126,14 @@ export class Link implements Reader {
 		}
 	}
 
-	/** Passes a size to read() only if more than that has arrived, because read(size) raises the stream's high-water mark to that size. */
+	/**
+	 * Passes a size to read() only if more than that has arrived, because read(size) raises the
+	 * stream's high-water mark to that size.
+	 */
 	#readChunk(): Buffer | null {
-		const chunk: Buffer | null = this.#socket.read(this.#socket.readableLength > MAX_CHUNK_BYTES ? MAX_CHUNK_BYTES : undefined);
+		const chunk: Buffer | null = this.#socket.read(
+			this.#socket.readableLength > MAX_CHUNK_BYTES ? MAX_CHUNK_BYTES : undefined,
+		);
 		if (chunk === null) return null;
 		this.bytesRead += chunk.length;
 		this.#dependencies.traffic.bytesReceived += chunk.length;

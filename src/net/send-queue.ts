@@ -1,5 +1,7 @@
-// The lines that wait to be written to one link (a connection to a peer). They are written in chunks, and the next chunk follows only when the operating
-// system has accepted the previous one. So a peer that stops reading is noticed after a fixed time, and the memory that it can tie up is bounded.
+// The lines that wait to be written to one link (a connection to a peer). They are written in
+// chunks, and the next chunk follows only when the operating system has accepted the previous one.
+// So a peer that stops reading is noticed after a fixed time, and the memory that it can tie up is
+// bounded.
 import type { Duplex } from "node:stream";
 import { stringify } from "ndjson";
 import { QUEUED_LINE_OVERHEAD_BYTES, type TransportLimits, WRITE_BATCH_BYTES } from "./limits.ts";
@@ -48,7 +50,10 @@ export class SendQueue {
 	#drainTimer: NodeJS.Timeout | undefined;
 	#drainCallbacks: (() => void)[] = [];
 
-	/** onStalled is called when a write has not finished within the drain timeout, or when a line would exceed the link's limit. */
+	/**
+	 * onStalled is called when a write has not finished within the drain timeout, or when a line
+	 * would exceed the link's limit.
+	 */
 	constructor(limits: TransportLimits, socket: Duplex, traffic: Traffic, onStalled: () => void) {
 		this.#limits = limits;
 		this.#socket = socket;
@@ -84,7 +89,10 @@ export class SendQueue {
 		this.#addQueuedBytes(-this.queuedBytes);
 	}
 
-	/** Defers the write to the next tick, so that the replies to one chunk of input can leave in one write. */
+	/**
+	 * Defers the write to the next tick, so that the replies to one chunk of input can leave in one
+	 * write.
+	 */
 	#scheduleFlush(): void {
 		if (this.#isFlushing) return;
 		this.#isFlushing = true;
@@ -95,7 +103,8 @@ export class SendQueue {
 		if (this.#isClosed) return;
 		if (this.#lines.length === 0) {
 			this.#isFlushing = false;
-			// This check precedes the callbacks, so that a callback can queue more lines and then call finish() without losing them.
+			// This check precedes the callbacks, so that a callback can queue more lines and then call
+			// finish() without losing them.
 			if (this.#isFinishing) this.#socket.end();
 			for (const callback of this.#drainCallbacks.splice(0)) callback();
 			return;
@@ -126,7 +135,10 @@ export class SendQueue {
 		this.#flush();
 	}
 
-	/** When the timer fires, the event loop gets one more poll of the sockets: if this process was suspended, the peer may have read everything meanwhile. */
+	/**
+	 * When the timer fires, the event loop gets one more poll of the sockets: if this process was
+	 * suspended, the peer may have read everything meanwhile.
+	 */
 	#startDrainTimer(): void {
 		const timer = setTimeout(() => {
 			setImmediate(() => {

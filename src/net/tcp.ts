@@ -1,5 +1,6 @@
-// The TCP side of the transport (transport.ts): listens on a port, dials addresses, and runs the TLS handshake if the network is private.
-// Each dial ends in exactly one event, connected() or dialFailed().
+// The TCP side of the transport (transport.ts): listens on a port, dials addresses, and runs the
+// TLS handshake if the network is private. Each dial ends in exactly one event, connected() or
+// dialFailed().
 import { lookup } from "node:dns";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type LookupFunction, type Server, Socket } from "node:net";
@@ -17,20 +18,34 @@ export interface ConnectorDependencies {
 	readonly gate: ConnectionGate;
 	/** A connection is ready. If there is no slot for a link, its stream is destroyed. */
 	connected(connection: Connection): void;
-	/** A connection was refused because of a limit, a ban or a failed handshake. host is empty if the operating system could not accept the connection. */
+	/**
+	 * A connection was refused because of a limit, a ban or a failed handshake. host is empty if the
+	 * operating system could not accept the connection.
+	 */
 	refused(host: string, reason: string): void;
 	dialFailed(address: string, reason: string): void;
 }
 
-/** TCP keep-alive starts after this much silence: soon enough to keep the connection in a router's NAT table. */
+/**
+ * TCP keep-alive starts after this much silence: soon enough to keep the connection in a router's
+ * NAT table.
+ */
 const KEEP_ALIVE_DELAY_MS = 20_000;
-const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS, highWaterMark: READ_AHEAD_BYTES };
+const SOCKET_OPTIONS = {
+	noDelay: true,
+	keepAlive: true,
+	keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS,
+	highWaterMark: READ_AHEAD_BYTES,
+};
 
 export class Tcp {
 	readonly #dependencies: ConnectorDependencies;
 	/** Outbound sockets that are still connecting or in their handshake. */
 	readonly #dials = new Set<Socket>();
-	/** Inbound sockets that are still in their handshake. If there are too many, a new one displaces one of them. */
+	/**
+	 * Inbound sockets that are still in their handshake. If there are too many, a new one displaces
+	 * one of them.
+	 */
 	readonly #handshakes: PendingConnections<Socket>;
 	#server: Server | undefined;
 
@@ -48,24 +63,32 @@ export class Tcp {
 		return this.#dials.size;
 	}
 
-	/** Resolves with the bound address. Rejects with the system's error (EADDRINUSE, EACCES, ENOTFOUND ...). */
+	/**
+	 * Resolves with the bound address. Rejects with the system's error (EADDRINUSE, EACCES, ENOTFOUND
+	 * ...).
+	 */
 	async listen({ host, port }: Address): Promise<Address> {
 		const server = createServer({ ...SOCKET_OPTIONS, pauseOnConnect: true }, (socket) => void this.#accept(socket));
 		this.#server = server.listen({ host, port, backlog: MAX_LINKS });
 		await once(server, "listening");
-		// The system could not accept a connection, for example without a free file descriptor. The server continues to listen.
+		// The system could not accept a connection, for example without a free file descriptor. The
+		// server continues to listen.
 		server.on("error", (error: NodeJS.ErrnoException) => this.#dependencies.refused("", error.code ?? error.message));
 		const bound = server.address() as AddressInfo;
 		return { host: bound.address, port: bound.port };
 	}
 
-	/** learnedFrom: where the peer that supplied the address is; null if no peer did. refusal: if set, the dial fails with this reason without connecting. */
+	/**
+	 * learnedFrom: where the peer that supplied the address is; null if no peer did. refusal: if set,
+	 * the dial fails with this reason without connecting.
+	 */
 	async dial(address: string, learnedFrom: Reach | null, refusal: string | undefined): Promise<void> {
 		// The socket may emit an error even after destroy().
 		const socket = new Socket(SOCKET_OPTIONS).on("error", () => {});
 		this.#dials.add(socket);
 		const target = parseAddress(address);
-		// A peer's host name must not resolve to anything nearer than that peer, or a peer on the internet could make this node connect to local services.
+		// A peer's host name must not resolve to anything nearer than that peer, or a peer on the
+		// internet could make this node connect to local services.
 		if (target === undefined || refusal !== undefined) socket.destroy(new Error(refusal ?? "not an address"));
 		else if (learnedFrom === null) socket.connect(target);
 		else socket.connect({ ...target, autoSelectFamily: true, lookup: filteredLookup(learnedFrom) });
@@ -75,14 +98,20 @@ export class Tcp {
 		this.#dependencies.dialFailed(address, outcome);
 	}
 
-	/** Stops listening and aborts unfinished connections. Resolves when all accepted sockets are closed, too. */
+	/**
+	 * Stops listening and aborts unfinished connections. Resolves when all accepted sockets are
+	 * closed, too.
+	 */
 	async stop(): Promise<void> {
 		const closed = this.#server?.[Symbol.asyncDispose]();
 		for (const socket of [...this.#dials, ...this.#handshakes.hosts.keys()]) socket.destroy(new Error("stopped"));
 		await closed;
 	}
 
-	/** Refuses banned hosts and those that connect too often. In a private network a handshake follows, which proves the network key. */
+	/**
+	 * Refuses banned hosts and those that connect too often. In a private network a handshake
+	 * follows, which proves the network key.
+	 */
 	async #accept(socket: Socket): Promise<void> {
 		// Without a listener the first error of the socket would end the process.
 		socket.on("error", () => {});
@@ -105,7 +134,10 @@ export class Tcp {
 		else this.#onConnected(outcome, "accepted", address);
 	}
 
-	/** Waits for the connection and the handshake, if any. Resolves with the socket that will carry the lines, or with the reason for the failure. */
+	/**
+	 * Waits for the connection and the handshake, if any. Resolves with the socket that will carry
+	 * the lines, or with the reason for the failure.
+	 */
 	async #establish(socket: Socket, direction: Direction): Promise<Socket | string> {
 		const { limits, networkKey } = this.#dependencies;
 		const timer = setTimeout(() => socket.destroy(new Error("timeout")), limits.dialTimeoutMs);
@@ -121,7 +153,10 @@ export class Tcp {
 		}
 	}
 
-	/** binding: with TLS, a secret that only the two ends know, which ties a proof of identity to this connection. */
+	/**
+	 * binding: with TLS, a secret that only the two ends know, which ties a proof of identity to this
+	 * connection.
+	 */
 	#onConnected(stream: Socket, direction: Direction, address: string): void {
 		const host = parseHost(stream.remoteAddress ?? "") ?? "";
 		this.#dependencies.connected({ stream, direction, address, host, binding: bindingOf(stream) });
@@ -130,13 +165,17 @@ export class Tcp {
 
 async function waitForConnect(socket: Socket): Promise<void> {
 	await once(socket, "connect");
-	// If nobody listens on a local port, the system may choose this very port for the outgoing connection, which then reaches itself.
+	// If nobody listens on a local port, the system may choose this very port for the outgoing
+	// connection, which then reaches itself.
 	if (socket.localPort !== socket.remotePort || socket.localAddress !== socket.remoteAddress) return;
 	socket.destroy();
 	throw new Error("ECONNREFUSED");
 }
 
-/** A DNS lookup that omits the addresses that the peer may not direct us to. It returns a list, as a socket with autoSelectFamily expects. */
+/**
+ * A DNS lookup that omits the addresses that the peer may not direct us to. It returns a list, as a
+ * socket with autoSelectFamily expects.
+ */
 function filteredLookup(learnedFrom: Reach): LookupFunction {
 	return (name, options, callback) =>
 		lookup(name, { ...options, all: true }, (error, found) => {

@@ -1,5 +1,6 @@
-// Lets a node in a browser tab connect to this node. Wraps its WebSocket in a byte stream, which the transport then treats like any inbound connection.
-// Each WebSocket message is one line of the protocol, without the newline.
+// Lets a node in a browser tab connect to this node. Wraps its WebSocket in a byte stream, which
+// the transport then treats like any inbound connection. Each WebSocket message is one line of the
+// protocol, without the newline.
 import type { IncomingMessage } from "node:http";
 import { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
@@ -7,19 +8,34 @@ import { formatAddress, parseHost } from "../common/address.ts";
 import { visitorName } from "../common/visitor-name.ts";
 import type { Transport } from "./transport.ts";
 
-/** Handles an HTTP upgrade request. clientHost is the browser's address, if a proxy of ours forwarded the request. */
+/**
+ * Handles an HTTP upgrade request. clientHost is the browser's address, if a proxy of ours
+ * forwarded the request.
+ */
 export type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer, clientHost?: string) => void;
 
 export function acceptWebSockets(transport: Pick<Transport, "lineLimitBytes" | "accept">): Upgrade {
 	// Compression would cost 300 KB per connection.
-	const options = { noServer: true, maxPayload: transport.lineLimitBytes, perMessageDeflate: false, clientTracking: false };
+	const options = {
+		noServer: true,
+		maxPayload: transport.lineLimitBytes,
+		perMessageDeflate: false,
+		clientTracking: false,
+	};
 	const server = new WebSocketServer(options);
 	return (request, socket, head, clientHost = request.socket.remoteAddress ?? "") =>
 		server.handleUpgrade(request, socket, head, (webSocket) => {
 			const host = parseHost(clientHost) ?? clientHost;
 			const address = formatAddress({ host, port: request.socket.remotePort ?? 0 });
 			const name = visitorName(request.url?.split("?")[1] ?? "");
-			transport.accept({ stream: toByteStream(webSocket), direction: "accepted", address, host, name, isVisitor: true });
+			transport.accept({
+				stream: toByteStream(webSocket),
+				direction: "accepted",
+				address,
+				host,
+				name,
+				isVisitor: true,
+			});
 		});
 }
 

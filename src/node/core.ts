@@ -1,5 +1,6 @@
-// The whole node as one state machine without I/O (sans-I/O). It connects two smaller ones, the protocol (`node`) and the search for primes: it routes each
-// input to one or both of them, passes outputs that are meant for the other one across, and returns the remaining outputs to the caller.
+// The whole node as one state machine without I/O (sans-I/O). It connects two smaller ones, the
+// protocol (`node`) and the search for primes: it routes each input to one or both of them, passes
+// outputs that are meant for the other one across, and returns the remaining outputs to the caller.
 // events.ts lists the inputs and outputs, and driver.ts performs the outputs.
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
@@ -54,7 +55,10 @@ export class Core {
 		return this.#shared && sharedStatus(this.#shared, now);
 	}
 
-	/** For each interval between these ascending bounds: how many of its exponents the shared search has in each state. */
+	/**
+	 * For each interval between these ascending bounds: how many of its exponents the shared search
+	 * has in each state.
+	 */
 	countStates(bounds: readonly number[]): Column[] {
 		return this.#shared?.evidence.knowledge.states.strip(bounds) ?? [];
 	}
@@ -64,7 +68,9 @@ export class Core {
 		return this.#node.links.addressBook.addressesToStore();
 	}
 
-	/** Whether the node can no longer sign with its key, and has to be started again with a new one. */
+	/**
+	 * Whether the node can no longer sign with its key, and has to be started again with a new one.
+	 */
 	get needsNewKey(): boolean {
 		return this.#shared?.needsNewKey === true;
 	}
@@ -84,17 +90,26 @@ export class Core {
 		return this.#shared?.tests.isCheck(exponent) === true;
 	}
 
-	/** Whether the save files of this exponent will not be used again. A check continues although its exponent is resolved. */
+	/**
+	 * Whether the save files of this exponent will not be used again. A check continues although its
+	 * exponent is resolved.
+	 */
 	isSuperseded(exponent: number): boolean {
 		return this.isResolved(exponent) && this.#shared?.scheduler.begun.has(exponent) !== true;
 	}
 
-	/** Whether the search range is finished and the node may exit. In a shared search it first waits a while for its peers to receive its results. */
+	/**
+	 * Whether the search range is finished and the node may exit. In a shared search it first waits a
+	 * while for its peers to receive its results.
+	 */
 	get isDone(): boolean {
 		return this.#shared?.isDone ?? this.#alone?.isDone ?? false;
 	}
 
-	/** Whether the exponent is known to need no further test. A node that searches alone knows this only while its search is running. */
+	/**
+	 * Whether the exponent is known to need no further test. A node that searches alone knows this
+	 * only while its search is running.
+	 */
 	isResolved(exponent: number): boolean {
 		return this.#shared?.evidence.isResolved(exponent) ?? exponent <= (this.#alone?.above ?? 0);
 	}
@@ -153,11 +168,13 @@ export class Core {
 		for (const output of this.#shared?.handle(now, input) ?? this.#alone?.handle(input) ?? [])
 			switch (output.type) {
 				case "found": {
-					// As in the base protocol, a prime is announced at once, and the node normally pauses before it searches again.
+					// As in the base protocol, a prime is announced at once, and the node normally pauses
+					// before it searches again.
 					const isOutOfOrder = this.#shared !== null && output.exponent >= MIN_SHARED_EXPONENT;
 					this.#toNode(now, { ...output, isOutOfOrder });
 					if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
-					// A shared search pauses by itself after a small prime, and resumes here if the find was outdated.
+					// A shared search pauses by itself after a small prime, and resumes here if the find was
+					// outdated.
 					else if (this.#shared !== null && !isOutOfOrder) this.#toSearch(now, { type: "search" });
 					break;
 				}

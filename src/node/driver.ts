@@ -2,9 +2,10 @@
 //
 //	an input happens -> core.handle() -> its outputs are performed in their order -> a timer is set for core.timerAt()
 //
-// What differs between these environments is passed in: the clock, and the functions that perform the outputs.
-// The driver also enforces write-ahead order. Writes run one at a time. A message that may refer to data still being written waits in a queue until all earlier writes have finished,
-// so that peers do not learn of a result that a crash could make this node forget.
+// What differs between these environments is passed in: the clock, and the functions that perform
+// the outputs. The driver also enforces write-ahead order. Writes run one at a time. A message that
+// may refer to data still being written waits in a queue until all earlier writes have finished, so
+// that peers do not learn of a result that a crash could make this node forget.
 import type { AcceptedPrime } from "../protocol/base/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
 import type { SearchChange } from "../search/shared/events.ts";
@@ -19,11 +20,17 @@ export interface Clock {
 	after(delayMs: number, callback: () => void): void;
 }
 
-/** An object with one function for each output of a group, such as { send(output) {…}, dial(output) {…} }. events.ts lists the groups. */
+/**
+ * An object with one function for each output of a group, such as { send(output) {…}, dial(output)
+ * {…} }. events.ts lists the groups.
+ */
 export type Handlers<Group extends Output> = { readonly [Member in Group as Member["type"]]: (output: Member) => void };
 
 interface Storage extends Handlers<Extract<Output, { readonly type: "read-batches" }>> {
-	/** Calls back once: with an error, or with null when the records would survive a crash. If isDurable is set, they must also survive a power cut. */
+	/**
+	 * Calls back once: with an error, or with null when the records would survive a crash. If
+	 * isDurable is set, they must also survive a power cut.
+	 */
 	write(records: Records, isDurable: boolean, done: Done): void;
 }
 
@@ -35,10 +42,19 @@ export interface Records extends SearchChange {
 export type Done = (error: Error | null) => void;
 
 interface Observer {
-	/** Called after each output is performed. `at` is a time from before that, so that no message appears to be received before it was sent. */
+	/**
+	 * Called after each output is performed. `at` is a time from before that, so that no message
+	 * appears to be received before it was sent.
+	 */
 	performed(output: Output, at: number): void;
-	/** Logs that storage has started to fail, or that it works again. lost: the number of messages that were dropped meanwhile. */
-	write(name: "keeping-failed" | "keeping-recovered", facts: { readonly reason: string } | { readonly lost: number }): void;
+	/**
+	 * Logs that storage has started to fail, or that it works again. lost: the number of messages
+	 * that were dropped meanwhile.
+	 */
+	write(
+		name: "keeping-failed" | "keeping-recovered",
+		facts: { readonly reason: string } | { readonly lost: number },
+	): void;
 }
 
 export interface DriverDependencies {
@@ -72,7 +88,10 @@ export class Driver {
 	readonly #core: Pick<Core, "handle" | "timerAt">;
 	readonly #dependencies: DriverDependencies;
 	readonly #handlers: AnyHandlers;
-	/** The writes, reads and messages that wait for the current write, in the order in which the core emitted them. */
+	/**
+	 * The writes, reads and messages that wait for the current write, in the order in which the core
+	 * emitted them.
+	 */
 	readonly #queue: Queued[] = [];
 	#currentWrite: Write | null = null;
 	#isWaitingForRetry = false;
@@ -98,7 +117,10 @@ export class Driver {
 		clock.setTimer(this.#core.timerAt(), this.#onTimer);
 	}
 
-	/** From here on inputs are ignored and no message is sent. The remaining writes are handed to the storage, which gets one last chance for each. */
+	/**
+	 * From here on inputs are ignored and no message is sent. The remaining writes are handed to the
+	 * storage, which gets one last chance for each.
+	 */
 	stop(): void {
 		if (this.#isStopped) return;
 		this.#isStopped = true;
@@ -111,8 +133,10 @@ export class Driver {
 		if (output.type === "send")
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
 		if (output.type === "record") this.#enqueue({ type: "write", records: { primes: [output] }, isDurable: true });
-		else if (output.type === "store") this.#enqueue({ type: "write", records: output.change, isDurable: output.isDurable });
-		// A read must see the earlier writes. But a full disk does not keep peers from fetching what is on it.
+		else if (output.type === "store")
+			this.#enqueue({ type: "write", records: output.change, isDurable: output.isDurable });
+		// A read must see the earlier writes. But a full disk does not keep peers from fetching what is
+		// on it.
 		else if (output.type === "read-batches" && !this.#isFailing) this.#enqueue(output);
 		else if (output.type === "read-batches") this.#dependencies.storage?.["read-batches"](output);
 		else this.#handlers[output.type]?.(output);
@@ -125,7 +149,10 @@ export class Driver {
 		this.#dependencies.observer.performed(output, now);
 	}
 
-	/** Sends once all earlier writes have finished. If the queue is full, the message is dropped; after a failure, "keeping-recovered" reports how many were. */
+	/**
+	 * Sends once all earlier writes have finished. If the queue is full, the message is dropped;
+	 * after a failure, "keeping-recovered" reports how many were.
+	 */
 	#sendAfterRecords(output: Send): void {
 		if (this.#queue.length < MAX_QUEUE_LENGTH) this.#enqueue(output);
 		else this.#droppedMessages++;
@@ -136,7 +163,10 @@ export class Driver {
 		this.#workOffQueue();
 	}
 
-	/** Performs what is queued, in order, until a write has to be waited for. Reports that storage has recovered once nothing is left. */
+	/**
+	 * Performs what is queued, in order, until a write has to be waited for. Reports that storage has
+	 * recovered once nothing is left.
+	 */
 	#workOffQueue(): void {
 		if (this.#isWorking) return;
 		const { clock, observer, storage } = this.#dependencies;
@@ -155,7 +185,10 @@ export class Driver {
 		this.feed({ type: "storage", works: true });
 	}
 
-	/** A failed write is repeated until it succeeds. No later one starts meanwhile, or the repetition could replace a newer value by an older one. */
+	/**
+	 * A failed write is repeated until it succeeds. No later one starts meanwhile, or the repetition
+	 * could replace a newer value by an older one.
+	 */
 	#write(write: Write): void {
 		const { storage, clock, observer } = this.#dependencies;
 		if (storage === undefined || this.#isStopped) return;

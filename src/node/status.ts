@@ -14,11 +14,14 @@ export interface ProtocolStatus {
 	readonly links: readonly LinkStatus[];
 	/** Recent claims that could be neither confirmed nor refuted. */
 	readonly unverified: readonly { readonly exponent: number; readonly originator: number }[];
-	/** The protocol pauses after each find. When it searches again; null while it searches or sleeps. */
+	/**
+	 * The protocol pauses after each find. When it searches again; null while it searches or sleeps.
+	 */
 	readonly pauseEndsAt: number | null;
 }
 
-export interface LinkStatus extends Pick<LinkOpened, "direction" | "address">, Pick<PeerLink, "path" | "provedKey" | "openedAt"> {
+export interface LinkStatus
+	extends Pick<LinkOpened, "direction" | "address">, Pick<PeerLink, "path" | "provedKey" | "openedAt"> {
 	readonly peer: number;
 	/** The user's name if the peer is a browser, otherwise empty. */
 	readonly name: string;

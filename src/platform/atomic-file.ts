@@ -1,18 +1,35 @@
-// Writes files atomically: readers, and the program after a crash, find the old content or the new one, never a part. The new content goes to a
-// temporary file, which is normally synced to the disk, and then renamed over the old one.
+// Writes files atomically: readers, and the program after a crash, find the old content or the new
+// one, never a part. The new content goes to a temporary file, which is normally synced to the
+// disk, and then renamed over the old one.
 import { chmodSync, chownSync, type Stats } from "node:fs";
 import { type FileHandle, mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isSystemError } from "./file-error.ts";
-import { isUnsyncable, open, readFile, rename, renameSync, rm, rmSync, syncFolderSync, writeFileSync } from "./retrying-files.ts";
+import {
+	isUnsyncable,
+	open,
+	readFile,
+	rename,
+	renameSync,
+	rm,
+	rmSync,
+	syncFolderSync,
+	writeFileSync,
+} from "./retrying-files.ts";
 
-/** writeAtomically() leaves its temporary file behind if its process is killed. Given the name of such a file, this returns that process's id. */
+/**
+ * writeAtomically() leaves its temporary file behind if its process is killed. Given the name of
+ * such a file, this returns that process's id.
+ */
 export function writerPidOf(name: string): number | undefined {
 	const [, pid] = /\.(\d+)\.tmp$/.exec(name) ?? [];
 	return pid === undefined ? undefined : Number(pid);
 }
 
-/** Creates the folder if necessary. With `backupPath` the old file is moved there first, so that for a moment there is no file at `path`. */
+/**
+ * Creates the folder if necessary. With `backupPath` the old file is moved there first, so that for
+ * a moment there is no file at `path`.
+ */
 export async function writeAtomically(
 	path: string,
 	pieces: Iterable<Uint8Array | string> | AsyncIterable<Uint8Array | string>,
@@ -62,7 +79,10 @@ export function writeAtomicallySync(path: string, content: string | Uint8Array, 
 	if (isDurable) syncFolderSync(dirname(path));
 }
 
-/** Makes what was written survive a power cut. Does nothing under Node's permission model (--permission), which forbids fsync. */
+/**
+ * Makes what was written survive a power cut. Does nothing under Node's permission model
+ * (--permission), which forbids fsync.
+ */
 export async function sync(file: FileHandle): Promise<void> {
 	if (process.permission === undefined) await file.sync();
 }

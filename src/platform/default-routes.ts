@@ -19,10 +19,17 @@ export function readDefaultRoutes(): DefaultRoute[] {
 function readRoutingTable(): string {
 	if (process.platform === "linux") return readFileSync("/proc/net/route", "utf8");
 	const args = process.platform === "win32" ? ["-rn"] : ["-rn", "-f", "inet"];
-	return execFileSync("netstat", args, { encoding: "utf8", stdio: "pipe", timeout: COMMAND_TIMEOUT_MS, windowsHide: true });
+	return execFileSync("netstat", args, {
+		encoding: "utf8",
+		stdio: "pipe",
+		timeout: COMMAND_TIMEOUT_MS,
+		windowsHide: true,
+	});
 }
 
-/** The line of a default route on each system. Headings are not used, since Windows translates them. */
+/**
+ * The line of a default route on each system. Headings are not used, since Windows translates them.
+ */
 const ROUTE_LINES = [
 	// Linux: adapter, destination, gateway, flags, two counters, metric, mask.
 	/^(?<adapter>\S+)\s+0{8}(?:\s+\S+){4}\s+(?<metric>\d+)\s+0{8}\b/,

@@ -1,4 +1,5 @@
-// Recognizes errors of the file system, and explains the common ones to the user in one line: what is wrong, and what to do about it.
+// Recognizes errors of the file system, and explains the common ones to the user in one line: what
+// is wrong, and what to do about it.
 import { existsSync, readlinkSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
@@ -9,7 +10,10 @@ export function isSystemError(error: unknown): error is Error & { readonly code:
 	return error instanceof Error && "code" in error && typeof error.code === "string" && "syscall" in error;
 }
 
-/** Waits for a file operation. Returns undefined if it succeeds, or the explanation if the system refuses it. */
+/**
+ * Waits for a file operation. Returns undefined if it succeeds, or the explanation if the system
+ * refuses it.
+ */
 export async function explainIfRefused(action: Promise<void> | undefined): Promise<string | undefined> {
 	try {
 		await action;
@@ -25,29 +29,46 @@ export function isDiskFull(error: unknown): boolean {
 	return isSystemError(error) && ["ENOSPC", "EDQUOT"].includes(codeOf(error) ?? "");
 }
 
-/** Node has no code for EDQUOT (quota exceeded), and reports it as an unknown error with this number. */
+/**
+ * Node has no code for EDQUOT (quota exceeded), and reports it as an unknown error with this
+ * number.
+ */
 function codeOf({ code, errno }: NodeJS.ErrnoException): string | undefined {
 	return errno === -constants.errno.EDQUOT ? "EDQUOT" : code;
 }
 
-/** Returns one line that names the path or the parent at fault, if known. Pass `path` if the error may lack it, and `isFolder` if a folder is needed there. */
+/**
+ * Returns one line that names the path or the parent at fault, if known. Pass `path` if the error
+ * may lack it, and `isFolder` if a folder is needed there.
+ */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
 	const { message } = error as Error;
 	if (path === undefined) return message;
 	const code = codeOf(error as Error);
-	return obstacleAt(path, isFolder) ?? explainCode(code, path, isFolder) ?? (message.includes(path) ? message : `${path}: ${message}`);
+	return (
+		obstacleAt(path, isFolder) ??
+		explainCode(code, path, isFolder) ??
+		(message.includes(path) ? message : `${path}: ${message}`)
+	);
 }
 
-/** Explains what blocks this path or one of its parents: a file where a folder is needed, the reverse, or a broken link. Undefined if nothing does. */
+/**
+ * Explains what blocks this path or one of its parents: a file where a folder is needed, the
+ * reverse, or a broken link. Undefined if nothing does.
+ */
 export function obstacleAt(path: string, isFolder = false): string | undefined {
 	const parent = dirname(path);
 	const parentObstacle = parent === path ? undefined : obstacleAt(parent, true);
 	if (parentObstacle !== undefined) return parentObstacle;
 	const stats = attempt(() => statSync(path, { throwIfNoEntry: false }), undefined);
-	if (isFolder && stats?.isDirectory() === false) return `${path} is a file where a folder is needed: rename it, or give another folder`;
-	if (!isFolder && stats?.isDirectory() === true) return `${path} is a folder where a file is needed: rename the folder`;
+	if (isFolder && stats?.isDirectory() === false)
+		return `${path} is a file where a folder is needed: rename it, or give another folder`;
+	if (!isFolder && stats?.isDirectory() === true)
+		return `${path} is a folder where a file is needed: rename the folder`;
 	const target = stats === undefined ? attempt(() => readlinkSync(path), undefined) : undefined;
-	return target === undefined ? undefined : `${path} is a link to ${target}, which is missing: mount its disk, or delete the link`;
+	return target === undefined
+		? undefined
+		: `${path} is a link to ${target}, which is missing: mount its disk, or delete the link`;
 }
 
 function explainCode(code: string | undefined, path: string, isFolder: boolean): string | undefined {
@@ -75,7 +96,10 @@ function ownerAdvice(path: string): string {
 	return `: after a run with sudo, "sudo chown -R $(id -u) ${existing}" makes the files yours again`;
 }
 
-/** Returns the path that the error is about. For a failed rename that is the destination if something blocks it, otherwise the source. */
+/**
+ * Returns the path that the error is about. For a failed rename that is the destination if
+ * something blocks it, otherwise the source.
+ */
 function pathOf(error: unknown): string | undefined {
 	const { path, dest } = error as { readonly path?: unknown; readonly dest?: unknown };
 	if (typeof dest === "string" && obstacleAt(dest) !== undefined) return dest;

@@ -1,5 +1,6 @@
-// Writes log lines to a file, without buffering. If that fails, as on a full disk, the line is dropped and the program continues. When a line can be written
-// again, the caller learns how many were dropped, and can log that.
+// Writes log lines to a file, without buffering. If that fails, as on a full disk, the line is
+// dropped and the program continues. When a line can be written again, the caller learns how many
+// were dropped, and can log that.
 import { writeSync } from "node:fs";
 import { isSystemError } from "./file-error.ts";
 
@@ -9,7 +10,10 @@ interface LineFileEvents {
 	readonly onRecovered: (lines: number) => void;
 }
 
-/** Returns the function that writes a line, which must already end with its line break. file: a file descriptor. */
+/**
+ * Returns the function that writes a line, which must already end with its line break. file: a file
+ * descriptor.
+ */
 export function lineWriter(file: number, { onLost, onRecovered }: LineFileEvents): (line: string) => void {
 	/** Whether the last line was written only in part, and so lacks its line break. */
 	let isTorn = false;
@@ -32,7 +36,10 @@ export function lineWriter(file: number, { onLost, onRecovered }: LineFileEvents
 	};
 }
 
-/** Handles the errors of an output stream. If its reader has gone, as in `gimps-node | head`, the program continues without it. */
+/**
+ * Handles the errors of an output stream. If its reader has gone, as in `gimps-node | head`, the
+ * program continues without it.
+ */
 export function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
 	if (error.code !== "EPIPE" && error.code !== "ERR_STREAM_DESTROYED") throw error;
 }

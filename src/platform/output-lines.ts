@@ -4,7 +4,10 @@ import type { Readable } from "node:stream";
 
 const MAX_LINE_LENGTH = 65_536;
 
-/** Lines end with LF, CRLF or CR. One that is too long is passed on at once, cut off, and its rest is dropped. */
+/**
+ * Lines end with LF, CRLF or CR. One that is too long is passed on at once, cut off, and its rest
+ * is dropped.
+ */
 export function readOutputLines(stream: Readable, onLine: (line: string) => void): void {
 	/** The unfinished line; null if it was cut off. */
 	let line: string | null = "";

@@ -11,9 +11,13 @@ const VPN_ADAPTER = /^(u?tun|tap|wg|ppp|ipsec|zt|cscotun|gpd)\d*|vpn|tailscale|w
 /** What the system reports for a tunnel, which has no hardware address. */
 const NO_MAC = "00:00:00:00:00:00";
 
-type Interfaces = Readonly<Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal" | "mac">[] | undefined>>;
+type Interfaces = Readonly<
+	Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal" | "mac">[] | undefined>
+>;
 
-/** IPv4 addresses, the likeliest first. Empty before a network is up, or if the system lists none. */
+/**
+ * IPv4 addresses, the likeliest first. Empty before a network is up, or if the system lists none.
+ */
 export function ownAddresses(): string[] {
 	return rankAddresses(attempt(networkInterfaces, {}), readDefaultRoutes);
 }
@@ -24,7 +28,9 @@ export function ownAddresses(): string[] {
  */
 export function rankAddresses(interfaces: Interfaces, readRoutes: () => readonly DefaultRoute[]): string[] {
 	const candidates = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
-		addresses.filter(({ family, internal }) => family === "IPv4" && !internal).map(({ address, mac }) => ({ name, address, mac })),
+		addresses
+			.filter(({ family, internal }) => family === "IPv4" && !internal)
+			.map(({ address, mac }) => ({ name, address, mac })),
 	);
 	const routes = candidates.length > 1 ? readRoutes() : [];
 	const ranked = candidates.map(({ name, address, mac }) => {

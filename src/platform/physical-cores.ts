@@ -15,10 +15,17 @@ export function physicalCores(): number {
 
 function countCores(): number {
 	const ask = (command: string, ...args: string[]): number =>
-		Number(execFileSync(command, args, { encoding: "utf8", stdio: "pipe", timeout: COMMAND_TIMEOUT_MS, windowsHide: true }));
+		Number(
+			execFileSync(command, args, { encoding: "utf8", stdio: "pipe", timeout: COMMAND_TIMEOUT_MS, windowsHide: true }),
+		);
 	if (process.platform === "darwin") return ask("/usr/sbin/sysctl", "-n", "hw.physicalcpu");
 	if (process.platform !== "win32") return countLinuxCores((path) => readFileSync(path, "utf8"));
-	return ask("powershell", "-NoProfile", "-Command", "(Get-CimInstance Win32_Processor | Measure-Object NumberOfCores -Sum).Sum");
+	return ask(
+		"powershell",
+		"-NoProfile",
+		"-Command",
+		"(Get-CimInstance Win32_Processor | Measure-Object NumberOfCores -Sum).Sum",
+	);
 }
 
 /** The logical cores of one physical core have the same list of siblings. */
@@ -30,6 +37,7 @@ export function countLinuxCores(read: (path: string) => string): number {
 		return Array.from({ length: last - first + 1 }, (_, i) => first + i);
 	});
 	// The list may include cores that are offline, which have no such file.
-	const siblingsOf = (core: number) => attempt(() => [read(`/sys/devices/system/cpu/cpu${core}/topology/thread_siblings_list`)], []);
+	const siblingsOf = (core: number) =>
+		attempt(() => [read(`/sys/devices/system/cpu/cpu${core}/topology/thread_siblings_list`)], []);
 	return new Set(logical.flatMap(siblingsOf)).size;
 }

@@ -1,5 +1,6 @@
-// Wrappers of Node's functions that open, read, write, rename and remove files. On Windows a virus scanner, an indexer or a backup program can lock a file
-// for a moment, which makes these operations fail; there they are retried for a few seconds. On other systems they are not retried.
+// Wrappers of Node's functions that open, read, write, rename and remove files. On Windows a virus
+// scanner, an indexer or a backup program can lock a file for a moment, which makes these
+// operations fail; there they are retried for a few seconds. On other systems they are not retried.
 import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,7 +14,10 @@ const readBytesSync = (path: string) => fs.readFileSync(path);
 const readBytes = (path: string) => promises.readFile(path);
 
 export const readFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(readBytesSync) : readBytesSync);
-/** Reads a file that a user has named. Fails with EFBIG beyond `maxMib`, also on a device that never ends. */
+/**
+ * Reads a file that a user has named. Fails with EFBIG beyond `maxMib`, also on a device that never
+ * ends.
+ */
 export const readLimitedSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(readUpTo) : readUpTo);
 export const writeFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(fs.writeFileSync) : fs.writeFileSync);
 export const openSync = IS_WINDOWS ? withRetriesSync(fs.openSync) : fs.openSync;
@@ -44,7 +48,10 @@ function readUpTo(path: string, maxMib: number): Buffer {
 	}
 }
 
-/** Returns a function that repeats the action while its file is locked. After the timeout it throws the last error. */
+/**
+ * Returns a function that repeats the action while its file is locked. After the timeout it throws
+ * the last error.
+ */
 export function withRetries<Args extends unknown[], Result>(action: (...args: Args) => Promise<Result>) {
 	return async (...args: Args): Promise<Result> => {
 		const deadline = performance.now() + RETRY_TIMEOUT_MS;
@@ -74,19 +81,26 @@ export function withRetriesSync<Args extends unknown[], Result>(action: (...args
 	};
 }
 
-/** The codes that Windows reports for a file that is locked or about to be deleted. A permission that is really missing looks the same. */
+/**
+ * The codes that Windows reports for a file that is locked or about to be deleted. A permission
+ * that is really missing looks the same.
+ */
 function isLocked(error: unknown): boolean {
 	return /^(EACCES|EBUSY|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");
 }
 
-/** Errors of read() and write(), such as EISDIR and ENOSPC, do not name the file. This adds the action's first argument to them as `path`. */
+/**
+ * Errors of read() and write(), such as EISDIR and ENOSPC, do not name the file. This adds the
+ * action's first argument to them as `path`.
+ */
 function withPathInErrors<Args extends unknown[], Result>(action: (...args: Args) => Result) {
 	return (...args: Args): Result => {
 		try {
 			return action(...args);
 		} catch (error) {
 			const [path] = args;
-			if (error instanceof Error && "syscall" in error && !("path" in error) && typeof path === "string") Object.assign(error, { path });
+			if (error instanceof Error && "syscall" in error && !("path" in error) && typeof path === "string")
+				Object.assign(error, { path });
 			throw error;
 		}
 	};
@@ -105,7 +119,12 @@ export function syncFolderSync(path: string): void {
 	}
 }
 
-/** Whether the error means that a folder cannot be synced, as on Windows, in VirtualBox shared folders, on old CIFS mounts, or without read permission. */
+/**
+ * Whether the error means that a folder cannot be synced, as on Windows, in VirtualBox shared
+ * folders, on old CIFS mounts, or without read permission.
+ */
 export function isUnsyncable(error: unknown): boolean {
-	return /^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");
+	return /^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test(
+		(error as NodeJS.ErrnoException).code ?? "",
+	);
 }

@@ -1,26 +1,37 @@
-// The ways in which a command stops: with a one-line error (CommandError), on Ctrl-C or another signal after saving its work, when its parent process
-// exits, or when nobody reads its output any more. Also keeps long-running commands alive under nohup and on a full disk.
+// The ways in which a command stops: with a one-line error (CommandError), on Ctrl-C or another
+// signal after saving its work, when its parent process exits, or when nobody reads its output any
+// more. Also keeps long-running commands alive under nohup and on a full disk.
 import { fstatSync, readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import { lineWriter, ignoreClosedPipe } from "./line-file.ts";
 import { processStat } from "./process-stat.ts";
 
-/** A command cannot do what the user asked for. Its message is printed without a stack trace, and the exit code is 1. */
+/**
+ * A command cannot do what the user asked for. Its message is printed without a stack trace, and
+ * the exit code is 1.
+ */
 export class CommandError extends Error {
 	override readonly name = "CommandError";
 }
 
 const INTERRUPTED_EXIT_CODE = 130;
-/** Signals within this time count as one, because the terminal and npm both deliver the same Ctrl-C. */
+/**
+ * Signals within this time count as one, because the terminal and npm both deliver the same Ctrl-C.
+ */
 const DUPLICATE_SIGNAL_MS = 1_000;
 /** If an interrupted command takes longer than this to exit, the user is told why. */
 const SLOW_EXIT_MS = 3_000;
 
-/** Sets the default reactions to the end of the parent process, the terminal, or the reader of the output. Called once, at the start. */
+/**
+ * Sets the default reactions to the end of the parent process, the terminal, or the reader of the
+ * output. Called once, at the start.
+ */
 export function installProcessHandlers(): void {
-	// If this process has an IPC channel to its parent (such as the launcher or a cluster), it exits with the parent, even if that was killed.
+	// If this process has an IPC channel to its parent (such as the launcher or a cluster), it exits
+	// with the parent, even if that was killed.
 	if (process.channel !== undefined) {
-		// If the command handles SIGTERM, its handler is called directly: on Windows a real signal would end the process before it has saved its work.
+		// If the command handles SIGTERM, its handler is called directly: on Windows a real signal
+		// would end the process before it has saved its work.
 		process.on("disconnect", () => {
 			if (!process.emit("SIGTERM", "SIGTERM")) process.kill(process.pid, "SIGTERM");
 		});
@@ -29,17 +40,24 @@ export function installProcessHandlers(): void {
 	process.stdout.on("error", exitOnOutputError);
 	surviveFullDisk(process.stderr, 2);
 	if (survivesHangUp) process.on("SIGHUP", () => {});
-	// By default Node opens its debugger on SIGUSR1, and anyone who can connect to that can run code. The command `work` has its own handler.
+	// By default Node opens its debugger on SIGUSR1, and anyone who can connect to that can run code.
+	// The command `work` has its own handler.
 	if (process.platform !== "win32") process.on("SIGUSR1", () => {});
 }
 
-/** Calls the handler on Ctrl-C, Ctrl-Break (Windows) and `kill`. Unless the command runs under nohup, closing the terminal calls it too. */
+/**
+ * Calls the handler on Ctrl-C, Ctrl-Break (Windows) and `kill`. Unless the command runs under
+ * nohup, closing the terminal calls it too.
+ */
 export function onStopSignal(handler: () => void): void {
 	for (const signal of ["SIGINT", "SIGTERM", "SIGBREAK"] as const) process.on(signal, handler);
 	if (!survivesHangUp) process.on("SIGHUP", handler);
 }
 
-/** nohup makes a process ignore SIGHUP, but Node resets ignored signals when it starts. So the user's intent is inferred from other signs. */
+/**
+ * nohup makes a process ignore SIGHUP, but Node resets ignored signals when it starts. So the
+ * user's intent is inferred from other signs.
+ */
 const survivesHangUp = isStartedByNohup() || isInputWriteOnly() || doesAncestorIgnoreHangUp();
 
 /** bash, zsh and ksh put the command that they run into the variable _. */
@@ -47,24 +65,39 @@ function isStartedByNohup(): boolean {
 	return /(^|\/)nohup$/.test(process.env["_"] ?? "");
 }
 
-/** GNU's nohup replaces a terminal on stdin with a write-only file. On Linux, the flags of such a file end in 1 (O_WRONLY). */
+/**
+ * GNU's nohup replaces a terminal on stdin with a write-only file. On Linux, the flags of such a
+ * file end in 1 (O_WRONLY).
+ */
 function isInputWriteOnly(): boolean {
 	return /^flags:.*1$/m.test(attempt(() => readFileSync("/proc/self/fdinfo/0", "utf8"), ""));
 }
 
-/** Whether an ancestor in the same session ignores SIGHUP, such as a script with `trap '' HUP`, or one that nohup started. */
+/**
+ * Whether an ancestor in the same session ignores SIGHUP, such as a script with `trap '' HUP`, or
+ * one that nohup started.
+ */
 function doesAncestorIgnoreHangUp(): boolean {
 	const self = processStat("self");
-	for (let current = self; current !== undefined && current.session === self?.session; current = processStat(current.parent))
+	for (
+		let current = self;
+		current !== undefined && current.session === self?.session;
+		current = processStat(current.parent)
+	)
 		if (current.ignoresHangUp) return true;
 	return false;
 }
 
 /**
- * Runs work that the user can interrupt. The first Ctrl-C aborts the signal; the work should then save its state and reject with the signal's reason, and
- * this function returns undefined and sets the exit code to 130. A later Ctrl-C exits at once, leaving the compute processes to finish saving.
+ * Runs work that the user can interrupt. The first Ctrl-C aborts the signal; the work should then
+ * save its state and reject with the signal's reason, and this function returns undefined and sets
+ * the exit code to 130. A later Ctrl-C exits at once, leaving the compute processes to finish
+ * saving.
  */
-export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise<T>, slowExitMessage?: string): Promise<T | undefined> {
+export async function untilInterrupted<T>(
+	work: (signal: AbortSignal) => Promise<T>,
+	slowExitMessage?: string,
+): Promise<T | undefined> {
 	const interrupt = new AbortController();
 	let interruptedAt = Number.POSITIVE_INFINITY;
 	let messageTimer: NodeJS.Timeout | undefined;
@@ -74,7 +107,10 @@ export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise
 		interruptedAt = performance.now();
 		interrupt.abort();
 		if (slowExitMessage === undefined) return;
-		messageTimer = setTimeout(() => process.stderr.write(`${process.stderr.isTTY ? "\n" : ""}${slowExitMessage}\n`), SLOW_EXIT_MS);
+		messageTimer = setTimeout(
+			() => process.stderr.write(`${process.stderr.isTTY ? "\n" : ""}${slowExitMessage}\n`),
+			SLOW_EXIT_MS,
+		);
 	};
 	onStopSignal(onSignal);
 	try {
@@ -88,21 +124,30 @@ export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise
 	}
 }
 
-/** The default handler for errors of stdout. It exits silently if the reader has gone, as in `gimps-node status | head`. */
+/**
+ * The default handler for errors of stdout. It exits silently if the reader has gone, as in
+ * `gimps-node status | head`.
+ */
 export function exitOnOutputError(error: NodeJS.ErrnoException): void {
 	if (error.code === "EPIPE") process.exit();
 	process.stderr.write(`gimps-node: cannot write its output: ${error.message}\n`);
 	process.exit(1);
 }
 
-/** Keeps the process running if nobody reads its output or the disk is full. For long-running commands that also write to files. */
+/**
+ * Keeps the process running if nobody reads its output or the disk is full. For long-running
+ * commands that also write to files.
+ */
 export function ignoreOutputErrors(): void {
 	process.stdout.off("error", exitOnOutputError);
 	for (const stream of [process.stdout, process.stderr]) stream.on("error", ignoreClosedPipe);
 	surviveFullDisk(process.stdout, 1);
 }
 
-/** If the stream is redirected to a file, makes it drop lines while the disk is full. Node's own implementation would stop for good at the first error. */
+/**
+ * If the stream is redirected to a file, makes it drop lines while the disk is full. Node's own
+ * implementation would stop for good at the first error.
+ */
 function surviveFullDisk(stream: NodeJS.WriteStream, descriptor: number): void {
 	const stats = attempt(() => fstatSync(descriptor), undefined);
 	if (stats === undefined || stats.isFIFO() || stats.isSocket() || stream.isTTY) return;

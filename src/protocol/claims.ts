@@ -1,8 +1,11 @@
-// The queue of claims: PRIME messages from peers whose exponents this node has not verified yet. node.ts add()s them, asks next() which to decide, and
-// reports the result with decide(). Each claim remembers who announced it, so that the finder is known once the prime is verified.
-// A claim below a prime that this node has tested is only remembered. For the others the list of known Mersenne primes is consulted. It is complete up to
-// KNOWN_LIST_COMPLETE_TO, as GIMPS has verified that range, so a claim in that range is refuted at once unless it is on the list. The remaining claims
-// are tested if that is quick. If it is not, they are accepted if they are on the list, and otherwise stay "unverified".
+// The queue of claims: PRIME messages from peers whose exponents this node has not verified yet.
+// node.ts add()s them, asks next() which to decide, and reports the result with decide(). Each
+// claim remembers who announced it, so that the finder is known once the prime is verified. A claim
+// below a prime that this node has tested is only remembered. For the others the list of known
+// Mersenne primes is consulted. It is complete up to KNOWN_LIST_COMPLETE_TO, as GIMPS has verified
+// that range, so a claim in that range is refuted at once unless it is on the list. The remaining
+// claims are tested if that is quick. If it is not, they are accepted if they are on the list, and
+// otherwise stay "unverified".
 import { isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../search/exponents.ts";
 import type { Rules, Verdict } from "./base/events.ts";
 import type { Prime } from "./base/messages.ts";
@@ -19,7 +22,10 @@ interface Claim {
 	readonly message: Prime;
 	/** The message that arrived first. Its sender may be penalised if the claim is false. */
 	readonly first: Prime;
-	/** unverified: too large to test, and not on the list. remembered: not worth testing, and stored only in case the search confirms it. */
+	/**
+	 * unverified: too large to test, and not on the list. remembered: not worth testing, and stored
+	 * only in case the search confirms it.
+	 */
 	readonly state: "waiting" | "testing" | "unverified" | "remembered";
 }
 
@@ -31,14 +37,20 @@ export class Claims {
 		this.#dependencies = dependencies;
 	}
 
-	/** Whether the message has a larger prime than this node's largest, or a better finder for it. Such a message is considered even if it is a duplicate. */
+	/**
+	 * Whether the message has a larger prime than this node's largest, or a better finder for it.
+	 * Such a message is considered even if it is a duplicate.
+	 */
 	wouldChangeLargest(message: Prime): boolean {
 		const { exponent, message: credited } = this.#dependencies.primes.largest;
 		if (message.data !== exponent) return message.data > exponent;
 		return credited !== null && this.#dependencies.takesPrecedence(message, credited);
 	}
 
-	/** Whether a larger prime has been accepted, or has been announced and is on the list of known primes. */
+	/**
+	 * Whether a larger prime has been accepted, or has been announced and is on the list of known
+	 * primes.
+	 */
 	knowsPrimeAbove(exponent: number): boolean {
 		if (this.#dependencies.primes.largest.exponent > exponent) return true;
 		return [...this.#byExponent.keys()].some((claimed) => claimed > exponent && isKnownMersenne(claimed));
@@ -49,7 +61,8 @@ export class Claims {
 		const { data: exponent } = message;
 		const claim = this.#byExponent.get(exponent);
 		if (claim !== undefined) {
-			if (this.#dependencies.takesPrecedence(message, claim.message)) this.#byExponent.set(exponent, { ...claim, message });
+			if (this.#dependencies.takesPrecedence(message, claim.message))
+				this.#byExponent.set(exponent, { ...claim, message });
 			return false;
 		}
 		const isQueued = this.#isWorthTesting(exponent);
@@ -58,7 +71,10 @@ export class Claims {
 		return isQueued;
 	}
 
-	/** Returns the next claim to decide, with its verdict if no test is needed. A null verdict means "test it now"; tests run one at a time, smallest first. */
+	/**
+	 * Returns the next claim to decide, with its verdict if no test is needed. A null verdict means
+	 * "test it now"; tests run one at a time, smallest first.
+	 */
 	next(): { readonly exponent: number; readonly verdict: Verdict | null } | null {
 		let isTesting = false;
 		let smallest = Infinity;
@@ -74,11 +90,15 @@ export class Claims {
 		return { exponent: smallest, verdict: null };
 	}
 
-	/** Returns the claim for this exponent, if any, and removes it. Only with the verdict "unverified" does it stay, to be shown to users. */
+	/**
+	 * Returns the claim for this exponent, if any, and removes it. Only with the verdict "unverified"
+	 * does it stay, to be shown to users.
+	 */
 	decide(exponent: number, verdict?: Verdict): Pick<Claim, "message" | "first"> | undefined {
 		const claim = this.#byExponent.get(exponent);
 		this.#byExponent.delete(exponent);
-		if (claim !== undefined && verdict === "unverified") this.#byExponent.set(exponent, { ...claim, state: "unverified" });
+		if (claim !== undefined && verdict === "unverified")
+			this.#byExponent.set(exponent, { ...claim, state: "unverified" });
 		return claim;
 	}
 
@@ -94,13 +114,19 @@ export class Claims {
 			.slice(-MAX_UNVERIFIED_CLAIMS);
 	}
 
-	/** A claim is not worth a test if it is verified already, or not above the largest prime that this node has tested. */
+	/**
+	 * A claim is not worth a test if it is verified already, or not above the largest prime that this
+	 * node has tested.
+	 */
 	#isWorthTesting(exponent: number): boolean {
 		const { primes } = this.#dependencies;
 		return exponent > primes.testedUpTo && !primes.isVerified(exponent);
 	}
 
-	/** Returns the verdict according to the list of known primes, or null if the exponent should be tested. */
+	/**
+	 * Returns the verdict according to the list of known primes, or null if the exponent should be
+	 * tested.
+	 */
 	#lookUp(exponent: number): Verdict | null {
 		if (exponent <= KNOWN_LIST_COMPLETE_TO && !isKnownMersenne(exponent)) return "composite";
 		const isQuickToTest = this.#dependencies.secondsPerCheck(exponent) > 0; // 0 means that the test would take too long.

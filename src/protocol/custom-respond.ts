@@ -1,13 +1,15 @@
-// Runs the functions that a user wrote (see respond.ts) in place of the base protocol's own routines,
-// and carries out the actions that they return. Links, rate limits and the quick check of claims
-// still apply, so respond never sees an obviously false new claim.
+// Runs the functions that a user wrote (see respond.ts) in place of the base protocol's own
+// routines, and carries out the actions that they return. Links, rate limits and the quick check of
+// claims still apply, so respond never sees an obviously false new claim.
 import type { Respond, Routine, State } from "./respond.ts";
 import type { Dependencies, Input, Output, Rules } from "./base/events.ts";
 import type { Message } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";
 import type { Routine as BaseRoutine } from "./base/routines.ts";
 
-/** The first two have the names of the original exercise. Only the page's challenge calls `tick`. */
+/**
+ * The first two have the names of the original exercise. Only the page's challenge calls `tick`.
+ */
 export const ROUTINE_NAMES = ["send_pings_to_everyone", "evict_stale_peers", "tick"] as const;
 export type RoutineName = (typeof ROUTINE_NAMES)[number];
 
@@ -16,9 +18,13 @@ export interface UserRespond extends Respond {
 	readonly routines?: { readonly [Name in RoutineName]?: Routine };
 }
 
-const REPLACED_BY: { readonly [Name in BaseRoutine]?: RoutineName } = { ping: "send_pings_to_everyone", evict: "evict_stale_peers" };
+const REPLACED_BY: { readonly [Name in BaseRoutine]?: RoutineName } = {
+	ping: "send_pings_to_everyone",
+	evict: "evict_stale_peers",
+};
 
-export interface CustomRespondDependencies extends Pick<Dependencies, "refutes" | "random">, Pick<Rules, "mayBeFromOriginator"> {
+export interface CustomRespondDependencies
+	extends Pick<Dependencies, "refutes" | "random">, Pick<Rules, "mayBeFromOriginator"> {
 	readonly id: number;
 	/** In milliseconds. */
 	readonly now: number;
@@ -41,13 +47,21 @@ export function runCustomRespond(respond: Respond, message: Message, dependencie
 		if (action.do === "remember") base.remember(message);
 		else if (action.do === "hear") markSeen(action.peer, message, dependencies);
 		else if (action.do === "send") send(action.to, action.message, message, dependencies);
-		else toBase({ type: "claim", claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } });
+		else
+			toBase({
+				type: "claim",
+				claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender },
+			});
 	}
 	base.noteLargest(message);
 }
 
 /** Answers the base protocol's output "runs". Does nothing unless the user wrote that routine. */
-export function runCustomRoutine(respond: UserRespond, routine: BaseRoutine, dependencies: CustomRespondDependencies): void {
+export function runCustomRoutine(
+	respond: UserRespond,
+	routine: BaseRoutine,
+	dependencies: CustomRespondDependencies,
+): void {
 	for (const action of replacementOf(respond, routine)?.(stateOf(dependencies)) ?? []) {
 		if (action.do === "send") send(action.to, action.message, null, dependencies);
 		else dependencies.toBase({ type: "evict", peer: action.peer });
@@ -81,15 +95,30 @@ function stateOf({ id, now, base, memory, random }: CustomRespondDependencies): 
 	};
 }
 
-/** A message that the function created gets the next msg_id. An own PRIME that came back and is forwarded keeps its msg_id. */
-function send(to: readonly number[], message: Message, received: Message | null, { id, base, perform }: CustomRespondDependencies): void {
+/**
+ * A message that the function created gets the next msg_id. An own PRIME that came back and is
+ * forwarded keeps its msg_id.
+ */
+function send(
+	to: readonly number[],
+	message: Message,
+	received: Message | null,
+	{ id, base, perform }: CustomRespondDependencies,
+): void {
 	const isCopy = message.msg_originator === received?.msg_originator && message.msg_id === received.msg_id;
 	const isNew = message.msg_originator === id && !isCopy;
 	perform({ type: "send", to, message: isNew ? { ...message, msg_id: base.messageId++ } : message });
 }
 
-/** The action "hear": marks the forwarder as alive, or adds the originator of a PRIME as a peer if the base protocol would. */
-function markSeen(peer: number, message: Message, { id, base, mayBeFromOriginator, toBase, perform }: CustomRespondDependencies): void {
+/**
+ * The action "hear": marks the forwarder as alive, or adds the originator of a PRIME as a peer if
+ * the base protocol would.
+ */
+function markSeen(
+	peer: number,
+	message: Message,
+	{ id, base, mayBeFromOriginator, toBase, perform }: CustomRespondDependencies,
+): void {
 	if (peer === id) return;
 	const isOriginator = message.msg_type === "PRIME" && peer === message.msg_originator;
 	const isLearned = isOriginator && mayBeFromOriginator(message) && base.peers.hasRoomFor(peer, /* isDirect */ false);

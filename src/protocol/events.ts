@@ -1,5 +1,6 @@
-// The interface of Node (node.ts), the protocol half of a gimps-node: its options, dependencies, inputs and outputs, and the events that it reports. It builds
-// on the interface of the base protocol in base/events.ts. A "link" is one connection to a peer, identified by a number.
+// The interface of Node (node.ts), the protocol half of a gimps-node: its options, dependencies,
+// inputs and outputs, and the events that it reports. It builds on the interface of the base
+// protocol in base/events.ts. A "link" is one connection to a peer, identified by a number.
 import type { Reach } from "../common/address.ts";
 import type { Credit, LinkInfo } from "../common/connection.ts";
 import type { SharedPayload } from "../search/payloads.ts";
@@ -12,30 +13,47 @@ import type { Received } from "./messages/parse.ts";
 export interface NodeOptions extends Omit<Base.Options, "assumedAlive"> {
 	/** The node's Ed25519 public key. Null: it signs nothing, and asks no peer to prove its key. */
 	readonly key: string | null;
-	/** HOST:PORT at which others can dial this node. If it is null, they can only guess that its id is its port. */
+	/**
+	 * HOST:PORT at which others can dial this node. If it is null, they can only guess that its id is
+	 * its port.
+	 */
 	readonly advertise: string | null;
 	/** The addresses of the configured peers, HOST:PORT. */
 	readonly peers: readonly string[];
-	/** The node dials addresses that it learns from peers until it has opened this many TCP links; default: DIALLED_LINKS. */
+	/**
+	 * The node dials addresses that it learns from peers until it has opened this many TCP links;
+	 * default: DIALLED_LINKS.
+	 */
 	readonly links?: number;
 	/** The minimum and maximum number of links over the DHT; default: DHT_LINKS. */
 	readonly dhtLinks?: { readonly min: number; readonly max: number };
 }
 
 export interface NodeDependencies extends Omit<Base.Dependencies, "rules" | "isReplaced"> {
-	/** The estimated time to test a claim; 0 if the test would take too long, so that the list of known primes decides. */
+	/**
+	 * The estimated time to test a claim; 0 if the test would take too long, so that the list of
+	 * known primes decides.
+	 */
 	readonly secondsPerCheck: (exponent: number) => number;
-	/** How much evidence there is that this key found the prime, from 0 up. By default there is none. */
+	/**
+	 * How much evidence there is that this key found the prime, from 0 up. By default there is none.
+	 */
 	readonly evidenceFor?: (exponent: number, key: string) => number;
 	/** Returns 32 random bytes in base64url, for a peer to sign. */
 	readonly challenge: () => string;
 	/** Signs the text with this node's key. Returns the signature in base64url. */
 	readonly sign: (text: string) => string;
-	/** The user's own function that answers PING, PONG and PRIME, and any routines that come with it. They must not throw. */
+	/**
+	 * The user's own function that answers PING, PONG and PRIME, and any routines that come with it.
+	 * They must not throw.
+	 */
 	readonly respond?: UserRespond;
 }
 
-/** How a link reaches the other node: over TCP, hole-punched over UDP, or through a third node. Logs and /state call this the `way`. */
+/**
+ * How a link reaches the other node: over TCP, hole-punched over UDP, or through a third node. Logs
+ * and /state call this the `way`.
+ */
 export type LinkPath = "tcp" | "punched" | "relayed";
 
 export type LinkOpened = LinkInfo;
@@ -50,7 +68,10 @@ export type NodeInput =
 	| { readonly type: "start"; readonly restored: RestoredNode }
 	| { readonly type: "opened"; readonly opened: LinkOpened }
 	| { readonly type: "dial-failed"; readonly address: string; readonly reason: string }
-	/** A search of the DHT found other nodes, as dht:KEY. isBack: this node was offline before the search. */
+	/**
+	 * A search of the DHT found other nodes, as dht:KEY. isBack: this node was offline before the
+	 * search.
+	 */
 	| { readonly type: "addresses-found"; readonly addresses: readonly string[]; readonly isBack: boolean }
 	| { readonly type: "received"; readonly link: number; readonly received: Received }
 	| { readonly type: "closed"; readonly link: number; readonly reason: string }
@@ -60,17 +81,29 @@ export type NodeInput =
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly payload: SharedPayload }
 	/** The shared search received something with an invalid signature on this link. */
 	| { readonly type: "bad-signature"; readonly link: number }
-	/** A user starts a test broadcast: a PRIME of 2^2 - 1, which every node knows. The default ttl is that of a real find. */
+	/**
+	 * A user starts a test broadcast: a PRIME of 2^2 - 1, which every node knows. The default ttl is
+	 * that of a real find.
+	 */
 	| { readonly type: "rumour"; readonly ttl?: number }
 	/** Answers "check". */
 	| { readonly type: "verdict"; readonly exponent: number; readonly verdict: Base.Verdict }
-	/** The search has found a Mersenne prime. isOutOfOrder: the shared search found it, which does not test exponents strictly in order. */
+	/**
+	 * The search has found a Mersenne prime. isOutOfOrder: the shared search found it, which does not
+	 * test exponents strictly in order.
+	 */
 	| { readonly type: "found"; readonly exponent: number; readonly isOutOfOrder?: boolean }
-	/** The shared search has confirmed a prime that another node published, in the journal of the key `claimant`. */
+	/**
+	 * The shared search has confirmed a prime that another node published, in the journal of the key
+	 * `claimant`.
+	 */
 	| { readonly type: "confirmed"; readonly exponent: number; readonly claimant?: string | undefined }
 	| Extract<Base.Input, { readonly type: "timer" | "search-ended" | "sleep" | "wake-up" | "reset" }>;
 
-/** A link, and the id of the node at its other end. Until that node has sent its id, this is a guess, such as the dialled port. */
+/**
+ * A link, and the id of the node at its other end. Until that node has sent its id, this is a
+ * guess, such as the dialled port.
+ */
 export interface Recipient {
 	readonly link: number;
 	readonly peer: number;
@@ -79,21 +112,38 @@ export interface Recipient {
 /** The outputs are performed in order. */
 export type NodeOutput =
 	| Extract<Base.Output, { readonly type: "record" | "search" | "stop-search" }>
-	/** A peer claims that 2^exponent - 1 is prime: find out, without waiting for long tests. Answered by "verdict". */
+	/**
+	 * A peer claims that 2^exponent - 1 is prime: find out, without waiting for long tests. Answered
+	 * by "verdict".
+	 */
 	| { readonly type: "check"; readonly exponent: number }
-	/** Queue the message on each of the links; ignore links that are closed. Messages of one type keep their order on a link. */
+	/**
+	 * Queue the message on each of the links; ignore links that are closed. Messages of one type keep
+	 * their order on a link.
+	 */
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly message: AnyMessage }
-	/** Connect to HOST:PORT or dht:KEY. Answered by "opened" or "dial-failed". learnedFrom: where the address came from; null if it is configured. */
+	/**
+	 * Connect to HOST:PORT or dht:KEY. Answered by "opened" or "dial-failed". learnedFrom: where the
+	 * address came from; null if it is configured.
+	 */
 	| { readonly type: "dial"; readonly address: string; readonly learnedFrom: Reach | null }
-	/** The peer has sent a valid message: allow long lines on the link, and stop waiting for its first message. */
+	/**
+	 * The peer has sent a valid message: allow long lines on the link, and stop waiting for its first
+	 * message.
+	 */
 	| { readonly type: "trust"; readonly link: number }
-	/** Close the link after sending what was queued before; read nothing more. Answered by "closed". */
+	/**
+	 * Close the link after sending what was queued before; read nothing more. Answered by "closed".
+	 */
 	| { readonly type: "close-link"; readonly link: number; readonly reason: string }
 	/** Records a reason to keep this link when there are too many. */
 	| { readonly type: "credit"; readonly link: number; readonly credit: Credit }
 	/** Refuse new connections from this host for forMs. */
 	| { readonly type: "ban"; readonly host: string; readonly forMs: number }
-	/** A valid message was received. For display; the core also tells the search which primes were announced. */
+	/**
+	 * A valid message was received. For display; the core also tells the search which primes were
+	 * announced.
+	 */
 	| { readonly type: "message-received"; readonly message: AnyMessage; readonly duplicate: boolean }
 	/** Check an Ed25519 signature. Answered by "verified". */
 	| { readonly type: "verify"; readonly id: number; readonly key: string; readonly text: string; readonly sig: string }
@@ -101,13 +151,19 @@ export type NodeOutput =
 	| { readonly type: "linked"; readonly partner: Recipient }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Recipient; readonly message: SharedMessage }
-	/** A message was dropped because the link sent too many of this kind, or too many signatures await verification. This is counted, but not penalized. */
+	/**
+	 * A message was dropped because the link sent too many of this kind, or too many signatures await
+	 * verification. This is counted, but not penalized.
+	 */
 	| { readonly type: "dropped"; readonly link: number; readonly msg_type: MessageType }
 	/** The peer violated the protocol. */
 	| { readonly type: "fault"; readonly link: number; readonly peer: number | null; readonly fault: Fault }
 	| NodeEventOutput;
 
-/** The events for the log, with their fields. These names are public: "fault" means protocol violation, and "rumour" means test broadcast. */
+/**
+ * The events for the log, with their fields. These names are public: "fault" means protocol
+ * violation, and "rumour" means test broadcast.
+ */
 interface NodeEvents extends Base.Events {
 	/** way, key: only for a link over the DHT. */
 	readonly "link-opened": {
@@ -118,9 +174,17 @@ interface NodeEvents extends Base.Events {
 		readonly key?: string;
 	};
 	/** still_linked: only if another link to the peer remains. */
-	readonly "link-closed": { readonly peer: number; readonly reason: string; readonly faults: number; readonly still_linked?: true };
+	readonly "link-closed": {
+		readonly peer: number;
+		readonly reason: string;
+		readonly faults: number;
+		readonly still_linked?: true;
+	};
 	readonly "dial-failed": { readonly address: string; readonly reason: string };
-	/** The first failure to reach a configured peer. The loss of a peer that was connected is reported as "link-closed" instead. */
+	/**
+	 * The first failure to reach a configured peer. The loss of a peer that was connected is reported
+	 * as "link-closed" instead.
+	 */
 	readonly "peer-missed": { readonly address: string; readonly reason: string };
 	readonly "claim-queued": Base.ClaimFacts & { readonly forwarder: number };
 	/** No longer emitted. It remains defined because its log line is part of the public interface. */

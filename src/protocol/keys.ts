@@ -1,6 +1,8 @@
-// Authenticates PRIME messages. A PRIME signed by its originator is authentic no matter which peer forwarded it. This class remembers which key belongs to
-// which peer, gives the base protocol identity rules that take signatures into account, and tracks the signatures that are being verified. Verification is
-// asynchronous: the output "verify" requests it, and node.ts receives the answer as the input "verified".
+// Authenticates PRIME messages. A PRIME signed by its originator is authentic no matter which peer
+// forwarded it. This class remembers which key belongs to which peer, gives the base protocol
+// identity rules that take signatures into account, and tracks the signatures that are being
+// verified. Verification is asynchronous: the output "verify" requests it, and node.ts receives the
+// answer as the input "verified".
 import { dropOldest } from "../common/drop-oldest.ts";
 import type { Rules } from "./base/events.ts";
 import type { NodeDependencies, NodeOptions, NodeOutput } from "./events.ts";
@@ -11,16 +13,25 @@ import { isSigned, type PrimeMessage, primeText, type SignedPrimeMessage } from 
 
 interface Verification {
 	readonly link: PeerLink;
-	/** The signed message; null if the signature is the PROOF by which the peer on this link proves its key. */
+	/**
+	 * The signed message; null if the signature is the PROOF by which the peer on this link proves
+	 * its key.
+	 */
 	readonly prime: SignedPrimeMessage | null;
 }
 
 export class Keys {
 	/** Replaces the base protocol's rules, which trust the ids in a message. */
 	readonly rules: Rules;
-	/** By peer id: the key that the peer has proved or has signed a PRIME with. node.ts removes a peer when it is evicted. */
+	/**
+	 * By peer id: the key that the peer has proved or has signed a PRIME with. node.ts removes a peer
+	 * when it is evicted.
+	 */
 	readonly peerKeys = new Map<number, string>();
-	/** By key: the highest PRIME that it has signed. These are the candidates for the credit if evidence of who found the largest prime arrives later. */
+	/**
+	 * By key: the highest PRIME that it has signed. These are the candidates for the credit if
+	 * evidence of who found the largest prime arrives later.
+	 */
 	readonly #highestSigned = new Map<string, PrimeMessage>();
 	readonly #pending = new Map<number, Verification>();
 	#lastRequestId = 0;
@@ -28,20 +39,27 @@ export class Keys {
 
 	constructor({ key, advertise }: NodeOptions, dependencies: NodeDependencies, emit: (output: NodeOutput) => void) {
 		const { sign, evidenceFor = () => 0 } = dependencies;
-		// The order of credit for a prime: a signed PRIME beats an unsigned one, then more evidence from the search wins, and then the lower id.
-		const scoreOf = (message: PrimeMessage): number => (isSigned(message) ? 1 + evidenceFor(message.data, message.msg_originator_key) : 0);
+		// The order of credit for a prime: a signed PRIME beats an unsigned one, then more evidence
+		// from the search wins, and then the lower id.
+		const scoreOf = (message: PrimeMessage): number =>
+			isSigned(message) ? 1 + evidenceFor(message.data, message.msg_originator_key) : 0;
 		this.#emit = emit;
 		this.rules = {
-			takesPrecedence: (a, b) => (scoreOf(a) === scoreOf(b) ? a.msg_originator < b.msg_originator : scoreOf(a) > scoreOf(b)),
-			// A signed message is remembered by its key, so that an unsigned forgery with the same ids cannot make it look like a duplicate.
-			originatorOf: (message) => (message.msg_type === "PRIME" && isSigned(message) ? message.msg_originator_key : message.msg_originator),
+			takesPrecedence: (a, b) =>
+				scoreOf(a) === scoreOf(b) ? a.msg_originator < b.msg_originator : scoreOf(a) > scoreOf(b),
+			// A signed message is remembered by its key, so that an unsigned forgery with the same ids
+			// cannot make it look like a duplicate.
+			originatorOf: (message) =>
+				message.msg_type === "PRIME" && isSigned(message) ? message.msg_originator_key : message.msg_originator,
 			mayBeFromOriginator: (message: PrimeMessage) => {
 				const peerKey = this.peerKeys.get(message.msg_originator);
 				return peerKey === undefined || peerKey === message.msg_originator_key;
 			},
 			addOptionalFields: (message): PrimeMessage => {
 				const prime = advertise === null ? message : { ...message, msg_originator_addr: advertise };
-				return key === null ? prime : { ...prime, msg_originator_key: key, msg_originator_sig: sign(primeText(prime, key)) };
+				return key === null
+					? prime
+					: { ...prime, msg_originator_key: key, msg_originator_sig: sign(primeText(prime, key)) };
 			},
 		};
 	}
@@ -54,7 +72,8 @@ export class Keys {
 	/** Remembers a PRIME with a valid signature, unless it is below the largest known prime. */
 	rememberSigned(message: SignedPrimeMessage, largestExponent: number): void {
 		const key = message.msg_originator_key;
-		if (message.data >= Math.max(largestExponent, this.#highestSigned.get(key)?.data ?? 0)) this.#highestSigned.set(key, message);
+		if (message.data >= Math.max(largestExponent, this.#highestSigned.get(key)?.data ?? 0))
+			this.#highestSigned.set(key, message);
 		dropOldest(this.#highestSigned, MAX_CLAIMS);
 	}
 
@@ -63,10 +82,14 @@ export class Keys {
 		return [...this.#highestSigned.values()].filter(({ data }) => data === exponent);
 	}
 
-	/** Requests verification of a PRIME's signature. If too many requests are pending, the message is dropped. */
+	/**
+	 * Requests verification of a PRIME's signature. If too many requests are pending, the message is
+	 * dropped.
+	 */
 	verifyPrime(link: PeerLink, prime: SignedPrimeMessage): void {
 		const { msg_originator_key: key, msg_originator_sig: sig } = prime;
-		if (this.#pending.size < MAX_PENDING_SIGNATURES) this.verify(link, { key, text: primeText(prime, key), sig }, prime);
+		if (this.#pending.size < MAX_PENDING_SIGNATURES)
+			this.verify(link, { key, text: primeText(prime, key), sig }, prime);
 		else this.#emit({ type: "dropped", link: link.opened.link, msg_type: "PRIME" });
 	}
 

@@ -1,5 +1,6 @@
-// The protocol half of a gimps-node (the other half is the search), as a state machine without I/O: handle(now, input) returns the outputs to perform, and
-// events.ts describes both. It wraps the base protocol (PING, PONG and PRIME) in layers, and this file routes between them:
+// The protocol half of a gimps-node (the other half is the search), as a state machine without I/O:
+// handle(now, input) returns the outputs to perform, and events.ts describes both. It wraps the
+// base protocol (PING, PONG and PRIME) in layers, and this file routes between them:
 //
 //   links/       on the way in: binds each link (connection) to the id of its peer, and applies rate limits and penalties; also chooses whom to dial
 //   keys.ts      on the way in: has the signature of a PRIME verified
@@ -7,7 +8,8 @@
 //   claims.ts    on the way out: queues the "claims" that the base protocol wants checked, which are primes that peers announced
 //   outbox.ts    on the way out: sends each peer what it understands, and introduces peers to each other
 //
-// The messages by which nodes share the search (HAVE, LEASE and others) bypass the base protocol, and leave as "shared-message" outputs for src/search.
+// The messages by which nodes share the search (HAVE, LEASE and others) bypass the base protocol,
+// and leave as "shared-message" outputs for src/search.
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { SHARED_VERSION, versionOf } from "../search/payloads.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
@@ -17,7 +19,14 @@ import { BaseNode } from "./base/node.ts";
 import type { Routine } from "./base/routines.ts";
 import { Claims } from "./claims.ts";
 import { type CustomRespondDependencies, isReplaced, runCustomRespond, runCustomRoutine } from "./custom-respond.ts";
-import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput, type RestoredNode } from "./events.ts";
+import {
+	event,
+	type NodeDependencies,
+	type NodeInput,
+	type NodeOptions,
+	type NodeOutput,
+	type RestoredNode,
+} from "./events.ts";
 import { Keys } from "./keys.ts";
 import { KEY_PROOF_WAIT_MS, MAX_HELD_MESSAGES, TEST_BROADCAST_RATE } from "./limits.ts";
 import { idOfKey } from "./links/key-proof.ts";
@@ -35,10 +44,16 @@ export class Node {
 	readonly #dependencies: NodeDependencies;
 	readonly #keys: Keys;
 	readonly #outbox: Outbox;
-	/** The base protocol knows peers but not links. While it handles a message, this is the link that gets the replies and any penalty. */
+	/**
+	 * The base protocol knows peers but not links. While it handles a message, this is the link that
+	 * gets the replies and any penalty.
+	 */
 	#replyLink: PeerLink | null = null;
 	#testBroadcastLimit: TokenBucket | null = null;
-	/** Results of the search and of signature checks that arrived while the node was asleep (paused by its user). */
+	/**
+	 * Results of the search and of signature checks that arrived while the node was asleep (paused by
+	 * its user).
+	 */
 	#postponed: NodeInput[] = [];
 	/** What the user's functions get as `state.memory`. */
 	#userMemory = {};
@@ -55,7 +70,13 @@ export class Node {
 			{ ...dependencies, rules, isReplaced: (routine) => isReplaced(dependencies.respond, routine) },
 		);
 		this.claims = new Claims({ ...dependencies, ...rules, primes: this.base.primes });
-		this.links = new Links(options, { ...dependencies, base: this.base, keys: this.#keys, toBase: this.#toBase.bind(this), emit });
+		this.links = new Links(options, {
+			...dependencies,
+			base: this.base,
+			keys: this.#keys,
+			toBase: this.#toBase.bind(this),
+			emit,
+		});
 		this.#outbox = new Outbox(options, { base: this.base, links: this.links, emit });
 	}
 
@@ -80,7 +101,8 @@ export class Node {
 		switch (input.type) {
 			case "start":
 				for (const prime of input.restored.primes) this.#restorePrime(prime);
-				// A stored prime may come from a run with another range, so it does not show that this range was tested up to it.
+				// A stored prime may come from a run with another range, so it does not show that this
+				// range was tested up to it.
 				if (this.#hasRange) this.base.primes.testedUpTo = 2;
 				this.#toBase(now, { type: "start" });
 				return this.links.start(now, input.restored.peers);
@@ -140,7 +162,8 @@ export class Node {
 		const sender = received.kind === "message" ? received.message.msg_forwarder : received.forwarder;
 		const isFirst = link.peer === null;
 		if (!this.links.acceptSender(now, link, sender, message)) return;
-		// The search learns of the link only with the greeting, so a message for the search has to wait for that.
+		// The search learns of the link only with the greeting, so a message for the search has to wait
+		// for that.
 		if (isFirst && message !== null && isSharedType(message.msg_type)) {
 			link.heldMessages.push(message);
 			return this.#greet(now, link, message);
@@ -153,10 +176,14 @@ export class Node {
 		if (isFirst) this.#greet(now, link, message);
 	}
 
-	/** An invalid line is a protocol violation, except for a message of the shared search from a peer with a newer version: that counts as an unknown type. */
+	/**
+	 * An invalid line is a protocol violation, except for a message of the shared search from a peer
+	 * with a newer version: that counts as an unknown type.
+	 */
 	#onInvalidLine(now: number, link: PeerLink, { fault, unread }: Extract<Received, { readonly kind: "fault" }>): void {
 		const isPeerNewer = (link.version ?? 0) > SHARED_VERSION;
-		if (!isPeerNewer || unread?.forwarder !== link.peer || !isSharedType(unread.type)) return this.links.penalise(now, link, fault);
+		if (!isPeerNewer || unread?.forwarder !== link.peer || !isSharedType(unread.type))
+			return this.links.penalise(now, link, fault);
 		if (this.links.withinRate(now, link, unread.type)) this.#onReceived(now, link, { kind: "unknown", ...unread });
 	}
 
@@ -168,12 +195,17 @@ export class Node {
 		this.#emit({ type: "message-received", message, duplicate: false });
 		if (msg_type === "KEY" || msg_type === "PROOF") return this.links.onIdentityMessage(now, link, message);
 		if (msg_type === "HAVE") link.version ??= versionOf(message.data);
-		if (this.links.withinRate(now, link, msg_type)) this.#emit({ type: "shared-message", from: link.recipient, message });
+		if (this.links.withinRate(now, link, msg_type))
+			this.#emit({ type: "shared-message", from: link.recipient, message });
 	}
 
-	/** A duplicate that changes nothing is cheap, so it skips the checks. Other PRIMEs are rate-limited, and signed ones wait for their verification. */
+	/**
+	 * A duplicate that changes nothing is cheap, so it skips the checks. Other PRIMEs are
+	 * rate-limited, and signed ones wait for their verification.
+	 */
 	#onPrime(now: number, link: PeerLink, message: PrimeMessage): void {
-		if (this.base.hasSeen(message) && !this.claims.wouldChangeLargest(message)) return this.#respond(now, link, message);
+		if (this.base.hasSeen(message) && !this.claims.wouldChangeLargest(message))
+			return this.#respond(now, link, message);
 		if (!this.links.withinRate(now, link, "PRIME")) return;
 		if (this.#awaitsSignedCopy(now, link, message)) return void link.heldMessages.push(message);
 		if (!isSigned(message)) return this.#respond(now, link, message);
@@ -181,22 +213,35 @@ export class Node {
 		this.#keys.verifyPrime(link, message);
 	}
 
-	/** Peers greet without signatures, and repeat that once the keys are proved. Meanwhile the credit for a prime stays, or it could move there and back. */
+	/**
+	 * Peers greet without signatures, and repeat that once the keys are proved. Meanwhile the credit
+	 * for a prime stays, or it could move there and back.
+	 */
 	#awaitsSignedCopy(now: number, link: PeerLink, message: PrimeMessage): boolean {
-		const mayProveKey = this.#options.key !== null && link.provedKey === null && now < link.openedAt + KEY_PROOF_WAIT_MS;
-		if (!mayProveKey || isSigned(message) || message.ttl > 0 || link.heldMessages.length >= MAX_HELD_MESSAGES) return false;
+		const mayProveKey =
+			this.#options.key !== null && link.provedKey === null && now < link.openedAt + KEY_PROOF_WAIT_MS;
+		if (!mayProveKey || isSigned(message) || message.ttl > 0 || link.heldMessages.length >= MAX_HELD_MESSAGES)
+			return false;
 		const credited = this.base.primes.creditedMessage(message.data);
 		return credited !== undefined && this.#keys.rules.takesPrecedence(message, credited);
 	}
 
-	/** The signature was either that of a PRIME, or (prime is null) the one by which the peer proves its key. */
+	/**
+	 * The signature was either that of a PRIME, or (prime is null) the one by which the peer proves
+	 * its key.
+	 */
 	#onSignatureVerified(now: number, id: number, isValid: boolean): void {
 		const request = this.#keys.takePending(id);
 		if (request?.link.isOpen !== true) return;
 		const { link, prime } = request;
-		if (prime === null) return isValid ? this.#onKeyProved(now, link) : this.links.penalise(now, link, { code: "bad-proof" });
-		// A peer without a key may forward signatures that it cannot check, so it gets no penalty points.
-		if (!isValid) return this.links.penalise(now, link, { code: link.provedKey === null ? "relayed-bad-signature" : "bad-signature" });
+		if (prime === null)
+			return isValid ? this.#onKeyProved(now, link) : this.links.penalise(now, link, { code: "bad-proof" });
+		// A peer without a key may forward signatures that it cannot check, so it gets no penalty
+		// points.
+		if (!isValid)
+			return this.links.penalise(now, link, {
+				code: link.provedKey === null ? "relayed-bad-signature" : "bad-signature",
+			});
 		this.#keys.rememberSigned(prime, this.base.primes.largest.exponent);
 		this.#respond(now, link, prime);
 	}
@@ -208,7 +253,10 @@ export class Node {
 		else this.#outbox.resendSigned(link);
 	}
 
-	/** Welcomes the peer on a new link: sends it the largest prime and introduces the other peers. first: the peer's first message, if known. */
+	/**
+	 * Welcomes the peer on a new link: sends it the largest prime and introduces the other peers.
+	 * first: the peer's first message, if known.
+	 */
 	#greet(now: number, link: PeerLink, first: AnyMessage | null): void {
 		if (!link.isOpen) return;
 		this.#replyLink = link;
@@ -244,10 +292,21 @@ export class Node {
 	#forUser(now: number): CustomRespondDependencies {
 		const { refutes, random } = this.#dependencies;
 		const toBase = (input: BaseInput): void => this.#toBase(now, input);
-		// #handleBaseOutput() would accept the prime in a duplicate on "message-received". Here only the user's function may accept primes.
+		// #handleBaseOutput() would accept the prime in a duplicate on "message-received". Here only
+		// the user's function may accept primes.
 		const perform = (output: BaseOutput): void =>
 			output.type === "message-received" ? this.#emit(output) : this.#handleBaseOutput(now, output);
-		return { id: this.#options.id, now, memory: this.#userMemory, base: this.base, refutes, random, ...this.#keys.rules, toBase, perform };
+		return {
+			id: this.#options.id,
+			now,
+			memory: this.#userMemory,
+			base: this.base,
+			refutes,
+			random,
+			...this.#keys.rules,
+			toBase,
+			perform,
+		};
 	}
 
 	// The base protocol
@@ -264,7 +323,8 @@ export class Node {
 			case "message-received": {
 				const { message, duplicate } = output;
 				this.#emit(output);
-				// The base protocol ignores duplicates, but one can still change the largest prime or its finder, for example if only this copy is signed.
+				// The base protocol ignores duplicates, but one can still change the largest prime or its
+				// finder, for example if only this copy is signed.
 				if (duplicate && message.msg_type === "PRIME" && this.claims.wouldChangeLargest(message))
 					this.#toBase(now, { type: "claim", claim: message });
 				return;
@@ -275,8 +335,10 @@ export class Node {
 				return;
 			}
 			case "learned":
-				// The originator of a PRIME has become a peer: remember its key, its address, and the message that will introduce it to others.
-				if (isSigned(output.message)) this.#keys.peerKeys.set(output.message.msg_originator, output.message.msg_originator_key);
+				// The originator of a PRIME has become a peer: remember its key, its address, and the
+				// message that will introduce it to others.
+				if (isSigned(output.message))
+					this.#keys.peerKeys.set(output.message.msg_originator, output.message.msg_originator_key);
 				this.#outbox.rememberIntroduction(output.message);
 				return this.links.addressBook.addOriginator(now, link!, output.message);
 			case "refuted": {
@@ -306,7 +368,10 @@ export class Node {
 		else if (routine === "catchUp") this.#catchUp(now);
 	}
 
-	/** Runs every 30 s by default. The search may have new evidence of who found the largest prime, so its signed announcements are compared again. */
+	/**
+	 * Runs every 30 s by default. The search may have new evidence of who found the largest prime, so
+	 * its signed announcements are compared again.
+	 */
 	#catchUp(now: number): void {
 		for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent))
 			this.#toBase(now, { type: "verdict", claim, verdict: "known" });
@@ -326,23 +391,34 @@ export class Node {
 		} else if (output.event === "largest-prime" || output.event === "finder-settled") {
 			// The link that delivered this news is less likely to be closed when there are too many.
 			const forwarder = this.links.linkTo(output.facts.forwarder);
-			if (forwarder !== undefined) this.#emit({ type: "credit", link: forwarder.opened.link, credit: { kind: "useful" } });
+			if (forwarder !== undefined)
+				this.#emit({ type: "credit", link: forwarder.opened.link, credit: { kind: "useful" } });
 		}
 	}
 
 	// Claims and finds
 
-	/** Passes the verdict to the base protocol. A false claim is penalised only if it came directly from its originator, since a forwarder could not know. */
+	/**
+	 * Passes the verdict to the base protocol. A false claim is penalised only if it came directly
+	 * from its originator, since a forwarder could not know.
+	 */
 	#onVerdict(now: number, exponent: number, verdict: Verdict): void {
 		const claim = this.claims.decide(exponent, verdict);
 		if (claim === undefined) return;
 		this.#toBase(now, { type: "verdict", claim: claim.message, verdict });
 		const { msg_originator, msg_forwarder } = claim.first;
 		if (verdict === "composite" && msg_originator === msg_forwarder)
-			this.links.penalise(now, this.links.linkTo(msg_originator), { code: "false-claim", exponent, ...hintForFalseClaim(exponent) });
+			this.links.penalise(now, this.links.linkTo(msg_originator), {
+				code: "false-claim",
+				exponent,
+				...hintForFalseClaim(exponent),
+			});
 	}
 
-	/** Decides every claim that the list of known primes can decide, and requests the next test unless one is running. */
+	/**
+	 * Decides every claim that the list of known primes can decide, and requests the next test unless
+	 * one is running.
+	 */
 	#decideClaims(now: number): void {
 		if (!this.base.awake) return;
 		for (let claim = this.claims.next(); claim !== null; claim = this.claims.next()) {
@@ -351,26 +427,36 @@ export class Node {
 		}
 	}
 
-	/** The search has found a prime. If a peer had announced it, this confirms that claim. Otherwise this node is the finder, and announces it. */
+	/**
+	 * The search has found a prime. If a peer had announced it, this confirms that claim. Otherwise
+	 * this node is the finder, and announces it.
+	 */
 	#onFound(now: number, exponent: number, isOutOfOrder: boolean): void {
 		const { primes, peers } = this.base;
 		const { primeTtl, timing } = this.#options;
 		const claim = this.#takeClaim(exponent);
 		if (claim === undefined && !isOutOfOrder)
-			return this.claims.knowsPrimeAbove(exponent) ? this.#onOvertaken(now, exponent) : this.#toBase(now, { type: "found", exponent });
-		// The base protocol expects only finds of the next prime that nobody has announced. For any other find, do what it would do: pause the search, accept
-		// the prime, and announce it if it is new.
+			return this.claims.knowsPrimeAbove(exponent)
+				? this.#onOvertaken(now, exponent)
+				: this.#toBase(now, { type: "found", exponent });
+		// The base protocol expects only finds of the next prime that nobody has announced. For any
+		// other find, do what it would do: pause the search, accept the prime, and announce it if it is
+		// new.
 		if (!primes.isVerified(exponent) && timing.generateEveryMs > 0) this.#toBase(now, { type: "search-ended" });
 		const message = claim ?? this.base.createPrime(primeTtl, exponent);
 		this.#toBase(now, { type: "verdict", claim: message, verdict: "prime" });
 		if (claim === undefined) this.#outbox.send(now, peers.linked(), message);
 	}
 
-	/** The base protocol announces only primes above the largest one. A smaller one is still logged and stored if it took real work, or lies in a range that the user chose. */
+	/**
+	 * The base protocol announces only primes above the largest one. A smaller one is still logged
+	 * and stored if it took real work, or lies in a range that the user chose.
+	 */
 	#onOvertaken(now: number, exponent: number): void {
 		const { isSearching, testedUpTo } = this.base.primes;
 		const isWorthKeeping = this.#hasRange || exponent >= MIN_SHARED_EXPONENT;
-		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping) return this.#toBase(now, { type: "overtaken", exponent });
+		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping)
+			return this.#toBase(now, { type: "overtaken", exponent });
 		this.#toBase(now, { type: "verdict", claim: this.base.createPrime(/* ttl */ 0, exponent), verdict: "prime" });
 	}
 
@@ -378,26 +464,40 @@ export class Node {
 		return typeof this.#options.searchesUpTo === "number";
 	}
 
-	/** Returns the PRIME that announced this exponent, if any, and removes it from the queue of claims. */
+	/**
+	 * Returns the PRIME that announced this exponent, if any, and removes it from the queue of
+	 * claims.
+	 */
 	#takeClaim(exponent: number): PrimeMessage | undefined {
 		return this.claims.decide(exponent)?.message ?? this.base.primes.creditedMessage(exponent);
 	}
 
-	/** The shared search has confirmed a prime that another node published in its results. There may be no PRIME message that names the finder. */
+	/**
+	 * The shared search has confirmed a prime that another node published in its results. There may
+	 * be no PRIME message that names the finder.
+	 */
 	#onConfirmed(now: number, exponent: number, claimant: string | undefined): void {
 		const claim = this.#takeClaim(exponent);
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
 		if (!this.claims.knowsPrimeAbove(exponent)) {
-			// The PRIME may never come, but this is now the largest prime. Any real PRIME takes precedence over the substitute, which is unsigned and has a high id.
+			// The PRIME may never come, but this is now the largest prime. Any real PRIME takes
+			// precedence over the substitute, which is unsigned and has a high id.
 			if (claimant === undefined) return this.#onFound(now, exponent, /* isOutOfOrder */ true);
-			return this.#toBase(now, { type: "verdict", claim: substitutePrime(exponent, idOfKey(claimant)), verdict: "prime" });
+			return this.#toBase(now, {
+				type: "verdict",
+				claim: substitutePrime(exponent, idOfKey(claimant)),
+				verdict: "prime",
+			});
 		}
 		this.base.primes.markVerified(exponent, /* isTested */ true);
 		this.base.primes.reported.add(exponent);
 		this.#emit(event("prime-confirmed", { exponent, finder: null }));
 	}
 
-	/** Starts a test broadcast with 2^2 - 1, which every node knows from the start, so that it changes nothing. Requests above the rate limit are ignored. */
+	/**
+	 * Starts a test broadcast with 2^2 - 1, which every node knows from the start, so that it changes
+	 * nothing. Requests above the rate limit are ignored.
+	 */
 	#startTestBroadcast(now: number, ttl: number): void {
 		this.#testBroadcastLimit ??= new TokenBucket(now, TEST_BROADCAST_RATE);
 		if (!this.base.awake || !this.#testBroadcastLimit.take(now)) return;
@@ -406,9 +506,13 @@ export class Node {
 		this.#outbox.send(now, this.base.peers.linked(), message);
 	}
 
-	/** Restores a prime that was accepted before a restart, by replaying its verdict. If its PRIME was not stored, a substitute names the finder. */
+	/**
+	 * Restores a prime that was accepted before a restart, by replaying its verdict. If its PRIME was
+	 * not stored, a substitute names the finder.
+	 */
 	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
-		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the find as long past.
+		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the
+		// find as long past.
 		this.base.handle(-Infinity, {
 			type: "verdict",
 			claim: message ?? substitutePrime(exponent, finder),
@@ -416,7 +520,10 @@ export class Node {
 		});
 	}
 
-	/** Starts over without links, learned peers, claims or a largest prime. Keeps the message counter, the verified exponents and the penalty points. */
+	/**
+	 * Starts over without links, learned peers, claims or a largest prime. Keeps the message counter,
+	 * the verified exponents and the penalty points.
+	 */
 	#reset(now: number): void {
 		this.#postponed = [];
 		this.#userMemory = {};
@@ -429,7 +536,10 @@ export class Node {
 	}
 }
 
-/** Stands in for a PRIME that this node does not have. The exponent serves as the msg_id, so that all nodes make the same message. */
+/**
+ * Stands in for a PRIME that this node does not have. The exponent serves as the msg_id, so that
+ * all nodes make the same message.
+ */
 function substitutePrime(exponent: number, finder: number): PrimeMessage {
 	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent };
 }

@@ -1,7 +1,9 @@
-// Turns the messages that node.ts wants sent into "send" outputs: it picks the link to each peer, applies the rate limit for forwarding, and adapts the
-// message to what the peer understands.
-// It also introduces peers to each other. In the base protocol a node learns of a distant one only by receiving a PRIME that it originated, and new primes
-// are rare. So this node stores at most one PRIME per peer and replays some of these to every new peer, along with a "hello": its own PRIME for 2^2 - 1.
+// Turns the messages that node.ts wants sent into "send" outputs: it picks the link to each peer,
+// applies the rate limit for forwarding, and adapts the message to what the peer understands.
+// It also introduces peers to each other. In the base protocol a node learns of a distant one only
+// by receiving a PRIME that it originated, and new primes are rare. So this node stores at most one
+// PRIME per peer and replays some of these to every new peer, along with a "hello": its own PRIME
+// for 2^2 - 1.
 import { isKnownMersenne } from "../search/exponents.ts";
 import type { SharedPayload } from "../search/payloads.ts";
 import { CATCH_UP_INTERVAL_MS } from "./base/limits.ts";
@@ -11,7 +13,14 @@ import type { NodeOptions, NodeOutput, Recipient } from "./events.ts";
 import { MAX_FORWARDED_TTL, FORWARD_RATE, MAX_INTRODUCTIONS } from "./limits.ts";
 import type { Links } from "./links/links.ts";
 import type { PeerLink } from "./links/peer-link.ts";
-import { type AnyMessage, isSigned, type PrimeMessage, type SharedMessage, splitForVersion1, unsigned } from "./messages/kinds.ts";
+import {
+	type AnyMessage,
+	isSigned,
+	type PrimeMessage,
+	type SharedMessage,
+	splitForVersion1,
+	unsigned,
+} from "./messages/kinds.ts";
 
 interface OutboxDependencies {
 	readonly base: BaseNode;
@@ -26,7 +35,10 @@ export class Outbox {
 	readonly #options: NodeOptions;
 	readonly #dependencies: OutboxDependencies;
 	#hello: Prime;
-	/** By peer id: the PRIME that introduces the peer. It is the smallest verified one, which is the cheapest for the receiver to check. */
+	/**
+	 * By peer id: the PRIME that introduces the peer. It is the smallest verified one, which is the
+	 * cheapest for the receiver to check.
+	 */
 	readonly introductions = new Map<number, Prime>();
 
 	constructor(options: NodeOptions, dependencies: OutboxDependencies) {
@@ -40,7 +52,10 @@ export class Outbox {
 		this.introductions.clear();
 	}
 
-	/** Sends a message of the base protocol to peers by id. replyLink: the link whose message is being handled; replies to that peer use the same link. */
+	/**
+	 * Sends a message of the base protocol to peers by id. replyLink: the link whose message is being
+	 * handled; replies to that peer use the same link.
+	 */
 	send(now: number, to: readonly number[], message: Message, replyLink: PeerLink | null = null): void {
 		if (message.msg_type !== "PRIME") {
 			// A PING or PONG nearly always has one recipient, so no list of links is built for it.
@@ -52,8 +67,10 @@ export class Outbox {
 		}
 		const links = to.flatMap((id) => this.#linkFor(now, id, message, replyLink) ?? []);
 		const { id, primeTtl } = this.#options;
-		// Cap the ttl of other nodes' messages. The limit is 1 lower here because the base protocol has already decremented the ttl.
-		const ttl = message.msg_originator === id ? message.ttl : Math.min(message.ttl, Math.max(primeTtl, MAX_FORWARDED_TTL) - 1);
+		// Cap the ttl of other nodes' messages. The limit is 1 lower here because the base protocol has
+		// already decremented the ttl.
+		const ttl =
+			message.msg_originator === id ? message.ttl : Math.min(message.ttl, Math.max(primeTtl, MAX_FORWARDED_TTL) - 1);
 		this.#sendPrime(links, ttl === message.ttl ? message : { ...message, ttl });
 	}
 
@@ -66,24 +83,33 @@ export class Outbox {
 		if (keyless.length > 0) this.#emitSend(keyless.map(recipientOf), unsigned(message));
 	}
 
-	/** Sends a message of the shared search. Peers that speak its version 1 get it split into parts, each with a msg_id of its own. */
+	/**
+	 * Sends a message of the shared search. Peers that speak its version 1 get it split into parts,
+	 * each with a msg_id of its own.
+	 */
 	sendShared(to: readonly Recipient[], { msg_type, data }: SharedPayload): void {
 		const { base, links } = this.#dependencies;
 		const message = base.createMessage(msg_type, data) as SharedMessage;
-		const { current = [], legacy } = Object.groupBy(to, ({ link }) => (links.get(link)?.version === 1 ? "legacy" : "current"));
+		const { current = [], legacy } = Object.groupBy(to, ({ link }) =>
+			links.get(link)?.version === 1 ? "legacy" : "current",
+		);
 		this.#emitSend(current, message);
 		if (legacy === undefined) return;
 		for (const [index, part] of splitForVersion1(message).entries())
 			this.#emitSend(legacy, index === 0 ? part : { ...part, msg_id: base.messageId++ });
 	}
 
-	/** Returns the link to use for this message, or undefined if there is none or the forwarding rate is exceeded. Notes the time if it is a PING. */
+	/**
+	 * Returns the link to use for this message, or undefined if there is none or the forwarding rate
+	 * is exceeded. Notes the time if it is a PING.
+	 */
 	#linkFor(now: number, peer: number, message: Message, replyLink: PeerLink | null): PeerLink | undefined {
 		const link = replyLink?.peer === peer ? replyLink : this.#dependencies.links.linkTo(peer);
 		if (link?.isOpen !== true) return undefined;
 		if (message.msg_type === "PING") link.pingedAt = now;
 		if (message.msg_originator === this.#options.id) return link;
-		// A flood of false claims must not crowd out a real prime. So a known prime that is larger than any forwarded on this link is exempt from the limit.
+		// A flood of false claims must not crowd out a real prime. So a known prime that is larger than
+		// any forwarded on this link is exempt from the limit.
 		if (message.msg_type === "PRIME" && message.data > link.largestForwarded && isKnownMersenne(message.data)) {
 			link.largestForwarded = message.data;
 			return link;
@@ -97,14 +123,20 @@ export class Outbox {
 
 	// Introductions
 
-	/** Stores the message as its originator's introduction, unless it is unverified or a smaller one is stored. */
+	/**
+	 * Stores the message as its originator's introduction, unless it is unverified or a smaller one
+	 * is stored.
+	 */
 	rememberIntroduction(message: Prime): void {
 		const storedExponent = this.introductions.get(message.msg_originator)?.data ?? Infinity;
 		const isVerified = this.#dependencies.base.primes.isVerified(message.data);
 		if (isVerified && message.data <= storedExponent) this.introductions.set(message.msg_originator, message);
 	}
 
-	/** Sends the hello and the introductions to a new peer. Skips what it already has: the first message that it sent, and the largest prime. */
+	/**
+	 * Sends the hello and the introductions to a new peer. Skips what it already has: the first
+	 * message that it sent, and the largest prime.
+	 */
 	greet(link: PeerLink, first: AnyMessage | null): void {
 		const { message: largest } = this.#dependencies.base.primes.largest;
 		for (const message of [this.#hello, ...this.#introductionsFor(link.peer!)]) {
@@ -113,14 +145,20 @@ export class Outbox {
 		}
 	}
 
-	/** The peer has proved its key, so the PRIMEs that it was greeted with are sent again, now with their signatures. */
+	/**
+	 * The peer has proved its key, so the PRIMEs that it was greeted with are sent again, now with
+	 * their signatures.
+	 */
 	resendSigned(link: PeerLink): void {
 		const { message: largest } = this.#dependencies.base.primes.largest;
 		const messages = new Set([this.#hello, largest, ...this.#introductionsFor(link.peer!)]);
 		for (const message of messages) if (message !== null && isSigned(message)) this.#replay(link, message);
 	}
 
-	/** Introduces new peers to each other. If two connected at the same time, neither had an introduction here when the other was greeted. */
+	/**
+	 * Introduces new peers to each other. If two connected at the same time, neither had an
+	 * introduction here when the other was greeted.
+	 */
 	introduceNewPeers(now: number): void {
 		const { base, links } = this.#dependencies;
 		const newPeers = base.peers.linked().filter((id) => now - (links.linkTo(id)?.openedAt ?? 0) < NEW_PEER_MS);
@@ -129,9 +167,14 @@ export class Outbox {
 				if (newPeers.includes(message.msg_originator)) this.#replay(links.linkTo(peer)!, message);
 	}
 
-	/** Up to MAX_INTRODUCTIONS introductions of the other connected peers, except those that this peer forwarded itself. */
+	/**
+	 * Up to MAX_INTRODUCTIONS introductions of the other connected peers, except those that this peer
+	 * forwarded itself.
+	 */
 	#introductionsFor(peer: number): Prime[] {
-		const messages = this.#dependencies.base.peers.linked({ except: [peer] }).flatMap((id) => this.introductions.get(id) ?? []);
+		const messages = this.#dependencies.base.peers
+			.linked({ except: [peer] })
+			.flatMap((id) => this.introductions.get(id) ?? []);
 		return messages.filter((message) => message.msg_forwarder !== peer).slice(0, MAX_INTRODUCTIONS);
 	}
 

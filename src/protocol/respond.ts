@@ -37,15 +37,22 @@ export interface State {
 	readonly biggest_prime: number;
 	/** The id of the node that found it. */
 	readonly biggest_prime_sender: number;
-	/** The msg_id of its next message. It increases automatically with each message that the node creates. */
+	/**
+	 * The msg_id of its next message. It increases automatically with each message that the node
+	 * creates.
+	 */
 	readonly msg_id: number;
-	/** Whether this message was remembered before, by its originator and msg_id, or is the node's own. */
+	/**
+	 * Whether this message was remembered before, by its originator and msg_id, or is the node's own.
+	 */
 	readonly hasSeen: (message: Message) => boolean;
 	/** The current time in seconds. A simulation has a clock of its own. */
 	readonly now: number;
 	/** For each peer, when it was last heard from. Time in which this node slept does not count. */
 	readonly last_heard: Readonly<Record<number, number>>;
-	/** For the function's own data. Each node has one, which is empty for a new version of the file. */
+	/**
+	 * For the function's own data. Each node has one, which is empty for a new version of the file.
+	 */
 	readonly memory: Record<string, unknown>;
 	/** Returns a number from 0 up to, but not including, 1. It is seeded in a simulation. */
 	readonly random: () => number;
@@ -53,13 +60,22 @@ export interface State {
 
 /** The actions are performed in order. */
 export type Action =
-	/** Marks a node as seen just now, and adds it to the peers if it is new. It must be the forwarder of the message, or the originator of a PRIME. */
+	/**
+	 * Marks a node as seen just now, and adds it to the peers if it is new. It must be the forwarder
+	 * of the message, or the originator of a PRIME.
+	 */
 	| { readonly do: "hear"; readonly peer: number }
 	/** From now on this message counts as seen. */
 	| { readonly do: "remember" }
-	/** Sends a message to peers by their ids. Peers without a connection are skipped. A message that the function has created gets the next msg_id. */
+	/**
+	 * Sends a message to peers by their ids. Peers without a connection are skipped. A message that
+	 * the function has created gets the next msg_id.
+	 */
 	| { readonly do: "send"; readonly to: readonly number[]; readonly message: Message }
-	/** Accepts the prime, found by the sender. The node verifies it first, and it becomes the largest prime if no larger one is known. */
+	/**
+	 * Accepts the prime, found by the sender. The node verifies it first, and it becomes the largest
+	 * prime if no larger one is known.
+	 */
 	| { readonly do: "believe"; readonly exponent: number; readonly sender: number };
 
 /** Handles one message. The function gets a copy of the message, which it may change. */

@@ -3,10 +3,13 @@
 import { ROUTINE_NAMES, type RoutineName, type UserRespond } from "./custom-respond.ts";
 import type { Respond, Routine, State } from "./respond.ts";
 
-/** Returns the functions among the exports of a JavaScript module. Throws if there is no respond. */
+/**
+ * Returns the functions among the exports of a JavaScript module. Throws if there is no respond.
+ */
 export function functionsOf(module: Readonly<Record<string, unknown>>): UserRespond {
 	const respond = module["default"] ?? module["respond"];
-	if (typeof respond !== "function") throw new Error('it exports no function: write "export default function respond(state, message)"');
+	if (typeof respond !== "function")
+		throw new Error('it exports no function: write "export default function respond(state, message)"');
 	const names = ROUTINE_NAMES.filter((name) => typeof module[name] === "function");
 	const routines = Object.fromEntries(names.map((name) => [name, module[name] as Routine]));
 	const call: Respond = (state, message) => (respond as Respond)(state, message);

@@ -23,13 +23,17 @@ export function wrapCalls(respond: UserRespond, wrapper: CallWrapper): UserRespo
 	const routines: { [Name in RoutineName]?: Routine } = {};
 	for (const name of ROUTINE_NAMES) {
 		const routine = respond.routines?.[name];
-		if (routine !== undefined) routines[name] = (state) => wrapper({ name, state, message: null }, () => callRoutine(routine, state));
+		if (routine !== undefined)
+			routines[name] = (state) => wrapper({ name, state, message: null }, () => callRoutine(routine, state));
 	}
-	const wrapped: Respond = (state, message) => wrapper({ name: "respond", state, message }, () => callRespond(respond, state, message));
+	const wrapped: Respond = (state, message) =>
+		wrapper({ name: "respond", state, message }, () => callRespond(respond, state, message));
 	return Object.assign(wrapped, { routines });
 }
 
-/** The function may change its copy of the message: its actions are validated against the original. */
+/**
+ * The function may change its copy of the message: its actions are validated against the original.
+ */
 export function callRespond(respond: Respond, state: State, message: Message): readonly Action[] {
 	return fieldsOfActions(respond(state, { ...message })).map((fields) => parseAction(fields, message));
 }
@@ -54,7 +58,8 @@ function fieldsOfActions(actions: unknown): Fields[] {
 	if (!Array.isArray(actions)) throw new Error(`it returns ${formatValue(actions)}, not a list of actions`);
 	// Unlike map(), Array.from() does not skip the holes in a list such as [a, , b].
 	return Array.from(actions, (action: unknown) => {
-		if (typeof action !== "object" || action === null || !("do" in action)) throw new Error(`${formatValue(action)} is not an action`);
+		if (typeof action !== "object" || action === null || !("do" in action))
+			throw new Error(`${formatValue(action)} is not an action`);
 		return { ...action };
 	});
 }
@@ -65,7 +70,9 @@ function parseAction(action: Fields, message: Message): Action {
 		case "hear": {
 			const peer = action["peer"];
 			if (peer !== message.msg_forwarder && !(isPrime && peer === message.msg_originator))
-				throw new Error(`${formatValue(action)}: only the forwarder of a message, or the originator of a PRIME, was heard from`);
+				throw new Error(
+					`${formatValue(action)}: only the forwarder of a message, or the originator of a PRIME, was heard from`,
+				);
 			return { do: "hear", peer };
 		}
 		case "remember":
@@ -88,7 +95,8 @@ function parseAction(action: Fields, message: Message): Action {
 
 function parseRoutineAction(action: Fields): RoutineAction {
 	if (action["do"] === "send") return parseSend(action);
-	if (action["do"] !== "evict") throw new Error(`${formatValue(action)}: the actions of a routine are "send" and "evict"`);
+	if (action["do"] !== "evict")
+		throw new Error(`${formatValue(action)}: the actions of a routine are "send" and "evict"`);
 	const peer = action["peer"];
 	if (!isCount(peer)) throw new Error(`${formatValue(action)}: "peer" must be a node id, which is a number`);
 	return { do: "evict", peer };
@@ -103,7 +111,8 @@ function parseSend(action: Fields): Action & RoutineAction {
 
 function parseMessageToSend(message: unknown): Message {
 	const parsed = parseMessage(formatValue(message));
-	if (parsed.kind === "fault") throw new Error(`${formatValue(message)} is not a valid message: ${Object.values(parsed.fault).join(" ")}`);
+	if (parsed.kind === "fault")
+		throw new Error(`${formatValue(message)} is not a valid message: ${Object.values(parsed.fault).join(" ")}`);
 	if (parsed.kind === "message" && BASE_READERS.has(parsed.message.msg_type)) return parsed.message as Message;
 	throw new Error(`${formatValue(message)} is not a PING, PONG or PRIME`);
 }

@@ -1,6 +1,7 @@
 // Lets users write their respond function and their routines (protocol/respond.ts) in Python. The
-// interpreter is Pyodide, which is CPython compiled to WebAssembly, so this works both in the daemon
-// (--respond) and in a browser. Each call goes to Python as JSON; gimps_node/ is the Python side.
+// interpreter is Pyodide, which is CPython compiled to WebAssembly, so this works both in the
+// daemon (--respond) and in a browser. Each call goes to Python as JSON; gimps_node/ is the Python
+// side.
 import { dropOldest } from "../common/drop-oldest.ts";
 import { ROUTINE_NAMES, type UserRespond } from "../protocol/custom-respond.ts";
 import type { Action, Message, Respond, Routine, RoutineAction, State } from "../protocol/respond.ts";
@@ -42,7 +43,10 @@ interface NodeProxy {
 interface PythonNode {
 	readonly memory: State["memory"];
 	readonly call: NodeProxy;
-	/** The latest PRIMEs by originator and exponent. A Python solution forwards them without their msg_id. */
+	/**
+	 * The latest PRIMEs by originator and exponent. A Python solution forwards them without their
+	 * msg_id.
+	 */
 	readonly primes: Map<string, Message>;
 }
 
@@ -63,7 +67,10 @@ interface Failure {
 	readonly isTimeout?: true;
 }
 
-/** An uncaught exception, or a timeout. Its `stack` gives the user's file and line in the format of a JavaScript stack trace. */
+/**
+ * An uncaught exception, or a timeout. Its `stack` gives the user's file and line in the format of
+ * a JavaScript stack trace.
+ */
 class PythonError extends Error {
 	constructor({ reason = "timed out: the code does not end", line, isTimeout }: Failure, file: string) {
 		super(reason);
@@ -72,7 +79,9 @@ class PythonError extends Error {
 	}
 }
 
-/** For the statements outside the functions. An import of a large library takes seconds on a phone. */
+/**
+ * For the statements outside the functions. An import of a large library takes seconds on a phone.
+ */
 export const LOAD_TIMEOUT_MS = 10_000;
 const CALL_TIMEOUT_MS = 1_000;
 const MAX_STORED_PRIMES = 256;
@@ -86,7 +95,9 @@ export class Python {
 	#random: State["random"] = () => 0;
 	#isRunning = false;
 	/** The page loads the same code many times, and it is compiled only once. */
-	#latest: { readonly source: string; readonly file: string; readonly program: Program; readonly answer: string } | undefined;
+	#latest:
+		| { readonly source: string; readonly file: string; readonly program: Program; readonly answer: string }
+		| undefined;
 
 	constructor(interpreter: Pyodide, dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -96,7 +107,10 @@ export class Python {
 		interpreter.setInterruptBuffer(this.#timeLimit.interruptBuffer);
 	}
 
-	/** A call never returned, because it was terminated from outside or the interpreter crashed. Only a new interpreter helps. */
+	/**
+	 * A call never returned, because it was terminated from outside or the interpreter crashed. Only
+	 * a new interpreter helps.
+	 */
 	get isBroken(): boolean {
 		return this.#isRunning;
 	}
@@ -137,7 +151,9 @@ export class Python {
 				const { sends, evicted } = call(name, state, null);
 				return [...sends, ...evicted.map((peer) => ({ do: "evict", peer }) as const)];
 			};
-		const routines = ROUTINE_NAMES.filter((name) => functions.includes(name)).map((name) => [name, routineOf(name)] as const);
+		const routines = ROUTINE_NAMES.filter((name) => functions.includes(name)).map(
+			(name) => [name, routineOf(name)] as const,
+		);
 		return Object.assign(respond, { routines: Object.fromEntries(routines) });
 	}
 
@@ -145,7 +161,12 @@ export class Python {
 		let latest = this.#latest;
 		if (latest?.source !== source || latest.file !== file) {
 			const program = this.#run(Infinity, () => this.#module.Program(source, file));
-			latest = { source, file, program, answer: this.#run(LOAD_TIMEOUT_MS, () => program.load(this.#dependencies.now() / 1_000)) };
+			latest = {
+				source,
+				file,
+				program,
+				answer: this.#run(LOAD_TIMEOUT_MS, () => program.load(this.#dependencies.now() / 1_000)),
+			};
 		}
 		const { functions } = this.#read(latest.answer, file) as { readonly functions: readonly string[] };
 		this.#latest = latest;
@@ -175,7 +196,14 @@ function stateForPython(state: State, message: Message | null): object {
 	const { now = 0, last_heard = {} } = state as Partial<State>;
 	const { biggest_prime, biggest_prime_sender, msg_id } = state;
 	const peers = state.peers.map((peer) => [peer, last_heard[peer] ?? now]);
-	return { now, peers, biggest_prime, biggest_prime_sender, msg_id, hasSeen: message !== null && state.hasSeen(message) };
+	return {
+		now,
+		peers,
+		biggest_prime,
+		biggest_prime_sender,
+		msg_id,
+		hasSeen: message !== null && state.hasSeen(message),
+	};
 }
 
 function storePrime(primes: PythonNode["primes"], message: Message): void {
@@ -184,12 +212,22 @@ function storePrime(primes: PythonNode["primes"], message: Message): void {
 }
 
 /** Consecutive sends of the same message become one action with several recipients. */
-function toSends(sent: Effects["sent"], state: State, received: Message | null, primes: PythonNode["primes"]): (Action & RoutineAction)[] {
+function toSends(
+	sent: Effects["sent"],
+	state: State,
+	received: Message | null,
+	primes: PythonNode["primes"],
+): (Action & RoutineAction)[] {
 	const sends: { readonly do: "send"; readonly to: number[]; readonly message: Message }[] = [];
 	for (const [index, [peer, fields]] of sent.entries()) {
 		const last = sends.at(-1);
 		if (last !== undefined && fields === sent[index - 1]![1] && !last.to.includes(peer)) last.to.push(peer);
-		else sends.push({ do: "send", to: [peer], message: toMessage(JSON.parse(fields) as SentFields, state, received, primes) });
+		else
+			sends.push({
+				do: "send",
+				to: [peer],
+				message: toMessage(JSON.parse(fields) as SentFields, state, received, primes),
+			});
 	}
 	return sends;
 }
@@ -205,7 +243,12 @@ function toMessage(
 	primes: PythonNode["primes"],
 ): Message {
 	const msg_originator = originator ?? id;
-	const isReceived = received?.msg_originator === msg_originator && received.msg_type === msg_type && received.data === data;
-	const original = isReceived ? received : msg_originator === id ? null : (primes.get(`${msg_originator} ${data}`) ?? received);
+	const isReceived =
+		received?.msg_originator === msg_originator && received.msg_type === msg_type && received.data === data;
+	const original = isReceived
+		? received
+		: msg_originator === id
+			? null
+			: (primes.get(`${msg_originator} ${data}`) ?? received);
 	return { ...(original ?? { msg_id }), msg_type, msg_forwarder: id, msg_originator, ttl, data } as Message;
 }

@@ -3,7 +3,10 @@
 // opened from disk cannot have, so here the element is a getter that reads the clock.
 
 const SIGINT = 2;
-/** A longer gap between two reads counts as this much: the process was probably suspended, or starved by others. */
+/**
+ * A longer gap between two reads counts as this much: the process was probably suspended, or
+ * starved by others.
+ */
 const MAX_COUNTED_GAP_MS = 50;
 /** The signal is repeated, since the user's code may catch the exception. */
 const REPEAT_AFTER_MS = 60;

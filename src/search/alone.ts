@@ -1,6 +1,7 @@
-// The search of a single node for the next Mersenne prime above a given exponent, as a state machine without I/O. Nodes in the mode "alone" use it for
-// everything; the shared search uses it for the exponents that are too small to share. Several exponents may be tested at the same time, but a prime is
-// reported only after all smaller exponents are done.
+// The search of a single node for the next Mersenne prime above a given exponent, as a state
+// machine without I/O. Nodes in the mode "alone" use it for everything; the shared search uses it
+// for the exponents that are too small to share. Several exponents may be tested at the same time,
+// but a prime is reported only after all smaller exponents are done.
 import { candidatesAbove, LARGEST_EXPONENT } from "./exponents.ts";
 import { claimsPrime } from "./record.ts";
 import { event, type SharedInput, type SharedOutput, type SharedSearchOptions } from "./shared/events.ts";
@@ -8,12 +9,18 @@ import { event, type SharedInput, type SharedOutput, type SharedSearchOptions } 
 type SoloOptions = Pick<SharedSearchOptions, "from" | "to" | "testsAtOnce">;
 
 export type SoloInput =
-	/** Searches for the first prime with an exponent greater than `above`. Replaces a running search. */
-	{ readonly type: "search"; readonly above: number } | Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
+	/**
+	 * Searches for the first prime with an exponent greater than `above`. Replaces a running search.
+	 */
+	| { readonly type: "search"; readonly above: number }
+	| Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
 
 type SoloOutput =
 	| Extract<SharedOutput, { readonly type: "test" | "cancel" | "found" | "event" }>
-	/** The search ended without a prime: a test failed, or a range without an upper bound has reached LARGEST_EXPONENT. */
+	/**
+	 * The search ended without a prime: a test failed, or a range without an upper bound has reached
+	 * LARGEST_EXPONENT.
+	 */
 	| { readonly type: "search-ended"; readonly above: number };
 
 export class SoloSearch {
@@ -25,7 +32,10 @@ export class SoloSearch {
 	/** The exponent above which the current search looks; null while no search is running. */
 	above: number | null = null;
 	#candidates: Iterator<number, undefined> | null = null;
-	/** The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null while the test is running. */
+	/**
+	 * The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null
+	 * while the test is running.
+	 */
 	readonly #tests = new Map<number, boolean | null>();
 	#outputs: SoloOutput[] = [];
 
@@ -35,7 +45,10 @@ export class SoloSearch {
 		this.isDone = options.from > (options.to ?? LARGEST_EXPONENT);
 	}
 
-	/** Ignores the inputs that only concern the shared search, so that the caller can treat both kinds of search alike. */
+	/**
+	 * Ignores the inputs that only concern the shared search, so that the caller can treat both kinds
+	 * of search alike.
+	 */
 	handle(input: SoloInput | SharedInput): SoloOutput[] {
 		this.#outputs = [];
 		if (input.type === "search" && "above" in input) this.#start(Math.max(input.above, this.#options.from - 1));
@@ -50,7 +63,10 @@ export class SoloSearch {
 		return this.#outputs;
 	}
 
-	/** If the search moves up, the tests that are still needed keep running. If it moves down, all tests are cancelled. */
+	/**
+	 * If the search moves up, the tests that are still needed keep running. If it moves down, all
+	 * tests are cancelled.
+	 */
 	#start(above: number): void {
 		const isMovingUp = this.above !== null && above >= this.above;
 		this.#cancelUpTo(isMovingUp ? above : Number.POSITIVE_INFINITY);
@@ -59,7 +75,9 @@ export class SoloSearch {
 		this.#advance();
 	}
 
-	/** Reports finished tests in ascending order. Stops at a prime, and otherwise requests more tests. */
+	/**
+	 * Reports finished tests in ascending order. Stops at a prime, and otherwise requests more tests.
+	 */
 	#advance(): void {
 		for (const [exponent, isPrime] of this.#tests) {
 			if (isPrime === null) break;
@@ -79,7 +97,8 @@ export class SoloSearch {
 		}
 		// If no test is running, the candidates are used up, unless this node runs no tests at all.
 		if (this.#tests.size > 0 || testsAtOnce === 0) return;
-		// A range without an upper bound cannot be completed: the larger exponents remain, but the engine cannot test them.
+		// A range without an upper bound cannot be completed: the larger exponents remain, but the
+		// engine cannot test them.
 		if (to === null) return this.#endWithoutPrime();
 		this.#stop();
 		this.isDone = true;

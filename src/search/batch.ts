@@ -1,5 +1,7 @@
-// A batch is a signed group of records (results), and the unit in which a node appends to its journal, the log that it publishes. Each batch contains the
-// hash of the previous one, so a journal cannot be rewritten unnoticed. This file parses batches and builds the text that is signed and hashed.
+// A batch is a signed group of records (results), and the unit in which a node appends to its
+// journal, the log that it publishes. Each batch contains the hash of the previous one, so a
+// journal cannot be rewritten unnoticed. This file parses batches and builds the text that is
+// signed and hashed.
 import { MAX_BATCHES_PER_MESSAGE } from "./limits.ts";
 import { isCount, isKey, isWireRecord, type ResultRecord, resultsIn, type WireRecord } from "./record.ts";
 
@@ -8,7 +10,10 @@ export interface Batch {
 	readonly key: string;
 	/** The position of the batch in its journal: 1, 2, 3 ... */
 	readonly seq: number;
-	/** The SHA-256 of the previous batch's text, 43 characters of base64url; empty for the first batch. */
+	/**
+	 * The SHA-256 of the previous batch's text, 43 characters of base64url; empty for the first
+	 * batch.
+	 */
 	readonly prev: string;
 	/** When the batch was written, by its owner's clock: Unix seconds. */
 	readonly time: number;
@@ -36,7 +41,10 @@ export function byteLength(text: string): number {
 	return new TextEncoder().encode(text).length;
 }
 
-/** Reads a batch from a JSON value; undefined if the value is malformed. Does not check the signature. */
+/**
+ * Reads a batch from a JSON value; undefined if the value is malformed. Does not check the
+ * signature.
+ */
 function readBatch(value: unknown): Batch | undefined {
 	const { key, seq, prev, time, records, sig } = fieldsOf(value);
 	if (!isKey(key) || !isSignature(sig) || !isCount(seq) || seq < 1 || !isCount(time)) return undefined;

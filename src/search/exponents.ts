@@ -1,6 +1,8 @@
-// Number theory for choosing exponents. The main part is the quick check: 2^p - 1 can only be prime if p is prime and 2^p - 1 has no small factor of the
-// form 2kp + 1. It never rules out a Mersenne prime. It takes about 2 us for an exponent that the engine can test, up to 1 ms for the largest safe integers.
-// The file also has a primality test for exponents, a Lucas-Lehmer test for small ones, the check of a factor, and the list of known Mersenne primes.
+// Number theory for choosing exponents. The main part is the quick check: 2^p - 1 can only be prime
+// if p is prime and 2^p - 1 has no small factor of the form 2kp + 1. It never rules out a Mersenne
+// prime. It takes about 2 us for an exponent that the engine can test, up to 1 ms for the largest
+// safe integers. The file also has a primality test for exponents, a Lucas-Lehmer test for small
+// ones, the check of a factor, and the list of known Mersenne primes.
 
 /** The largest exponent that the engine's transforms can test. */
 export const LARGEST_EXPONENT = 280_000_000;
@@ -11,19 +13,28 @@ const MAX_K = 40;
 const WHEEL = 8 * 3 * 5 * 7 * 11 * 13;
 const FIRST_PRIMES = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37] as const;
 
-/** The exponents above the given one that pass the quick check, in ascending order up to LARGEST_EXPONENT. */
+/**
+ * The exponents above the given one that pass the quick check, in ascending order up to
+ * LARGEST_EXPONENT.
+ */
 export function* candidatesAbove(exponent: number): Generator<number> {
 	if (exponent < 2) yield 2;
 	for (let candidate = exponent < 3 ? 3 : exponent + 1 + (exponent % 2); candidate <= LARGEST_EXPONENT; candidate += 2)
 		if (!failsQuickCheck(candidate)) yield candidate;
 }
 
-/** The quick check. True if the exponent is not prime or 2^exponent - 1 has a small factor, so that no test is needed. */
+/**
+ * The quick check. True if the exponent is not prime or 2^exponent - 1 has a small factor, so that
+ * no test is needed.
+ */
 export function failsQuickCheck(exponent: number): boolean {
 	return !isPrime(exponent) || hasSmallFactor(exponent);
 }
 
-/** The Lucas-Lehmer test, for a prime exponent. It takes 2 ms at 1,300, and up to eight times as long at twice that exponent. */
+/**
+ * The Lucas-Lehmer test, for a prime exponent. It takes 2 ms at 1,300, and up to eight times as
+ * long at twice that exponent.
+ */
 export function passesLucasLehmer(exponent: number): boolean {
 	const number = (1n << BigInt(exponent)) - 1n;
 	let s = 4n;
@@ -41,7 +52,10 @@ export function hasSmallFactor(exponent: number): boolean {
 	return false;
 }
 
-/** A cheap filter: for a prime p > 3, a factor of 2^p - 1 is 1 or 7 modulo 8, and is not a multiple of 3, 5, 7, 11 or 13. */
+/**
+ * A cheap filter: for a prime p > 3, a factor of 2^p - 1 is 1 or 7 modulo 8, and is not a multiple
+ * of 3, 5, 7, 11 or 13.
+ */
 function mayDivide(factor: number): boolean {
 	if (factor % 8 !== 1 && factor % 8 !== 7) return false;
 	return factor % 3 !== 0 && factor % 5 !== 0 && factor % 7 !== 0 && factor % 11 !== 0 && factor % 13 !== 0;
@@ -54,7 +68,10 @@ function divides(exponent: number, k: number): boolean {
 	return powerModuloBig(2n, p, 2n * BigInt(k) * p + 1n) === 1n;
 }
 
-/** Whether n is prime, by the Miller-Rabin test with bases that make it exact for every safe integer. */
+/**
+ * Whether n is prime, by the Miller-Rabin test with bases that make it exact for every safe
+ * integer.
+ */
 export function isPrime(n: number): boolean {
 	if (n < 2) return false;
 	for (const base of FIRST_PRIMES) {
@@ -65,7 +82,8 @@ export function isPrime(n: number): boolean {
 	let odd = (n - 1) / 2;
 	let twos = 1;
 	for (; odd % 2 === 0; odd /= 2) twos++;
-	// No composite number passes for 2, 7 and 61 below 4,759,123,141 (Jaeschke 1993), or for the first 12 primes below 3.1 * 10^23.
+	// No composite number passes for 2, 7 and 61 below 4,759,123,141 (Jaeschke 1993), or for the
+	// first 12 primes below 3.1 * 10^23.
 	const bases = n <= LARGEST_EXPONENT ? [2, 7, 61] : FIRST_PRIMES;
 	return bases.every((base) => isStrongProbablePrime(n, base, odd, twos));
 }
@@ -73,7 +91,9 @@ export function isPrime(n: number): boolean {
 /** One round of the Miller-Rabin test, for n - 1 = odd * 2^twos. */
 function isStrongProbablePrime(n: number, base: number, odd: number, twos: number): boolean {
 	const raise = (value: number, exponent: number): number =>
-		n <= LARGEST_EXPONENT ? powerModulo(value, exponent, n) : Number(powerModuloBig(BigInt(value), BigInt(exponent), BigInt(n)));
+		n <= LARGEST_EXPONENT
+			? powerModulo(value, exponent, n)
+			: Number(powerModuloBig(BigInt(value), BigInt(exponent), BigInt(n)));
 	let power = raise(base, odd);
 	if (power === 1 || power === n - 1) return true;
 	for (let step = 1; step < twos; step++) {
@@ -87,28 +107,35 @@ function isStrongProbablePrime(n: number, base: number, odd: number, twos: numbe
 export function dividesMersenne(exponent: number, factor: string): boolean {
 	const divisor = BigInt(factor);
 	if (divisor < 3n || divisor % 2n === 0n) return false;
-	// 2^exponent - 1 itself is not a proper divisor. From 512 bits on it is longer than any factor that a record may contain.
+	// 2^exponent - 1 itself is not a proper divisor. From 512 bits on it is longer than any factor
+	// that a record may contain.
 	if (exponent < 512 && divisor >= (1n << BigInt(exponent)) - 1n) return false;
 	return powerModuloBig(2n, BigInt(exponent), divisor) === 1n;
 }
 
-// Exact modular powers in floating point, which is a hundred times as fast as BigInt. The modulus and every number that is squared must stay below
-// 30 billion, so that no product or sum reaches 2^53.
+// Exact modular powers in floating point, which is a hundred times as fast as BigInt. The modulus
+// and every number that is squared must stay below 30 billion, so that no product or sum reaches
+// 2^53.
 
-/** To square a number, one operand is split into a high and a low part at this value, so that both partial products are exact. */
+/**
+ * To square a number, one operand is split into a high and a low part at this value, so that both
+ * partial products are exact.
+ */
 const SPLIT = 2 ** 17;
 /** A power below this can be squared without reducing it. */
 const NO_REDUCTION_BELOW = 4_096;
 
 /**
- * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to 2^31 - 1. Unless the exponent is a power of two, the base
- * must be at most 100, and base * modulus / 2 below 30 billion.
+ * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to
+ * 2^31 - 1. Unless the exponent is a power of two, the base must be at most 100, and base * modulus
+ * / 2 below 30 billion.
  */
 function powerModulo(base: number, exponent: number, modulus: number): number {
 	const inverse = 1 / modulus;
 	let shift = 31 - Math.clz32(exponent);
 	let power = base;
-	while (shift > 0 && power < NO_REDUCTION_BELOW) power = power * power * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
+	while (shift > 0 && power < NO_REDUCTION_BELOW)
+		power = power * power * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
 	while (shift > 0) {
 		const high = Math.floor(power / SPLIT);
 		const partial = centredRemainder(power * high, modulus, inverse) * SPLIT + power * (power - high * SPLIT);
@@ -134,13 +161,16 @@ function powerModuloBig(base: bigint, exponent: bigint, modulus: bigint): bigint
 
 /** The exponents of the 52 Mersenne primes known in 2026 (OEIS A000043). */
 const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
-	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1_279, 2_203, 2_281, 3_217, 4_253, 4_423, 9_689, 9_941, 11_213, 19_937, 21_701,
-	23_209, 44_497, 86_243, 110_503, 132_049, 216_091, 756_839, 859_433, 1_257_787, 1_398_269, 2_976_221, 3_021_377, 6_972_593, 13_466_917,
-	20_996_011, 24_036_583, 25_964_951, 30_402_457, 32_582_657, 37_156_667, 42_643_801, 43_112_609, 57_885_161, 74_207_281, 77_232_917,
-	82_589_933, 136_279_841,
+	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1_279, 2_203, 2_281, 3_217, 4_253, 4_423, 9_689, 9_941,
+	11_213, 19_937, 21_701, 23_209, 44_497, 86_243, 110_503, 132_049, 216_091, 756_839, 859_433, 1_257_787, 1_398_269,
+	2_976_221, 3_021_377, 6_972_593, 13_466_917, 20_996_011, 24_036_583, 25_964_951, 30_402_457, 32_582_657, 37_156_667,
+	42_643_801, 43_112_609, 57_885_161, 74_207_281, 77_232_917, 82_589_933, 136_279_841,
 ]);
 
-/** GIMPS has checked every exponent up to this one and verified the results, so the list is complete up to here. */
+/**
+ * GIMPS has checked every exponent up to this one and verified the results, so the list is complete
+ * up to here.
+ */
 export const KNOWN_LIST_COMPLETE_TO = 77_232_917;
 
 export function isKnownMersenne(exponent: number): boolean {

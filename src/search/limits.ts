@@ -1,13 +1,21 @@
-// The limits and intervals that several files of the shared search use, many with the reason for their value. docs/SEARCH.md explains the rules behind them.
-// In short: a node reserves blocks of neighbouring exponents by announcing a lease, tests them, and publishes the results in its journal, a signed
-// append-only log that consists of batches. LEASE, HAVE, WANT and RESULT are the messages that carry all this (payloads.ts).
+// The limits and intervals that several files of the shared search use, many with the reason for
+// their value. docs/SEARCH.md explains the rules behind them. In short: a node reserves blocks of
+// neighbouring exponents by announcing a lease, tests them, and publishes the results in its
+// journal, a signed append-only log that consists of batches. LEASE, HAVE, WANT and RESULT are the
+// messages that carry all this (payloads.ts).
 
-/** Exponents below this one are not shared. A node tests them itself: a test takes a millisecond or two, which is cheaper than a message about it. */
+/**
+ * Exponents below this one are not shared. A node tests them itself: a test takes a millisecond or
+ * two, which is cheaper than a message about it.
+ */
 export const MIN_SHARED_EXPONENT = 4_096;
 
 /** A node takes blocks for about this much work at a time, according to its own measured speed. */
 export const WORK_PER_LEASE_MS = 20_000;
-/** Three times WORK_PER_LEASE_MS: a short delay does not end the lease, yet the blocks of a dead node are soon free. Long tests get longer leases. */
+/**
+ * Three times WORK_PER_LEASE_MS: a short delay does not end the lease, yet the blocks of a dead
+ * node are soon free. Long tests get longer leases.
+ */
 export const MIN_LEASE_SECONDS = 60;
 /** Leases that claim to last longer are rejected. */
 export const MAX_LEASE_SECONDS = 3_600;
@@ -16,9 +24,9 @@ export const DAY_MS = 86_400_000;
 export const MIN_ORDINARY_LONG_EXPONENT = 750_000;
 
 /**
- * A long test is likely to be interrupted, and too valuable to repeat. It is reserved in the journal
- * (shared/reservations.ts). That is any test of over a minute, and on a fast machine also one that
- * would take a minute on an ordinary one.
+ * A long test is likely to be interrupted, and too valuable to repeat. It is reserved in the
+ * journal (shared/reservations.ts). That is any test of over a minute, and on a fast machine also
+ * one that would take a minute on an ordinary one.
  */
 export function isLongTest(exponent: number, seconds: number): boolean {
 	return seconds > (exponent < MIN_ORDINARY_LONG_EXPONENT ? 60 : 10);
@@ -31,11 +39,20 @@ export const MAX_BLOCKS_PER_LEASE = 64;
 /** A lease takes less than 1 KiB, so this many fit into a line of 64 KiB. */
 export const MAX_LEASES_PER_MESSAGE = 64;
 
-/** A result normally waits up to this long to be written in a batch. A crash can lose that much work; a shorter interval would produce more batches. */
+/**
+ * A result normally waits up to this long to be written in a batch. A crash can lose that much
+ * work; a shorter interval would produce more batches.
+ */
 export const BATCH_INTERVAL_MS = 5_000;
-/** When a node has this many journals, it deletes journals of untrusted or rejected keys to make room for new ones. */
+/**
+ * When a node has this many journals, it deletes journals of untrusted or rejected keys to make
+ * room for new ones.
+ */
 export const MAX_JOURNALS = 10_000;
-/** Several bounded collections evict this fraction of their entries at once when they are full, so that eviction is rare. */
+/**
+ * Several bounded collections evict this fraction of their entries at once when they are full, so
+ * that eviction is rare.
+ */
 export const EVICTION_FRACTION = 1 / 16;
 
 /** A head identifies the last batch of one journal. This many make a HAVE of about 16 KiB. */
@@ -44,21 +61,36 @@ export const MAX_HEADS_PER_MESSAGE = 256;
 export const MAX_BATCHES_PER_WANT = 8;
 export const MAX_WANTS_PER_MESSAGE = 64;
 export const MAX_BATCHES_PER_MESSAGE = 64;
-/** No batch is added to a RESULT that has this many bytes. A shorter one still fits into a line of 64 KiB after the largest batch is added. */
+/**
+ * No batch is added to a RESULT that has this many bytes. A shorter one still fits into a line of
+ * 64 KiB after the largest batch is added.
+ */
 export const FULL_RESULT_BYTES = 24 * 1_024;
 /** If a peer sends nothing in answer to a request for this long, another peer is asked. */
 export const WANT_TIMEOUT_MS = 10_000;
 
 /** Proof files are transferred in pieces of this size, which take 32 KiB in base64. */
 export const PROOF_PIECE_BYTES = 24_576;
-/** How many proof files a node fetches or checks at the same time, and how many requests for pieces it queues for one peer. A file is up to 455 MB. */
+/**
+ * How many proof files a node fetches or checks at the same time, and how many requests for pieces
+ * it queues for one peer. A file is up to 455 MB.
+ */
 export const MAX_CONCURRENT_PROOFS = 4;
 
-/** A key becomes trusted once trusted keys have confirmed this many of its results. With 5, a new network would run twice as many tests. */
+/**
+ * A key becomes trusted once trusted keys have confirmed this many of its results. With 5, a new
+ * network would run twice as many tests.
+ */
 export const CONFIRMATIONS_FOR_TRUST = 3;
-/** A node does not repeat a test that takes longer than this just to find out whether a key can be trusted. */
+/**
+ * A node does not repeat a test that takes longer than this just to find out whether a key can be
+ * trusted.
+ */
 export const MAX_TRUST_CHECK_MS = 60_000;
 /** The default fraction of the results of trusted keys that other nodes test again. */
 export const DOUBLE_CHECK_SHARE = 1 / 20;
-/** Tests longer than MAX_TRUST_CHECK_MS are repeated only up to this multiple of the lowest open exponent, so results far above cannot stall the search. */
+/**
+ * Tests longer than MAX_TRUST_CHECK_MS are repeated only up to this multiple of the lowest open
+ * exponent, so results far above cannot stall the search.
+ */
 export const MAX_CHECK_FRONTIER_RATIO = 2;

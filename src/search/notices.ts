@@ -25,13 +25,17 @@ export function reservationToWire(exponent: number, done: number | null): WireRe
 }
 
 /** The inverse of reservationToWire(); undefined for any other record. */
-export function reservationIn([exponent, kind, units]: WireRecord): { exponent: number; done: number | null } | undefined {
+export function reservationIn([exponent, kind, units]: WireRecord):
+	| { exponent: number; done: number | null }
+	| undefined {
 	if (kind !== "A") return undefined;
 	if (units === undefined) return { exponent, done: null };
 	return isCount(units) && units <= PROGRESS_UNITS ? { exponent, done: units / PROGRESS_UNITS } : undefined;
 }
 
-/** Says that the owner is checking a proof for the exponent, and expects to need at most this long. */
+/**
+ * Says that the owner is checking a proof for the exponent, and expects to need at most this long.
+ */
 export function turnToWire(exponent: number, seconds: number): WireRecord {
 	return [exponent, "T", Math.ceil(seconds)];
 }

@@ -1,6 +1,8 @@
-// The messages of the shared search (docs/EXTENSIONS.md). Each node publishes its results in a journal, a signed log of numbered batches: HAVE, WANT and
-// RESULT replicate the journals. LEASE reserves blocks of exponents, and PIECE transfers proof files. Each read function takes untrusted JSON, copies the
-// fields that it knows, and returns undefined if the value is malformed. The reader of RESULT is in batch.ts.
+// The messages of the shared search (docs/EXTENSIONS.md). Each node publishes its results in a
+// journal, a signed log of numbered batches: HAVE, WANT and RESULT replicate the journals. LEASE
+// reserves blocks of exponents, and PIECE transfers proof files. Each read function takes untrusted
+// JSON, copies the fields that it knows, and returns undefined if the value is malformed. The
+// reader of RESULT is in batch.ts.
 import { type Batch, fieldsOf, isHash, isSignature } from "./batch.ts";
 import { LARGEST_EXPONENT } from "./exponents.ts";
 import * as limits from "./limits.ts";
@@ -11,38 +13,59 @@ export type SharedPayload = JournalsPayload | { readonly msg_type: "LEASE"; read
 export type JournalsPayload =
 	| { readonly msg_type: "HAVE"; readonly data: Have }
 	| { readonly msg_type: "WANT"; readonly data: readonly Want[] }
-	/** Answers a WANT with batches, or with the proof of a fork: two different batches that one key signed with the same number. */
+	/**
+	 * Answers a WANT with batches, or with the proof of a fork: two different batches that one key
+	 * signed with the same number.
+	 */
 	| { readonly msg_type: "RESULT"; readonly data: readonly Batch[] }
 	| { readonly msg_type: "PIECE"; readonly data: ProofPiece };
 
-/** Version 2 puts many leases, requests or batches into one message, where version 1 normally has one. A node reads both, and writes what the peer uses. */
+/**
+ * Version 2 puts many leases, requests or batches into one message, where version 1 normally has
+ * one. A node reads both, and writes what the peer uses.
+ */
 export const SHARED_VERSION = 2;
 
 // HAVE and WANT
 
-/** The last batch of a journal that the sender has. The first 6 characters of its hash (base64url) reveal whether two nodes have different versions of it. */
+/**
+ * The last batch of a journal that the sender has. The first 6 characters of its hash (base64url)
+ * reveal whether two nodes have different versions of it.
+ */
 export type Head = readonly [key: string, seq: number, hashPrefix: string];
 
 export interface Have {
 	readonly heads: readonly Head[];
 	/** Keys for which the sender has the proof of a fork. */
 	readonly forks: readonly string[];
-	/** A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to mean equal batches of these keys. */
+	/**
+	 * A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to
+	 * mean equal batches of these keys.
+	 */
 	readonly sum?: number | undefined;
-	/** In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. If it knows most, the receiver need not send them all. */
+	/**
+	 * In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. If
+	 * it knows most, the receiver need not send them all.
+	 */
 	readonly leases?: number | undefined;
 	/** The version that the sender uses. */
 	readonly version?: number | undefined;
 }
 
-/** Requests `count` batches of a journal, starting with number `from`. If `from` is 0, it requests the proof of a fork. */
+/**
+ * Requests `count` batches of a journal, starting with number `from`. If `from` is 0, it requests
+ * the proof of a fork.
+ */
 export type Want = readonly [key: string, from: number, count: number];
 
 export function headOf(key: string, seq: number, hash: string): Head {
 	return [key, seq, hash.slice(0, 6)];
 }
 
-/** If the HAVE has a newer version, only its version number is read. That still shows that the sender takes part in the search. */
+/**
+ * If the HAVE has a newer version, only its version number is read. That still shows that the
+ * sender takes part in the search.
+ */
 export function readHave(value: unknown): Have | undefined {
 	const { heads, forks, sum, leases, version } = fieldsOf(value);
 	if (version !== undefined && !isCount(version)) return undefined;
@@ -53,7 +76,10 @@ export function readHave(value: unknown): Have | undefined {
 	return { heads, forks, sum, leases, version };
 }
 
-/** The version that a peer uses, judging by its first HAVE. Early nodes of version 2 sent no `version`, but unlike version 1 they sent `leases`. */
+/**
+ * The version that a peer uses, judging by its first HAVE. Early nodes of version 2 sent no
+ * `version`, but unlike version 1 they sent `leases`.
+ */
 export function versionOf({ version, leases }: Have): number {
 	return version ?? (leases === undefined ? 1 : 2);
 }
@@ -79,7 +105,10 @@ function isHead(value: unknown): value is Head {
 
 // Leases
 
-/** Announces that the owner of a key is working on these blocks, so that others choose different ones. A lease is only advisory. */
+/**
+ * Announces that the owner of a key is working on these blocks, so that others choose different
+ * ones. A lease is only advisory.
+ */
 export interface SignedLease {
 	/** The owner's Ed25519 public key, 43 characters of base64url. */
 	readonly key: string;
@@ -97,7 +126,10 @@ export function leaseText({ key, number, cells, seconds }: Omit<SignedLease, "si
 	return JSON.stringify(["gimps-node lease", key, number, cells, seconds]);
 }
 
-/** Reads the leases of a LEASE, which may belong to any keys. A node of version 1 sends a single lease instead of a list. */
+/**
+ * Reads the leases of a LEASE, which may belong to any keys. A node of version 1 sends a single
+ * lease instead of a list.
+ */
 export function readLeases(value: unknown): SignedLease[] | undefined {
 	if (!Array.isArray(value)) return readLeases([value]);
 	if (value.length < 1 || value.length > limits.MAX_LEASES_PER_MESSAGE) return undefined;
@@ -152,11 +184,17 @@ export function proofToWire({ exponent, power, bytes, hash }: PublishedProof): W
 	return [exponent, "P", power, bytes, hash];
 }
 
-/** The proof that the record describes; undefined for another kind of record, or an impossible size or power. */
+/**
+ * The proof that the record describes; undefined for another kind of record, or an impossible size
+ * or power.
+ */
 export function proofIn([exponent, kind, power, bytes, hash]: WireRecord): PublishedProof | undefined {
-	if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_POWER || !isCount(bytes) || !isHash(hash)) return undefined;
+	if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_POWER || !isCount(bytes) || !isHash(hash))
+		return undefined;
 	const residueBytes = (power + 1) * Math.ceil(exponent / 8);
-	return bytes > residueBytes && bytes <= residueBytes + MAX_HEADER_BYTES ? { exponent, power, bytes, hash } : undefined;
+	return bytes > residueBytes && bytes <= residueBytes + MAX_HEADER_BYTES
+		? { exponent, power, bytes, hash }
+		: undefined;
 }
 
 /** The proofs that a batch describes. */
@@ -168,7 +206,8 @@ export function readProofPiece(value: unknown): ProofPiece | undefined {
 	const { hash, at, bytes } = fieldsOf(value);
 	if (!isHash(hash) || !isCount(at) || at % limits.PROOF_PIECE_BYTES !== 0 || at > MAX_POSITION) return undefined;
 	if (bytes === undefined) return { hash, at };
-	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes)) return undefined;
+	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes))
+		return undefined;
 	return { hash, at, bytes };
 }
 

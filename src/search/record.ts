@@ -1,6 +1,8 @@
-// The records that a node publishes in its journal, its signed log. Most are a result for one exponent: a factor, or the residue of a test. A result has
-// three forms: an object (ResultRecord), a short array for messages and the database (WireRecord), and four numbers for memory (PackedRecord).
-// A record of an unknown kind is accepted and ignored, so that later versions can add kinds.
+// The records that a node publishes in its journal, its signed log. Most are a result for one
+// exponent: a factor, or the residue of a test. A result has three forms: an object (ResultRecord),
+// a short array for messages and the database (WireRecord), and four numbers for memory
+// (PackedRecord). A record of an unknown kind is accepted and ignored, so that later versions can
+// add kinds.
 import { LARGEST_EXPONENT } from "./exponents.ts";
 
 export type ResultRecord = FactorRecord | ResidueRecord;
@@ -21,22 +23,37 @@ export type ListedFactor = Pick<FactorRecord, "exponent" | "factor">;
 export interface ResidueRecord {
 	readonly kind: "LL" | "PRP";
 	readonly exponent: number;
-	/** The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for Lucas-Lehmer, of 3^(2^p - 2) (GIMPS's "type 1") for PRP. */
+	/**
+	 * The low 64 bits of the final residue as 16 upper-case hex digits: of s(p-2) for Lucas-Lehmer,
+	 * of 3^(2^p - 2) (GIMPS's "type 1") for PRP.
+	 */
 	readonly res64: string;
-	/** The number of bits by which the test held the final residue rotated left. With different shifts, two tests hardly ever suffer the same error. */
+	/**
+	 * The number of bits by which the test held the final residue rotated left. With different
+	 * shifts, two tests hardly ever suffer the same error.
+	 */
 	readonly shift: number;
-	/** Set if the journal's owner checked another key's proof of a PRP test instead of running the test. The shift is then 0. */
+	/**
+	 * Set if the journal's owner checked another key's proof of a PRP test instead of running the
+	 * test. The shift is then 0.
+	 */
 	readonly isByProof?: true;
 }
 
-/** A witness statement: the keys that were working on an exponent when the journal's owner first learned of its prime. */
+/**
+ * A witness statement: the keys that were working on an exponent when the journal's owner first
+ * learned of its prime.
+ */
 export interface FinderRecord {
 	readonly exponent: number;
 	/** Ed25519 public keys, at most MAX_FINDERS. The most likely finder comes first. */
 	readonly keys: readonly string[];
 }
 
-/** The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C (finders), and those of notices.ts. */
+/**
+ * The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C
+ * (finders), and those of notices.ts.
+ */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
 /** The exponent and the kind count as fields. */
@@ -49,7 +66,10 @@ export function claimsPrime(record: ResultRecord): boolean {
 	return record.kind !== "factor" && isResidueOfPrime(record.kind, record.res64);
 }
 
-/** Whether this is the residue of a prime: 0 for a Lucas-Lehmer test, 1 for a PRP test of type 1. res64 is null for a factor. */
+/**
+ * Whether this is the residue of a prime: 0 for a Lucas-Lehmer test, 1 for a PRP test of type 1.
+ * res64 is null for a factor.
+ */
 export function isResidueOfPrime(kind: ResultRecord["kind"], res64: string | null): boolean {
 	return kind === "LL" ? res64 === "0000000000000000" : kind === "PRP" && res64 === "0000000000000001";
 }
@@ -74,11 +94,17 @@ export interface PackedRecord {
 	/** The upper and lower half of res64; 0 for a factor. */
 	readonly high: number;
 	readonly low: number;
-	/** 0 for a factor. For PRP, 0 marks a residue from the check of a proof: real tests choose a random shift, which is almost never 0. */
+	/**
+	 * 0 for a factor. For PRP, 0 marks a residue from the check of a proof: real tests choose a
+	 * random shift, which is almost never 0.
+	 */
 	readonly shift: number;
 }
 
-/** The length of a row in PackedRecords (knowledge/table.ts): the index of a journal, the exponent, and the four fields of PackedRecord. */
+/**
+ * The length of a row in PackedRecords (knowledge/table.ts): the index of a journal, the exponent,
+ * and the four fields of PackedRecord.
+ */
 export const PACKED_NUMBERS = 6;
 
 export function packRecord(record: ResultRecord): PackedRecord {
@@ -93,11 +119,13 @@ export function isWireRecord(wire: unknown): wire is WireRecord {
 	if (!Array.isArray(wire) || wire.length < 2 || wire.length > MAX_RECORD_FIELDS) return false;
 	const [exponent, kind, first, second] = wire as readonly unknown[];
 	if (!isCount(exponent) || exponent < 3 || exponent > LARGEST_EXPONENT || typeof kind !== "string") return false;
-	if (kind === "L" || kind === "R") return wire.length === 4 && isResidue(first) && isCount(second) && second < exponent;
+	if (kind === "L" || kind === "R")
+		return wire.length === 4 && isResidue(first) && isCount(second) && second < exponent;
 	if (kind === "V") return wire.length === 3 && isResidue(first);
 	if (kind === "K") return wire.length === 4 && isCount(first) && first >= exponent && typeof second === "string";
 	if (kind !== "F") return true;
-	if (wire.length > 4 || typeof first !== "string" || first.length > MAX_FACTOR_DIGITS || !/^[1-9]\d*$/.test(first)) return false;
+	if (wire.length > 4 || typeof first !== "string" || first.length > MAX_FACTOR_DIGITS || !/^[1-9]\d*$/.test(first))
+		return false;
 	return second === undefined || isCount(second);
 }
 
@@ -149,11 +177,15 @@ function isResidue(value: unknown): boolean {
 	return typeof value === "string" && /^[0-9A-F]{16}$/.test(value);
 }
 
-// Imported factors are packed many to a record: [first exponent, "K", last exponent, text]. For each factor 2kp + 1 the text has two numbers: half the
-// distance from the previous exponent to p, and k. For example, 23 and 47, the factors for p = 11 and p = 23, become [11, "K", 23, "0 1 6 1"].
-// This takes a fifth of the space of separate records.
+// Imported factors are packed many to a record: [first exponent, "K", last exponent, text]. For
+// each factor 2kp + 1 the text has two numbers: half the distance from the previous exponent to p,
+// and k. For example, 23 and 47, the factors for p = 11 and p = 23, become [11, "K", 23, "0 1 6
+// 1"]. This takes a fifth of the space of separate records.
 
-/** No factor is added to a text that is longer than this, so that the record fits into a batch of 32 KiB. */
+/**
+ * No factor is added to a text that is longer than this, so that the record fits into a batch of 32
+ * KiB.
+ */
 const FULL_LIST_LENGTH = 30 * 1_024;
 
 /** Packs the factors into a few long records. The exponents must be strictly ascending. */
@@ -176,7 +208,10 @@ export function packFactors(factors: readonly ListedFactor[]): WireRecord[] {
 	return lists;
 }
 
-/** Unpacks a list of factors. Stops at the first malformed number, since anybody may have written the text. */
+/**
+ * Unpacks a list of factors. Stops at the first malformed number, since anybody may have written
+ * the text.
+ */
 function factorsIn(list: WireRecord): FactorRecord[] {
 	const words = String(list[3]).split(" ");
 	const factors: FactorRecord[] = [];

@@ -1,5 +1,7 @@
-// Schedules an action that is requested often but should run rarely, such as sending announcements. The action is due a short delay after the first
-// request, so that later requests share it, and never sooner than a minimum interval after its last run. The owner watches `dueAt` and runs the action.
+// Schedules an action that is requested often but should run rarely, such as sending announcements.
+// The action is due a short delay after the first request, so that later requests share it, and
+// never sooner than a minimum interval after its last run. The owner watches `dueAt` and runs the
+// action.
 
 export interface Timing {
 	readonly delayMs: number;
@@ -17,7 +19,10 @@ export class Throttle {
 	}
 
 	request(now: number): void {
-		this.dueAt = Math.min(this.dueAt, Math.max(now + this.#timing.delayMs, this.#lastRunAt + this.#timing.minIntervalMs));
+		this.dueAt = Math.min(
+			this.dueAt,
+			Math.max(now + this.#timing.delayMs, this.#lastRunAt + this.#timing.minIntervalMs),
+		);
 	}
 
 	onRun(now: number): void {

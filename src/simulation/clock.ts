@@ -1,5 +1,6 @@
-// The virtual time of a discrete-event simulation. Callbacks are scheduled for a time and run in that order; callbacks for the same time run in the order in
-// which they were scheduled. The queue is a binary min-heap.
+// The virtual time of a discrete-event simulation. Callbacks are scheduled for a time and run in
+// that order; callbacks for the same time run in the order in which they were scheduled. The queue
+// is a binary min-heap.
 
 interface ScheduledEvent {
 	readonly at: number;
@@ -64,7 +65,10 @@ function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
 	return a.at < b.at || (a.at === b.at && a.sequence < b.sequence);
 }
 
-/** The timer of a simulated node, which is set again after every input. Postponing it adds no event: the old event still runs, and schedules the new one. */
+/**
+ * The timer of a simulated node, which is set again after every input. Postponing it adds no event:
+ * the old event still runs, and schedules the new one.
+ */
 export class Timer {
 	readonly #clock: Clock;
 	#wantedAt = Infinity;

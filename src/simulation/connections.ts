@@ -1,5 +1,7 @@
-// Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge. Messages arrive in order after a random delay, and are lost only
-// if the connection is. A dial can be refused or time out, and either direction between two hosts can be cut. The tests' simulator adds further failures.
+// Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge.
+// Messages arrive in order after a random delay, and are lost only if the connection is. A dial can
+// be refused or time out, and either direction between two hosts can be cut. The tests' simulator
+// adds further failures.
 import type { SeededRandom } from "./random.ts";
 import type { Clock } from "./clock.ts";
 import type { LinkOpened } from "../protocol/events.ts";
@@ -28,7 +30,10 @@ export class End {
 	readonly delayMs: number;
 	other!: End;
 	open = false;
-	/** What is on its way to this end, in order. "end" means that the other end has closed the connection. */
+	/**
+	 * What is on its way to this end, in order. "end" means that the other end has closed the
+	 * connection.
+	 */
 	readonly incoming: { at: number; readonly received: Received | "end" }[] = [];
 	isDeliveryScheduled = false;
 
@@ -55,7 +60,10 @@ export class Connections {
 	/** By link number: the id by which a node knows one of its connections. */
 	protected readonly ends = new Map<number, End>();
 	readonly #hosts = new Map<number, Host>();
-	/** The directions that are cut, as "FROM>TO" with two ports. As in TCP, their messages are retransmitted until the direction works again. */
+	/**
+	 * The directions that are cut, as "FROM>TO" with two ports. As in TCP, their messages are
+	 * retransmitted until the direction works again.
+	 */
 	readonly silent = new Set<string>();
 	maxDelayMs = 20;
 	/** Whether nodes see their connections as coming from their own machine. */
@@ -116,7 +124,10 @@ export class Connections {
 		if (end?.open === true) this.#transmit(end.other, received);
 	}
 
-	/** Closes this end, and reports that to its host after a moment. The other end closes once it has received everything that was sent before. */
+	/**
+	 * Closes this end, and reports that to its host after a moment. The other end closes once it has
+	 * received everything that was sent before.
+	 */
 	hangUp(link: number, reason: string): void {
 		const end = this.ends.get(link);
 		if (end?.open !== true) return;

@@ -1,6 +1,7 @@
-// A network of real nodes in virtual time, for the web page when it runs without a server, and for the judge when it tests a respond function. The nodes
-// gossip but do not search. They verify an announced prime by looking it up in the list of known Mersenne primes.
-// Guarantee: the same seed and the same inputs give the same network on every machine.
+// A network of real nodes in virtual time, for the web page when it runs without a server, and for
+// the judge when it tests a respond function. The nodes gossip but do not search. They verify an
+// announced prime by looking it up in the list of known Mersenne primes. Guarantee: the same seed
+// and the same inputs give the same network on every machine.
 import { Core } from "../node/core.ts";
 import { Driver } from "../node/driver.ts";
 import type { Input } from "../node/events.ts";
@@ -16,11 +17,17 @@ import { Clock, Timer } from "./clock.ts";
 import { type Host, Connections } from "./connections.ts";
 import { SeededRandom } from "./random.ts";
 
-/** The ttl of a node's own PRIMEs. It is this high because it also raises the cap that the node puts on the ttl of the messages that it forwards. */
+/**
+ * The ttl of a node's own PRIMEs. It is this high because it also raises the cap that the node puts
+ * on the ttl of the messages that it forwards.
+ */
 const SIMULATED_TTL = 63;
 
 interface SimulationOptions {
-	/** For each node, numbered from 0, the numbers of its configured peers. It keeps as many outbound links as it has configured peers. */
+	/**
+	 * For each node, numbered from 0, the numbers of its configured peers. It keeps as many outbound
+	 * links as it has configured peers.
+	 */
 	readonly peers: readonly (readonly number[])[];
 	/** The id of node 0, which is its port; the others follow. */
 	readonly firstPort: number;
@@ -54,8 +61,20 @@ export class Simulation {
 		this.connections.maxDelayMs = maxDelayMs;
 		this.nodes = peers.map((configured, index) => {
 			const addresses = configured.map((peer) => `127.0.0.1:${firstPort + peer}`);
-			const options = { id: firstPort + index, peers: addresses, links: configured.length, primeTtl: SIMULATED_TTL, firstMessageId: 1 };
-			return new SimulatedNode(options, { clock: this.clock, random: this.random, connections: this.connections, onMessage, respond });
+			const options = {
+				id: firstPort + index,
+				peers: addresses,
+				links: configured.length,
+				primeTtl: SIMULATED_TTL,
+				firstMessageId: 1,
+			};
+			return new SimulatedNode(options, {
+				clock: this.clock,
+				random: this.random,
+				connections: this.connections,
+				onMessage,
+				respond,
+			});
 		});
 		for (const node of this.nodes) node.start();
 	}
@@ -84,7 +103,8 @@ export class SimulatedNode implements Host {
 		this.port = port;
 		this.#connections = connections;
 		connections.attach(this);
-		// A secondsPerCheck of 0 would mean "too long to test". With 1 the node asks for a test of an announced prime, which `check` below answers.
+		// A secondsPerCheck of 0 would mean "too long to test". With 1 the node asks for a test of an
+		// announced prime, which `check` below answers.
 		this.#node = new Node(
 			{ key: null, advertise: null, timing: TIMING, searches: false, ...options },
 			{

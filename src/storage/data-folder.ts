@@ -1,5 +1,6 @@
-// Creates the data folder and locks it, so that only one process uses it at a time. The lock is SQLite's lock on an empty database. The operating
-// system releases it when the process ends, even after a crash, so there are no stale locks. A second attempt in the same process fails too.
+// Creates the data folder and locks it, so that only one process uses it at a time. The lock is
+// SQLite's lock on an empty database. The operating system releases it when the process ends, even
+// after a crash, so there are no stale locks. A second attempt in the same process fails too.
 import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -10,7 +11,9 @@ import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./
 import { explainFileError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
-/** Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used. */
+/**
+ * Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used.
+ */
 export function makeFolder(folder: string, description = "the data folder"): void {
 	try {
 		mkdirSync(folder, { recursive: true });
@@ -22,7 +25,10 @@ export function makeFolder(folder: string, description = "the data folder"): voi
 
 export type FolderLock = ReturnType<typeof lockFolder>;
 
-/** Creates the folder if it is missing, and locks it until release() is called or the process ends. Throws StorageError if another process holds the lock. */
+/**
+ * Creates the folder if it is missing, and locks it until release() is called or the process ends.
+ * Throws StorageError if another process holds the lock.
+ */
 export function lockFolder(folder: string): { readonly release: () => void } {
 	makeFolder(folder);
 	const pidFile = join(folder, "lock.pid");
@@ -31,7 +37,8 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 		database = openSqlite(join(folder, "lock.sqlite"));
 		// Nothing is ever written to this database, so it needs no journal file.
 		database.exec("PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE");
-		// For the error message of a second process. After a crash this file remains, but the lock does not.
+		// For the error message of a second process. After a crash this file remains, but the lock does
+		// not.
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
 		if (database?.isOpen) database.close();
@@ -46,7 +53,8 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 		rmSync(pidFile, { force: true });
 		database.close();
 	};
-	// This reference also keeps the database from being garbage-collected, which would release the lock.
+	// This reference also keeps the database from being garbage-collected, which would release the
+	// lock.
 	process.on("exit", release);
 	return { release };
 }

@@ -1,5 +1,6 @@
-// Owns the SQLite database, and answers the daemon's requests in the order in which they arrive. Usually runs as a worker thread (see node-database.ts).
-// Consecutive writes that are waiting go into one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
+// Owns the SQLite database, and answers the daemon's requests in the order in which they arrive.
+// Usually runs as a worker thread (see node-database.ts). Consecutive writes that are waiting go
+// into one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
 import { statSync } from "node:fs";
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { Want } from "../search/payloads.ts";
@@ -14,7 +15,10 @@ export type Request =
 	| { readonly type: "records"; readonly afterId: number }
 	| { readonly type: "close" };
 
-/** The first reply reports the opening of the database. After that there is one reply for each request. */
+/**
+ * The first reply reports the opening of the database. After that there is one reply for each
+ * request.
+ */
 export type Reply =
 	| { readonly type: "done"; readonly value: unknown }
 	| { readonly type: "error"; readonly code: StorageErrorCode; readonly message: string };
@@ -45,7 +49,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		try {
 			if (store.needsSync) store.sync();
 		} catch (error) {
-			// Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next write fails too, and its caller reports that.
+			// Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next write
+			// fails too, and its caller reports that.
 			handleError(folder, error);
 			syncTimer = setTimeout(sync, SYNC_DELAY_MS);
 		}
@@ -61,8 +66,10 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		} catch (error) {
 			reply = handleError(folder, error);
 		}
-		// "gap": one change has a batch of results whose predecessor is not stored. The others must not fail with it, so we retry them one by one.
-		if (reply.type === "error" && reply.code === "gap" && changes.length > 1) return changes.forEach((change) => write([change]));
+		// "gap": one change has a batch of results whose predecessor is not stored. The others must not
+		// fail with it, so we retry them one by one.
+		if (reply.type === "error" && reply.code === "gap" && changes.length > 1)
+			return changes.forEach((change) => write([change]));
 		for (const _ of changes) port.postMessage(reply, []);
 		if (store.needsSync) syncTimer ??= setTimeout(sync, SYNC_DELAY_MS);
 	};
@@ -73,7 +80,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 				const chunk = store.records(request.afterId);
 				return port.postMessage(success(chunk), [chunk.records.rows.buffer as ArrayBuffer]);
 			}
-			// The request is "close". If this last sync fails, writing the data to the disk is left to the operating system.
+			// The request is "close". If this last sync fails, writing the data to the disk is left to
+			// the operating system.
 			sync();
 			clearTimeout(syncTimer);
 			store.close();
@@ -85,7 +93,11 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 	// Takes all requests that are waiting at the port, so that consecutive writes can be combined.
 	port.on("message", (first: Request) => {
 		const changes: RowChange[] = [];
-		for (let request: Request | undefined = first; request !== undefined; request = receiveMessageOnPort(port)?.message) {
+		for (
+			let request: Request | undefined = first;
+			request !== undefined;
+			request = receiveMessageOnPort(port)?.message
+		) {
 			if (request.type === "write") changes.push(request.change);
 			else {
 				write(changes.splice(0));
@@ -98,7 +110,10 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 
 const success = (value: unknown): Reply => ({ type: "done", value });
 
-/** If the error shows damage, marks the database for replacement at the next start. Returns the reply for the daemon. Rethrows bugs. */
+/**
+ * If the error shows damage, marks the database for replacement at the next start. Returns the
+ * reply for the daemon. Rethrows bugs.
+ */
 function handleError(folder: string, error: unknown): Reply {
 	const { code, message } = toStorageError(error, databasePath(folder));
 	if (code === "damaged") markDamaged(folder, message);

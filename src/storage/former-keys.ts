@@ -9,6 +9,7 @@ import { readFileSync } from "../platform/retrying-files.ts";
 export function readFormerPublicKeys(folder: string): string[] {
 	const names = readdirSync(folder).filter((name) => name.startsWith("identity.pem."));
 	return names.flatMap(
-		(name) => attempt(() => createPublicKey(readFileSync(join(folder, name))).export({ format: "jwk" }).x, undefined) ?? [],
+		(name) =>
+			attempt(() => createPublicKey(readFileSync(join(folder, name))).export({ format: "jwk" }).x, undefined) ?? [],
 	);
 }

@@ -1,5 +1,6 @@
-// The node's Ed25519 key pair, with which it signs its messages and results. It is generated at the first start and stored in the data folder.
-// A key file that cannot be read is an error, and is never replaced. Only a retired key (see Retired) is moved aside for a new one.
+// The node's Ed25519 key pair, with which it signs its messages and results. It is generated at the
+// first start and stored in the data folder. A key file that cannot be read is an error, and is
+// never replaced. Only a retired key (see Retired) is moved aside for a new one.
 import { createPrivateKey, generateKeyPairSync, sign } from "node:crypto";
 import { chmodSync, lstatSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -19,12 +20,18 @@ export interface Identity {
 	readonly publicKey: string;
 	/** Returns the signature: 86 characters of base64url. */
 	sign(text: string): string;
-	/** The 32 bytes of the private key, which the DHT library needs to authenticate our connections (net/swarm). */
+	/**
+	 * The 32 bytes of the private key, which the DHT library needs to authenticate our connections
+	 * (net/swarm).
+	 */
 	seed(): Buffer;
 }
 
 interface IdentityOptions {
-	/** Created if it is missing. The caller should hold its lock, or two simultaneous first starts could generate two keys. */
+	/**
+	 * Created if it is missing. The caller should hold its lock, or two simultaneous first starts
+	 * could generate two keys.
+	 */
 	readonly folder: string;
 	/** Why this key must be replaced; null if it can be used. */
 	readonly whyRetired?: (publicKey: string) => Retired | null;
@@ -33,14 +40,17 @@ interface IdentityOptions {
 }
 
 /**
- * Why a key can no longer be used. "forked": it has signed two different versions of its journal, the log of its results. "given-up": the database was lost,
- * and no peer could tell the node where that journal ends, so the next result might fork it. "mistaken": it has signed a wrong result.
+ * Why a key can no longer be used. "forked": it has signed two different versions of its journal,
+ * the log of its results. "given-up": the database was lost, and no peer could tell the node where
+ * that journal ends, so the next result might fork it. "mistaken": it has signed a wrong result.
  */
 export type Retired = "forked" | "given-up" | "mistaken";
 
 const RETIREMENT_MESSAGES: Readonly<Record<Retired, (publicKey: string) => string>> = {
-	forked: (key) => `two nodes signed with this node's key ${key}, as happens when a data folder is copied, so nobody trusts it any more`,
-	"given-up": (key) => `the database for this node's key ${key} was lost, and no peer could tell what the node had signed with that key`,
+	forked: (key) =>
+		`two nodes signed with this node's key ${key}, as happens when a data folder is copied, so nobody trusts it any more`,
+	"given-up": (key) =>
+		`the database for this node's key ${key} was lost, and no peer could tell what the node had signed with that key`,
 	mistaken: (key) => `this node has published a wrong result with its key ${key}, so nobody trusts that key any more`,
 };
 
@@ -48,7 +58,10 @@ function identityPath(folder: string): string {
 	return join(folder, "identity.pem");
 }
 
-/** Also true for a link to a file that is missing or cannot be reached, as on a disk that is not mounted. Throws the system's errors. */
+/**
+ * Also true for a link to a file that is missing or cannot be reached, as on a disk that is not
+ * mounted. Throws the system's errors.
+ */
 export function hasIdentity(folder: string): boolean {
 	return lstatSync(identityPath(folder), { throwIfNoEntry: false }) !== undefined;
 }
@@ -65,7 +78,9 @@ export function openIdentity({ folder, whyRetired = () => null, onReport }: Iden
 		if (retired === null) return identity;
 		const movedTo = `${path}.${retired}-${new Date().toISOString().replaceAll(":", "")}`;
 		renameSync(path, movedTo);
-		onReport(`${RETIREMENT_MESSAGES[retired](identity.publicKey)}: it was moved to ${movedTo}, and this node continues with a new one`);
+		onReport(
+			`${RETIREMENT_MESSAGES[retired](identity.publicKey)}: it was moved to ${movedTo}, and this node continues with a new one`,
+		);
 		generateKey(path);
 		return readIdentity(path);
 	} catch (error) {
@@ -83,7 +98,9 @@ export function readPublicKey(folder: string): string {
 }
 
 function toKeyError(path: string, error: unknown): StorageError {
-	return error instanceof StorageError ? error : new StorageError("unusable", `cannot use the key: ${explainFileError(error, path)}`);
+	return error instanceof StorageError
+		? error
+		: new StorageError("unusable", `cannot use the key: ${explainFileError(error, path)}`);
 }
 
 function readIdentity(path: string): Identity {
@@ -104,7 +121,9 @@ function readIdentity(path: string): Identity {
 	};
 }
 
-/** Stores the key durably before it is used: a node that has signed with a key must find it again. */
+/**
+ * Stores the key durably before it is used: a node that has signed with a key must find it again.
+ */
 function generateKey(path: string): void {
 	const { privateKey } = generateKeyPairSync("ed25519", {
 		publicKeyEncoding: { type: "spki", format: "pem" },

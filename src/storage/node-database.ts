@@ -1,6 +1,8 @@
-// The daemon's asynchronous interface to its database. Each method posts a request to database-thread.ts, which replies in the same order.
-// SQLite is synchronous, and an fsync on an SD card takes 100 ms, so that code usually runs in a worker thread. But a thread costs up to 20 MB, which
-// would add 50 % to the memory of a cluster. With `hasThread: false` the same code runs in the main thread, behind a MessageChannel.
+// The daemon's asynchronous interface to its database. Each method posts a request to
+// database-thread.ts, which replies in the same order. SQLite is synchronous, and an fsync on an SD
+// card takes 100 ms, so that code usually runs in a worker thread. But a thread costs up to 20 MB,
+// which would add 50 % to the memory of a cluster. With `hasThread: false` the same code runs in
+// the main thread, behind a MessageChannel.
 import { once } from "node:events";
 import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -24,10 +26,16 @@ interface OpenOptions {
 	readonly hasThread?: boolean;
 }
 
-/** Locks the data folder and opens the database in it. Rejects with StorageError if the folder cannot be used or is in use. */
+/**
+ * Locks the data folder and opens the database in it. Rejects with StorageError if the folder
+ * cannot be used or is in use.
+ */
 export async function openNodeDatabase({ folder, onReport, hasThread = true }: OpenOptions): Promise<NodeDatabase> {
 	if (hasThread && !hasRoomForThread())
-		throw new StorageError("unusable", "a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v");
+		throw new StorageError(
+			"unusable",
+			"a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v",
+		);
 	const lock = lockFolder(folder);
 	const thread = hasThread ? new Worker(THREAD, { workerData: folder }) : await serveInThisThread(folder);
 	try {
@@ -62,7 +70,10 @@ export class NodeDatabase {
 	/** The requests that wait for a reply, oldest first. */
 	readonly #pending: PromiseWithResolvers<unknown>[] = [];
 	#closing: Promise<void> | undefined;
-	/** Once this is set, all further requests reject with it: the database is closed, or a bug has ended the thread. */
+	/**
+	 * Once this is set, all further requests reject with it: the database is closed, or a bug has
+	 * ended the thread.
+	 */
 	#finalError: unknown;
 
 	constructor(thread: Worker | MessagePort, lock: FolderLock, restored: StoredState) {
@@ -81,9 +92,10 @@ export class NodeDatabase {
 	}
 
 	/**
-	 * Writes a change completely or not at all, in the order of the calls. Resolves when the change would survive a power cut. With `durable: false` it
-	 * resolves when the change would survive a crash of the process, and the fsync follows about a second later.
-	 * Rejects with StorageError if nothing was written; a later change may still succeed.
+	 * Writes a change completely or not at all, in the order of the calls. Resolves when the change
+	 * would survive a power cut. With `durable: false` it resolves when the change would survive a
+	 * crash of the process, and the fsync follows about a second later. Rejects with StorageError if
+	 * nothing was written; a later change may still succeed.
 	 */
 	async write(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
 		await this.#request({ type: "write", change: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
@@ -96,18 +108,21 @@ export class NodeDatabase {
 	}
 
 	/**
-	 * Loads the results at the start: passes the records of all batches that existed at the opening to `onChunk`, a few thousand at a time, in the order
-	 * in which they were stored. A record names its key by an index into `restored.journals`. Call this once, before any journal is dropped.
+	 * Loads the results at the start: passes the records of all batches that existed at the opening
+	 * to `onChunk`, a few thousand at a time, in the order in which they were stored. A record names
+	 * its key by an index into `restored.journals`. Call this once, before any journal is dropped.
 	 */
 	async records(onChunk: (chunk: PackedRecords) => void): Promise<void> {
 		let next: Promise<RecordsChunk> | null = this.#request({ type: "records", afterId: 0 });
 		while (next !== null) {
 			const { records, lastId }: RecordsChunk = await next;
-			// The thread reads the next chunk while we handle this one. The catch() prevents an unhandled rejection if onChunk() throws.
+			// The thread reads the next chunk while we handle this one. The catch() prevents an unhandled
+			// rejection if onChunk() throws.
 			next = lastId === null ? null : this.#request({ type: "records", afterId: lastId });
 			next?.catch(() => {});
 			if (records.rows.length > 0 || records.finders.length > 0 || (records.notices?.length ?? 0) > 0) onChunk(records);
-			// Lets other events run. Node would otherwise handle one reply of the thread after another without a break.
+			// Lets other events run. Node would otherwise handle one reply of the thread after another
+			// without a break.
 			await setImmediate();
 		}
 	}

@@ -1,4 +1,5 @@
-// Reads a node's database for `gimps-node results`. It does not lock the data folder and only reads, so it also works while the node is running.
+// Reads a node's database for `gimps-node results`. It does not lock the data folder and only
+// reads, so it also works while the node is running.
 import { existsSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
 import type { Batch } from "../search/batch.ts";
@@ -32,7 +33,10 @@ export class DatabaseReader {
 		this.#database = openForReading(this.#path);
 	}
 
-	/** Yields the signed batches of results in the order in which they were stored, including those that are stored meanwhile. Throws StorageError. */
+	/**
+	 * Yields the signed batches of results in the order in which they were stored, including those
+	 * that are stored meanwhile. Throws StorageError.
+	 */
 	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
 			WHERE p.id > ? AND p.high >= ? AND p.low <= ? AND j.key = coalesce(?, j.key) ORDER BY p.id LIMIT ${BATCHES_PER_QUERY}`;

@@ -1,6 +1,8 @@
-// Copies what is still intact from a damaged database into a new one, and never changes the damaged file. Each key's journal, a hash chain of signed
-// batches of results, is copied up to its first missing or altered batch; the node fetches the rest from its peers later. The "small tables", which hold
-// the node's other state (primes, peers, forks, its reserved exponents, and named values called notes), are copied as far as SQLite can read them.
+// Copies what is still intact from a damaged database into a new one, and never changes the damaged
+// file. Each key's journal, a hash chain of signed batches of results, is copied up to its first
+// missing or altered batch; the node fetches the rest from its peers later. The "small tables",
+// which hold the node's other state (primes, peers, forks, its reserved exponents, and named values
+// called notes), are copied as far as SQLite can read them.
 import type { DatabaseSync } from "node:sqlite";
 import { readSmallTables, type Row } from "./schema.ts";
 import { hashText } from "./signatures.ts";
@@ -9,8 +11,14 @@ import { checksum, type Store, toBatch, toRow } from "./store.ts";
 
 const EMPTY_JOURNAL = { seq: 0, hash: "" };
 
-/** Returns the number of batches copied, and whether all journals are complete, so that nothing has to be fetched from peers. */
-export function salvage(damagedPath: string, target: Store): { readonly batchCount: number; readonly isComplete: boolean } {
+/**
+ * Returns the number of batches copied, and whether all journals are complete, so that nothing has
+ * to be fetched from peers.
+ */
+export function salvage(
+	damagedPath: string,
+	target: Store,
+): { readonly batchCount: number; readonly isComplete: boolean } {
 	using database = openSqlite(damagedPath, { readOnly: true, defensive: false });
 	// With a writable schema SQLite also reads a truncated file, as far as it goes.
 	unlessDamaged(() => database.exec("PRAGMA writable_schema = ON"));
@@ -37,7 +45,8 @@ export function salvage(damagedPath: string, target: Store): { readonly batchCou
 		const head = heads.get(String(key)) ?? EMPTY_JOURNAL;
 		return head.seq === seq && head.hash === hash;
 	};
-	// The note `lostKey` is not empty if the damaged database was itself still recovering from an earlier loss.
+	// The note `lostKey` is not empty if the damaged database was itself still recovering from an
+	// earlier loss.
 	const hadNoEarlierLoss = lostKey === "" && readUntilDamage(database, "notes").isIntact;
 	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && journals.rows.every(isCopiedToItsEnd) };
 }
@@ -52,14 +61,18 @@ function unlessDamaged<Result>(read: () => Result): Result | undefined {
 	}
 }
 
-/** Yields the batches (the table "pages") in the order in which they were written. Uses one query per row, so that it can skip damaged regions. */
+/**
+ * Yields the batches (the table "pages") in the order in which they were written. Uses one query
+ * per row, so that it can skip damaged regions.
+ */
 function* readableBatchRows(database: DatabaseSync): Generator<Row> {
 	const readFrom = (id: number): Row | "end" | "damaged" => {
 		const rows = unlessDamaged(() => query<Row>(database, "SELECT * FROM pages WHERE id >= ? ORDER BY id LIMIT 1", id));
 		if (rows === undefined) return "damaged";
 		const [row] = rows;
 		if (row === undefined) return "end";
-		// SQLite assumes that the rows are in order, so it may return one with a smaller, damaged id. Continuing from there would never end.
+		// SQLite assumes that the rows are in order, so it may return one with a smaller, damaged id.
+		// Continuing from there would never end.
 		return Number(row[0]) >= id ? row : "damaged";
 	};
 	let id = 1;
@@ -74,7 +87,10 @@ function* readableBatchRows(database: DatabaseSync): Generator<Row> {
 	}
 }
 
-/** Finds the end of a damaged region by exponential search: doubles the distance until an id is readable, then bisects. Infinity if there is no end. */
+/**
+ * Finds the end of a damaged region by exponential search: doubles the distance until an id is
+ * readable, then bisects. Infinity if there is no end.
+ */
 function nextReadableId(damagedId: number, isReadable: (id: number) => boolean): number {
 	let distance = 1;
 	while (!isReadable(damagedId + distance)) {
@@ -91,7 +107,10 @@ function nextReadableId(damagedId: number, isReadable: (id: number) => boolean):
 	return good;
 }
 
-function readUntilDamage(database: DatabaseSync, table: string): { readonly rows: readonly Row[]; readonly isIntact: boolean } {
+function readUntilDamage(
+	database: DatabaseSync,
+	table: string,
+): { readonly rows: readonly Row[]; readonly isIntact: boolean } {
 	const rows: Row[] = [];
 	const reachedEnd = unlessDamaged(() => {
 		for (const row of rowByRow<Row>(database, `SELECT * FROM ${table} NOT INDEXED`)) rows.push(row);

@@ -1,5 +1,6 @@
-// The tables of the node's database: their definition, their migrations, and how the small ones are read. docs/LEDGER.md describes them for users.
-// Each key publishes its results in a journal, an append-only chain of signed batches. The table of batches is called "pages".
+// The tables of the node's database: their definition, their migrations, and how the small ones are
+// read. docs/LEDGER.md describes them for users. Each key publishes its results in a journal, an
+// append-only chain of signed batches. The table of batches is called "pages".
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import type { WireRecord } from "../search/record.ts";
@@ -8,9 +9,12 @@ import type { StoredState, StoredPrime } from "./types.ts";
 import { query } from "./sqlite.ts";
 
 /**
- * Migration n turns the tables of version n - 1 into those of version n. Released migrations never change.
- * - journals: `seq` and `hash` are those of the journal's last batch; `bytes` is the size of its batches and its fork.
- * - pages: `text` is the exact text that was signed, `sum` a checksum of text and signature, `low` and `high` the lowest and highest exponent.
+ * Migration n turns the tables of version n - 1 into those of version n. Released migrations never
+ * change.
+ * - journals: `seq` and `hash` are those of the journal's last batch; `bytes` is the size of its
+ *   batches and its fork.
+ * - pages: `text` is the exact text that was signed, `sum` a checksum of text and signature, `low`
+ *   and `high` the lowest and highest exponent.
  * - forks: two different batches that a key signed with the same number.
  * - leases: at most one row, with the exponents that this node has reserved.
  */
@@ -51,7 +55,10 @@ export const NOTES = {
 	agenda: "agenda",
 } as const;
 
-/** A note whose name is this prefix and a key says that the key is rejected, whether or not the note "standing" lists it. */
+/**
+ * A note whose name is this prefix and a key says that the key is rejected, whether or not the note
+ * "standing" lists it.
+ */
 export const REJECTED_PREFIX = "rejected ";
 
 /** 0 for an empty database. */
@@ -63,15 +70,23 @@ export function isEmpty(database: DatabaseSync): boolean {
 	return query(database, "SELECT 1 FROM sqlite_schema").length === 0;
 }
 
-/** Runs all missing migrations in one transaction. If the database is new, `initialSql` runs in the same transaction. */
+/**
+ * Runs all missing migrations in one transaction. If the database is new, `initialSql` runs in the
+ * same transaction.
+ */
 export function migrate(database: DatabaseSync, initialSql: string): void {
 	const version = versionOf(database);
 	if (version === SCHEMA_VERSION) return;
 	const rows = version === 0 ? initialSql : "";
-	database.exec(`BEGIN IMMEDIATE; ${MIGRATIONS.slice(version).join("")} ${rows} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`);
+	database.exec(
+		`BEGIN IMMEDIATE; ${MIGRATIONS.slice(version).join("")} ${rows} PRAGMA user_version = ${SCHEMA_VERSION}; COMMIT`,
+	);
 }
 
-/** Every column that this program reads or writes. Preparing this query fails if one of them is missing. */
+/**
+ * Every column that this program reads or writes. Preparing this query fails if one of them is
+ * missing.
+ */
 const ALL_COLUMNS = `
 	SELECT j.id, j.key, j.seq, j.hash, j.bytes, p.id, p.journal, p.seq, p.low, p.high, p.sum, p.sig, p.text, f.journal, f.pages,
 		e.exponent, e.finder, e.message, a.address, a.id, a.last_good_at, l.id, l.value, n.name, n.text
@@ -84,10 +99,16 @@ export function hasExpectedTables(database: DatabaseSync): boolean {
 	return version > 0 && attempt(() => database.prepare(ALL_COLUMNS) !== undefined, false);
 }
 
-/** Columns are read by position, not by name, so that their data can be salvaged even if a column's name is damaged. */
+/**
+ * Columns are read by position, not by name, so that their data can be salvaged even if a column's
+ * name is damaged.
+ */
 export type Row = readonly SQLOutputValue[];
 
-/** Reads all tables except journals and pages. If a value is not valid JSON, calls `onDamaged` with the table's name, and treats the value as missing. */
+/**
+ * Reads all tables except journals and pages. If a value is not valid JSON, calls `onDamaged` with
+ * the table's name, and treats the value as missing.
+ */
 export function readSmallTables(
 	readRows: (table: string) => readonly Row[],
 	onDamaged: (table: string) => void = () => {},
@@ -102,7 +123,9 @@ export function readSmallTables(
 		}
 	};
 	const notes = new Map(readRows("notes").map(([name, text]) => [name, String(text)]));
-	const { known = [], wrong = [] } = (parseJson("notes", notes.get(NOTES.standing)) ?? {}) as Partial<StoredState["standing"]>;
+	const { known = [], wrong = [] } = (parseJson("notes", notes.get(NOTES.standing)) ?? {}) as Partial<
+		StoredState["standing"]
+	>;
 	const rejected = [...notes.keys()].map(String).filter((name) => name.startsWith(REJECTED_PREFIX));
 	const allWrong = new Set([...wrong, ...rejected.map((name) => name.slice(REJECTED_PREFIX.length))]);
 	return {
@@ -116,7 +139,9 @@ export function readSmallTables(
 			const { message = null, isTested = false } = (parseJson("primes", text) ?? {}) as Partial<StoredPrime>;
 			return typeof exponent === "number" && typeof finder === "number" ? { exponent, finder, message, isTested } : [];
 		}),
-		peers: readRows("peers").flatMap(([address, id]) => (typeof address === "string" && typeof id === "number" ? { address, id } : [])),
+		peers: readRows("peers").flatMap(([address, id]) =>
+			typeof address === "string" && typeof id === "number" ? { address, id } : [],
+		),
 		forks: readRows("forks").flatMap(([, text]) => {
 			const batches = parseJson("forks", text) as Fork["batches"] | undefined;
 			return batches === undefined ? [] : { key: batches[0].key, batches };

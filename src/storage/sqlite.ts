@@ -1,4 +1,5 @@
-// Helpers for node:sqlite: queries with cached statements, and the translation of SQLite's errors into messages for users.
+// Helpers for node:sqlite: queries with cached statements, and the translation of SQLite's errors
+// into messages for users.
 import { accessSync, constants, existsSync, rmSync } from "node:fs";
 import { dirname, join, toNamespacedPath } from "node:path";
 import { DatabaseSync, type DatabaseSyncOptions, type SQLInputValue, type StatementSync } from "node:sqlite";
@@ -6,7 +7,10 @@ import { attempt } from "../common/attempt.ts";
 import { explainFileError, obstacleAt } from "../platform/file-error.ts";
 import { StorageError } from "./types.ts";
 
-/** Opens a database file. On Windows, SQLite accepts a path of more than 260 characters only with the prefix that toNamespacedPath() adds. */
+/**
+ * Opens a database file. On Windows, SQLite accepts a path of more than 260 characters only with
+ * the prefix that toNamespacedPath() adds.
+ */
 export function openSqlite(path: string, options: DatabaseSyncOptions = {}): DatabaseSync {
 	return new DatabaseSync(toNamespacedPath(path), options);
 }
@@ -22,7 +26,10 @@ function statement(database: DatabaseSync, sql: string): StatementSync {
 	return prepared;
 }
 
-/** Runs an SQL statement, and returns its rows as arrays. The caller states their type; nothing checks it against the SQL. */
+/**
+ * Runs an SQL statement, and returns its rows as arrays. The caller states their type; nothing
+ * checks it against the SQL.
+ */
 export function query<Row>(database: DatabaseSync, sql: string, ...values: readonly SQLInputValue[]): Row[] {
 	return statement(database, sql).all(...values) as unknown as Row[];
 }
@@ -36,13 +43,22 @@ export function rowByRow<Row>(database: DatabaseSync, sql: string, ...values: re
 const BUSY = 5;
 /** CORRUPT and NOTADB. */
 const DAMAGED: readonly (number | undefined)[] = [11, 26];
-/** PERM, BUSY, READONLY, IOERR, FULL and CANTOPEN: the operating system refuses, or the database is locked. */
+/**
+ * PERM, BUSY, READONLY, IOERR, FULL and CANTOPEN: the operating system refuses, or the database is
+ * locked.
+ */
 const REFUSED: readonly (number | undefined)[] = [3, BUSY, 8, 10, 13, 14];
-/** The extended codes IOERR_SHMOPEN, IOERR_SHMLOCK and IOERR_SHMMAP. A write-ahead log needs a file that is mapped into memory. */
+/**
+ * The extended codes IOERR_SHMOPEN, IOERR_SHMLOCK and IOERR_SHMMAP. A write-ahead log needs a file
+ * that is mapped into memory.
+ */
 const NO_SHARED_MEMORY: readonly unknown[] = [4_618, 5_130, 5_386];
 /** The extended code IOERR_LOCK. */
 const LOCK_FAILED = 3_850;
-/** A changed byte in the file's header or in the text that defines a table may cause an error with another code. Those are recognised by their messages. */
+/**
+ * A changed byte in the file's header or in the text that defines a table may cause an error with
+ * another code. Those are recognised by their messages.
+ */
 const DAMAGED_SCHEMA = /^(unsupported file format|no such table|foreign key mismatch|CHECK constraint failed)/;
 
 export function isBusy(error: unknown): boolean {
@@ -54,25 +70,35 @@ export function isSqliteError(error: unknown): boolean {
 	return codeOf(error) !== undefined || isIntegerOverflow(error);
 }
 
-/** Converts damage, or a refusal by the operating system, into a StorageError. Returns a StorageError as it is. Rethrows all other errors as bugs. */
+/**
+ * Converts damage, or a refusal by the operating system, into a StorageError. Returns a
+ * StorageError as it is. Rethrows all other errors as bugs.
+ */
 export function toStorageError(error: unknown, path: string): StorageError {
 	if (error instanceof StorageError) return error;
 	const code = codeOf(error);
 	const { message } = error as Error;
 	if (DAMAGED.includes(code) || isIntegerOverflow(error) || (code !== undefined && DAMAGED_SCHEMA.test(message)))
 		return new StorageError("damaged", `${path} is damaged: ${message}`);
-	if (REFUSED.includes(code)) return new StorageError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
+	if (REFUSED.includes(code))
+		return new StorageError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
 	throw error;
 }
 
-/** SQLite does not say why it cannot open or read a file, so this asks the file system for the reason. */
+/**
+ * SQLite does not say why it cannot open or read a file, so this asks the file system for the
+ * reason.
+ */
 export function explainSqlite(error: unknown, path: string): string {
-	const obstacle = [path, `${path}-wal`, `${path}-shm`].map((file) => obstacleAt(file)).find((found) => found !== undefined);
+	const obstacle = [path, `${path}-wal`, `${path}-shm`]
+		.map((file) => obstacleAt(file))
+		.find((found) => found !== undefined);
 	if (obstacle !== undefined) return obstacle;
 	const folder = dirname(path);
 	const { errcode } = error as { readonly errcode?: unknown };
 	const remedy = "as on some network shares and folders of virtual machines: give a folder on a local disk";
-	if (errcode === LOCK_FAILED || (isBusy(error) && lacksLocks(folder))) return `the file system of ${folder} has no locks, ${remedy}`;
+	if (errcode === LOCK_FAILED || (isBusy(error) && lacksLocks(folder)))
+		return `the file system of ${folder} has no locks, ${remedy}`;
 	if (NO_SHARED_MEMORY.includes(errcode)) return `the file system of ${folder} cannot map files into memory, ${remedy}`;
 	try {
 		if (existsSync(path)) accessSync(path, constants.R_OK | constants.W_OK);
@@ -82,7 +108,10 @@ export function explainSqlite(error: unknown, path: string): string {
 	return explainFileError(error, path);
 }
 
-/** SQLite reports a file system without locks as "busy". This tells the two apart, by locking a file that no other process knows. */
+/**
+ * SQLite reports a file system without locks as "busy". This tells the two apart, by locking a file
+ * that no other process knows.
+ */
 export function lacksLocks(folder: string): boolean {
 	const path = join(folder, `lock-test-${crypto.randomUUID()}`);
 	try {
@@ -96,7 +125,10 @@ export function lacksLocks(folder: string): boolean {
 	}
 }
 
-/** Node throws this when it reads an integer that is too large for a JavaScript number. We never write one, so the file must be damaged. */
+/**
+ * Node throws this when it reads an integer that is too large for a JavaScript number. We never
+ * write one, so the file must be damaged.
+ */
 function isIntegerOverflow(error: unknown): boolean {
 	return (error as NodeJS.ErrnoException).code === "ERR_OUT_OF_RANGE";
 }

@@ -1,6 +1,8 @@
-// The SQL statements that write the node's database and read its batches; schema.ts has the tables. Synchronous; the daemon uses it through database-thread.ts.
-// A journal is the append-only log of one key: a chain of signed batches of results (records), numbered by `seq` from 1. Each batch is a row of the table
-// "pages". It is stored as the exact text that was signed, with a checksum, because SQLite does not notice a flipped bit in a text.
+// The SQL statements that write the node's database and read its batches; schema.ts has the tables.
+// Synchronous; the daemon uses it through database-thread.ts. A journal is the append-only log of
+// one key: a chain of signed batches of results (records), numbered by `seq` from 1. Each batch is
+// a row of the table "pages". It is stored as the exact text that was signed, with a checksum,
+// because SQLite does not notice a flipped bit in a text.
 import type { DatabaseSync } from "node:sqlite";
 import { type Batch, batchText, type HashedBatch, MAX_BATCH_BYTES, recordsOf } from "../search/batch.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
@@ -47,14 +49,22 @@ export interface RecordsChunk {
 	readonly lastId: number | null;
 }
 
-/** Batches are added to a chunk until it has at least this many records. The main thread needs about a millisecond for them. */
+/**
+ * Batches are added to a chunk until it has at least this many records. The main thread needs about
+ * a millisecond for them.
+ */
 const RECORDS_PER_CHUNK = 4_096;
-/** Each factor in a list of imported factors counts as a record here, and takes at least four bytes. */
+/**
+ * Each factor in a list of imported factors counts as a record here, and takes at least four bytes.
+ */
 const MAX_RECORDS_PER_BATCH = MAX_BATCH_BYTES / 4;
 
 export class Store {
 	readonly #database: DatabaseSync;
-	/** The journals that had batches when the database was opened, by id, each with its index in StoredState.journals. */
+	/**
+	 * The journals that had batches when the database was opened, by id, each with its index in
+	 * StoredState.journals.
+	 */
 	readonly #journalsAtOpening = new Map<number, { readonly key: string; readonly index: number }>();
 	readonly #lastBatchIdAtOpening: number;
 	/** Whether a power cut could still undo the last write. */
@@ -67,7 +77,10 @@ export class Store {
 		for (const [index, [id, key]] of journals.entries()) this.#journalsAtOpening.set(id, { key, index });
 	}
 
-	/** Writes all changes in one transaction. Throws SQLite's errors, or StorageError if a batch would leave a gap in its journal. */
+	/**
+	 * Writes all changes in one transaction. Throws SQLite's errors, or StorageError if a batch would
+	 * leave a gap in its journal.
+	 */
 	write(changes: readonly RowChange[]): void {
 		const isDurable = changes.some((change) => change.durable);
 		this.#database.exec(`PRAGMA synchronous = ${isDurable ? "FULL" : "NORMAL"}; BEGIN IMMEDIATE`);
@@ -81,13 +94,18 @@ export class Store {
 		this.needsSync = !isDurable;
 	}
 
-	/** Makes all earlier writes durable. It forces an fsync by a durable write that changes nothing. */
+	/**
+	 * Makes all earlier writes durable. It forces an fsync by a durable write that changes nothing.
+	 */
 	sync(): void {
 		this.#database.exec(`PRAGMA synchronous = FULL; PRAGMA user_version = ${SCHEMA_VERSION}`);
 		this.needsSync = false;
 	}
 
-	/** Reads the batches that a peer wants, until they fill one RESULT message. A want is [key, first seq, number of batches]. */
+	/**
+	 * Reads the batches that a peer wants, until they fill one RESULT message. A want is [key, first
+	 * seq, number of batches].
+	 */
 	batches(wants: readonly Want[]): BatchTexts {
 		const texts: SignedText[] = [];
 		let bytes = 0;
@@ -96,8 +114,13 @@ export class Store {
 			for (let seq = from; seq < from + count && seq <= lastSeq; seq++) {
 				if (bytes >= FULL_RESULT_BYTES || texts.length >= MAX_BATCHES_PER_MESSAGE)
 					return { texts, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(index + 1)] };
-				const [row] = this.#query<[string, string, string]>("SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?", id, seq);
-				if (row === undefined) throw new StorageError("damaged", `the database is damaged: batch ${seq} of ${key} is missing`);
+				const [row] = this.#query<[string, string, string]>(
+					"SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?",
+					id,
+					seq,
+				);
+				if (row === undefined)
+					throw new StorageError("damaged", `the database is damaged: batch ${seq} of ${key} is missing`);
 				const [sum, sig, text] = row;
 				assertIntact({ key, seq, sum, sig, text });
 				texts.push({ text, sig });
@@ -107,7 +130,10 @@ export class Store {
 		return { texts, bytes, remaining: [] };
 	}
 
-	/** Reads the next chunk of the records that existed at the opening. Each is packed into PACKED_NUMBERS integers, for a cheap transfer. */
+	/**
+	 * Reads the next chunk of the records that existed at the opening. Each is packed into
+	 * PACKED_NUMBERS integers, for a cheap transfer.
+	 */
 	records(afterId: number): RecordsChunk {
 		const rows = new Uint32Array((RECORDS_PER_CHUNK + MAX_RECORDS_PER_BATCH) * PACKED_NUMBERS);
 		const finders: PackedRecords["finders"][number][] = [];
@@ -119,14 +145,22 @@ export class Store {
 		});
 		const sql = "SELECT id, journal, seq, sum, sig, text FROM pages WHERE id > ? AND id <= ? ORDER BY id";
 		type Row = [number, number, number, string, string, string];
-		for (const [id, journalId, seq, sum, sig, text] of rowByRow<Row>(this.#database, sql, afterId, this.#lastBatchIdAtOpening)) {
+		for (const [id, journalId, seq, sum, sig, text] of rowByRow<Row>(
+			this.#database,
+			sql,
+			afterId,
+			this.#lastBatchIdAtOpening,
+		)) {
 			const journal = this.#journalsAtOpening.get(journalId);
-			// A journal that is newer than the opening: SQLite has reused the id of a deleted batch for this one.
+			// A journal that is newer than the opening: SQLite has reused the id of a deleted batch for
+			// this one.
 			if (journal === undefined) continue;
 			assertIntact({ key: journal.key, seq, sum, sig, text });
 			const batch = toBatch({ text, sig });
-			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...credit, key: journal.index });
-			for (const record of batch.records.filter(isNotice)) notices.push({ key: journal.index, time: batch.time, record });
+			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? []))
+				finders.push({ ...credit, key: journal.index });
+			for (const record of batch.records.filter(isNotice))
+				notices.push({ key: journal.index, time: batch.time, record });
 			for (const record of recordsOf(batch)) {
 				const { kind, high, low, shift } = packRecord(record);
 				rows.set([journal.index, record.exponent, kind, high, low, shift], count * PACKED_NUMBERS);
@@ -145,7 +179,8 @@ export class Store {
 		for (const key of change.dropKeys ?? []) this.#dropJournal(key);
 		for (const batch of change.batches) this.#addBatch(batch);
 		for (const fork of change.forks ?? []) this.#addFork(fork.key, JSON.stringify(fork.batches));
-		if (change.lease !== undefined) this.#query("INSERT OR REPLACE INTO leases (id, value) VALUES (1, ?)", JSON.stringify(change.lease));
+		if (change.lease !== undefined)
+			this.#query("INSERT OR REPLACE INTO leases (id, value) VALUES (1, ?)", JSON.stringify(change.lease));
 		const addPrime = "INSERT OR REPLACE INTO primes (exponent, finder, message) VALUES (?, ?, ?)";
 		for (const { exponent, finder, message, isTested } of change.primes ?? [])
 			this.#query(addPrime, exponent, finder, JSON.stringify({ message, isTested }));
@@ -156,7 +191,8 @@ export class Store {
 		if (change.rejectedKey !== undefined) this.#setNote(REJECTED_PREFIX + change.rejectedKey, "");
 		if (change.agenda !== undefined) this.#setNote(NOTES.agenda, JSON.stringify(change.agenda));
 		if (change.unwritten !== undefined) this.#setNote(NOTES.unwritten, JSON.stringify(change.unwritten));
-		if (change.isJournalRecovered === true) for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
+		if (change.isJournalRecovered === true)
+			for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
 		if (change.givenUpKey !== undefined) this.#setNote(NOTES.givenUpKey, change.givenUpKey);
 	}
 
@@ -167,17 +203,28 @@ export class Store {
 	#addBatch({ key, seq, low, high, hash, sig, text }: BatchRow): void {
 		const [id, lastSeq] = this.#findOrAddJournal(key);
 		if (seq <= lastSeq) return;
-		if (seq > lastSeq + 1) throw new StorageError("gap", `batch ${seq} of ${key} cannot be stored: the last stored one is ${lastSeq}`);
+		if (seq > lastSeq + 1)
+			throw new StorageError("gap", `batch ${seq} of ${key} cannot be stored: the last stored one is ${lastSeq}`);
 		const insert = "INSERT INTO pages (journal, seq, low, high, sum, sig, text) VALUES (?, ?, ?, ?, ?, ?, ?)";
 		this.#query(insert, id, seq, low, high, checksum({ text, sig }), sig, text);
-		this.#query("UPDATE journals SET seq = ?, hash = ?, bytes = bytes + ? WHERE id = ?", seq, hash, Buffer.byteLength(text), id);
+		this.#query(
+			"UPDATE journals SET seq = ?, hash = ?, bytes = bytes + ? WHERE id = ?",
+			seq,
+			hash,
+			Buffer.byteLength(text),
+			id,
+		);
 	}
 
-	/** A fork is two different batches with the same key and number, which prove that the key cannot be trusted. */
+	/**
+	 * A fork is two different batches with the same key and number, which prove that the key cannot
+	 * be trusted.
+	 */
 	#addFork(key: string, text: string): void {
 		const [id] = this.#findOrAddJournal(key);
 		const added = this.#query("INSERT OR IGNORE INTO forks (journal, pages) VALUES (?, ?) RETURNING journal", id, text);
-		if (added.length > 0) this.#query("UPDATE journals SET bytes = bytes + ? WHERE id = ?", Buffer.byteLength(text), id);
+		if (added.length > 0)
+			this.#query("UPDATE journals SET bytes = bytes + ? WHERE id = ?", Buffer.byteLength(text), id);
 	}
 
 	#dropJournal(key: string): void {
@@ -192,7 +239,10 @@ export class Store {
 	}
 
 	#findOrAddJournal(key: string): [id: number, lastSeq: number] {
-		return this.#findJournal(key) ?? this.#query<[number, number]>("INSERT INTO journals (key) VALUES (?) RETURNING id, seq", key)[0]!;
+		return (
+			this.#findJournal(key) ??
+			this.#query<[number, number]>("INSERT INTO journals (key) VALUES (?) RETURNING id, seq", key)[0]!
+		);
 	}
 
 	#query<Row>(sql: string, ...values: readonly (string | number | null)[]): Row[] {
@@ -222,7 +272,12 @@ export function isBatchOf(text: string, key: string, seq: number): boolean {
 }
 
 /** Throws StorageError if a row that was read differs from what was written. */
-export function assertIntact(row: SignedText & { readonly key: string; readonly seq: number; readonly sum: string }): void {
+export function assertIntact(
+	row: SignedText & { readonly key: string; readonly seq: number; readonly sum: string },
+): void {
 	if (checksum(row) === row.sum && isBatchOf(row.text, row.key, row.seq)) return;
-	throw new StorageError("damaged", `the database is damaged: batch ${row.seq} of ${row.key} differs from what was stored`);
+	throw new StorageError(
+		"damaged",
+		`the database is damaged: batch ${row.seq} of ${row.key} differs from what was stored`,
+	);
 }

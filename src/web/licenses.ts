@@ -9,7 +9,9 @@ const PACKAGE = /^[^\0]*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 /** `files` are the paths of the bundled modules. */
 export function licensesOf(files: readonly string[]): string {
 	const packages = new Map(
-		files.map((file) => PACKAGE.exec(file)).flatMap((match) => (match === null ? [] : [[match[0], match[1]!] as const])),
+		files
+			.map((file) => PACKAGE.exec(file))
+			.flatMap((match) => (match === null ? [] : [[match[0], match[1]!] as const])),
 	);
 	const texts = [...packages].flatMap(([folder, name]) =>
 		readdirSync(folder)

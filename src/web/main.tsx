@@ -1,5 +1,6 @@
-// The entry point of the live page of a node or cluster. It feeds the server's events into the model (model/network.ts), and renders one of three views
-// from it. The URL's fragment names the view, so that links and the browser's back button work.
+// The entry point of the live page of a node or cluster. It feeds the server's events into the
+// model (model/network.ts), and renders one of three views from it. The URL's fragment names the
+// view, so that links and the browser's back button work.
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import { ClassView } from "./audience/class-view.tsx";
@@ -23,7 +24,8 @@ const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs
 
 function App() {
 	const view = currentView();
-	// The page on which phones join. null: it is switched off. undefined: the server has not answered yet, or has no such page.
+	// The page on which phones join. null: it is switched off. undefined: the server has not answered
+	// yet, or has no such page.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
 	return (
@@ -54,10 +56,16 @@ function App() {
 	);
 }
 
-/** Chosen once, when the first state arrives, so that the view does not change while somebody is reading it. */
+/**
+ * Chosen once, when the first state arrives, so that the view does not change while somebody is
+ * reading it.
+ */
 let defaultView: string | null = null;
 
-/** If the URL names no view, a single node or a search of a given range opens on "Search", and anything else on "Gossip". */
+/**
+ * If the URL names no view, a single node or a search of a given range opens on "Search", and
+ * anything else on "Gossip".
+ */
 function currentView(): string {
 	const states = network.nodes.flatMap(({ state }) => state ?? []);
 	const hasRange = states.some(({ search }) => search.to !== null || search.from > 2);
@@ -65,7 +73,10 @@ function currentView(): string {
 	return Object.keys(VIEW_TITLES).find((name) => location.hash === `#${name}`) ?? defaultView ?? "gossip";
 }
 
-/** The condition of the network in one line. An alarm also appears in the tab's title, and links to the node concerned, if there is one. */
+/**
+ * The condition of the network in one line. An alarm also appears in the tab's title, and links to
+ * the node concerned, if there is one.
+ */
 function Health() {
 	const { alarm, nodeId, summary } = checkHealth();
 	const alarmText = `\u25cf ${alarm}`;
@@ -89,12 +100,14 @@ function Health() {
 /** `alarm` is a problem that needs attention, or ""; `summary` is everything else. */
 function checkHealth(): { readonly alarm: string; readonly nodeId?: number | null; readonly summary: string } {
 	const { nodes, cluster } = network;
-	if (network.isServerLost) return { alarm: "the page's server does not answer", summary: "showing its last report, and retrying" };
+	if (network.isServerLost)
+		return { alarm: "the page's server does not answer", summary: "showing its last report, and retrying" };
 	if (nodes.length === 0) return { alarm: "", summary: "starting" };
 	// Students come and go, which is no alarm. The list of the class shows it.
 	const students = cluster?.lesson.students ?? [];
 	const ownNodes = nodes.filter((node) => !students.some(({ id }) => id === node.id));
-	const nodesThatAre = (...conditions: readonly Condition[]) => ownNodes.filter((node) => conditions.includes(network.conditionOf(node)));
+	const nodesThatAre = (...conditions: readonly Condition[]) =>
+		ownNodes.filter((node) => conditions.includes(network.conditionOf(node)));
 	const notes: string[] = [];
 	/** Adds "Cole asleep", "5 asleep", or just "asleep" if that is true of all nodes. */
 	const addNote = (label: string, affected: readonly NodeRecord[]): void => {
@@ -111,11 +124,13 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const stopped = nodesThatAre("stopped");
 	const [first] = stopped;
 	const present = students.filter(({ condition }) => condition !== "away" && condition !== "ended").length;
-	const size = students.length > 0 ? `${present} of ${plural(students.length, "student")} here` : plural(nodes.length, "node");
+	const size =
+		students.length > 0 ? `${present} of ${plural(students.length, "student")} here` : plural(nodes.length, "node");
 	if (first === undefined) return { alarm: "", summary: `${size}, ${notes.join(", ") || "all well"}` };
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;
 	const when = stoppedAt === null ? "" : ` at ${formatDate(stoppedAt)}`;
-	const alarm = stopped.length === 1 ? `${first.name} stopped${when}` : `${stopped.length} of ${nodes.length} nodes stopped`;
+	const alarm =
+		stopped.length === 1 ? `${first.name} stopped${when}` : `${stopped.length} of ${nodes.length} nodes stopped`;
 	return { alarm, nodeId: first.id, summary: notes.join(", ") };
 }
 

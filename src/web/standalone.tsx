@@ -1,6 +1,8 @@
-// The entry point of the page that works without a server (gossip.html). It shows either the gossip view, for a network that is simulated in this browser,
-// or the exercise. The URL's fragment holds the settings of the network, its cut links and the node that starts the rumour (a test broadcast), so everybody
-// who opens the same URL starts with the same network. A function that the visitor wrote in the exercise is not in the URL.
+// The entry point of the page that works without a server (gossip.html). It shows either the gossip
+// view, for a network that is simulated in this browser, or the exercise. The URL's fragment holds
+// the settings of the network, its cut links and the node that starts the rumour (a test
+// broadcast), so everybody who opens the same URL starts with the same network. A function that the
+// visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
 import { formatInt, plural } from "./common/format.ts";
@@ -17,19 +19,29 @@ import "./gossip/gossip.css";
 
 /** The drop-down menus, by the name of their setting. `format` gives the text of an option. */
 const MENUS = {
-	nodes: { label: "Play with", values: [3, 5, 8, 12, 20, 30, 50, 100, 200, 500, 1_000], format: (count: number) => plural(count, "node") },
+	nodes: {
+		label: "Play with",
+		values: [3, 5, 8, 12, 20, 30, 50, 100, 200, 500, 1_000],
+		format: (count: number) => plural(count, "node"),
+	},
 	links: { label: "", values: [2, 3, 4, 5, 6, 8], format: (count: number) => `about ${count} links each` },
 	hops: {
 		label: "A message may travel",
 		values: [1, 2, 3, 4, 5, 6, 8, 12, 16, 24, 32, 64],
 		format: (count: number) => plural(count, "hop"),
 	},
-	delay: { label: "Mean delay per link:", values: [10, 40, 200, 1_000], format: (ms: number) => `up to ${formatInt(ms)} ms` },
+	delay: {
+		label: "Mean delay per link:",
+		values: [10, 40, 200, 1_000],
+		format: (ms: number) => `up to ${formatInt(ms)} ms`,
+	},
 } as const;
 type Setting = keyof typeof MENUS;
 const SETTINGS = Object.keys(MENUS) as Setting[];
 const DEFAULTS = { nodes: 12, links: 3, hops: 16, delay: 40 };
-/** A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice. */
+/**
+ * A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice.
+ */
 const HOPS_OF_TTL_2 = 3;
 
 /** null while the exercise or its challenge is shown. */
@@ -43,7 +55,8 @@ function startFromUrl(): void {
 		return Number.isInteger(value) && value >= min && value <= max ? value : null;
 	};
 	const numbers = { ...DEFAULTS };
-	for (const name of SETTINGS) numbers[name] = readInteger(name, MENUS[name].values[0], MENUS[name].values.at(-1)!) ?? DEFAULTS[name];
+	for (const name of SETTINGS)
+		numbers[name] = readInteger(name, MENUS[name].values[0], MENUS[name].values.at(-1)!) ?? DEFAULTS[name];
 	const lastId = FIRST_ID + numbers.nodes - 1;
 	const isLink = (link: string): boolean => {
 		const [a = 0, b = 0, ...rest] = link.split("-").map(Number);
@@ -82,7 +95,11 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 		return (
 			<label class="wrap">
 				{label}
-				<select aria-label={name} value={settings[name]} onChange={({ currentTarget }) => restart({ [name]: Number(currentTarget.value) })}>
+				<select
+					aria-label={name}
+					value={settings[name]}
+					onChange={({ currentTarget }) => restart({ [name]: Number(currentTarget.value) })}
+				>
 					{options.map((value) => (
 						<option value={value}>{format(value)}</option>
 					))}
@@ -105,7 +122,9 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 				<button onClick={() => restart({})}>Start over</button>
 				{/* The URL of a local file is of no use to others. */}
 				{location.protocol !== "file:" && (
-					<button onClick={() => copy(location.href)}>{isCopied ? "Copied, with your cuts" : "Copy a link to this"}</button>
+					<button onClick={() => copy(location.href)}>
+						{isCopied ? "Copied, with your cuts" : "Copy a link to this"}
+					</button>
 				)}
 				{error !== "" && (
 					<p class="bad" role="alert">
@@ -119,13 +138,16 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 						<b>Stop the rumour.</b> How many links must you cut before a node misses it?
 					</li>
 					<li>
-						<button onClick={() => restart({ hops: HOPS_OF_TTL_2 })}>How far does a message with TTL 2 get?</button> Each node that passes a
-						message on lowers its <dfn>TTL</dfn> by one; at 0 it goes no further.
+						<button onClick={() => restart({ hops: HOPS_OF_TTL_2 })}>How far does a message with TTL 2 get?</button>{" "}
+						Each node that passes a message on lowers its <dfn>TTL</dfn> by one; at 0 it goes no further.
 					</li>
 					<li>
-						<a href="#exercise">Write the function that every node runs</a>, and try to stop a rumour in your own network.
+						<a href="#exercise">Write the function that every node runs</a>, and try to stop a rumour in your own
+						network.
 					</li>
-					<li>Write a whole node, in any language: the course in gimps-node's docs/course takes you there step by step.</li>
+					<li>
+						Write a whole node, in any language: the course in gimps-node's docs/course takes you there step by step.
+					</li>
 				</ol>
 			</nav>
 		</main>

@@ -1,5 +1,6 @@
-// Builds the server's pages into dist/page, with scripts and styles in separate files, as their content security policy requires. With --mode standalone
-// it builds the page without a server into dist/standalone, as one file that contains its scripts and styles.
+// Builds the server's pages into dist/page, with scripts and styles in separate files, as their
+// content security policy requires. With --mode standalone it builds the page without a server into
+// dist/standalone, as one file that contains its scripts and styles.
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
@@ -37,7 +38,8 @@ document.head.append(Object.assign(document.createElement("script"), { type: "mo
 }
 
 /** Modules of the engine that need Node. A browser gets engine/browser/runtime.ts instead. */
-const NODE_ONLY = /\/(host\/(flags|hexadecimal|machine|thread-task)|native\/native-library|platform\/file-error|transform\/team)\.ts$/;
+const NODE_ONLY =
+	/\/(host\/(flags|hexadecimal|machine|thread-task)|native\/native-library|platform\/file-error|transform\/team)\.ts$/;
 
 const browserRuntime: Plugin = {
 	name: "browser runtime",
@@ -45,11 +47,15 @@ const browserRuntime: Plugin = {
 	async resolveId(source, importer) {
 		if (importer === undefined || !source.startsWith(".")) return null;
 		const found = await this.resolve(source, importer, { skipSelf: true });
-		return found !== null && NODE_ONLY.test(found.id) ? fileURLToPath(new URL("../engine/browser/runtime.ts", import.meta.url)) : null;
+		return found !== null && NODE_ONLY.test(found.id)
+			? fileURLToPath(new URL("../engine/browser/runtime.ts", import.meta.url))
+			: null;
 	},
 };
 
-/** The files of all bundles. Vite bundles each worker on its own, before the page that starts it. */
+/**
+ * The files of all bundles. Vite bundles each worker on its own, before the page that starts it.
+ */
 const bundledFiles: string[] = [];
 
 const listFiles: Plugin = {
@@ -57,14 +63,18 @@ const listFiles: Plugin = {
 	renderChunk: (_, { moduleIds }) => void bundledFiles.push(...moduleIds),
 };
 
-/** The licences of bundled packages must go with every copy: inside a page that is one file, and otherwise beside it. */
+/**
+ * The licences of bundled packages must go with every copy: inside a page that is one file, and
+ * otherwise beside it.
+ */
 const licenses = (isStandalone: boolean): Plugin => ({
 	name: "licenses",
 	enforce: "post",
 	generateBundle(_, bundle) {
 		const source = licensesOf(bundledFiles);
 		const page = Object.values(bundle).find(({ fileName }) => fileName.endsWith(".html"));
-		if (isStandalone && page?.type === "asset") page.source = `${String(page.source)}<!--\n${source.replaceAll("--", "- -")}-->\n`;
+		if (isStandalone && page?.type === "asset")
+			page.source = `${String(page.source)}<!--\n${source.replaceAll("--", "- -")}-->\n`;
 		else this.emitFile({ type: "asset", fileName: "LICENSES.txt", source });
 	},
 });
@@ -85,7 +95,10 @@ export default defineConfig(({ mode }) => {
 			target: TARGETS,
 			assetsInlineLimit: 0,
 			modulePreload: { polyfill: false },
-			rollupOptions: { checks, input: isStandalone ? "src/web/standalone.html" : ["src/web/index.html", "src/web/join.html"] },
+			rollupOptions: {
+				checks,
+				input: isStandalone ? "src/web/standalone.html" : ["src/web/index.html", "src/web/join.html"],
+			},
 		},
 		// Chromium does not load module workers for a page opened from disk.
 		worker: {

@@ -2,9 +2,17 @@
 import { spawn } from "node:child_process";
 import { CLI } from "../end-to-end/daemon-process.ts";
 
-/** Makes stderr look like a wide terminal, because progress is shown there at once, and elsewhere only after some seconds. */
-export const ON_TERMINAL: readonly string[] = preloadArgs("Object.assign(process.stderr, { isTTY: true, columns: 200 })");
-/** Sets normal priority. At the default, which is the lowest, a computation could take minutes while other tests run. */
+/**
+ * Makes stderr look like a wide terminal, because progress is shown there at once, and elsewhere
+ * only after some seconds.
+ */
+export const ON_TERMINAL: readonly string[] = preloadArgs(
+	"Object.assign(process.stderr, { isTTY: true, columns: 200 })",
+);
+/**
+ * Sets normal priority. At the default, which is the lowest, a computation could take minutes while
+ * other tests run.
+ */
 export const ENVIRONMENT = { ...process.env, TERM: "xterm", GIMPS_NODE_NICE: "0" };
 
 export interface Outcome {
@@ -28,12 +36,17 @@ export function preloadArgs(script: string): string[] {
 	return ["--import", `data:text/javascript,${encodeURIComponent(script)}`];
 }
 
-export function runGimpsNode(args: readonly string[], { dataDir, interruptAt, signal = "SIGINT", columns }: RunOptions): Promise<Outcome> {
+export function runGimpsNode(
+	args: readonly string[],
+	{ dataDir, interruptAt, signal = "SIGINT", columns }: RunOptions,
+): Promise<Outcome> {
 	const terminal = [
 		...(interruptAt === undefined ? [] : ON_TERMINAL),
 		...(columns === undefined ? [] : preloadArgs(`process.stdout.columns = ${columns}`)),
 	];
-	const child = spawn(process.execPath, [...terminal, CLI, ...args], { env: { ...ENVIRONMENT, GIMPS_NODE_DATA_DIR: dataDir } });
+	const child = spawn(process.execPath, [...terminal, CLI, ...args], {
+		env: { ...ENVIRONMENT, GIMPS_NODE_DATA_DIR: dataDir },
+	});
 	let out = "";
 	let stderr = "";
 	let interrupted = false;

@@ -19,7 +19,10 @@ const PROGRESS: TestProgress = {
 describe("the progress line", () => {
 	it("is updated in place on a terminal, cut at a comma to fit the width, and removed at the end", () => {
 		const written: string[] = [];
-		const line = progressLine({ stream: { isTTY: true, columns: 25, write: (text) => written.push(text) }, now: () => 0 });
+		const line = progressLine({
+			stream: { isTTY: true, columns: 25, write: (text) => written.push(text) },
+			now: () => 0,
+		});
 		line.show(PROGRESS);
 		line.show({ ...PROGRESS, iteration: 43121 });
 		line.log("a word");
@@ -28,15 +31,26 @@ describe("the progress line", () => {
 
 	it("shows the remaining time at 80 columns, even if it is months", () => {
 		const written: string[] = [];
-		const line = progressLine({ stream: { isTTY: true, columns: 80, write: (text) => written.push(text) }, now: () => 0 });
-		line.show({ ...PROGRESS, exponent: 136_279_841, iteration: 12_345_678, iterations: 136_279_839, msPerIteration: 99.4 });
+		const line = progressLine({
+			stream: { isTTY: true, columns: 80, write: (text) => written.push(text) },
+			now: () => 0,
+		});
+		line.show({
+			...PROGRESS,
+			exponent: 136_279_841,
+			iteration: 12_345_678,
+			iterations: 136_279_839,
+			msPerIteration: 99.4,
+		});
 		expect(written).toEqual(["\r\u001B[KM136279841 LL 9.06 %, 142 d 13 h to go, 99.4 ms each"]);
 	});
 
 	it("is shown on a terminal that does not report its width, and on a narrow one", () => {
 		const shown = (columns: number): string => {
 			const written: string[] = [];
-			progressLine({ stream: { isTTY: true, columns, write: (text) => written.push(text) }, now: () => 0 }).show(PROGRESS);
+			progressLine({ stream: { isTTY: true, columns, write: (text) => written.push(text) }, now: () => 0 }).show(
+				PROGRESS,
+			);
 			return written.join("").replace("\r\u001B[K", "");
 		};
 		expect(shown(0)).toBe(shown(80));

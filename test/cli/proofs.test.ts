@@ -33,11 +33,21 @@ describe("proofs on the command line", () => {
 		const content = await readFile(file);
 		const md5 = createHash("md5").update(content).digest("hex");
 		const result: { readonly res64: string } = JSON.parse(test.out);
-		expect(result).toMatchObject({ status: "C", worktype: "PRP-3", proof: { version: 2, power: 4, hashsize: 64, md5 } });
+		expect(result).toMatchObject({
+			status: "C",
+			worktype: "PRP-3",
+			proof: { version: 2, power: 4, hashsize: 64, md5 },
+		});
 		const good = await gimpsNode("verify", file);
 		expect(good.code).toBe(0);
 		expect(good.stderr).toContain("the proof of power 4 for M4409 is valid: composite");
-		expect(JSON.parse(good.out)).toMatchObject({ status: "C", exponent: 4409, verified: true, res64: result.res64, proof: { md5 } });
+		expect(JSON.parse(good.out)).toMatchObject({
+			status: "C",
+			exponent: 4409,
+			verified: true,
+			res64: result.res64,
+			proof: { md5 },
+		});
 		content[content.length - 100] = (content.at(-100) ?? 0) ^ 4;
 		await writeFile(file, content);
 		const bad = await gimpsNode("verify", file);
@@ -59,18 +69,21 @@ describe("proofs on the command line", () => {
 		expect(JSON.parse(none.out)).not.toHaveProperty("proof");
 	});
 
-	it.skipIf(obstacle !== undefined)("the power depends on the disk of the data folder, also if the folder does not exist yet", async () => {
-		const disk = await SmallDisk.open(await mkdtemp(join(dataDir, "disk-")), 300);
-		try {
-			const [nsenter, ...args] = [...disk.program, process.execPath, CLI];
-			const test = ["test", "4409", "--type", "prp", "--proof-power", "9", "--data-dir", join(disk.folder, "new")];
-			const { status, stderr } = spawnSync(nsenter, [...args, ...test], { encoding: "utf8", env: ENVIRONMENT });
-			expect(stderr).toContain("a proof of power 8 instead of 9, because only 265 KiB of disk space can be used");
-			expect(status).toBe(0);
-		} finally {
-			await disk.close();
-		}
-	});
+	it.skipIf(obstacle !== undefined)(
+		"the power depends on the disk of the data folder, also if the folder does not exist yet",
+		async () => {
+			const disk = await SmallDisk.open(await mkdtemp(join(dataDir, "disk-")), 300);
+			try {
+				const [nsenter, ...args] = [...disk.program, process.execPath, CLI];
+				const test = ["test", "4409", "--type", "prp", "--proof-power", "9", "--data-dir", join(disk.folder, "new")];
+				const { status, stderr } = spawnSync(nsenter, [...args, ...test], { encoding: "utf8", env: ENVIRONMENT });
+				expect(stderr).toContain("a proof of power 8 instead of 9, because only 265 KiB of disk space can be used");
+				expect(status).toBe(0);
+			} finally {
+				await disk.close();
+			}
+		},
+	);
 
 	it("--proof can be a folder, which is not created for a test without a proof", async () => {
 		for (const folder of [dataDir, `${join(dataDir, "new")}/`]) {
@@ -87,7 +100,12 @@ describe("proofs on the command line", () => {
 	it("verify accepts a proof of mprime, and prints one line for a file that is not a proof", async () => {
 		const good = await gimpsNode("verify", F14, "--json");
 		expect([good.code, good.stderr]).toEqual([0, ""]);
-		expect(JSON.parse(good.out)).toMatchObject({ exponent: 16384, verified: true, "residue-type": 5, proof: { power: 5 } });
+		expect(JSON.parse(good.out)).toMatchObject({
+			exponent: 16384,
+			verified: true,
+			"residue-type": 5,
+			proof: { power: 5 },
+		});
 		const path = join(dataDir, "strange.proof");
 		await writeFile(path, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=60\nNUMBER=M9999999999\n");
 		const bad = await gimpsNode("verify", path);
@@ -98,10 +116,24 @@ describe("proofs on the command line", () => {
 	it("certify prints the hash of the last residue", async () => {
 		const start = join(dataDir, "start");
 		await writeFile(start, littleEndian(12_345n, 160));
-		const { code, out } = await gimpsNode("certify", "1279", "--squarings", "500", "--start", start, "--aid", "ab".repeat(16));
+		const { code, out } = await gimpsNode(
+			"certify",
+			"1279",
+			"--squarings",
+			"500",
+			"--start",
+			start,
+			"--aid",
+			"ab".repeat(16),
+		);
 		const sha3 = certificateHash(littleEndian(powerResidue(1_279, 500, 12_345n), 160));
 		expect(code).toBe(0);
-		expect(JSON.parse(out)).toMatchObject({ exponent: 1279, worktype: "Cert", "sha3-hash": sha3, aid: "AB".repeat(16) });
+		expect(JSON.parse(out)).toMatchObject({
+			exponent: 1279,
+			worktype: "Cert",
+			"sha3-hash": sha3,
+			aid: "AB".repeat(16),
+		});
 		const none = await gimpsNode("certify", "1279", "--squarings", "500", "--start", join(dataDir, "none"));
 		expect([none.code, none.out]).toEqual([1, ""]);
 		expect(none.stderr.trimEnd().split("\n")).toHaveLength(1);

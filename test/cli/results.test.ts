@@ -59,8 +59,22 @@ describe("gimps-node results", () => {
 		await database.write({ batches });
 		const all = linesOf(await results("--data-dir", folder));
 		expect(all).toMatchObject([
-			{ status: "P", exponent: 9_689, worktype: "LL", res64: "0000000000000000", "shift-count": 5, key: one.key.slice(0, 8) },
-			{ status: "C", exponent: 10_007, worktype: "PRP-3", res64: "00000000000000AB", "residue-type": 1, "shift-count": 0 },
+			{
+				status: "P",
+				exponent: 9_689,
+				worktype: "LL",
+				res64: "0000000000000000",
+				"shift-count": 5,
+				key: one.key.slice(0, 8),
+			},
+			{
+				status: "C",
+				exponent: 10_007,
+				worktype: "PRP-3",
+				res64: "00000000000000AB",
+				"residue-type": 1,
+				"shift-count": 0,
+			},
 			{ status: "F", exponent: 10_009, worktype: "TF", factors: ["1234567"] },
 			{ status: "P", exponent: 9_689, "shift-count": 7, key: other.key.slice(0, 8) },
 			{ status: "F", exponent: 10_037, worktype: "P-1", b1: 2_000, factors: ["7654321"] },
@@ -98,7 +112,8 @@ describe("gimps-node results", () => {
 		]);
 		expect(command.stdout).not.toContain('"key"');
 		expect(command.stderr.trim().split("\n")).toHaveLength(1);
-		for (const reason of ["untrusted", "rejected", "forked"]) expect(command.stderr).toContain(`2 of ${reason} keys (1)`);
+		for (const reason of ["untrusted", "rejected", "forked"])
+			expect(command.stderr).toContain(`2 of ${reason} keys (1)`);
 		expect(linesOf(await results("--data-dir", folder, "--all"))).toHaveLength(8);
 	});
 
@@ -109,7 +124,8 @@ describe("gimps-node results", () => {
 			seq: 1,
 			prev: "",
 			time: 1_800_000_000,
-			// Only the first record is this node's own work. The second has factors from an imported list, and the third is a proof that it only verified.
+			// Only the first record is this node's own work. The second has factors from an imported
+			// list, and the third is a proof that it only verified.
 			records: [
 				[10_007, "L", "00000000000000AB", 0],
 				[10_037, "K", 10_039, "0 7 1 9"],
@@ -117,7 +133,9 @@ describe("gimps-node results", () => {
 			] as const,
 			sig: "-".repeat(86),
 		};
-		await database.write({ batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])] });
+		await database.write({
+			batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])],
+		});
 		expect(linesOf(await results("--data-dir", folder, "--mine")).map(({ exponent }) => exponent)).toEqual([10_007]);
 		const all = linesOf(await results("--data-dir", folder, "--all"));
 		expect(all.map(({ exponent }) => exponent)).toEqual([10_007, 10_037, 10_039, 10_061, 10_009]);
@@ -161,15 +179,24 @@ describe("gimps-node results", () => {
 		// AutoPrimeNet deletes a proof after its upload.
 		rmSync(join(out, "proof", "10007-1.proof"));
 		expect((await results("--data-dir", folder, "--export", out)).stderr).toContain("added 0 results and 0 proofs");
-		expect([readFileSync(join(out, "results.json.txt"), "utf8"), readdirSync(join(out, "proof"))]).toEqual([written, []]);
+		expect([readFileSync(join(out, "results.json.txt"), "utf8"), readdirSync(join(out, "proof"))]).toEqual([
+			written,
+			[],
+		]);
 		const refused = await results("--data-dir", folder, "--export", join(out, "results.json.txt"));
-		expect([(await refused.ended).code, refused.stderr]).toEqual([1, expect.stringMatching(/^gimps-node: --export: [^\n]*\n$/)]);
+		expect([(await refused.ended).code, refused.stderr]).toEqual([
+			1,
+			expect.stringMatching(/^gimps-node: --export: [^\n]*\n$/),
+		]);
 	});
 
 	it("prints one line that explains why there are no results", async () => {
 		await database.write({ batches: [one.batch([[10_007, "F", "1234567"]])] });
 		const command = await results("--data-dir", folder, "--to", "3000");
-		expect(command).toMatchObject({ stdout: "", stderr: expect.stringMatching(/^no results in [^\n]*: exponents below 4096, [^\n]*\n$/) });
+		expect(command).toMatchObject({
+			stdout: "",
+			stderr: expect.stringMatching(/^no results in [^\n]*: exponents below 4096, [^\n]*\n$/),
+		});
 		expect((await command.ended).code).toBe(0);
 	});
 

@@ -21,7 +21,10 @@ const test = {
 	to_go: 57,
 } as const satisfies Omit<TestingState, "exponent">;
 
-/** Returns the lines of `gimps-node status` for nodes that report these states. columns: the width of the terminal, if it is one. */
+/**
+ * Returns the lines of `gimps-node status` for nodes that report these states. columns: the width
+ * of the terminal, if it is one.
+ */
 async function status(states: readonly unknown[], columns?: number): Promise<string[]> {
 	const responses = new Map<string | undefined, unknown>([["/nodes", states.map((_, id) => ({ id, url: "" }))]]);
 	for (const [id, state] of states.entries()) responses.set(`/${id}/state`, state);
@@ -29,7 +32,10 @@ async function status(states: readonly unknown[], columns?: number): Promise<str
 		response.writeHead(responses.has(url) ? 200 : 404).end(JSON.stringify(responses.get(url)));
 	}).listen(0, "127.0.0.1");
 	await once(server, "listening");
-	const { out } = await runGimpsNode(["status", String((server.address() as AddressInfo).port)], { dataDir: tmpdir(), columns });
+	const { out } = await runGimpsNode(["status", String((server.address() as AddressInfo).port)], {
+		dataDir: tmpdir(),
+		columns,
+	});
 	server.close();
 	return out.split("\n");
 }
@@ -44,7 +50,14 @@ it("the table shows what each node tests, and the progress of the whole search",
 		listed: { factors: 33_012, tests: 4, bounds: 20_000 },
 		keys: { known: 2, stranger: 1, wrong: 0, forked: 1 },
 	};
-	const untrusted = { key: "abcdefgh", pages: 1, records: 2, state: "stranger", confirmed: 2, confirmed_needed: 5 } as const;
+	const untrusted = {
+		key: "abcdefgh",
+		pages: 1,
+		records: 2,
+		state: "stranger",
+		confirmed: 2,
+		confirmed_needed: 5,
+	} as const;
 	const gaps = [{ from: 61_568, below: 61_576, is_held: true }];
 	const testing = [
 		{ ...test, exponent: 61_603 },
@@ -57,7 +70,9 @@ it("the table shows what each node tests, and the progress of the whole search",
 	});
 	const two = new FakeNode(5_002, { awake: false, search: { ...search, frontier: null, records: 0 } });
 	const lines = await status([one.state(), two.state()]);
-	expect(lines[0]).toMatch(/^node +name +state +largest +frontier +testing +done +to go +tests\/s +twice +peers +keys$/);
+	expect(lines[0]).toMatch(
+		/^node +name +state +largest +frontier +testing +done +to go +tests\/s +twice +peers +keys$/,
+	);
 	expect(lines[1]).toMatch(
 		/^5001 +Euclid\?\[31m +awake +M44497 +61553 +M61603 \+1 +LL 43\.00 % +57 s +3\.2 +4 % +0 +2 trusted, 1 untrusted \(2 of 5\), 1 forked$/,
 	);
@@ -93,7 +108,8 @@ it("columns stay aligned below names with wide characters", async () => {
 	expect(wide!.indexOf("awake") + "素数".length).toBe(narrow!.indexOf("awake"));
 });
 
-// States as older versions report them: commit 2fa68cd had no shared search, and a node of the base protocol has only seven fields.
+// States as older versions report them: commit 2fa68cd had no shared search, and a node of the base
+// protocol has only seven fields.
 const OLDER_STATES = {
 	"2fa68cd": {
 		name: "Lehmer",
@@ -112,7 +128,15 @@ const OLDER_STATES = {
 			tests_done: 3,
 		},
 	},
-	"base protocol": { name: "node", port: 5_001, peers: {}, biggest_prime: 17, biggest_prime_sender: 5_002, msg_id: 7, awake: false },
+	"base protocol": {
+		name: "node",
+		port: 5_001,
+		peers: {},
+		biggest_prime: 17,
+		biggest_prime_sender: 5_002,
+		msg_id: 7,
+		awake: false,
+	},
 } as const;
 
 it("values that an older node or another program does not report are shown as unknown", async () => {

@@ -1,4 +1,5 @@
-// The commands test and factor: their exit codes and output, and how they continue after an interruption.
+// The commands test and factor: their exit codes and output, and how they continue after an
+// interruption.
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,7 +29,13 @@ describe("the commands test and factor", () => {
 		const { code, out } = await gimpsNode(["test", "4409", "--type", "prp", "--json"]);
 		expect(code).toBe(0);
 		const result: { readonly res64: string; readonly res2048: string } = JSON.parse(out);
-		expect(result).toMatchObject({ status: "C", worktype: "PRP-3", "residue-type": 1, errors: { gerbicz: 0 }, "error-code": "00000000" });
+		expect(result).toMatchObject({
+			status: "C",
+			worktype: "PRP-3",
+			"residue-type": 1,
+			errors: { gerbicz: 0 },
+			"error-code": "00000000",
+		});
 		expect(result.res2048).toHaveLength(512);
 		expect(result.res2048.endsWith(result.res64)).toBe(true);
 	});
@@ -77,10 +84,19 @@ describe("the commands test and factor", () => {
 	it("finds a factor, or prints that there is none", async () => {
 		const found = await gimpsNode(["factor", "60000359", "--bits", "30"]);
 		expect(found.code).toBe(0);
-		expect(JSON.parse(found.out)).toMatchObject({ status: "F", exponent: 60000359, worktype: "TF", factors: ["120000719"] });
+		expect(JSON.parse(found.out)).toMatchObject({
+			status: "F",
+			exponent: 60000359,
+			worktype: "TF",
+			factors: ["120000719"],
+		});
 		const skipped = await gimpsNode(["factor", "7"]);
-		expect(skipped.stderr).toBe("M7: not searched for factors, because a test is faster; use --bits to search anyway\n");
-		expect((await gimpsNode(["factor", "1000003", "--bits", "30"])).stderr).toContain("M1000003 has no factor below 2^30\n");
+		expect(skipped.stderr).toBe(
+			"M7: not searched for factors, because a test is faster; use --bits to search anyway\n",
+		);
+		expect((await gimpsNode(["factor", "1000003", "--bits", "30"])).stderr).toContain(
+			"M1000003 has no factor below 2^30\n",
+		);
 		// All factors are larger than 2p.
 		expect((await gimpsNode(["factor", "1000003", "--bits", "10"])).stderr).toBe("M1000003 has no factor below 2^20\n");
 		const none = await gimpsNode(["--json", "factor", "13", "--bits", "20"]);
@@ -91,7 +107,12 @@ describe("the commands test and factor", () => {
 	it("looks for factors of numbers that are too large for a test", async () => {
 		const found = await gimpsNode(["factor", "2147483629", "--bits", "42"]);
 		expect(found.code).toBe(0);
-		expect(JSON.parse(found.out)).toMatchObject({ status: "F", exponent: 2147483629, worktype: "TF", factors: ["2692944470767"] });
+		expect(JSON.parse(found.out)).toMatchObject({
+			status: "F",
+			exponent: 2147483629,
+			worktype: "TF",
+			factors: ["2692944470767"],
+		});
 		const none = await gimpsNode(["factor", "1000000007", "--bits", "50"]);
 		expect(none.stderr).toContain("M1000000007 has no factor below 2^50\n");
 		for (const args of [
@@ -100,14 +121,23 @@ describe("the commands test and factor", () => {
 			["test", "1000000007", "--type", "prp"],
 		]) {
 			const refused = await gimpsNode(args);
-			expect([refused.code, refused.stderr]).toEqual([2, expect.stringMatching(/^gimps-node: .* exponents up to 280000000; .*\n$/)]);
+			expect([refused.code, refused.stderr]).toEqual([
+				2,
+				expect.stringMatching(/^gimps-node: .* exponents up to 280000000; .*\n$/),
+			]);
 		}
 	});
 
 	it("finds a factor by P-1, or prints that there is none within the bounds", async () => {
 		const found = await gimpsNode(["factor", "67", "--b1", "2677"]);
 		expect(found.code).toBe(0);
-		expect(JSON.parse(found.out)).toMatchObject({ status: "F", exponent: 67, worktype: "P-1", b1: 2677, factors: ["193707721"] });
+		expect(JSON.parse(found.out)).toMatchObject({
+			status: "F",
+			exponent: 67,
+			worktype: "P-1",
+			b1: 2677,
+			factors: ["193707721"],
+		});
 		expect(found.stderr).toContain("finds the factor 193707721");
 		const none = await gimpsNode(["factor", "86243", "--b1", "200", "--json"]);
 		expect(JSON.parse(none.out)).toMatchObject({ status: "NF", exponent: 86243, worktype: "P-1", b1: 200 });

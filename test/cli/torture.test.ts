@@ -5,12 +5,18 @@ import { TortureTotals } from "../../src/cli/torture.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 
 it("torture prints what it has tested, and that there was no error", async () => {
-	const { code, out, stderr } = await runGimpsNode(["torture", "--minutes", "0.02", "--workers", "2", "--json"], { dataDir: tmpdir() });
+	const { code, out, stderr } = await runGimpsNode(["torture", "--minutes", "0.02", "--workers", "2", "--json"], {
+		dataDir: tmpdir(),
+	});
 	expect(code).toBe(0);
 	expect(stderr).toContain("no error in");
 	interface Report {
 		readonly errors: number;
-		readonly kernels: readonly { readonly lengths: readonly number[]; readonly squarings: number; readonly roundOff: number }[];
+		readonly kernels: readonly {
+			readonly lengths: readonly number[];
+			readonly squarings: number;
+			readonly roundOff: number;
+		}[];
 	}
 	const { errors, kernels }: Report = JSON.parse(out);
 	expect(errors).toBe(0);

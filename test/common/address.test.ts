@@ -1,7 +1,15 @@
 // Parsing and formatting addresses, and which hosts a node may dial when a peer names them.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { formatAddress, isLoopback, isAllowedFrom, networkOf, parseAddress, parseHost, sourceOf } from "../../src/common/address.ts";
+import {
+	formatAddress,
+	isLoopback,
+	isAllowedFrom,
+	networkOf,
+	parseAddress,
+	parseHost,
+	sourceOf,
+} from "../../src/common/address.ts";
 
 describe("parseAddress and formatAddress", () => {
 	it.each([
@@ -93,14 +101,20 @@ describe("the host of an address", () => {
 		expect(parseHost(host)).toBe(host);
 	});
 
-	it.each(["", "a b", "[node1]", "[::1", "::1]", ":", "1:2", "::ffff:1.2.3.4.5", "%eth0", "a:b"])("%j is not a host", (text) => {
-		expect(parseHost(text)).toBeUndefined();
-	});
+	it.each(["", "a b", "[node1]", "[::1", "::1]", ":", "1:2", "::ffff:1.2.3.4.5", "%eth0", "a:b"])(
+		"%j is not a host",
+		(text) => {
+			expect(parseHost(text)).toBeUndefined();
+		},
+	);
 
-	it.each(["127.0.0.1", "127.9.9.9", "::1", "::ffff:127.1.1.1", "localhost", "a.localhost"])("%s is this machine", (text) => {
-		const host = parseHost(text)!;
-		expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([true, true]);
-	});
+	it.each(["127.0.0.1", "127.9.9.9", "::1", "::ffff:127.1.1.1", "localhost", "a.localhost"])(
+		"%s is this machine",
+		(text) => {
+			const host = parseHost(text)!;
+			expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([true, true]);
+		},
+	);
 
 	it.each([
 		"0.0.0.0",

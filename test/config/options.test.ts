@@ -89,7 +89,12 @@ test("quotes from an environment file are removed", () => {
 
 test("peers are given as PORT or HOST:PORT, and duplicates are removed", () => {
 	const peers = (text: string): readonly string[] => readConfig(NODE_OPTIONS, { peers: text }, {}).peers;
-	expect(peers("5002, 5003,127.0.0.1:5002,Lab1:5001,[::1]:5004")).toEqual(["127.0.0.1:5002", "127.0.0.1:5003", "lab1:5001", "[::1]:5004"]);
+	expect(peers("5002, 5003,127.0.0.1:5002,Lab1:5001,[::1]:5004")).toEqual([
+		"127.0.0.1:5002",
+		"127.0.0.1:5003",
+		"lab1:5001",
+		"[::1]:5004",
+	]);
 });
 
 test.each([
@@ -120,19 +125,28 @@ test("every word for no switches a yes-or-no option off, on the command line, in
 		});
 		expect(() => checkNode(readConfig(NODE_OPTIONS, { relay: no }, {}))).not.toThrow();
 	}
-	expect(readConfig(NODE_OPTIONS, { config: configFile({ quiet: 0, relay: "True" }) }, {})).toMatchObject({ quiet: false, relay: true });
-	expect(() => readConfig(NODE_OPTIONS, {}, { GIMPS_NODE_QUIET: "yes" })).toThrow('GIMPS_NODE_QUIET: must be true or false, not "yes"');
+	expect(readConfig(NODE_OPTIONS, { config: configFile({ quiet: 0, relay: "True" }) }, {})).toMatchObject({
+		quiet: false,
+		relay: true,
+	});
+	expect(() => readConfig(NODE_OPTIONS, {}, { GIMPS_NODE_QUIET: "yes" })).toThrow(
+		'GIMPS_NODE_QUIET: must be true or false, not "yes"',
+	);
 });
 
 test("--workers all means one for each core of this machine", () => {
 	expect(workerCount(1, 384)("all")).toBe(384);
 	expect(readConfig(NODE_OPTIONS, { workers: "all" }, {}).workers).toBe(availableParallelism());
-	expect(() => readConfig(NODE_OPTIONS, { workers: "257" }, {})).toThrow("--workers: must be all, or a whole number from 0 to 256");
+	expect(() => readConfig(NODE_OPTIONS, { workers: "257" }, {})).toThrow(
+		"--workers: must be all, or a whole number from 0 to 256",
+	);
 });
 
 test("the message for a wrong value names its source", () => {
 	expect(() => readConfig(NODE_OPTIONS, {}, { GIMPS_NODE_PORT: "x" })).toThrow(/^GIMPS_NODE_PORT: must be/);
-	expect(() => readConfig(NODE_OPTIONS, { config: configFile({ port: "x" }) }, {})).toThrow(/^"port" in the config file: must be/);
+	expect(() => readConfig(NODE_OPTIONS, { config: configFile({ port: "x" }) }, {})).toThrow(
+		/^"port" in the config file: must be/,
+	);
 	expect(() => readConfig(NODE_OPTIONS, { config: configFile({ prot: 1 }) }, {})).toThrow(
 		/holds "prot", which is not an option here \(did you mean "port"\?\)/,
 	);
@@ -189,14 +203,17 @@ test("the defaults are valid together", () => {
 
 test("a misspelt variable is refused with a suggestion; one that resembles no option is ignored", () => {
 	const check = (name: string): string[] => ignoredVariables({ [name]: "1" }, ["port", "ping-every", "stale-after"]);
-	expect(() => check("GIMPS_NODE_PROT")).toThrow("GIMPS_NODE_PROT in the environment is not an option (did you mean GIMPS_NODE_PORT?)");
+	expect(() => check("GIMPS_NODE_PROT")).toThrow(
+		"GIMPS_NODE_PROT in the environment is not an option (did you mean GIMPS_NODE_PORT?)",
+	);
 	expect(() => check("GIMPS_NODE_PING")).toThrow("(did you mean GIMPS_NODE_PING_EVERY?)");
 	expect(check("GIMPS_NODE_COLOUR")).toEqual(["GIMPS_NODE_COLOUR"]);
 	for (const name of ["GIMPS_NODE_PORT", "GIMPS_NODE_STALE_AFTER", "GIMPS_SEED", "gimps_node_prot", "PROT"])
 		expect(check(name)).toEqual([]);
 });
 
-// Kubernetes sets these variables in every container if the namespace has a service called gimps-node.
+// Kubernetes sets these variables in every container if the namespace has a service called
+// gimps-node.
 const SERVICE = {
 	GIMPS_NODE_SERVICE_HOST: "10.96.12.7",
 	GIMPS_NODE_SERVICE_PORT: "5001",
@@ -229,11 +246,16 @@ test.each([
 	const config = save("saved.json", '{\n"port": 7003,\n"name": "M\u00fcller"\n}\n');
 	expect(readConfig(NODE_OPTIONS, { config }, {})).toMatchObject({ port: 7_003, name: "M\u00fcller" });
 	const key = Buffer.alloc(32, 7);
-	expect(readConfig(NODE_OPTIONS, { "network-key": save("saved.key", `${formatNetworkKey(key)}\n`) }, {})["network-key"]).toEqual(key);
+	expect(
+		readConfig(NODE_OPTIONS, { "network-key": save("saved.key", `${formatNetworkKey(key)}\n`) }, {})["network-key"],
+	).toEqual(key);
 });
 
 test("null in a config file means the default, and control characters are removed from names", () => {
-	expect(readConfig(NODE_OPTIONS, { config: configFile({ name: null, port: null }) }, {})).toMatchObject({ name: null, port: 5_001 });
+	expect(readConfig(NODE_OPTIONS, { config: configFile({ name: null, port: null }) }, {})).toMatchObject({
+		name: null,
+		port: 5_001,
+	});
 	expect(readConfig(NODE_OPTIONS, { name: "\u001b[2JEuclid\u202e\n" }, {}).name).toBe("[2JEuclid");
 	expect(readConfig(NODE_OPTIONS, { name: "\u{1F600}".repeat(70) }, {}).name).toBe("\u{1F600}".repeat(64));
 });

@@ -1,4 +1,5 @@
-// Requests of the core to the engine, with a fake engine: their answers, the state that is shown, and cancelled tests.
+// Requests of the core to the engine, with a fake engine: their answers, the state that is shown,
+// and cancelled tests.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EngineAdapter } from "../../src/daemon/engine-adapter.ts";
@@ -6,7 +7,10 @@ import { SharedChecks } from "../../src/daemon/shared-checks.ts";
 import type { Input } from "../../src/node/events.ts";
 import { FakeEngine } from "../engine/fake-engine.ts";
 
-function start(engine: FakeEngine, checkEngine = new FakeEngine({ automatic: true })): { adapter: EngineAdapter; inputs: unknown[] } {
+function start(
+	engine: FakeEngine,
+	checkEngine = new FakeEngine({ automatic: true }),
+): { adapter: EngineAdapter; inputs: unknown[] } {
 	const inputs: unknown[] = [];
 	const proof = { power: 7, bytes: 1_000, hash: "its hash" };
 	const proofs = {
@@ -60,7 +64,14 @@ test("a cancelled test is never answered, and can be requested again", async () 
 test("the proof of a test is deleted if the test is cancelled while the file is copied", async () => {
 	const engine = new FakeEngine();
 	const { adapter, inputs } = start(engine);
-	const result = { exponent: 521, kind: "PRP", prime: false, res64: "A".repeat(16), shift: 1, proof: { file: "M521-7.new", power: 7 } };
+	const result = {
+		exponent: 521,
+		kind: "PRP",
+		prime: false,
+		res64: "A".repeat(16),
+		shift: 1,
+		proof: { file: "M521-7.new", power: 7 },
+	};
 	for (const isCancelled of [false, true]) {
 		adapter.test(521);
 		await nextTurn();
@@ -81,7 +92,9 @@ test("shows the running tests with their progress and remaining time", async () 
 	// Other programs divide by this number.
 	expect(adapter.running()).toMatchObject([{ iteration: 0, iterations: 521, eta: 9, stage: "TF", done: 0.1 }]);
 	engine.progress(521, { iteration: 21, iterations: 521, msPerIteration: 2 });
-	expect(adapter.running()).toMatchObject([{ iteration: 21, iterations: 521, ms_per_iteration: 2, eta: 1, purpose: "search" }]);
+	expect(adapter.running()).toMatchObject([
+		{ iteration: 21, iterations: 521, ms_per_iteration: 2, eta: 1, purpose: "search" },
+	]);
 	adapter.cancelAll();
 	expect(adapter.running()).toEqual([]);
 });
@@ -172,7 +185,9 @@ test("a claimed prime is not tested while the search tests the same exponent, un
 		if (isCancelled) adapter.cancel(2203);
 		else engine.finish(2203);
 		await nextTurn();
-		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
+		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(
+			isCancelled ? ["verdict"] : ["tested", "verdict"],
+		);
 		expect(adapter.testsDone).toBe(1);
 	}
 });
@@ -194,7 +209,9 @@ test("the search can test an exponent again, and cancel that test, while the cla
 		expect(engine.running).toEqual([]);
 		checkEngine.finish(2203);
 		await nextTurn();
-		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(isCancelled ? ["verdict"] : ["tested", "verdict"]);
+		expect(inputs.map((answer) => (answer as { type: string }).type)).toEqual(
+			isCancelled ? ["verdict"] : ["tested", "verdict"],
+		);
 	}
 });
 
@@ -242,5 +259,8 @@ test("if the test of a claimed prime fails, that is reported, and the claim stay
 	await nextTurn();
 	checkEngine.fail(2207, "no memory");
 	await nextTurn();
-	expect(inputs).toEqual(["check-failed: no memory", { type: "verdict", exponent: 2207, verdict: "unverified", outcome: null }]);
+	expect(inputs).toEqual([
+		"check-failed: no memory",
+		{ type: "verdict", exponent: 2207, verdict: "unverified", outcome: null },
+	]);
 });

@@ -29,7 +29,12 @@ test("log lines that others can cause are limited per minute, and the number of 
 	for (now of [59_999, 60_000, 60_000]) recorder.write("banned", {});
 	const banned = { text: LOG_LINES.banned.text, fields: {} };
 	const omitted = { of: LOG_LINES["claim-unverified"].text, lines: 100_000 - written };
-	expect(lines.slice(written)).toEqual([banned, { text: LOG_LINES["log-withheld"].text, fields: omitted }, banned, banned]);
+	expect(lines.slice(written)).toEqual([
+		banned,
+		{ text: LOG_LINES["log-withheld"].text, fields: omitted },
+		banned,
+		banned,
+	]);
 	expect(flood("claim-unverified")).toBe(written);
 	// Lines about the node itself are not limited.
 	expect(flood("prime-found")).toBe(100_000);
@@ -44,7 +49,8 @@ test("the summaries of messages keep their released wording", () => {
 		{ msg_type: "WANT", data: [[key, 5, 2]] },
 		{ msg_type: "RESULT", data: [{ key, seq: 5, records: [[11, "F", "23"]] }] },
 	];
-	for (const message of messages) recorder.performed({ type: "message-received", message: message as never, duplicate: false }, 0);
+	for (const message of messages)
+		recorder.performed({ type: "message-received", message: message as never, duplicate: false }, 0);
 	expect(lines.map(({ fields }) => fields)).toMatchObject([
 		{ about: "kkkkkkkk holds 2 cells from 100 for 30 s" },
 		{ about: "2 pages of kkkkkkkk from 5" },
@@ -63,7 +69,8 @@ test("nodes that search together log what happens, without fields that every lin
 	network.runUntilResolved(600_000);
 	network.run(10_000);
 	const lines = logs.flat();
-	for (const { fields } of lines) for (const field of ["level", "time", "node", "msg"]) expect(fields).not.toHaveProperty(field);
+	for (const { fields } of lines)
+		for (const field of ["level", "time", "node", "msg"]) expect(fields).not.toHaveProperty(field);
 	const expected = [
 		"page taken",
 		"page written",

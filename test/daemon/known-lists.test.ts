@@ -35,8 +35,14 @@ async function importList(facts: readonly Fact[]): Promise<void> {
 	store.close();
 }
 
-/** Opens the imported lists for a node. `published` collects the exponents whose factors were passed to the search. */
-function openLists(key: string, isResolved = (_exponent: number) => false): { readonly lists: KnownLists; readonly published: number[] } {
+/**
+ * Opens the imported lists for a node. `published` collects the exponents whose factors were passed
+ * to the search.
+ */
+function openLists(
+	key: string,
+	isResolved = (_exponent: number) => false,
+): { readonly lists: KnownLists; readonly published: number[] } {
 	const published: number[] = [];
 	const feed = (input: Input): void =>
 		void (input.type === "factors-listed" && published.push(...input.factors.map(({ exponent }) => exponent)));
@@ -59,12 +65,18 @@ it("returns which exponents of the range to test last, how far others searched f
 	await importList([...FACTORED, TESTED, BOUNDS]);
 	const { lists } = openLists("A");
 	await lists.read();
-	const composites = Array.from({ length: 100 }, (_, i) => 20_000 + i).filter((exponent) => lists.isListedComposite(exponent));
+	const composites = Array.from({ length: 100 }, (_, i) => 20_000 + i).filter((exponent) =>
+		lists.isListedComposite(exponent),
+	);
 	expect(composites).toEqual([20_011, 20_021, 20_029]);
 	expect(lists.triedElsewhere(20_047)).toMatchObject({ bits: 60, b1: 1_000, b2: 0 });
 	expect(lists.triedElsewhere(20_011)).toBeUndefined();
 	const agrees = (kind: "LL" | "PRP", res64: string) => lists.agreesWith(20_011, { kind, res64, shift: 0 });
-	expect([agrees("LL", TESTED.res64!), agrees("LL", "0123456789ABCDEF"), agrees("PRP", TESTED.res64!)]).toEqual([true, false, null]);
+	expect([agrees("LL", TESTED.res64!), agrees("LL", "0123456789ABCDEF"), agrees("PRP", TESTED.res64!)]).toEqual([
+		true,
+		false,
+		null,
+	]);
 });
 
 it("ends without a warning if the node stops while it reads a list", async () => {

@@ -24,7 +24,14 @@ beforeEach(() => {
 });
 
 function ping(msg_id: number, originator = 1) {
-	return { msg_type: "PING", msg_id, msg_forwarder: originator, msg_originator: originator, ttl: 0, data: null } as const;
+	return {
+		msg_type: "PING",
+		msg_id,
+		msg_forwarder: originator,
+		msg_originator: originator,
+		ttl: 0,
+		data: null,
+	} as const;
 }
 
 function send(id: number, ...peers: number[]): void {
@@ -121,7 +128,11 @@ test("no message crosses a cut link until it is restored", () => {
 	const from = (peer: number) => conditioner.admits({ kind: "message", message: ping(1, peer) });
 	setConditions({ cut: [2] });
 	send(1, 2, 3);
-	expect([from(2), from(3), conditioner.admits({ kind: "unknown", type: "X", forwarder: 2 })]).toEqual([false, true, false]);
+	expect([from(2), from(3), conditioner.admits({ kind: "unknown", type: "X", forwarder: 2 })]).toEqual([
+		false,
+		true,
+		false,
+	]);
 	setConditions({});
 	send(2, 2, 3);
 	expect(from(2)).toBe(true);

@@ -1,4 +1,5 @@
-// The messages and events that a daemon keeps for its page: their number is limited, and they are in order.
+// The messages and events that a daemon keeps for its page: their number is limited, and they are
+// in order.
 import { expect, test } from "vitest";
 import { MessageLog } from "../../src/daemon/reports/message-log.ts";
 import { mersenneDigits } from "../../src/daemon/reports/node-state.ts";
@@ -8,17 +9,30 @@ const entry = (timestamp: number) => ({ error: "not-json", timestamp, received: 
 test("keeps the latest 200 entries, oldest first", () => {
 	const messageLog = new MessageLog();
 	for (let index = 0; index < 1_000; index++) messageLog.add(entry(index));
-	expect(messageLog.entries.map(({ timestamp }) => timestamp)).toEqual(Array.from({ length: 200 }, (_, index) => 800 + index));
+	expect(messageLog.entries.map(({ timestamp }) => timestamp)).toEqual(
+		Array.from({ length: 200 }, (_, index) => 800 + index),
+	);
 });
 
 test("keeps messages about primes longer than others", () => {
 	const messageLog = new MessageLog();
 	const message = (msg_type: string, timestamp: number) =>
-		({ msg_type, msg_id: timestamp, msg_forwarder: 1, msg_originator: 1, ttl: 0, data: null, timestamp, peer: 1 }) as const;
+		({
+			msg_type,
+			msg_id: timestamp,
+			msg_forwarder: 1,
+			msg_originator: 1,
+			ttl: 0,
+			data: null,
+			timestamp,
+			peer: 1,
+		}) as const;
 	for (let index = 0; index < 5_000; index++) messageLog.add(message(index % 50 === 0 ? "PRIME" : "HAVE", index));
 	const { entries } = messageLog;
 	expect(entries).toHaveLength(250);
-	const primes = entries.filter((logged) => "msg_type" in logged && logged.msg_type === "PRIME").map(({ timestamp }) => timestamp);
+	const primes = entries
+		.filter((logged) => "msg_type" in logged && logged.msg_type === "PRIME")
+		.map(({ timestamp }) => timestamp);
 	expect(primes).toEqual(Array.from({ length: 54 }, (_, index) => 4_950 - 50 * (53 - index)));
 });
 
@@ -76,7 +90,14 @@ test("counts the messages exchanged with each node, and its protocol violations 
 				{ error: "not-json", count: 2, last: 13 },
 			],
 		},
-		{ peer: null, heard: null, evicted: null, messages_received: 0, messages_sent: 0, faults: [{ error: "not-json", count: 1, last: 14 }] },
+		{
+			peer: null,
+			heard: null,
+			evicted: null,
+			messages_received: 0,
+			messages_sent: 0,
+			faults: [{ error: "not-json", count: 1, last: 14 }],
+		},
 	]);
 });
 

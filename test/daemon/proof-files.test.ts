@@ -1,4 +1,5 @@
-// Proof files on a real disk: they are sent and received in pieces, and accepted only after a check.
+// Proof files on a real disk: they are sent and received in pieces, and accepted only after a
+// check.
 import { createHash } from "node:crypto";
 import { mkdtemp, readdir, rm, symlink, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -14,7 +15,10 @@ import { until } from "../end-to-end/until.ts";
 /** An exponent whose proof has more than one piece. */
 const EXPONENT = 100_003;
 const proofOf = (power: number, number: string): Buffer =>
-	Buffer.concat([Buffer.from(encodeHeader(power, number)), Buffer.alloc((power + 1) * Math.ceil(EXPONENT / 8), "residues")]);
+	Buffer.concat([
+		Buffer.from(encodeHeader(power, number)),
+		Buffer.alloc((power + 1) * Math.ceil(EXPONENT / 8), "residues"),
+	]);
 const CONTENT = proofOf(1, `M${EXPONENT}`);
 const HASH = createHash("sha256").update(CONTENT).digest("base64url");
 const SUMMARY = { version: 2, power: 1, hashSize: 64, md5: "" };
@@ -46,7 +50,13 @@ function open(verdict: Partial<ProofVerdict> | Error = {}, maxBytes = 1e9): Proo
 	const verifyProof = (): Promise<ProofVerdict> =>
 		verdict instanceof Error ? Promise.reject(verdict) : Promise.resolve({ ...VERDICT, ...verdict });
 	const feed = (input: Input): void => void inputs.push(input);
-	return new ProofFiles({ folder, maxBytes, engine: { verifyProof }, feed, onFailure: ({ message }) => failures.push(message) });
+	return new ProofFiles({
+		folder,
+		maxBytes,
+		engine: { verifyProof },
+		feed,
+		onFailure: ({ message }) => failures.push(message),
+	});
 }
 
 async function addOwnProof(files: ProofFiles, content = CONTENT): Promise<string> {
@@ -67,9 +77,17 @@ test("the node's own proof is read in pieces; a missing one is empty", async () 
 	const files = open();
 	expect(await addOwnProof(files)).toBe(HASH);
 	files.readPiece(1, HASH, 0);
-	expect(await nextInput()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
+	expect(await nextInput()).toEqual({
+		type: "piece-read",
+		id: 1,
+		bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES),
+	});
 	files.readPiece(2, HASH, PROOF_PIECE_BYTES);
-	expect(await nextInput()).toEqual({ type: "piece-read", id: 2, bytes: CONTENT.toString("base64url", PROOF_PIECE_BYTES) });
+	expect(await nextInput()).toEqual({
+		type: "piece-read",
+		id: 2,
+		bytes: CONTENT.toString("base64url", PROOF_PIECE_BYTES),
+	});
 	files.readPiece(3, "x".repeat(43), 0);
 	expect(await nextInput()).toEqual({ type: "piece-read", id: 3, bytes: "" });
 	files.drop(HASH);
@@ -101,7 +119,11 @@ test("a valid received proof is sent to others, and stays if a later download wi
 		if (refusal !== null) files.drop(HASH);
 		await until("only one file is left", async () => (await readdir(folder)).length === 1);
 		files.readPiece(1, HASH, 0);
-		expect(await nextInput()).toEqual({ type: "piece-read", id: 1, bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
+		expect(await nextInput()).toEqual({
+			type: "piece-read",
+			id: 1,
+			bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES),
+		});
 	}
 });
 
@@ -110,7 +132,10 @@ test.each([
 	["a proof of a larger number, whose check would take longer,", proofOf(1, "M200003")],
 	[
 		"a file with several proofs",
-		Buffer.concat([Buffer.from(CONTENT.toString("latin1").replace("POWER=1", "POWER=1x2"), "latin1"), CONTENT.subarray(-25_002)]),
+		Buffer.concat([
+			Buffer.from(CONTENT.toString("latin1").replace("POWER=1", "POWER=1x2"), "latin1"),
+			CONTENT.subarray(-25_002),
+		]),
 	],
 	["a file that is not a proof", Buffer.from("no proof")],
 ])("%s is refused before the expensive check", async (_name, content) => {

@@ -34,7 +34,8 @@ const prime: Message = { msg_type: "PRIME", msg_id: 1, msg_forwarder: 5_002, msg
 it("the function is the file's default export, or the export respond", async () => {
 	const one = await readRespond(write("one.ts", `export default (state: object): unknown => [{ do: "remember" }];`));
 	const other = await readRespond(write("other.mjs", `export function respond() { return [{ do: "remember" }]; }`));
-	for (const respond of [one, other]) expect(guarded(respond, "x", () => {})(state, ping)).toEqual([{ do: "remember" }]);
+	for (const respond of [one, other])
+		expect(guarded(respond, "x", () => {})(state, ping)).toEqual([{ do: "remember" }]);
 });
 
 const unreadable: readonly [name: string, text: string, expected: RegExp][] = [
@@ -73,7 +74,9 @@ it("a function in Python can use the names of the original Python exercise, and 
 		{ do: "send", to: [5_004], message: copy },
 	]);
 	expect(solution({ ...state, hasSeen: () => true }, prime)).toEqual([{ do: "hear", peer: 5_002 }]);
-	await expect(readRespond(write("wrong.py", "def respond():\n\treturn (\n"))).rejects.toThrow(/wrong\.py:\d: SyntaxError/);
+	await expect(readRespond(write("wrong.py", "def respond():\n\treturn (\n"))).rejects.toThrow(
+		/wrong\.py:\d: SyntaxError/,
+	);
 	await expect(readRespond(write("none.py", "x = 1\n"))).rejects.toThrow(/none\.py: .*there is no function/);
 });
 
@@ -92,19 +95,34 @@ const invalidAnswers: readonly [what: string, answer: unknown, message: Message,
 	["an unknown action", [{ do: "forward" }], ping, /no such action/],
 	["hear for an unrelated node", [{ do: "hear", peer: 9 }], prime, /only the forwarder/],
 	["hear for the node itself", [{ do: "hear", peer: 5_001 }], prime, /only the forwarder/],
-	["an incomplete message", [{ do: "send", to: [5_002], message: { msg_type: "PONG" } }], ping, /not a valid message: bad-field/],
-	["a message of a later protocol", [{ do: "send", to: [5_002], message: { ...ping, msg_type: "HAVE" } }], ping, /is not/],
+	[
+		"an incomplete message",
+		[{ do: "send", to: [5_002], message: { msg_type: "PONG" } }],
+		ping,
+		/not a valid message: bad-field/,
+	],
+	[
+		"a message of a later protocol",
+		[{ do: "send", to: [5_002], message: { ...ping, msg_type: "HAVE" } }],
+		ping,
+		/is not/,
+	],
 	["a receiver that is not a number", [{ do: "send", to: "all", message: ping }], ping, /list of node ids/],
 	["believe in response to a PING", [{ do: "believe", exponent: 13, sender: 5_002 }], ping, /only a PRIME/],
 	["believe with NaN as the exponent", [{ do: "believe", exponent: Number.NaN, sender: 5_002 }], prime, /numbers/],
 ];
 
-it.each(invalidAnswers)("%s is not a valid answer, and none of its actions is performed", (_what, answer, message, reason) => {
-	const problems: object[] = [];
-	const actions = Array.isArray(answer) ? [{ do: "remember" }, ...(answer as unknown[])] : answer;
-	expect(guarded((() => actions) as Respond, "mine.ts", (problem) => problems.push(problem))(state, message)).toEqual([]);
-	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
-});
+it.each(invalidAnswers)(
+	"%s is not a valid answer, and none of its actions is performed",
+	(_what, answer, message, reason) => {
+		const problems: object[] = [];
+		const actions = Array.isArray(answer) ? [{ do: "remember" }, ...(answer as unknown[])] : answer;
+		expect(guarded((() => actions) as Respond, "mine.ts", (problem) => problems.push(problem))(state, message)).toEqual(
+			[],
+		);
+		expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
+	},
+);
 
 it("a hole in the list of actions, as a doubled comma leaves it, is not a valid answer", () => {
 	const problems: object[] = [];
@@ -168,7 +186,9 @@ it("a routine's mistake is logged with its name, and has no effect", async () =>
 export const send_pings_to_everyone = () => [{ do: "evict", peer: 5002 }, { do: "remember" }];
 export const evict_stale_peers = (state) => Object.keys(state.last_heard).map((peer) => ({ do: "evict", peer }));`;
 	const reasons: string[] = [];
-	const { routines } = guarded(await readRespond(write("hard.mjs", text)), "hard.mjs", ({ reason }) => reasons.push(reason));
+	const { routines } = guarded(await readRespond(write("hard.mjs", text)), "hard.mjs", ({ reason }) =>
+		reasons.push(reason),
+	);
 	expect([routines!.send_pings_to_everyone!(state), routines!.evict_stale_peers!(state)]).toEqual([[], []]);
 	expect(reasons).toEqual([
 		'send_pings_to_everyone: {"do":"remember"}: the actions of a routine are "send" and "evict"',
@@ -177,7 +197,8 @@ export const evict_stale_peers = (state) => Object.keys(state.last_heard).map((p
 });
 
 it("a file may import the types in either way, wherever it is", async () => {
-	const text = 'import { type Respond } from "gimps-node/respond";\nexport const respond: Respond = () => [{ do: "remember" }];';
+	const text =
+		'import { type Respond } from "gimps-node/respond";\nexport const respond: Respond = () => [{ do: "remember" }];';
 	expect((await readRespond(write("typed.ts", text)))(state, ping)).toEqual([{ do: "remember" }]);
 });
 

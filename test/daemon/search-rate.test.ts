@@ -7,7 +7,8 @@ const MINUTE_MS = 60_000;
 it("the rate of the node itself is that of the last minute", () => {
 	const rate = new SearchRate();
 	expect(rate.ownRate(0, { tests: 0, squarings: 0 })).toEqual({ tests: 0, squarings: 0 });
-	for (let at = 0; at <= 10 * MINUTE_MS; at += 5_000) rate.sample(at, { tests: at < 5 * MINUTE_MS ? 0 : at / 500, squarings: at });
+	for (let at = 0; at <= 10 * MINUTE_MS; at += 5_000)
+		rate.sample(at, { tests: at < 5 * MINUTE_MS ? 0 : at / 500, squarings: at });
 	expect(rate.ownRate(10 * MINUTE_MS, { tests: 1_200, squarings: 600_000 })).toEqual({ tests: 2, squarings: 1_000 });
 });
 

@@ -11,7 +11,11 @@ import { SharedNetwork } from "../simulation/shared-network.ts";
 const SEED = 7;
 const RANGE = { from: 20_000, to: 24_000 };
 
-function reportOf(network: SharedNetwork, daemon: SimulatedDaemon, to: number | null = RANGE.to): ReturnType<typeof createSearchReport> {
+function reportOf(
+	network: SharedNetwork,
+	daemon: SimulatedDaemon,
+	to: number | null = RANGE.to,
+): ReturnType<typeof createSearchReport> {
 	return createSearchReport({
 		key: daemon.key,
 		from: RANGE.from,
@@ -88,7 +92,8 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 		expect(report.standing.map(({ state }) => state)[0]).toBe("own");
 		const others = report.standing.slice(1);
 		expect(others).toHaveLength(2);
-		for (const { state, confirmed } of others) expect(state === "known" || (state === "stranger" && confirmed! < 5)).toBe(true);
+		for (const { state, confirmed } of others)
+			expect(state === "known" || (state === "stranger" && confirmed! < 5)).toBe(true);
 		expect(report.keys.known + report.keys.stranger).toBe(2);
 		expect(report.standing.reduce((sum, { records }) => sum + records, 0)).toBe(report.records);
 		for (const gap of report.gaps) expect(gap.below).toBeGreaterThan(gap.from);
@@ -141,7 +146,9 @@ describe("the bounds of the strip", () => {
 		expect(scale).toBe("log");
 		expect(bounds.filter((bound) => bound <= 50_000).length).toBeGreaterThan(30);
 		expect(stripBounds({ from: 100, to: null, frontier: 50_000, highest: 60_000 }).scale).toBe("linear");
-		expect(stripBounds({ from: 100_000_000, to: null, frontier: 100_000_007, highest: 100_500_000 }).scale).toBe("linear");
+		expect(stripBounds({ from: 100_000_000, to: null, frontier: 100_000_007, highest: 100_500_000 }).scale).toBe(
+			"linear",
+		);
 	});
 
 	it("do not change while the search makes little progress", () => {

@@ -1,5 +1,6 @@
-// A node and its attackers, each on its own virtual host in a separate network, because a node connects to addresses that attackers name.
-// The attackers are small programs, given as text, which report to the test in lines of JSON.
+// A node and its attackers, each on its own virtual host in a separate network, because a node
+// connects to addresses that attackers name. The attackers are small programs, given as text, which
+// report to the test in lines of JSON.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +33,11 @@ export class AttackLab {
 	}
 
 	/** Starts a node with short intervals on this host, which all other hosts can reach. */
-	async node(host: string, args: readonly string[] = [], program: readonly string[] = [process.execPath, CLI]): Promise<DaemonProcess> {
+	async node(
+		host: string,
+		args: readonly string[] = [],
+		program: readonly string[] = [process.execPath, CLI],
+	): Promise<DaemonProcess> {
 		const fixed = [
 			"--host",
 			"0.0.0.0",
@@ -46,7 +51,9 @@ export class AttackLab {
 			"0",
 			...QUICK,
 		];
-		const defaults = fixed.flatMap((name, index) => (index % 2 === 0 && !args.includes(name) ? [name, fixed[index + 1]!] : []));
+		const defaults = fixed.flatMap((name, index) =>
+			index % 2 === 0 && !args.includes(name) ? [name, fixed[index + 1]!] : [],
+		);
 		const inside = [...this.#lab.on(host), ...program] as [string, ...string[]];
 		return this.#bed.run([...defaults, ...args], { tied: false, program: inside }).listening();
 	}
@@ -54,7 +61,9 @@ export class AttackLab {
 	/** Runs a JavaScript program on this host. It reports to the test with report(object). */
 	program(host: string, source: string): Program {
 		const [file, ...args] = this.#lab.on(host);
-		return new Program(spawn(file, [...args, process.execPath, "-e", `${PRELUDE}${source}`], { stdio: ["pipe", "pipe", "inherit"] }));
+		return new Program(
+			spawn(file, [...args, process.execPath, "-e", `${PRELUDE}${source}`], { stdio: ["pipe", "pipe", "inherit"] }),
+		);
 	}
 
 	run(host: string, command: readonly string[]): void {
@@ -104,7 +113,11 @@ export class Program {
 	}
 
 	until(what: string, condition: () => boolean, timeoutMs?: number): Promise<true> {
-		return until(what, () => condition() || (this.#process.exitCode !== null && Promise.reject(new Error("it ended"))), timeoutMs);
+		return until(
+			what,
+			() => condition() || (this.#process.exitCode !== null && Promise.reject(new Error("it ended"))),
+			timeoutMs,
+		);
 	}
 }
 

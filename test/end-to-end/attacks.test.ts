@@ -1,5 +1,6 @@
 /** @module-tag long */
-// Attacks on real nodes in a virtual network of the test: their effects are limited, also for honest peers.
+// Attacks on real nodes in a virtual network of the test: their effects are limited, also for
+// honest peers.
 import { afterEach, describe, expect, test } from "vitest";
 import { AttackLab, PORT } from "./attack-lab.ts";
 import { formatMeasurement, EXPENSIVE_EXPONENTS, measureUnderFlood } from "./flood.ts";
@@ -8,7 +9,8 @@ import { labSkipReason } from "./network-lab.ts";
 import { until } from "./until.ts";
 
 const skipReason = labSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: attacks on a network of their own, because ${skipReason}\n`);
+if (skipReason !== undefined)
+	process.stderr.write(`skipped: attacks on a network of their own, because ${skipReason}\n`);
 
 const bed = new TestBed();
 let lab: AttackLab | undefined;
@@ -29,7 +31,10 @@ const open = (localAddress) => {
 for (const address of ${JSON.stringify(addresses)}) for (let count = 0; count < 8; count++) open(address);
 setInterval(() => report({ opened }), 100);`;
 
-/** Connects `times` times in a row, sends its first message after a delay, and reports each time whether it was answered. */
+/**
+ * Connects `times` times in a row, sends its first message after a delay, and reports each time
+ * whether it was answered.
+ */
 const visitor = (target: string, times: number, afterMs = 0): string => `
 const visit = (left) => {
 	if (left === 0) return;
@@ -56,7 +61,10 @@ net.createServer((socket) => {
 	socket.on("error", () => {}).on("data", () => socket.write("HTTP/1.1 400 Bad Request\\r\\n\\r\\nno\\n")).on("end", () => socket.end()).on("close", () => report({ closed: true }));
 }).listen(${port}, "${host}");`;
 
-/** Five links that each announce 80 primes per second with other originators, which is below the limit. All numbers are composite, and expensive to test. */
+/**
+ * Five links that each announce 80 primes per second with other originators, which is below the
+ * limit. All numbers are composite, and expensive to test.
+ */
 const falseClaims = (target: string, firstId: number, exponents: readonly number[]): string => `
 let sent = 0;
 for (let link = 0; link < 5; link++) {
@@ -86,7 +94,10 @@ socket.on("error", () => {}).on("close", () => report({ closed: true })).resume(
 
 /** `npm run bench:flood` measures all kinds of floods. */
 const FLOODS = ["PING", "junk", "HAVE"] as const;
-/** The limit for the 90th percentile of the response times. The goal is 250 ms; the rest is for a machine that is busy or suspended for a second. */
+/**
+ * The limit for the 90th percentile of the response times. The goal is 250 ms; the rest is for a
+ * machine that is busy or suspended for a second.
+ */
 const ANSWERED_WITHIN_MS = 1_000;
 /** The goal is 200 MB. */
 const MAX_MEMORY_BYTES = 230e6;
@@ -129,15 +140,20 @@ describe.skipIf(skipReason !== undefined)("an attack", () => {
 			"web:8000",
 		];
 		const attacker = lab.program("attacker", announcer("10.77.0.1", announced));
-		// The last announced address is allowed. When the node connects to it, it has processed all others.
+		// The last announced address is allowed. When the node connects to it, it has processed all
+		// others.
 		await web.until("the web server is visited", () => web.reports.length > 0);
 		await node.logged("dial failed", { reason: "EFORBIDDEN" });
 		expect(own.reports).toEqual([]);
-		expect(node.log.filter(({ msg, address }) => msg === "dial failed" && /169\.254|127\.0\.0\.1|64:ff9b/.test(String(address)))).toEqual(
-			[],
-		);
+		expect(
+			node.log.filter(
+				({ msg, address }) => msg === "dial failed" && /169\.254|127\.0\.0\.1|64:ff9b/.test(String(address)),
+			),
+		).toEqual([]);
 		// A host whose answer was not a message can still connect as a node.
-		await until("the node has disconnected from the web server", () => web.reports.some(({ closed }) => closed === true));
+		await until("the node has disconnected from the web server", () =>
+			web.reports.some(({ closed }) => closed === true),
+		);
 		const visits = lab.program("web", visitor("10.77.0.1", 3));
 		await visits.until("a node on that host has connected", () => visits.reports.length === 3);
 		expect(visits.reports).toEqual([{ welcome: true }, { welcome: true }, { welcome: true }]);
@@ -147,8 +163,22 @@ describe.skipIf(skipReason !== undefined)("an attack", () => {
 
 	test("by false claims through honest nodes does not make these ban each other, and does not hide real primes", async () => {
 		lab = await AttackLab.open(bed, ["a", "b", "x", "y", "finder"]);
-		const options = ["--workers", "1", "--search", "alone", "--generate-every", "3600", "--stale-after", "10", "--ping-every", "2"];
-		const nodes = [await lab.node("a", options), await lab.node("b", [...options, "--id", "5002", "--peers", `10.77.0.1:${PORT}`])];
+		const options = [
+			"--workers",
+			"1",
+			"--search",
+			"alone",
+			"--generate-every",
+			"3600",
+			"--stale-after",
+			"10",
+			"--ping-every",
+			"2",
+		];
+		const nodes = [
+			await lab.node("a", options),
+			await lab.node("b", [...options, "--id", "5002", "--peers", `10.77.0.1:${PORT}`]),
+		];
 		const attackers = [
 			lab.program("x", falseClaims("10.77.0.1", 50_000, EXPENSIVE_EXPONENTS)),
 			lab.program("y", falseClaims("10.77.0.2", 51_000, EXPENSIVE_EXPONENTS)),
@@ -156,7 +186,8 @@ describe.skipIf(skipReason !== undefined)("an attack", () => {
 		for (const attacker of attackers)
 			await attacker.until("it has sent many claims", () => Number(attacker.reports.at(-1)?.["sent"]) > 2_000);
 		const found = lab.program("finder", finder("10.77.0.1", 4_423));
-		for (const host of ["a", "b"]) await until("the real prime is accepted", async () => (await lab!.state(host)).biggest_prime === 4_423);
+		for (const host of ["a", "b"])
+			await until("the real prime is accepted", async () => (await lab!.state(host)).biggest_prime === 4_423);
 		expect(Object.keys((await lab.state("a")).peers)).toEqual(expect.arrayContaining(["5002", "6003"]));
 		expect(Object.keys((await lab.state("b")).peers)).toContain("5001");
 		for (const node of nodes) expect(node.log.filter(({ msg }) => msg === "banned" || msg === "fault")).toEqual([]);

@@ -18,7 +18,21 @@ test("a save on the disk is continued, even if the database knows nothing of it"
 	const exponent = 216_091;
 	const start = (from: number, to: number) =>
 		bed.node(
-			["--port", port, "--data-dir", folder, "--workers", 1, "--from", from, "--to", to, "--kind", "ll", ...STEADY_SEARCH].map(String),
+			[
+				"--port",
+				port,
+				"--data-dir",
+				folder,
+				"--workers",
+				1,
+				"--from",
+				from,
+				"--to",
+				to,
+				"--kind",
+				"ll",
+				...STEADY_SEARCH,
+			].map(String),
 		);
 	const save = join(folder, `node-${port}`, "tests", `M${exponent}-ll.save`);
 	const first = await start(exponent, exponent);
@@ -39,7 +53,20 @@ test("a save on the disk is continued, even if the database knows nothing of it"
 test("a prime with a proof is announced after its first run, and its second run survives a restart", async () => {
 	const [port, folder] = [await freePorts(), bed.folder()];
 	const exponent = 86_243;
-	const args = ["--port", port, "--data-dir", folder, "--workers", 1, "--from", exponent, "--to", exponent, "--prove-above", 0].map(String);
+	const args = [
+		"--port",
+		port,
+		"--data-dir",
+		folder,
+		"--workers",
+		1,
+		"--from",
+		exponent,
+		"--to",
+		exponent,
+		"--prove-above",
+		0,
+	].map(String);
 	const first = await bed.node([...args, ...STEADY_SEARCH]);
 	await first.logged("prime proved", { exponent });
 	await first.end("SIGTERM");
@@ -48,5 +75,8 @@ test("a prime with a proof is announced after its first run, and its second run 
 	const second = await bed.node([...args, "--exit-when-done"]);
 	expect((await second.ended).code).toBe(0);
 	const lines = [...first.log, ...second.log].map(({ msg }) => msg);
-	expect(lines.filter((msg) => /^(prime found|second run agrees)$/.test(msg))).toEqual(["prime found", "second run agrees"]);
+	expect(lines.filter((msg) => /^(prime found|second run agrees)$/.test(msg))).toEqual([
+		"prime found",
+		"second run agrees",
+	]);
 });

@@ -1,5 +1,6 @@
-// npm run bench:catch-up: measures how long a new node takes to receive a million results, and how long both nodes take to answer a PING in the meantime.
-// The results are invented, and no node runs tests.
+// npm run bench:catch-up: measures how long a new node takes to receive a million results, and how
+// long both nodes take to answer a PING in the meantime. The results are invented, and no node runs
+// tests.
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,7 +34,8 @@ class Pinger {
 			const started = performance.now();
 			const before = this.#peer.received.length;
 			this.#peer.send("PING");
-			while (this.isRunning && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG")) await sleep(1);
+			while (this.isRunning && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG"))
+				await sleep(1);
 			this.latenciesMs.push(performance.now() - started);
 			await sleep(100);
 		}
@@ -82,7 +84,9 @@ try {
 		await sleep(250);
 		received = counted();
 	}
-	console.log(`${received} of ${BATCHES} batches of ${recordsEach} records after ${((performance.now() - begun) / 1_000).toFixed(1)} s`);
+	console.log(
+		`${received} of ${BATCHES} batches of ${recordsEach} records after ${((performance.now() - begun) / 1_000).toFixed(1)} s`,
+	);
 	for (const pinger of pingers) pinger.isRunning = false;
 	await sleep(200);
 	database.close();

@@ -19,11 +19,16 @@ async function startClass(more: (visitors: number) => Promise<readonly string[]>
 	const first = await freePorts(3 + PORT_OFFSET + 3);
 	const [http, port, visitors, basePort] = [first, first + 1, first + 2, first + 3];
 	const options = { "base-port": basePort, http, port, "data-dir": bed.folder() };
-	const teacher = bed.run(["class", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`), ...(await more(visitors))]);
+	const teacher = bed.run([
+		"class",
+		...Object.entries(options).map(([name, value]) => `--${name}=${value}`),
+		...(await more(visitors)),
+	]);
 	return { teacher, basePort, http, port, visitors };
 }
 
-const getJson = async <T>(port: number, path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${port}/${path}`)).json()) as T;
+const getJson = async <T>(port: number, path: string): Promise<T> =>
+	(await (await fetch(`http://127.0.0.1:${port}/${path}`)).json()) as T;
 
 async function occupy(port: number): Promise<void> {
 	const server = createServer().listen(port, "0.0.0.0");
@@ -51,16 +56,23 @@ test("a class exits if the port that was given for browsers is in use, before it
 });
 
 test("a class runs without a page for browsers, and the public URL names the host in its command", async () => {
-	const { teacher, http, port } = await startClass(() => ["--visitors=off", "--public-url=https://primes.school.example"]);
+	const { teacher, http, port } = await startClass(() => [
+		"--visitors=off",
+		"--public-url=https://primes.school.example",
+	]);
 	expect(await until("the page answers", () => getJson(http, "visitors"))).toMatchObject({ url: null });
-	expect((await getJson<ClusterState>(http, "cluster")).lesson!.invitation).toContain(`--join primes.school.example:${port}`);
+	expect((await getJson<ClusterState>(http, "cluster")).lesson!.invitation).toContain(
+		`--join primes.school.example:${port}`,
+	);
 	expect(teacher.stderr).not.toContain("browser");
 });
 
 test("a hundred students join at once, and all are connected to the network", { tags: "long" }, async () => {
 	const { basePort, http, port, visitors } = await startClass((free) => [`--visitors=${free}`]);
 	await until("the class is open", () => getJson(visitors, "network"));
-	const students = await Promise.all(Array.from({ length: 100 }, (_, index) => ScriptedStudent.join(port, { name: `student ${index}` })));
+	const students = await Promise.all(
+		Array.from({ length: 100 }, (_, index) => ScriptedStudent.join(port, { name: `student ${index}` })),
+	);
 	const ids = new Set(students.map(({ id }) => id));
 	expect(ids.size).toBe(100);
 	// A program listens PORT_OFFSET above its id, and needs the ports that are the ids of the others.
@@ -68,9 +80,13 @@ test("a hundred students join at once, and all are connected to the network", { 
 	for (const student of students) student.send({ type: "listens" });
 	for (const student of students) {
 		student.dial(student.peers[0]!);
-		await until("a built-in node answers", () => student.received.some((message) => JSON.stringify(message).includes("PONG")));
+		await until("a built-in node answers", () =>
+			student.received.some((message) => JSON.stringify(message).includes("PONG")),
+		);
 	}
 	const last = Math.max(...ids);
-	expect(await until("the last node has a state", () => getJson<NodeState>(http, `${last}/state`))).toMatchObject({ id: last });
+	expect(await until("the last node has a state", () => getJson<NodeState>(http, `${last}/state`))).toMatchObject({
+		id: last,
+	});
 	expect((await getJson<ClassNetwork>(visitors, "class/network")).nodes).toHaveLength(103);
 });

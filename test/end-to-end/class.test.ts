@@ -1,4 +1,5 @@
-// A class: three machines join with the command that the teacher's machine prints, and each gets its own number.
+// A class: three machines join with the command that the teacher's machine prints, and each gets
+// its own number.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +28,10 @@ const on = (host: string, args: readonly string[]): DaemonProcess => {
 	return started;
 };
 
-/** Sends SIGINT to gimps-node itself, because the command that enters its network namespace does not forward signals. */
+/**
+ * Sends SIGINT to gimps-node itself, because the command that enters its network namespace does not
+ * forward signals.
+ */
 const interrupt = ({ pid }: DaemonProcess): void => void process.kill(descendants(pid)[0]!, "SIGINT");
 
 beforeAll(async () => {
@@ -47,7 +51,10 @@ test.skipIf(skipReason !== undefined)(
 	async () => {
 		const teach = (): DaemonProcess => on("teacher", ["class", "--data-dir", join(folder, "class")]);
 		let teacher = teach();
-		const line = await until("the line is printed", () => /^ {2}node bin\/gimps-node\.js (class --join \S+)$/m.exec(teacher.stderr)?.[1]);
+		const line = await until(
+			"the line is printed",
+			() => /^ {2}node bin\/gimps-node\.js (class --join \S+)$/m.exec(teacher.stderr)?.[1],
+		);
 		expect(line).toBe("class --join 10.77.0.1:7200");
 		const enter = (host: string): DaemonProcess =>
 			on(host, [
@@ -77,7 +84,10 @@ test.skipIf(skipReason !== undefined)(
 		// A student who leaves and returns gets the same number again.
 		const [anna] = lesson.students.filter(({ name }) => name === "anna");
 		interrupt(students[0]!);
-		await until("she has left", async () => (await ask<ClusterState>("cluster")).nodes.find(({ id }) => id === anna!.id)?.pid === null);
+		await until(
+			"she has left",
+			async () => (await ask<ClusterState>("cluster")).nodes.find(({ id }) => id === anna!.id)?.pid === null,
+		);
 		const back = enter("anna");
 		await until("she is back", () => back.stderr.includes(`you are node ${anna!.id} of the class`));
 		// The students' programs keep running while the teacher's program restarts.

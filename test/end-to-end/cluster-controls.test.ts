@@ -1,4 +1,5 @@
-// The commands for a running cluster, with real processes: delay, pause, cut links, kill and start nodes.
+// The commands for a running cluster, with real processes: delay, pause, cut links, kill and start
+// nodes.
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -11,14 +12,19 @@ import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
-/** The silence after which a peer is evicted. A busy machine may stall a process for a second or two. */
+/**
+ * The silence after which a peer is evicted. A busy machine may stall a process for a second or
+ * two.
+ */
 const STALE_AFTER_SECONDS = 4;
 /** Several times as long as that silence. */
 const PAUSE_MS = 12_000;
 const DELAY_MS = 300;
 /** The clocks of the processes may differ by this much. */
 const CLOCK_SKEW_MS = 20;
-/** Longer than the time between two PINGs. A number that does not change for this long has stopped. */
+/**
+ * Longer than the time between two PINGs. A number that does not change for this long has stopped.
+ */
 const STABLE_MS = 700;
 
 let folder: string;
@@ -26,14 +32,19 @@ let cluster: DaemonProcess;
 let first: number;
 let url: string;
 
-/** Repeats the request until it succeeds, because the dashboard answers with an error while a node is starting or stalled. */
+/**
+ * Repeats the request until it succeeds, because the dashboard answers with an error while a node
+ * is starting or stalled.
+ */
 const get = <T>(path: string): Promise<T> =>
 	until(`/${path} is answered`, async () => {
 		const answer = await fetch(`${url}/${path}`);
 		return answer.ok && ((await answer.json()) as T);
 	});
-const post = async (path: string): Promise<number> => (await fetch(`${url}/cluster/${path}`, { method: "POST" })).status;
-const peersOf = async (node: number): Promise<number[]> => Object.keys((await get<NodeState>(`${node}/state`)).peers).map(Number);
+const post = async (path: string): Promise<number> =>
+	(await fetch(`${url}/cluster/${path}`, { method: "POST" })).status;
+const peersOf = async (node: number): Promise<number[]> =>
+	Object.keys((await get<NodeState>(`${node}/state`)).peers).map(Number);
 const evictions = (): number => cluster.log.filter(({ msg }) => msg === "peer evicted").length;
 /** Returns the number that `read` gives once it no longer changes. */
 const stableValue = (what: string, read: () => Promise<number>): Promise<number> =>
@@ -44,10 +55,13 @@ const stableValue = (what: string, read: () => Promise<number>): Promise<number>
 	});
 const receivedCount = async (): Promise<number> => {
 	const states = await Promise.all([0, 1, 2].map((index) => get<NodeState>(`${first + index}/state`)));
-	return states.flatMap((state) => state.acquaintances).reduce((sum, { messages_received }) => sum + messages_received, 0);
+	return states
+		.flatMap((state) => state.acquaintances)
+		.reduce((sum, { messages_received }) => sum + messages_received, 0);
 };
 const heldCount = async (): Promise<number> => {
-	// The cluster adds up what the nodes have reported. Waiting for an answer from each gives a stalled node the time to report.
+	// The cluster adds up what the nodes have reported. Waiting for an answer from each gives a
+	// stalled node the time to report.
 	await receivedCount();
 	return (await get<ClusterState>("cluster")).under_way ?? 0;
 };
@@ -63,7 +77,8 @@ beforeAll(async () => {
 	const where = ["--base-port", String(first), "--http", String(http), "--data-dir", folder];
 	// The nodes only send PINGs, so that a node that is cut off is not announced by others.
 	cluster = new DaemonProcess(["cluster", "--nodes", "3", "--workers", "0", ...where, ...intervals]);
-	// The reset makes the third node join again once the first two are linked, so that the second introduces it to the first.
+	// The reset makes the third node join again once the first two are linked, so that the second
+	// introduces it to the first.
 	await until("the first two are linked", async () => (await peersOf(first)).includes(first + 1));
 	await delay(STABLE_MS);
 	await fetch(`${url}/${first + 2}/reset`, { method: "POST" });
@@ -84,7 +99,8 @@ test("a pause holds back every message and evicts no peer; a step delivers the m
 	const before = await stableValue("the number of received messages", receivedCount);
 	await delay(PAUSE_MS);
 	expect(await receivedCount()).toBe(before);
-	// Between two PINGs there is no message to deliver. Then a step runs the timers of the nodes, and the next one delivers what they sent.
+	// Between two PINGs there is no message to deliver. Then a step runs the timers of the nodes, and
+	// the next one delivers what they sent.
 	const sent = await until("messages are held", async () => {
 		if ((await heldCount()) === 0) await post("step");
 		return (await stableValue("the number of held messages", heldCount)) || undefined;
@@ -110,7 +126,9 @@ test("with a delay each message arrives later by this time", async () => {
 			sentAt: timestamp,
 			arrivedAt: peer === first + 1 ? arrived.find((copy) => copy.msg_id === msg_id)?.timestamp : undefined,
 		}));
-		const times = pairs.flatMap(({ sentAt, arrivedAt }) => (arrivedAt === undefined ? [] : (arrivedAt - sentAt) * 1_000));
+		const times = pairs.flatMap(({ sentAt, arrivedAt }) =>
+			arrivedAt === undefined ? [] : (arrivedAt - sentAt) * 1_000,
+		);
 		// The node receives the command a moment later. From then on no message is faster.
 		const delayed = times.slice(times.findIndex((ms) => ms > DELAY_MS - CLOCK_SKEW_MS));
 		return delayed.length >= 10 ? delayed : undefined;
@@ -139,10 +157,17 @@ test("a killed node stays stopped until it is started, and then joins again", as
 	await until("its process has ended", async () => (await get<ClusterState>("cluster")).nodes[2]!.pid === null);
 	// On a busy machine the log may contain an earlier eviction of the same node.
 	await until("the first node has evicted it", () =>
-		cluster.log.slice(linesBefore).some((line) => line.msg === "peer evicted" && line.node === first && line["peer"] === node),
+		cluster.log
+			.slice(linesBefore)
+			.some((line) => line.msg === "peer evicted" && line.node === first && line["peer"] === node),
 	);
 	expect(await post(`kill/${node}`)).toBe(409);
-	expect((await get<ClusterState>("cluster")).nodes[2]).toEqual({ id: node, pid: null, starts_at: null, ended_at: expect.any(Number) });
+	expect((await get<ClusterState>("cluster")).nodes[2]).toEqual({
+		id: node,
+		pid: null,
+		starts_at: null,
+		ended_at: expect.any(Number),
+	});
 	await post("delay/100");
 	expect(await post(`start/${node}`)).toBe(200);
 	await until("it is back", async () => (await peersOf(node)).length === 2);
@@ -167,7 +192,9 @@ test("a new node joins, receives a test broadcast from others, and the dashboard
 		await delay(1_000);
 		return (await get<Find[]>("nodes/rumours")).some(reachedAll);
 	});
-	expect((await get<{ id: number }[]>("nodes")).map(({ id }) => id)).toEqual([0, 1, 2, 3].map((index) => first + index));
+	expect((await get<{ id: number }[]>("nodes")).map(({ id }) => id)).toEqual(
+		[0, 1, 2, 3].map((index) => first + index),
+	);
 	// It does not change the largest prime of any node.
 	expect((await get<NodeState>(`${added}/state`)).biggest_prime).toBe(2);
 });
@@ -181,9 +208,14 @@ test("other websites cannot use these commands", async () => {
 test("a killed node can be started again at once, before its process has ended", async () => {
 	const pidOf = async () => (await get<ClusterState>("cluster")).nodes.find(({ id }) => id === first)?.pid ?? undefined;
 	const before = await until("the node runs", pidOf);
-	// Both requests are in one packet, so the cluster handles the second before it can learn of the exit.
+	// Both requests are in one packet, so the cluster handles the second before it can learn of the
+	// exit.
 	const socket = connect(Number(new URL(url).port), "127.0.0.1");
-	socket.write(["kill", "start"].map((command) => `POST /cluster/${command}/${first} HTTP/1.1\r\nHost: localhost\r\n\r\n`).join(""));
+	socket.write(
+		["kill", "start"]
+			.map((command) => `POST /cluster/${command}/${first} HTTP/1.1\r\nHost: localhost\r\n\r\n`)
+			.join(""),
+	);
 	let answers = "";
 	socket.on("data", (text) => (answers += String(text)));
 	const statuses = () => Array.from(answers.matchAll(/HTTP\/1.1 (\d+)/g), ([, status]) => status);

@@ -1,4 +1,5 @@
-// Parses docker-compose.yml and Dockerfile for tests. Supports only the syntax that these two files use.
+// Parses docker-compose.yml and Dockerfile for tests. Supports only the syntax that these two files
+// use.
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { ROOT } from "./daemon-process.ts";

@@ -38,18 +38,28 @@ describe("docker-compose.yml", () => {
 
 	test("gives each node a health check, a restart policy and a volume", () => {
 		for (const [name, service] of Object.entries(services)) {
-			expect(service).toMatchObject({ init: true, restart: "unless-stopped", stop_grace_period: expect.any(String), user: image.user });
+			expect(service).toMatchObject({
+				init: true,
+				restart: "unless-stopped",
+				stop_grace_period: expect.any(String),
+				user: image.user,
+			});
 			expect(service.healthcheck.test[0]).toBe("CMD");
 			expect(service.volumes).toEqual([`${name}:${image.environment["GIMPS_NODE_DATA_DIR"]}`]);
 			expect(volumes).toHaveProperty(name);
 		}
 		expect(image).toMatchObject({ entrypoint: ["gimps-node"], user: "node" });
 		// A published port must accept connections from outside the container.
-		expect(image.environment).toMatchObject({ GIMPS_NODE_HOST: "0.0.0.0", GIMPS_NODE_HTTP_HOST: "0.0.0.0", GIMPS_NODE_HTTP: "8080" });
+		expect(image.environment).toMatchObject({
+			GIMPS_NODE_HOST: "0.0.0.0",
+			GIMPS_NODE_HTTP_HOST: "0.0.0.0",
+			GIMPS_NODE_HTTP: "8080",
+		});
 	});
 });
 
-// The health check passes at once for commands without an HTTP server ("healthy"), and otherwise sends a request ("asked").
+// The health check passes at once for commands without an HTTP server ("healthy"), and otherwise
+// sends a request ("asked").
 describe("the image", () => {
 	test.each([
 		["node /usr/local/bin/gimps-node work --dir /data", "healthy"],
@@ -61,14 +71,18 @@ describe("the image", () => {
 	])("with the command %s is %s", (command, health) => {
 		const line = join(mkdtempSync(join(tmpdir(), "image-")), "cmdline");
 		writeFileSync(line, `${command.replaceAll(" ", "\0")}\0`);
-		const check = image.health.replace("/proc/1/cmdline", line).replace(/\|\| bash .*/, "&& echo healthy || echo asked");
+		const check = image.health
+			.replace("/proc/1/cmdline", line)
+			.replace(/\|\| bash .*/, "&& echo healthy || echo asked");
 		expect(spawnSync("sh", ["-c", check], { encoding: "utf8" }).stdout).toBe(`${health}\n`);
 		rmSync(dirname(line), { recursive: true });
 	});
 });
 
-const skipReason = labSkipReason() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
-if (skipReason !== undefined) process.stderr.write(`skipped: the composed nodes on a network of their own, because ${skipReason}\n`);
+const skipReason =
+	labSkipReason() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
+if (skipReason !== undefined)
+	process.stderr.write(`skipped: the composed nodes on a network of their own, because ${skipReason}\n`);
 
 describe.skipIf(skipReason !== undefined)("the composed nodes on a network of their own", () => {
 	const bed = new TestBed();
@@ -100,7 +114,8 @@ describe.skipIf(skipReason !== undefined)("the composed nodes on a network of th
 			// A node is evicted after 10 s, checked every second. The rest is for a busy machine.
 			expect(eviction["silent_seconds"]).toBeLessThan(30);
 		}
-		for (const host of others) expect(new Set([host.id, ...(await host.peers())])).toEqual(new Set(others.map(({ id }) => id)));
+		for (const host of others)
+			expect(new Set([host.id, ...(await host.peers())])).toEqual(new Set(others.map(({ id }) => id)));
 		expect(await cutOff.peers()).toEqual([]);
 
 		lab.heal(cutOff.name);
@@ -121,19 +136,29 @@ class Host {
 	readonly #on: readonly [string, ...string[]];
 	readonly #http: string;
 
-	/** Starts a service as described in the file, but with this clone instead of the image, and with a folder as its volume. */
+	/**
+	 * Starts a service as described in the file, but with this clone instead of the image, and with a
+	 * folder as its volume.
+	 */
 	constructor(name: string, service: Service, { lab, bed }: { readonly lab: NetworkLab; readonly bed: TestBed }) {
 		const target = service.volumes[0]!.split(":")[1]!;
 		const data = bed.folder();
 		const localPath = (text: string): string => (text === target ? data : text);
 		const command = commandOf(service).map(localPath);
-		const environment = Object.entries({ ...image.environment, ...service.environment }).map(([key, text]) => [key, localPath(text)]);
+		const environment = Object.entries({ ...image.environment, ...service.environment }).map(([key, text]) => [
+			key,
+			localPath(text),
+		]);
 		const env = Object.fromEntries(environment) as Record<string, string>;
 		this.name = name;
 		this.id = Number(command[command.indexOf("--port") + 1]);
 		this.#http = command[command.indexOf("--http") + 1]!;
 		this.#on = lab.on(name);
-		this.daemon = bed.run(command, { tied: false, env, program: [...this.#on, process.execPath, `${ROOT}bin/gimps-node.js`] });
+		this.daemon = bed.run(command, {
+			tied: false,
+			env,
+			program: [...this.#on, process.execPath, `${ROOT}bin/gimps-node.js`],
+		});
 		this.#client = new HttpClient(this.#on);
 		this.#health = service.healthcheck.test.slice(1);
 	}
@@ -159,7 +184,10 @@ class Host {
 		return { status, stderr };
 	}
 
-	/** Stops a service as Docker does, with SIGTERM to the program itself and not to the command that entered its namespace. Returns its last log line. */
+	/**
+	 * Stops a service as Docker does, with SIGTERM to the program itself and not to the command that
+	 * entered its namespace. Returns its last log line.
+	 */
 	async stop(): Promise<string | undefined> {
 		process.kill(descendants(this.daemon.pid)[0]!, "SIGTERM");
 		expect((await this.daemon.ended).code).toBe(0);
@@ -172,8 +200,11 @@ function untilConverged(hosts: readonly Host[]): Promise<true> {
 	return until("all nodes list each other and agree", async () => {
 		const states = await Promise.all(hosts.map((host) => host.state()));
 		const ids = hosts.map(({ id }) => id);
-		for (const { id, peers } of states) expect(Object.keys(peers).map(Number)).toEqual(ids.filter((other) => other !== id));
-		const primes = new Set(states.map(({ biggest_prime, biggest_prime_sender }) => `${biggest_prime} ${biggest_prime_sender}`));
+		for (const { id, peers } of states)
+			expect(Object.keys(peers).map(Number)).toEqual(ids.filter((other) => other !== id));
+		const primes = new Set(
+			states.map(({ biggest_prime, biggest_prime_sender }) => `${biggest_prime} ${biggest_prime_sender}`),
+		);
 		return primes.size === 1 && states[0]!.biggest_prime > 2;
 	});
 }

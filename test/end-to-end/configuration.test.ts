@@ -22,7 +22,14 @@ function configFile(name: string, options: Readonly<Record<string, unknown>>): s
 
 test("the command line has precedence over the environment, then the file, then the default", async () => {
 	const port = await freePorts();
-	const config = configFile("all.json", { port: 1, name: "of the file", "stale-after": 7, id: 70_000, workers: 0, peers: "5999" });
+	const config = configFile("all.json", {
+		port: 1,
+		name: "of the file",
+		"stale-after": 7,
+		id: 70_000,
+		workers: 0,
+		peers: "5999",
+	});
 	const env = {
 		GIMPS_NODE_CONFIG: config,
 		GIMPS_NODE_PORT: "2",
@@ -77,7 +84,19 @@ const ON_SLOW_DISK = `data:text/javascript,${encodeURIComponent(`
 
 test("a cluster passes shared options to its nodes, and writes a log file for each", async () => {
 	const port = await freePorts(2);
-	const args = ["cluster", "--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", folder, "--workers", "0"];
+	const args = [
+		"cluster",
+		"--nodes",
+		"2",
+		"--base-port",
+		String(port),
+		"--http",
+		"0",
+		"--data-dir",
+		folder,
+		"--workers",
+		"0",
+	];
 	const cluster = bed.run([...args, "--stale-after", "3"], {
 		env: { GIMPS_NODE_LOG_LEVEL: "debug", GIMPS_NODE_PING_EVERY: "0.2" },
 		program: [process.execPath, "--import", ON_SLOW_DISK, CLI],
@@ -87,7 +106,8 @@ test("a cluster passes shared options to its nodes, and writes a log file for ea
 	const url = /dashboard: (\S+)/.exec(cluster.stderr)?.[1];
 	const state = (await (await fetch(`${url}/${port}/state`)).json()) as NodeState;
 	expect(state).toMatchObject({ id: port, stale_after: 3, search: { workers: 0 } });
-	// The system uses ports from 32,768 on for outgoing connections, so a node's HTTP port must be lower.
+	// The system uses ports from 32,768 on for outgoing connections, so a node's HTTP port must be
+	// lower.
 	const nodes = (await (await fetch(`${url}/nodes`)).json()) as readonly { readonly url: string }[];
 	expect(nodes.filter((node) => Number(new URL(node.url).port) >= 32_768)).toEqual([]);
 	expect(await cluster.end("SIGTERM")).toEqual({ code: 0, signal: null });

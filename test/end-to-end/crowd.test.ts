@@ -1,5 +1,6 @@
 /** @module-tag long */
-// A room full of phones joins a real node over a virtual network. CROWD_SECONDS sets how long they stay.
+// A room full of phones joins a real node over a virtual network. CROWD_SECONDS sets how long they
+// stay.
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { LAPTOP, Room } from "../web/engines/room.ts";
@@ -18,7 +19,10 @@ describe.skipIf(skipReason !== undefined)("a crowd of phones", () => {
 	afterEach(() => room.close());
 
 	/** The phones connect to the node 5001 of this command. */
-	async function visit(command: readonly string[], addresses: readonly string[]): Promise<{ server: DaemonProcess; outcome: unknown }> {
+	async function visit(
+		command: readonly string[],
+		addresses: readonly string[],
+	): Promise<{ server: DaemonProcess; outcome: unknown }> {
 		const distinct = [...new Set(addresses)];
 		room.lab.run(distinct.map((address) => `ip -n phone address add ${address}/32 dev eth0`).join("\n"));
 		// The laptop looks for every address on the virtual network, which has no other exit.
@@ -26,7 +30,9 @@ describe.skipIf(skipReason !== undefined)("a crowd of phones", () => {
 		const visitors = await room.port();
 		const server = room.run([...command, "--visitors", visitors, "--workers", 0, "--data-dir", room.folder()]);
 		await server.logged("listening", { node: 5001 });
-		await until("the node is offered", async () => (await (await fetch(`http://127.0.0.1:${visitors}/network`)).text()).includes("5001"));
+		await until("the node is offered", async () =>
+			(await (await fetch(`http://127.0.0.1:${visitors}/network`)).text()).includes("5001"),
+		);
 		const program = [...room.lab.onNetworkOf("phone"), process.execPath, PHONES] as const;
 		const phones = room.run([`ws://${LAPTOP}:${visitors}/connect/5001`, SECONDS, ...addresses], { program });
 		expect((await phones.ended).code, phones.stderr).toBe(0);

@@ -10,10 +10,16 @@ export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The built program, which `npm test` updates first. */
 export const CLI = `${ROOT}dist/cli/main.js`;
 
-/** Options for short intervals. The timeout for silent peers stays long, because a busy machine may suspend a process for some seconds. */
+/**
+ * Options for short intervals. The timeout for silent peers stays long, because a busy machine may
+ * suspend a process for some seconds.
+ */
 export const QUICK = ["--generate-every", "0.3", "--ping-every", "0.2", "--evict-every", "0.1"] as const;
 
-/** Options for a search that never ends. At the default priority it would starve while other tests run; unthrottled, it would slow them down. */
+/**
+ * Options for a search that never ends. At the default priority it would starve while other tests
+ * run; unthrottled, it would slow them down.
+ */
 export const STEADY_SEARCH = ["--nice", "0", "--throttle", "25"] as const;
 
 export interface LogLine {
@@ -30,9 +36,15 @@ export interface Ended {
 }
 
 export interface ProcessOptions {
-	/** Further environment variables. Those that are options of a node are removed from the test's own environment. */
+	/**
+	 * Further environment variables. Those that are options of a node are removed from the test's own
+	 * environment.
+	 */
 	readonly env?: Readonly<Record<string, string>>;
-	/** Whether the process is tied to the test by an IPC channel, and so ends with it. Otherwise it runs in its own session, like a command in a terminal. */
+	/**
+	 * Whether the process is tied to the test by an IPC channel, and so ends with it. Otherwise it
+	 * runs in its own session, like a command in a terminal.
+	 */
 	readonly tied?: boolean;
 	/** Whether the test writes to its stdin. */
 	readonly hasStdin?: boolean;
@@ -59,7 +71,8 @@ export class DaemonProcess {
 		});
 		this.child.stdout!.setEncoding("utf8").on("data", (text: string) => (this.stdout += text));
 		this.child.stderr!.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
-		// `ended` also waits until the whole output has been read. The event "close" cannot be used: it does not fire after disconnect().
+		// `ended` also waits until the whole output has been read. The event "close" cannot be used: it
+		// does not fire after disconnect().
 		const read = [this.child.stdout!, this.child.stderr!].map((stream) => finished(stream).catch(() => undefined));
 		const exit = new Promise<Ended>((resolve, reject) => {
 			this.child.once("error", reject).once("exit", (code, signal) => resolve({ code, signal }));
@@ -84,7 +97,9 @@ export class DaemonProcess {
 	/** Waits for the first log line with this text and these fields. */
 	logged(msg: string, fields: Readonly<Record<string, unknown>> = {}): Promise<LogLine> {
 		return until(`the log contains "${msg}" ${JSON.stringify(fields)}`, () => {
-			const found = this.log.find((line) => line.msg === msg && Object.entries(fields).every(([name, value]) => line[name] === value));
+			const found = this.log.find(
+				(line) => line.msg === msg && Object.entries(fields).every(([name, value]) => line[name] === value),
+			);
 			if (found === undefined && this.hasEnded) throw new Error(`it ended; stderr: ${this.stderr}`);
 			return found;
 		});
@@ -132,5 +147,7 @@ export class DaemonProcess {
 
 /** Removes variables of the test runner and the shell that would affect the node. */
 function plainEnvironment(): NodeJS.ProcessEnv {
-	return Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(_$|GIMPS_NODE_|NODE_|VITEST|npm_)/.test(name)));
+	return Object.fromEntries(
+		Object.entries(process.env).filter(([name]) => !/^(_$|GIMPS_NODE_|NODE_|VITEST|npm_)/.test(name)),
+	);
 }

@@ -1,5 +1,6 @@
-// Files that were damaged while a node was stopped. The node starts without help, logs what has happened, and gets its published results back from its
-// peers. If its key is damaged, it does not start, and does not change the file.
+// Files that were damaged while a node was stopped. The node starts without help, logs what has
+// happened, and gets its published results back from its peers. If its key is damaged, it does not
+// start, and does not change the file.
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -25,7 +26,8 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 	const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--throttle", "10", "--nice", "0"];
 	await bed.run(["--port", String(port), ...common, "--workers", "0"]).listening();
 	const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
-	const start = (): DaemonProcess => bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
+	const start = (): DaemonProcess =>
+		bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
 	const victim = await start().listening();
 	const key = String((await victim.logged("listening"))["key"]);
 	await until("the witness has one of its batches", () => storedBatches(witnessFolder, key).length > 0);
@@ -34,13 +36,17 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 
 	for (const file of files(victimFolder).filter((name) => name.includes("/tests/"))) writeFileSync(file, "garbage");
 	const database = join(victimFolder, "ledger.sqlite");
-	// The latest data is in the write-ahead log. Without that and the header the database cannot be read.
+	// The latest data is in the write-ahead log. Without that and the header the database cannot be
+	// read.
 	writeFileSync(`${database}-wal`, "");
 	truncateSync(database, 100);
 	const again = start();
 	expect(await again.logged("listening")).toMatchObject({ key });
 	expect(String((await again.logged("ledger"))["ledger"])).toContain("damaged");
-	await until("it has its own journal back, and signs more batches", () => storedBatches(victimFolder, key).length > published.length);
+	await until(
+		"it has its own journal back, and signs more batches",
+		() => storedBatches(victimFolder, key).length > published.length,
+	);
 	expect(storedBatches(victimFolder, key).slice(0, published.length)).toEqual(published);
 	expect(again.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
 	await again.end("SIGTERM");
@@ -55,21 +61,25 @@ test("a node with a truncated database and damaged saves keeps its identity and 
 	expect(readFileSync(identity, "utf8")).toBe(truncated);
 });
 
-test("a node without peers that lost its database continues with a new key, and completes its range", { tags: ["long"] }, async () => {
-	const port = await freePorts();
-	const folder = bed.folder();
-	const own = join(folder, `node-${port}`);
-	const search = ["--workers", "1", "--nice", "0", "--from", "20000", "--to", "20100", "--exit-when-done"];
-	const options = ["--port", String(port), "--data-dir", folder, ...search];
-	expect(await bed.run(options).ended).toMatchObject({ code: 0 });
-	const [first] = readdirSync(own).filter((name) => name.startsWith("identity.pem"));
-	const keyFile = readFileSync(join(own, first!), "utf8");
-	for (const name of readdirSync(own).filter((each) => each.startsWith("ledger.sqlite"))) rmSync(join(own, name));
-	const again = bed.run(options);
-	expect(await again.ended).toMatchObject({ code: 0 });
-	const [before, after] = again.log.filter(({ msg }) => msg === "listening").map(({ key }) => String(key));
-	expect(after).not.toBe(before);
-	expect(storedBatches(own, after!)).not.toEqual([]);
-	const oldKeyFile = readdirSync(own).find((name) => name.startsWith("identity.pem.given-up-"));
-	expect(readFileSync(join(own, oldKeyFile!), "utf8")).toBe(keyFile);
-});
+test(
+	"a node without peers that lost its database continues with a new key, and completes its range",
+	{ tags: ["long"] },
+	async () => {
+		const port = await freePorts();
+		const folder = bed.folder();
+		const own = join(folder, `node-${port}`);
+		const search = ["--workers", "1", "--nice", "0", "--from", "20000", "--to", "20100", "--exit-when-done"];
+		const options = ["--port", String(port), "--data-dir", folder, ...search];
+		expect(await bed.run(options).ended).toMatchObject({ code: 0 });
+		const [first] = readdirSync(own).filter((name) => name.startsWith("identity.pem"));
+		const keyFile = readFileSync(join(own, first!), "utf8");
+		for (const name of readdirSync(own).filter((each) => each.startsWith("ledger.sqlite"))) rmSync(join(own, name));
+		const again = bed.run(options);
+		expect(await again.ended).toMatchObject({ code: 0 });
+		const [before, after] = again.log.filter(({ msg }) => msg === "listening").map(({ key }) => String(key));
+		expect(after).not.toBe(before);
+		expect(storedBatches(own, after!)).not.toEqual([]);
+		const oldKeyFile = readdirSync(own).find((name) => name.startsWith("identity.pem.given-up-"));
+		expect(readFileSync(join(own, oldKeyFile!), "utf8")).toBe(keyFile);
+	},
+);

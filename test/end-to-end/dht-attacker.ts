@@ -1,4 +1,5 @@
-// An attacker in the DHT who knows a node's key and can send anything to it. Uses only the package hyperdht, no code of this project.
+// An attacker in the DHT who knows a node's key and can send anything to it. Uses only the package
+// hyperdht, no code of this project.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import type HyperDHT from "hyperdht";
@@ -9,10 +10,17 @@ export class DhtAttacker {
 	readonly #streams: SecretStream[] = [];
 
 	constructor(Dht: typeof HyperDHT, bootstrapPort: number) {
-		this.#dht = new Dht({ seed: randomBytes(32), host: "127.0.0.1", bootstrap: [{ host: "127.0.0.1", port: bootstrapPort }] });
+		this.#dht = new Dht({
+			seed: randomBytes(32),
+			host: "127.0.0.1",
+			bootstrap: [{ host: "127.0.0.1", port: bootstrapPort }],
+		});
 	}
 
-	/** Sends a text to the node with this key. Resolves with the answer when the node has disconnected. */
+	/**
+	 * Sends a text to the node with this key. Resolves with the answer when the node has
+	 * disconnected.
+	 */
 	async send(text: string | Buffer, key: string): Promise<string> {
 		const stream = this.#dht.connect(Buffer.from(key, "base64url"));
 		this.#streams.push(stream);

@@ -1,5 +1,7 @@
-// npm run bench:flood: measures for each kind of flood on 100 links how fast a node answers an honest peer, how much memory it needs, and how fast its search
-// still is. With -- HAVE LEASE only these kinds are measured. Further options after -- are passed to Node, such as --max-semi-space-size=2.
+// npm run bench:flood: measures for each kind of flood on 100 links how fast a node answers an
+// honest peer, how much memory it needs, and how fast its search still is. With -- HAVE LEASE only
+// these kinds are measured. Further options after -- are passed to Node, such as
+// --max-semi-space-size=2.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +12,10 @@ import { formatMeasurement, FLOODS, measureUnderFlood } from "./flood.ts";
 import { labSkipReason } from "./network-lab.ts";
 import { until } from "./until.ts";
 
-/** From this exponent on all tests use squarings of the same length for minutes. Before that the speed varies, because the node measures its kernels. */
+/**
+ * From this exponent on all tests use squarings of the same length for minutes. Before that the
+ * speed varies, because the node measures its kernels.
+ */
 const SEARCH = ["--workers", "1", "--from", "300000", "--generate-every", "10"];
 const STEADY_AFTER_MS = 16_000;
 const MEASURE_MS = 10_000;
@@ -38,7 +43,9 @@ const wanted = FLOODS.filter((kind) => process.argv.includes(kind));
 const program = [process.execPath, ...process.argv.slice(2 + wanted.length), `${ROOT}dist/cli/main.js`];
 for (const kind of wanted.length > 0 ? wanted : FLOODS) {
 	const folder = mkdtempSync(join(tmpdir(), "flood-"));
-	const lab = await AttackLab.open({ folder: () => folder, run: (args, options) => new DaemonProcess(args, options) }, ["node"]);
+	const lab = await AttackLab.open({ folder: () => folder, run: (args, options) => new DaemonProcess(args, options) }, [
+		"node",
+	]);
 	try {
 		const node = await lab.node("node", ["--stale-after", "10", "--ping-every", "5", ...SEARCH], program);
 		await delay(STEADY_AFTER_MS);

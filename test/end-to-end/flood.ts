@@ -1,5 +1,5 @@
-// A node in a virtual network with a hundred links that send floods, and with an honest peer that sends ten PINGs per second. Contains the programs of both
-// and the measurements of the peer.
+// A node in a virtual network with a hundred links that send floods, and with an honest peer that
+// sends ten PINGs per second. Contains the programs of both and the measurements of the peer.
 import type { AttackLab, Program } from "./attack-lab.ts";
 import { PORT } from "./attack-lab.ts";
 import { descendants, residentBytes } from "./process-tree.ts";
@@ -20,9 +20,10 @@ const PING_COUNT = 100;
 const SAMPLE_EVERY_MS = 100;
 
 /**
- * The kinds of floods. Each link identifies itself, and then sends as fast as the node reads. NEWS: messages of an unknown type. junk: JSON that is not a
- * message, on links that reconnect. rude: a first line that is too long. drops: PINGs in single bytes. medley: each link uses the next one of these kinds.
- * knocks: connections that are closed at once.
+ * The kinds of floods. Each link identifies itself, and then sends as fast as the node reads. NEWS:
+ * messages of an unknown type. junk: JSON that is not a message, on links that reconnect. rude: a
+ * first line that is too long. drops: PINGs in single bytes. medley: each link uses the next one of
+ * these kinds. knocks: connections that are closed at once.
  */
 export const floodProgram = (flood: Flood): string => `
 const { generateKeyPairSync, randomBytes, sign } = require("node:crypto");
@@ -91,7 +92,10 @@ export interface Measurement {
 	readonly maxBytes: number;
 }
 
-/** The node runs on the host "node" with this process id. The honest peer has the id 6001, and stays until the lab is closed. */
+/**
+ * The node runs on the host "node" with this process id. The honest peer has the id 6001, and stays
+ * until the lab is closed.
+ */
 export async function measureUnderFlood(lab: AttackLab, pid: number, kind: Flood): Promise<Measurement> {
 	const node = descendants(pid)[0] ?? pid;
 	const initialBytes = residentBytes(node);
@@ -110,7 +114,10 @@ export async function measureUnderFlood(lab: AttackLab, pid: number, kind: Flood
 	}
 }
 
-export function formatMeasurement(kind: Flood, { medianMs, p90Ms, p99Ms, initialBytes, maxBytes }: Measurement): string {
+export function formatMeasurement(
+	kind: Flood,
+	{ medianMs, p90Ms, p99Ms, initialBytes, maxBytes }: Measurement,
+): string {
 	const [initial, max] = [initialBytes, maxBytes].map((bytes) => (bytes / 1e6).toFixed(0));
 	return `with 100 links flooding ${kind}: median ${medianMs.toFixed(1)} ms, p90 ${p90Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${initial} MB before, ${max} MB at most\n`;
 }

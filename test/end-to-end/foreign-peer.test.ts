@@ -1,4 +1,5 @@
-// A peer that implements only the base protocol, and what the node reports about it. test/lab/judge/own-daemon.test.ts checks the messages themselves.
+// A peer that implements only the base protocol, and what the node reports about it.
+// test/lab/judge/own-daemon.test.ts checks the messages themselves.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { TestBed, type RunningNode } from "./test-bed.ts";
 import { PlainPeer } from "./plain-peer.ts";
@@ -21,10 +22,29 @@ describe("a foreign peer", () => {
 		const [a, b] = await Promise.all([bed.peer(node, A), bed.peer(node, B)]);
 		const pong = await a.ping();
 		expect(Object.keys(pong)).toEqual(["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"]);
-		expect(pong).toMatchObject({ msg_type: "PONG", msg_forwarder: node.port, msg_originator: node.port, ttl: 0, data: null });
+		expect(pong).toMatchObject({
+			msg_type: "PONG",
+			msg_forwarder: node.port,
+			msg_originator: node.port,
+			ttl: 0,
+			data: null,
+		});
 		a.send("HELLO", { ttl: 2, data: 99, colour: "blue" });
-		const sent = a.send("PRIME", { msg_id: 41, msg_originator: DISTANT_NODE, ttl: 2, data: 17, extra: "is not handed on" });
-		const copy = { msg_type: "PRIME", msg_id: 41, msg_forwarder: node.port, msg_originator: DISTANT_NODE, ttl: 1, data: 17 };
+		const sent = a.send("PRIME", {
+			msg_id: 41,
+			msg_originator: DISTANT_NODE,
+			ttl: 2,
+			data: 17,
+			extra: "is not handed on",
+		});
+		const copy = {
+			msg_type: "PRIME",
+			msg_id: 41,
+			msg_forwarder: node.port,
+			msg_originator: DISTANT_NODE,
+			ttl: 1,
+			data: 17,
+		};
 		expect(await b.copyOf(sent)).toEqual(copy);
 		expect(node.log.slice(before).filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	});
@@ -38,7 +58,9 @@ describe("a foreign peer", () => {
 
 	test("that forgets the newline or speaks HTTP is reported in the node's log and over HTTP", async () => {
 		const [silent, http] = await Promise.all([PlainPeer.dial(node.port, A), PlainPeer.dial(node.port, B)]);
-		silent.write(JSON.stringify({ msg_type: "PING", msg_id: 1, msg_forwarder: A, msg_originator: A, ttl: 0, data: null }));
+		silent.write(
+			JSON.stringify({ msg_type: "PING", msg_id: 1, msg_forwarder: A, msg_originator: A, ttl: 0, data: null }),
+		);
 		http.write("POST /receive HTTP/1.1\r\n\r\n{}");
 		expect((await node.logged("fault", { code: "not-json" }))["hint"]).toMatch(/HTTP.*TCP/);
 		silent.socket.end();
@@ -59,7 +81,9 @@ describe("a foreign peer", () => {
 		expect((await node.post("wake_up")).status).toBe(200);
 		await peer.ping();
 		const entries = (await (await fetch(`${node.url}/message_log`)).json()) as readonly object[];
-		expect(entries).toContainEqual(expect.objectContaining({ msg_type: "PING", msg_originator: 40_003, received: true }));
+		expect(entries).toContainEqual(
+			expect.objectContaining({ msg_type: "PING", msg_originator: 40_003, received: true }),
+		);
 		expect(await (await fetch(`${node.url}/metrics`)).text()).toMatch(/^# TYPE \w+ counter$/m);
 	});
 });

@@ -1,6 +1,7 @@
 /** @module-tag long */
-// The disk is full or read-only, or the database is deleted, while a node runs. The node logs one clear line, continues its search, and publishes only
-// results that are stored. When there is space again, it stores the others.
+// The disk is full or read-only, or the database is deleted, while a node runs. The node logs one
+// clear line, continues its search, and publishes only results that are stored. When there is space
+// again, it stores the others.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
@@ -38,14 +39,20 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 
 	const start = (): Promise<DaemonProcess> =>
 		bed
-			.run(["--port", String(port + 1), "--peers", String(port), "--data-dir", disk.folder, ...COMMON, "--workers", "1"], {
-				program: [...disk.program, process.execPath, CLI],
-			})
+			.run(
+				["--port", String(port + 1), "--peers", String(port), "--data-dir", disk.folder, ...COMMON, "--workers", "1"],
+				{
+					program: [...disk.program, process.execPath, CLI],
+				},
+			)
 			.listening();
 	const published = async (): Promise<number> => batchesIn(join(folder, `node-${port}`)).length;
 	const tests = async (node: DaemonProcess): Promise<number> => (await node.state()).search.tests_done;
 	let copies = 0;
-	/** Checks that everything the other node has received is on the disk. The node is suspended while its database is copied, so that the copy is consistent. */
+	/**
+	 * Checks that everything the other node has received is on the disk. The node is suspended while
+	 * its database is copied, so that the copy is consistent.
+	 */
 	const expectStored = (node: DaemonProcess): void => {
 		const copy = join(folder, `copy-${copies++}`);
 		const received = batchesIn(join(folder, `node-${port}`));
@@ -59,7 +66,11 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 		const node = await start();
 		await until("a batch is published", async () => (await published()) > 0, TIMEOUT_MS);
 		disk.fill();
-		await until("it reports that it cannot store results", () => node.log.some(({ msg }) => msg === "cannot keep"), TIMEOUT_MS);
+		await until(
+			"it reports that it cannot store results",
+			() => node.log.some(({ msg }) => msg === "cannot keep"),
+			TIMEOUT_MS,
+		);
 		const before = await tests(node);
 		await until("the search continues", async () => (await tests(node)) > before + 20, TIMEOUT_MS);
 		expectStored(node);
@@ -102,7 +113,8 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 			TIMEOUT_MS,
 		);
 		await until("it publishes another batch", async () => (await published()) > received, TIMEOUT_MS);
-		for (const each of [witness, again]) expect(each.log.filter(({ msg }) => msg === "key forked" || msg === "page refused")).toEqual([]);
+		for (const each of [witness, again])
+			expect(each.log.filter(({ msg }) => msg === "key forked" || msg === "page refused")).toEqual([]);
 	});
 });
 

@@ -1,5 +1,6 @@
 /** @module-tag rounds */
-// Attacks by single peers. The node survives, answers honest peers, needs little memory, and accepts nothing false.
+// Attacks by single peers. The node survives, answers honest peers, needs little memory, and
+// accepts nothing false.
 import { once } from "node:events";
 import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
@@ -31,7 +32,10 @@ beforeAll(async () => {
 });
 afterAll(() => bed.close());
 
-/** Writes as fast as possible until everything is written, the node disconnects, or the time is over. Returns how many chunks it wrote. */
+/**
+ * Writes as fast as possible until everything is written, the node disconnects, or the time is
+ * over. Returns how many chunks it wrote.
+ */
 async function flood(
 	{ socket }: Pick<PlainPeer, "socket">,
 	chunks: number,
@@ -150,7 +154,8 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 	"hundreds of false claims": async () => {
 		const claims = primesFrom(2_300, 300).filter((exponent) => ![3_217, 4_253, 4_423].includes(exponent));
 		claims.push(2 ** 40, 2 ** 50, Number.MAX_SAFE_INTEGER);
-		// Only a few claims on each link, because the node soon disconnects, and the attacker reconnects.
+		// Only a few claims on each link, because the node soon disconnects, and the attacker
+		// reconnects.
 		while (claims.length > 0) {
 			const peer = await acceptedAttacker();
 			peer.write(

@@ -1,4 +1,5 @@
-// Nodes that are only connected over IPv6. A node reconnects to peers that had connected to it, as over IPv4.
+// Nodes that are only connected over IPv6. A node reconnects to peers that had connected to it, as
+// over IPv4.
 import { afterAll, expect, test } from "vitest";
 import { TestBed } from "./test-bed.ts";
 import { until } from "./until.ts";
@@ -21,6 +22,8 @@ test("a peer that had connected over [::1] and lost its data is reached at that 
 test("a dual-stack socket shows an IPv4 peer under its IPv4 address", async () => {
 	const listener = await bed.node(["--host", "::"]);
 	const dialler = await bed.node(["--peers", String(listener.port)]);
-	const link = await until("it was dialled", async () => (await listener.state()).links.find(({ peer }) => peer === dialler.port));
+	const link = await until("it was dialled", async () =>
+		(await listener.state()).links.find(({ peer }) => peer === dialler.port),
+	);
 	expect(link).toMatchObject({ direction: "accepted", address: expect.stringMatching(/^127\.0\.0\.1:\d+$/) });
 });

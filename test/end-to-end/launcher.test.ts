@@ -1,4 +1,5 @@
-// The command gimps-node on an old Node: it runs the program with the Node that set-up has fetched, and ends together with it.
+// The command gimps-node on an old Node: it runs the program with the Node that set-up has fetched,
+// and ends together with it.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { afterEach, expect, test } from "vitest";
@@ -11,10 +12,16 @@ import { until } from "./until.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-/** The Node of this machine's login shell, not that of the test, and the Node that the launcher would use there. */
+/**
+ * The Node of this machine's login shell, not that of the test, and the Node that the launcher
+ * would use there.
+ */
 const shell = spawnSync(
 	"bash",
-	["-lc", `node -e 'import("${ROOT}bin/runtime.js").then((r) => console.log(JSON.stringify([process.execPath, r.findNode()])))'`],
+	[
+		"-lc",
+		`node -e 'import("${ROOT}bin/runtime.js").then((r) => console.log(JSON.stringify([process.execPath, r.findNode()])))'`,
+	],
 	{
 		encoding: "utf8",
 		env: { HOME: process.env["HOME"] ?? "/", PATH: "/usr/local/bin:/usr/bin:/bin" },
@@ -45,7 +52,10 @@ async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 test.skipIf(skipReason !== false)(
 	"an old Node runs the program with the fetched one, and passes on arguments, output and exit code",
 	async () => {
-		const [help, misuse] = [bed.run(["--help"], { program, tied: false }), bed.run(["--prot", "1"], { program, tied: false })];
+		const [help, misuse] = [
+			bed.run(["--help"], { program, tied: false }),
+			bed.run(["--prot", "1"], { program, tied: false }),
+		];
 		expect((await help.ended).code).toBe(0);
 		expect(help.stdout).toContain("gimps-node cluster");
 		expect((await misuse.ended).code).toBe(2);

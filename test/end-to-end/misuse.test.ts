@@ -1,4 +1,5 @@
-// Wrong use of the command line prints one clear line on stderr and nothing on stdout, and has the documented exit code.
+// Wrong use of the command line prints one clear line on stderr and nothing on stdout, and has the
+// documented exit code.
 import { once } from "node:events";
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
@@ -12,7 +13,9 @@ import { freePorts } from "./ports.ts";
 const bed = new TestBed();
 const WRONG_USAGE = 2;
 const FAILED = 1;
-/** In a cluster with --searchers, the ports of the other nodes begin this far above the first port. */
+/**
+ * In a cluster with --searchers, the ports of the other nodes begin this far above the first port.
+ */
 const LISTENERS_FROM = 10;
 
 /** A port that is in use, and a folder with an obstructing file and an invalid config file. */
@@ -33,7 +36,12 @@ afterAll(async () => {
 	await bed.close();
 });
 
-async function expectOneLine(args: readonly string[], code: number, message: RegExp, env: Record<string, string> = {}): Promise<void> {
+async function expectOneLine(
+	args: readonly string[],
+	code: number,
+	message: RegExp,
+	env: Record<string, string> = {},
+): Promise<void> {
 	const ended = bed.run(args, { env: { GIMPS_NODE_DATA_DIR: join(folder, "data"), ...env } });
 	expect({ ...(await ended.ended), stdout: ended.stdout, stderr: ended.stderr }).toEqual({
 		code,
@@ -73,23 +81,37 @@ describe.concurrent("wrong usage", () => {
 	];
 	test.for(cases)("gimps-node %s", ([line, message]) => expectOneLine(line.split(" "), WRONG_USAGE, message));
 
-	test("of a config file", () => expectOneLine(["--config", join(folder, "unknown.json")], WRONG_USAGE, /unknown\.json.*"prot"/));
+	test("of a config file", () =>
+		expectOneLine(["--config", join(folder, "unknown.json")], WRONG_USAGE, /unknown\.json.*"prot"/));
 
 	test("of a file in an unknown encoding is reported, and the command continues", async () => {
 		// "\u041c\u043e\u0441\u043a\u0432\u0430" in Windows-1251.
-		writeFileSync(join(folder, "cyrillic.json"), Buffer.from('{"name": "\u00cc\u00ee\u00f1\u00ea\u00e2\u00e0"}', "latin1"));
-		const node = bed.run(["--config", join(folder, "cyrillic.json"), "--port", String(await freePorts()), "--workers", "0"]);
+		writeFileSync(
+			join(folder, "cyrillic.json"),
+			Buffer.from('{"name": "\u00cc\u00ee\u00f1\u00ea\u00e2\u00e0"}', "latin1"),
+		);
+		const node = bed.run([
+			"--config",
+			join(folder, "cyrillic.json"),
+			"--port",
+			String(await freePorts()),
+			"--workers",
+			"0",
+		]);
 		await node.listening();
 		expect(node.stderr).toMatch(/^[^\n]*cyrillic\.json is not in UTF-8[^\n]*\n$/);
 	});
 
-	test("of the environment names the variable", () => expectOneLine([], WRONG_USAGE, /GIMPS_NODE_PORT.*"abc"/, { GIMPS_NODE_PORT: "abc" }));
+	test("of the environment names the variable", () =>
+		expectOneLine([], WRONG_USAGE, /GIMPS_NODE_PORT.*"abc"/, { GIMPS_NODE_PORT: "abc" }));
 
 	test("by variables of a service called gimps-node is reported once, and the command continues", async () => {
 		const env = { GIMPS_NODE_SERVICE_HOST: "10.96.12.7", GIMPS_NODE_PORT: "tcp://10.96.12.7:5001" };
 		const command = bed.run(["key", join(folder, "service.key")], { env });
 		expect((await command.ended).code).toBe(0);
-		expect(command.stderr).toMatch(/^[^\n]*GIMPS_NODE_SERVICE_HOST, GIMPS_NODE_PORT[^\n]*\n[^\n]* contains the key: [^\n]*\n$/);
+		expect(command.stderr).toMatch(
+			/^[^\n]*GIMPS_NODE_SERVICE_HOST, GIMPS_NODE_PORT[^\n]*\n[^\n]* contains the key: [^\n]*\n$/,
+		);
 	});
 
 	test("does not include --pingEvery and --dataDir, which earlier releases accepted", async () => {
@@ -108,7 +130,8 @@ describe.concurrent("wrong usage", () => {
 });
 
 describe.concurrent("a command that the system refuses", () => {
-	test("a port in use", () => expectOneLine(["--port", busyPort], FAILED, new RegExp(`port ${busyPort} is in use.*--port`)));
+	test("a port in use", () =>
+		expectOneLine(["--port", busyPort], FAILED, new RegExp(`port ${busyPort} is in use.*--port`)));
 
 	test("an HTTP port in use", async () => {
 		const port = String(await freePorts());
@@ -126,7 +149,11 @@ describe.concurrent("a command that the system refuses", () => {
 	});
 
 	test("an address that is not this machine's", async () => {
-		await expectOneLine(["--port", String(await freePorts()), "--host", "203.0.113.1"], FAILED, /203\.0\.113\.1.*--host/);
+		await expectOneLine(
+			["--port", String(await freePorts()), "--host", "203.0.113.1"],
+			FAILED,
+			/203\.0\.113\.1.*--host/,
+		);
 	});
 
 	test.skipIf(process.platform !== "linux")("a thread, because the address space is limited", async () => {
@@ -154,7 +181,8 @@ describe.concurrent("a command that the system refuses", () => {
 		);
 	});
 
-	// A folder, or a link to a missing disk, replaces each file. The line names it, and says what to do.
+	// A folder, or a link to a missing disk, replaces each file. The line names it, and says what to
+	// do.
 	test.for([
 		["ledger.sqlite", "folder", /ledger\.sqlite is a folder.*rename the folder/],
 		["ledger.sqlite-wal", "folder", /ledger\.sqlite-wal is a folder.*rename the folder/],
@@ -175,14 +203,23 @@ describe.concurrent("a command that the system refuses", () => {
 		["page", /cannot write the page.*is a folder/],
 		["verify", /not a file/],
 		["results --data-dir", /no database/],
-	] as const)("%s of a folder", ([command, message]) => expectOneLine([...command.split(" "), folder], FAILED, message));
+	] as const)("%s of a folder", ([command, message]) =>
+		expectOneLine([...command.split(" "), folder], FAILED, message),
+	);
 
-	test.for(["worktodo.txt", "results.json.txt", "worktodo.add"])("work in a folder whose %s is a folder", async (name) => {
-		const dir = bed.folder();
-		if (name !== "worktodo.txt") writeFileSync(join(dir, "worktodo.txt"), "DoubleCheck=4409\n");
-		mkdirSync(join(dir, name));
-		await expectOneLine(["work", "--exit-when-done", "--dir", dir], FAILED, /is a folder where a file is needed.*nothing is lost/);
-	});
+	test.for(["worktodo.txt", "results.json.txt", "worktodo.add"])(
+		"work in a folder whose %s is a folder",
+		async (name) => {
+			const dir = bed.folder();
+			if (name !== "worktodo.txt") writeFileSync(join(dir, "worktodo.txt"), "DoubleCheck=4409\n");
+			mkdirSync(join(dir, name));
+			await expectOneLine(
+				["work", "--exit-when-done", "--dir", dir],
+				FAILED,
+				/is a folder where a file is needed.*nothing is lost/,
+			);
+		},
+	);
 
 	test("a work folder that cannot be paused", async () => {
 		const dir = bed.folder();
@@ -202,7 +239,16 @@ describe.concurrent("a command that the system refuses", () => {
 		[
 			"of other programs, with the port of its second node in use",
 			async () => {
-				const options = ["--nodes", "2", "--searchers", "1", "--base-port", String(Number(busyPort) - LISTENERS_FROM), "--http", "0"];
+				const options = [
+					"--nodes",
+					"2",
+					"--searchers",
+					"1",
+					"--base-port",
+					String(Number(busyPort) - LISTENERS_FROM),
+					"--http",
+					"0",
+				];
 				return [...options, "--", "no-such-program"];
 			},
 			/^gimps-node: port \d+ is in use: give another first port with --base-port \d+$/,
@@ -217,7 +263,11 @@ describe.concurrent("a command that the system refuses", () => {
 			async () => ["--http", "0", "--data-dir", join(folder, "file", "below")],
 			/data folder.*file is a file where a folder is needed/,
 		],
-		["with a data folder in /proc", async () => ["--http", "0", "--data-dir", "/proc/none"], /data folder.*\/proc\/none: give another/],
+		[
+			"with a data folder in /proc",
+			async () => ["--http", "0", "--data-dir", "/proc/none"],
+			/data folder.*\/proc\/none: give another/,
+		],
 	];
 	// A cluster prints further lines on stderr.
 	test.for(clusters)("a cluster %s", async ([, args, message]) => {
@@ -230,14 +280,24 @@ describe.concurrent("a command that the system refuses", () => {
 	});
 
 	test("a cluster, with a remedy that works with `npm start`", async () => {
-		const env = { npm_lifecycle_event: "start", npm_package_name: "gimps-node", GIMPS_NODE_DATA_DIR: join(folder, "data") };
-		const ended = bed.run(["cluster", "--nodes", "1", "--base-port", String(await freePorts()), "--http", busyPort], { env });
+		const env = {
+			npm_lifecycle_event: "start",
+			npm_package_name: "gimps-node",
+			GIMPS_NODE_DATA_DIR: join(folder, "data"),
+		};
+		const ended = bed.run(["cluster", "--nodes", "1", "--base-port", String(await freePorts()), "--http", busyPort], {
+			env,
+		});
 		expect(await ended.ended).toEqual({ code: FAILED, signal: null });
 		expect(ended.stderr).toContain(`with npm start -- --http ${Number(busyPort) + 1}\n`);
 	});
 
 	test("the status if no node is running", async () =>
-		expectOneLine(["status", "--http", String(await freePorts())], FAILED, /nothing answers at http:\/\/127\.0\.0\.1:/));
+		expectOneLine(
+			["status", "--http", String(await freePorts())],
+			FAILED,
+			/nothing answers at http:\/\/127\.0\.0\.1:/,
+		));
 
 	test("the dashboard on a port in use", () =>
 		expectOneLine(["dashboard", "--nodes", "1", "--http", busyPort], FAILED, new RegExp(busyPort)));

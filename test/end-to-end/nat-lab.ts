@@ -1,5 +1,6 @@
-// Two homes behind routers with network address translation (NAT), and a host between them that both can reach, in a virtual network.
-// A "cone" router uses the same external port for all destinations, a "random" one a different port for each. Neither accepts unrequested packets.
+// Two homes behind routers with network address translation (NAT), and a host between them that
+// both can reach, in a virtual network. A "cone" router uses the same external port for all
+// destinations, a "random" one a different port for each. Neither accepts unrequested packets.
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { ROOT } from "./daemon-process.ts";
@@ -16,7 +17,10 @@ export const HOSTS = HOMES.flatMap(({ hosts }) => hosts);
 /** The reason if this machine cannot have such a network, otherwise undefined. */
 export function natSkipReason(): string | undefined {
 	if (!existsSync(`${ROOT}node_modules/hyperdht`)) return "the optional package hyperdht is not installed";
-	return labSkipReason() ?? (spawnSync("nft", ["--version"]).error === undefined ? undefined : "there is no nft here (nftables)");
+	return (
+		labSkipReason() ??
+		(spawnSync("nft", ["--version"]).error === undefined ? undefined : "there is no nft here (nftables)")
+	);
 }
 
 /** kinds: the kinds of the two routers. */

@@ -1,5 +1,6 @@
 /** @module-tag long */
-// Four nodes in two homes behind routers that accept no incoming connections. They find each other by the name of their network, and search together.
+// Four nodes in two homes behind routers that accept no incoming connections. They find each other
+// by the name of their network, and search together.
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { NodeState } from "../../src/http/contract.ts";
@@ -13,7 +14,10 @@ import { until } from "./until.ts";
 const skipReason = natSkipReason();
 if (skipReason !== undefined) process.stderr.write(`skipped: nodes behind routers, because ${skipReason}\n`);
 
-/** A router that uses another port for each destination can delay a connection by half a minute, and so can a busy machine. */
+/**
+ * A router that uses another port for each destination can delay a connection by half a minute, and
+ * so can a busy machine.
+ */
 const TIMEOUT_MS = 200_000;
 const STALE_AFTER_SECONDS = 4;
 const TIMING = ["--ping-every", "1", "--stale-after", String(STALE_AFTER_SECONDS)];
@@ -48,10 +52,24 @@ test.skipIf(skipReason !== undefined)(
 		const dht = await openDht();
 		const joining = ["--join", "lab", "--dht-bootstrap", `${PUBLIC_ADDRESS}:49737`, "--http", "8080"];
 		const nodes = HOSTS.map((host) =>
-			run(host, [...joining, ...SEARCH, ...TIMING, "--data-dir", bed.folder(), "--log-format", "json", "--log-level", "debug"]),
+			run(host, [
+				...joining,
+				...SEARCH,
+				...TIMING,
+				"--data-dir",
+				bed.folder(),
+				"--log-format",
+				"json",
+				"--log-level",
+				"debug",
+			]),
 		);
 
-		const far = await until("there is a link between the homes", () => nodes.find((node) => hasLinked(node, "10.77.0.2")), TIMEOUT_MS);
+		const far = await until(
+			"there is a link between the homes",
+			() => nodes.find((node) => hasLinked(node, "10.77.0.2")),
+			TIMEOUT_MS,
+		);
 		const keys = await Promise.all(nodes.map(async (node) => (await node.logged("listening"))["key"]));
 		for (const [index, node] of nodes.entries()) {
 			const others = keys.filter((_, other) => index < 2 !== other < 2);
@@ -78,10 +96,16 @@ test.skipIf(skipReason !== undefined)(
 
 		await openDht();
 		moveFirstHome(lab);
-		await until("the other home has found the new address", () => nodes.some((node) => hasLinked(node, "10.77.0.99")), TIMEOUT_MS);
+		await until(
+			"the other home has found the new address",
+			() => nodes.some((node) => hasLinked(node, "10.77.0.99")),
+			TIMEOUT_MS,
+		);
 		// If one of the routers keeps its port, no relay is needed.
 		const lines = nodes.flatMap((node) => node.log);
-		expect(new Set(lines.filter(({ msg }) => msg === "link opened").map(({ way }) => way))).toEqual(new Set(["punched"]));
+		expect(new Set(lines.filter(({ msg }) => msg === "link opened").map(({ way }) => way))).toEqual(
+			new Set(["punched"]),
+		);
 		expect(lines.filter(({ level }) => level === "error")).toEqual([]);
 	},
 	600_000,

@@ -1,5 +1,6 @@
-// A virtual network of hosts on this machine: network namespaces that are connected by a bridge. The network of the machine is not changed.
-// Everything in it ends with the process that opened it, also if that is killed.
+// A virtual network of hosts on this machine: network namespaces that are connected by a bridge.
+// The network of the machine is not changed. Everything in it ends with the process that opened it,
+// also if that is killed.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -12,23 +13,41 @@ export function labSkipReason(): string | undefined {
 	if (process.getuid?.() !== 0) return "only root may create network namespaces";
 	for (const tool of ["ip", "unshare", "nsenter"])
 		if (spawnSync(tool, ["--version"]).error !== undefined) return `there is no ${tool} here (iproute2, util-linux)`;
-	const tried = spawnSync("unshare", ["--net", "--mount", "--pid", "--fork", "--mount-proc", "ip", "link", "add", "type", "bridge"]);
+	const tried = spawnSync("unshare", [
+		"--net",
+		"--mount",
+		"--pid",
+		"--fork",
+		"--mount-proc",
+		"ip",
+		"link",
+		"add",
+		"type",
+		"bridge",
+	]);
 	return tried.status === 0 ? undefined : `namespaces are not allowed here: ${String(tried.stderr).trim()}`;
 }
 
 export class NetworkLab {
 	readonly #holder: ChildProcess;
-	/** The process that holds the namespaces. It is the init process of all others inside. This is its id on the outside. */
+	/**
+	 * The process that holds the namespaces. It is the init process of all others inside. This is its
+	 * id on the outside.
+	 */
 	readonly #init: number;
 	readonly #hosts: readonly string[];
 
-	/** Hosts can connect to each other by these names. Their hosts file is written to the given path. */
+	/**
+	 * Hosts can connect to each other by these names. Their hosts file is written to the given path.
+	 */
 	static async open(hosts: readonly string[], hostsFile: string): Promise<NetworkLab> {
 		const entries = hosts.map((host, index) => `10.77.0.${index + 1} ${host}\n`);
 		writeFileSync(hostsFile, `127.0.0.1 localhost\n${entries.join("")}`);
 		// This process ends when its stdin is closed, and with it all processes in its namespace.
 		const flags = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
-		const holder = spawn("unshare", [...flags, "sh", "-c", "echo open; exec cat"], { stdio: ["pipe", "pipe", "inherit"] });
+		const holder = spawn("unshare", [...flags, "sh", "-c", "echo open; exec cat"], {
+			stdio: ["pipe", "pipe", "inherit"],
+		});
 		await once(holder.stdout, "data");
 		const lab = new NetworkLab(holder, hosts);
 		try {
@@ -51,12 +70,18 @@ export class NetworkLab {
 		return [...this.#inside(), "ip", "netns", "exec", host];
 	}
 
-	/** Like on(), but the other command shares only the host's network. It receives signals as usual, and does not end with the lab. */
+	/**
+	 * Like on(), but the other command shares only the host's network. It receives signals as usual,
+	 * and does not end with the lab.
+	 */
 	onNetworkOf(host: string): [string, ...string[]] {
 		return ["nsenter", `--net=/proc/${this.#init}/root/run/netns/${host}`, "--"];
 	}
 
-	/** Disconnects the host from the network, as if its cable was unplugged: its connections are not closed, but become silent. */
+	/**
+	 * Disconnects the host from the network, as if its cable was unplugged: its connections are not
+	 * closed, but become silent.
+	 */
 	cut(host: string): void {
 		this.run(`ip link set port${this.#hosts.indexOf(host)} down`);
 	}
@@ -65,7 +90,10 @@ export class NetworkLab {
 		this.run(`ip link set port${this.#hosts.indexOf(host)} up`);
 	}
 
-	/** Runs a shell script in which all hosts are available as namespaces, and the bridge between them is called lab. */
+	/**
+	 * Runs a shell script in which all hosts are available as namespaces, and the bridge between them
+	 * is called lab.
+	 */
 	run(script: string): void {
 		const [file, ...args] = [...this.#inside(), "sh", "-ec", script];
 		const done = spawnSync(file, args, { encoding: "utf8" });
@@ -104,7 +132,9 @@ export class HttpClient {
 
 	constructor(program: readonly [string, ...string[]]) {
 		const [file, ...args] = program;
-		this.#process = spawn(file, [...args, process.execPath, "-e", CLIENT_SOURCE], { stdio: ["pipe", "pipe", "inherit"] });
+		this.#process = spawn(file, [...args, process.execPath, "-e", CLIENT_SOURCE], {
+			stdio: ["pipe", "pipe", "inherit"],
+		});
 		this.#answers = createInterface({ input: this.#process.stdout! })[Symbol.asyncIterator]();
 	}
 

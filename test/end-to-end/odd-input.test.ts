@@ -28,7 +28,8 @@ function fileWith(name: string, content: string | Buffer): string {
 	return path;
 }
 
-const oneLine = (pattern: string) => expect.stringMatching(new RegExp(`^gimps-node: [^\\n]{0,300}${pattern}[^\\n]{0,300}\\n$`));
+const oneLine = (pattern: string) =>
+	expect.stringMatching(new RegExp(`^gimps-node: [^\\n]{0,300}${pattern}[^\\n]{0,300}\\n$`));
 
 describe("on the command line", () => {
 	test.each([
@@ -57,10 +58,16 @@ test.each([
 	["/state", "<html>", "another program"],
 	["/state", "[]", "another program"],
 ])("status explains the answer of another program to %s: %s", async (path, body, pattern) => {
-	const server = createServer(({ url }, response) => response.writeHead(url === path ? 200 : 404).end(body)).listen(0, "127.0.0.1");
+	const server = createServer(({ url }, response) => response.writeHead(url === path ? 200 : 404).end(body)).listen(
+		0,
+		"127.0.0.1",
+	);
 	onTestFinished(() => void server.close());
 	await once(server, "listening");
-	expect(await run(["status", String((server.address() as AddressInfo).port)])).toEqual({ code: 1, stderr: oneLine(pattern) });
+	expect(await run(["status", String((server.address() as AddressInfo).port)])).toEqual({
+		code: 1,
+		stderr: oneLine(pattern),
+	});
 });
 
 describe("work", () => {
@@ -77,7 +84,10 @@ describe("work", () => {
 	test("refuses a list without an end", async () => {
 		const folder = bed.folder();
 		symlinkSync("/dev/zero", join(folder, "worktodo.txt"));
-		expect(await run(["work", "--dir", folder, "--exit-when-done"])).toEqual({ code: 1, stderr: oneLine("larger than the limit") });
+		expect(await run(["work", "--dir", folder, "--exit-when-done"])).toEqual({
+			code: 1,
+			stderr: oneLine("larger than the limit"),
+		});
 	});
 
 	test("sees programs by the names that a task manager shows", async () => {
@@ -92,28 +102,42 @@ describe("work", () => {
 
 test("known reads a compressed list from a pipe", () => {
 	const args = [CLI, "known", "-", "--data-dir", bed.folder()];
-	expect(spawnSync(process.execPath, args, { input: gzipSync("11,1\n23,1\n"), encoding: "utf8" }).stdout).toBe("/dev/stdin: factors: 2\n");
+	expect(spawnSync(process.execPath, args, { input: gzipSync("11,1\n23,1\n"), encoding: "utf8" }).stdout).toBe(
+		"/dev/stdin: factors: 2\n",
+	);
 });
 
 test("a client that offers HTTP/2 gets its answer, and a dashboard has /healthz", async () => {
 	const port = await freePorts();
 	const dashboard = bed.run(["dashboard", "--nodes", String(await freePorts()), "--http", String(port)]);
 	await expect.poll(() => dashboard.stderr).toContain("dashboard:");
-	const request = get(`http://127.0.0.1:${port}/healthz`, { headers: { connection: "Upgrade, HTTP2-Settings", upgrade: "h2c" } });
+	const request = get(`http://127.0.0.1:${port}/healthz`, {
+		headers: { connection: "Upgrade, HTTP2-Settings", upgrade: "h2c" },
+	});
 	const [response] = (await once(request, "response")) as [IncomingMessage];
 	response.resume();
 	expect(response.statusCode).toBe(200);
 });
 
 const hasCompiler = process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0;
-if (!hasCompiler) process.stderr.write("skipped: folders on a network share, because simulating one needs Linux and cc\n");
+if (!hasCompiler)
+	process.stderr.write("skipped: folders on a network share, because simulating one needs Linux and cc\n");
 
 test.skipIf(!hasCompiler).each([
 	["NO_LOCKS", "has no locks"],
 	["NO_MAPS", "cannot map files"],
 ])("on a file system with %s the message names it, every time", async (fault, pattern) => {
 	const library = join(bed.folder(), "share.so");
-	spawnSync("cc", ["-shared", "-fPIC", `-D${fault}`, "-o", library, join(import.meta.dirname, "network-share.c"), "-ldl"]);
+	spawnSync("cc", [
+		"-shared",
+		"-fPIC",
+		`-D${fault}`,
+		"-o",
+		library,
+		join(import.meta.dirname, "network-share.c"),
+		"-ldl",
+	]);
 	const args = ["--port", String(await freePorts()), "--workers", "0", "--data-dir", bed.folder()];
-	for (const _ of [1, 2]) expect(await run(args, { LD_PRELOAD: library })).toEqual({ code: 1, stderr: oneLine(`${pattern}.*local disk`) });
+	for (const _ of [1, 2])
+		expect(await run(args, { LD_PRELOAD: library })).toEqual({ code: 1, stderr: oneLine(`${pattern}.*local disk`) });
 });

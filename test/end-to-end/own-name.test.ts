@@ -25,15 +25,26 @@ describe.skipIf(skipReason !== undefined)("on a machine whose name is a loopback
 	});
 
 	function run(host: string, line: string) {
-		const ownHosts = host === "lab1" ? ["unshare", "--mount", "sh", "-c", `mount --bind ${debianHosts} /etc/hosts && exec "$@"`, "sh"] : [];
+		const ownHosts =
+			host === "lab1"
+				? ["unshare", "--mount", "sh", "-c", `mount --bind ${debianHosts} /etc/hosts && exec "$@"`, "sh"]
+				: [];
 		const env = { GIMPS_NODE_DATA_DIR: bed.folder(), GIMPS_NODE_WORKERS: "0" };
-		return bed.run(line.split(" "), { tied: false, env, program: [...lab.on(host), ...ownHosts, process.execPath, CLI] });
+		return bed.run(line.split(" "), {
+			tied: false,
+			env,
+			program: [...lab.on(host), ...ownHosts, process.execPath, CLI],
+		});
 	}
 
 	test("--host NAME warns that nobody can connect", async () => {
 		const node = run("lab1", "--host lab1 --port 5011 --advertise [fd00::1]:5011");
-		await node.logged("not reachable", { hint: "lab1 is 127.0.1.1 here, which is a loopback address; give --host 0.0.0.0" });
-		await node.logged("not reachable", { hint: "it advertises the IPv6 address fd00::1, but listens only on IPv4; give --host ::" });
+		await node.logged("not reachable", {
+			hint: "lab1 is 127.0.1.1 here, which is a loopback address; give --host 0.0.0.0",
+		});
+		await node.logged("not reachable", {
+			hint: "it advertises the IPv6 address fd00::1, but listens only on IPv4; give --host ::",
+		});
 		expect(node.log.map(({ msg }) => msg)).not.toContain("open to all");
 	});
 

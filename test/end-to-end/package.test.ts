@@ -13,7 +13,9 @@ const bed = new TestBed();
 afterAll(() => bed.close());
 
 interface Lock {
-	readonly packages: Readonly<Record<string, { readonly dev?: true; readonly version: string; readonly dependencies?: object }>>;
+	readonly packages: Readonly<
+		Record<string, { readonly dev?: true; readonly version: string; readonly dependencies?: object }>
+	>;
 }
 
 const app = bed.folder();
@@ -24,7 +26,17 @@ const installedAt = join(app, "node_modules", "gimps-node");
 const program = [process.execPath, join(installedAt, "bin", "gimps-node.js")] as const;
 
 test.skipIf(skipReason !== undefined)("runs a cluster with its page", async () => {
-	const args = ["cluster", "--nodes", "2", "--base-port", String(await freePorts(2)), "--http", "0", "--data-dir", bed.folder()];
+	const args = [
+		"cluster",
+		"--nodes",
+		"2",
+		"--base-port",
+		String(await freePorts(2)),
+		"--http",
+		"0",
+		"--data-dir",
+		bed.folder(),
+	];
 	const cluster = bed.run([...args, "--nice", "0"], { program, tied: false });
 	await cluster.logged("prime found");
 	const url = /dashboard: (\S+)/.exec(cluster.stderr)?.[1];
@@ -66,12 +78,16 @@ test.skipIf(skipReason !== undefined).each(examples.map((code, index) => [index,
 		const file = join(app, `run-${index}.mts`);
 		writeFileSync(file, code);
 		const { stdout } = await promisify(execFile)(process.execPath, [file], { cwd: bed.folder(), timeout: 200_000 });
-		expect(stdout).toBe([...code.matchAll(/^console\.log.*; \/\/ (.*)$/gm)].map(([, output]) => `${output}\n`).join(""));
+		expect(stdout).toBe(
+			[...code.matchAll(/^console\.log.*; \/\/ (.*)$/gm)].map(([, output]) => `${output}\n`).join(""),
+		);
 	},
 );
 
 test.skipIf(skipReason !== undefined)("has declarations with which the examples pass the type checker", () => {
-	const files = examples.map((code, index) => (writeFileSync(join(app, `check-${index}.mts`), code), `check-${index}.mts`));
+	const files = examples.map(
+		(code, index) => (writeFileSync(join(app, `check-${index}.mts`), code), `check-${index}.mts`),
+	);
 	const types = ["--types", "node", "--typeRoots", `${ROOT}node_modules/@types`];
 	const args = [
 		`${ROOT}node_modules/typescript/bin/tsc`,
@@ -100,19 +116,28 @@ const [oldVersion = "", oldNode = ""] = (shell.stdout ?? "").trim().split(",");
 const isOld = Number.parseInt(oldVersion, 10) < 24;
 if (!isOld) process.stderr.write("skipped: the package on an old Node, because a login shell finds none here\n");
 
-test.skipIf(skipReason !== undefined || !isOld)("on an old Node fetches a newer one, and explains what to do if npm cannot", async () => {
-	const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
-	const command = bed.run([], { program: [oldNode, program[1]], tied: false, env });
-	expect(await command.ended).toEqual({ code: 1, signal: null });
-	expect(command.stderr).toMatch(
-		/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/,
-	);
-	expect(command.stderr).toMatch(/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/);
-});
+test.skipIf(skipReason !== undefined || !isOld)(
+	"on an old Node fetches a newer one, and explains what to do if npm cannot",
+	async () => {
+		const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
+		const command = bed.run([], { program: [oldNode, program[1]], tied: false, env });
+		expect(await command.ended).toEqual({ code: 1, signal: null });
+		expect(command.stderr).toMatch(
+			/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/,
+		);
+		expect(command.stderr).toMatch(
+			/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/,
+		);
+	},
+);
 
 /** Returns the error message if npm fails, like pack() and install(). */
 function npm(args: readonly string[], cwd: string): string | undefined {
-	const { status, stderr, error } = spawnSync("npm", args, { cwd, encoding: "utf8", shell: process.platform === "win32" });
+	const { status, stderr, error } = spawnSync("npm", args, {
+		cwd,
+		encoding: "utf8",
+		shell: process.platform === "win32",
+	});
 	if (status === 0) return undefined;
 	return error?.message ?? `npm ${args[0]} failed: ${stderr.split("\n").slice(0, 2).join(" ")}`;
 }
@@ -137,6 +162,9 @@ function install(): string | undefined {
 		"node_modules/gimps-node": { version, resolved: `file:${file}`, integrity, dependencies },
 	};
 	writeFileSync(join(app, "package.json"), JSON.stringify({ ...root, private: true }));
-	writeFileSync(join(app, "package-lock.json"), JSON.stringify({ ...root, lockfileVersion: 3, requires: true, packages }));
+	writeFileSync(
+		join(app, "package-lock.json"),
+		JSON.stringify({ ...root, lockfileVersion: 3, requires: true, packages }),
+	);
 	return npm(["ci", "--offline", "--ignore-scripts", "--no-audit", "--no-fund"], app);
 }

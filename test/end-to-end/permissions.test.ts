@@ -1,4 +1,5 @@
-// Files and folders that the user may not read or write. The node does not start, names them in one line, and does not change them.
+// Files and folders that the user may not read or write. The node does not start, names them in one
+// line, and does not change them.
 import { spawnSync } from "node:child_process";
 import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -58,14 +59,20 @@ describe.skipIf(skipReason !== undefined)("a node", () => {
 test.skipIf(skipReason !== undefined).each([
 	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
 	["saves", "gimps-data", /permission denied.*gimps-data.*sudo chown/],
-])("work reports before its first test that its %s belong to root, for example after a run with sudo", async (_, owned, message) => {
-	const folder = bed.folder();
-	writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");
-	if (owned === "gimps-data") mkdirSync(join(folder, owned));
-	else writeFileSync(join(folder, owned), "{}\n");
-	for (const path of [folder, join(folder, "worktodo.txt")]) chownSync(path, USER, USER);
-	const work = bed.run(["work", "--exit-when-done", "--dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
-	expect([await work.ended, work.stdout]).toEqual([{ code: 1, signal: null }, ""]);
-	expect(work.stderr.trim().split("\n")).toEqual([expect.stringMatching(message)]);
-	expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");
-});
+])(
+	"work reports before its first test that its %s belong to root, for example after a run with sudo",
+	async (_, owned, message) => {
+		const folder = bed.folder();
+		writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");
+		if (owned === "gimps-data") mkdirSync(join(folder, owned));
+		else writeFileSync(join(folder, owned), "{}\n");
+		for (const path of [folder, join(folder, "worktodo.txt")]) chownSync(path, USER, USER);
+		const work = bed.run(["work", "--exit-when-done", "--dir", folder], {
+			tied: false,
+			program: [...AS_USER, process.execPath, CLI],
+		});
+		expect([await work.ended, work.stdout]).toEqual([{ code: 1, signal: null }, ""]);
+		expect(work.stderr.trim().split("\n")).toEqual([expect.stringMatching(message)]);
+		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");
+	},
+);

@@ -1,4 +1,5 @@
-// A simple peer for the base protocol, made from a socket and the package ndjson, without code of this project.
+// A simple peer for the base protocol, made from a socket and the package ndjson, without code of
+// this project.
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { parse } from "ndjson";

@@ -1,5 +1,7 @@
-// Free TCP ports on loopback. They lie below the ports that the system uses for outgoing connections, and below those of the judge and of clusters, and no
-// browser blocks them. Test files that run at the same time use different ranges, and a port is not returned again soon, since it may not be in use yet.
+// Free TCP ports on loopback. They lie below the ports that the system uses for outgoing
+// connections, and below those of the judge and of clusters, and no browser blocks them. Test files
+// that run at the same time use different ranges, and a port is not returned again soon, since it
+// may not be in use yet.
 import { once } from "node:events";
 import { createServer } from "node:net";
 

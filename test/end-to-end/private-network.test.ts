@@ -1,4 +1,5 @@
-// A private network of real daemons. Nodes with the key find each other. For a node without it, or with another key, both ends log the reason.
+// A private network of real daemons. Nodes with the key find each other. For a node without it, or
+// with another key, both ends log the reason.
 import { execFileSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { join } from "node:path";
@@ -24,7 +25,10 @@ test("nodes with the key find each other; for others both ends log one line, and
 	const first = await bed.node(["--network-key", ours]);
 	const second = await bed.node(["--network-key", ours, "--peers", String(first.port)]);
 	const other = await bed.node(["--network-key", theirs, "--peers", String(first.port)]);
-	await until("both list each other", async () => (await first.peers()).length === 1 && (await second.peers()).length === 1);
+	await until(
+		"both list each other",
+		async () => (await first.peers()).length === 1 && (await second.peers()).length === 1,
+	);
 	await other.logged("dial failed", { reason: "another network key" });
 	await first.logged("not of this network", { host: "127.0.0.1", reason: "another network key" });
 	const plain = await PlainPeer.dial(first.port, 7_000);

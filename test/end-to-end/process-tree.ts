@@ -1,4 +1,5 @@
-// Running processes and their parents, from /proc on Linux. Check HAS_PROC first: other systems have no /proc.
+// Running processes and their parents, from /proc on Linux. Check HAS_PROC first: other systems
+// have no /proc.
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 
 export const HAS_PROC = existsSync("/proc/self/stat");
@@ -36,7 +37,10 @@ function collect(parent: number, children: ReadonlyMap<number, readonly number[]
 	}
 }
 
-/** Reads the state and the parent of a process. They follow its name, which is in parentheses and may contain any character. */
+/**
+ * Reads the state and the parent of a process. They follow its name, which is in parentheses and
+ * may contain any character.
+ */
 function stat(pid: number): { state: string; parent: number } | undefined {
 	try {
 		const text = readFileSync(`/proc/${pid}/stat`, "utf8");

@@ -12,7 +12,12 @@ import { isAlive } from "./process-tree.ts";
 import { until } from "./until.ts";
 
 const NODES = 6;
-const PROGRAM = [process.execPath, fileURLToPath(new URL("../lab/programs/flood-node.js", import.meta.url)), "{port}", "{peers}"];
+const PROGRAM = [
+	process.execPath,
+	fileURLToPath(new URL("../lab/programs/flood-node.js", import.meta.url)),
+	"{port}",
+	"{peers}",
+];
 /** The difference between the port of a program and the number by which the other nodes know it. */
 const PORT_OFFSET = 100;
 
@@ -27,7 +32,9 @@ const ids = (): number[] => Array.from({ length: NODES }, (_, index) => first + 
 
 /** Starts a test broadcast, and returns its record once `receivers` nodes have received it. */
 async function broadcast(node: number, receivers: number): Promise<Find> {
-	const { msg_id } = (await (await fetch(`${url}/${node}/rumour?hops=4`, { method: "POST" })).json()) as { msg_id: number };
+	const { msg_id } = (await (await fetch(`${url}/${node}/rumour?hops=4`, { method: "POST" })).json()) as {
+		msg_id: number;
+	};
 	return until(`${receivers} nodes have received the broadcast of ${node}`, async () => {
 		const rumours = await get<Find[]>("nodes/rumours");
 		const own = rumours.find((one) => one.finder === node && one.msg_id === msg_id);
@@ -61,7 +68,9 @@ test("a test broadcast reaches all programs, and the page shows the same path as
 		const name = `${id === started ? first + PORT_OFFSET - 1 : started}:${msg_id}`;
 		await until(`the page shows what ${id} has logged`, async () => {
 			const { hops } = (await get<Find[]>("nodes/rumours")).find((one) => one.msg_id === msg_id)!;
-			const lines = (await readFile(join(folder, `node-${id}.log`), "utf8")).split("\n").filter((line) => line.includes(` ${name} `));
+			const lines = (await readFile(join(folder, `node-${id}.log`), "utf8"))
+				.split("\n")
+				.filter((line) => line.includes(` ${name} `));
 			const sent = lines.flatMap((line) => (line.startsWith("sent") ? (line.split(" ").at(-1) ?? []) : []));
 			return (
 				sent.toSorted().join() ===
@@ -83,14 +92,22 @@ test("no message crosses a cut link, and messages in a pause wait for a step", a
 	for (const id of rest) expect(await post(`cluster/mend/${one}/${id}`)).toBe(200);
 	await post("cluster/pause");
 	await post(`${one}/rumour`);
-	const held = await until("messages are held", async () => (await get<ClusterState>("cluster")).under_way || undefined);
+	const held = await until(
+		"messages are held",
+		async () => (await get<ClusterState>("cluster")).under_way || undefined,
+	);
 	expect(held).toBeGreaterThan(0);
 	const latest = async (): Promise<Find> => (await get<Find[]>("nodes/rumours")).find(({ finder }) => finder === one)!;
-	expect((await until("the page lists the broadcast", latest)).hops.filter(({ received }) => received !== null)).toEqual([]);
+	expect(
+		(await until("the page lists the broadcast", latest)).hops.filter(({ received }) => received !== null),
+	).toEqual([]);
 	await post("cluster/step");
 	await until("the first hop is over", async () => (await latest()).hops.filter(({ news }) => news).length >= 1);
 	await post("cluster/resume");
-	await until("all have received it", async () => (await latest()).hops.filter(({ news }) => news).length === NODES - 1);
+	await until(
+		"all have received it",
+		async () => (await latest()).hops.filter(({ news }) => news).length === NODES - 1,
+	);
 });
 
 test("a program that has ended is shown with its last output, and can be restarted", async () => {
@@ -112,7 +129,17 @@ test("an unknown command and a port in use are each reported in one line", async
 	const wrong = new DaemonProcess(["cluster", ...where, "--", "no-such-program", "{port}"]);
 	expect((await wrong.ended).code).toBe(1);
 	expect(wrong.stderr).toContain(`gimps-node: node ${port} did not start: spawn no-such-program ENOENT`);
-	const taken = new DaemonProcess(["cluster", "--base-port", String(first), "--http", "0", "--data-dir", folder, "--", ...PROGRAM]);
+	const taken = new DaemonProcess([
+		"cluster",
+		"--base-port",
+		String(first),
+		"--http",
+		"0",
+		"--data-dir",
+		folder,
+		"--",
+		...PROGRAM,
+	]);
 	expect((await taken.ended).code).toBe(1);
 	expect(taken.stderr).toMatch(/^gimps-node: port \d+ is in use: give another first port with --base-port \d+$/m);
 });

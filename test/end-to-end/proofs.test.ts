@@ -1,5 +1,6 @@
 /** @module-tag long */
-// Real daemons whose tests have proofs, which other nodes check instead of repeating the test. test/simulation tests false proofs.
+// Real daemons whose tests have proofs, which other nodes check instead of repeating the test.
+// test/simulation tests false proofs.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -14,7 +15,18 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 function start(folder: string, port: number, more: readonly string[]): DaemonProcess {
-	const common = ["--data-dir", folder, "--generate-every", "0", "--prove-above", "0", "--kind", "prp", "--double-check", "0"];
+	const common = [
+		"--data-dir",
+		folder,
+		"--generate-every",
+		"0",
+		"--prove-above",
+		"0",
+		"--kind",
+		"prp",
+		"--double-check",
+		"0",
+	];
 	return bed.run(["--port", String(port), "--nice", "0", ...common, ...RANGE, ...more]);
 }
 
@@ -26,7 +38,8 @@ test("a proof that another node has checked counts as a second test, and both no
 	const two = start(folder, port + 1, ["--peers", String(port), "--exit-when-done"]);
 	expect((await two.ended).code).toBe(0);
 	expect((await one.end("SIGTERM")).code).toBe(0);
-	for (const node of [one, two]) expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
+	for (const node of [one, two])
+		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	const { out } = await runGimpsNode(["results", "--data-dir", folder, "--port", String(port)], { dataDir: folder });
 	const results = out
 		.trimEnd()
@@ -37,7 +50,8 @@ test("a proof that another node has checked counts as a second test, and both no
 	const proved = results.filter(({ worktype, exponent }) => worktype === "PRP-3" && !factored.has(exponent));
 	const exponents = new Set(proved.map(({ exponent }) => exponent));
 	expect(exponents.size).toBeGreaterThan(5);
-	// Each exponent was tested by one node and checked by the other, which may have started a test itself before the first signed batch arrived.
+	// Each exponent was tested by one node and checked by the other, which may have started a test
+	// itself before the first signed batch arrived.
 	for (const exponent of exponents) {
 		const ofExponent = proved.filter((result) => result["exponent"] === exponent);
 		expect(new Set(ofExponent.map(({ key }) => key)).size, String(exponent)).toBe(2);

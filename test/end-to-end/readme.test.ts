@@ -16,7 +16,9 @@ if (!canRun) process.stderr.write("skipped: the commands of the README, because 
 
 test.skipIf(!canRun)("the commands of the README print what it shows", async () => {
 	const first = await freePorts(3);
-	const readme = readFileSync(`${ROOT}README.md`, "utf8").replaceAll(/\b500([123])\b/g, (_, n) => String(first + Number(n) - 1));
+	const readme = readFileSync(`${ROOT}README.md`, "utf8").replaceAll(/\b500([123])\b/g, (_, n) =>
+		String(first + Number(n) - 1),
+	);
 	const blocks = (language: string) =>
 		[...readme.matchAll(new RegExp(`\`\`\`${language}\\n([^]*?)\\n\`\`\``, "g"))].map(([, code]) => code!);
 	const [nodes, tail, ping] = blocks("sh") as [string, string, string];
@@ -26,10 +28,19 @@ test.skipIf(!canRun)("the commands of the README print what it shows", async () 
 	symlinkSync(`${ROOT}node_modules`, join(folder, "node_modules"));
 	writeFileSync(join(folder, "gimps-node"), `#!/bin/sh\nexec "${process.execPath}" "${CLI}" "$@"\n`, { mode: 0o755 });
 	writeFileSync(join(folder, "node.log"), "");
-	const env = { ...process.env, GIMPS_NODE_NICE: "0", PATH: [folder, dirname(process.execPath), process.env["PATH"]].join(":") };
+	const env = {
+		...process.env,
+		GIMPS_NODE_NICE: "0",
+		PATH: [folder, dirname(process.execPath), process.env["PATH"]].join(":"),
+	};
 	/** Returns a function that gives the output so far. */
 	const run = (command: string) => {
-		const shell = spawn("sh", ["-c", command], { cwd: folder, env, detached: true, stdio: ["ignore", "pipe", "inherit"] });
+		const shell = spawn("sh", ["-c", command], {
+			cwd: folder,
+			env,
+			detached: true,
+			stdio: ["ignore", "pipe", "inherit"],
+		});
 		onTestFinished(() => void (shell.exitCode === null && process.kill(-shell.pid!, "SIGKILL")));
 		let output = "";
 		shell.stdout.on("data", (data) => (output += data));
@@ -43,7 +54,9 @@ test.skipIf(!canRun)("the commands of the README print what it shows", async () 
 			.map((line) => [line["msg"] ?? line["msg_type"], ...Object.keys(line)].join());
 
 	for (const command of nodes.split("\n")) run(command);
-	await expect.poll(() => fieldsOf(readFileSync(join(folder, "node.log"), "utf8"))).toEqual(expect.arrayContaining(fieldsOf(shownLog)));
+	await expect
+		.poll(() => fieldsOf(readFileSync(join(folder, "node.log"), "utf8")))
+		.toEqual(expect.arrayContaining(fieldsOf(shownLog)));
 	await expect.poll(run(tail)).toMatch(/INFO.*: \S*prime found/);
 	// nc waits only a second, which a busy machine can miss.
 	const answers: (() => string)[] = [];

@@ -1,5 +1,6 @@
 /** @module-tag long */
-// Two nodes behind routers that use another port for each connection, so that hole punching fails and a third machine relays their messages.
+// Two nodes behind routers that use another port for each connection, so that hole punching fails
+// and a third machine relays their messages.
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -54,7 +55,9 @@ test.skipIf(skipReason !== undefined)(
 		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));
 		const search = ["--workers", "1", "--from", "20000", "--generate-every", "0"];
-		const nodes = ["anna", "bela"].map((host) => startNode(host, "--join", "lab", "--network-key", networkKey, ...search));
+		const nodes = ["anna", "bela"].map((host) =>
+			startNode(host, "--join", "lab", "--network-key", networkKey, ...search),
+		);
 
 		const keys = await Promise.all(nodes.map(async (node) => (await node.logged("listening"))["key"]));
 		for (const [index, node] of nodes.entries()) {
@@ -71,7 +74,11 @@ test.skipIf(skipReason !== undefined)(
 		await Promise.all(nodes.map((node) => node.logged("link closed", { reason: "stale" })));
 		const before = nodes.map((node) => links(node).length);
 		await openDht(...dhtCommand);
-		await until("they are linked again", () => nodes.every((node, index) => links(node).length > before[index]!), TIMEOUT_MS);
+		await until(
+			"they are linked again",
+			() => nodes.every((node, index) => links(node).length > before[index]!),
+			TIMEOUT_MS,
+		);
 		expect(nodes.flatMap((node) => node.log.filter(({ level }) => level === "error"))).toEqual([]);
 	},
 	600_000,

@@ -1,4 +1,5 @@
-// A node with a user's own respond function. Its errors are logged with file and line, and the node continues.
+// A node with a user's own respond function. Its errors are logged with file and line, and the node
+// continues.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -15,17 +16,23 @@ function write(text: string): string {
 }
 
 test("if the function throws, the error is logged with its line, and the node continues", async () => {
-	const file = write(`enumerate();\nfunction enumerate(): void {}\nexport default function respond(state: object, message: any) {
+	const file =
+		write(`enumerate();\nfunction enumerate(): void {}\nexport default function respond(state: object, message: any) {
 	return message.data.length;\n}\n`);
 	const node = await bed.node(["--respond", file, "--peers", String((await bed.node()).port)]);
-	expect(await node.logged("respond failed")).toMatchObject({ level: "error", at: `${file}:4`, reason: expect.stringContaining("length") });
+	expect(await node.logged("respond failed")).toMatchObject({
+		level: "error",
+		at: `${file}:4`,
+		reason: expect.stringContaining("length"),
+	});
 	expect((await node.state()).awake).toBe(true);
 	expect(node.log.filter(({ msg }) => msg === "respond failed").length).toBeLessThanOrEqual(2);
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
 test("a saved file is used at once, and one that cannot be loaded changes nothing", async () => {
-	const throwing = (id: string): string => `export const respond = (state, message) => {\n\tthrow new Error("${id}");\n};\n`;
+	const throwing = (id: string): string =>
+		`export const respond = (state, message) => {\n\tthrow new Error("${id}");\n};\n`;
 	const file = write(throwing("first"));
 	const node = await bed.node(["--respond", file, "--peers", String((await bed.node()).port)]);
 	await node.logged("respond failed", { reason: "first" });
@@ -50,7 +57,10 @@ test.for([
 test("a node runs the routines of a whole node.py, which is loaded again when it is saved", async () => {
 	const file = join(bed.folder(), "node.py");
 	const evictsEarly = 'def evict_stale_peers():\n    if STATE["handled"]: STATE["peers"].pop(7001, None)';
-	writeFileSync(file, solution({ top: SERVER, first: 'STATE["handled"] += 1; print("got", msg_type)', bottom: evictsEarly }));
+	writeFileSync(
+		file,
+		solution({ top: SERVER, first: 'STATE["handled"] += 1; print("got", msg_type)', bottom: evictsEarly }),
+	);
 	const node = await bed.node(["--respond", file, "--stale-after", "600"]);
 	await bed.peer(node, 7_001);
 	await node.logged("peer evicted", { peer: 7_001 });

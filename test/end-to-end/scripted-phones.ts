@@ -1,6 +1,8 @@
-// A program for crowd.test.ts: node scripted-phones.ts URL SECONDS ADDRESS... connects one visitor from each address, all at once, and none a second
-// time. They send PINGs for this long. Then one of them sends garbage until it is disconnected, and a late visitor joins from the same address.
-// Prints one line of JSON: how many were connected before the garbage, and whether the late one got an answer.
+// A program for crowd.test.ts: node scripted-phones.ts URL SECONDS ADDRESS... connects one visitor
+// from each address, all at once, and none a second time. They send PINGs for this long. Then one
+// of them sends garbage until it is disconnected, and a late visitor joins from the same address.
+// Prints one line of JSON: how many were connected before the garbage, and whether the late one got
+// an answer.
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocket } from "ws";
@@ -14,7 +16,9 @@ async function connect(localAddress: string): Promise<WebSocket> {
 	const socket = new WebSocket(`${url}?name=phone${id}&id=${id}`, { localAddress });
 	let count = 0;
 	const ping = (): void =>
-		socket.send(JSON.stringify({ msg_type: "PING", msg_id: ++count, msg_forwarder: id, msg_originator: id, ttl: 0, data: null }));
+		socket.send(
+			JSON.stringify({ msg_type: "PING", msg_id: ++count, msg_forwarder: id, msg_originator: id, ttl: 0, data: null }),
+		);
 	socket.on("open", () => {
 		ping();
 		setInterval(ping, 2_000);

@@ -1,4 +1,5 @@
-// Real daemons that search together: they divide the work, have the same correct results, and lose nothing if one is killed.
+// Real daemons that search together: they divide the work, have the same correct results, and lose
+// nothing if one is killed.
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
@@ -24,7 +25,10 @@ interface Vector {
 	readonly res64: string;
 }
 
-/** Nodes on consecutive ports that search the same range. Each is given the address of the one before it. */
+/**
+ * Nodes on consecutive ports that search the same range. Each is given the address of the one
+ * before it.
+ */
 class NodeGroup {
 	readonly folder = bed.folder();
 	readonly #first: number;
@@ -56,7 +60,10 @@ class NodeGroup {
 		return this.batches(index).flatMap(recordsOf);
 	}
 
-	/** The exponents for which a node has a result. The batches may differ at the end, because a node does not wait for its peer's last double checks. */
+	/**
+	 * The exponents for which a node has a result. The batches may differ at the end, because a node
+	 * does not wait for its peer's last double checks.
+	 */
 	exponents(index: number): Set<number> {
 		return new Set(this.records(index).map(({ exponent }) => exponent));
 	}
@@ -68,13 +75,29 @@ function batchIds(batches: readonly Batch[]): string[] {
 
 test("a node without workers has the results of the others, also after a restart, and ends with them", async () => {
 	const port = await freePorts(2);
-	const range = ["--data-dir", bed.folder(), "--from", "9000", "--to", "9300", "--nice", "0", "--generate-every", "0", "--http", "0"];
+	const range = [
+		"--data-dir",
+		bed.folder(),
+		"--from",
+		"9000",
+		"--to",
+		"9300",
+		"--nice",
+		"0",
+		"--generate-every",
+		"0",
+		"--http",
+		"0",
+	];
 	const startWatcher = (more: readonly string[] = []): DaemonProcess =>
 		bed.run(["--port", String(port + 1), "--peers", String(port), "--workers", "0", ...range, ...more]);
 	await bed.run(["--port", String(port), ...range]).logged("range settled");
 	const first = await startWatcher().listening();
 	await until("it has all results", async () => (await first.state()).search.frontier === null);
-	expect((await first.state()).search.settled).toMatchObject({ disputed: 0, tested: expect.toSatisfy((count) => count > 5) });
+	expect((await first.state()).search.settled).toMatchObject({
+		disputed: 0,
+		tested: expect.toSatisfy((count) => count > 5),
+	});
 	await first.end("SIGTERM");
 	expect(await startWatcher(["--exit-when-done"]).ended).toEqual({ code: 0, signal: null });
 });
@@ -151,37 +174,43 @@ test("a second process reports which process uses the folder", async () => {
 	expect(second.stderr).toContain(String(first.pid));
 });
 
-test("two nodes with copies of the same data folder notice that, create new keys, and complete the range", { tags: "long" }, async () => {
-	const first = await freePorts(3);
-	const group = new NodeGroup(first, []);
-	// The folder contains a key and a signed batch when it is copied.
-	const original = group.start(1, ["--from", "20000"]);
-	const key = (await original.logged("listening"))["key"];
-	await until("a batch is written", () => group.batches(1).length > 0);
-	await original.end("SIGTERM");
-	cpSync(join(group.folder, `node-${first + 1}`), join(group.folder, `node-${first + 2}`), { recursive: true });
-	// Each node signs a batch while the other is not running.
-	const before = group.batches(1).length;
-	for (const index of [1, 2]) {
-		const alone = group.start(index, ["--from", "20000"]);
-		await until("it signs another batch", () => group.batches(index).length > before);
-		await alone.end("SIGKILL");
-	}
-	// The range has no results yet. Otherwise a node could end before it finds the other.
-	const nodes = [0, 1, 2].map((index) => group.start(index, ["--from", "60000", "--to", "60500", "--exit-when-done"]));
-	for (const node of nodes.slice(1)) {
-		await node.logged("own journal forked");
-		const keys = await until("it listens again", () => {
-			const lines = node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
-			return lines.length === 2 ? lines : undefined;
-		});
-		expect(keys[0]).toBe(key);
-		expect(keys[1]).not.toBe(key);
-		const reports = node.log.filter(({ ledger }) => String(ledger).includes(String(key)));
-		expect(reports).toHaveLength(1);
-	}
-	for (const node of nodes) {
-		expect(await node.ended).toEqual({ code: 0, signal: null });
-		await node.logged("range settled", { from: 60_000, to: 60_500 });
-	}
-});
+test(
+	"two nodes with copies of the same data folder notice that, create new keys, and complete the range",
+	{ tags: "long" },
+	async () => {
+		const first = await freePorts(3);
+		const group = new NodeGroup(first, []);
+		// The folder contains a key and a signed batch when it is copied.
+		const original = group.start(1, ["--from", "20000"]);
+		const key = (await original.logged("listening"))["key"];
+		await until("a batch is written", () => group.batches(1).length > 0);
+		await original.end("SIGTERM");
+		cpSync(join(group.folder, `node-${first + 1}`), join(group.folder, `node-${first + 2}`), { recursive: true });
+		// Each node signs a batch while the other is not running.
+		const before = group.batches(1).length;
+		for (const index of [1, 2]) {
+			const alone = group.start(index, ["--from", "20000"]);
+			await until("it signs another batch", () => group.batches(index).length > before);
+			await alone.end("SIGKILL");
+		}
+		// The range has no results yet. Otherwise a node could end before it finds the other.
+		const nodes = [0, 1, 2].map((index) =>
+			group.start(index, ["--from", "60000", "--to", "60500", "--exit-when-done"]),
+		);
+		for (const node of nodes.slice(1)) {
+			await node.logged("own journal forked");
+			const keys = await until("it listens again", () => {
+				const lines = node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
+				return lines.length === 2 ? lines : undefined;
+			});
+			expect(keys[0]).toBe(key);
+			expect(keys[1]).not.toBe(key);
+			const reports = node.log.filter(({ ledger }) => String(ledger).includes(String(key)));
+			expect(reports).toHaveLength(1);
+		}
+		for (const node of nodes) {
+			expect(await node.ended).toEqual({ code: 0, signal: null });
+			await node.logged("range settled", { from: 60_000, to: 60_500 });
+		}
+	},
+);

@@ -1,4 +1,5 @@
-// How nodes and clusters end: cleanly if they are asked to, with complete log lines, and without remaining processes.
+// How nodes and clusters end: cleanly if they are asked to, with complete log lines, and without
+// remaining processes.
 import { afterEach, describe, expect, test } from "vitest";
 import { CLI, type DaemonProcess } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
@@ -20,7 +21,10 @@ function children(parent: DaemonProcess): number[] {
 	return HAS_PROC ? descendants(parent.pid) : [];
 }
 
-/** Starts a cluster of two nodes, and waits until both listen and one has found a prime, so that a compute process is running. */
+/**
+ * Starts a cluster of two nodes, and waits until both listen and one has found a prime, so that a
+ * compute process is running.
+ */
 async function cluster(options: { tied: boolean }): Promise<DaemonProcess> {
 	const port = await freePorts(2);
 	const args = ["--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", bed.folder()];
@@ -79,7 +83,8 @@ describe("a node", () => {
 		await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
 		const node = bed.run([...where, ...ONE_WORKER, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
 		expect(await node.ended).toEqual({ code: 0, signal: null });
-		// With the default pause all finds would be ten seconds apart. The shortest gap is checked, because a busy machine may stretch the others.
+		// With the default pause all finds would be ten seconds apart. The shortest gap is checked,
+		// because a busy machine may stretch the others.
 		const foundAt = node.log.filter(({ msg }) => msg === "prime found").map(({ time }) => Date.parse(time));
 		expect(Math.min(...foundAt.slice(1).map((time, index) => time - foundAt[index]!))).toBeLessThan(5_000);
 		expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);

@@ -1,5 +1,5 @@
-// A disk of a few megabytes that a test can fill, empty and make read-only: a tmpfs in a separate mount namespace. close() removes it, however the test has
-// ended. Needs root on Linux.
+// A disk of a few megabytes that a test can fill, empty and make read-only: a tmpfs in a separate
+// mount namespace. close() removes it, however the test has ended. Needs root on Linux.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -25,7 +25,9 @@ export class SmallDisk {
 	/** Mounts the disk over this folder, which must exist. */
 	static async open(folder: string, kibibytes: number): Promise<SmallDisk> {
 		const script = `mount -t tmpfs -o size=${kibibytes}k disk ${folder} && echo open && exec cat`;
-		const holder = spawn("unshare", ["--mount", "--fork", "--kill-child", "sh", "-ec", script], { stdio: ["pipe", "pipe", "inherit"] });
+		const holder = spawn("unshare", ["--mount", "--fork", "--kill-child", "sh", "-ec", script], {
+			stdio: ["pipe", "pipe", "inherit"],
+		});
 		await once(holder.stdout, "data");
 		return new SmallDisk(holder, folder);
 	}

@@ -1,4 +1,5 @@
-// Real daemons that find each other by the name of their network, with a separate DHT on this machine, together with TCP-only nodes and attackers.
+// Real daemons that find each other by the name of their network, with a separate DHT on this
+// machine, together with TCP-only nodes and attackers.
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -30,7 +31,10 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 afterAll(() => closeDht?.());
 
-/** Hides the TCP port. Otherwise all nodes on this machine would connect over TCP as soon as they learn the address. */
+/**
+ * Hides the TCP port. Otherwise all nodes on this machine would connect over TCP as soon as they
+ * learn the address.
+ */
 const DEAD_ADDRESS = "127.0.0.1:1";
 
 async function linksOf(node: DaemonProcess): Promise<string[]> {
@@ -89,9 +93,9 @@ test.skipIf(dht === null)(
 				TIMEOUT_MS,
 			);
 		const fields = ["data", "msg_forwarder", "msg_id", "msg_originator", "msg_type", "ttl"];
-		expect(base.received.filter(({ msg_type }) => msg_type !== "PRIME").map((message) => Object.keys(message).sort())).toContainEqual(
-			fields,
-		);
+		expect(
+			base.received.filter(({ msg_type }) => msg_type !== "PRIME").map((message) => Object.keys(message).sort()),
+		).toContainEqual(fields);
 		expect(base.isClosed).toBe(false);
 	},
 	TEST_TIMEOUT_MS,
@@ -105,9 +109,14 @@ test.skipIf(dht === null)(
 		const members = [...joining, "--network-key", networkKey];
 		const otherKey = join(bed.folder(), "other.key");
 		writeFileSync(otherKey, formatNetworkKey(randomBytes(32)));
-		const [closed, friend, open] = await Promise.all([bed.node(members), bed.node([...members, "--quiet"]), bed.node(joining)]);
+		const [closed, friend, open] = await Promise.all([
+			bed.node(members),
+			bed.node([...members, "--quiet"]),
+			bed.node(joining),
+		]);
 		await until("the two that share a key are linked", async () => (await linksOf(friend)).length === 1, TIMEOUT_MS);
-		// This node is started last. When it reports that it found no other node, the others would have reported that as well.
+		// This node is started last. When it reports that it found no other node, the others would have
+		// reported that as well.
 		const lonely = await bed.node([...joining, "--network-key", otherKey]);
 		const attacker = new DhtAttacker(dht!, port);
 		const forged = { msg_type: "PING", msg_id: 1, msg_forwarder: 7_000, msg_originator: 7_000, ttl: 0, data: null };
@@ -167,5 +176,7 @@ test("without the optional package a node runs normally, and --join explains wha
 	const lonely = bed.run([...joining, "--data-dir", bed.folder(), "--port", String(await freePorts())], { program });
 	const [ended] = await Promise.all([lonely.ended, bed.node([], { program })]);
 	expect(ended).toEqual({ code: 1, signal: null });
-	expect(lonely.stderr).toBe("gimps-node: the swarm needs the optional package hyperdht: install it with npm install --include=optional\n");
+	expect(lonely.stderr).toBe(
+		"gimps-node: the swarm needs the optional package hyperdht: install it with npm install --include=optional\n",
+	);
 });

@@ -1,4 +1,5 @@
-// The output on a real terminal, which the program script of util-linux provides, and that the terminal is restored afterwards.
+// The output on a real terminal, which the program script of util-linux provides, and that the
+// terminal is restored afterwards.
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -16,14 +17,18 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 const hasScript = /util-linux/.test(spawnSync("script", ["--version"], { encoding: "utf8" }).stdout ?? "");
-if (!hasScript) process.stderr.write("skipped: output on a terminal, because there is no `script` of util-linux here\n");
+if (!hasScript)
+	process.stderr.write("skipped: output on a terminal, because there is no `script` of util-linux here\n");
 
 const ENTER_ALTERNATE_SCREEN = "\u001B[?1049h";
 const LEAVE_ALTERNATE_SCREEN = "\u001B[?1049l";
 const SHOW_CURSOR = "\u001B[?25h";
 const CTRL_C = "\u0003";
 
-/** Runs a command on a terminal with 100 columns and 30 rows, and prints the terminal's settings at the end. */
+/**
+ * Runs a command on a terminal with 100 columns and 30 rows, and prints the terminal's settings at
+ * the end.
+ */
 function onTerminal(args: readonly string[], env: Readonly<Record<string, string>> = {}): DaemonProcess {
 	const command = [process.execPath, CLI, ...args].map((arg) => `'${arg}'`).join(" ");
 	// The shell must not end on Ctrl-C.
@@ -36,9 +41,24 @@ function onTerminal(args: readonly string[], env: Readonly<Record<string, string
 	});
 }
 
-async function cluster(env: Readonly<Record<string, string>> = {}): Promise<{ started: DaemonProcess; port: number; folder: string }> {
+async function cluster(
+	env: Readonly<Record<string, string>> = {},
+): Promise<{ started: DaemonProcess; port: number; folder: string }> {
 	const [port, folder] = [await freePorts(2), bed.folder()];
-	const args = ["cluster", "--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", folder, "--workers", "0", ...QUICK];
+	const args = [
+		"cluster",
+		"--nodes",
+		"2",
+		"--base-port",
+		String(port),
+		"--http",
+		"0",
+		"--data-dir",
+		folder,
+		"--workers",
+		"0",
+		...QUICK,
+	];
 	return { started: onTerminal(args, env), port, folder };
 }
 
@@ -96,7 +116,17 @@ test.skipIf(!hasScript)("a cluster that cannot start prints the reason below the
 	const busy = createServer().listen(0, "127.0.0.1");
 	await once(busy, "listening");
 	const port = String((busy.address() as AddressInfo).port);
-	const started = onTerminal(["cluster", "--nodes", "1", "--base-port", port, "--http", "0", "--data-dir", bed.folder()]);
+	const started = onTerminal([
+		"cluster",
+		"--nodes",
+		"1",
+		"--base-port",
+		port,
+		"--http",
+		"0",
+		"--data-dir",
+		bed.folder(),
+	]);
 	await started.ended;
 	busy.close();
 	expect(started.stdout.split(LEAVE_ALTERNATE_SCREEN)[1]).toMatch(
@@ -127,7 +157,16 @@ test.skipIf(!hasScript)("status --watch runs until Ctrl-C, also if no node answe
 });
 
 test("--log-format pretty writes sentences to a pipe", async () => {
-	const node = bed.run(["--port", String(await freePorts()), "--workers", "0", "--data-dir", bed.folder(), "--log-format", "pretty"]);
+	const node = bed.run([
+		"--port",
+		String(await freePorts()),
+		"--workers",
+		"0",
+		"--data-dir",
+		bed.folder(),
+		"--log-format",
+		"pretty",
+	]);
 	await untilShown(node, /^\d\d:\d\d:\d\d \d+ \w+ listens on port \d+\n.* started$/m);
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });

@@ -1,4 +1,5 @@
-// Processes, simple peers and folders for one test. close() removes all of them, however the test has ended.
+// Processes, simple peers and folders for one test. close() removes all of them, however the test
+// has ended.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,14 +26,22 @@ export class TestBed {
 		return started;
 	}
 
-	/** Starts a node with short intervals and HTTP, by default on a free port and without compute processes. Resolves when it listens. */
+	/**
+	 * Starts a node with short intervals and HTTP, by default on a free port and without compute
+	 * processes. Resolves when it listens.
+	 */
 	async node(args: readonly string[] = [], options?: ProcessOptions): Promise<RunningNode> {
 		const portIndex = args.indexOf("--port");
 		const port = portIndex === -1 ? await freePorts() : Number(args[portIndex + 1]);
 		// With the lowest priority the search would stop while other tests run.
 		const fixed = ["--http", "0", "--data-dir", this.folder(), "--nice", "0", ...QUICK];
-		const chosen = [...(portIndex === -1 ? ["--port", String(port)] : []), ...(args.includes("--workers") ? [] : ["--workers", "0"])];
-		const defaults = fixed.flatMap((name, index) => (index % 2 === 0 && !args.includes(name) ? [name, fixed[index + 1]!] : []));
+		const chosen = [
+			...(portIndex === -1 ? ["--port", String(port)] : []),
+			...(args.includes("--workers") ? [] : ["--workers", "0"]),
+		];
+		const defaults = fixed.flatMap((name, index) =>
+			index % 2 === 0 && !args.includes(name) ? [name, fixed[index + 1]!] : [],
+		);
 		return Object.assign(await this.run([...chosen, ...defaults, ...args], options).listening(), { port });
 	}
 
@@ -47,7 +56,8 @@ export class TestBed {
 	async close(): Promise<void> {
 		for (const peer of this.#peers.splice(0)) peer.close();
 		const processes = this.#processes.splice(0);
-		// Nodes are asked to end if possible, because the children of a killed node run a moment longer.
+		// Nodes are asked to end if possible, because the children of a killed node run a moment
+		// longer.
 		for (const started of processes) if (!started.hasEnded) started.child.kill("SIGTERM");
 		const killer = setTimeout(() => processes.forEach((started) => started.child.kill("SIGKILL")), 5_000);
 		await Promise.all(processes.map((started) => started.ended.catch(() => undefined)));

@@ -1,7 +1,8 @@
-// npm run bench:together -- --nodes 1,2,4: measures how long 1, 2 and 4 nodes take to complete a range, from their start to their end.
-// Each run uses new folders. Prints the time, the processor time, and how many tests were repeated.
-// With --apart it also measures nodes that are not connected, each with the whole range. Their time, divided by their number, is what perfect sharing would
-// take, since several busy processors are often slower than a single one.
+// npm run bench:together -- --nodes 1,2,4: measures how long 1, 2 and 4 nodes take to complete a
+// range, from their start to their end. Each run uses new folders. Prints the time, the processor
+// time, and how many tests were repeated. With --apart it also measures nodes that are not
+// connected, each with the whole range. Their time, divided by their number, is what perfect
+// sharing would take, since several busy processors are often slower than a single one.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,8 +35,15 @@ interface Outcome {
 	readonly tests: number;
 }
 
-/** Counts the records in the first node's database, their different exponents, and the records that are test results rather than factors. */
-function recorded(folders: readonly string[]): { readonly records: number; readonly exponents: number; readonly tests: number } {
+/**
+ * Counts the records in the first node's database, their different exponents, and the records that
+ * are test results rather than factors.
+ */
+function recorded(folders: readonly string[]): {
+	readonly records: number;
+	readonly exponents: number;
+	readonly tests: number;
+} {
 	const [first] = folders;
 	if (first === undefined) throw new Error("no node");
 	const reader = new DatabaseReader(first);
@@ -57,13 +65,22 @@ async function runNodes(count: number, { isApart = false } = {}): Promise<Outcom
 		const peers = Array.from({ length: index }, (__, other) => first + other).join(",");
 		const range = ["--from", values.from, "--to", values.to, "--exit-when-done"];
 		const common = ["--workers", "1", "--data-dir", folder];
-		return new DaemonProcess(["--port", String(port), ...(peers === "" || isApart ? [] : ["--peers", peers]), ...common, ...range]);
+		return new DaemonProcess([
+			"--port",
+			String(port),
+			...(peers === "" || isApart ? [] : ["--peers", peers]),
+			...common,
+			...range,
+		]);
 	});
 	try {
 		const ends = await Promise.all(nodes.map((node) => node.ended));
 		const seconds = (performance.now() - started) / 1_000;
-		for (const [index, { code }] of ends.entries()) if (code !== 0) throw new Error(`node ${first + index}: ${nodes[index]?.stderr}`);
-		const times = nodes.flatMap(({ log }) => log.filter(({ msg }) => msg === "range settled").map(({ time }) => Date.parse(time)));
+		for (const [index, { code }] of ends.entries())
+			if (code !== 0) throw new Error(`node ${first + index}: ${nodes[index]?.stderr}`);
+		const times = nodes.flatMap(({ log }) =>
+			log.filter(({ msg }) => msg === "range settled").map(({ time }) => Date.parse(time)),
+		);
 		const begun = Math.min(...nodes.map(({ log }) => Date.parse(log[0]?.time ?? "")));
 		const folders = nodes.map((_, index) => join(folder, `node-${first + index}`));
 		return { seconds, resolvedSeconds: (Math.max(...times) - begun) / 1_000, ...recorded(folders) };
@@ -73,7 +90,10 @@ async function runNodes(count: number, { isApart = false } = {}): Promise<Outcom
 	}
 }
 
-/** Returns the processor time of all child processes that have ended, including their children, in seconds. */
+/**
+ * Returns the processor time of all child processes that have ended, including their children, in
+ * seconds.
+ */
 function childSeconds(): number {
 	const fields = readFileSync("/proc/self/stat", "utf8").split(") ")[1]?.split(" ") ?? [];
 	return (Number(fields[13]) + Number(fields[14])) * TICK_SECONDS;

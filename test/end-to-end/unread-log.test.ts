@@ -1,5 +1,6 @@
 /** @module-tag long */
-// A node whose log is not read: it drops lines instead of buffering them without limit, reports how many were lost, and can be stopped.
+// A node whose log is not read: it drops lines instead of buffering them without limit, reports how
+// many were lost, and can be stopped.
 import { once } from "node:events";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,7 +12,8 @@ const bed = new TestBed();
 afterAll(() => bed.close());
 
 async function droppedLines(node: RunningNode): Promise<number> {
-	// During a flood the node reads less the more processor time it uses, so frequent requests would nearly stop the log from growing.
+	// During a flood the node reads less the more processor time it uses, so frequent requests would
+	// nearly stop the log from growing.
 	await sleep(1_000);
 	const metrics = await (await fetch(`${node.url}/metrics`)).text();
 	return Number(/^gimps_node_log_lines_dropped_total\{.*reason="unread".*\} (\d+)$/m.exec(metrics)?.[1]);
@@ -23,7 +25,14 @@ test("lines of an unread log are dropped and counted, and the node can be stoppe
 	const noise = { id: 1, isOn: true };
 	const sendPings = (): void => {
 		const ping = (): string =>
-			JSON.stringify({ msg_type: "PING", msg_id: noise.id++, msg_forwarder: 6_001, msg_originator: 6_001, ttl: 0, data: null });
+			JSON.stringify({
+				msg_type: "PING",
+				msg_id: noise.id++,
+				msg_forwarder: 6_001,
+				msg_originator: 6_001,
+				ttl: 0,
+				data: null,
+			});
 		while (noise.isOn && peer.writable && peer.write(`${Array.from({ length: 100 }, ping).join("\n")}\n`));
 	};
 	peer.on("connect", sendPings).on("drain", sendPings).resume();

@@ -1,5 +1,5 @@
-// Waits until a condition is true, instead of for a fixed time. So tests are fast, and also work on a busy machine.
-// If the condition never becomes true, the error says which one.
+// Waits until a condition is true, instead of for a fixed time. So tests are fast, and also work on
+// a busy machine. If the condition never becomes true, the error says which one.
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** A generous limit, which only failing tests reach. */
@@ -7,8 +7,9 @@ export const TIMEOUT_MS = 100_000;
 const POLL_INTERVAL_MS = 20;
 
 /**
- * Resolves with the first result that is neither false nor undefined. A condition that throws does not hold yet.
- * abortReason: returns the reason once waiting is pointless, such as the last lines of a process that has ended.
+ * Resolves with the first result that is neither false nor undefined. A condition that throws does
+ * not hold yet. abortReason: returns the reason once waiting is pointless, such as the last lines
+ * of a process that has ended.
  */
 export async function until<T>(
 	what: string,
@@ -28,7 +29,8 @@ export async function until<T>(
 		}
 		const whyAborted = abortReason();
 		if (whyAborted !== undefined) throw new Error(`stopped waiting until ${what}: ${whyAborted}`);
-		if (performance.now() > deadline) throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}${reason}`);
+		if (performance.now() > deadline)
+			throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}${reason}`);
 		await sleep(POLL_INTERVAL_MS);
 	}
 }

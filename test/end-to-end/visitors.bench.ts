@@ -1,6 +1,8 @@
-// npm run bench:visitors: measures the processor time that 100 visitors who only listen cost a network like that of `npm start`. Each is the node of a
-// browser tab without its tests. All are connected to one node, and to two random others. Needs Linux. -- TABS SECONDS sets their number, and the duration
-// of each of the three measurements: without the visitors, with them, and without them again.
+// npm run bench:visitors: measures the processor time that 100 visitors who only listen cost a
+// network like that of `npm start`. Each is the node of a browser tab without its tests. All are
+// connected to one node, and to two random others. Needs Linux. -- TABS SECONDS sets their number,
+// and the duration of each of the three measurements: without the visitors, with them, and without
+// them again.
 import { generateKeyPairSync, hash, randomBytes, sign } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -123,13 +125,19 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 					const answers = some.map(batchText).map((text) => ({ hash: hashOf(text), bytes: byteLength(text) }));
 					later({ type: "batches-verified", id: requestId, answers });
 				},
-				"verify-leases": ({ id: requestId, leases }) => later({ type: "leases-verified", id: requestId, answers: leases.map(() => true) }),
+				"verify-leases": ({ id: requestId, leases }) =>
+					later({ type: "leases-verified", id: requestId, answers: leases.map(() => true) }),
 			},
 			engine: {
 				test: ignore,
 				cancel: ignore,
 				check: ({ exponent }) =>
-					later({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "composite", outcome: null }),
+					later({
+						type: "verdict",
+						exponent,
+						verdict: isKnownMersenne(exponent) ? "known" : "composite",
+						outcome: null,
+					}),
 			},
 			observer: { performed: ignore, write: ignore },
 		},
@@ -146,7 +154,8 @@ const folder = mkdtempSync(join(tmpdir(), "gimps-visitors-"));
 const [first, http, visitors] = [await freePorts(32), await freePorts(), await freePorts()];
 const options = { ...NETWORK, "base-port": first, http, visitors, "data-dir": folder };
 const cluster = new DaemonProcess(["cluster", ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)]);
-const get = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
+const get = async <T>(path: string): Promise<T> =>
+	(await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
 try {
 	const nodes = await until("all nodes run", async () => {
 		const state = await get<ClusterState>("cluster");
@@ -155,21 +164,30 @@ try {
 	const ids = nodes.map(({ id }) => id);
 	const busy = ids.at(-1);
 	const linksOf = async (id: number): Promise<number> => (await get<NodeState>(`${id}/state`)).links.length;
-	await until("all nodes are connected", async () => (await Promise.all(ids.map(linksOf))).every((links) => links >= 3));
+	await until("all nodes are connected", async () =>
+		(await Promise.all(ids.map(linksOf))).every((links) => links >= 3),
+	);
 	await sleep(WARM_UP_MS);
-	/** Shares of a core: of the node with all visitors, of the other nodes on average, and of the process that runs the cluster. */
+	/**
+	 * Shares of a core: of the node with all visitors, of the other nodes on average, and of the
+	 * process that runs the cluster.
+	 */
 	const measure = async (): Promise<number[]> => {
 		const all = [nodes.at(-1)!.pid!, ...nodes.slice(0, -1).map(({ pid }) => pid!), cluster.pid];
 		const before = all.map(cpuSecondsOf);
 		const begun = performance.now();
 		await sleep(SECONDS * 1_000);
-		const shares = all.map((pid, index) => (cpuSecondsOf(pid) - before[index]!) / ((performance.now() - begun) / 1_000));
+		const shares = all.map(
+			(pid, index) => (cpuSecondsOf(pid) - before[index]!) / ((performance.now() - begun) / 1_000),
+		);
 		const others = shares.slice(1, -1);
 		return [shares[0]!, others.reduce((sum, share) => sum + share, 0) / others.length, shares.at(-1)];
 	};
 	const show = (what: string, shares: readonly number[]): void => {
 		const [one, others, supervisor] = shares.map((share) => `${(100 * share).toFixed(1)} %`.padStart(7));
-		console.log(`${what.padEnd(20)} the node ${one}   each other node ${others}   the cluster's own process ${supervisor}`);
+		console.log(
+			`${what.padEnd(20)} the node ${one}   each other node ${others}   the cluster's own process ${supervisor}`,
+		);
 	};
 	const without = await measure();
 	show("without visitors", without);

@@ -31,7 +31,9 @@ describe("the division of cores into workers and threads", () => {
 			for (const maxWorkers of [1, 3, 10, 500]) {
 				const divisions = possibleDivisions(cores, maxWorkers);
 				expect(divisions.length).toBeGreaterThan(0);
-				expect(divisions.filter(({ workers, threads }) => workers * threads > cores || workers > maxWorkers || threads > 16)).toEqual([]);
+				expect(
+					divisions.filter(({ workers, threads }) => workers * threads > cores || workers > maxWorkers || threads > 16),
+				).toEqual([]);
 			}
 		}
 	});
@@ -51,24 +53,42 @@ describe("the division of cores into workers and threads", () => {
 	it("stays as an earlier start has stored it", async () => {
 		const key = `${cpus()[0]?.model.trim() ?? process.arch}, 6 cores, exponents near 2^27`;
 		writeFileSync(join(dataDir, "cores.json"), JSON.stringify({ [key]: { workers: 2, threads: 3 } }));
-		const choice = await divideCores({ cores: 6, exponent: 160_000_003, dataDir, onMeasure: () => expect.unreachable() });
+		const choice = await divideCores({
+			cores: 6,
+			exponent: 160_000_003,
+			dataDir,
+			onMeasure: () => expect.unreachable(),
+		});
 		expect(choice).toMatchObject({ workers: 2, threads: 3 });
 	});
 
-	it("is measured for long tests if the file is damaged, and stored unless the machine is busy", { tags: "long" }, async () => {
-		writeFileSync(join(dataDir, "cores.json"), "{");
-		let measurements = 0;
-		const { workers, threads, reason } = await divideCores({ cores: 2, exponent: 20_000_000, dataDir, onMeasure: () => measurements++ });
-		expect([measurements, workers * threads]).toEqual([1, 2]);
-		expect(readFileSync(join(dataDir, "cores.json"), "utf8").includes(`"threads": ${threads}`), reason).toBe(!reason.includes("busy"));
-	});
+	it(
+		"is measured for long tests if the file is damaged, and stored unless the machine is busy",
+		{ tags: "long" },
+		async () => {
+			writeFileSync(join(dataDir, "cores.json"), "{");
+			let measurements = 0;
+			const { workers, threads, reason } = await divideCores({
+				cores: 2,
+				exponent: 20_000_000,
+				dataDir,
+				onMeasure: () => measurements++,
+			});
+			expect([measurements, workers * threads]).toEqual([1, 2]);
+			expect(readFileSync(join(dataDir, "cores.json"), "utf8").includes(`"threads": ${threads}`), reason).toBe(
+				!reason.includes("busy"),
+			);
+		},
+	);
 });
 
 describe("physical cores", () => {
 	it("are those with an allowed logical core that is online", () => {
 		const siblings: Record<string, string> = { 0: "0,4", 1: "1,5", 2: "2,6", 4: "0,4", 5: "1,5", 8: "8" };
 		const read = (path: string): string => {
-			const text = path.startsWith("/proc") ? "Name:\tnode\nCpus_allowed_list:\t0-1,4-5,8-9\n" : siblings[/cpu(\d+)/.exec(path)![1]!];
+			const text = path.startsWith("/proc")
+				? "Name:\tnode\nCpus_allowed_list:\t0-1,4-5,8-9\n"
+				: siblings[/cpu(\d+)/.exec(path)![1]!];
 			if (text === undefined) throw new Error("ENOENT");
 			return text;
 		};

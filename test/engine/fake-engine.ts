@@ -1,4 +1,5 @@
-// An in-memory Engine for the tests of other folders, without processes or a clock. A request ends at once, or when the test resolves it.
+// An in-memory Engine for the tests of other folders, without processes or a clock. A request ends
+// at once, or when the test resolves it.
 import { readFileSync } from "node:fs";
 import {
 	type Certificate,
@@ -24,7 +25,10 @@ type Result = TestResult | FactorResult | Certificate;
 export interface FakeEngineOptions {
 	/** Default 2. */
 	readonly parallel?: number;
-	/** Default false: each test waits for finish() or fail(). If true, each request finishes in a microtask after its start. */
+	/**
+	 * Default false: each test waits for finish() or fail(). If true, each request finishes in a
+	 * microtask after its start.
+	 */
 	readonly automatic?: boolean;
 	readonly secondsPerTest?: number;
 }
@@ -69,7 +73,9 @@ export class FakeEngine implements Engine {
 	}
 
 	certify(request: CertificateRequest, { signal }: WorkOptions = {}): Promise<Certificate> {
-		return this.#submit(request.exponent, signal === undefined ? {} : { signal }, request.squarings, () => certificate(request));
+		return this.#submit(request.exponent, signal === undefined ? {} : { signal }, request.squarings, () =>
+			certificate(request),
+		);
 	}
 
 	verifyProof(file: string): Promise<ProofVerdict> {
@@ -89,7 +95,13 @@ export class FakeEngine implements Engine {
 
 	progress(exponent: number, progress: Partial<TestProgress>): void {
 		const { options } = this.#job(exponent);
-		const start = { exponent, kind: options.kind ?? "LL", iteration: 0, iterations: exponent - 2, msPerIteration: 1 } as const;
+		const start = {
+			exponent,
+			kind: options.kind ?? "LL",
+			iteration: 0,
+			iterations: exponent - 2,
+			msPerIteration: 1,
+		} as const;
 		options.onProgress?.({ ...start, roundOff: 0, transformLength: 0, errors: 0, resumedAt: 0, ...progress });
 	}
 
@@ -168,7 +180,8 @@ export class FakeEngine implements Engine {
 			const job = this.#waiting.shift();
 			if (job === undefined) return;
 			this.#running.set(job.exponent, job);
-			if (this.#options.automatic) queueMicrotask(() => this.#running.get(job.exponent) === job && this.finish(job.exponent));
+			if (this.#options.automatic)
+				queueMicrotask(() => this.#running.get(job.exponent) === job && this.finish(job.exponent));
 		}
 	}
 
@@ -200,7 +213,10 @@ function lucasLehmer(exponent: number, options: TestOptions): TestResult {
 	};
 }
 
-/** Searches below 2^bits (default: 2^20), but at most up to the square root. A request for P-1 does the same, and its bounds have no effect. */
+/**
+ * Searches below 2^bits (default: 2^20), but at most up to the square root. A request for P-1 does
+ * the same, and its bounds have no effect.
+ */
 function smallestFactor(exponent: number, search: FactorSearch): FactorResult {
 	const bits = Math.min(exponent / 2, search.method === "TF" ? (search.bits ?? 20) : 20);
 	let factor: string | null = null;
@@ -210,7 +226,9 @@ function smallestFactor(exponent: number, search: FactorSearch): FactorResult {
 	if (search.method === "TF") return { method: "TF", from: search.from ?? Math.log2(2 * exponent), bits, ...outcome };
 	return {
 		method: "P-1",
-		...(search.b1 === "auto" ? { b1: 100, b2: 0 } : { b1: search.b1, b2: typeof search.b2 === "number" ? search.b2 : 0 }),
+		...(search.b1 === "auto"
+			? { b1: 100, b2: 0 }
+			: { b1: search.b1, b2: typeof search.b2 === "number" ? search.b2 : 0 }),
 		transformLength: 0,
 		...outcome,
 	};
@@ -220,5 +238,14 @@ function certificate({ exponent, squarings, file }: CertificateRequest): Certifi
 	const bytes = readFileSync(file);
 	const start = BigInt(`0x${Buffer.from(bytes.toReversed()).toString("hex")}`);
 	const end = littleEndian(powerResidue(exponent, squarings, start), bytes.length);
-	return { exponent, squarings, sha3: certificateHash(end), shift: 0, transformLength: 0, roundOff: 0, errors: 0, seconds: 0 };
+	return {
+		exponent,
+		squarings,
+		sha3: certificateHash(end),
+		shift: 0,
+		transformLength: 0,
+		roundOff: 0,
+		errors: 0,
+		seconds: 0,
+	};
 }

@@ -1,4 +1,5 @@
-// The process of bench() starts, sends its rows in order and exits. A failure to start is reported as an error.
+// The process of bench() starts, sends its rows in order and exits. A failure to start is reported
+// as an error.
 import { expect, test, vi } from "vitest";
 import { bench } from "../../src/engine/measure.ts";
 import type { BenchRow } from "../../src/engine/engine.ts";

@@ -42,13 +42,19 @@ interface Work {
 	readonly search?: FactorSearch;
 }
 
-const SQUARING_EXPONENTS = [216_103, 2_976_229, 24_036_587, 140_000_041, 150_000_001, 160_000_003, 170_000_009, 175_000_003];
+const SQUARING_EXPONENTS = [
+	216_103, 2_976_229, 24_036_587, 140_000_041, 150_000_001, 160_000_003, 170_000_009, 175_000_003,
+];
 
 function listWork(kind: string): Work[] {
 	const exponents = options.exponents?.split(",").map((text) => primeFrom(Number(text)));
 	const cores = availableParallelism();
 	const trial = (exponent: number, bits: number): Work => {
-		return { name: `trial factoring, M${exponent} to 2^${bits}`, exponents: [exponent], search: { method: "TF", from: bits - 1, bits } };
+		return {
+			name: `trial factoring, M${exponent} to 2^${bits}`,
+			exponents: [exponent],
+			search: { method: "TF", from: bits - 1, bits },
+		};
 	};
 	const pMinusOne = (memoryMib: number, b2: number): Work => {
 		return {
@@ -61,11 +67,18 @@ function listWork(kind: string): Work[] {
 	switch (kind) {
 		case "tf": {
 			const depths = options.bits?.split(",").map(Number) ?? [70, 75, 77, 81];
-			const shallow = exponents === undefined && options.bits === undefined ? [trial(3_321_937, 57), trial(1_000_000_007, 66)] : [];
-			return [...shallow, ...(exponents ?? [160_000_103]).flatMap((exponent) => depths.map((bits) => trial(exponent, bits)))];
+			const shallow =
+				exponents === undefined && options.bits === undefined ? [trial(3_321_937, 57), trial(1_000_000_007, 66)] : [];
+			return [
+				...shallow,
+				...(exponents ?? [160_000_103]).flatMap((exponent) => depths.map((bits) => trial(exponent, bits))),
+			];
 		}
 		case "prp":
-			return (exponents ?? SQUARING_EXPONENTS).map((exponent) => ({ name: `PRP, M${exponent}`, exponents: [exponent] }));
+			return (exponents ?? SQUARING_EXPONENTS).map((exponent) => ({
+				name: `PRP, M${exponent}`,
+				exponents: [exponent],
+			}));
 		case "cores":
 			return (options["processor-time"] ? [] : (exponents ?? [160_000_003])).flatMap((exponent) => {
 				const neighbours = [exponent];
@@ -107,7 +120,10 @@ class Stopwatch {
 		if (this.#work.search?.method !== "P-1" && this.#work.exponents.every(isOver)) this.#stop.abort();
 	}
 
-	/** Returns the seconds that all workers together need for one piece of work; for P-1, the seconds of each stage. */
+	/**
+	 * Returns the seconds that all workers together need for one piece of work; for P-1, the seconds
+	 * of each stage.
+	 */
 	finish(): number[] {
 		const spans = this.#work.exponents.map((exponent) => this.#span(exponent));
 		const seconds = 1 / spans.reduce((rate, span) => rate + span.done / span.seconds, 0);
@@ -125,7 +141,10 @@ class Stopwatch {
 
 const TICKS_PER_SECOND = 100;
 
-/** Seconds of wall time, or of the processor time of this process's children, including those that have ended. */
+/**
+ * Seconds of wall time, or of the processor time of this process's children, including those that
+ * have ended.
+ */
 function clock(): number {
 	if (!options["processor-time"]) return performance.now() / 1_000;
 	let ticks = 0;
@@ -155,8 +174,10 @@ async function runOurs(work: Work): Promise<number[]> {
 		else if (progress.kind === "P-1") watch.record(progress.exponent, progress.iteration / progress.iterations);
 	};
 	const common = { signal: watch.signal, onProgress };
-	// The engine measures its shapes before a long test, but not before one this short. On a busy machine it would choose at random.
-	const length = (exponent: number) => (options["processor-time"] && exponent > 20_000_000 ? { iterations: 50_000 } : {});
+	// The engine measures its shapes before a long test, but not before one this short. On a busy
+	// machine it would choose at random.
+	const length = (exponent: number) =>
+		options["processor-time"] && exponent > 20_000_000 ? { iterations: 50_000 } : {};
 	const run = (exponent: number) =>
 		search === undefined
 			? engine.test(exponent, { kind: "PRP", factorFirst: false, ...length(exponent), ...common })
@@ -175,14 +196,18 @@ async function runMprime(path: string, work: Work): Promise<number[]> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-race-"));
 	try {
 		writeFileSync(join(folder, "prime.txt"), mprimeSettings(work));
-		writeFileSync(join(folder, "worktodo.txt"), work.exponents.map((p, i) => `[Worker #${i + 1}]\n${assignment(p, work)}\n`).join(""));
+		writeFileSync(
+			join(folder, "worktodo.txt"),
+			work.exponents.map((p, i) => `[Worker #${i + 1}]\n${assignment(p, work)}\n`).join(""),
+		);
 		const watch = new Stopwatch(work);
 		const child = spawn(path, ["-d", `-W${folder}`], { stdio: ["ignore", "pipe", "inherit"] });
 		watch.signal.addEventListener("abort", () => child.kill("SIGKILL"));
 		createInterface({ input: child.stdout }).on("line", (line) => {
 			const [, worker = "1"] = /^\[Worker #(\d+)/.exec(line) ?? [];
 			const [, percent] = /([\d.]+)%(?: complete|\])/.exec(line) ?? [];
-			if (percent !== undefined && !line.includes("stage 2")) watch.record(work.exponents[Number(worker) - 1]!, Number(percent) / 100);
+			if (percent !== undefined && !line.includes("stage 2"))
+				watch.record(work.exponents[Number(worker) - 1]!, Number(percent) / 100);
 			if (/stage 2 GCD complete|No work to do/i.test(line)) child.kill("SIGKILL");
 		});
 		await once(child, "close");
@@ -228,7 +253,9 @@ async function race(path: string): Promise<void> {
 	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
 		throw new Error(`${path} is not a file: give the path of the program mprime`);
 	const print = (line: string): boolean => process.stdout.write(`${line}\n`);
-	print(`${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}${options.avx2 ? ", AVX2 only" : ""}`);
+	print(
+		`${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}${options.avx2 ? ", AVX2 only" : ""}`,
+	);
 	print(`Seconds of ${options["processor-time"] ? "processor" : "wall"} time for the whole work.\n`);
 	print("| work | ours | mprime | ours : mprime |\n|---|---|---|---|");
 	for (const work of options.only.split(",").flatMap(listWork)) {
@@ -244,7 +271,8 @@ async function race(path: string): Promise<void> {
 }
 
 try {
-	if (positionals.length !== 1) throw new Error("give the path of mprime, as in: npm run bench:mprime -- ~/mprime/mprime");
+	if (positionals.length !== 1)
+		throw new Error("give the path of mprime, as in: npm run bench:mprime -- ~/mprime/mprime");
 	// npm runs scripts in the package's folder, and names the user's in INIT_CWD.
 	await race(resolve(process.env["INIT_CWD"] ?? ".", positionals[0]!));
 } catch (error) {

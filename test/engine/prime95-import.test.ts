@@ -12,7 +12,11 @@ import { powerResidue } from "./reference.ts";
 describe("unfinished work of Prime95 in a folder", () => {
 	let folder = "";
 	let logged: string[] = [];
-	const options = () => ({ folder, dataDir: join(folder, "gimps-data"), log: (line: string) => void logged.push(line) });
+	const options = () => ({
+		folder,
+		dataDir: join(folder, "gimps-data"),
+		log: (line: string) => void logged.push(line),
+	});
 	const saved = () => new SaveStore(join(folder, "gimps-data", "tests"), `M${P}-prp`, expect.unreachable);
 	const put = (name: string, content: Uint8Array): void => writeFileSync(join(folder, name), content);
 
@@ -35,7 +39,9 @@ describe("unfinished work of Prime95 in a folder", () => {
 		const save = await saved().read({ exponent: P, kind: "PRP", iterations: P });
 		expect(save?.state.current).toEqual({ iteration: 134, shift: shiftAt(134), residue: residueOf(x(134)) });
 		const imported = points.filter((point) => point <= 134).map((point) => `${point}.residue`);
-		expect(readdirSync(join(folder, "gimps-data", "tests", `M${P}-prp-residues`)).toSorted()).toEqual(imported.toSorted());
+		expect(readdirSync(join(folder, "gimps-data", "tests", `M${P}-prp-residues`)).toSorted()).toEqual(
+			imported.toSorted(),
+		);
 		expect(logged).toEqual([
 			`p0001279: Prime95's unfinished test of M${P} cannot be continued here: it is cut short`,
 			`M${P}: continues where Prime95 stopped, at iteration 134 of ${P} (p0001279.write), with ${imported.length} residues for its proof`,
@@ -45,7 +51,11 @@ describe("unfinished work of Prime95 in a folder", () => {
 
 	it("is not imported if its run already has a result, or for a test of the other kind", async () => {
 		put("p0001279", prpSave(22, START, START, [x(START), x(START)]));
-		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasResultWithShift: (shift) => shift === shiftAt(P) });
+		await importUnfinishedTest(options(), {
+			exponent: P,
+			kind: "PRP",
+			hasResultWithShift: (shift) => shift === shiftAt(P),
+		});
 		await importUnfinishedTest(options(), { exponent: P, kind: "LL", hasResultWithShift: () => false });
 		expect(saved().exists).toBe(false);
 		expect(logged).toEqual([expect.stringContaining("it is a PRP test, and the line asks for another")]);

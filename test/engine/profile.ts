@@ -1,5 +1,6 @@
-// `npm run profile -- EXPONENT [SECONDS]`: where the time of a squaring goes, by the kernel's functions.
-// Prints the most expensive functions with their share of the time. It measures one thread, with the default shape for the exponent.
+// `npm run profile -- EXPONENT [SECONDS]`: where the time of a squaring goes, by the kernel's
+// functions. Prints the most expensive functions with their share of the time. It measures one
+// thread, with the default shape for the exponent.
 import "./revectorize.ts";
 import { Session } from "node:inspector/promises";
 import { isNative } from "../../src/engine/kernel/variants.ts";
@@ -34,7 +35,9 @@ for (const [i, id] of samples.entries()) {
 	times.set(name, (times.get(name) ?? 0) + (profile.timeDeltas?.[i] ?? 0));
 }
 const all = [...times.values()].reduce((sum, time) => sum + time, 0);
-process.stdout.write(`${squarer.kernel}, ${squarer.transformLength} words, ${(ms / count).toPrecision(3)} ms an iteration\n`);
+process.stdout.write(
+	`${squarer.kernel}, ${squarer.transformLength} words, ${(ms / count).toPrecision(3)} ms an iteration\n`,
+);
 for (const [name, time] of [...times].toSorted(([, a], [, b]) => b - a).slice(0, MAX_LISTED_FUNCTIONS))
 	process.stdout.write(`${((100 * time) / all).toFixed(1).padStart(5)} %  ${name}\n`);
 

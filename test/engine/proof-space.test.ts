@@ -1,4 +1,5 @@
-// How tests share the disk. The free space is given, because other programs change that of a real disk at any time.
+// How tests share the disk. The free space is given, because other programs change that of a real
+// disk at any time.
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,7 +27,9 @@ async function powerOf(exponent: number, workers: number, freeBytes: number): Pr
 }
 
 it("workers share the free space", async () => {
-	expect(await Promise.all([1, 2, 4, 16].map((workers) => powerOf(EXPONENTS[0], workers, 25 * GB)))).toEqual([9, 9, 8, 5]);
+	expect(await Promise.all([1, 2, 4, 16].map((workers) => powerOf(EXPONENTS[0], workers, 25 * GB)))).toEqual([
+		9, 9, 8, 5,
+	]);
 });
 
 it("a restart keeps the power of each test, however far it has come", async () => {

@@ -1,10 +1,13 @@
-// Reference values for the engine's tests: known Mersenne exponents, and residues computed with the simplest possible code.
+// Reference values for the engine's tests: known Mersenne exponents, and residues computed with the
+// simplest possible code.
 import { bigIntToBytes } from "../../src/engine/integers/residue-bytes.ts";
 
-/** The exponents below 1,000,000 of Mersenne primes. `npm run verify` tests those from 3 to 756,839. */
+/**
+ * The exponents below 1,000,000 of Mersenne primes. `npm run verify` tests those from 3 to 756,839.
+ */
 export const MERSENNE_EXPONENTS: readonly number[] = [
-	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937, 21701, 23209, 44497,
-	86243, 110503, 132049, 216091, 756839, 859433,
+	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937,
+	21701, 23209, 44497, 86243, 110503, 132049, 216091, 756839, 859433,
 ];
 
 /** s(iterations) mod 2^p - 1, from s(0) = 4. */

@@ -1,4 +1,5 @@
-// Import this first. It gives this process the V8 flag of the compute processes, if this Node supports it.
+// Import this first. It gives this process the V8 flag of the compute processes, if this Node
+// supports it.
 import { setFlagsFromString } from "node:v8";
 import { flagsFor, REVECTORIZE_FLAG } from "../../src/engine/host/flags.ts";
 

@@ -4,13 +4,18 @@ import { createEngine } from "../../src/engine/create-engine.ts";
 import type { EngineOptions } from "../../src/engine/engine.ts";
 
 const hasMachineCode = process.arch === "x64" && ["linux", "win32"].includes(process.platform);
-if (!hasMachineCode) process.stderr.write("the warning about machine code is not tested: there is none for this platform\n");
+if (!hasMachineCode)
+	process.stderr.write("the warning about machine code is not tested: there is none for this platform\n");
 afterEach(() => void vi.unstubAllEnvs());
 
-/** Runs a short test and the start of days of trial factoring in processes without node:ffi. Returns the log after each. */
+/**
+ * Runs a short test and the start of days of trial factoring in processes without node:ffi. Returns
+ * the log after each.
+ */
 async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<string[][]> {
 	// A Node that does not know the flag has no node:ffi anyway.
-	if (process.allowedNodeEnvironmentFlags.has("--no-experimental-ffi")) vi.stubEnv("NODE_OPTIONS", "--no-experimental-ffi");
+	if (process.allowedNodeEnvironmentFlags.has("--no-experimental-ffi"))
+		vi.stubEnv("NODE_OPTIONS", "--no-experimental-ffi");
 	const lines: string[] = [];
 	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, onLog: (line) => lines.push(line), ...options });
 	try {
@@ -19,7 +24,9 @@ async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<s
 		const stop = new AbortController();
 		let reports = 0;
 		const onProgress = (): void => (++reports === 2 ? stop.abort() : undefined);
-		await expect(engine.factor(160_000_103, { method: "TF", bits: 75 }, { signal: stop.signal, onProgress })).rejects.toThrow("abort");
+		await expect(
+			engine.factor(160_000_103, { method: "TF", bits: 75 }, { signal: stop.signal, onProgress }),
+		).rejects.toThrow("abort");
 		return [afterShortWork, lines];
 	} finally {
 		await engine.close();
@@ -27,7 +34,10 @@ async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<s
 }
 
 it.runIf(hasMachineCode)("long work without machine code warns once, and short work does not", async () => {
-	expect(await logsWithoutFfi({})).toEqual([[], [expect.stringMatching(/longer than it could.*has no node:ffi: use Node 26/)]]);
+	expect(await logsWithoutFfi({})).toEqual([
+		[],
+		[expect.stringMatching(/longer than it could.*has no node:ffi: use Node 26/)],
+	]);
 });
 
 it.runIf(hasMachineCode)("there is no warning if the user has chosen the kernel", async () => {

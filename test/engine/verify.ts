@@ -1,4 +1,5 @@
-// `npm run verify`: a long check of the engine's results, to be run before a release. The regular tests cover a small part of it.
+// `npm run verify`: a long check of the engine's results, to be run before a release. The regular
+// tests cover a small part of it.
 //   npm run verify -- [--all] [--workers N] [--kernel NAME] [--only WORDS]
 //      --all: also the rows that take minutes each (10,000 squarings above 20 million); --kernel: that kernel alone;
 //      --only: the groups that have these words in their names
@@ -37,7 +38,10 @@ interface Vectors {
 }
 
 const LARGEST_PROVED = 756_839;
-/** Up to this exponent, the residues of neighbours are compared with BigInt; above it, with a second run. */
+/**
+ * Up to this exponent, the residues of neighbours are compared with BigInt; above it, with a second
+ * run.
+ */
 const LARGEST_REFERENCE = 5_000;
 const LARGEST_LONG_ROW = 20_000_000;
 const FAULT_ROUNDS = 1_000;
@@ -54,14 +58,24 @@ const vectors: Vectors = JSON.parse(readFileSync(new URL("./vectors/residues.jso
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const chosen = KERNEL_CHOICES.find((choice) => choice === values.kernel);
 if (chosen === undefined) throw new RangeError(`--kernel: one of ${KERNEL_CHOICES.join(", ")}`);
-const engine = await createEngine({ workers: Number(values.workers ?? availableParallelism()), threads: 1, kernel: chosen, onLog: print });
+const engine = await createEngine({
+	workers: Number(values.workers ?? availableParallelism()),
+	threads: 1,
+	kernel: chosen,
+	onLog: print,
+});
 let failures = 0;
 
-const kernels = availableKernels().filter((name) => chosen === "auto" || chosen === name || (chosen === "native" && isNative(name)));
-for (const name of ["bigint", ...kernels] as const) await group(`faults of a PRP test caught and repaired, ${name}`, faults(name));
+const kernels = availableKernels().filter(
+	(name) => chosen === "auto" || chosen === name || (chosen === "native" && isNative(name)),
+);
+for (const name of ["bigint", ...kernels] as const)
+	await group(`faults of a PRP test caught and repaired, ${name}`, faults(name));
 const memoryGroup = "right in spite of a flipped bit anywhere in the memory";
-// Native kernels are left out: there, a corrupted address would crash this process. In production, the pool replaces a crashed process.
-for (const name of kernels.filter((kernel) => !isNative(kernel))) await group(`${memoryGroup}, ${name}`, inOrder(memoryFaults(name)));
+// Native kernels are left out: there, a corrupted address would crash this process. In production,
+// the pool replaces a crashed process.
+for (const name of kernels.filter((kernel) => !isNative(kernel)))
+	await group(`${memoryGroup}, ${name}`, inOrder(memoryFaults(name)));
 await group("residues of whole Lucas-Lehmer tests", vectors.wholeLucasLehmer.map(wholeRow));
 await group("residues of whole PRP tests", vectors.wholePrp.map(wholeRow));
 await group("neighbours of Mersenne exponents composite, residues right", neighbours().map(neighbour));
@@ -72,14 +86,19 @@ await group("Mersenne primes proved", proved.map(prime));
 await engine.close();
 process.exitCode = failures === 0 ? 0 : 1;
 
-/** Runs the checks concurrently and prints the outcome. A check returns a description of what is wrong, or undefined. */
+/**
+ * Runs the checks concurrently and prints the outcome. A check returns a description of what is
+ * wrong, or undefined.
+ */
 async function group(name: string, checks: readonly (() => Promise<string | undefined>)[]): Promise<void> {
 	if (!name.includes(values.only)) return;
 	const started = performance.now();
 	const wrong = (await Promise.all(checks.map((check) => check()))).filter((line) => line !== undefined);
 	for (const line of wrong) print(`  WRONG: ${line}`);
 	failures += wrong.length;
-	print(`${checks.length - wrong.length} of ${checks.length}: ${name} (${((performance.now() - started) / 1000).toFixed(0)} s)`);
+	print(
+		`${checks.length - wrong.length} of ${checks.length}: ${name} (${((performance.now() - started) / 1000).toFixed(0)} s)`,
+	);
 }
 
 /** Makes the checks run one after another, although group() starts them all at once. */
@@ -113,14 +132,16 @@ function memoryFaults(kernel: KernelName): (() => Promise<string | undefined>)[]
 	const right = powerResidue(exponent, exponent);
 	return Array.from({ length: FAULT_ROUNDS }, (_, shift) => {
 		const fault = { kernel, position: random(), bit: Math.floor(random() * 8), when: random(), shift };
-		return async () => ((await runWithMemoryFault(fault)).residue === right ? undefined : `not repaired: ${JSON.stringify(fault)}`);
+		return async () =>
+			(await runWithMemoryFault(fault)).residue === right ? undefined : `not repaired: ${JSON.stringify(fault)}`;
 	});
 }
 
 function wholeRow({ type, exponent, res64, res2048 }: Row): () => Promise<string | undefined> {
 	return async () => {
 		const result = await engine.test(exponent, { kind: type, factorFirst: false });
-		if ("factor" in result || result.res64 !== res64) return `M${exponent} ${type}: ${JSON.stringify(result)}, not ${res64}`;
+		if ("factor" in result || result.res64 !== res64)
+			return `M${exponent} ${type}: ${JSON.stringify(result)}, not ${res64}`;
 		return res2048 === undefined || result.res2048 === res2048 ? undefined : `M${exponent}: res2048 ${result.res2048}`;
 	};
 }
@@ -150,7 +171,9 @@ function prime(exponent: number): () => Promise<string | undefined> {
 	};
 }
 
-/** The prime exponents next to each Mersenne exponent that are not Mersenne exponents themselves. */
+/**
+ * The prime exponents next to each Mersenne exponent that are not Mersenne exponents themselves.
+ */
 function neighbours(): number[] {
 	const next = (from: number, step: number): number => {
 		let n = from + step;
@@ -164,7 +187,10 @@ function neighbours(): number[] {
 function neighbour(exponent: number): () => Promise<string | undefined> {
 	return async () => {
 		const got = await finalResidue(exponent, {});
-		const expected = exponent <= LARGEST_REFERENCE ? hex64(lucasLehmerResidue(exponent, exponent - 2)) : await finalResidue(exponent, {});
+		const expected =
+			exponent <= LARGEST_REFERENCE
+				? hex64(lucasLehmerResidue(exponent, exponent - 2))
+				: await finalResidue(exponent, {});
 		return got === expected && got !== hex64(0n) ? undefined : `M${exponent}: ${got}, not ${expected}`;
 	};
 }

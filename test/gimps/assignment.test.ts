@@ -1,6 +1,14 @@
 // Parsing and formatting the lines of worktodo.txt, in the forms that the programs of GIMPS use.
 import { describe, expect, it } from "vitest";
-import { type Assignment, formatLine, parseLine, Refusal, serverId, type TestAssignment, Unsupported } from "../../src/gimps/assignment.ts";
+import {
+	type Assignment,
+	formatLine,
+	parseLine,
+	Refusal,
+	serverId,
+	type TestAssignment,
+	Unsupported,
+} from "../../src/gimps/assignment.ts";
 import { keyOf, matchingIndexes } from "../../src/gimps/worktodo.ts";
 
 const AID = "0123456789ABCDEF0123456789abcdef";
@@ -21,7 +29,8 @@ const LL = { type: "test", kind: "LL" };
 const PRP = { type: "test", kind: "PRP" };
 
 describe("a line of a work file", () => {
-	// The forms that Prime95 30 and 31 (commonc.c), PRPLL (Worktodo.cpp), Mlucas 21 (Mlucas.c) and AutoPrimeNet (autoprimenet.py) read or write.
+	// The forms that Prime95 30 and 31 (commonc.c), PRPLL (Worktodo.cpp), Mlucas 21 (Mlucas.c) and
+	// AutoPrimeNet (autoprimenet.py) read or write.
 	it.each<[string, Partial<Record<string, unknown>>]>([
 		// Prime95 leaves out the last fields if factoring is done.
 		["Test=86243", { ...LL, keyword: "Test", aid: undefined, exponent: 86243, tfBits: undefined, testsSaved: 0 }],
@@ -33,7 +42,10 @@ describe("a line of a work file", () => {
 		["AdvancedTest=86243", { ...LL, keyword: "AdvancedTest", exponent: 86243, tfBits: undefined }],
 		// Prime95 adds one or two notes for itself.
 		["Test=N/A,FFT2=2560K,9941,60,1", { ...LL, aid: "N/A", exponent: 9941, tfBits: 60, hints: "FFT2=2560K," }],
-		[`PRP=${AID},FFT=4M,EXT=abc,1,2,86243,-1,77,0`, { ...PRP, aid: AID, exponent: 86243, tfBits: 77, hints: "FFT=4M,EXT=abc," }],
+		[
+			`PRP=${AID},FFT=4M,EXT=abc,1,2,86243,-1,77,0`,
+			{ ...PRP, aid: AID, exponent: 86243, tfBits: 77, hints: "FFT=4M,EXT=abc," },
+		],
 		["Factor=FFT2=262144,60000359,70,71", { type: "TF", exponent: 60_000_359, from: 70, to: 71 }],
 		["PRP=1,2,86243,-1", { ...PRP, tfBits: undefined, testsSaved: 0 }],
 		[`PRP=${AID},1,2,86243,-1,76,1.3`, { ...PRP, aid: AID, exponent: 86243, tfBits: 76, testsSaved: 1.3 }],
@@ -69,7 +81,8 @@ describe("a line of a work file", () => {
 		["Factor=<AID>,66362159,40,45", { type: "TF", exponent: 66_362_159 }],
 		["Test=none,86243,64,1", { ...LL, exponent: 86243, tfBits: 64 }],
 		["Pfactor=h\u00E4l 2,1,2,86243,-1,76,2", { type: "P-1", exponent: 86243 }],
-		// AutoPrimeNet writes 0 if there is no id, puts the bounds of P-1 first, and has its own spelling.
+		// AutoPrimeNet writes 0 if there is no id, puts the bounds of P-1 first, and has its own
+		// spelling.
 		["Test=0,86243,64,1", { ...LL, aid: "0", exponent: 86243 }],
 		[`B1=20000;PRP=${AID},1,2,86243,-1,64,1`, { ...PRP, aid: AID, testsSaved: 1, bounds: { b1: 20_000, b2: 0 } }],
 		["B1=20000,B2=600000;PRP=N/A,1,2,86243,-1,64,1", { ...PRP, bounds: { b1: 20_000, b2: 600_000 } }],
@@ -93,13 +106,28 @@ describe("a line of a work file", () => {
 			expect(read(variant)).toEqual(plain);
 	});
 
-	it.each(["", "  ", "; a word", "# 5", "[Worker #1]", "// Test=61", ";;MOVED;;[Worker #5]", "\r", "12=3", "  2026: my lines"])(
-		"%j is a comment",
-		(line) => expect(parseLine(line)).toBeUndefined(),
-	);
+	it.each([
+		"",
+		"  ",
+		"; a word",
+		"# 5",
+		"[Worker #1]",
+		"// Test=61",
+		";;MOVED;;[Worker #5]",
+		"\r",
+		"12=3",
+		"  2026: my lines",
+	])("%j is a comment", (line) => expect(parseLine(line)).toBeUndefined());
 
 	it("has a GIMPS id only if there are 32 hexadecimal digits", () => {
-		const ids = [`Test=${AID},86243`, "Test=abc,86243", `Test=${"g".repeat(32)},86243`, "Test=N/A,86243", "Test=0,86243", "Test=86243"];
+		const ids = [
+			`Test=${AID},86243`,
+			"Test=abc,86243",
+			`Test=${"g".repeat(32)},86243`,
+			"Test=N/A,86243",
+			"Test=0,86243",
+			"Test=86243",
+		];
 		expect(ids.map((line) => serverId(read(line)))).toEqual([AID, ...Array.from({ length: 5 })]);
 	});
 
@@ -148,7 +176,10 @@ describe("a line of a work file", () => {
 		// A spreadsheet saves lines in this form.
 		['"Test=86243,64,1"', "in quotes"],
 		["Pminus1=1,2,86243,-1,1000000001,0", "B1 is too large: 1000000001, and this program goes up to 100000000"],
-		["Pminus1=1,2,86243,-1,10000,30000000000000", "B2 is too large: 30000000000000, and this program goes up to 1000000000"],
+		[
+			"Pminus1=1,2,86243,-1,10000,30000000000000",
+			"B2 is too large: 30000000000000, and this program goes up to 1000000000",
+		],
 		["Pminus1=1,2,86243,-1,10000,many", "B2 is not a number"],
 		["Pminus1=1,2,86243,-1,7,1000", "at least 11"],
 		['Pminus1=1,2,86243,-1,1000,0,70,"7"', "known factors"],
@@ -166,7 +197,13 @@ describe("a line of a work file", () => {
 			"PRP=3,2,86243,1",
 			"PRP=1,2,86243,-1,70,0,2,1",
 		];
-		const invalid = ["Test=86244", "Test=999999999989", "Test=86243,x,0", `Test=${AID.slice(1)},86243`, "Pminus1=1,2,86243,-1,7,1000"];
+		const invalid = [
+			"Test=86244",
+			"Test=999999999989",
+			"Test=86243,x,0",
+			`Test=${AID.slice(1)},86243`,
+			"Pminus1=1,2,86243,-1,7,1000",
+		];
 		expect(unsupported.filter((line) => refusal(line).isUnsupported !== true)).toEqual([]);
 		expect(invalid.filter((line) => refusal(line).isUnsupported !== false)).toEqual([]);
 	});
@@ -203,8 +240,14 @@ describe("a line of a work file", () => {
 		[`Test=${AID},86243`, ["Test=86243", `Test=${OTHER},86243`, `Test=${AID},86243`], 2],
 		["DoubleCheck=86243", [`Test=${AID},86243`, `DoubleCheck=${OTHER},86243`], 1],
 		// These lines are different work.
-		[`Test=${AID},86243`, [`Test=${AID},86249`, `Factor=${AID},86243,20,21`, `Pfactor=${AID},1,2,86243,-1,20,1`], undefined],
+		[
+			`Test=${AID},86243`,
+			[`Test=${AID},86249`, `Factor=${AID},86243,20,21`, `Pfactor=${AID},1,2,86243,-1,20,1`],
+			undefined,
+		],
 		["Factor=86243,20,21", ["Factor=86243,21,22"], undefined],
 		["Cert=1,2,86243,-1,5", ["Cert=1,2,86243,-1,6"], undefined],
-	])("%s is found again in %j", (line, lines, index) => expect(matchingIndexes(keyOf(read(line)), lines.map(read))[0]).toBe(index));
+	])("%s is found again in %j", (line, lines, index) =>
+		expect(matchingIndexes(keyOf(read(line)), lines.map(read))[0]).toBe(index),
+	);
 });

@@ -1,4 +1,5 @@
-// A fake of PrimeNet, GIMPS's server, for AutoPrimeNet to talk to on this machine. It hands out the given work, and records all requests.
+// A fake of PrimeNet, GIMPS's server, for AutoPrimeNet to talk to on this machine. It hands out the
+// given work, and records all requests.
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -8,8 +9,9 @@ type Fields = Readonly<Record<string, string | number>>;
 export interface FakeServer {
 	readonly url: string;
 	/**
-	 * The parameters of all requests in order. Parameter t is the kind: uc (update computer), po (program options), ga (get assignment),
-	 * ra (register assignment), ap (progress), ar (result) or au (unreserve).
+	 * The parameters of all requests in order. Parameter t is the kind: uc (update computer), po
+	 * (program options), ga (get assignment), ra (register assignment), ap (progress), ar (result) or
+	 * au (unreserve).
 	 */
 	readonly calls: readonly Record<string, string>[];
 	/** Uploaded proofs by their MD5. */
@@ -23,11 +25,19 @@ export interface FakeServerOptions {
 	readonly certificates: Fields[];
 	/** Returns the start value of the certificate with this id. */
 	readonly startValue: (id: string) => Buffer;
-	/** The error number with which to answer a request, or "lost" to close the connection without an answer. */
+	/**
+	 * The error number with which to answer a request, or "lost" to close the connection without an
+	 * answer.
+	 */
 	readonly fault?: (call: Readonly<Record<string, string>>) => number | "lost" | undefined;
 }
 
-export async function startFakeServer({ work, certificates, startValue, fault = () => undefined }: FakeServerOptions): Promise<FakeServer> {
+export async function startFakeServer({
+	work,
+	certificates,
+	startValue,
+	fault = () => undefined,
+}: FakeServerOptions): Promise<FakeServer> {
 	const calls: Record<string, string>[] = [];
 	const proofs = new Map<string, Buffer>();
 	const uploads = new Map<string, Buffer>();
@@ -82,7 +92,9 @@ export async function startFakeServer({ work, certificates, startValue, fault = 
 			`pnErrorDetail=${code > 0 ? "as it was asked for" : call["t"] === "ar" ? "CPU credit is 1.0000 GHz-days." : "SUCCESS"}`,
 		];
 		response.setHeader("content-type", "text/plain; charset=utf-8");
-		response.end([...lines, ...Object.entries(fields).map(([name, value]) => `${name}=${value}`), "==END==", ""].join("\n"));
+		response.end(
+			[...lines, ...Object.entries(fields).map(([name, value]) => `${name}=${value}`), "==END==", ""].join("\n"),
+		);
 	};
 	const server = createServer((request, response) => void serve(request, response));
 	await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));

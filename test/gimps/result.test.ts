@@ -34,34 +34,42 @@ describe("a result line", () => {
 			`{"status":"C","exponent":86249,"worktype":"PRP-3","res64":"0123456789ABCDEF","residue-type":1,"res2048":"AB","fft-length":4608,"shift-count":7,"error-code":"00200100",${ORIGIN},"errors":{"gerbicz":2}}`,
 		);
 		expect(gimpsResult({ ...prp, prime: true }, OPTIONS)["res2048"]).toBeUndefined();
-		// An interim residue is 3^(2^iterations). After all squarings the engine returns the residue of the complete test.
+		// An interim residue is 3^(2^iterations). After all squarings the engine returns the residue of
+		// the complete test.
 		const types = [1000, prp.exponent].map((interim) => gimpsResult(prp, { ...OPTIONS, interim })["residue-type"]);
 		expect(types).toEqual([3, 1]);
 	});
 
-	// Prime95 (inc_error_count): Jacobi from bit 4 on, round-off from bit 8, Gerbicz from bit 20; a count stops at the end of its field.
+	// Prime95 (inc_error_count): Jacobi from bit 4 on, round-off from bit 8, Gerbicz from bit 20; a
+	// count stops at the end of its field.
 	it.each([
 		["LL", 0, 0, "00000000"],
 		["LL", 1, 0, "00000100"],
 		["LL", 5, 3, "00000230"],
 		["LL", 99, 20, "00003FF0"],
 		["PRP", 18, 17, "00F00100"],
-	] as const)("of %s with %i errors, of which checks found %i, has the error code %s", (kind, errors, failedChecks, code) => {
-		expect(gimpsResult({ ...LL, kind, errors, failedChecks }, OPTIONS)["error-code"]).toBe(code);
-		const certificate = {
-			exponent: 61,
-			squarings: 5,
-			sha3: "",
-			shift: 0,
-			transformLength: 0,
-			roundOff: 0,
-			errors,
-			failedChecks,
-			seconds: 1,
-		};
-		if (kind === "PRP")
-			expect(gimpsCertificate(certificate, OPTIONS)).toMatchObject({ "error-code": code, errors: { gerbicz: failedChecks } });
-	});
+	] as const)(
+		"of %s with %i errors, of which checks found %i, has the error code %s",
+		(kind, errors, failedChecks, code) => {
+			expect(gimpsResult({ ...LL, kind, errors, failedChecks }, OPTIONS)["error-code"]).toBe(code);
+			const certificate = {
+				exponent: 61,
+				squarings: 5,
+				sha3: "",
+				shift: 0,
+				transformLength: 0,
+				roundOff: 0,
+				errors,
+				failedChecks,
+				seconds: 1,
+			};
+			if (kind === "PRP")
+				expect(gimpsCertificate(certificate, OPTIONS)).toMatchObject({
+					"error-code": code,
+					errors: { gerbicz: failedChecks },
+				});
+		},
+	);
 
 	it("of trial factoring has the checksum that GIMPS's server requires", () => {
 		const checksum = (text: string): string => crc32(text).toString(16).toUpperCase().padStart(8, "0");
@@ -81,7 +89,14 @@ describe("a result line", () => {
 		expect(JSON.stringify(gimpsFactorResult({ method: "TF", from: 20, bits: 24.7, ...search }, OPTIONS))).toContain(
 			`{"status":"NF","exponent":67,"worktype":"TF","bitlo":20,"bithi":24,"rangecomplete":true,${ORIGIN},"os":{`,
 		);
-		const found = { method: "P-1", b1: 3000, b2: 90_000, transformLength: 1024, ...search, factor: "193707721" } as const;
+		const found = {
+			method: "P-1",
+			b1: 3000,
+			b2: 90_000,
+			transformLength: 1024,
+			...search,
+			factor: "193707721",
+		} as const;
 		const line = `{"status":"F","exponent":67,"worktype":"P-1","b1":3000,"b2":90000,"factors":["193707721"],"fft-length":1024,${ORIGIN}}`;
 		expect(JSON.stringify(gimpsFactorResult(found, OPTIONS))).toBe(line);
 		// The same applies if a test searched for factors first.

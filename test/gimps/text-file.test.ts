@@ -1,6 +1,19 @@
-// Text files in other encodings, behind links, with hard links, and half overwritten by a killed process.
+// Text files in other encodings, behind links, with hard links, and half overwritten by a killed
+// process.
 import { spawnSync } from "node:child_process";
-import { chmod, link, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from "node:fs/promises";
+import {
+	chmod,
+	link,
+	mkdir,
+	mkdtemp,
+	readdir,
+	readFile,
+	readlink,
+	rm,
+	stat,
+	symlink,
+	writeFile,
+} from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -54,7 +67,10 @@ describe("a text file that others change too", () => {
 		await chmod(path("elsewhere/list.txt"), 0o640);
 		await symlink("elsewhere/list.txt", path("a"));
 		replaceText(path("a"), "two\n", path("redo-log"));
-		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual(["elsewhere/list.txt", "two\n"]);
+		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual([
+			"elsewhere/list.txt",
+			"two\n",
+		]);
 		expect((await stat(path("a"))).mode & 0o777).toBe(0o640);
 		await link(path("elsewhere/list.txt"), path("b"));
 		replaceText(path("a"), "3\n", path("redo-log"));
@@ -66,7 +82,10 @@ describe("a text file that others change too", () => {
 		await mkdir(path("elsewhere"));
 		await symlink("elsewhere/list.txt", path("a"));
 		replaceText(path("a"), "one\n", path("redo-log"));
-		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual(["elsewhere/list.txt", "one\n"]);
+		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual([
+			"elsewhere/list.txt",
+			"one\n",
+		]);
 	});
 
 	const [before, after] = ["Test=61\nTest=89\n", "Test=89\n"];

@@ -1,5 +1,6 @@
 /** @module-tag rounds */
-// The files of a work folder, used by a process that is killed at random moments, and together with other programs.
+// The files of a work folder, used by a process that is killed at random moments, and together with
+// other programs.
 import { spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { chmod, link, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
@@ -21,7 +22,10 @@ const MAX_KILLS = isLong ? 20 : 8;
 describe("a folder with work", () => {
 	let folder = "";
 	const deletedSaves: number[] = [];
-	const dependencies = { log: () => {}, deleteSaves: (exponent: number) => Promise.resolve(void deletedSaves.push(exponent)) };
+	const dependencies = {
+		log: () => {},
+		deleteSaves: (exponent: number) => Promise.resolve(void deletedSaves.push(exponent)),
+	};
 	const open = (signal?: AbortSignal): WorkFolder =>
 		new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), signal, ...dependencies });
 	const put = (name: string, text: string): Promise<void> => writeFile(join(folder, name), text, "latin1");
@@ -64,10 +68,15 @@ describe("a folder with work", () => {
 		expect(await text("worktodo.txt"), message).toBe("; kept\n");
 		expect((await readdir(folder)).toSorted(), message).toEqual(["gimps-data", "results.json.txt", "worktodo.txt"]);
 		if (hasLink) expect(await readFile(otherName, "latin1"), message).toBe("; kept\n");
-		expect((await readdir(join(folder, "gimps-data"))).toSorted(), message).toEqual(hasLink ? ["list", "reserve"] : ["reserve"]);
+		expect((await readdir(join(folder, "gimps-data"))).toSorted(), message).toEqual(
+			hasLink ? ["list", "reserve"] : ["reserve"],
+		);
 	});
 
-	/** Runs the recorder, and kills it this many milliseconds after its start. Returns whether it finished first. */
+	/**
+	 * Runs the recorder, and kills it this many milliseconds after its start. Returns whether it
+	 * finished first.
+	 */
 	async function finishesWithin(ms: number | undefined): Promise<boolean> {
 		const child = spawn(process.execPath, [RECORDER, folder], { stdio: ["ignore", "pipe", "inherit"] });
 		let output = "";
@@ -82,7 +91,13 @@ describe("a folder with work", () => {
 	it("completes a result line that a power cut has truncated, and appends after those of other programs", async () => {
 		await put("worktodo.txt", "Test=61\nTest=89\n");
 		await put("results.json.txt", "not ours, cut sho");
-		const recording = { key: "Test,,61", rest: null, tested: 61, result: { line: '\n{"exponent":61}\n', offset: 17 }, count: null };
+		const recording = {
+			key: "Test,,61",
+			rest: null,
+			tested: 61,
+			result: { line: '\n{"exponent":61}\n', offset: 17 },
+			count: null,
+		};
 		await put("results.json.txt", 'not ours, cut sho\n{"expo');
 		await put("gimps-data/recording.json", JSON.stringify(recording));
 		await open().recover();
@@ -161,7 +176,9 @@ describe("a folder with work", () => {
 		await put("worktodo.txt", "");
 		await work.record(second!, { exponent: 89, user: "h\u00E4l" });
 		expect(deletedSaves).toEqual([61, 89]);
-		expect(await readFile(join(folder, "results.json.txt"), "utf8")).toBe('{"exponent":61}\n{"exponent":89,"user":"h\u00E4l"}\n');
+		expect(await readFile(join(folder, "results.json.txt"), "utf8")).toBe(
+			'{"exponent":61}\n{"exponent":89,"user":"h\u00E4l"}\n',
+		);
 	});
 
 	it("does not parse a long list again after each result", async () => {
@@ -226,7 +243,14 @@ describe("a folder with work", () => {
 
 	it("completes what an older version has started", async () => {
 		await put("worktodo.txt", "Test=61\nTest=89\n");
-		const recording = { key: "Test,,61", rest: null, tested: 61, used: null, result: { line: '{"exponent":61}\n', offset: 0 }, count: 1 };
+		const recording = {
+			key: "Test,,61",
+			rest: null,
+			tested: 61,
+			used: null,
+			result: { line: '{"exponent":61}\n', offset: 0 },
+			count: 1,
+		};
 		await put("results.json.txt", '{"exponent":61}\n');
 		await put("gimps-data/recording.json", `${JSON.stringify(recording)}\n`);
 		await open().recover();
@@ -295,41 +319,55 @@ describe("a folder with work", () => {
 		expect([withId, without, pfactor].map((each) => work.isRecorded(each!))).toEqual([true, false, true]);
 	});
 
-	it.each(["results.json.txt", "worktodo.txt"])("stores a result until the next start if another program has locked %s", async (name) => {
-		await put("worktodo.txt", "Test=61\n");
-		const stop = new AbortController();
-		const work = open(stop.signal);
-		const [first] = (await work.read()).assignments;
-		await put(`${name}.lck`, "");
-		const recorded = work.record(first!, { exponent: 61 });
-		// The process may be killed at any time, so results that wait for a while are written to the write-ahead log.
-		await until("the result is in the write-ahead log", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
-		stop.abort(new Error("enough"));
-		await expect(recorded).rejects.toThrow("enough");
-		expect([(await readdir(folder)).includes("results.json.txt"), await text("worktodo.txt")]).toEqual([false, "Test=61\n"]);
-		await rm(join(folder, `${name}.lck`));
-		await open().recover();
-		expect([await text("worktodo.txt"), await text("results.json.txt")]).toEqual(["", '{"exponent":61}\n']);
-	});
+	it.each(["results.json.txt", "worktodo.txt"])(
+		"stores a result until the next start if another program has locked %s",
+		async (name) => {
+			await put("worktodo.txt", "Test=61\n");
+			const stop = new AbortController();
+			const work = open(stop.signal);
+			const [first] = (await work.read()).assignments;
+			await put(`${name}.lck`, "");
+			const recorded = work.record(first!, { exponent: 61 });
+			// The process may be killed at any time, so results that wait for a while are written to the
+			// write-ahead log.
+			await until("the result is in the write-ahead log", async () =>
+				(await text("gimps-data/recordings.json")).includes("exponent"),
+			);
+			stop.abort(new Error("enough"));
+			await expect(recorded).rejects.toThrow("enough");
+			expect([(await readdir(folder)).includes("results.json.txt"), await text("worktodo.txt")]).toEqual([
+				false,
+				"Test=61\n",
+			]);
+			await rm(join(folder, `${name}.lck`));
+			await open().recover();
+			expect([await text("worktodo.txt"), await text("results.json.txt")]).toEqual(["", '{"exponent":61}\n']);
+		},
+	);
 
 	it.each([
 		["added", "Test=61\n", "Test=61\nTest=61\n", "Test=61\n"],
 		["removed", "Test=61\nTest=61\n", "Test=61\n", ""],
-	])("removes one line for a result that waited for a lock while another line was %s", async (_, before, meanwhile, after) => {
-		await put("worktodo.txt", before);
-		const stop = new AbortController();
-		const work = open(stop.signal);
-		const [first] = (await work.read()).assignments;
-		await put("results.json.txt.lck", "");
-		const recorded = work.record(first!, { exponent: 61 });
-		await until("the result is in the write-ahead log", async () => (await text("gimps-data/recordings.json")).includes("exponent"));
-		stop.abort(new Error("enough"));
-		await expect(recorded).rejects.toThrow("enough");
-		await rm(join(folder, "results.json.txt.lck"));
-		await put("worktodo.txt", meanwhile);
-		await open().recover();
-		expect([await text("worktodo.txt"), await text("results.json.txt")]).toEqual([after, '{"exponent":61}\n']);
-	});
+	])(
+		"removes one line for a result that waited for a lock while another line was %s",
+		async (_, before, meanwhile, after) => {
+			await put("worktodo.txt", before);
+			const stop = new AbortController();
+			const work = open(stop.signal);
+			const [first] = (await work.read()).assignments;
+			await put("results.json.txt.lck", "");
+			const recorded = work.record(first!, { exponent: 61 });
+			await until("the result is in the write-ahead log", async () =>
+				(await text("gimps-data/recordings.json")).includes("exponent"),
+			);
+			stop.abort(new Error("enough"));
+			await expect(recorded).rejects.toThrow("enough");
+			await rm(join(folder, "results.json.txt.lck"));
+			await put("worktodo.txt", meanwhile);
+			await open().recover();
+			expect([await text("worktodo.txt"), await text("results.json.txt")]).toEqual([after, '{"exponent":61}\n']);
+		},
+	);
 
 	it("gives a result the id that its line has received in the meantime, and updates the progress in that line", async () => {
 		await put("worktodo.txt", "Test=61,20,0\nPRP=N/A,1,2,89,-1,20,1\n");
@@ -337,7 +375,11 @@ describe("a folder with work", () => {
 		const [first, second] = (await work.read()).assignments;
 		// AutoPrimeNet holds the lock while it asks the server, and then replaces the file.
 		await put("worktodo.txt.lck", "");
-		const recorded = work.record(first!, { exponent: 61, worktype: "TF" }, { factoringDone: { tfBits: 30, testsSaved: 2 } });
+		const recorded = work.record(
+			first!,
+			{ exponent: 61, worktype: "TF" },
+			{ factoringDone: { tfBits: 30, testsSaved: 2 } },
+		);
 		await put("tmp8n3d", `Test=${AID},61,20,0\nDoubleCheck=${AID.replace("0", "F")},89,20,0\n`);
 		await rename(join(folder, "tmp8n3d"), join(folder, "worktodo.txt"));
 		await rm(join(folder, "worktodo.txt.lck"));
@@ -351,7 +393,8 @@ describe("a folder with work", () => {
 	});
 
 	it("names the lists of other programs if it has none itself, and always the work that PRPLL has started", async () => {
-		for (const name of ["worktodo-0.txt", "worktodo.ini", "worktodo (1).txt", "worktodo.txt.lck", "notes.txt"]) await put(name, "");
+		for (const name of ["worktodo-0.txt", "worktodo.ini", "worktodo (1).txt", "worktodo.txt.lck", "notes.txt"])
+			await put(name, "");
 		expect(/only (.*): rename/.exec(ignoredListsWarning(folder)!)?.[1]?.split(", ").toSorted()).toEqual([
 			"worktodo (1).txt",
 			"worktodo-0.txt",

@@ -1,4 +1,5 @@
-// The workers of `gimps-node work`, with a real folder and a fake engine whose computations end when the test says so.
+// The workers of `gimps-node work`, with a real folder and a fake engine whose computations end
+// when the test says so.
 import { existsSync, writeFileSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -48,10 +49,18 @@ describe("the workers of a folder", () => {
 		await rm(folder, { recursive: true });
 	});
 
-	async function start(lines: readonly string[], options: Partial<ConstructorParameters<typeof Workers>[0]> = {}): Promise<void> {
+	async function start(
+		lines: readonly string[],
+		options: Partial<ConstructorParameters<typeof Workers>[0]> = {},
+	): Promise<void> {
 		await writeFile(join(folder, "worktodo.txt"), `${lines.join("\n")}\n`);
 		const log = (line: string): void => void logged.push(line);
-		const work = new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), log, deleteSaves: () => engine.forgetFinishedTests() });
+		const work = new WorkFolder({
+			folder,
+			dataDir: join(folder, "gimps-data"),
+			log,
+			deleteSaves: () => engine.forgetFinishedTests(),
+		});
 		await work.recover();
 		workers = new Workers({
 			workers: 2,
@@ -77,12 +86,18 @@ describe("the workers of a folder", () => {
 		isPaused = true;
 		void workers.pause();
 	};
-	/** The running lines as "number: exponent", and the count of all lines, such as "1: 13,2: 17 of 4". */
+	/**
+	 * The running lines as "number: exponent", and the count of all lines, such as "1: 13,2: 17 of
+	 * 4".
+	 */
 	const queue = (): string => {
 		const { started, running, waiting } = workers.queue;
 		return `${[...running.values()].map(({ number, assignment }) => `${number}: ${assignment.exponent}`).join()} of ${started + waiting.length}`;
 	};
-	/** Locks the list as another program would. A write in the background could overlap with the workers' own lock, and be deleted with it. */
+	/**
+	 * Locks the list as another program would. A write in the background could overlap with the
+	 * workers' own lock, and be deleted with it.
+	 */
 	const lockWorktodo = (): void => writeFileSync(join(folder, "worktodo.txt.lck"), "");
 	const worktodo = (): Promise<string> => readFile(join(folder, "worktodo.txt"), "utf8");
 	const results = async (): Promise<Record<string, unknown>[]> =>
@@ -142,7 +157,10 @@ describe("the workers of a folder", () => {
 		// AutoPrimeNet holds the lock while it asks the server, and then replaces the file.
 		lockWorktodo();
 		engine.finish(13);
-		await writeFile(join(folder, "tmp3qz_"), `Test=${ids[0]},13\nPRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
+		await writeFile(
+			join(folder, "tmp3qz_"),
+			`Test=${ids[0]},13\nPRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`,
+		);
 		await rename(join(folder, "tmp3qz_"), join(folder, "worktodo.txt"));
 		await untilRunning(17);
 		await rm(join(folder, "worktodo.txt.lck"));
@@ -185,7 +203,15 @@ describe("the workers of a folder", () => {
 		engine.finish(67, trial);
 		if (trial.factor === null) {
 			await until("P-1 is asked for", () => engine.running.length === 1);
-			engine.finish(67, { method: "P-1", exponent: 67, b1: 3000, b2: 90_000, transformLength: 0, factor: "193707721", seconds: 1 });
+			engine.finish(67, {
+				method: "P-1",
+				exponent: 67,
+				b1: 3000,
+				b2: 90_000,
+				transformLength: 0,
+				factor: "193707721",
+				seconds: 1,
+			});
 		}
 		expect(await ended).toBe(true);
 		expect(await results()).toMatchObject([{ status: "F", exponent: 67, factors: ["193707721"] }]);

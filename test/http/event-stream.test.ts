@@ -1,4 +1,5 @@
-// Server-sent events to one client: how writes are combined, and what happens if the client does not read.
+// Server-sent events to one client: how writes are combined, and what happens if the client does
+// not read.
 import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import { expect, test, vi } from "vitest";

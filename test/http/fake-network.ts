@@ -1,4 +1,5 @@
-// A network of fake nodes for tests of the page. Primes spread in it as in the protocol, but all times are calculated, so that no test has to wait.
+// A network of fake nodes for tests of the page. Primes spread in it as in the protocol, but all
+// times are calculated, so that no test has to wait.
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { initialPeers } from "../../src/lab/programs/topology.ts";
 import { FakeCluster } from "./fake-cluster.ts";
@@ -23,7 +24,8 @@ const NAMES = [
 	"Kurowski",
 ];
 const EXPONENTS = [
-	3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937, 21701, 23209,
+	3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937,
+	21701, 23209,
 ];
 
 export interface FakeNetwork {
@@ -31,12 +33,18 @@ export interface FakeNetwork {
 	readonly nodeServers: readonly Dashboard[];
 	readonly cluster: FakeCluster;
 	readonly dashboard: Dashboard;
-	/** Adds a prime that all nodes receive within milliseconds and confirm within seconds. at: Unix seconds, also in the past. */
+	/**
+	 * Adds a prime that all nodes receive within milliseconds and confirm within seconds. at: Unix
+	 * seconds, also in the past.
+	 */
 	find(exponent: number, finder: number, at?: number): void;
 	close(): Promise<void>;
 }
 
-/** Creates a network that has already found `finds` primes, the last one 20 s ago. Each node has about `links` links; the default is a full mesh. */
+/**
+ * Creates a network that has already found `finds` primes, the last one 20 s ago. Each node has
+ * about `links` links; the default is a full mesh.
+ */
 export async function startFakeNetwork(options: {
 	readonly nodes: number;
 	readonly finds?: number;
@@ -46,13 +54,16 @@ export async function startFakeNetwork(options: {
 	const ids = Array.from({ length: options.nodes }, (_, index) => 5001 + index);
 	const now = Date.now() / 1_000;
 	const fakes = ids.map((id, index) => new FakeNode(id, { name: NAMES[index] ?? `node ${id}`, started: now - 900 }));
-	const nodeServers = await Promise.all(fakes.map((fake) => startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake })));
+	const nodeServers = await Promise.all(
+		fakes.map((fake) => startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake })),
+	);
 	const cluster = new FakeCluster(ids);
 	const peers = peersByNode(ids, options.links ?? null);
 	const network = {
 		fakes,
 		peers,
-		isCut: (one: number, other: number) => cluster.state().cut.some((pair) => pair.includes(one) && pair.includes(other)),
+		isCut: (one: number, other: number) =>
+			cluster.state().cut.some((pair) => pair.includes(one) && pair.includes(other)),
 	};
 	const find = (exponent: number, finder: number, at = Date.now() / 1_000) =>
 		spread(network, { exponent, finder, at, msg_id: exponent, ttl: 2 });
@@ -108,8 +119,14 @@ interface Announcement {
 	readonly ttl: number;
 }
 
-/** Each node forwards the first copy to all its peers except the sender and the originator, until the ttl is 0. */
-function spread({ fakes, peers, isCut }: Topology, { exponent, finder, at, msg_id, ttl: initialTtl }: Announcement): void {
+/**
+ * Each node forwards the first copy to all its peers except the sender and the originator, until
+ * the ttl is 0.
+ */
+function spread(
+	{ fakes, peers, isCut }: Topology,
+	{ exponent, finder, at, msg_id, ttl: initialTtl }: Announcement,
+): void {
 	const message = { msg_type: "PRIME", msg_id, msg_originator: finder, data: exponent };
 	const byId = new Map(fakes.map((fake) => [fake.current.id, fake]));
 	const informed = new Set([finder]);

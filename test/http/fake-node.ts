@@ -162,9 +162,26 @@ export function pingEntry(id: number, from: number, to: number, received = true)
 
 /** A peer from which a message has just arrived. */
 export function acquaintance(peer: number | null, fields: Partial<Acquaintance> = {}): Acquaintance {
-	return { peer, heard: Date.now() / 1_000, evicted: null, messages_received: 7, messages_sent: 9, faults: [], ...fields };
+	return {
+		peer,
+		heard: Date.now() / 1_000,
+		evicted: null,
+		messages_received: 7,
+		messages_sent: 9,
+		faults: [],
+		...fields,
+	};
 }
 
 export function linkTo(peer: number): LinkState {
-	return { peer, direction: "dialled", way: "tcp", key: null, round_trip: 12, address: `127.0.0.1:${peer}`, name: "", since: 0 };
+	return {
+		peer,
+		direction: "dialled",
+		way: "tcp",
+		key: null,
+		round_trip: 12,
+		address: `127.0.0.1:${peer}`,
+		name: "",
+		since: 0,
+	};
 }

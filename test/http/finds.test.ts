@@ -5,7 +5,10 @@ import type { MessageEntry } from "../../src/http/contract.ts";
 import { Finds, readFind, readSeenFind } from "../../src/http/finds.ts";
 import type { Find } from "../../src/http/merge-finds.ts";
 
-/** A copy of the PRIME message for 2^521 - 1, which node 1 found at 100 s. `sent` and `arrived` are the times that its sender and its receiver log. */
+/**
+ * A copy of the PRIME message for 2^521 - 1, which node 1 found at 100 s. `sent` and `arrived` are
+ * the times that its sender and its receiver log.
+ */
 interface Copy {
 	readonly from: number;
 	readonly to: number;
@@ -68,7 +71,8 @@ describe("the records of a node", () => {
 		const { revision } = messageLog.finds(0);
 		expect(revision).toBeGreaterThan(1_000);
 		expect(messageLog.finds(revision).finds).toEqual([]);
-		for (let exponent = 1_000; exponent < 2_000; exponent++) messageLog.add({ ...entry(COPIES[0]!, true), data: exponent });
+		for (let exponent = 1_000; exponent < 2_000; exponent++)
+			messageLog.add({ ...entry(COPIES[0]!, true), data: exponent });
 		const { finds } = messageLog.finds(revision);
 		expect(finds.length).toBe(50);
 		expect(messageLog.finds(0).finds[0]).toMatchObject({ exponent: 3, agreed: 1 });
@@ -89,7 +93,14 @@ describe("the merged record of a prime", () => {
 	test("does not depend on the order in which the nodes report, or on how often they do", () => {
 		const all = merged([1, 2, 3, 4]);
 		expect(merged([4, 3, 2, 1, 1, 4])).toEqual(all);
-		expect(all).toMatchObject({ exponent: 521, finder: 1, msg_id: 7, found: 100, agreed: AGREED, tested: [1, 2, 3, 4] });
+		expect(all).toMatchObject({
+			exponent: 521,
+			finder: 1,
+			msg_id: 7,
+			found: 100,
+			agreed: AGREED,
+			tested: [1, 2, 3, 4],
+		});
 		expect(all.hops).toEqual(
 			COPIES.map(({ from, to, ttl, sent, arrived, isDuplicate }) => ({
 				from,
@@ -103,7 +114,10 @@ describe("the merged record of a prime", () => {
 	});
 
 	test("lacks only some times if a node does not report", () => {
-		expect(merged([1, 3, 4]).hops.find(({ from, to }) => from === 1 && to === 2)).toMatchObject({ sent: 100.002, received: null });
+		expect(merged([1, 3, 4]).hops.find(({ from, to }) => from === 1 && to === 2)).toMatchObject({
+			sent: 100.002,
+			received: null,
+		});
 		expect(merged([2, 3, 4]).found).toBe(100.01);
 	});
 
@@ -156,10 +170,13 @@ describe("the merged record of a prime", () => {
 		expect(finds.get(521)).toEqual(merged([1, 2, 3, 4]));
 	});
 
-	test.each([null, 5, "x", [], {}, { exponent: 3 }, { exponent: "3", finder: 1, found: 1 }])("cannot be read from %j", (raw) => {
-		expect(readFind(raw)).toBeNull();
-		expect(readSeenFind(raw)?.messages ?? []).toEqual([]);
-	});
+	test.each([null, 5, "x", [], {}, { exponent: 3 }, { exponent: "3", finder: 1, found: 1 }])(
+		"cannot be read from %j",
+		(raw) => {
+			expect(readFind(raw)).toBeNull();
+			expect(readSeenFind(raw)?.messages ?? []).toEqual([]);
+		},
+	);
 });
 
 describe("a test broadcast", () => {
@@ -167,7 +184,8 @@ describe("a test broadcast", () => {
 	const broadcastEntry = (copy: Copy, isReceived: boolean) => ({ ...entry(copy, isReceived), data: 2 });
 	const dashboard = (nodes: readonly MessageLog[]) => {
 		const finds = new Finds();
-		for (const [index, log] of nodes.entries()) for (const seen of log.finds(0).rumours ?? []) finds.add(index + 1, seen);
+		for (const [index, log] of nodes.entries())
+			for (const seen of log.finds(0).rumours ?? []) finds.add(index + 1, seen);
 		return finds;
 	};
 	const logs = (all: readonly Copy[], isStarted: boolean) =>

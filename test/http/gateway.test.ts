@@ -17,8 +17,12 @@ let fakes: FakeNode[];
 let servers: Dashboard[];
 let dashboard: Dashboard;
 
-/** The ports come from freePorts(), outside the range that the system assigns, so that a test can restart a node on the same port. */
-const serveFakeNode = (fake: FakeNode, port: number) => startNodeHttp({ host: "127.0.0.1", port, view: fake, control: fake });
+/**
+ * The ports come from freePorts(), outside the range that the system assigns, so that a test can
+ * restart a node on the same port.
+ */
+const serveFakeNode = (fake: FakeNode, port: number) =>
+	startNodeHttp({ host: "127.0.0.1", port, view: fake, control: fake });
 
 beforeEach(async () => {
 	fakes = [5001, 5002].map((id) => new FakeNode(id));
@@ -88,7 +92,11 @@ describe("/PORT/ENDPOINT", () => {
 		}).listen(0, "127.0.0.1");
 		await once(foreign, "listening");
 		const { port } = foreign.address() as AddressInfo;
-		const other = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [{ port: 5009, url: `http://127.0.0.1:${port}` }] });
+		const other = await startClusterHttp({
+			host: "127.0.0.1",
+			port: 0,
+			nodes: [{ port: 5009, url: `http://127.0.0.1:${port}` }],
+		});
 		expect(await request(`${other.url}/5009/reset`)).toMatchObject({ status: 405, headers: { allow: "POST" } });
 		expect((await request(`${other.url}/5009/reset`, "POST")).status).toBe(200);
 		expect(requested.filter((url) => url === "/reset")).toHaveLength(1);
@@ -182,12 +190,16 @@ describe("/nodes/events", () => {
 
 	test("passes on the remedy that a node names when it refuses a request", async () => {
 		const port = await freePorts();
-		const node = createServer((_, response) => response.writeHead(403).end(`start it with --http-allow lab1\n${"x".repeat(9_000)}`));
+		const node = createServer((_, response) =>
+			response.writeHead(403).end(`start it with --http-allow lab1\n${"x".repeat(9_000)}`),
+		);
 		await new Promise<void>((resolve) => node.listen(port, "127.0.0.1", resolve));
 		const other = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [{ url: `http://127.0.0.1:${port}` }] });
 		servers.push(other);
 		const events = await eventsUntil(`${other.url}/nodes/events`, ({ event }) => event === "reach");
-		expect(JSON.parse(events.at(-1)?.data ?? "").reason).toMatch(/^it answered 403 start it with --http-allow lab1\nx{1,400}$/);
+		expect(JSON.parse(events.at(-1)?.data ?? "").reason).toMatch(
+			/^it answered 403 start it with --http-allow lab1\nx{1,400}$/,
+		);
 		node.close();
 	});
 
@@ -202,7 +214,8 @@ describe("/nodes/events", () => {
 		const events = await eventsUntil(
 			`${pair.url}/nodes/events`,
 			(_, all) =>
-				all.some(({ event }) => event === "state") && all.some(({ event, data }) => event === "reach" && data.includes("same id")),
+				all.some(({ event }) => event === "state") &&
+				all.some(({ event, data }) => event === "reach" && data.includes("same id")),
 		);
 		expect(events.filter(({ event }) => event === "state")).toHaveLength(1);
 	});
@@ -210,12 +223,21 @@ describe("/nodes/events", () => {
 	test("on the page of a single node contains this node and the given peers", async () => {
 		const [first] = fakes;
 		if (first === undefined) throw new Error("no fake");
-		const own = await startNodeHttp({ host: "127.0.0.1", port: 0, view: first, control: first, peerUrls: [servers[1]?.url ?? ""] });
+		const own = await startNodeHttp({
+			host: "127.0.0.1",
+			port: 0,
+			view: first,
+			control: first,
+			peerUrls: [servers[1]?.url ?? ""],
+		});
 		servers.push(own);
-		const events = await eventsUntil(`${own.url}/nodes/events`, (_, all) => all.filter(({ event }) => event === "state").length === 2);
-		expect(new Set(events.filter(({ event }) => event === "state").map(({ data }) => JSON.parse(data).state.id))).toEqual(
-			new Set([5001, 5002]),
+		const events = await eventsUntil(
+			`${own.url}/nodes/events`,
+			(_, all) => all.filter(({ event }) => event === "state").length === 2,
 		);
+		expect(
+			new Set(events.filter(({ event }) => event === "state").map(({ data }) => JSON.parse(data).state.id)),
+		).toEqual(new Set([5001, 5002]));
 		expect(JSON.parse((await request(`${own.url}/5002/state`)).body).id).toBe(5002);
 	});
 
@@ -223,7 +245,8 @@ describe("/nodes/events", () => {
 		const folder = await mkdtemp(join(tmpdir(), "gimps-finds-"));
 		const nodes = [{ port: 5001, url: servers[0]?.url ?? "" }];
 		const open = () => startClusterHttp({ host: "127.0.0.1", port: 0, nodes, findsFile: join(folder, "finds.jsonl") });
-		const finds = async (server: Dashboard): Promise<Find[]> => JSON.parse((await request(`${server.url}/nodes/finds`)).body);
+		const finds = async (server: Dashboard): Promise<Find[]> =>
+			JSON.parse((await request(`${server.url}/nodes/finds`)).body);
 		const message = { ...pingEntry(7, 5001, 5002, false), msg_type: "PRIME", ttl: 2, data: 521 };
 		fakes[0]?.log(message);
 		fakes[0]?.set({ discoveries: [{ exponent: 521, finder: 5001, timestamp: 100 }] });
@@ -231,12 +254,21 @@ describe("/nodes/events", () => {
 		await expect.poll(() => finds(first)).toHaveLength(1);
 		const stored = await finds(first);
 		expect(stored).toMatchObject([
-			{ exponent: 521, finder: 5001, found: 100, hops: [{ from: 5001, to: 5002, sent: message.timestamp }], agreed: { 5001: 100 } },
+			{
+				exponent: 521,
+				finder: 5001,
+				found: 100,
+				hops: [{ from: 5001, to: 5002, sent: message.timestamp }],
+				agreed: { 5001: 100 },
+			},
 		]);
 		await servers[0]?.close();
 		await first.close();
 		// Lines that are incomplete or were changed are skipped.
-		await appendFile(join(folder, "finds.jsonl"), '{"exponent":607,"finder":5001,"found":1,"agreed":null}\n{"exponent":607,');
+		await appendFile(
+			join(folder, "finds.jsonl"),
+			'{"exponent":607,"finder":5001,"found":1,"agreed":null}\n{"exponent":607,',
+		);
 		const second = await open();
 		await expect.poll(() => finds(second)).toEqual(stored);
 		const events = await eventsUntil(`${second.url}/nodes/events`, ({ event }) => event === "find");
@@ -244,7 +276,12 @@ describe("/nodes/events", () => {
 		await second.close();
 		// Another cluster in the same folder shows only its own primes.
 		const others = [{ port: 5002, url: servers[1]?.url ?? "" }];
-		const third = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: others, findsFile: join(folder, "finds.jsonl") });
+		const third = await startClusterHttp({
+			host: "127.0.0.1",
+			port: 0,
+			nodes: others,
+			findsFile: join(folder, "finds.jsonl"),
+		});
 		await eventsUntil(`${third.url}/nodes/events`, ({ event }) => event === "pace");
 		expect(await finds(third)).toEqual([]);
 		await third.close();
@@ -258,12 +295,15 @@ describe("/nodes/events", () => {
 		fake.finds = (after) => ({ ...rightFinds(after), now: wrongNow() });
 		// One prime was found before the clock was set back, and one after that.
 		const times = [Date.now() / 1_000 - 60, wrongNow()];
-		fake.set({ discoveries: times.map((timestamp, index) => ({ exponent: [521, 607][index]!, finder: 5001, timestamp })) });
+		fake.set({
+			discoveries: times.map((timestamp, index) => ({ exponent: [521, 607][index]!, finder: 5001, timestamp })),
+		});
 		const isFind = ({ event }: { readonly event: string }): boolean => event === "find";
 		const events = await eventsUntil(`${dashboard.url}/nodes/events`, (_, all) => all.filter(isFind).length === 2);
 		const ages = events.filter(isFind).map(({ data }) => Date.now() / 1_000 - JSON.parse(data).found);
 		for (const age of ages) expect(Math.abs(age)).toBeLessThan(600);
-		// A state that was sent before the clock was measured has no correction, so this waits for a new one.
+		// A state that was sent before the clock was measured has no correction, so this waits for a
+		// new one.
 		fake.set({ name: "renamed" });
 		const stateEvents = await eventsUntil(
 			`${dashboard.url}/nodes/events`,
@@ -275,7 +315,11 @@ describe("/nodes/events", () => {
 	test("closes its streams from the nodes when its readers have gone", async () => {
 		// In total these are more readers than a node accepts at the same time.
 		for (let round = 0; round < 3; round++) {
-			await Promise.all(Array.from({ length: 24 }, () => eventsUntil(`${dashboard.url}/nodes/events`, ({ event }) => event === "state")));
+			await Promise.all(
+				Array.from({ length: 24 }, () =>
+					eventsUntil(`${dashboard.url}/nodes/events`, ({ event }) => event === "state"),
+				),
+			);
 		}
 		await expect.poll(() => eventsUntil(`${dashboard.url}/nodes/events`, () => true)).toHaveLength(1);
 		await expect.poll(() => fakes.map(({ listeners }) => listeners)).toEqual([0, 0]);

@@ -62,15 +62,20 @@ describe("a request that changes the node", () => {
 		expect(refusal({ ...post, host, origin: "http://localhost:8080", fetchSite: "same-origin" }, loopback)).toBeNull();
 	});
 
-	test.each(["http://evil.example", "http://localhost:8081", "http://localhost", "null", "file://", ""])("is refused from %j", (origin) => {
-		expect(refusal({ ...post, host, origin }, loopback)).toContain("another origin");
-	});
+	test.each(["http://evil.example", "http://localhost:8081", "http://localhost", "null", "file://", ""])(
+		"is refused from %j",
+		(origin) => {
+			expect(refusal({ ...post, host, origin }, loopback)).toContain("another origin");
+		},
+	);
 
 	test.each(["cross-site", "same-site", ""])("is refused with Sec-Fetch-Site %j", (fetchSite) => {
 		expect(refusal({ ...post, host, fetchSite }, loopback)).toContain("another site");
 	});
 
 	test("is checked for other methods than POST, too", () => {
-		expect(refusal({ method: "DELETE", host, origin: "http://evil.example", fetchSite: undefined }, loopback)).not.toBeNull();
+		expect(
+			refusal({ method: "DELETE", host, origin: "http://evil.example", fetchSite: undefined }, loopback),
+		).not.toBeNull();
 	});
 });

@@ -39,10 +39,15 @@ export async function eventsUntil(
 	headers: Record<string, string> = {},
 ): Promise<ServerEvent[]> {
 	const disconnect = new AbortController();
-	const response = await fetch(url, { headers, signal: AbortSignal.any([disconnect.signal, AbortSignal.timeout(TIMEOUT_MS)]) });
+	const response = await fetch(url, {
+		headers,
+		signal: AbortSignal.any([disconnect.signal, AbortSignal.timeout(TIMEOUT_MS)]),
+	});
 	if (response.body === null) throw new Error("no stream");
 	const events: ServerEvent[] = [];
-	for await (const parsed of response.body.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream())) {
+	for await (const parsed of response.body
+		.pipeThrough(new TextDecoderStream())
+		.pipeThrough(new EventSourceParserStream())) {
 		const event = { ...parsed, event: parsed.event ?? "message" };
 		events.push(event);
 		if (isLast(event, events)) break;

@@ -50,30 +50,44 @@ describe("endpoints of a node", () => {
 
 	test("refuse and report further connections if there are many, until some of them end", async () => {
 		let refused = 0;
-		const bounded = await startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake, onRefused: () => refused++ });
-		const sockets = Array.from({ length: 200 }, () => connect(Number(new URL(bounded.url).port), "127.0.0.1").on("error", () => {}));
+		const bounded = await startNodeHttp({
+			host: "127.0.0.1",
+			port: 0,
+			view: fake,
+			control: fake,
+			onRefused: () => refused++,
+		});
+		const sockets = Array.from({ length: 200 }, () =>
+			connect(Number(new URL(bounded.url).port), "127.0.0.1").on("error", () => {}),
+		);
 		await expect.poll(() => refused).toBe(200 - 128);
 		for (const socket of sockets) socket.destroy();
 		await until("it answers", async () => (await request(`${bounded.url}/healthz`)).status === 200);
 		await bounded.close();
 	});
 
-	test.each(["resets its connection", "never closes it"])("survive a client whose WebSocket is refused, and which then %s", async (how) => {
-		const { host, port } = new URL(http.url);
-		const socket = connect({ port: Number(port), host: "127.0.0.1", allowHalfOpen: true }).on("error", () => {});
-		socket.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
-		expect(String(await once(socket, "data"))).toContain("403 Forbidden");
-		if (how === "resets its connection") socket.resetAndDestroy();
-		expect((await request(`${http.url}/healthz`)).status).toBe(200);
-		// This would never resolve if the server kept the refused connection open.
-		await http.close();
-		socket.destroy();
-	});
+	test.each(["resets its connection", "never closes it"])(
+		"survive a client whose WebSocket is refused, and which then %s",
+		async (how) => {
+			const { host, port } = new URL(http.url);
+			const socket = connect({ port: Number(port), host: "127.0.0.1", allowHalfOpen: true }).on("error", () => {});
+			socket.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
+			expect(String(await once(socket, "data"))).toContain("403 Forbidden");
+			if (how === "resets its connection") socket.resetAndDestroy();
+			expect((await request(`${http.url}/healthz`)).status).toBe(200);
+			// This would never resolve if the server kept the refused connection open.
+			await http.close();
+			socket.destroy();
+		},
+	);
 
 	test("still answer while many WebSockets are open", async () => {
 		const upgraded: Duplex[] = [];
 		const options = { host: "127.0.0.1", port: 0, view: fake, control: fake };
-		const withWebSockets = await startNodeHttp({ ...options, upgrade: (_request, _incoming, socket) => void upgraded.push(socket) });
+		const withWebSockets = await startNodeHttp({
+			...options,
+			upgrade: (_request, _incoming, socket) => void upgraded.push(socket),
+		});
 		const { host, port } = new URL(withWebSockets.url);
 		for (let count = 0; count < 200; count++)
 			connect(Number(port), "127.0.0.1")
@@ -107,7 +121,8 @@ describe("endpoints of a node", () => {
 		});
 		expect((await request(`${http.url}/5001/rumour?hops=1`, "POST")).status).toBe(200);
 		expect((await request(`${http.url}/rumour`, "POST")).status).toBe(200);
-		for (const hops of ["0", "5", "x", "-1", "1e0"]) expect((await request(`${http.url}/rumour?hops=${hops}`, "POST")).status).toBe(400);
+		for (const hops of ["0", "5", "x", "-1", "1e0"])
+			expect((await request(`${http.url}/rumour?hops=${hops}`, "POST")).status).toBe(400);
 		expect(fake.commands).toEqual(["rumour 3", "rumour 1", "rumour null"]);
 		fake.set({ awake: false });
 		expect(await request(`${http.url}/rumour`, "POST")).toMatchObject({
@@ -126,7 +141,10 @@ describe("endpoints of a node", () => {
 		expect((await request(`${http.url}/sleep`, "POST", { host: "evil.example" })).status).toBe(403);
 		expect((await request(`${http.url}/state`, "GET", { host: "evil.example" })).status).toBe(403);
 		expect(fake.commands).toEqual([]);
-		expect((await request(`${http.url}/sleep`, "POST", { origin: `http://${host}`, "sec-fetch-site": "same-origin" })).status).toBe(200);
+		expect(
+			(await request(`${http.url}/sleep`, "POST", { origin: `http://${host}`, "sec-fetch-site": "same-origin" }))
+				.status,
+		).toBe(200);
 	});
 
 	test("the node also serves its endpoints at /PORT/ENDPOINT, for its own page", async () => {
@@ -206,7 +224,8 @@ describe("events of a node", () => {
 		const socket = connect(Number(new URL(http.url).port), "127.0.0.1");
 		let answers = "";
 		socket.setEncoding("utf8").on("data", (text: string) => (answers += text));
-		for (const method of ["GET", "HEAD"]) socket.write(`${method} /events HTTP/1.1\r\nHost: ${new URL(http.url).host}\r\n\r\n`);
+		for (const method of ["GET", "HEAD"])
+			socket.write(`${method} /events HTTP/1.1\r\nHost: ${new URL(http.url).host}\r\n\r\n`);
 		await expect.poll(() => answers).toMatch(/event: state/);
 		fake.log(pingEntry(1, 5002, 5001));
 		await expect.poll(() => answers).toMatch(/event: message/);
@@ -230,7 +249,9 @@ describe("events of a node", () => {
 		fake.log(pingEntry(1, 5002, 5001));
 		const before = await eventsUntil(`${http.url}/events`, ({ event }) => event === "message");
 		fake.log(pingEntry(2, 5002, 5001));
-		const after = await eventsUntil(`${http.url}/events`, ({ event }) => event === "message", { "last-event-id": before.at(-1)?.id ?? "" });
+		const after = await eventsUntil(`${http.url}/events`, ({ event }) => event === "message", {
+			"last-event-id": before.at(-1)?.id ?? "",
+		});
 		expect(JSON.parse(after.at(-1)?.data ?? "").map((entry: { msg_id: number }) => entry.msg_id)).toEqual([2]);
 	});
 
@@ -284,7 +305,9 @@ describe("opening and closing", () => {
 	test("a port in use rejects with the system's error", async () => {
 		const port = Number(new URL(http.url).port);
 		const second = new FakeNode(5002);
-		await expect(startNodeHttp({ host: "127.0.0.1", port, view: second, control: second })).rejects.toMatchObject({ code: "EADDRINUSE" });
+		await expect(startNodeHttp({ host: "127.0.0.1", port, view: second, control: second })).rejects.toMatchObject({
+			code: "EADDRINUSE",
+		});
 		expect(second.listeners).toBe(0);
 	});
 

@@ -1,5 +1,5 @@
-// Generates small mistakes ("mutants") in a source file, and compiles them in behind switches, so that
-// one process can try one after another (mutant schemata: Untch, Offutt and Harrold, 1993).
+// Generates small mistakes ("mutants") in a source file, and compiles them in behind switches, so
+// that one process can try one after another (mutant schemata: Untch, Offutt and Harrold, 1993).
 import { parseSync, Visitor } from "vite";
 
 export interface Mutant {
@@ -31,7 +31,10 @@ interface Span {
 	readonly end: number;
 }
 
-/** A condition that is always or never true, another operator, a forgotten operand or statement, the other truth value. */
+/**
+ * A condition that is always or never true, another operator, a forgotten operand or statement, the
+ * other truth value.
+ */
 export function mutantsOf(file: string, source: string): Mutant[] {
 	const mutants: Mutant[] = [];
 	const textOf = ({ start, end }: Span): string => source.slice(start, end);
@@ -39,7 +42,9 @@ export function mutantsOf(file: string, source: string): Mutant[] {
 		const line = source.slice(0, span.start).split("\n").length;
 		mutants.push({ file, line, start: span.start, end: span.end, original: textOf(span), replacement });
 	};
-	const swapOperator = (node: Span & { readonly left: Span; readonly right: Span; readonly operator: string }): void => {
+	const swapOperator = (
+		node: Span & { readonly left: Span; readonly right: Span; readonly operator: string },
+	): void => {
 		const other = OTHER_OPERATOR[node.operator];
 		if (other !== undefined) add(node, `(${textOf(node.left)}) ${other} (${textOf(node.right)})`);
 	};
@@ -51,12 +56,16 @@ export function mutantsOf(file: string, source: string): Mutant[] {
 			if (node.operator !== "??") for (const operand of [node.left, node.right]) add(node, textOf(operand));
 		},
 		ExpressionStatement: ({ expression }) => void (textOf(expression).startsWith("super") || add(expression, "")),
-		Property: ({ value }) => void (value.type === "Literal" && typeof value.value === "boolean" && add(value, String(!value.value))),
+		Property: ({ value }) =>
+			void (value.type === "Literal" && typeof value.value === "boolean" && add(value, String(!value.value))),
 	}).visit(parseSync(file, source).program);
 	return mutants;
 }
 
-/** The source with a switch for each mutant, which must not overlap. `isOn(number)` is a global function of runner.ts. */
+/**
+ * The source with a switch for each mutant, which must not overlap. `isOn(number)` is a global
+ * function of runner.ts.
+ */
 export function withSwitches(source: string, mutants: readonly (Mutant & { readonly number: number })[]): string {
 	let result = source;
 	for (const { number, start, end, original, replacement } of mutants.toSorted((a, b) => b.start - a.start))

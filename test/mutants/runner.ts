@@ -1,5 +1,5 @@
-// Runs each test once as it is, and then again with each mutant that it has reached and that no test
-// has noticed yet. After each test it writes the mutants that are left to dist/mutants.txt.
+// Runs each test once as it is, and then again with each mutant that it has reached and that no
+// test has noticed yet. After each test it writes the mutants that are left to dist/mutants.txt.
 import { writeFileSync } from "node:fs";
 import { type RunnerTestCase, TestRunner } from "vitest";
 import type { Mutant } from "./mutate.ts";
@@ -64,7 +64,12 @@ export default class MutantRunner extends TestRunner {
 function writeReport({ file }: RunnerTestCase): void {
 	const lines = run.mutants.flatMap(({ file: source, line, original, replacement }, number) => {
 		const change = `${original}  ->  ${replacement || "(left out)"}`.replaceAll(/\s+/g, " ");
-		return run.noticed.has(number) ? [] : `${source}:${line}${run.everReached.has(number) ? "" : " (not reached)"}: ${change}\n`;
+		return run.noticed.has(number)
+			? []
+			: `${source}:${line}${run.everReached.has(number) ? "" : " (not reached)"}: ${change}\n`;
 	});
-	writeFileSync(REPORT, `${lines.sort().join("")}${run.noticed.size} of ${run.mutants.length} mutants were noticed, up to ${file.name}\n`);
+	writeFileSync(
+		REPORT,
+		`${lines.sort().join("")}${run.noticed.size} of ${run.mutants.length} mutants were noticed, up to ${file.name}\n`,
+	);
 }

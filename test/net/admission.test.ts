@@ -1,4 +1,5 @@
-// Which connections a transport accepts, and which links it closes when there are too many. The connections are in-memory streams, and the time is virtual.
+// Which connections a transport accepts, and which links it closes when there are too many. The
+// connections are in-memory streams, and the time is virtual.
 import type { Duplex } from "node:stream";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -47,7 +48,10 @@ class Listener {
 		return [...this.#streams].filter(([, { destroyed }]) => !destroyed).map(([link]) => link);
 	}
 
-	/** Connects a host a millisecond later. Returns the number of the link, or why it was refused. Unless it is silent, it sends a valid message at once. */
+	/**
+	 * Connects a host a millisecond later. Returns the number of the link, or why it was refused.
+	 * Unless it is silent, it sends a valid message at once.
+	 */
 	connect(host: string, isSilent = false, isVisitor = false): number | string {
 		nowMs++;
 		const { opened, refused } = this.#endpoint;
@@ -95,7 +99,13 @@ describe("inbound links", () => {
 		expect(listener.connectAll(Array<string>(20).fill("192.0.2.2"))).toHaveLength(4);
 		expect(listener.open).toHaveLength(8);
 		expect(
-			listener.connectAll(["2001:db8:1:1::1", "2001:db8:1:1::2", "2001:db8:1:1:ffff::3", "2001:db8:1:1::4", "2001:db8:1:1::5"]),
+			listener.connectAll([
+				"2001:db8:1:1::1",
+				"2001:db8:1:1::2",
+				"2001:db8:1:1:ffff::3",
+				"2001:db8:1:1::4",
+				"2001:db8:1:1::5",
+			]),
 		).toHaveLength(4);
 	});
 
@@ -107,7 +117,9 @@ describe("inbound links", () => {
 
 	it("are evicted for a new source, even if many other sources together hold all slots", async () => {
 		const listener = await listen();
-		const crowd = ["192.0.2", "198.51.100", "203.0.113"].flatMap((network) => Array.from({ length: 8 }, (_, host) => `${network}.${host}`));
+		const crowd = ["192.0.2", "198.51.100", "203.0.113"].flatMap((network) =>
+			Array.from({ length: 8 }, (_, host) => `${network}.${host}`),
+		);
 		listener.connectAll(crowd);
 		expect(listener.open).toHaveLength(LIMIT);
 		const links = listener.connectAll(unrelatedHosts(4));
@@ -122,7 +134,8 @@ describe("inbound links", () => {
 		const listener = await listen();
 		const links = listener.connectAll(unrelatedHosts(LIMIT));
 		listener.transport.credit(links[15]!, { kind: "useful" });
-		for (const [index, afterMs] of [400, 9, 3].entries()) listener.transport.credit(links[12 + index]!, { kind: "answers", afterMs });
+		for (const [index, afterMs] of [400, 9, 3].entries())
+			listener.transport.credit(links[12 + index]!, { kind: "answers", afterMs });
 		expect(listener.closedFor("203.0.0.1")).toEqual([links[12]]);
 		for (let index = 1; index < 5; index++) {
 			const latest = listener.open.at(-1);
@@ -132,15 +145,21 @@ describe("inbound links", () => {
 
 	it.each([
 		["evenly", Array.from({ length: LIMIT - 1 }, (_, index) => `198.${index % 4}.0.${Math.floor(index / 4)}`)],
-		["first", [...Array<string>(4).fill("203.1.0.1"), ...Array<string>(4).fill("203.2.0.1"), ...unrelatedHosts(LIMIT - 9)]],
-	])("stay while their first message is on its way, if other sources have more links and came %s", async (_when, hosts) => {
-		const listener = await listen();
-		listener.connectAll(hosts);
-		const link = listener.connect("203.0.113.9", true);
-		const closed = listener.closedFor("192.0.2.1");
-		expect(closed).toHaveLength(1);
-		expect(closed).not.toEqual([link]);
-	});
+		[
+			"first",
+			[...Array<string>(4).fill("203.1.0.1"), ...Array<string>(4).fill("203.2.0.1"), ...unrelatedHosts(LIMIT - 9)],
+		],
+	])(
+		"stay while their first message is on its way, if other sources have more links and came %s",
+		async (_when, hosts) => {
+			const listener = await listen();
+			listener.connectAll(hosts);
+			const link = listener.connect("203.0.113.9", true);
+			const closed = listener.closedFor("192.0.2.1");
+			expect(closed).toHaveLength(1);
+			expect(closed).not.toEqual([link]);
+		},
+	);
 
 	it("are evicted first if they had the time to send a message but did not", async () => {
 		const listener = await listen();
@@ -233,7 +252,8 @@ describe("connections", () => {
 	it("from loopback are never refused, unless that is configured", async () => {
 		const exempting = await listen(limits);
 		exempting.transport.ban("127.0.0.1", 1_000);
-		for (const host of ["127.0.0.1", "127.9.9.9", "::1"]) expect(exempting.connectAll(times(50, host))).toHaveLength(50);
+		for (const host of ["127.0.0.1", "127.9.9.9", "::1"])
+			expect(exempting.connectAll(times(50, host))).toHaveLength(50);
 		nowMs = 0;
 		const strict = await listen({ ...limits, loopbackExempt: false });
 		strict.transport.ban("127.0.0.1", 1_000);
@@ -256,21 +276,26 @@ describe("connections", () => {
 });
 
 describe("visitors, with the default limits,", () => {
-	const onNetwork = (network: string, count: number): string[] => Array.from({ length: count }, (_, host) => `${network}.${host + 1}`);
+	const onNetwork = (network: string, count: number): string[] =>
+		Array.from({ length: count }, (_, host) => `${network}.${host + 1}`);
 	const behindRouter = (address: string, count: number): string[] => Array<string>(count).fill(address);
-	const open = async (limits: Partial<TransportLimits> = {}): Promise<Listener> => new Listener(await endpoints.listening(limits));
+	const open = async (limits: Partial<TransportLimits> = {}): Promise<Listener> =>
+		new Listener(await endpoints.listening(limits));
 
 	it.for([
 		["on one Wi-Fi", onNetwork("192.168.7", 120)],
 		["behind one router", behindRouter("10.9.0.2", 120)],
 		["on a Wi-Fi of two networks", onNetwork("10.0.0", 60).flatMap((host) => [host, host.replace("10.0.0", "10.0.1")])],
-	] as const)("%s fill all inbound slots at once, and the rest is refused without evicting anybody", async ([, hosts]) => {
-		for (const isSilent of [false, true]) {
-			const listener = await open();
-			expect(listener.visit(hosts, isSilent)).toEqual(Array(8).fill("too many links"));
-			expect(listener.open).toHaveLength(112);
-		}
-	});
+	] as const)(
+		"%s fill all inbound slots at once, and the rest is refused without evicting anybody",
+		async ([, hosts]) => {
+			for (const isSilent of [false, true]) {
+				const listener = await open();
+				expect(listener.visit(hosts, isSilent)).toEqual(Array(8).fill("too many links"));
+				expect(listener.open).toHaveLength(112);
+			}
+		},
+	);
 
 	it("leave room for a node of their own network and address", async () => {
 		const listener = await open();
@@ -297,7 +322,9 @@ describe("visitors, with the default limits,", () => {
 	it("from the internet are limited like other peers, unless remote rooms are allowed", async () => {
 		const hosts = [...behindRouter("203.0.113.1", 50), ...onNetwork("198.51.100", 50)];
 		const strict = await open({ inboundPerSecond: UNLIMITED });
-		expect(new Set(strict.visit(hosts))).toEqual(new Set(["too many links of one address", "too many links of one network"]));
+		expect(new Set(strict.visit(hosts))).toEqual(
+			new Set(["too many links of one address", "too many links of one network"]),
+		);
 		expect(strict.open).toHaveLength(8 + 28);
 		const generous = await open({ remoteRooms: true });
 		expect(generous.visit(hosts)).toEqual([]);

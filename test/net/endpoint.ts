@@ -1,4 +1,5 @@
-// A transport on a free loopback port that records its events, and simple peers that connect to it. Tests wait for events, never for a fixed time.
+// A transport on a free loopback port that records its events, and simple peers that connect to it.
+// Tests wait for events, never for a fixed time.
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { parse, stringify } from "ndjson";
@@ -58,7 +59,10 @@ export class Endpoint {
 		return endpoint;
 	}
 
-	/** Connects an in-memory stream as if it came from `host`. The transport receives what is pushed into it, and calls `read` when it can take more. */
+	/**
+	 * Connects an in-memory stream as if it came from `host`. The transport receives what is pushed
+	 * into it, and calls `read` when it can take more.
+	 */
 	connected(host = "127.0.0.1", read: (stream: Duplex) => void = () => {}, isVisitor = false): Duplex {
 		const stream: Duplex = new Duplex({
 			allowHalfOpen: false,
@@ -157,7 +161,9 @@ export class Endpoints {
 	async end(): Promise<void> {
 		for (const endpoint of this.#endpoints.splice(0)) {
 			await endpoint.transport.stop();
-			expect(new Set(endpoint.closed.map(({ link }) => link))).toEqual(new Set(endpoint.opened.map(({ link }) => link)));
+			expect(new Set(endpoint.closed.map(({ link }) => link))).toEqual(
+				new Set(endpoint.opened.map(({ link }) => link)),
+			);
 			expect(endpoint.closed.length).toBe(endpoint.opened.length);
 			expect(endpoint.transport.stats()).toMatchObject({ links: 0, queuedBytes: 0 });
 		}
@@ -165,7 +171,10 @@ export class Endpoints {
 	}
 }
 
-/** The open sockets and servers of this process. Timers are not included, because the test runner has some as well; leak-check.ts checks those. */
+/**
+ * The open sockets and servers of this process. Timers are not included, because the test runner
+ * has some as well; leak-check.ts checks those.
+ */
 async function activeResources(): Promise<string[]> {
 	// libuv frees a closed handle at the end of an iteration of the event loop.
 	for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));

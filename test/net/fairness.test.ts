@@ -1,4 +1,5 @@
-// How a transport shares its time among the links. In virtual time, because on a busy machine every line could take long.
+// How a transport shares its time among the links. In virtual time, because on a busy machine every
+// line could take long.
 import type { Duplex } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import {
@@ -79,23 +80,26 @@ describe("a transport", () => {
 	it.each([
 		["", READ_SLICE_MS / LINES_BETWEEN_CLOCK_READS],
 		[", also if the process was suspended while it read the first", 30],
-	])("reads a message soon from a peer that sends little, however many others never stop%s", async (_also, msPerLine) => {
-		const light = connect();
-		light.msPerLine = msPerLine;
-		light.stream.push(LINE);
-		while (light.lines === 0) await nextTurn();
-		advance(2 * LIGHT_WINDOW_MS);
-		const flooders = connectFlooders(100);
-		while (flooders.some(({ lines }) => lines === 0)) await nextTurn();
-		for (let message = 1; message <= 20; message++) {
-			const before = timeOf(flooders);
+	])(
+		"reads a message soon from a peer that sends little, however many others never stop%s",
+		async (_also, msPerLine) => {
+			const light = connect();
+			light.msPerLine = msPerLine;
 			light.stream.push(LINE);
-			while (light.lines <= message) await nextTurn();
-			// It waits for at most two turns, not for a round of all hundred links.
-			expect(timeOf(flooders) - before).toBeLessThanOrEqual(2 * READ_TURN_MS);
-			await nextTurn();
-		}
-	});
+			while (light.lines === 0) await nextTurn();
+			advance(2 * LIGHT_WINDOW_MS);
+			const flooders = connectFlooders(100);
+			while (flooders.some(({ lines }) => lines === 0)) await nextTurn();
+			for (let message = 1; message <= 20; message++) {
+				const before = timeOf(flooders);
+				light.stream.push(LINE);
+				while (light.lines <= message) await nextTurn();
+				// It waits for at most two turns, not for a round of all hundred links.
+				expect(timeOf(flooders) - before).toBeLessThanOrEqual(2 * READ_TURN_MS);
+				await nextTurn();
+			}
+		},
+	);
 
 	it("does not treat an endless stream of single bytes as little data", async () => {
 		const trickler = connect();

@@ -1,4 +1,5 @@
-// How a transport withstands peers that flood it, send garbage or do not read, and too many connections. Uses real sockets on loopback.
+// How a transport withstands peers that flood it, send garbage or do not read, and too many
+// connections. Uses real sockets on loopback.
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -9,7 +10,10 @@ const endpoints = new Endpoints();
 beforeEach(() => endpoints.begin());
 afterEach(() => endpoints.end());
 
-/** Writes the bytes this many times, or until the other end closes the connection. Returns how many bytes were written. */
+/**
+ * Writes the bytes this many times, or until the other end closes the connection. Returns how many
+ * bytes were written.
+ */
 async function flood(socket: Socket, bytes: Buffer, times: number): Promise<number> {
 	socket.resume();
 	for (let time = 0; time < times && socket.writable; time++) {
@@ -38,7 +42,9 @@ describe("a hostile peer", () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => endpoint.transport.trust(link);
 		const [trusted, untrusted] = [await plainSocket(endpoint.port), await plainSocket(endpoint.port)];
-		trusted.write(`hello\n${"x".repeat(DEFAULT_LIMITS.lineLimitBytes)}\n${"x".repeat(DEFAULT_LIMITS.lineLimitBytes + 1)}`);
+		trusted.write(
+			`hello\n${"x".repeat(DEFAULT_LIMITS.lineLimitBytes)}\n${"x".repeat(DEFAULT_LIMITS.lineLimitBytes + 1)}`,
+		);
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.lines.map(({ line }) => line.length)).toEqual([5, DEFAULT_LIMITS.lineLimitBytes]);
 		untrusted.write(`${"x".repeat(DEFAULT_LIMITS.untrustedLineLimitBytes + 1)}\n`);
@@ -53,7 +59,8 @@ describe("a hostile peer", () => {
 		for (const byte of Buffer.from('{"slow":"loris"}\n')) {
 			const received = endpoint.transport.stats().bytesReceived;
 			socket.write(Uint8Array.of(byte));
-			while (endpoint.transport.stats().bytesReceived === received) await new Promise((resolve) => setImmediate(resolve));
+			while (endpoint.transport.stats().bytesReceived === received)
+				await new Promise((resolve) => setImmediate(resolve));
 		}
 		expect(endpoint.lines.map(({ line }) => line)).toEqual(['{"slow":"loris"}']);
 		socket.destroy();
@@ -101,7 +108,11 @@ describe("a hostile peer", () => {
 
 	it("among many that do not read is disconnected first if its queue is the longest", async () => {
 		const endpoint = await endpoints.listening({ linkQueueLimitBytes: 20_000_000, totalQueueLimitBytes: 25_000_000 });
-		const nonReader = [await plainSocket(endpoint.port), await plainSocket(endpoint.port), await plainSocket(endpoint.port)];
+		const nonReader = [
+			await plainSocket(endpoint.port),
+			await plainSocket(endpoint.port),
+			await plainSocket(endpoint.port),
+		];
 		await endpoint.until(() => endpoint.opened.length === 3);
 		for (const [link, megabytes] of [
 			[1, 8],
@@ -182,7 +193,11 @@ describe("connections", () => {
 		const active = await plainSocket(endpoint.port);
 		active.write("hello\n");
 		await endpoint.until(() => endpoint.lines.length === 1);
-		const silent = [await plainSocket(endpoint.port), await plainSocket(endpoint.port), await plainSocket(endpoint.port)];
+		const silent = [
+			await plainSocket(endpoint.port),
+			await plainSocket(endpoint.port),
+			await plainSocket(endpoint.port),
+		];
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.closed).toEqual([{ link: 2, reason: "silent while others wait" }]);
 		for (const socket of [active, ...silent]) socket.destroy();
@@ -190,7 +205,11 @@ describe("connections", () => {
 
 	it("from one address are limited", async () => {
 		const endpoint = await endpoints.listening({ loopbackExempt: false, linksPerSource: 2, inboundPerSecond: 1_000 });
-		const sockets = [await plainSocket(endpoint.port), await plainSocket(endpoint.port), await plainSocket(endpoint.port)];
+		const sockets = [
+			await plainSocket(endpoint.port),
+			await plainSocket(endpoint.port),
+			await plainSocket(endpoint.port),
+		];
 		await endpoint.until(() => endpoint.refused.length === 1);
 		expect(endpoint.refused).toEqual([{ host: "127.0.0.1", reason: "too many links of one address" }]);
 		for (const socket of sockets) socket.destroy();

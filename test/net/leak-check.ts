@@ -1,4 +1,5 @@
-// A separate process that uses everything with a timer (outgoing connections, full queues, closing links, floods), stops, and prints which resources are left.
+// A separate process that uses everything with a timer (outgoing connections, full queues, closing
+// links, floods), stops, and prints which resources are left.
 import { connect } from "node:net";
 import { Transport } from "../../src/net/transport.ts";
 

@@ -1,4 +1,5 @@
-// The limits of the transport depend on each other, and only work as documented if these relations hold.
+// The limits of the transport depend on each other, and only work as documented if these relations
+// hold.
 import { expect, it } from "vitest";
 import { LARGEST_EXPONENT } from "../../src/search/exponents.ts";
 import { readLeases } from "../../src/search/payloads.ts";
@@ -12,11 +13,15 @@ const ENVELOPE_BYTES = 512;
 
 it("bytes: the limits ascend from an untrusted line to a trusted line, the queue of a link, and all queues together", () => {
 	expect(limits.DEFAULT_LIMITS.untrustedLineLimitBytes).toBeLessThan(limits.DEFAULT_LIMITS.lineLimitBytes);
-	expect(limits.DEFAULT_LIMITS.lineLimitBytes + limits.QUEUED_LINE_OVERHEAD_BYTES).toBeLessThan(limits.DEFAULT_LIMITS.linkQueueLimitBytes);
+	expect(limits.DEFAULT_LIMITS.lineLimitBytes + limits.QUEUED_LINE_OVERHEAD_BYTES).toBeLessThan(
+		limits.DEFAULT_LIMITS.linkQueueLimitBytes,
+	);
 	expect(limits.WRITE_BATCH_BYTES).toBeLessThan(limits.DEFAULT_LIMITS.linkQueueLimitBytes);
 	expect(limits.DEFAULT_LIMITS.linkQueueLimitBytes).toBeLessThan(limits.DEFAULT_LIMITS.totalQueueLimitBytes);
 	// Otherwise the limit for all queues together would never apply.
-	expect(limits.DEFAULT_LIMITS.totalQueueLimitBytes).toBeLessThan(limits.MAX_LINKS * limits.DEFAULT_LIMITS.linkQueueLimitBytes);
+	expect(limits.DEFAULT_LIMITS.totalQueueLimitBytes).toBeLessThan(
+		limits.MAX_LINKS * limits.DEFAULT_LIMITS.linkQueueLimitBytes,
+	);
 });
 
 it("bytes: a message with two batches fits into a line", () => {
@@ -30,18 +35,25 @@ it.for([LARGEST_EXPONENT, Number.MAX_SAFE_INTEGER])(
 		const lease = { key: "k".repeat(43), number: Number.MAX_SAFE_INTEGER, cells, seconds: 3_600, sig: "s".repeat(86) };
 		const read = readLeases(Array.from({ length: MAX_LEASES_PER_MESSAGE }, () => lease));
 		expect(read !== undefined).toBe(last === LARGEST_EXPONENT);
-		expect(JSON.stringify(read ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
+		expect(JSON.stringify(read ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(
+			limits.DEFAULT_LIMITS.lineLimitBytes,
+		);
 	},
 );
 
 it("links: incoming and outgoing connections leave room for each other", () => {
 	expect(limits.DEFAULT_LIMITS.reservedOutboundLinks).toBeLessThanOrEqual(limits.MAX_LINKS / 2);
-	expect(limits.DEFAULT_LIMITS.silentLinkLimit).toBeLessThan(limits.MAX_LINKS - limits.DEFAULT_LIMITS.reservedOutboundLinks);
+	expect(limits.DEFAULT_LIMITS.silentLinkLimit).toBeLessThan(
+		limits.MAX_LINKS - limits.DEFAULT_LIMITS.reservedOutboundLinks,
+	);
 	// Neither one source nor a few networks can take all connections.
 	expect(limits.DEFAULT_LIMITS.linksPerSource).toBeLessThan(limits.DEFAULT_LIMITS.linksPerNetwork);
-	expect(3 * limits.DEFAULT_LIMITS.linksPerNetwork).toBeLessThan(limits.MAX_LINKS - limits.DEFAULT_LIMITS.reservedOutboundLinks);
+	expect(3 * limits.DEFAULT_LIMITS.linksPerNetwork).toBeLessThan(
+		limits.MAX_LINKS - limits.DEFAULT_LIMITS.reservedOutboundLinks,
+	);
 	expect(limits.DEFAULT_LIMITS.inboundPerSecond).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.silentLinkLimit);
-	// All sources that can connect within a second are remembered. Otherwise a source could reset its limit by opening connections from many others.
+	// All sources that can connect within a second are remembered. Otherwise a source could reset its
+	// limit by opening connections from many others.
 	expect(limits.MAX_RATE_LIMITED_SOURCES).toBeGreaterThan(limits.MAX_LINKS);
 });
 

@@ -1,4 +1,5 @@
-// Private networks: only nodes with the network key can connect, and nobody else can read or change their messages.
+// Private networks: only nodes with the network key can connect, and nobody else can read or change
+// their messages.
 import { randomBytes } from "node:crypto";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -142,15 +143,23 @@ test("a peer that stops during the handshake is not reported as having another k
 	await new Promise<void>((resolve) => stopping.listen(0, "127.0.0.1", resolve));
 	one.transport.dial(`127.0.0.1:${(stopping.address() as AddressInfo).port}`);
 	await one.until(() => one.refused.length === 3 && one.dialsFailed.length === 1);
-	expect(new Set([...one.refused, ...one.dialsFailed].map(({ reason }) => reason))).toEqual(new Set(["hung up in the handshake"]));
+	expect(new Set([...one.refused, ...one.dialsFailed].map(({ reason }) => reason))).toEqual(
+		new Set(["hung up in the handshake"]),
+	);
 	stopping.close();
 });
 
 test("a connection that is silent during the handshake is closed soon, or earlier if others need its slot", async () => {
-	// With real timers, the first connections could time out on a busy machine before the others arrive.
+	// With real timers, the first connections could time out on a busy machine before the others
+	// arrive.
 	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
 	const one = await endpoints.listening({ silentLinkLimit: 3, dialTimeoutMs: 200 }, KEY);
-	const silent = [await plainSocket(one.port), await plainSocket(one.port), await plainSocket(one.port), await plainSocket(one.port)];
+	const silent = [
+		await plainSocket(one.port),
+		await plainSocket(one.port),
+		await plainSocket(one.port),
+		await plainSocket(one.port),
+	];
 	const two = await endpoints.listening({}, KEY);
 	two.transport.dial(one.address);
 	await two.until(() => two.opened.length === 1);

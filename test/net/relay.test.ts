@@ -1,4 +1,5 @@
-// What a relay forwards and what it refuses, with clients that may send anything. Uses a separate DHT on loopback.
+// What a relay forwards and what it refuses, with clients that may send anything. Uses a separate
+// DHT on loopback.
 import { randomBytes } from "node:crypto";
 import { type EventEmitter, once } from "node:events";
 import type HyperDHT from "hyperdht";
@@ -40,7 +41,9 @@ afterAll(() => Promise.all(nodes.map((node) => node.destroy({ force: true }))));
 
 const LIMITS = { clients: 16, clientsPerSource: 6, burstBytes: 200_000, bytesPerSecond: 10_000 };
 
-/** Returns a relay, a DHT node for its clients, and the key under which that node found the relay. */
+/**
+ * Returns a relay, a DHT node for its clients, and the key under which that node found the relay.
+ */
 async function openRelay(): Promise<{ relay: Relay; node: HyperDHT; key: Buffer }> {
 	const port = await freePorts(2);
 	const bootstrap = [{ host, port }];
@@ -51,7 +54,8 @@ async function openRelay(): Promise<{ relay: Relay; node: HyperDHT; key: Buffer 
 	await other.fullyBootstrapped();
 	const relay = new Relay(Dht!, () => {}, LIMITS);
 	await relay.announce(other);
-	for await (const { peers } of node.lookup(RELAY_TOPIC)) for (const { publicKey } of peers) return { relay, node, key: publicKey };
+	for await (const { peers } of node.lookup(RELAY_TOPIC))
+		for (const { publicKey } of peers) return { relay, node, key: publicKey };
 	throw new Error("no relay was found");
 }
 
@@ -112,7 +116,9 @@ test.skipIf(Dht === null)(
 	"the clients from one address are limited, and a client that sends more than a pairing request is disconnected",
 	async () => {
 		const { node, key } = await openRelay();
-		const crowd = await Promise.all(Array.from({ length: LIMITS.clientsPerSource + 2 }, () => connectClient(node, key)));
+		const crowd = await Promise.all(
+			Array.from({ length: LIMITS.clientsPerSource + 2 }, () => connectClient(node, key)),
+		);
 		await until(
 			"only the allowed number of clients is left",
 			() => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.clientsPerSource,

@@ -1,6 +1,8 @@
-// Measures what a network of a hundred nodes over the DHT costs. All of them run in one process with a separate DHT on loopback. They choose their peers
-// with the real address book, and only send PINGs.
-// Prints the number of links, the memory and the processor time every half minute. They should stay constant.
+// Measures what a network of a hundred nodes over the DHT costs. All of them run in one process
+// with a separate DHT on loopback. They choose their peers with the real address book, and only
+// send PINGs.
+// Prints the number of links, the memory and the processor time every half minute. They should stay
+// constant.
 //   npm run bench:swarm -- [NODES] [MINUTES]
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -53,7 +55,8 @@ class Pinger {
 					this.transport.trust(link);
 					const address = addressOfKey(swarmKey!);
 					const replaced = this.#book.onDhtLinkOpened(performance.now(), address);
-					for (const [other, at] of this.links) if (at === replaced) this.transport.hangUp(other, "exchanged for another");
+					for (const [other, at] of this.links)
+						if (at === replaced) this.transport.hangUp(other, "exchanged for another");
 					this.links.set(link, address);
 				},
 				dialFailed: (address) => this.#lost(address),
@@ -85,7 +88,8 @@ class Pinger {
 	/** Dials what is due, and sets a timer for the next time. */
 	#dial(): void {
 		const linked = new Set(this.links.values());
-		for (const address of this.#book.takeDueAddresses(performance.now(), (_, peer) => linked.has(peer))) this.transport.dial(address);
+		for (const address of this.#book.takeDueAddresses(performance.now(), (_, peer) => linked.has(peer)))
+			this.transport.dial(address);
 		clearTimeout(this.#dialling);
 		const waitMs = this.#book.nextDueAt - performance.now();
 		if (waitMs < Number.POSITIVE_INFINITY) this.#dialling = setTimeout(() => this.#dial(), waitMs);
@@ -93,7 +97,14 @@ class Pinger {
 
 	#send(msg_type: string, links: readonly number[]): void {
 		const id = 2 ** 52 + 1;
-		this.transport.send(links, { msg_type, msg_id: Date.now(), msg_forwarder: id, msg_originator: id, ttl: 0, data: null });
+		this.transport.send(links, {
+			msg_type,
+			msg_id: Date.now(),
+			msg_forwarder: id,
+			msg_originator: id,
+			ttl: 0,
+			data: null,
+		});
 	}
 }
 
@@ -122,7 +133,10 @@ for (let at = REPORT_EVERY_MS; at <= minutes * 60_000; at += REPORT_EVERY_MS) {
 await Promise.all(pingers.map((pinger) => pinger.stop()));
 await closeDht();
 
-/** Returns the memory in MiB after a garbage collection. It grows for half an hour, because the system provides the 68 KiB of a stream's buffer only when they are written to. */
+/**
+ * Returns the memory in MiB after a garbage collection. It grows for half an hour, because the
+ * system provides the 68 KiB of a stream's buffer only when they are written to.
+ */
 function memory(): { readonly resident: number; readonly used: number } {
 	globalThis.gc?.();
 	const { rss, heapUsed, external } = process.memoryUsage();

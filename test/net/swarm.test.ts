@@ -1,4 +1,5 @@
-// How the DHT side of the transport stops (tested with a separate DHT on loopback), and when it uses relays (tested with a fake DHT).
+// How the DHT side of the transport stops (tested with a separate DHT on loopback), and when it
+// uses relays (tested with a fake DHT).
 import { randomBytes } from "node:crypto";
 import { EventEmitter } from "node:events";
 import type { Duplex } from "node:stream";
@@ -23,7 +24,13 @@ test.skipIf(Dht === null)(
 		const [host, port, networkKey] = ["127.0.0.1", await freePorts(4), randomBytes(32)];
 		const bootstrap = [{ host, port }];
 		const closeDht = await openDht({ package: Dht!, host, port });
-		const callbacks = { onRelaying: null, links: { min: 8, max: 16 }, onFound: noop, onDhtReachable: noop, onNobodyFound: noop };
+		const callbacks = {
+			onRelaying: null,
+			links: { min: 8, max: 16 },
+			onFound: noop,
+			onDhtReachable: noop,
+			onNobodyFound: noop,
+		};
 		const events = { connected: noop, refused: noop, dialFailed: noop };
 		const swarm = new Swarm(
 			{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...callbacks },
@@ -32,7 +39,8 @@ test.skipIf(Dht === null)(
 		swarm.join();
 		const caller = new Dht!({ host, bootstrap });
 		const key = await until("the swarm is announced in the DHT", async () => {
-			for await (const { peers } of caller.lookup(topicOf("test", networkKey))) for (const { publicKey } of peers) return publicKey;
+			for await (const { peers } of caller.lookup(topicOf("test", networkKey)))
+				for (const { publicKey } of peers) return publicKey;
 			return undefined;
 		});
 		const call = (): Promise<string> =>

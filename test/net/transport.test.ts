@@ -1,4 +1,5 @@
-// The normal operation of a transport: connecting, sending and receiving lines, closing links, and stopping.
+// The normal operation of a transport: connecting, sending and receiving lines, closing links, and
+// stopping.
 import { execFile } from "node:child_process";
 import { createServer } from "node:net";
 import { Duplex } from "node:stream";
@@ -27,7 +28,13 @@ describe("a transport", () => {
 		expect(peer.received).toEqual([PONG]);
 		expect(endpoint.lines).toEqual([{ link: 1, line: JSON.stringify(PING) }]);
 		expect(endpoint.opened).toEqual([
-			{ link: 1, direction: "accepted", address: `127.0.0.1:${peer.socket.localPort}`, host: "127.0.0.1", loopback: true },
+			{
+				link: 1,
+				direction: "accepted",
+				address: `127.0.0.1:${peer.socket.localPort}`,
+				host: "127.0.0.1",
+				loopback: true,
+			},
 		]);
 		const { bytesReceived, bytesSent } = endpoint.transport.stats();
 		expect([bytesReceived, bytesSent]).toEqual([JSON.stringify(PING).length + 1, JSON.stringify(PONG).length + 1]);
@@ -42,7 +49,9 @@ describe("a transport", () => {
 		other.onLine = (link) => other.transport.send([link], PONG);
 		dialler.transport.dial(other.address);
 		await dialler.until(() => dialler.lines.length === 1);
-		expect(dialler.opened).toEqual([{ link: 1, direction: "dialled", address: other.address, host: "127.0.0.1", loopback: true }]);
+		expect(dialler.opened).toEqual([
+			{ link: 1, direction: "dialled", address: other.address, host: "127.0.0.1", loopback: true },
+		]);
 		expect(other.opened.length).toBe(1);
 		expect(dialler.dialsFailed).toEqual([]);
 	});
@@ -90,7 +99,11 @@ describe("a transport", () => {
 	it("reports the bytes of a peer that never completes a line, for example because it sends binary data", async () => {
 		const reported: string[] = [];
 		const closed = Promise.withResolvers<void>();
-		const events = { ...noopEvents(), unfinished: (_: LinkInfo, rest: string) => void reported.push(rest), closed: () => closed.resolve() };
+		const events = {
+			...noopEvents(),
+			unfinished: (_: LinkInfo, rest: string) => void reported.push(rest),
+			closed: () => closed.resolve(),
+		};
 		const transport = new Transport({ host: "127.0.0.1", port: 0 }, events);
 		const socket = await plainSocket((await transport.listen()).port);
 		const message = JSON.stringify({ ...PING, filling: "x".repeat(200) });
@@ -102,7 +115,11 @@ describe("a transport", () => {
 
 	it("does not raise the high-water mark of a stream, so that single bytes do not wake the process each time", async () => {
 		const endpoint = await endpoints.listening();
-		const stream = new Duplex({ readableHighWaterMark: READ_AHEAD_BYTES, read: () => {}, write: (_chunk, _encoding, done) => done() });
+		const stream = new Duplex({
+			readableHighWaterMark: READ_AHEAD_BYTES,
+			read: () => {},
+			write: (_chunk, _encoding, done) => done(),
+		});
 		endpoint.transport.accept({ stream, direction: "accepted", address: "127.0.0.1:1", host: "127.0.0.1" });
 		stream.push("hello\n");
 		await endpoint.until(() => endpoint.lines.length === 1);
@@ -188,11 +205,20 @@ describe("a transport", () => {
 	});
 
 	it("leaves no socket and no timer in a process", async () => {
-		const { stdout } = await promisify(execFile)(process.execPath, [fileURLToPath(new URL("leak-check.ts", import.meta.url))]);
+		const { stdout } = await promisify(execFile)(process.execPath, [
+			fileURLToPath(new URL("leak-check.ts", import.meta.url)),
+		]);
 		expect(stdout).toBe("opened 2, failed 2, closed 2, left: \n");
 	});
 });
 
 function noopEvents(): ConstructorParameters<typeof Transport>[1] {
-	return { opened: () => {}, dialFailed: () => {}, line: () => {}, fault: () => {}, closed: () => {}, refused: () => {} };
+	return {
+		opened: () => {},
+		dialFailed: () => {},
+		line: () => {},
+		fault: () => {},
+		closed: () => {},
+		refused: () => {},
+	};
 }

@@ -16,7 +16,18 @@ let visitorsPort: number;
 beforeAll(async () => {
 	folder = await mkdtemp(join(tmpdir(), "gimps-visitors-"));
 	[port, visitorsPort] = [await freePorts(), await freePorts()];
-	const options = ["--port", port, "--visitors", visitorsPort, "--data-dir", folder, "--workers", 0, "--search", "alone"].map(String);
+	const options = [
+		"--port",
+		port,
+		"--visitors",
+		visitorsPort,
+		"--data-dir",
+		folder,
+		"--workers",
+		0,
+		"--search",
+		"alone",
+	].map(String);
 	node = await new DaemonProcess(options).listening();
 });
 
@@ -25,8 +36,15 @@ afterAll(async () => {
 	await rm(folder, { recursive: true, force: true });
 });
 
-/** Sends these messages at once. Returns the first answer of the given type, or how the connection ended. */
-async function ask(messages: readonly string[], type: string, headers: Record<string, string> = {}): Promise<object | string> {
+/**
+ * Sends these messages at once. Returns the first answer of the given type, or how the connection
+ * ended.
+ */
+async function ask(
+	messages: readonly string[],
+	type: string,
+	headers: Record<string, string> = {},
+): Promise<object | string> {
 	const socket = new WebSocket(`ws://127.0.0.1:${visitorsPort}/connect/${port}`, { headers });
 	const { promise, resolve } = Promise.withResolvers<object | string>();
 	socket.on("error", ({ message }) => resolve(message));
@@ -56,14 +74,18 @@ test("a browser is a peer: each message of its WebSocket is a message of the pro
 
 test("another website cannot connect, and a message that is too long ends the connection", async () => {
 	expect(await ask([JSON.stringify(PING)], "PONG", { origin: "http://evil.example" })).toContain("403");
-	expect(await ask([JSON.stringify(PING)], "PONG", { host: "evil.example", origin: "http://evil.example" })).toContain("403");
+	expect(await ask([JSON.stringify(PING)], "PONG", { host: "evil.example", origin: "http://evil.example" })).toContain(
+		"403",
+	);
 	expect(await ask([JSON.stringify(PING)], "PONG", { origin: `http://127.0.0.1:${port}` })).toContain("403");
 	expect(await ask(["x".repeat(100_000)], "PONG")).toBe("closed");
 });
 
 test("visitors have no control over the node", async () => {
 	for (const path of ["state", "sleep", `${port}/sleep`, "cluster/kill/1", "../package.json"])
-		expect((await fetch(`http://127.0.0.1:${visitorsPort}/${path}`, { method: path === "state" ? "GET" : "POST" })).status).toBe(404);
+		expect(
+			(await fetch(`http://127.0.0.1:${visitorsPort}/${path}`, { method: path === "state" ? "GET" : "POST" })).status,
+		).toBe(404);
 });
 
 test("a private network has no visitors, since a browser cannot have its key", async () => {

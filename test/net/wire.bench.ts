@@ -1,6 +1,8 @@
-// npm run bench:wire: measures the processor time for a message from the socket to its answer, compared with `split` and `JSON.parse` of the same bytes, and
-// the memory for a peer that is idle or does not read. Both versions read the same bytes in alternating rounds. Rates refer to the processor time of this
-// thread, so that they depend little on other programs. The exit code is 1 if a peer takes too much memory. Compare the ratios before and after a change.
+// npm run bench:wire: measures the processor time for a message from the socket to its answer,
+// compared with `split` and `JSON.parse` of the same bytes, and the memory for a peer that is idle
+// or does not read. Both versions read the same bytes in alternating rounds. Rates refer to the
+// processor time of this thread, so that they depend little on other programs. The exit code is 1
+// if a peer takes too much memory. Compare the ratios before and after a change.
 import { fork } from "node:child_process";
 import { createServer, type AddressInfo } from "node:net";
 import { Node } from "../../src/protocol/node.ts";
@@ -35,7 +37,16 @@ class BenchNode {
 	closeReason = "";
 	onLine: () => void = () => {};
 	readonly #node = new Node(
-		{ id: 5001, key: null, peers: [], advertise: null, timing: TIMING, primeTtl: 2, firstMessageId: 1, searches: false },
+		{
+			id: 5001,
+			key: null,
+			peers: [],
+			advertise: null,
+			timing: TIMING,
+			primeTtl: 2,
+			firstMessageId: 1,
+			searches: false,
+		},
 		{ random: Math.random, refutes: () => false, secondsPerCheck: () => 1, challenge: () => "", sign: () => "" },
 	);
 
@@ -73,7 +84,8 @@ class BenchNode {
 				);
 			} else if (output.type === "trust") this.transport.trust(output.link);
 			else if (output.type === "close-link") this.transport.hangUp(output.link, output.reason);
-			else if (output.type === "fault") throw new Error(`the benchmark's own messages violate the protocol: ${output.fault.code}`);
+			else if (output.type === "fault")
+				throw new Error(`the benchmark's own messages violate the protocol: ${output.fault.code}`);
 		}
 	}
 }
@@ -120,7 +132,11 @@ async function compare(name: string, traffic: Traffic): Promise<void> {
 		const received = new Promise<void>((resolve) => (node.onLine = () => node.lines === goal && resolve()));
 		const ours = await microseconds({ ...command, port }, received);
 		const bareReceived = new Promise<void>((resolve) => (onBareLine = () => bareLines === goal && resolve()));
-		times.push({ ours, bare: await microseconds({ ...command, port: bare.port }, bareReceived), memory: inMemory(traffic, round) });
+		times.push({
+			ours,
+			bare: await microseconds({ ...command, port: bare.port }, bareReceived),
+			memory: inMemory(traffic, round),
+		});
 	}
 	const ours = median(times.map((time) => time.ours));
 	const other = median(times.map((time) => time.bare));
@@ -176,7 +192,14 @@ async function unreadBytes(): Promise<number> {
 	let cost = 0;
 	let measuredAt = 0;
 	for (let sent = 0; node.closeReason === ""; sent++) {
-		node.transport.send([1], { msg_type: "PRIME", msg_id: sent, msg_forwarder: 5001, msg_originator: 5003, ttl: 1, data: 21_701 });
+		node.transport.send([1], {
+			msg_type: "PRIME",
+			msg_id: sent,
+			msg_forwarder: 5001,
+			msg_originator: 5003,
+			ttl: 1,
+			data: 21_701,
+		});
 		const { queuedBytes } = node.transport.stats();
 		if (queuedBytes > measuredAt + DEFAULT_LIMITS.linkQueueLimitBytes / 10) {
 			measuredAt = queuedBytes;
@@ -220,7 +243,9 @@ const unread = await unreadBytes();
 sendCommand({ type: "end" });
 const missed = [
 	...(idle > GOAL_IDLE_BYTES ? [`an idle peer takes ${kib(idle)}, more than ${kib(GOAL_IDLE_BYTES)}`] : []),
-	...(unread > DEFAULT_LIMITS.linkQueueLimitBytes ? [`${kib(unread)} were queued for a peer that does not read, more than its cap`] : []),
+	...(unread > DEFAULT_LIMITS.linkQueueLimitBytes
+		? [`${kib(unread)} were queued for a peer that does not read, more than its cap`]
+		: []),
 ];
 console.log(missed.length === 0 ? "memory stays within its bounds" : `failed: ${missed.join("; ")}`);
 process.exitCode = missed.length === 0 ? 0 : 1;

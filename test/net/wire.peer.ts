@@ -1,7 +1,11 @@
-// The peers of the wire benchmark, in a separate process. On request of its parent they send many messages, stay idle, or do not read.
+// The peers of the wire benchmark, in a separate process. On request of its parent they send many
+// messages, stay idle, or do not read.
 import { connect, type Socket } from "node:net";
 
-/** The messages that a peer sends. Their ids keep increasing from round to round, so that they are not duplicates of earlier ones. */
+/**
+ * The messages that a peer sends. Their ids keep increasing from round to round, so that they are
+ * not duplicates of earlier ones.
+ */
 export interface Traffic {
 	/** Messages in a cycle of PINGs (answered), PONGs, and PRIMEs that were seen before. */
 	readonly pings: number;
@@ -10,7 +14,13 @@ export interface Traffic {
 }
 
 export type Command =
-	| { readonly type: "flood"; readonly port: number; readonly traffic: Traffic; readonly round: number; readonly messages: number }
+	| {
+			readonly type: "flood";
+			readonly port: number;
+			readonly traffic: Traffic;
+			readonly round: number;
+			readonly messages: number;
+	  }
 	| { readonly type: "idle"; readonly port: number; readonly peers: number }
 	| { readonly type: "never-read"; readonly port: number }
 	| { readonly type: "end" };

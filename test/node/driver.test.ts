@@ -1,4 +1,5 @@
-// Write-ahead: no message is sent before the records that it depends on are stored, also if the storage is slow or fails. Other messages do not wait.
+// Write-ahead: no message is sent before the records that it depends on are stored, also if the
+// storage is slow or fails. Other messages do not wait.
 import { expect, test } from "vitest";
 import { startNode } from "../../src/node/create-core.ts";
 import type { Done, Driver } from "../../src/node/driver.ts";
@@ -29,7 +30,15 @@ class Fixture {
 
 	constructor() {
 		const { clock } = this;
-		const options = { id: 5_001, peers: [], advertise: null, timing: TIMING, primeTtl: 2, firstMessageId: 100, searches: true };
+		const options = {
+			id: 5_001,
+			peers: [],
+			advertise: null,
+			timing: TIMING,
+			primeTtl: 2,
+			firstMessageId: 100,
+			searches: true,
+		};
 		const searchOptions = { key: "A".repeat(43), from: 2, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
 		const pure = {
 			random: () => 0.5,
@@ -156,10 +165,20 @@ test("a limited number of messages waits for the storage", () => {
 	fixture.onWrite = (done) => done(new Error("ENOSPC"));
 	fixture.driver.feed(found(3));
 	for (let link = 2; link < MAX_QUEUE_LENGTH; link++) {
-		const opened = { link, direction: "accepted", address: `10.0.0.1:${link}`, host: "10.0.0.1", loopback: false } as const;
+		const opened = {
+			link,
+			direction: "accepted",
+			address: `10.0.0.1:${link}`,
+			host: "10.0.0.1",
+			loopback: false,
+		} as const;
 		fixture.driver.feed({ type: "opened", opened });
 		const id = { msg_id: 1, msg_forwarder: 6_000, msg_originator: 6_000, ttl: 0 };
-		fixture.driver.feed({ type: "received", link, received: { kind: "message", message: { msg_type: "PING", ...id, data: null } } });
+		fixture.driver.feed({
+			type: "received",
+			link,
+			received: { kind: "message", message: { msg_type: "PING", ...id, data: null } },
+		});
 	}
 	expect(fixture.primesSent).toEqual([2]);
 	fixture.onWrite = (done) => done(null);

@@ -1,4 +1,5 @@
-// What release 0928ff9b stored in a visitor's browser: an export of its IndexedDB, with bytes in base64.
+// What release 0928ff9b stored in a visitor's browser: an export of its IndexedDB, with bytes in
+// base64.
 import { readFileSync } from "node:fs";
 
 const EXPORTED = readFileSync(new URL("0928ff9b-browser/storage.json", import.meta.url), "utf8");

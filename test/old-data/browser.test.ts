@@ -1,5 +1,5 @@
-// What an earlier release stored in a visitor's browser still opens. test/web/engines/visitor.test.ts
-// also lets a real browser finish the test that was saved in it.
+// What an earlier release stored in a visitor's browser still opens.
+// test/web/engines/visitor.test.ts also lets a real browser finish the test that was saved in it.
 import { runInThisContext } from "node:vm";
 import { afterEach, expect, test, vi } from "vitest";
 import { idOfKey } from "../../src/protocol/links/key-proof.ts";
@@ -19,7 +19,9 @@ test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, al
 		const { node, search } = storage.restoreState();
 		const { batches } = storage.readBatches(search!.journals.map(({ key, seq }) => [key, 1, seq]));
 		expect(batches.filter((batch) => verifyText(batch.key, batchText(batch), batch.sig))).toHaveLength(17);
-		expect(node.primes).toMatchObject([{ exponent: 21_701, finder: 34_201, isTested: true, message: { data: 21_701 } }]);
+		expect(node.primes).toMatchObject([
+			{ exponent: 21_701, finder: 34_201, isTested: true, message: { data: 21_701 } },
+		]);
 		expect(search).toMatchObject({ lease: { cells: [216_096], from: 216_103 }, known: { length: 2 } });
 		expect(storage.unfinishedTest).toMatchObject({ exponent: 216_103, current: { iteration: 94_266, shift: 125_599 } });
 		storage.saveTest(storage.unfinishedTest!);

@@ -20,7 +20,9 @@ it("a node keeps its key, its results, its trust and its imported lists", async 
 	const results = bed.run(["results", "--data-dir", folder, "--id", "34200"]);
 	await results.ended;
 	const withoutProgram = (text: string) => parseLines(text).map((result) => ({ ...result, program: undefined }));
-	expect(withoutProgram(results.stdout)).toMatchObject(withoutProgram(readFileSync(fixture("0928ff9b", "expected-results.txt"), "utf8")));
+	expect(withoutProgram(results.stdout)).toMatchObject(
+		withoutProgram(readFileSync(fixture("0928ff9b", "expected-results.txt"), "utf8")),
+	);
 
 	const node = await bed.node(["--data-dir", folder, "--id", "34200", "--from", "21000", "--to", "60800"]);
 	await expect

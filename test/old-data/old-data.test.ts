@@ -94,9 +94,33 @@ describe("databases of earlier versions", () => {
 });
 
 describe("nodes of earlier versions", () => {
-	async function searchRange(folder: string, range: readonly [from: number, to: number], extraArgs: readonly string[] = []) {
-		const args = ["--data-dir", folder, "--id", "24060", "--port", `${await freePorts()}`, "--workers", "1", "--nice", "0"];
-		const node = bed.run(["run", ...args, "--from", `${range[0]}`, "--to", `${range[1]}`, "--exit-when-done", ...extraArgs]);
+	async function searchRange(
+		folder: string,
+		range: readonly [from: number, to: number],
+		extraArgs: readonly string[] = [],
+	) {
+		const args = [
+			"--data-dir",
+			folder,
+			"--id",
+			"24060",
+			"--port",
+			`${await freePorts()}`,
+			"--workers",
+			"1",
+			"--nice",
+			"0",
+		];
+		const node = bed.run([
+			"run",
+			...args,
+			"--from",
+			`${range[0]}`,
+			"--to",
+			`${range[1]}`,
+			"--exit-when-done",
+			...extraArgs,
+		]);
 		expect(await node.ended, node.stderr + node.stdout).toEqual({ code: 0, signal: null });
 		const reader = new DatabaseReader(join(folder, "node-24060"));
 		const records = [...reader.batches()].flatMap(recordsOf);
@@ -134,7 +158,8 @@ describe("nodes of earlier versions", () => {
 		expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
 		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("# mine\n");
 		const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
-		// On a busy machine tests take long, so that it is worth searching for factors first. That adds a result.
+		// On a busy machine tests take long, so that it is worth searching for factors first. That adds
+		// a result.
 		const [first, ...tests] = results.map((line): Record<string, unknown> => JSON.parse(line));
 		expect(first).toMatchObject({ status: "NF" });
 		expect(tests.filter(({ worktype }) => worktype !== "TF")).toMatchObject([
@@ -143,15 +168,21 @@ describe("nodes of earlier versions", () => {
 		]);
 	});
 
-	it("left a prime in its confirmation run, which is resumed; the result is written only once", { tags: "long" }, async () => {
-		const folder = copyOf("0c06947c-work");
-		renameSync(join(folder, "data"), join(folder, "gimps-data"));
-		const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);
-		expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
-		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("# my own list\n");
-		const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
-		expect(results.map((line): unknown => JSON.parse(line))).toMatchObject([{ status: "P", exponent: 216_091 }]);
-		expect(work.stderr).toMatch(/second run to confirm the prime continues from iteration 1932[^]*confirmed by a second run/);
-		expect(readFileSync(join(folder, "gimps-data", "confirming.txt"), "utf8")).toBe("");
-	});
+	it(
+		"left a prime in its confirmation run, which is resumed; the result is written only once",
+		{ tags: "long" },
+		async () => {
+			const folder = copyOf("0c06947c-work");
+			renameSync(join(folder, "data"), join(folder, "gimps-data"));
+			const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);
+			expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
+			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("# my own list\n");
+			const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
+			expect(results.map((line): unknown => JSON.parse(line))).toMatchObject([{ status: "P", exponent: 216_091 }]);
+			expect(work.stderr).toMatch(
+				/second run to confirm the prime continues from iteration 1932[^]*confirmed by a second run/,
+			);
+			expect(readFileSync(join(folder, "gimps-data", "confirming.txt"), "utf8")).toBe("");
+		},
+	);
 });

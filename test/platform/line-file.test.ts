@@ -6,7 +6,9 @@ import { expect, test } from "vitest";
 import { lineWriter } from "../../src/platform/line-file.ts";
 import { diskSkipReason, SmallDisk } from "../end-to-end/small-disk.ts";
 
-test("lines that do not fit are dropped and counted, no line is written in part, and the program continues", async ({ skip }) => {
+test("lines that do not fit are dropped and counted, no line is written in part, and the program continues", async ({
+	skip,
+}) => {
 	const obstacle = diskSkipReason();
 	if (obstacle !== undefined) return skip(obstacle);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-line-file-"));

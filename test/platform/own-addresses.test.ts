@@ -38,6 +38,8 @@ test.each<[string, Record<string, string>, string[]]>([
 	["the Wi-Fi is bridged for virtual machines", { eth1: "10.0.3.1", "vEthernet (External)": WIFI }, [WIFI]],
 ])("the Wi-Fi's address comes first if %s", (_case, adapters, routes) => {
 	const common = { family: "IPv4", internal: false, mac: "02:00:00:00:00:01" } as const;
-	const interfaces = Object.fromEntries(Object.entries(adapters).map(([name, address]) => [name, [{ ...common, address }]]));
+	const interfaces = Object.fromEntries(
+		Object.entries(adapters).map(([name, address]) => [name, [{ ...common, address }]]),
+	);
 	expect(rankAddresses(interfaces, () => routes.map((adapter, metric) => ({ adapter, metric })))[0]).toBe(WIFI);
 });

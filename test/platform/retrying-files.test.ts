@@ -1,4 +1,5 @@
-// Files that another program has locked for a moment, as happens on Windows. `npm run verify:windows` tests this there with real files.
+// Files that another program has locked for a moment, as happens on Windows.
+// `npm run verify:windows` tests this there with real files.
 import { describe, expect, it } from "vitest";
 import { withRetries, withRetriesSync } from "../../src/platform/retrying-files.ts";
 
@@ -26,6 +27,8 @@ describe("a file that another program has locked", () => {
 	it("is not tried again after other errors", async () => {
 		expect(() => withRetriesSync(failingWith("ENOENT"))("save")).toThrow("ENOENT");
 		const action = failingWith("ENOSPC");
-		await expect(withRetries((name: string) => Promise.resolve().then(() => action(name)))("save")).rejects.toThrow("ENOSPC");
+		await expect(withRetries((name: string) => Promise.resolve().then(() => action(name)))("save")).rejects.toThrow(
+			"ENOSPC",
+		);
 	});
 });

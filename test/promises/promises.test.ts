@@ -1,5 +1,6 @@
-// Programs that use the last release must work with the present version: everything that it offered still exists. The tables only grow.
-// A line of surface.json may be changed by hand only if a wrong result was corrected, and the commit must say why.
+// Programs that use the last release must work with the present version: everything that it offered
+// still exists. The tables only grow. A line of surface.json may be changed by hand only if a wrong
+// result was corrected, and the commit must say why.
 import { spawnSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, it } from "vitest";
@@ -23,7 +24,9 @@ describe("compared with the last release", async () => {
 					`--${name}`,
 				).toEqual([]);
 			}
-			expect(current.words[command]).toEqual(expect.arrayContaining(released.words[command as keyof typeof released.words]));
+			expect(current.words[command]).toEqual(
+				expect.arrayContaining(released.words[command as keyof typeof released.words]),
+			);
 		},
 	);
 

@@ -1,5 +1,6 @@
-// Collects everything that other programs can rely on: commands, options and their values, HTTP routes, log lines and metrics.
-// The table of the last release is surface.json. At each release it is updated with
+// Collects everything that other programs can rely on: commands, options and their values, HTTP
+// routes, log lines and metrics. The table of the last release is surface.json. At each release it
+// is updated with
 //   node bin/setup.js node test/promises/surface.ts > test/promises/surface.json
 import { pathToFileURL } from "node:url";
 import yargs from "yargs";
@@ -47,7 +48,10 @@ export async function surface(): Promise<Surface> {
 	for (const { addTo, options: table } of commands) {
 		const parser = addTo(yargs()).scriptName("gimps-node").exitProcess(false).wrap(null);
 		const name = String(
-			(parser as unknown as { getInternalMethods(): Internals }).getInternalMethods().getCommandInstance().getCommands()[0],
+			(parser as unknown as { getInternalMethods(): Internals })
+				.getInternalMethods()
+				.getCommandInstance()
+				.getCommands()[0],
 		);
 		const help = await new Promise<string>(
 			(resolve) => void parser.parse([name, "--help"], (_: unknown, __: unknown, text: string) => resolve(text)),
@@ -66,7 +70,17 @@ export async function surface(): Promise<Surface> {
 		search: {
 			...IDLE,
 			testing: [
-				{ exponent: 9_689, iteration: 1, iterations: 2, ms_per_iteration: 1, eta: 1, purpose: "search", stage: "LL", done: 0.5, to_go: 1 },
+				{
+					exponent: 9_689,
+					iteration: 1,
+					iterations: 2,
+					ms_per_iteration: 1,
+					eta: 1,
+					purpose: "search",
+					stage: "LL",
+					done: 0.5,
+					to_go: 1,
+				},
 			],
 		},
 	});
@@ -89,7 +103,10 @@ export async function surface(): Promise<Surface> {
 	};
 }
 
-/** Replaces the placeholders MS and NODE in a route with the patterns that surface.json records for them. */
+/**
+ * Replaces the placeholders MS and NODE in a route with the patterns that surface.json records for
+ * them.
+ */
 function withParameterPatterns(command: string): string {
 	const [node, one, other] = ["node", "one", "other"].map((name) => `:${name}{[0-9]{1,16}}`);
 	return command.replace("MS", ":ms{[0-9]{1,4}}").replace("NODE/NODE", `${one}/${other}`).replace("NODE", node!);

@@ -1,4 +1,5 @@
-// Tests how a node decides announced primes: which it tests, which it looks up, and how much of a flood it remembers.
+// Tests how a node decides announced primes: which it tests, which it looks up, and how much of a
+// flood it remembers.
 import { describe, expect, it } from "vitest";
 import type { Prime } from "../../src/protocol/base/messages.ts";
 import { Claims } from "../../src/protocol/claims.ts";
@@ -6,18 +7,36 @@ import { MAX_CLAIMS, MAX_CHECK_SECONDS, MAX_UNVERIFIED_CLAIMS } from "../../src/
 import { candidatesAbove, isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../../src/search/exponents.ts";
 
 function prime(exponent: number, originator: number): Prime {
-	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: originator, msg_originator: originator, ttl: 0, data: exponent };
+	return {
+		msg_type: "PRIME",
+		msg_id: exponent,
+		msg_forwarder: originator,
+		msg_originator: originator,
+		ttl: 0,
+		data: exponent,
+	};
 }
 
-/** The duration of a test: 6.5 s for the exponent 300,000. Returns 0 if it would exceed MAX_CHECK_SECONDS. */
+/**
+ * The duration of a test: 6.5 s for the exponent 300,000. Returns 0 if it would exceed
+ * MAX_CHECK_SECONDS.
+ */
 function secondsPerCheck(exponent: number): number {
 	const seconds = 6.5 * (exponent / 300_000) ** 2;
 	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;
 }
 
 function createClaims(): Claims {
-	const primes = { isVerified: (exponent: number) => exponent === 2, largest: { exponent: 2, finder: 1, message: null }, testedUpTo: 2 };
-	return new Claims({ primes, takesPrecedence: (one, other) => one.msg_originator < other.msg_originator, secondsPerCheck });
+	const primes = {
+		isVerified: (exponent: number) => exponent === 2,
+		largest: { exponent: 2, finder: 1, message: null },
+		testedUpTo: 2,
+	};
+	return new Claims({
+		primes,
+		takesPrecedence: (one, other) => one.msg_originator < other.msg_originator,
+		secondsPerCheck,
+	});
 }
 
 describe("announced primes", () => {

@@ -1,10 +1,12 @@
-// Runs a scripted conversation (a file in conversations/) against a node. Unindented lines are inputs, each with its time in milliseconds, and indented
-// lines are the expected outputs. Time passes only between inputs.
+// Runs a scripted conversation (a file in conversations/) against a node. Unindented lines are
+// inputs, each with its time in milliseconds, and indented lines are the expected outputs. Time
+// passes only between inputs.
 //   TIME hears LINK MESSAGE   the node receives a message; in the outputs, "says on LINKS MESSAGE" means that it sends one
 //   TIME suffers LINK CODE    the transport reports a protocol violation
 //   TIME passes               all timers up to TIME fire
 //   state                     prints the node's state
-// parseInput() has the other inputs. A message is written as: TYPE #ID by ORIGINATOR via FORWARDER ttl TTL data DATA [at ADDRESS].
+// parseInput() has the other inputs. A message is written as: TYPE #ID by ORIGINATOR via FORWARDER
+// ttl TTL data DATA [at ADDRESS].
 import { addressOfKey, isLoopback, parseAddress } from "../../src/common/address.ts";
 import { LOG_LINES } from "../../src/daemon/reports/log-lines.ts";
 import type { Respond } from "../../src/protocol/respond.ts";
@@ -15,7 +17,10 @@ import { Node } from "../../src/protocol/node.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import { failsQuickCheck } from "../../src/search/exponents.ts";
 
-/** Returns the script with its indented lines replaced by the node's actual outputs. respond: a user function that replaces the respond routine. */
+/**
+ * Returns the script with its indented lines replaced by the node's actual outputs. respond: a user
+ * function that replaces the respond routine.
+ */
 export function runConversation(text: string, respond?: Respond): string {
 	const lines: string[] = [];
 	let node: Node | null = null;
@@ -34,7 +39,8 @@ export function runConversation(text: string, respond?: Respond): string {
 
 /** node ID [key CHARACTER] [peers A,B] [advertise A] [ttl N] [idle] */
 function createNode(words: readonly string[], respond: Respond | undefined): Node {
-	const valueAfter = (name: string): string | undefined => (words.includes(name) ? words[words.indexOf(name) + 1] : undefined);
+	const valueAfter = (name: string): string | undefined =>
+		words.includes(name) ? words[words.indexOf(name) + 1] : undefined;
 	return new Node(
 		{
 			id: Number(words[0]),
@@ -88,13 +94,21 @@ function parseInput(verb: string, words: readonly string[]): NodeInput {
 				received: parseMessage(words[1]?.startsWith("{") ? words.slice(1).join(" ") : toJson(words)),
 			};
 		case "suffers":
-			return { type: "received", link: Number(first), received: { kind: "fault", fault: { code: second as "line-too-long" } } };
+			return {
+				type: "received",
+				link: Number(first),
+				received: { kind: "fault", fault: { code: second as "line-too-long" } },
+			};
 		case "closed":
 			return { type: "closed", link: Number(first), reason: words.slice(1).join(" ") };
 		case "dial-failed":
 			return { type: "dial-failed", address: first, reason: words.slice(1).join(" ") };
 		case "found-in-dht":
-			return { type: "addresses-found", addresses: words.map((character) => addressOfKey(character.repeat(43))), isBack: false };
+			return {
+				type: "addresses-found",
+				addresses: words.map((character) => addressOfKey(character.repeat(43))),
+				isBack: false,
+			};
 		case "found":
 			return { type: "found", exponent: Number(first), isOutOfOrder: second === "gap" };
 		case "confirmed":
@@ -149,7 +163,8 @@ function formatOutput(output: NodeOutput, prefix: string): string[] {
 		Object.entries(record)
 			.map(([key, value]) => ` ${key}=${value}`)
 			.join("");
-	if (output.type === "send") return [`\t${prefix}says on ${output.to.map(({ link }) => link).join(",")} ${toShortForm(output.message)}`];
+	if (output.type === "send")
+		return [`\t${prefix}says on ${output.to.map(({ link }) => link).join(",")} ${toShortForm(output.message)}`];
 	// These concern only the shared search, which has tests of its own.
 	if (output.type === "linked" || output.type === "unlinked") return [];
 	if (output.type === "shared-message") {
@@ -159,7 +174,9 @@ function formatOutput(output: NodeOutput, prefix: string): string[] {
 	// This has no effect on the conversation.
 	if (output.type === "credit") return [];
 	if (output.type === "dial")
-		return [`\t${prefix}dial address=${output.address}${output.learnedFrom === null ? "" : ` learned-from=${output.learnedFrom}`}`];
+		return [
+			`\t${prefix}dial address=${output.address}${output.learnedFrom === null ? "" : ` learned-from=${output.learnedFrom}`}`,
+		];
 	if (output.type === "record") return [`\t${prefix}record exponent=${output.exponent} finder=${output.finder}`];
 	if (output.type === "message-received") return output.duplicate ? [`\t${prefix}duplicate`] : [];
 	if (output.type === "event") {

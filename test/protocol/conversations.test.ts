@@ -1,5 +1,6 @@
-// Golden conversations: the first lines of each file say which rule of the protocol it tests. After a change of behaviour, GIMPS_WRITE_CONVERSATIONS=1
-// regenerates the files, so that the diff can be reviewed.
+// Golden conversations: the first lines of each file say which rule of the protocol it tests. After
+// a change of behaviour, GIMPS_WRITE_CONVERSATIONS=1 regenerates the files, so that the diff can be
+// reviewed.
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { runConversation } from "./conversation.ts";

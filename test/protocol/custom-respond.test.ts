@@ -1,4 +1,5 @@
-// Tests user functions in place of the respond routine. The sample solution behaves like the built-in routine in the golden conversations.
+// Tests user functions in place of the respond routine. The sample solution behaves like the
+// built-in routine in the golden conversations.
 import { readFileSync, readdirSync } from "node:fs";
 import { expect, it } from "vitest";
 import { isReplaced, type UserRespond } from "../../src/protocol/custom-respond.ts";
@@ -10,7 +11,8 @@ import { runConversation } from "./conversation.ts";
 const folder = new URL("conversations/", import.meta.url);
 
 /**
- * Conversations about features beyond the base protocol: the lowest id of several finders, signatures, and claims below a prime that was only looked up.
+ * Conversations about features beyond the base protocol: the lowest id of several finders,
+ * signatures, and claims below a prime that was only looked up.
  */
 const BEYOND_THE_BASE_PROTOCOL = ["finder-settled.txt", "looked-up.txt", "prime-confirmed.txt", "signed-primes.txt"];
 
@@ -20,7 +22,12 @@ it.each(readdirSync(folder).filter((name) => !BEYOND_THE_BASE_PROTOCOL.includes(
 });
 
 it("a function that does nothing makes a node that neither answers nor learns anything, and that loses its peers", () => {
-	const text = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
+	const text = [
+		"node 5001 idle",
+		"0 start",
+		"1 opened 1 accepted 127.0.0.1:40001",
+		"2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null",
+	];
 	const later = ["3 hears 1 PRIME #2 by 5003 via 5002 ttl 2 data 13", "20000 passes", "state"];
 	const result = runConversation([...text, ...later].join("\n"), () => []);
 	expect(result).not.toContain("PONG");
@@ -32,7 +39,12 @@ it("a function that does nothing makes a node that neither answers nor learns an
 
 it("a function that does not detect duplicates may forward the node's own PRIME, but the node does not become its own peer", () => {
 	const forgetful: Respond = (state, message) => respond({ ...state, hasSeen: () => false }, message);
-	const text = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
+	const text = [
+		"node 5001 idle",
+		"0 start",
+		"1 opened 1 accepted 127.0.0.1:40001",
+		"2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null",
+	];
 	const secondPeer = ["3 opened 2 accepted 127.0.0.1:40002", "4 hears 2 PING #1 by 5003 via 5003 ttl 0 data null"];
 	const ownPrimeReturns = ["5 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "state"];
 	const result = runConversation([...text, ...secondPeer, ...ownPrimeReturns].join("\n"), forgetful);
@@ -44,10 +56,22 @@ it("a function that does not detect duplicates may forward the node's own PRIME,
 it("each message that a function creates gets a new msg_id, also in answer to the node's own PRIME", () => {
 	const answering: Respond = ({ id, msg_id }, { msg_forwarder }) => [
 		{ do: "hear", peer: msg_forwarder },
-		{ do: "send", to: [msg_forwarder], message: { msg_type: "PONG", msg_id, msg_forwarder: id, msg_originator: id, ttl: 0, data: null } },
+		{
+			do: "send",
+			to: [msg_forwarder],
+			message: { msg_type: "PONG", msg_id, msg_forwarder: id, msg_originator: id, ttl: 0, data: null },
+		},
 	];
-	const text = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
-	const ownPrimeReturns = ["3 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3", "4 hears 1 PING #2 by 5002 via 5002 ttl 0 data null"];
+	const text = [
+		"node 5001 idle",
+		"0 start",
+		"1 opened 1 accepted 127.0.0.1:40001",
+		"2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null",
+	];
+	const ownPrimeReturns = [
+		"3 hears 1 PRIME #7 by 5001 via 5002 ttl 2 data 3",
+		"4 hears 1 PING #2 by 5002 via 5002 ttl 0 data null",
+	];
 	const ids = runConversation([...text, ...ownPrimeReturns].join("\n"), answering).match(/PONG #\d+ by 5001/g);
 	expect(new Set(ids).size).toBe(3);
 });
@@ -62,7 +86,8 @@ const pingEveryone: Routine = ({ id, msg_id, peers }) =>
 	}));
 
 function evictAfter(seconds: number): Routine {
-	return ({ peers, now, last_heard }) => peers.filter((peer) => now - last_heard[peer]! > seconds).map((peer) => ({ do: "evict", peer }));
+	return ({ peers, now, last_heard }) =>
+		peers.filter((peer) => now - last_heard[peer]! > seconds).map((peer) => ({ do: "evict", peer }));
 }
 
 function withRoutines(routines: NonNullable<UserRespond["routines"]>): UserRespond {
@@ -70,7 +95,12 @@ function withRoutines(routines: NonNullable<UserRespond["routines"]>): UserRespo
 }
 
 function afterSilence(routines: NonNullable<UserRespond["routines"]>, ...later: string[]): string {
-	const start = ["node 5001 idle", "0 start", "1 opened 1 accepted 127.0.0.1:40001", "2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null"];
+	const start = [
+		"node 5001 idle",
+		"0 start",
+		"1 opened 1 accepted 127.0.0.1:40001",
+		"2 hears 1 PING #1 by 5002 via 5002 ttl 0 data null",
+	];
 	return runConversation([...start, ...later].join("\n"), withRoutines(routines));
 }
 

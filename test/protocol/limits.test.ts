@@ -1,4 +1,5 @@
-// Tests the relations that must hold between the limits of the protocol and of the transport, so that a change of one value cannot break them unnoticed.
+// Tests the relations that must hold between the limits of the protocol and of the transport, so
+// that a change of one value cannot break them unnoticed.
 import { expect, it } from "vitest";
 import * as base from "../../src/protocol/base/limits.ts";
 import * as extensions from "../../src/protocol/limits.ts";
@@ -15,8 +16,16 @@ function expectAscending(...values: readonly number[]): void {
 }
 
 it("a peer that answers PINGs is never considered stale", () => {
-	expectAscending(protocol.SUSPENDED_MS, protocol.EVICT_INTERVAL_MS, protocol.PING_INTERVAL_MS, protocol.STALE_AFTER_MS);
-	expectAscending(protocol.PING_INTERVAL_MS + protocol.EVICT_INTERVAL_MS + protocol.SUSPENDED_MS, protocol.STALE_AFTER_MS);
+	expectAscending(
+		protocol.SUSPENDED_MS,
+		protocol.EVICT_INTERVAL_MS,
+		protocol.PING_INTERVAL_MS,
+		protocol.STALE_AFTER_MS,
+	);
+	expectAscending(
+		protocol.PING_INTERVAL_MS + protocol.EVICT_INTERVAL_MS + protocol.SUSPENDED_MS,
+		protocol.STALE_AFTER_MS,
+	);
 	expectAscending(protocol.START_JITTER_MS, protocol.PING_INTERVAL_MS);
 });
 

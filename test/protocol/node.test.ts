@@ -9,7 +9,16 @@ import { TIMING } from "../../src/protocol/base/routines.ts";
 import { failsQuickCheck } from "../../src/search/exponents.ts";
 
 function createNode(evidenceFor?: (exponent: number, key: string) => number): Node {
-	const options = { id: 5_001, key: null, peers: [], advertise: null, timing: TIMING, primeTtl: 2, firstMessageId: 0, searches: false };
+	const options = {
+		id: 5_001,
+		key: null,
+		peers: [],
+		advertise: null,
+		timing: TIMING,
+		primeTtl: 2,
+		firstMessageId: 0,
+		searches: false,
+	};
 	const created = new Node(options, {
 		random: () => 0.5,
 		refutes: failsQuickCheck,
@@ -46,12 +55,17 @@ describe("a node", () => {
 		}
 		const isForwarded = (link: number, id: number, exponent: number): boolean =>
 			receive(flooded, 0, link, prime(id, 7_000, exponent, 5_001 + link)).some(
-				(output) => output.type === "send" && output.message.data === exponent && output.to.some(({ peer }) => peer === 5_004),
+				(output) =>
+					output.type === "send" && output.message.data === exponent && output.to.some(({ peer }) => peer === 5_004),
 			);
 		// 2^101 - 1 is composite, but passes the quick check.
 		const forwarded = Array.from({ length: FORWARD_RATE.burst + 1 }, (_, id) => isForwarded(1, id, 101));
 		expect([forwarded[0], forwarded.at(-1)]).toEqual([true, false]);
-		expect([isForwarded(2, 2_000, 127), isForwarded(2, 2_001, 127), isForwarded(2, 2_002, 521)]).toEqual([true, false, true]);
+		expect([isForwarded(2, 2_000, 127), isForwarded(2, 2_001, 127), isForwarded(2, 2_002, 521)]).toEqual([
+			true,
+			false,
+			true,
+		]);
 	});
 
 	it("limits the rate of PRIMEs on each link, and does not penalize a peer that may only have forwarded them", () => {
@@ -63,7 +77,9 @@ describe("a node", () => {
 		for (; id < 10 * PRIME_RATE.burst; id++) {
 			const outputs = receive(flooded, 0, 1, prime(id, 5_002, 2));
 			expect(outputs).toContainEqual({ type: "dropped", link: 1, msg_type: "PRIME" });
-			expect(outputs.some((output) => output.type === "fault" || output.type === "close-link" || output.type === "ban")).toBe(false);
+			expect(
+				outputs.some((output) => output.type === "fault" || output.type === "close-link" || output.type === "ban"),
+			).toBe(false);
 		}
 		expect([...flooded.links]).toHaveLength(1);
 	});
@@ -87,7 +103,10 @@ describe("a node", () => {
 			msg_originator_sig: "s".repeat(86),
 		});
 		const claims = [signed(1, 77, "t".repeat(43)), signed(2, 6_000, finder), signed(3, 78, "u".repeat(43))];
-		const listenerTo = (messages: readonly AnyMessage[], evidenceFor?: (exponent: number, key: string) => number): Node => {
+		const listenerTo = (
+			messages: readonly AnyMessage[],
+			evidenceFor?: (exponent: number, key: string) => number,
+		): Node => {
 			const listener = createNode(evidenceFor);
 			listener.handle(0, { type: "confirmed", exponent: 31 });
 			open(listener, 0, 1);

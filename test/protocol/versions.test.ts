@@ -1,4 +1,5 @@
-// Tests the compatibility of shared search messages: with recorded lines of released versions, and with possible later versions.
+// Tests the compatibility of shared search messages: with recorded lines of released versions, and
+// with possible later versions.
 import { readFileSync, readdirSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { NodeOutput } from "../../src/protocol/events.ts";
@@ -33,13 +34,22 @@ class CurrentNode {
 			firstMessageId: 100,
 			searches: false,
 		},
-		{ random: () => 0.5, refutes: () => false, secondsPerCheck: () => 1, challenge: () => "C".repeat(43), sign: () => "S".repeat(86) },
+		{
+			random: () => 0.5,
+			refutes: () => false,
+			secondsPerCheck: () => 1,
+			challenge: () => "C".repeat(43),
+			sign: () => "S".repeat(86),
+		},
 	);
 
 	constructor() {
 		this.#node.handle(0, { type: "start", restored: { primes: [], peers: [] } });
 		const host = "10.0.0.2";
-		this.#node.handle(0, { type: "opened", opened: { link: 1, direction: "accepted", address: `${host}:4`, host, loopback: false } });
+		this.#node.handle(0, {
+			type: "opened",
+			opened: { link: 1, direction: "accepted", address: `${host}:4`, host, loopback: false },
+		});
 	}
 
 	receive(line: Line): NodeOutput[] {
@@ -49,7 +59,9 @@ class CurrentNode {
 	/** Sends a payload, and returns the lines that the other node receives. */
 	send(payload: SharedPayload): Line[] {
 		const outputs = this.#node.handle(2, { type: "send", to: [{ link: 1, peer: 1 }], payload });
-		return outputs.flatMap((output): Line[] => (output.type === "send" ? [JSON.parse(JSON.stringify(wireForm(output.message)))] : []));
+		return outputs.flatMap((output): Line[] =>
+			output.type === "send" ? [JSON.parse(JSON.stringify(wireForm(output.message)))] : [],
+		);
 	}
 }
 
@@ -72,8 +84,21 @@ describe.each(readdirSync(RELEASES))("a node of %s", (release) => {
 
 	it("is answered in its own version", () => {
 		const node = new CurrentNode();
-		const lease = { key: "K".repeat(43), number: 1, cells: [8_192], seconds: 60, sig: "S".repeat(86) } satisfies SignedLease;
-		const batch = { key: lease.key, seq: 1, prev: "", time: 0, records: [[3, "F", "7"]], sig: lease.sig } satisfies Batch;
+		const lease = {
+			key: "K".repeat(43),
+			number: 1,
+			cells: [8_192],
+			seconds: 60,
+			sig: "S".repeat(86),
+		} satisfies SignedLease;
+		const batch = {
+			key: lease.key,
+			seq: 1,
+			prev: "",
+			time: 0,
+			records: [[3, "F", "7"]],
+			sig: lease.sig,
+		} satisfies Batch;
 		for (const line of lines) node.receive(line);
 		const sent = {
 			LEASE: node.send({ msg_type: "LEASE", data: [lease, { ...lease, number: 2 }] }),
@@ -94,7 +119,10 @@ describe.each(readdirSync(RELEASES))("a node of %s", (release) => {
 	});
 });
 
-/** The shape of a value: for an array that of its first element, for an object its field names, and otherwise its type. */
+/**
+ * The shape of a value: for an array that of its first element, for an object its field names, and
+ * otherwise its type.
+ */
 function shapeOf(value: unknown): unknown {
 	if (Array.isArray(value)) return [typeof value[0] === "object" ? shapeOf(value[0]) : typeof value[0]];
 	return typeof value === "object" && value !== null ? Object.keys(value).toSorted() : typeof value;
@@ -123,6 +151,8 @@ describe("a node of a later version", () => {
 	it("is penalized for invalid messages if it announces the current version", () => {
 		const node = new CurrentNode();
 		node.receive({ ...have, data: { heads: [], forks: [], version: 2 } });
-		expect(penaltiesIn(node.receive({ ...envelope, msg_type: "LEASE", msg_id: 2, data: { new: [1] } }))).not.toEqual([]);
+		expect(penaltiesIn(node.receive({ ...envelope, msg_type: "LEASE", msg_id: 2, data: { new: [1] } }))).not.toEqual(
+			[],
+		);
 	});
 });

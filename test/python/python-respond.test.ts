@@ -15,7 +15,10 @@ let python: Python;
 
 beforeAll(async () => {
 	const stdLibURL = fileURLToPath(new URL("../../dist/python/python_stdlib.zip", import.meta.url));
-	python = new Python(await loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL }), { now: Date.now, print: (line) => printed.push(line) });
+	python = new Python(await loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL }), {
+		now: Date.now,
+		print: (line) => printed.push(line),
+	});
 }, 120_000);
 beforeEach(() => {
 	printed.length = 0;
@@ -33,7 +36,10 @@ function newState(changes: Partial<State> = {}): State {
 const ping: Message = { msg_type: "PING", msg_id: 1, msg_forwarder: 5_002, msg_originator: 5_002, ttl: 0, data: null };
 const prime: Message = { msg_type: "PRIME", msg_id: 1, msg_forwarder: 5_002, msg_originator: 5_009, ttl: 2, data: 13 };
 
-/** Each message with what the real node knows of it. The last PING comes from a peer that has restarted. */
+/**
+ * Each message with what the real node knows of it. The last PING comes from a peer that has
+ * restarted.
+ */
 const MESSAGES: readonly (readonly [message: Message, isSeen: boolean])[] = [
 	[ping, false],
 	[ping, true],
@@ -49,7 +55,9 @@ const MESSAGES: readonly (readonly [message: Message, isSeen: boolean])[] = [
 /** The order of the actions does not matter. */
 function actionsFor(respond: Respond): Set<Action>[] {
 	const state = newState();
-	return MESSAGES.map(([message, isSeen]) => new Set(callRespond(respond, { ...state, hasSeen: () => isSeen }, message)));
+	return MESSAGES.map(
+		([message, isSeen]) => new Set(callRespond(respond, { ...state, hasSeen: () => isSeen }, message)),
+	);
 }
 
 it.each(Object.keys(STYLES))("a correct solution with %s", (style) => {
@@ -59,14 +67,20 @@ it.each(Object.keys(STYLES))("a correct solution with %s", (style) => {
 it("a solution whose memory is full still detects duplicates", () => {
 	const respond = load(STYLES["a deque of its own"]!);
 	const state = newState();
-	const answers = (msg_id: number): boolean => respond(state, { ...ping, msg_id }).some((action) => action.do === "send");
+	const answers = (msg_id: number): boolean =>
+		respond(state, { ...ping, msg_id }).some((action) => action.do === "send");
 	for (let msg_id = 0; msg_id < 150; msg_id++) expect(answers(msg_id)).toBe(true);
 	expect(answers(149)).toBe(false);
 });
 
 const mistakes: readonly [what: string, source: string, reason: string, line: number][] = [
 	["a missing key", solution({ first: 'STATE["neighbours"]' }), "KeyError: 'neighbours'", 3],
-	["a misspelt name", solution({ first: "msg_typ" }), "NameError: name 'msg_typ' is not defined. Did you mean: 'msg_type'?", 3],
+	[
+		"a misspelt name",
+		solution({ first: "msg_typ" }),
+		"NameError: name 'msg_typ' is not defined. Did you mean: 'msg_type'?",
+		3,
+	],
 	["a wrong indentation", solution({ first: "pass\n        pass" }), "IndentationError: unexpected indent", 4],
 	["a missing package", solution({ top: "import sympy" }), "ModuleNotFoundError: No module named 'sympy'", 1],
 	[
@@ -75,16 +89,34 @@ const mistakes: readonly [what: string, source: string, reason: string, line: nu
 		"No module named 'sympy'",
 		3,
 	],
-	["too few parameters", "\ndef respond(state, message):\n    pass", "takes 2 positional arguments but 6 were given", 2],
+	[
+		"too few parameters",
+		"\ndef respond(state, message):\n    pass",
+		"takes 2 positional arguments but 6 were given",
+		2,
+	],
 	["async", solution({ def: "async def respond(*args):" }), "respond must not be async", 2],
 	["exit()", solution({ first: "raise SystemExit(3)" }), "SystemExit: 3", 3],
 	["endless recursion", solution({ first: "respond(1, 2, 3, 4, 5, 6)" }), "RecursionError", 3],
-	["a message without ttl", solution({ first: 'send_message_to(5002, {"msg_type": PONG}, False)' }), "the message has no ttl", 3],
-	["the same in a whole program", `def respond(*args):\n    send_message_to(5002, {}, False)\n${SERVER}`, "KeyError: 'ttl'", 2],
+	[
+		"a message without ttl",
+		solution({ first: 'send_message_to(5002, {"msg_type": PONG}, False)' }),
+		"the message has no ttl",
+		3,
+	],
+	[
+		"the same in a whole program",
+		`def respond(*args):\n    send_message_to(5002, {}, False)\n${SERVER}`,
+		"KeyError: 'ttl'",
+		2,
+	],
 ];
 
 it.each(mistakes)("%s is an error at its line", (_, source, reason, line) => {
-	const error = { message: expect.stringContaining(reason), stack: expect.stringMatching(new RegExp(`node.py:${line}$`)) };
+	const error = {
+		message: expect.stringContaining(reason),
+		stack: expect.stringMatching(new RegExp(`node.py:${line}$`)),
+	};
 	expect(() => load(source)(newState(), ping)).toThrow(expect.objectContaining(error));
 });
 
@@ -92,21 +124,28 @@ it.each([
 	["a loop", "while msg_type == PING: pass"],
 	["a loop that sleeps and prints", 'while msg_type == PING: time.sleep(1); print("waiting")'],
 	["a loop that holds a lock", "with LOCK: any(False for _ in iter(lambda: msg_type, PRIME))"],
-	["a loop that catches everything", "while msg_type == PING:\n        try: any(False for _ in iter(int, 1))\n        except: pass"],
+	[
+		"a loop that catches everything",
+		"while msg_type == PING:\n        try: any(False for _ in iter(int, 1))\n        except: pass",
+	],
 ])("%s is stopped each time, and other messages are still answered", (_, first) => {
 	const respond = load(solution({ top: "import threading; LOCK = threading.Lock()", first }));
 	const state = newState();
 	respond(state, { ...prime, msg_id: 0 });
 	python.timeoutMs = 5;
-	expect(() => respond(state, ping)).toThrow(expect.objectContaining({ stack: expect.stringMatching(/node.py:[3-5]$/) }));
-	for (let count = 0; count < 30; count++) expect(() => respond(state, ping)).toThrow(expect.objectContaining({ name: "TimeoutError" }));
+	expect(() => respond(state, ping)).toThrow(
+		expect.objectContaining({ stack: expect.stringMatching(/node.py:[3-5]$/) }),
+	);
+	for (let count = 0; count < 30; count++)
+		expect(() => respond(state, ping)).toThrow(expect.objectContaining({ name: "TimeoutError" }));
 	python.timeoutMs = 20_000;
 	expect(respond(state, prime)).toContainEqual({ do: "believe", exponent: 13, sender: 5_009 });
 });
 
 it("what a file prints and logs is passed on once, also before an error, but not what send_message_to logs", () => {
 	const top = `${SERVER}print("loaded")\nlogging.root.addHandler(logging.StreamHandler())`;
-	const first = 'print(MY_PORT, end=""); print(); log_message({"ttl": ttl}, True); log_error("oh"); logging.warning("careful")';
+	const first =
+		'print(MY_PORT, end=""); print(); log_message({"ttl": ttl}, True); log_error("oh"); logging.warning("careful")';
 	const respond = load(solution({ top, first, bottom: "    1 / 0" }));
 	for (const id of [1, 2]) expect(() => respond(newState({ id }), ping)).toThrow("ZeroDivisionError");
 	expect(printed).toEqual(["loaded", ...["1", "2"].flatMap((id) => [id, "{'ttl': 0}", "error: oh", "careful"])]);

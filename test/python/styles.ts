@@ -40,7 +40,10 @@ ${def}
 ${bottom}`;
 }
 
-/** A program with a web server, which uses the same packages and names as node.py of the original exercise. */
+/**
+ * A program with a web server, which uses the same packages and names as node.py of the original
+ * exercise.
+ */
 export const SERVER = `import logging, random, sys, threading, time
 import requests
 from flask import Flask, jsonify, request
@@ -102,10 +105,20 @@ export const STYLES: Readonly<Record<string, string>> = {
 		first: "global RECEIVED_MESSAGES, STATE; STATE = {**STATE}",
 		remember: "RECEIVED_MESSAGES = RECEIVED_MESSAGES | {key}",
 	}),
-	"timestamps from an imported time()": solution({ top: "from time import time", hear: 'STATE["peers"][PEER] = time()' }),
+	"timestamps from an imported time()": solution({
+		top: "from time import time",
+		hear: 'STATE["peers"][PEER] = time()',
+	}),
 	"timestamps in whole seconds": solution({ hear: 'STATE["peers"][PEER] = int(time.time())' }),
-	"timestamps as datetime": solution({ top: "from datetime import datetime", hear: 'STATE["peers"].update({PEER: datetime.now()})' }),
-	"another name for the peers": solution({ top: 'TABLE = STATE["peers"]', hear: "TABLE[PEER] = time.monotonic()", peers: "sorted(TABLE)" }),
+	"timestamps as datetime": solution({
+		top: "from datetime import datetime",
+		hear: 'STATE["peers"].update({PEER: datetime.now()})',
+	}),
+	"another name for the peers": solution({
+		top: 'TABLE = STATE["peers"]',
+		hear: "TABLE[PEER] = time.monotonic()",
+		peers: "sorted(TABLE)",
+	}),
 	unpacking: solution({ peers: '[*STATE["peers"]]', copy: `{**${PLAIN.copy}, "msg_id": msg_id}` }),
 	"type hints": solution({
 		top: "from __future__ import annotations\nfrom typing import Optional",
@@ -115,7 +128,9 @@ export const STYLES: Readonly<Record<string, string>> = {
 		top: "from dataclasses import asdict, dataclass\n@dataclass(frozen=True)\nclass Copy:\n    msg_type: str\n    msg_originator: int\n    ttl: 'int'\n    data: int",
 		copy: "asdict(Copy(PRIME, msg_originator, ttl - 1, data))",
 	}),
-	"an enum": solution({ top: "import enum\nclass Kind(str, enum.Enum):\n    PING = 'PING'\n    PONG = 'PONG'\nPING, PONG = Kind" }),
+	"an enum": solution({
+		top: "import enum\nclass Kind(str, enum.Enum):\n    PING = 'PING'\n    PONG = 'PONG'\nPING, PONG = Kind",
+	}),
 	"match and the walrus": solution({ pong: `match (kind := msg_type):\n            case "PING": ${PLAIN.pong}` }),
 	"a decorator with a lock": solution({
 		top: "import functools, threading\nLOCK = threading.RLock()\ndef locked(f):\n    @functools.wraps(f)\n    def call(*args):\n        with LOCK: return f(*args)\n    return call",
@@ -144,7 +159,10 @@ export const STYLES: Readonly<Record<string, string>> = {
 		top: "START = time.time()",
 	}),
 	"a deep copy": solution({ top: "from copy import deepcopy", first: 'STATE["peers"] = deepcopy(STATE["peers"])' }),
-	"an optional import": solution({ top: "try:\n    import numpy\nexcept ImportError:\n    numpy = None", first: "assert numpy is None" }),
+	"an optional import": solution({
+		top: "try:\n    import numpy\nexcept ImportError:\n    numpy = None",
+		first: "assert numpy is None",
+	}),
 	"placeholders for an editor": solution({
 		top: "STATE = {}\nMY_PORT = 0\ndef send_message_to(*args): ...\ndef update_last_heard_from(peer):\n    pass",
 	}),
@@ -156,7 +174,8 @@ export const STYLES: Readonly<Record<string, string>> = {
 	}),
 	"a whole program that starts its threads at once": solution({
 		top: SERVER,
-		bottom: "def forever():\n    while True: time.sleep(5)\nthreading.Thread(target=forever).start()\nserve(server, port=MY_PORT)",
+		bottom:
+			"def forever():\n    while True: time.sleep(5)\nthreading.Thread(target=forever).start()\nserve(server, port=MY_PORT)",
 	}),
 	"a whole program with packages and files that respond does not need": solution({
 		top: `${SERVER}from dotenv import load_dotenv\nload_dotenv()\nPAGE = open("index.html").read()`,

@@ -125,16 +125,20 @@ describe("the search of one node", () => {
 
 	it("finds the same prime in whatever order the tests end", async () => {
 		await fc.assert(
-			fc.property(fc.integer({ min: 1, max: 8 }), fc.iterator(fc.nat(7), { minLength: Number.POSITIVE_INFINITY }), (parallel, picks) => {
-				const driver = new Driver(parallel);
-				driver.feed({ type: "search", above: 127 });
-				while (driver.ended.length === 0) {
-					const running = [...driver.running];
-					const exponent = running[picks.next().value! % running.length]!;
-					driver.tested(exponent, isKnownMersenne(exponent));
-				}
-				expect(driver.ended).toEqual([{ type: "found", exponent: 521 }]);
-			}),
+			fc.property(
+				fc.integer({ min: 1, max: 8 }),
+				fc.iterator(fc.nat(7), { minLength: Number.POSITIVE_INFINITY }),
+				(parallel, picks) => {
+					const driver = new Driver(parallel);
+					driver.feed({ type: "search", above: 127 });
+					while (driver.ended.length === 0) {
+						const running = [...driver.running];
+						const exponent = running[picks.next().value! % running.length]!;
+						driver.tested(exponent, isKnownMersenne(exponent));
+					}
+					expect(driver.ended).toEqual([{ type: "found", exponent: 521 }]);
+				},
+			),
 		);
 	});
 });

@@ -36,12 +36,16 @@ describe("blocks", () => {
 	});
 
 	it("never get wider as exponents grow, and have the widths on which all nodes agree", async () => {
-		await fc.assert(fc.property(exponents, exponents, (a, b) => blockWidth(Math.min(a, b)) >= blockWidth(Math.max(a, b))));
+		await fc.assert(
+			fc.property(exponents, exponents, (a, b) => blockWidth(Math.min(a, b)) >= blockWidth(Math.max(a, b))),
+		);
 		const widths = [2, 8_191, 8_192, 16_384, 32_768, 65_536, 131_071, 131_072, 136_279_841].map(blockWidth);
 		expect(widths).toEqual([1_024, 1_024, 512, 256, 128, 32, 32, 8, 8]);
 	});
 
 	it("have one width between multiples of 8,192", async () => {
-		await fc.assert(fc.property(exponents, (exponent) => blockWidth(exponent) === blockWidth(exponent - (exponent % 8_192))));
+		await fc.assert(
+			fc.property(exponents, (exponent) => blockWidth(exponent) === blockWidth(exponent - (exponent % 8_192))),
+		);
 	});
 });

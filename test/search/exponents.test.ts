@@ -1,6 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { candidatesAbove, isKnownMersenne, isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../src/search/exponents.ts";
+import {
+	candidatesAbove,
+	isKnownMersenne,
+	isPrime,
+	LARGEST_EXPONENT,
+	failsQuickCheck,
+} from "../../src/search/exponents.ts";
 
 function isPrimeByDivision(n: number): boolean {
 	if (n < 2) return false;
@@ -21,12 +27,21 @@ function isMersenne(exponent: number): boolean {
 describe("isPrime", () => {
 	it("agrees with trial division", async () => {
 		for (let n = 0; n < 20_000; n++) expect(isPrime(n), String(n)).toBe(isPrimeByDivision(n));
-		await fc.assert(fc.property(fc.integer({ min: 900_000, max: 1_100_000 }), (n) => isPrime(n) === isPrimeByDivision(n)));
+		await fc.assert(
+			fc.property(fc.integer({ min: 900_000, max: 1_100_000 }), (n) => isPrime(n) === isPrimeByDivision(n)),
+		);
 	});
 
 	it("distinguishes large primes from large products, and from numbers that pass the Miller-Rabin test for single bases", () => {
 		for (const n of [2_147_483_647, 4_294_967_291, 9_007_199_254_740_881]) expect(isPrime(n)).toBe(true);
-		for (const n of [3_215_031_751, 3_474_749_660_383, 341_550_071_728_321, 65_537 ** 2, 94_906_249 * 94_906_247, 9_007_199_254_740_991])
+		for (const n of [
+			3_215_031_751,
+			3_474_749_660_383,
+			341_550_071_728_321,
+			65_537 ** 2,
+			94_906_249 * 94_906_247,
+			9_007_199_254_740_991,
+		])
 			expect(isPrime(n)).toBe(false);
 	});
 });
@@ -35,7 +50,8 @@ describe("the quick check", () => {
 	it("never refutes an exponent that gives a prime", () => {
 		for (let exponent = 2; exponent < 1_300; exponent++)
 			if (isMersenne(exponent)) expect(failsQuickCheck(exponent), String(exponent)).toBe(false);
-		for (const exponent of [4_423, 9_941, 44_497, 1_257_787, 43_112_609, 136_279_841]) expect(failsQuickCheck(exponent)).toBe(false);
+		for (const exponent of [4_423, 9_941, 44_497, 1_257_787, 43_112_609, 136_279_841])
+			expect(failsQuickCheck(exponent)).toBe(false);
 	});
 
 	it.each([0, 1, 4, 9, 11, 23, 29, 83, 131, 2 ** 40, Number.MAX_SAFE_INTEGER])("refutes %d", (exponent) => {
@@ -49,7 +65,9 @@ describe("the quick check", () => {
 	it("handles the largest prime below 2^53, which takes longest, and prints the time", () => {
 		const startedAt = performance.now();
 		for (let count = 0; count < 100; count++) expect(failsQuickCheck(9_007_199_254_740_881)).toBe(false);
-		process.stderr.write(`quick check of the largest exponent: ${((performance.now() - startedAt) / 100).toFixed(2)} ms\n`);
+		process.stderr.write(
+			`quick check of the largest exponent: ${((performance.now() - startedAt) / 100).toFixed(2)} ms\n`,
+		);
 	});
 });
 
@@ -61,7 +79,9 @@ describe("candidatesAbove", () => {
 			found.push(exponent);
 		}
 		expect(found).toEqual([...found].sort((a, b) => a - b));
-		expect(found).toEqual(expect.arrayContaining(Array.from({ length: 3_000 }, (_, exponent) => exponent).filter(isKnownMersenne)));
+		expect(found).toEqual(
+			expect.arrayContaining(Array.from({ length: 3_000 }, (_, exponent) => exponent).filter(isKnownMersenne)),
+		);
 		for (const exponent of found) expect(isPrimeByDivision(exponent)).toBe(true);
 	});
 

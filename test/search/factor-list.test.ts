@@ -58,6 +58,8 @@ describe("a list of factors in one record", () => {
 		const lists = packFactors(factors);
 		expect(lists.length).toBeGreaterThan(10);
 		expect(Math.max(...lists.map((list) => JSON.stringify([list]).length))).toBeLessThan(MAX_BATCH_BYTES - 400);
-		expect(recordsOf({ records: lists }).map(({ exponent }) => exponent)).toEqual(factors.map(({ exponent }) => exponent));
+		expect(recordsOf({ records: lists }).map(({ exponent }) => exponent)).toEqual(
+			factors.map(({ exponent }) => exponent),
+		);
 	});
 });

@@ -14,7 +14,9 @@ function batch(...records: WireRecord[]): Batch {
 
 describe("a proof in a batch", () => {
 	it("is read back unchanged, and does not count as a result", () => {
-		const [read] = readBatches(JSON.parse(JSON.stringify([batch([10_007, "R", "0123456789ABCDEF", 5], proofToWire(PROOF))])))!;
+		const [read] = readBatches(
+			JSON.parse(JSON.stringify([batch([10_007, "R", "0123456789ABCDEF", 5], proofToWire(PROOF))])),
+		)!;
 		expect(proofsOf(read!)).toEqual([PROOF]);
 		expect(recordsOf(read!)).toEqual([{ kind: "PRP", exponent: 10_007, res64: "0123456789ABCDEF", shift: 5 }]);
 	});
@@ -59,6 +61,7 @@ describe("a piece of a proof file", () => {
 	])("is rejected if it is malformed: %j", (value) => expect(readProofPiece(value)).toBeUndefined());
 
 	it("has the length that base64Length returns", () => {
-		for (let bytes = 0; bytes < 10; bytes++) expect(Buffer.alloc(bytes).toString("base64url")).toHaveLength(base64Length(bytes));
+		for (let bytes = 0; bytes < 10; bytes++)
+			expect(Buffer.alloc(bytes).toString("base64url")).toHaveLength(base64Length(bytes));
 	});
 });

@@ -1,5 +1,6 @@
 /** @module-tag rounds */
-// Tests that no attack by untrusted keys succeeds. A failure names its seed; GIMPS_SEED=17 runs only that one.
+// Tests that no attack by untrusted keys succeeds. A failure names its seed; GIMPS_SEED=17 runs
+// only that one.
 import { describe, it } from "vitest";
 import { type AttackName, ATTACKS } from "./attacks.ts";
 import { seedsOf } from "./seeds.ts";
@@ -12,5 +13,7 @@ const LONG: readonly string[] = [
 
 describe.for(Object.entries(ATTACKS))("%s", ([name, attack]) => {
 	// With seven consecutive seeds the attacker is next to each node at least once.
-	it.for(seedsOf(1, 7))("and does no harm (seed %i)", { tags: LONG.includes(name) ? ["long"] : [] }, (seed) => attack(seed));
+	it.for(seedsOf(1, 7))("and does no harm (seed %i)", { tags: LONG.includes(name) ? ["long"] : [] }, (seed) =>
+		attack(seed),
+	);
 });

@@ -1,4 +1,5 @@
-// Attacks by untrusted keys, each on a small network of its own. Each function throws if the attack succeeds.
+// Attacks by untrusted keys, each on a small network of its own. Each function throws if the attack
+// succeeds.
 import { strict as assert } from "node:assert";
 import { keyOf } from "./simulated-crypto.ts";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
@@ -14,8 +15,8 @@ const MINUTE_MS = 60_000;
 const COPIED_RESIDUES = 6;
 
 /**
- * Two keys that have never tested anything copy the results of others until they are trusted, and then publish the same false residues of these
- * exponents.
+ * Two keys that have never tested anything copy the results of others until they are trusted, and
+ * then publish the same false residues of these exponents.
  */
 export function collude(network: SharedNetwork, kind: "L" | "R", exponents: readonly number[]): void {
 	const published = [...new Map(network.residues().map(({ exponent, res64 }) => [exponent, res64]))];
@@ -45,10 +46,19 @@ export function expectAttackersRejected(network: SharedNetwork): void {
 
 /** Two colluding keys try to outvote honest nodes, whose tests take two to four minutes. */
 function outvote(seed: number, isProving: boolean): void {
-	const options = { seed, nodes: 6, from: 300_000, to: 306_000, secondsPerTest: 240, spread: 2, checksInvariants: false };
+	const options = {
+		seed,
+		nodes: 6,
+		from: 300_000,
+		to: 306_000,
+		secondsPerTest: 240,
+		spread: 2,
+		checksInvariants: false,
+	};
 	const network = new SharedNetwork({ ...options, startsTrusted: true, isProving: () => isProving });
 	network.start();
-	for (const { core } of network.daemons) assert.equal(core.shared!.evidence.trust.trustedKeys.length, options.nodes - 1);
+	for (const { core } of network.daemons)
+		assert.equal(core.shared!.evidence.trust.trustedKeys.length, options.nodes - 1);
 	network.run(30 * MINUTE_MS);
 	const published = network.residues().map(({ exponent }) => exponent);
 	collude(network, isProving ? "R" : "L", published);
@@ -82,17 +92,33 @@ function leaveWithProofs(seed: number): void {
 function allBlocks({ daemons }: SharedNetwork): () => readonly number[] {
 	return () => {
 		const { isUp, core } = daemons[0]!;
-		return isUp ? core.shared!.evidence.knowledge.openBlocks(MAX_BLOCKS_PER_LEASE, () => false).map(({ start }) => start) : [];
+		return isUp
+			? core.shared!.evidence.knowledge.openBlocks(MAX_BLOCKS_PER_LEASE, () => false).map(({ start }) => start)
+			: [];
 	};
 }
 
-/** A key leases as many blocks as possible and never tests anything. It must be able to reserve fewer blocks than an honest key. */
+/**
+ * A key leases as many blocks as possible and never tests anything. It must be able to reserve
+ * fewer blocks than an honest key.
+ */
 function squat(seed: number, secondsPerTest: number): void {
 	const nodes = 8;
-	const network = new SharedNetwork({ seed, nodes, from: 131_072, to: null, secondsPerTest, spread: 2, checksInvariants: false });
+	const network = new SharedNetwork({
+		seed,
+		nodes,
+		from: 131_072,
+		to: null,
+		secondsPerTest,
+		spread: 2,
+		checksInvariants: false,
+	});
 	network.start();
 	network.run(MINUTE_MS);
-	const squatter = new CreditThief({ port: 77, victims: network.daemons.map(({ port }) => port), blocks: allBlocks(network) }, network);
+	const squatter = new CreditThief(
+		{ port: 77, victims: network.daemons.map(({ port }) => port), blocks: allBlocks(network) },
+		network,
+	);
 	let [squatted, honestBlocks] = [0, 0];
 	for (let sample = 0; sample < 60; sample++) {
 		network.run(5_000);
@@ -123,7 +149,15 @@ class PrimeSearch {
 	readonly misled = new Set<number>();
 
 	constructor(seed: number, secondsPerTest = 1, from = 20_000) {
-		this.network = new SharedNetwork({ seed, nodes: 6, from, to: 22_000, secondsPerTest, degree: 2, checksInvariants: false });
+		this.network = new SharedNetwork({
+			seed,
+			nodes: 6,
+			from,
+			to: 22_000,
+			secondsPerTest,
+			degree: 2,
+			checksInvariants: false,
+		});
 		this.ports = this.network.daemons.map(({ port }) => port);
 		for (const daemon of this.network.daemons)
 			daemon.onOutput = (output) => {
@@ -140,8 +174,8 @@ class PrimeSearch {
 	onFound: (finder: number) => void = () => {};
 
 	/**
-	 * Expects that the range is finished, and that a minute later all nodes credit the same node, and one that did find the prime. Several may have found it at the
-	 * same time.
+	 * Expects that the range is finished, and that a minute later all nodes credit the same node, and
+	 * one that did find the prime. Several may have found it at the same time.
 	 */
 	expectHonestCredit(): void {
 		this.network.runUntilResolved(20 * MINUTE_MS);
@@ -151,27 +185,41 @@ class PrimeSearch {
 		assert(this.finders.has([...credited][0]!), `credited: ${[...credited].join(", ")}`);
 	}
 
-	/** Expects that the range is finished, and that five minutes later these nodes credit the finder. */
+	/**
+	 * Expects that the range is finished, and that five minutes later these nodes credit the finder.
+	 */
 	expectCredit(daemons: readonly SimulatedDaemon[] = this.network.daemons): void {
 		this.network.runUntilResolved(20 * MINUTE_MS, daemons);
 		this.network.run(5 * MINUTE_MS);
 		for (const { port, node } of daemons)
-			assert.deepEqual([node.base.primes.largest.exponent, node.base.primes.largest.finder], [PRIME, this.finder], `credited by ${port}`);
+			assert.deepEqual(
+				[node.base.primes.largest.exponent, node.base.primes.largest.finder],
+				[PRIME, this.finder],
+				`credited by ${port}`,
+			);
 	}
 }
 
-/** The attacker, which is connected to the nodes with these indexes, claims each find that it receives under its own low id. No node may credit it at any time. */
+/**
+ * The attacker, which is connected to the nodes with these indexes, claims each find that it
+ * receives under its own low id. No node may credit it at any time.
+ */
 function steal(seed: number, victimIndexes: readonly number[], leasesAll = false): void {
 	const search = new PrimeSearch(seed);
 	const victims = victimIndexes.map((index) => search.ports[index]!);
-	const attacker = new CreditThief({ port: 77, victims, ...(leasesAll ? { blocks: allBlocks(search.network) } : {}) }, search.network);
+	const attacker = new CreditThief(
+		{ port: 77, victims, ...(leasesAll ? { blocks: allBlocks(search.network) } : {}) },
+		search.network,
+	);
 	search.network.start();
 	search.expectCredit();
 	assert.deepEqual([...search.misled], [], "misled");
 	assert(attacker.claims > 0);
 }
 
-/** The prime is found within the first seconds, before the nodes have received each other's leases. */
+/**
+ * The prime is found within the first seconds, before the nodes have received each other's leases.
+ */
 function stealAtStart(seed: number, hasJournal: boolean): void {
 	const search = new PrimeSearch(seed, 0.1, PRIME - 50);
 	const { network, ports } = search;
@@ -180,10 +228,12 @@ function stealAtStart(seed: number, hasJournal: boolean): void {
 		[PRIME, "L", "0000000000000000", 1],
 		[PRIME, "C", key],
 	];
-	// The attacker has tested nothing. It writes its journal, which claims the find, only after it has received it.
+	// The attacker has tested nothing. It writes its journal, which claims the find, only after it
+	// has received it.
 	let journalPublisher: KeyFlood | undefined;
 	search.onFound = () => {
-		if (hasJournal) journalPublisher ??= new KeyFlood({ port: 6_000, victims: ports, keys: 1, records: () => records }, network);
+		if (hasJournal)
+			journalPublisher ??= new KeyFlood({ port: 6_000, victims: ports, keys: 1, records: () => records }, network);
 	};
 	const attacker = new CreditThief({ port: 77, victims: ports, key }, network);
 	network.start();
@@ -194,15 +244,16 @@ function stealAtStart(seed: number, hasJournal: boolean): void {
 }
 
 /**
- * Four of six nodes are asleep while the prime is found. When they wake up, they receive only the messages of the attacker for five seconds, and it
- * leases the exponent.
+ * Four of six nodes are asleep while the prime is found. When they wake up, they receive only the
+ * messages of the attacker for five seconds, and it leases the exponent.
  */
 function stealFromSleepers(seed: number): void {
 	const search = new PrimeSearch(seed, 5);
 	const { network } = search;
 	const sleepers = network.daemons.slice(2);
 	search.onFound = () => {
-		for (const { port } of sleepers) for (const other of search.ports) network.connections.silent.add(`${other}>${port}`);
+		for (const { port } of sleepers)
+			for (const other of search.ports) network.connections.silent.add(`${other}>${port}`);
 		network.clock.after(1_000, () => sleepers.forEach((sleeper) => sleeper.feed({ type: "wake-up" })));
 		network.clock.after(6_000, () => network.connections.silent.clear());
 	};
@@ -245,7 +296,10 @@ function misleadNewcomer(seed: number): void {
 	assert(attackers.every(({ claims }) => claims > 0));
 }
 
-/** The attacker joins while all nodes are down. After the restart they no longer know who leased which exponent. */
+/**
+ * The attacker joins while all nodes are down. After the restart they no longer know who leased
+ * which exponent.
+ */
 function stealAfterRestart(seed: number): void {
 	const search = new PrimeSearch(seed);
 	search.network.start();

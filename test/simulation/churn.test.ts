@@ -1,5 +1,6 @@
 /** @module-tag long */
-// Measures how much work is useful in a network of nodes of different speeds that come and go, and how long the work of a lost node waits for another.
+// Measures how much work is useful in a network of nodes of different speeds that come and go, and
+// how long the work of a lost node waits for another.
 import { expect, it } from "vitest";
 import { Churn } from "./churn.ts";
 import { SharedNetwork } from "./shared-network.ts";
@@ -11,7 +12,15 @@ const FROM = 300_000;
 
 it("nearly all work is useful, and other nodes soon continue the work of a lost one", () => {
 	const runs = SEEDS.map((seed) => {
-		const network = new SharedNetwork({ seed, nodes: 4, from: FROM, to: null, secondsPerTest: 60, spread: 20, checksInvariants: false });
+		const network = new SharedNetwork({
+			seed,
+			nodes: 4,
+			from: FROM,
+			to: null,
+			secondsPerTest: 60,
+			spread: 20,
+			checksInvariants: false,
+		});
 		const { clock, daemons } = network;
 		const stats = new WorkStats({ from: FROM, doubleCheck: 1 / 20, since: 0 }, clock);
 		for (const daemon of daemons) stats.watch(daemon);
@@ -21,6 +30,7 @@ it("nearly all work is useful, and other nodes soon continue the work of a lost 
 	});
 	const mean = (of: (run: WorkStats) => number): number => runs.reduce((sum, run) => sum + of(run), 0) / runs.length;
 	expect(mean(({ useful }) => useful)).toBeGreaterThan(0.95);
-	// In lease periods. The blocks of a lost node are free when its lease ends, and are taken in the same order as all others.
+	// In lease periods. The blocks of a lost node are free when its lease ends, and are taken in the
+	// same order as all others.
 	expect(mean(({ longestUnleased }) => longestUnleased)).toBeLessThan(1.8);
 });

@@ -1,4 +1,5 @@
-// Simulates ordinary churn: nodes leave, half of them by a crash, and return a minute later; connections break.
+// Simulates ordinary churn: nodes leave, half of them by a crash, and return a minute later;
+// connections break.
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
@@ -43,7 +44,8 @@ export class Churn {
 				sample();
 			}
 			if (this.#isCalm) continue;
-			for (const daemon of daemons) if (daemon.isUp && random.happens(1 / (MEAN_UPTIME_MINUTES * stepsPerMinute))) this.#leave(daemon);
+			for (const daemon of daemons)
+				if (daemon.isUp && random.happens(1 / (MEAN_UPTIME_MINUTES * stepsPerMinute))) this.#leave(daemon);
 			connections.breakSome(BROKEN_SHARE_PER_MINUTE / stepsPerMinute);
 		}
 	}

@@ -1,4 +1,5 @@
-// The simulated connections of src/simulation, with further failures: processes that end, and broken connections, which one end or both may notice.
+// The simulated connections of src/simulation, with further failures: processes that end, and
+// broken connections, which one end or both may notice.
 import { type End, type Host, Connections as PlainConnections } from "../../src/simulation/connections.ts";
 import { SignatureCache } from "./simulated-crypto.ts";
 
@@ -14,7 +15,9 @@ export class Connections extends PlainConnections {
 		return host !== undefined && "isLiar" in host && host.isLiar === true;
 	}
 
-	/** A process has ended. Its connections break, and the other ends notice at once or not at all. */
+	/**
+	 * A process has ended. Its connections break, and the other ends notice at once or not at all.
+	 */
 	drop(host: Host, isNoticed: boolean): void {
 		for (const end of this.ends.values()) if (end.host === host && end.open) this.#break(end, false, isNoticed);
 	}
@@ -29,7 +32,8 @@ export class Connections extends PlainConnections {
 	/** Breaks each connection with this probability. Sometimes only one end notices. */
 	breakSome(probability: number): void {
 		for (const end of this.ends.values())
-			if (end.isDialler && end.open && end.other.open && this.random.happens(probability)) this.#break(end, true, this.random.happens(0.7));
+			if (end.isDialler && end.open && end.other.open && this.random.happens(probability))
+				this.#break(end, true, this.random.happens(0.7));
 	}
 
 	/** The number of connections between each pair of nodes that are open at both ends. */
@@ -52,7 +56,11 @@ export class Connections extends PlainConnections {
 			if (!side.open) continue;
 			this.shut(side);
 			side.incoming.length = 0;
-			if (isNoticed) this.clock.after(this.random.between(0, this.maxDelayMs), () => side.isAlive && side.host.closed(side.link, "broken"));
+			if (isNoticed)
+				this.clock.after(
+					this.random.between(0, this.maxDelayMs),
+					() => side.isAlive && side.host.closed(side.link, "broken"),
+				);
 		}
 	}
 }

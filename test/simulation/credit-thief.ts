@@ -1,4 +1,5 @@
-// A hostile peer that finds no primes, but claims each find that it receives under its own key and low id, again and again. It may also lease blocks.
+// A hostile peer that finds no primes, but claims each find that it receives under its own key and
+// low id, again and again. It may also lease blocks.
 import { keyOf, signature } from "./simulated-crypto.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
@@ -13,7 +14,10 @@ const CLAIM_DELAY_MS = 200;
 
 /** The port has to be lower than those of honest nodes. */
 export interface CreditThiefOptions extends HostileOptions {
-	/** The blocks that it leases without testing anything, given the finds that it has received; default: none. */
+	/**
+	 * The blocks that it leases without testing anything, given the finds that it has received;
+	 * default: none.
+	 */
 	readonly blocks?: (finds: ReadonlySet<number>) => readonly number[];
 	/** The key that signs its claims; default: one without a journal. */
 	readonly key?: string;
@@ -54,7 +58,8 @@ export class CreditThief extends HostilePeer {
 		for (const link of this.links) {
 			this.send(link, "PING", null);
 			if (blocks.length > 0) this.send(link, "LEASE", [{ ...lease, sig: signature(this.key, leaseText(lease)) }]);
-			if (this.#finds.size > 0) this.simulation.clock.after(blocks.length > 0 ? CLAIM_DELAY_MS : 0, () => this.#claim(link, largest));
+			if (this.#finds.size > 0)
+				this.simulation.clock.after(blocks.length > 0 ? CLAIM_DELAY_MS : 0, () => this.#claim(link, largest));
 		}
 	}
 
@@ -63,6 +68,9 @@ export class CreditThief extends HostilePeer {
 		const ids = { msg_id: this.nextId(), msg_forwarder: this.port, msg_originator: this.port };
 		const message = { msg_type: "PRIME" as const, ...ids, ttl: 2, data: exponent };
 		const msg_originator_sig = signature(this.key, primeText(message, this.key));
-		this.simulation.connections.send(link, parseMessage(JSON.stringify({ ...message, msg_originator_key: this.key, msg_originator_sig })));
+		this.simulation.connections.send(
+			link,
+			parseMessage(JSON.stringify({ ...message, msg_originator_key: this.key, msg_originator_sig })),
+		);
 	}
 }

@@ -1,4 +1,5 @@
-// Tests which nodes on the DHT connect to each other: in virtual time, with nodes that come and go, two in five of them behind NAT routers.
+// Tests which nodes on the DHT connect to each other: in virtual time, with nodes that come and go,
+// two in five of them behind NAT routers.
 import { expect, test } from "vitest";
 import { DHT_LINKS } from "../../src/protocol/limits.ts";
 import { Crowd, reachedFromFirst } from "./crowd.ts";

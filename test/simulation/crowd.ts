@@ -1,5 +1,6 @@
-// Simulates thousands of nodes on the DHT in virtual time. Each has only the real address book and the real schedule of DHT searches, since complete nodes
-// would take too much memory. Nodes come and go, some are behind NAT routers, and the DHT still lists nodes that have left.
+// Simulates thousands of nodes on the DHT in virtual time. Each has only the real address book and
+// the real schedule of DHT searches, since complete nodes would take too much memory. Nodes come
+// and go, some are behind NAT routers, and the DHT still lists nodes that have left.
 import { addressOfKey } from "../../src/common/address.ts";
 import { pauseAfterSearch } from "../../src/net/swarm/search-schedule.ts";
 import { DHT_LINKS } from "../../src/protocol/limits.ts";
@@ -18,7 +19,9 @@ export interface CrowdOptions {
 
 /** All nodes join within this time. */
 const ARRIVAL_MS = 600_000;
-/** The most addresses that one search finds: 20 DHT nodes return up to 20 each, many of them twice. */
+/**
+ * The most addresses that one search finds: 20 DHT nodes return up to 20 each, many of them twice.
+ */
 const MAX_ADDRESSES_PER_SEARCH = 200;
 /** The DHT still lists a node for this time after it has left. */
 const FORGOTTEN_AFTER_MS = 1_200_000;
@@ -59,7 +62,8 @@ export class Crowd {
 	constructor(options: CrowdOptions) {
 		this.#options = options;
 		this.random = new SeededRandom(options.seed);
-		for (let node = 0; node < options.nodes; node++) this.clock.at(this.random.between(0, ARRIVAL_MS), () => this.#join());
+		for (let node = 0; node < options.nodes; node++)
+			this.clock.at(this.random.between(0, ARRIVAL_MS), () => this.#join());
 	}
 
 	/** The neighbours of each node that is online, as indexes into the returned list. */
@@ -124,11 +128,13 @@ export class Crowd {
 
 	#search(member: Member): void {
 		const { now } = this.clock;
-		const found = Array.from({ length: MAX_ADDRESSES_PER_SEARCH }, () => this.random.pick(this.#listedInDht).address).filter(
-			(address) => address !== member.address,
-		);
+		const found = Array.from(
+			{ length: MAX_ADDRESSES_PER_SEARCH },
+			() => this.random.pick(this.#listedInDht).address,
+		).filter((address) => address !== member.address);
 		member.searches++;
-		member.searchAt = now + pauseAfterSearch(true, member.links.size < DHT_LINKS.min ? member.searches : null, this.random.next);
+		member.searchAt =
+			now + pauseAfterSearch(true, member.links.size < DHT_LINKS.min ? member.searches : null, this.random.next);
 		member.book.addDhtNodes(now, found, member.links.size === 0);
 	}
 
@@ -182,7 +188,10 @@ export class Crowd {
 	}
 }
 
-/** How many nodes are connected to the first one, directly or through others. The first one is included. */
+/**
+ * How many nodes are connected to the first one, directly or through others. The first one is
+ * included.
+ */
 export function reachedFromFirst(graph: readonly (readonly number[])[]): number {
 	const seen = new Set([0]);
 	for (const index of seen) for (const other of graph[index]!) seen.add(other);

@@ -1,4 +1,5 @@
-// Checks that a node evicts only silent peers, also after it was suspended. Throws an error otherwise.
+// Checks that a node evicts only silent peers, also after it was suspended. Throws an error
+// otherwise.
 import { strict as assert } from "node:assert";
 
 interface LastSeen {
@@ -29,12 +30,18 @@ export class EvictionCheck {
 		this.#peerOfLink.set(link, peer);
 	}
 
-	/** The node was suspended for this time before now, which does not count as silence of its peers. */
+	/**
+	 * The node was suspended for this time before now, which does not count as silence of its peers.
+	 */
 	onSuspended(now: number, forMs: number): void {
-		if (forMs > 0) for (const seen of this.#lastSeen.values()) seen.suspendedMs += Math.min(forMs, now - seen.at - seen.suspendedMs);
+		if (forMs > 0)
+			for (const seen of this.#lastSeen.values()) seen.suspendedMs += Math.min(forMs, now - seen.at - seen.suspendedMs);
 	}
 
-	/** A peer was evicted. It must have been silent for long enough, and none of its messages may be waiting to be read. */
+	/**
+	 * A peer was evicted. It must have been silent for long enough, and none of its messages may be
+	 * waiting to be read.
+	 */
 	onEvicted(now: number, peer: number): void {
 		const { at, suspendedMs } = this.#lastSeen.get(peer) ?? NEVER;
 		assert(

@@ -1,4 +1,5 @@
-// A hostile peer that repeatedly claims to have more batches of other journals than exist, and never delivers one.
+// A hostile peer that repeatedly claims to have more batches of other journals than exist, and
+// never delivers one.
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
 import { headOf, SHARED_VERSION } from "../../src/search/payloads.ts";

@@ -1,5 +1,6 @@
-// The faults that can be injected into a simulated network. A plan (storm.ts) lists those that it uses, and is shrunk by leaving some out. Their names are
-// the values of the option --troubles, and are stored in failed-storms.jsonl.
+// The faults that can be injected into a simulated network. A plan (storm.ts) lists those that it
+// uses, and is shrunk by leaving some out. Their names are the values of the option --troubles, and
+// are stored in failed-storms.jsonl.
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
@@ -29,7 +30,8 @@ const INJECTORS = {
 	},
 	cut: ({ connections }) => connections.breakOne(),
 	/** Messages from one node to another are lost without notice. */
-	silence: ({ connections, daemon, daemons, random }) => void connections.silent.add(`${daemon.port}>${random.pick(daemons).port}`),
+	silence: ({ connections, daemon, daemons, random }) =>
+		void connections.silent.add(`${daemon.port}>${random.pick(daemons).port}`),
 	/** Messages between two halves of the network are lost, in one or both directions. */
 	partition: ({ connections, daemons, random }) => {
 		const isBothWays = random.happens(0.5);
@@ -47,7 +49,10 @@ const INJECTORS = {
 	clog: ({ connections, random }) => void (connections.maxDelayMs = random.pick([5, 50, 1_000, 4_000])),
 	/** The process is suspended. */
 	stall: ({ daemon, random }) => daemon.stall(random.between(100, 15_000)),
-	/** A race at the eviction deadline: a silent peer's message arrives at about that time, while the process is briefly suspended. */
+	/**
+	 * A race at the eviction deadline: a silent peer's message arrives at about that time, while the
+	 * process is briefly suspended.
+	 */
 	brink: ({ daemon, connections, clock, random }) => {
 		const linked = daemon.isUp ? [...daemon.node.base.peers.values()].filter(({ isLinked }) => isLinked) : [];
 		if (linked.length === 0) return;

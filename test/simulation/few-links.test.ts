@@ -1,11 +1,19 @@
 /** @module-tag rounds */
-// Networks in which each node dials few others (--links). Messages and work have to travel through other nodes, and a node that loses a link has to find
-// another.
+// Networks in which each node dials few others (--links). Messages and work have to travel through
+// other nodes, and a node that loses a link has to find another.
 import { expect, it } from "vitest";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
 
-function expectSearchAndRelinking({ nodes, links, to }: { readonly nodes: number; readonly links: number; readonly to: number }): void {
+function expectSearchAndRelinking({
+	nodes,
+	links,
+	to,
+}: {
+	readonly nodes: number;
+	readonly links: number;
+	readonly to: number;
+}): void {
 	const network = new SharedNetwork({
 		seed: 7,
 		nodes,
@@ -20,7 +28,8 @@ function expectSearchAndRelinking({ nodes, links, to }: { readonly nodes: number
 	network.start(5_000);
 	network.runUntilResolved(600_000);
 	network.run(60_000);
-	// If there is less work than nodes, few keys become trusted, and the batches of the others need not reach every node.
+	// If there is less work than nodes, few keys become trusted, and the batches of the others need
+	// not reach every node.
 	if (nodes < 50) network.expectSameDatabases();
 	else network.expectAgreement();
 	const lost = network.daemons.filter((_, index) => index % 4 === 1);
@@ -57,13 +66,18 @@ it("in a network of twelve nodes with two links each, a test broadcast reaches a
 			for (const daemon of network.daemons)
 				daemon.onOutput = (output) => {
 					const isBroadcast =
-						output.type === "message-received" && output.message.msg_originator === sender.port && output.message.msg_id === messageId;
+						output.type === "message-received" &&
+						output.message.msg_originator === sender.port &&
+						output.message.msg_id === messageId;
 					if (isBroadcast && daemon !== sender) receivers.add(daemon.port);
 				};
 			sender.feed({ type: "rumour", ttl: 2 });
 			network.run(1_000);
 			return receivers.size;
 		});
-		expect(reached.reduce((sum, count) => sum + count) / 12, `seed ${seed}: ${reached.join(" ")}`).toBeGreaterThanOrEqual(10);
+		expect(
+			reached.reduce((sum, count) => sum + count) / 12,
+			`seed ${seed}: ${reached.join(" ")}`,
+		).toBeGreaterThanOrEqual(10);
 	}
 });

@@ -1,5 +1,6 @@
-// A hostile peer that answers each message of the shared search with garbage: with malformed data of every kind, and with well-formed false statements
-// about other keys and under a valid key of its own. It reconnects when it has lost all its links.
+// A hostile peer that answers each message of the shared search with garbage: with malformed data
+// of every kind, and with well-formed false statements about other keys and under a valid key of
+// its own. It reconnects when it has lost all its links.
 import { keyOf, signature } from "./simulated-crypto.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
@@ -51,14 +52,17 @@ export class GarbagePeer extends HostilePeer {
 		super.closed(link);
 		if (this.links.size > 0) return;
 		const { clock, connections } = this.simulation;
-		for (const victim of this.#options.victims) clock.after(RECONNECT_MS, () => connections.dial(this, `127.0.0.1:${victim}`));
+		for (const victim of this.#options.victims)
+			clock.after(RECONNECT_MS, () => connections.dial(this, `127.0.0.1:${victim}`));
 	}
 
 	received(link: number, received: Received): void {
 		if (received.kind !== "message") return;
 		const { message } = received;
-		if (message.msg_type === "HAVE") for (const [key] of message.data.heads) if (!this.#keys.includes(key)) this.#keys.push(key);
-		if (KINDS.some((kind) => kind === message.msg_type)) for (let answer = 0; answer < ANSWERS_PER_MESSAGE; answer++) this.#answer(link);
+		if (message.msg_type === "HAVE")
+			for (const [key] of message.data.heads) if (!this.#keys.includes(key)) this.#keys.push(key);
+		if (KINDS.some((kind) => kind === message.msg_type))
+			for (let answer = 0; answer < ANSWERS_PER_MESSAGE; answer++) this.#answer(link);
 	}
 
 	protected act(): void {

@@ -1,5 +1,5 @@
-// A model of how one message spreads among many nodes, by each of the protocol's three methods: how far, how fast, and how many copies each node
-// receives. Links have a latency of 10 to 150 ms.
+// A model of how one message spreads among many nodes, by each of the protocol's three methods: how
+// far, how fast, and how many copies each node receives. Links have a latency of 10 to 150 ms.
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 
@@ -10,7 +10,10 @@ export interface GossipMethod {
 	readonly delayMs: number;
 	/** The number of hops after which the message is not forwarded. */
 	readonly hops: number;
-	/** How many times the link is crossed until the receiver has the message: once, or three times if it is announced and then requested. */
+	/**
+	 * How many times the link is crossed until the receiver has the message: once, or three times if
+	 * it is announced and then requested.
+	 */
 	readonly transits: number;
 	/** How often each node compares its state with that of a random partner (anti-entropy). */
 	readonly antiEntropyIntervalMs: number;
@@ -32,7 +35,10 @@ export interface Spread {
 export function spread(graph: readonly (readonly number[])[], method: GossipMethod, random: SeededRandom): Spread {
 	const clock = new Clock();
 	const receivedAt = new Map<number, number>();
-	/** The nodes that sent the message to each node before it forwarded it. It is not sent back to them. */
+	/**
+	 * The nodes that sent the message to each node before it forwarded it. It is not sent back to
+	 * them.
+	 */
 	const senders = new Map<number, Set<number>>();
 	let sent = 0;
 	const transitMs = (): number => 10 * 15 ** random.next();
@@ -64,7 +70,10 @@ export function spread(graph: readonly (readonly number[])[], method: GossipMeth
 	};
 }
 
-/** The time until 99.9 % of the nodes have the message. Each node compares its state with a partner's at its own time, and afterwards both have the message if one had it. */
+/**
+ * The time until 99.9 % of the nodes have the message. Each node compares its state with a
+ * partner's at its own time, and afterwards both have the message if one had it.
+ */
 function antiEntropyMs(
 	graph: readonly (readonly number[])[],
 	receivedAt: ReadonlyMap<number, number>,
@@ -74,7 +83,9 @@ function antiEntropyMs(
 	const targetCount = 0.999 * graph.length;
 	const informed = new Set(receivedAt.keys());
 	if (informed.size >= targetCount) return [...receivedAt.values()][Math.ceil(targetCount) - 1]!;
-	const schedule = graph.map((_, node) => ({ node, at: random.next() * everyMs })).sort((one, other) => one.at - other.at);
+	const schedule = graph
+		.map((_, node) => ({ node, at: random.next() * everyMs }))
+		.sort((one, other) => one.at - other.at);
 	for (let round = 0; ; round++)
 		for (const { node, at } of schedule) {
 			const partner = random.pick(graph[node]!);

@@ -1,4 +1,5 @@
-// A base class for hostile peers: it dials its victims until it is connected, sends each a PING, and calls act() every two seconds.
+// A base class for hostile peers: it dials its victims until it is connected, sends each a PING,
+// and calls act() every two seconds.
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";

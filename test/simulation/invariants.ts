@@ -1,4 +1,5 @@
-// Invariants: what must be true after every step of a node, whatever its peers do. Throws an error with the details otherwise.
+// Invariants: what must be true after every step of a node, whatever its peers do. Throws an error
+// with the details otherwise.
 import { strict as assert } from "node:assert";
 import type { CoreOptions } from "../../src/node/create-core.ts";
 import type { Input, Output } from "../../src/node/events.ts";
@@ -13,8 +14,8 @@ import { MAX_LINKS } from "../../src/net/limits.ts";
 import type { OpenCore } from "./open-core.ts";
 
 /**
- * Ids from here on belong to naive nodes (naive-node.ts). They are higher than those of normal nodes, so that of two links between them the normal node
- * closes one.
+ * Ids from here on belong to naive nodes (naive-node.ts). They are higher than those of normal
+ * nodes, so that of two links between them the normal node closes one.
  */
 export const FIRST_NAIVE = 8_000;
 /** Ids from here on belong to liars, which may reuse message ids. */
@@ -22,7 +23,9 @@ export const FIRST_LIAR = 9_000;
 
 /** A wake-up that is this late does not count as a suspension. */
 const LAG_MS = SUSPENDED_MS + 1;
-/** A lease is counted from the check of its signature, which may be this late after a suspension. */
+/**
+ * A lease is counted from the check of its signature, which may be this late after a suspension.
+ */
 const LEASE_LAG_MS = 20_000;
 /** The end of a lease is noticed within this time. */
 const EXPIRY_LAG_MS = 1_500;
@@ -40,7 +43,9 @@ export class Invariants {
 	readonly #core: OpenCore;
 	readonly #node: Node;
 	readonly #isLiar: (peer: number) => boolean;
-	/** The ids of processed messages by their originator's id, which is negated for signed messages. */
+	/**
+	 * The ids of processed messages by their originator's id, which is negated for signed messages.
+	 */
 	readonly #processed = new Map<number, Set<number>>();
 	/** The links that are closed in this step. */
 	readonly #closingLinks = new Set<number>();
@@ -50,7 +55,10 @@ export class Invariants {
 	readonly #peerOfLink = new Map<number, number>();
 	/** The exponents that PRIMEs of other nodes have announced. */
 	readonly #announced = new Set<number>();
-	/** This node's own finds, as "exponent msg_id". After the loss of its database it may find a prime again, with another id. */
+	/**
+	 * This node's own finds, as "exponent msg_id". After the loss of its database it may find a prime
+	 * again, with another id.
+	 */
 	readonly #finds = new Set<string>();
 	#suspendedMs = 0;
 	#expectedWake = Number.POSITIVE_INFINITY;
@@ -127,24 +135,35 @@ export class Invariants {
 
 	#checkClosed(link: number, reason: string): void {
 		const peer = this.#peerOfLink.get(link) ?? FIRST_LIAR;
-		assert(reason !== "too many faults" || peer >= FIRST_LIAR || this.#isLiar(peer), `an honest node is penalized: ${peer}`);
+		assert(
+			reason !== "too many faults" || peer >= FIRST_LIAR || this.#isLiar(peer),
+			`an honest node is penalized: ${peer}`,
+		);
 	}
 
 	/** link: null for a signed PRIME, which is processed when its signature is checked. */
-	#checkReceived(now: number, { message, duplicate }: Extract<Output, { readonly type: "message-received" }>, link: number | null): void {
+	#checkReceived(
+		now: number,
+		{ message, duplicate }: Extract<Output, { readonly type: "message-received" }>,
+		link: number | null,
+	): void {
 		assert(this.#node.base.awake, "received a message while asleep");
 		// A signed PRIME is processed some time after it arrived, so its sender was not seen just now.
 		if (!isSignedPrime(message)) this.#evictions.onSeen(now, message.msg_forwarder);
 		if (link !== null) this.#peerOfLink.set(link, message.msg_forwarder);
 		if (link !== null) this.#evictions.onBound(link, message.msg_forwarder);
 		// After the loss of its database, a node receives its own finds from others.
-		if (message.msg_type === "PRIME" && message.msg_originator === this.#ownId) this.#finds.add(`${message.data} ${message.msg_id}`);
+		if (message.msg_type === "PRIME" && message.msg_originator === this.#ownId)
+			this.#finds.add(`${message.data} ${message.msg_id}`);
 		if (duplicate) return;
 		if (message.msg_type === "PRIME") this.#announced.add(message.data);
-		if (this.#node.base.peers.get(message.msg_originator)?.lastSeenAt === now) this.#evictions.onSeen(now, message.msg_originator);
-		// Liars may have used the ids of naive nodes, which count from 0. And an old PRIME with ttl 0 may have been forgotten, but is not forwarded again.
+		if (this.#node.base.peers.get(message.msg_originator)?.lastSeenAt === now)
+			this.#evictions.onSeen(now, message.msg_originator);
+		// Liars may have used the ids of naive nodes, which count from 0. And an old PRIME with ttl 0
+		// may have been forgotten, but is not forwarded again.
 		if (message.msg_originator >= FIRST_NAIVE || message.ttl === 0) return;
-		// A signed message is remembered separately, because copies without the signature may have arrived before.
+		// A signed message is remembered separately, because copies without the signature may have
+		// arrived before.
 		const name = isSignedPrime(message) ? -message.msg_originator : message.msg_originator;
 		let processed = this.#processed.get(name);
 		if (processed === undefined) this.#processed.set(name, (processed = new Set()));
@@ -163,7 +182,8 @@ export class Invariants {
 		if (sent.msg_type !== "PRIME") return this.#checkNotForwarded(sent);
 		if (sent.msg_originator === this.#ownId && sent.data !== 2 && !this.#finds.has(`${sent.data} ${sent.msg_id}`))
 			assert.fail(`announced a prime that it did not find: ${sent.data} ${sent.msg_id}`);
-		const isForwarded = cause?.msg_type === "PRIME" && cause.msg_id === sent.msg_id && cause.msg_originator === sent.msg_originator;
+		const isForwarded =
+			cause?.msg_type === "PRIME" && cause.msg_id === sent.msg_id && cause.msg_originator === sent.msg_originator;
 		if (!isForwarded) {
 			// A PRIME that is not forwarded was created here, or has ttl 0.
 			if (sent.msg_originator !== this.#ownId) assert.equal(sent.ttl, 0);
@@ -233,7 +253,8 @@ export class Invariants {
 	/** Every link with a known node belongs to a listed peer, and each peer has at most two. */
 	#checkLinks(): void {
 		const links = new Map<number, number>();
-		for (const link of this.#node.links.values()) if (link.peer !== null) links.set(link.peer, (links.get(link.peer) ?? 0) + 1);
+		for (const link of this.#node.links.values())
+			if (link.peer !== null) links.set(link.peer, (links.get(link.peer) ?? 0) + 1);
 		for (const [peer, count] of links) {
 			if (count > 2) assert.fail(`${count} links for ${peer}`);
 			if (this.#node.links.linkTo(peer) === undefined || !this.#node.base.peers.has(peer))

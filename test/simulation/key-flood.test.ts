@@ -1,5 +1,6 @@
 /** @module-tag long */
-// Tests floods of new, valid keys: they exhaust neither the table of journals nor the disk, and an honest new node is still accepted.
+// Tests floods of new, valid keys: they exhaust neither the table of journals nor the disk, and an
+// honest new node is still accepted.
 import { describe, expect, it } from "vitest";
 import { KeyFlood } from "./key-flood.ts";
 import { SharedNetwork } from "./shared-network.ts";
@@ -12,12 +13,22 @@ const HONEST = 4;
 /** The space for the journals of all untrusted keys, as stated in docs/SEARCH.md. */
 const MAX_UNTRUSTED_BYTES = 64 * 2 ** 20;
 const seed = Number(process.env["GIMPS_SEED"] ?? 1);
-const OPTIONS = { seed, nodes: HONEST, from: 300_000, to: null, secondsPerTest: 1, spread: 2, checksInvariants: false } as const;
+const OPTIONS = {
+	seed,
+	nodes: HONEST,
+	from: 300_000,
+	to: null,
+	secondsPerTest: 1,
+	spread: 2,
+	checksInvariants: false,
+} as const;
 
 /** The bytes that a node stores for untrusted keys. */
 function untrustedBytes({ core, database }: SharedNetwork["daemons"][number]): number {
 	const { journals } = core.shared!;
-	return database.journals.filter(({ key }) => journals.table.find(key)?.trust !== "trusted").reduce((sum, { bytes }) => sum + bytes, 0);
+	return database.journals
+		.filter(({ key }) => journals.table.find(key)?.trust !== "trusted")
+		.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 describe("a flood of new keys", () => {
@@ -37,7 +48,9 @@ describe("a flood of new keys", () => {
 			(_, index) => new KeyFlood({ port: 6_000 + index, victims, first: index * keys, keys, records }, network),
 		);
 		network.run(60_000);
-		expect(Math.max(...old.map(({ core }) => core.shared!.journals.table.size)), `seed ${seed}`).toBeGreaterThan(0.9 * MAX_JOURNALS);
+		expect(Math.max(...old.map(({ core }) => core.shared!.journals.table.size)), `seed ${seed}`).toBeGreaterThan(
+			0.9 * MAX_JOURNALS,
+		);
 		newcomer!.up();
 		network.run(60_000);
 		for (const { core } of old) {
@@ -62,12 +75,16 @@ describe("a flood of new keys", () => {
 		const flood = new KeyFlood({ port: 6_000, victims: [victim!.port], keys: 3_000, records }, network);
 		network.run(60_000);
 		expect(flood.delivered * MAX_BATCH_BYTES, `seed ${seed}`).toBeGreaterThan(MAX_UNTRUSTED_BYTES);
-		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
+		for (const daemon of network.daemons)
+			expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
 		victim!.down(true, false);
 		victim!.up();
 		network.run(60_000);
-		for (const daemon of network.daemons) expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
-		const batches = network.daemons.map(({ database }) => network.daemons.map(({ key }) => database.batchesOf(key).length));
+		for (const daemon of network.daemons)
+			expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
+		const batches = network.daemons.map(({ database }) =>
+			network.daemons.map(({ key }) => database.batchesOf(key).length),
+		);
 		for (const column of [0, 1, 2, 3]) {
 			const counts = batches.map((row) => row[column]!);
 			expect(Math.max(...counts) - Math.min(...counts), `seed ${seed}`).toBeLessThanOrEqual(1);
@@ -76,11 +93,22 @@ describe("a flood of new keys", () => {
 });
 
 describe("new keys that publish false results", () => {
-	const SEARCH_OPTIONS = { seed, nodes: HONEST, from: 131_072, to: null, secondsPerTest: 4, spread: 2, checksInvariants: false } as const;
+	const SEARCH_OPTIONS = {
+		seed,
+		nodes: HONEST,
+		from: 131_072,
+		to: null,
+		secondsPerTest: 4,
+		spread: 2,
+		checksInvariants: false,
+	} as const;
 	const MINUTE_MS = 60_000;
 	const primes = primesBetween(SEARCH_OPTIONS.from, 300_000);
 
-	/** How many exponents the honest nodes finish in the third and fourth minute, while new keys publish false results. */
+	/**
+	 * How many exponents the honest nodes finish in the third and fourth minute, while new keys
+	 * publish false results.
+	 */
 	function resolvedCount(records: ((key: number) => readonly WireRecord[]) | null): number {
 		const network = new SharedNetwork(SEARCH_OPTIONS);
 		const recordedCount = (): number =>
@@ -105,8 +133,13 @@ describe("new keys that publish false results", () => {
 	it("slow the search down by less than a quarter", () => {
 		const undisturbed = resolvedCount(null);
 		const zero = "0".repeat(16);
-		expect(resolvedCount((key) => recordsOf(key, 1_000, zero)) / undisturbed, `primes, seed ${seed}`).toBeGreaterThan(0.75);
+		expect(resolvedCount((key) => recordsOf(key, 1_000, zero)) / undisturbed, `primes, seed ${seed}`).toBeGreaterThan(
+			0.75,
+		);
 		const residue = (key: number): string => key.toString(16).toUpperCase().padStart(16, "A");
-		expect(resolvedCount((key) => recordsOf(key, 0, residue(key))) / undisturbed, `residues, seed ${seed}`).toBeGreaterThan(0.75);
+		expect(
+			resolvedCount((key) => recordsOf(key, 0, residue(key))) / undisturbed,
+			`residues, seed ${seed}`,
+		).toBeGreaterThan(0.75);
 	});
 });

@@ -1,4 +1,5 @@
-// A hostile peer with thousands of valid keys. It announces their journals again and again, and delivers every batch that is requested.
+// A hostile peer with thousands of valid keys. It announces their journals again and again, and
+// delivers every batch that is requested.
 import { hashOf, keyOf, signature } from "./simulated-crypto.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";

@@ -1,5 +1,5 @@
-// A hostile peer that leases every block that others have just leased, using whichever of its many keys has the highest weight for that block (and so wins the conflict). It
-// never tests anything.
+// A hostile peer that leases every block that others have just leased, using whichever of its many
+// keys has the highest weight for that block (and so wins the conflict). It never tests anything.
 import { keyOf, signature } from "./simulated-crypto.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
@@ -41,11 +41,19 @@ export class LeaseThief extends HostilePeer {
 
 	#steal(block: number): SignedLease {
 		this.stolenBlocks++;
-		const heaviest = HASHES.reduce((best, hash, index) => (weight(hash, block) > weight(HASHES[best]!, block) ? index : best), 0);
+		const heaviest = HASHES.reduce(
+			(best, hash, index) => (weight(hash, block) > weight(HASHES[best]!, block) ? index : best),
+			0,
+		);
 		const key = KEYS[heaviest]!;
 		const blocks = [...new Set([...(this.#blocks.get(key) ?? []), block])].slice(-MAX_BLOCKS_PER_KEY);
 		this.#blocks.set(key, blocks);
-		const lease = { key, number: this.nextId(), cells: blocks.toSorted((one, other) => one - other), seconds: MIN_LEASE_SECONDS };
+		const lease = {
+			key,
+			number: this.nextId(),
+			cells: blocks.toSorted((one, other) => one - other),
+			seconds: MIN_LEASE_SECONDS,
+		};
 		return { ...lease, sig: signature(key, leaseText(lease)) };
 	}
 

@@ -1,4 +1,5 @@
-// A hostile peer that claims false primes in its own name and in those of others, floods, replays messages, breaks the rules, and disconnects.
+// A hostile peer that claims false primes in its own name and in those of others, floods, replays
+// messages, breaks the rules, and disconnects.
 import { hashOf, keyOf } from "./simulated-crypto.ts";
 import { FIRST_LIAR } from "./invariants.ts";
 import type { SimulationDependencies } from "./simulated-daemon.ts";
@@ -9,11 +10,15 @@ import { parseMessage, type Received } from "../../src/protocol/messages/parse.t
 
 /** Exponents that pass the quick check but give no prime. */
 const PLAUSIBLE_EXPONENTS = [
-	67, 101, 103, 109, 137, 139, 149, 157, 199, 227, 241, 257, 263, 269, 271, 293, 347, 379, 401, 449, 1_277, 5_003, 5_009, 7_919,
+	67, 101, 103, 109, 137, 139, 149, 157, 199, 227, 241, 257, 263, 269, 271, 293, 347, 379, 401, 449, 1_277, 5_003,
+	5_009, 7_919,
 ];
 const REFUTED_EXPONENTS = [11, 23, 29, 2 ** 40, 999_999];
 const MERSENNE_EXPONENTS = [3, 5, 7, 13, 17, 19, 31, 61, 89];
-/** The messages that a flood sends on each link every 100 ms. This is within the rate limit of one link; only the sum over all links is too high. */
+/**
+ * The messages that a flood sends on each link every 100 ms. This is within the rate limit of one
+ * link; only the sum over all links is too high.
+ */
 const FLOOD_MESSAGES = 8;
 const FLOOD_ROUNDS = 50;
 
@@ -58,7 +63,8 @@ export class Liar implements Host {
 	}
 
 	received(_link: number, received: Received): void {
-		if (received.kind === "message" && received.message.msg_type === "PRIME") this.#receivedPrimes.push(received.message);
+		if (received.kind === "message" && received.message.msg_type === "PRIME")
+			this.#receivedPrimes.push(received.message);
 	}
 
 	#act(): void {
@@ -80,8 +86,15 @@ export class Liar implements Host {
 		if (!this.isUp || rounds === 0) return;
 		for (const link of this.#links)
 			for (let count = 0; count < FLOOD_MESSAGES; count++) {
-				const envelope = { msg_forwarder: this.port, msg_originator: FIRST_LIAR + random.integer(100, 200), msg_id: this.#messageId++ };
-				connections.send(link, this.#asReceived({ msg_type: "PRIME", ...envelope, ttl: 3, data: random.pick(MERSENNE_EXPONENTS) }));
+				const envelope = {
+					msg_forwarder: this.port,
+					msg_originator: FIRST_LIAR + random.integer(100, 200),
+					msg_id: this.#messageId++,
+				};
+				connections.send(
+					link,
+					this.#asReceived({ msg_type: "PRIME", ...envelope, ttl: 3, data: random.pick(MERSENNE_EXPONENTS) }),
+				);
 			}
 		clock.after(100, () => this.#flood(rounds - 1));
 	}
@@ -98,7 +111,11 @@ export class Liar implements Host {
 			case 2:
 				return this.#asReceived({ ...prime, data: random.pick(MERSENNE_EXPONENTS) });
 			case 3:
-				return this.#asReceived({ ...prime, data: random.pick(PLAUSIBLE_EXPONENTS), msg_originator: random.pick(this.#victims) });
+				return this.#asReceived({
+					...prime,
+					data: random.pick(PLAUSIBLE_EXPONENTS),
+					msg_originator: random.pick(this.#victims),
+				});
 			case 4:
 				return this.#asReceived({
 					...prime,
@@ -114,9 +131,13 @@ export class Liar implements Host {
 			case 7:
 				return this.#asReceived({ ...own, msg_type: "PING", ttl: 0, data: null });
 			case 9: {
-				// A PRIME in the name of an honest node with an invalid signature, which any node may forward.
+				// A PRIME in the name of an honest node with an invalid signature, which any node may
+				// forward.
 				const msg_originator = random.pick(this.#victims);
-				const signature = { msg_originator_key: keyOf(`key ${msg_originator}`), msg_originator_sig: hashOf("no").repeat(2) };
+				const signature = {
+					msg_originator_key: keyOf(`key ${msg_originator}`),
+					msg_originator_sig: hashOf("no").repeat(2),
+				};
 				return this.#asReceived({ ...prime, data: random.pick(MERSENNE_EXPONENTS), msg_originator, ...signature });
 			}
 			case 8:

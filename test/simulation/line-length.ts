@@ -1,4 +1,5 @@
-// Computes the length of a message as a line without serializing it each time. Batches and leases that many nodes forward are measured only once.
+// Computes the length of a message as a line without serializing it each time. Batches and leases
+// that many nodes forward are measured only once.
 import type { Head } from "../../src/search/payloads.ts";
 import type { AnyMessage } from "../../src/protocol/messages/kinds.ts";
 

@@ -15,7 +15,8 @@ const FACTORS = primesBetween(RANGE.from, RANGE.to).flatMap((exponent) => {
 	if (factorOf(exponent) !== null) return [];
 	for (let k = MAX_FACTOR_K + 1; k < MAX_K; k++) {
 		const factor = 2 * k * exponent + 1;
-		if ((factor % 8 === 1 || factor % 8 === 7) && dividesMersenne(exponent, String(factor))) return { exponent, factor: String(factor) };
+		if ((factor % 8 === 1 || factor % 8 === 7) && dividesMersenne(exponent, String(factor)))
+			return { exponent, factor: String(factor) };
 	}
 	return [];
 });
@@ -37,7 +38,9 @@ it("no node tests a number whose factor another one has imported, even if they d
 			`seed ${seed}`,
 		).toEqual([]);
 		expect(tested.size).toBeGreaterThan(20);
-		const states = network.daemons.map(({ core }) => FACTORS.map(({ exponent }) => core.shared!.evidence.knowledge.state(exponent)));
+		const states = network.daemons.map(({ core }) =>
+			FACTORS.map(({ exponent }) => core.shared!.evidence.knowledge.state(exponent)),
+		);
 		expect(new Set(states.flat())).toEqual(new Set(["factored"]));
 		// The factor is still known after a restart.
 		others[0]!.down(true, false);

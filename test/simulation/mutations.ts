@@ -1,5 +1,7 @@
-// Mutation testing: deliberate bugs that are put into the nodes at run time, to test whether the simulation detects them. A mutation replaces a method, or
-// sets an option of the simulated daemon. `npm run simulate -- --plant NAME --seeds 100` shows which seed detects a mutation, and how to repeat that run.
+// Mutation testing: deliberate bugs that are put into the nodes at run time, to test whether the
+// simulation detects them. A mutation replaces a method, or sets an option of the simulated daemon.
+// `npm run simulate -- --plant NAME --seeds 100` shows which seed detects a mutation, and how to
+// repeat that run.
 import type { AttackName } from "./attacks.ts";
 import type { SimulatedDaemonOptions } from "./simulated-daemon.ts";
 import { PenaltyScores } from "../../src/protocol/links/penalty-scores.ts";
@@ -33,7 +35,8 @@ const MUTATIONS = {
 				(handle) =>
 					function (this: BaseNode, ...args) {
 						return handle.apply(this, args).map((output) => {
-							if (output.type !== "send" || output.message.msg_originator === output.message.msg_forwarder) return output;
+							if (output.type !== "send" || output.message.msg_originator === output.message.msg_forwarder)
+								return output;
 							return { ...output, message: { ...output.message, ttl: output.message.ttl + 1 } };
 						});
 					},
@@ -68,7 +71,10 @@ const MUTATIONS = {
 	"eviction-before-reading": { daemonOptions: { readsLate: true } },
 	/** Time for which the node itself was suspended counts as silence of its peers. */
 	"own-deafness": { install: () => replace(Peers.prototype, "extendDeadline", () => () => {}) },
-	/** The forwarder of a false claim is penalized as much as its originator, when the quick check refutes the claim. */
+	/**
+	 * The forwarder of a false claim is penalized as much as its originator, when the quick check
+	 * refutes the claim.
+	 */
 	"points-for-relays": {
 		install: () =>
 			replace(
@@ -105,7 +111,9 @@ const MUTATIONS = {
 				(add) =>
 					function (this: Knowledge, key, record) {
 						const effect = add.call(this, key, record);
-						return effect.agrees.length > 0 && effect.contradicts.length === 1 ? { ...effect, wrongKeys: effect.contradicts } : effect;
+						return effect.agrees.length > 0 && effect.contradicts.length === 1
+							? { ...effect, wrongKeys: effect.contradicts }
+							: effect;
 					},
 			),
 	},
@@ -144,7 +152,10 @@ export type MutationName = keyof typeof MUTATIONS;
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the names of the object above
 export const MUTATION_NAMES = Object.keys(MUTATIONS) as readonly MutationName[];
 
-/** Calls `run` with the mutation in place, and undoes it afterwards. `run` gets the mutation's daemon options and attack. */
+/**
+ * Calls `run` with the mutation in place, and undoes it afterwards. `run` gets the mutation's
+ * daemon options and attack.
+ */
 export function withMutation<Result>(
 	name: MutationName | undefined,
 	run: (daemonOptions: Partial<SimulatedDaemonOptions>, attack: AttackName | undefined) => Result,

@@ -1,4 +1,5 @@
-// An honest but minimal node: it answers PINGs, and forwards every PRIME with all its fields, without any check. Other nodes must not penalize it for that.
+// An honest but minimal node: it answers PINGs, and forwards every PRIME with all its fields,
+// without any check. Other nodes must not penalize it for that.
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import type { Host } from "./connections.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
@@ -70,7 +71,14 @@ export class NaiveNode implements Host {
 	}
 
 	#probe(link: number, msg_type: "PING" | "PONG"): void {
-		this.#send(link, { msg_type, msg_id: this.#messageId++, msg_forwarder: this.port, msg_originator: this.port, ttl: 0, data: null });
+		this.#send(link, {
+			msg_type,
+			msg_id: this.#messageId++,
+			msg_forwarder: this.port,
+			msg_originator: this.port,
+			ttl: 0,
+			data: null,
+		});
 	}
 
 	#send(link: number, message: AnyMessage): void {

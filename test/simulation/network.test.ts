@@ -1,5 +1,6 @@
 /** @module-tag rounds */
-// Simulated networks of real protocol nodes. A failure names its seed; GIMPS_SEEDS=5000 runs more, and GIMPS_SEED=17 only that one.
+// Simulated networks of real protocol nodes. A failure names its seed; GIMPS_SEEDS=5000 runs more,
+// and GIMPS_SEED=17 only that one.
 import { describe, expect, it } from "vitest";
 import { Network } from "./network.ts";
 import type { NetworkOptions } from "./network.ts";

@@ -1,4 +1,5 @@
-// Simulates a network in virtual time from one seed: first with injected faults, then without. In the end all nodes must agree.
+// Simulates a network in virtual time from one seed: first with injected faults, then without. In
+// the end all nodes must agree.
 import { strict as assert } from "node:assert";
 import { SeededRandom } from "../../src/simulation/random.ts";
 import { Clock } from "../../src/simulation/clock.ts";
@@ -20,7 +21,9 @@ export interface NetworkOptions {
 	readonly liars: number;
 	/** The number of honest nodes that check nothing; default: none. */
 	readonly naive?: number;
-	/** Whether each node knows only the one before it. Otherwise it also knows a random earlier one. */
+	/**
+	 * Whether each node knows only the one before it. Otherwise it also knows a random earlier one.
+	 */
 	readonly isChain: boolean;
 	/** The largest exponent that the nodes can test. */
 	readonly largestTestable: number;
@@ -47,7 +50,8 @@ export class Network {
 	constructor(options: NetworkOptions) {
 		this.#options = options;
 		this.random = new SeededRandom(options.seed);
-		// Half of the seeds simulate nodes on one machine, the others nodes on many machines that advertise their addresses.
+		// Half of the seeds simulate nodes on one machine, the others nodes on many machines that
+		// advertise their addresses.
 		this.#isLocal = options.seed % 2 === 0;
 		this.connections = new Connections(this.clock, this.random, this.#isLocal);
 		for (let index = 0; index < options.nodes; index++) this.addNode();
@@ -66,7 +70,14 @@ export class Network {
 		const another = index > 1 && !isChain ? [this.#address(random.integer(0, index - 2))] : [];
 		const advertise = this.#isLocal ? null : this.#address(index);
 		const daemon = new SimulatedDaemon(
-			{ id: FIRST_PORT + index, peers: [...previous, ...another], advertise, largestTestable, ...searchOptions, ...daemonOptions },
+			{
+				id: FIRST_PORT + index,
+				peers: [...previous, ...another],
+				advertise,
+				largestTestable,
+				...searchOptions,
+				...daemonOptions,
+			},
 			this.#simulation,
 		);
 		daemons.push(daemon);
@@ -93,12 +104,16 @@ export class Network {
 		const { random, clock, connections } = this;
 		const ports = [...this.daemons, ...this.#naive].map(({ port }) => port);
 		connections.maxDelayMs = random.pick([5, 50, 1_000]);
-		this.#liars = Array.from({ length: this.#options.liars }, (_, index) => new Liar(FIRST_LIAR + index, ports, this.#simulation));
+		this.#liars = Array.from(
+			{ length: this.#options.liars },
+			(_, index) => new Liar(FIRST_LIAR + index, ports, this.#simulation),
+		);
 		const end = clock.now + forMs;
 		while (clock.now < end) {
 			clock.runUntil(Math.min(end, clock.now + random.between(100, 6_000)));
 			const daemon = random.pick(this.daemons);
-			if (faults.length > 0) injectFault(random.pick(faults), { clock, random, connections, daemons: this.daemons, daemon });
+			if (faults.length > 0)
+				injectFault(random.pick(faults), { clock, random, connections, daemons: this.daemons, daemon });
 		}
 	}
 
@@ -126,8 +141,9 @@ export class Network {
 	}
 
 	/**
-	 * Expects that a shared search is complete, that all nodes have the same correct results, and that their databases have the same batches. A node that
-	 * lost its database while it was disconnected may have forked its journal, but no other key may be rejected.
+	 * Expects that a shared search is complete, that all nodes have the same correct results, and
+	 * that their databases have the same batches. A node that lost its database while it was
+	 * disconnected may have forked its journal, but no other key may be rejected.
 	 */
 	expectResolved(from: number, to: number): void {
 		let isForked = false;
@@ -139,16 +155,22 @@ export class Network {
 			}
 			for (const exponent of primesBetween(from, to + 1)) {
 				const state = evidence.knowledge.state(exponent);
-				const correctStates = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
+				const correctStates = isKnownMersenne(exponent)
+					? ["prime"]
+					: ["tested", "double-checked", "factored", "refuted"];
 				assert(correctStates.includes(state), `${port} has the state ${state} for M${exponent}`);
-				for (const { res64 } of evidence.knowledge.records(exponent)) assert(res64 === null || res64 === residueOf(exponent));
+				for (const { res64 } of evidence.knowledge.records(exponent))
+					assert(res64 === null || res64 === residueOf(exponent));
 			}
 		}
 		const contents = new Set(this.daemons.map(({ database }) => database.contents));
 		assert(isForked || contents.size === 1, `databases differ: ${[...contents].join(" | ")}`);
 	}
 
-	/** Expects that all nodes know the same largest prime, and that each pair has one link. Returns that prime. */
+	/**
+	 * Expects that all nodes know the same largest prime, and that each pair has one link. Returns
+	 * that prime.
+	 */
 	expectAgreement(): { readonly exponent: number; readonly finder: number } {
 		// The first prime has no finder, because every node knows it from the start.
 		const views = this.daemons.map(({ node }) => {
@@ -158,7 +180,8 @@ export class Network {
 		assert.equal(new Set(views).size, 1, `no agreement: ${views.join(", ")}`);
 		for (const [pair, count] of this.connections.pairs()) assert.equal(count, 1, `${count} links for ${pair}`);
 		for (const { node } of this.daemons)
-			for (const link of node.links.values()) assert(link.peer !== null && node.links.linkTo(link.peer) === link, "a link is left over");
+			for (const link of node.links.values())
+				assert(link.peer !== null && node.links.linkTo(link.peer) === link, "a link is left over");
 		for (const [index, { node, port }] of this.daemons.entries()) {
 			const previous = this.daemons[index - 1];
 			if (previous !== undefined) assert(node.base.peers.has(previous.port), `${port} has lost its configured peer`);

@@ -17,5 +17,9 @@ export function falseResidue(exponent: number, random: SeededRandom): string {
 }
 
 function hexDigits(exponent: number, offset: number, padding: string): string {
-	return (BigInt(exponent) * 0x9e3779b97f4a7c15n + BigInt(offset)).toString(16).toUpperCase().slice(-16).padStart(16, padding);
+	return (BigInt(exponent) * 0x9e3779b97f4a7c15n + BigInt(offset))
+		.toString(16)
+		.toUpperCase()
+		.slice(-16)
+		.padStart(16, padding);
 }

@@ -1,6 +1,7 @@
 /** @module-tag long */
-// Tests one dishonest or faulty node among eight honest ones, which lies, does nothing, withholds data or forks its journal. In the end the honest nodes
-// have the right results and have lost little time. A failure names its seed; GIMPS_SEED=17 runs only that one.
+// Tests one dishonest or faulty node among eight honest ones, which lies, does nothing, withholds
+// data or forks its journal. In the end the honest nodes have the right results and have lost
+// little time. A failure names its seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { LIES } from "./simulated-engine.ts";
@@ -14,7 +15,10 @@ const seeds = seedsOf([12, 15, 36]);
 const HONEST = 8;
 const RANGE = { from: 131_072, to: 137_000, secondsPerTest: 4 };
 const MAX_MS = 1_200_000;
-/** The maximum time that the search may take, relative to one without the liar, summed over all seeds because single searches vary. */
+/**
+ * The maximum time that the search may take, relative to one without the liar, summed over all
+ * seeds because single searches vary.
+ */
 const MAX_SLOWDOWN = 1 / 0.85;
 
 /** How long the search takes without a liar, by seed. */
@@ -34,14 +38,16 @@ class LeaseShare {
 
 	get inLastThird(): number {
 		const inLastThird = this.#samples.slice((2 * this.#samples.length) / 3);
-		const sumOf = (count: "blocks" | "liarBlocks"): number => inLastThird.reduce((sum, sample) => sum + sample[count], 0);
+		const sumOf = (count: "blocks" | "liarBlocks"): number =>
+			inLastThird.reduce((sum, sample) => sum + sample[count], 0);
 		return sumOf("liarBlocks") / sumOf("blocks");
 	}
 
 	#sample(now: number, { scheduler, journals }: SharedSearch, key: string): void {
-		const held = scheduler.leases
-			.held()
-			.map((lease) => ({ key: lease.key, blocks: lease.blocks.filter((block) => scheduler.leases.reserves(now, lease.key, block)) }));
+		const held = scheduler.leases.held().map((lease) => ({
+			key: lease.key,
+			blocks: lease.blocks.filter((block) => scheduler.leases.reserves(now, lease.key, block)),
+		}));
 		const blocks = held.reduce((sum, lease) => sum + lease.blocks.length, scheduler.own.lease?.cells.length ?? 0);
 		const number = journals.table.find(key)?.number;
 		const liarBlocks = held.find((lease) => lease.key === number)?.blocks.length ?? 0;
@@ -66,7 +72,9 @@ const SINGLE_RUN_SHARE_FACTOR = 1.5;
 function searchWithLiar(corrupt: Corrupt, maxShare = 1 / HONEST): SharedNetwork[] {
 	const runs = seeds.map((seed) => runSearch(seed, corrupt, SINGLE_RUN_SHARE_FACTOR * maxShare));
 	const shares = runs.map(({ share }) => share);
-	expect(shares.reduce((sum, share) => sum + share, 0) / shares.length, `seeds ${seeds.join(" ")}`).toBeLessThanOrEqual(maxShare);
+	expect(shares.reduce((sum, share) => sum + share, 0) / shares.length, `seeds ${seeds.join(" ")}`).toBeLessThanOrEqual(
+		maxShare,
+	);
 	expectLittleSlowdown(runs.map(({ time }) => time));
 	return runs.map(({ network }) => network);
 }
@@ -75,7 +83,9 @@ function searchWithLiar(corrupt: Corrupt, maxShare = 1 / HONEST): SharedNetwork[
 function expectLittleSlowdown(times: readonly number[]): void {
 	for (const seed of seeds) if (!baselineMs.has(seed)) baselineMs.set(seed, runSearch(seed, null).time);
 	const sumOf = (all: readonly number[]): number => all.reduce((sum, time) => sum + time, 0);
-	expect(sumOf(times) / sumOf(seeds.map((seed) => baselineMs.get(seed)!)), `seeds ${seeds.join(" ")}`).toBeLessThan(MAX_SLOWDOWN);
+	expect(sumOf(times) / sumOf(seeds.map((seed) => baselineMs.get(seed)!)), `seeds ${seeds.join(" ")}`).toBeLessThan(
+		MAX_SLOWDOWN,
+	);
 }
 
 function runSearch(seed: number, corrupt: Corrupt | null, maxShare = 0): SearchRun {

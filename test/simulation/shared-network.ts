@@ -24,7 +24,10 @@ export interface SharedNetworkOptions {
 	readonly checksInvariants?: boolean;
 	/** The share of the results of trusted keys that is tested again. */
 	readonly doubleCheck?: number;
-	/** Whether all nodes trust each other from the start, as in an established network; default: none does. */
+	/**
+	 * Whether all nodes trust each other from the start, as in an established network; default: none
+	 * does.
+	 */
 	readonly startsTrusted?: boolean;
 	/** The interval of the generate routine; default: 0, so that nodes do not pause after a find. */
 	readonly generateEveryMs?: number;
@@ -64,7 +67,10 @@ export class SharedNetwork {
 				...(options.links === undefined ? {} : { links: options.links }),
 				...(options.doubleCheck === undefined ? {} : { doubleCheck: options.doubleCheck }),
 			} as const;
-			return new SimulatedDaemon({ id: FIRST_PORT + index, peers, advertise: null, largestTestable: 1e9, ...searchOptions }, simulation);
+			return new SimulatedDaemon(
+				{ id: FIRST_PORT + index, peers, advertise: null, largestTestable: 1e9, ...searchOptions },
+				simulation,
+			);
 		});
 	}
 
@@ -79,7 +85,10 @@ export class SharedNetwork {
 		this.clock.runUntil(this.clock.now + forMs);
 	}
 
-	/** Runs until all of these nodes report that the range is finished. Returns the virtual time at which they do. */
+	/**
+	 * Runs until all of these nodes report that the range is finished. Returns the virtual time at
+	 * which they do.
+	 */
 	runUntilResolved(maxMs: number, daemons: readonly SimulatedDaemon[] = this.daemons): number {
 		const end = this.clock.now + maxMs;
 		while (!daemons.every(({ isUp, core }) => isUp && core.shared!.isFinished)) {
@@ -90,14 +99,19 @@ export class SharedNetwork {
 		return this.clock.now;
 	}
 
-	/** Expects that all databases have the same batches, and all nodes the same states of exponents. */
+	/**
+	 * Expects that all databases have the same batches, and all nodes the same states of exponents.
+	 */
 	expectSameDatabases(): void {
 		const contents = new Set(this.daemons.map(({ database }) => database.contents));
 		assert.equal(contents.size, 1, `databases differ: ${[...contents].join(" | ")}`);
 		this.expectAgreement();
 	}
 
-	/** Expects that all nodes have the same states of exponents. They may lack batches of untrusted keys. */
+	/**
+	 * Expects that all nodes have the same states of exponents. They may lack batches of untrusted
+	 * keys.
+	 */
 	expectAgreement(): void {
 		const { from, to } = this.#options;
 		for (const exponent of primesBetween(from, to ?? from)) {
@@ -113,11 +127,15 @@ export class SharedNetwork {
 			const { knowledge } = core.shared!.evidence;
 			for (const exponent of primesBetween(from, to! + 1)) {
 				const state = knowledge.state(exponent);
-				const correctStates = isKnownMersenne(exponent) ? ["prime"] : ["tested", "double-checked", "factored", "refuted"];
+				const correctStates = isKnownMersenne(exponent)
+					? ["prime"]
+					: ["tested", "double-checked", "factored", "refuted"];
 				assert(correctStates.includes(state), `${port} has the state ${state} for M${exponent}`);
 				if (state !== "tested" && state !== "double-checked") continue;
 				const { trust } = core.shared!.evidence;
-				const trustedRecords = knowledge.records(exponent).filter(({ key, res64 }) => trust.isTrusted(key) && res64 !== null);
+				const trustedRecords = knowledge
+					.records(exponent)
+					.filter(({ key, res64 }) => trust.isTrusted(key) && res64 !== null);
 				for (const { key, kind, res64 } of trustedRecords)
 					assert.equal(
 						res64,
@@ -128,7 +146,10 @@ export class SharedNetwork {
 		}
 	}
 
-	/** Sets the trust in the running nodes. Writing it to their databases would not work: a node restores trust only for keys whose batches it has. */
+	/**
+	 * Sets the trust in the running nodes. Writing it to their databases would not work: a node
+	 * restores trust only for keys whose batches it has.
+	 */
 	#trustEachOther(): void {
 		for (const daemon of this.daemons) {
 			const { evidence, journals } = daemon.core.shared!;

@@ -1,6 +1,7 @@
 /** @module-tag rounds */
-// Tests networks whose nodes make PRP proofs. Proofs are checked instead of repeating tests, false ones are detected, and if a proof is not available the
-// test is repeated. A failure names its seed; GIMPS_SEED=17 runs only that one.
+// Tests networks whose nodes make PRP proofs. Proofs are checked instead of repeating tests, false
+// ones are detected, and if a proof is not available the test is repeated. A failure names its
+// seed; GIMPS_SEED=17 runs only that one.
 import { describe, expect, it } from "vitest";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { LIES } from "./simulated-engine.ts";
@@ -31,7 +32,8 @@ function runSearch(network: SharedNetwork, honest: readonly SimulatedDaemon[]): 
 		};
 	network.start();
 	network.runUntilResolved(MAX_MS, honest);
-	for (let left = 60; left > 0 && honest.some(({ core }) => core.shared!.proofs.isBusy(network.clock.now)); left--) network.run(5_000);
+	for (let left = 60; left > 0 && honest.some(({ core }) => core.shared!.proofs.isBusy(network.clock.now)); left--)
+		network.run(5_000);
 	network.run(10_000);
 	return events;
 }

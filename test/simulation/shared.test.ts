@@ -1,6 +1,7 @@
 /** @module-tag rounds */
-// Tests the shared search in virtual time, with real cores, drivers and protocol, and with simulated connections, engines, databases and signatures. A
-// failure names its seed; GIMPS_SEED=17 runs only that one.
+// Tests the shared search in virtual time, with real cores, drivers and protocol, and with
+// simulated connections, engines, databases and signatures. A failure names its seed; GIMPS_SEED=17
+// runs only that one.
 import { describe, expect, it } from "vitest";
 import { SimulatedDaemon } from "./simulated-daemon.ts";
 import { LIES } from "./simulated-engine.ts";
@@ -23,16 +24,19 @@ function simulate(options: SharedNetworkOptions, scenario: (network: SharedNetwo
 	}
 }
 
-it.each([10_000, 0])("a single node announces each of the small primes in turn, with a generate interval of %i ms", (generateEveryMs) => {
-	const network = new SharedNetwork({ seed: 1, nodes: 1, from: 2, to: 130, secondsPerTest: 0.001, generateEveryMs });
-	const found: number[] = [];
-	network.daemons[0]!.onOutput = (output) => {
-		if (output.type === "event" && output.event === "prime-found") found.push(output.facts.exponent);
-	};
-	network.start();
-	network.run(12 * generateEveryMs + 500);
-	expect(found).toEqual([3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127]);
-});
+it.each([10_000, 0])(
+	"a single node announces each of the small primes in turn, with a generate interval of %i ms",
+	(generateEveryMs) => {
+		const network = new SharedNetwork({ seed: 1, nodes: 1, from: 2, to: 130, secondsPerTest: 0.001, generateEveryMs });
+		const found: number[] = [];
+		network.daemons[0]!.onOutput = (output) => {
+			if (output.type === "event" && output.event === "prime-found") found.push(output.facts.exponent);
+		};
+		network.start();
+		network.run(12 * generateEveryMs + 500);
+		expect(found).toEqual([3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127]);
+	},
+);
 
 describe("nodes that search together", () => {
 	it("finish a range nearly n times as fast as one node, with the same results, and find every prime", () => {
@@ -47,7 +51,8 @@ describe("nodes that search together", () => {
 					network.expectSameDatabases();
 					const { knowledge } = network.daemons[0]!.core.shared!.evidence;
 					expect(knownPrimes(knowledge, range.from, range.to)).toEqual([21_701, 23_209]);
-					for (const { exponent, res64 } of network.residues()) expect([exponent, res64]).toEqual([exponent, residueOf(exponent)]);
+					for (const { exponent, res64 } of network.residues())
+						expect([exponent, res64]).toEqual([exponent, residueOf(exponent)]);
 				});
 				return time;
 			});
@@ -62,13 +67,16 @@ describe("nodes that search together", () => {
 			const measure = (nodes: number): readonly [last: number, tests: number] => {
 				let last = 0;
 				let tests = 0;
-				simulate({ seed, nodes, from: 20_000, to: 40_000, secondsPerTest: 0.026, checksInvariants: false }, (network) => {
-					for (const daemon of network.daemons) daemon.onTested = () => void (last = network.clock.now);
-					network.start(50);
-					while (!network.daemons.every(({ core }) => core.isDone)) network.run(50);
-					expect(network.clock.now - last).toBeLessThan(2_000);
-					for (const daemon of network.daemons) tests += daemon.tests - daemon.core.shared!.tests.checksDone;
-				});
+				simulate(
+					{ seed, nodes, from: 20_000, to: 40_000, secondsPerTest: 0.026, checksInvariants: false },
+					(network) => {
+						for (const daemon of network.daemons) daemon.onTested = () => void (last = network.clock.now);
+						network.start(50);
+						while (!network.daemons.every(({ core }) => core.isDone)) network.run(50);
+						expect(network.clock.now - last).toBeLessThan(2_000);
+						for (const daemon of network.daemons) tests += daemon.tests - daemon.core.shared!.tests.checksDone;
+					},
+				);
 				return [last, tests];
 			};
 			const [alone, together] = [measure(1), measure(4)];
@@ -83,7 +91,8 @@ describe("nodes that search together", () => {
 			network.runUntilResolved(600_000);
 			network.run(70_000);
 			let haveCount = 0;
-			for (const daemon of network.daemons) daemon.onSent = ({ msg_type }, copies) => void (haveCount += msg_type === "HAVE" ? copies : 0);
+			for (const daemon of network.daemons)
+				daemon.onSent = ({ msg_type }, copies) => void (haveCount += msg_type === "HAVE" ? copies : 0);
 			network.run(120_000);
 			expect(haveCount).toBeLessThan(10 * network.daemons.length);
 		});
@@ -95,7 +104,9 @@ describe("nodes that search together", () => {
 				network.start();
 				network.runUntilResolved(600_000);
 				network.run(40_000);
-				const largest = network.daemons.map(({ node }) => `${node.base.primes.largest.exponent} by ${node.base.primes.largest.finder}`);
+				const largest = network.daemons.map(
+					({ node }) => `${node.base.primes.largest.exponent} by ${node.base.primes.largest.finder}`,
+				);
 				expect(new Set(largest).size).toBe(1);
 				expect(isKnownMersenne(network.daemons[0]!.node.base.primes.largest.exponent)).toBe(true);
 			});
@@ -108,7 +119,8 @@ describe("nodes that search together", () => {
 				const tests: number[] = [];
 				for (const daemon of network.daemons)
 					daemon.onOutput = (output) => {
-						if ((output.type === "test" || output.type === "check") && output.exponent === 21_701) tests.push(daemon.port);
+						if ((output.type === "test" || output.type === "check") && output.exponent === 21_701)
+							tests.push(daemon.port);
 					};
 				network.start();
 				network.runUntilResolved(600_000);
@@ -123,7 +135,8 @@ describe("nodes that search together", () => {
 		for (const seed of seedsOf(4, 40)) {
 			simulate({ seed, nodes: 4, from: 21_500, to: 21_900, secondsPerTest: 1 }, (network) => {
 				const ports = network.daemons.map(({ port }) => port);
-				for (const one of ports) for (const other of ports) if ((one + other) % 2 === 1) network.connections.silent.add(`${one}>${other}`);
+				for (const one of ports)
+					for (const other of ports) if ((one + other) % 2 === 1) network.connections.silent.add(`${one}>${other}`);
 				network.start();
 				network.runUntilResolved(600_000);
 				const finders = (): number[] => network.daemons.map(({ node }) => node.base.primes.largest.finder);
@@ -200,7 +213,13 @@ describe("nodes that search together", () => {
 	it("send a node of the base protocol their primes, and nothing of the shared search except the first HAVE", () => {
 		for (const seed of seeds) {
 			simulate({ seed, nodes: 3, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
-				const baseOptions = { id: 5_100, peers: ["127.0.0.1:5001", "127.0.0.1:5003"], advertise: null, largestTestable: 1e9, workers: 0 };
+				const baseOptions = {
+					id: 5_100,
+					peers: ["127.0.0.1:5001", "127.0.0.1:5003"],
+					advertise: null,
+					largestTestable: 1e9,
+					workers: 0,
+				};
 				const peer = new SimulatedDaemon(baseOptions, network);
 				const receivedTypes = new Set<string>();
 				peer.onOutput = (output) => {

@@ -1,5 +1,7 @@
-// `npm run simulate -- --nodes N --minutes N --seed N` simulates a network with a shared search and ordinary failures in virtual time. It prints how much
-// of the work was useful, and how many bytes were sent. The same seed always gives the same figures. With --hunting it simulates tests of months instead (hunting/).
+// `npm run simulate -- --nodes N --minutes N --seed N` simulates a network with a shared search and
+// ordinary failures in virtual time. It prints how much of the work was useful, and how many bytes
+// were sent. The same seed always gives the same figures. With --hunting it simulates tests of
+// months instead (hunting/).
 import { parseArgs } from "node:util";
 import { Churn } from "./churn.ts";
 import { simulateHunting } from "./hunting/simulate-hunting.ts";
@@ -32,7 +34,10 @@ const { values } = parseArgs({
 		calm: { type: "boolean", default: false },
 		/** Runs this many worlds (world/run.ts) instead. */
 		worlds: { type: "string" },
-		/** Runs a storm (storm.ts) instead: injects faults of every kind, stops them, and checks that all nodes agree. --seeds N runs N seeds. */
+		/**
+		 * Runs a storm (storm.ts) instead: injects faults of every kind, stops them, and checks that
+		 * all nodes agree. --seeds N runs N seeds.
+		 */
 		storm: { type: "boolean", default: false },
 		seeds: { type: "string" },
 		liars: { type: "string" },
@@ -100,5 +105,8 @@ printRow(
 for (const { kind, bytes } of stats.bytes(nodes)) printRow(`bytes per exponent and node: ${kind}`, bytes.toFixed(1));
 printRow("bytes per batch", stats.bytesPerBatch.toFixed(0));
 printRow("bytes sent for batches / size of the batches", stats.overhead.toFixed(2));
-printRow("wall time, CPU time", `${((performance.now() - started) / 1_000).toFixed(1)} s, ${(process.cpuUsage().user / 1e6).toFixed(1)} s`);
+printRow(
+	"wall time, CPU time",
+	`${((performance.now() - started) / 1_000).toFixed(1)} s, ${(process.cpuUsage().user / 1e6).toFixed(1)} s`,
+);
 printRow("memory", `${Math.round(process.memoryUsage().rss / 2 ** 20)} MiB`);

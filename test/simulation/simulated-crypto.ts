@@ -1,4 +1,5 @@
-// Simulated keys and signatures. They are not secret, but a signature is valid only for the key that made it, as long as everybody signs with their own.
+// Simulated keys and signatures. They are not secret, but a signature is valid only for the key
+// that made it, as long as everybody signs with their own.
 import type { Clock } from "../../src/simulation/clock.ts";
 import type { Input } from "../../src/node/events.ts";
 import { leaseText, type SignedLease } from "../../src/search/payloads.ts";
@@ -37,12 +38,16 @@ export class SimulatedCrypto {
 
 	verifyBatches(id: number, batches: readonly Batch[]): void {
 		const { clock, answer } = this.#dependencies;
-		clock.after(CHECK_MS, () => answer({ type: "batches-verified", id, answers: batches.map((batch) => this.#verifyBatch(batch)) }));
+		clock.after(CHECK_MS, () =>
+			answer({ type: "batches-verified", id, answers: batches.map((batch) => this.#verifyBatch(batch)) }),
+		);
 	}
 
 	verifyLeases(id: number, leases: readonly SignedLease[]): void {
 		const { clock, answer } = this.#dependencies;
-		clock.after(CHECK_MS, () => answer({ type: "leases-verified", id, answers: leases.map((lease) => this.#isSigned(lease)) }));
+		clock.after(CHECK_MS, () =>
+			answer({ type: "leases-verified", id, answers: leases.map((lease) => this.#isSigned(lease)) }),
+		);
 	}
 
 	#verifyBatch(batch: Batch): VerifiedBatch {

@@ -1,5 +1,5 @@
-// A simulated daemon: the real core and driver with simulated connections, clock, database and engine. After every step it checks what must always be
-// true (invariants.ts).
+// A simulated daemon: the real core and driver with simulated connections, clock, database and
+// engine. After every step it checks what must always be true (invariants.ts).
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import { type Clock, Timer } from "../../src/simulation/clock.ts";
 import { OpenCore } from "./open-core.ts";
@@ -40,15 +40,24 @@ export interface SimulatedDaemonOptions {
 	/** Replaces the options of the core that the fields above would give. */
 	readonly configured?: (key: string) => CoreOptions;
 	readonly exitsWhenDone?: boolean;
-	/** Whether claims whose tests are long are looked up, as by a real node; default: all claims are tested at once. */
+	/**
+	 * Whether claims whose tests are long are looked up, as by a real node; default: all claims are
+	 * tested at once.
+	 */
 	readonly looksUpLongTests?: boolean;
 	/** Whether it makes PRP tests with proofs; default: Lucas-Lehmer tests. */
 	readonly isProving?: boolean;
 	/** The time between two searches; 0: it never pauses. */
 	readonly generateEveryMs?: number;
-	/** Whether to check the invariants after each step, which takes a quarter of the time; default: true. */
+	/**
+	 * Whether to check the invariants after each step, which takes a quarter of the time; default:
+	 * true.
+	 */
 	readonly checksInvariants?: boolean;
-	/** A mutation (mutations.ts): after a suspension the process runs its timers before it reads its sockets. */
+	/**
+	 * A mutation (mutations.ts): after a suspension the process runs its timers before it reads its
+	 * sockets.
+	 */
 	readonly readsLate?: boolean;
 }
 
@@ -58,11 +67,16 @@ export interface SimulationDependencies {
 	readonly connections: Connections;
 }
 
-/** Called before the core handles an input. The function that it returns is called afterwards, with the outputs. */
+/**
+ * Called before the core handles an input. The function that it returns is called afterwards, with
+ * the outputs.
+ */
 export type StepObserver = (now: number, input: Input) => (outputs: readonly Output[]) => void;
 
 const EPOCH_MS = 1_790_000_000_000;
-/** After a suspension, the second of the two phases (sockets and timers) follows after this time. */
+/**
+ * After a suspension, the second of the two phases (sockets and timers) follows after this time.
+ */
 const SECOND_PHASE_MS = 0.5;
 /** The usual time until a socket has sent a message. */
 const DRAIN_MS = 0.1;
@@ -71,7 +85,10 @@ const TESTS_AT_ONCE = 4;
 const STOPPED_AFTER_MS = 10;
 /** The time until a real daemon notices that it is done, or that its key is spent. */
 const SUPERVISE_MS = 250;
-/** The default time of a test, as for small exponents on a real engine. With it, nodes that search at different times rarely find the same prime. */
+/**
+ * The default time of a test, as for small exponents on a real engine. With it, nodes that search
+ * at different times rarely find the same prime.
+ */
 const DEFAULT_SECONDS_PER_TEST = 0.02;
 
 export class SimulatedDaemon implements Host {
@@ -188,7 +205,8 @@ export class SimulatedDaemon implements Host {
 			sign: (text) => signature(this.key, text),
 			hash: hashOf,
 			refutes,
-			secondsPerCheck: (exponent) => (looksUpLongTests && secondsPerTest(exponent) > MAX_CHECK_SECONDS ? 0 : SECONDS_PER_CHECK),
+			secondsPerCheck: (exponent) =>
+				looksUpLongTests && secondsPerTest(exponent) > MAX_CHECK_SECONDS ? 0 : SECONDS_PER_CHECK,
 			secondsPerTest,
 			shareDone: (exponent) => this.#engine.shareDone(exponent),
 			clockLagMs: () => -this.#errorMs,
@@ -216,7 +234,10 @@ export class SimulatedDaemon implements Host {
 		this.#engine.lie = this.lie;
 		this.#crypto = new SimulatedCrypto({ clock, answer, signatureCache: connections.signatureCache });
 		if (!this.#findsPrimes) this.#engine.stopFindingPrimes();
-		const invariants = new Invariants(options, core, { unread: this.#unread, isLiar: (peer) => connections.isLiar(peer) });
+		const invariants = new Invariants(options, core, {
+			unread: this.#unread,
+			isLiar: (peer) => connections.isLiar(peer),
+		});
 		const observer = this.observe?.(core, options);
 		const handle = (now: number, input: Input): Output[] => {
 			const afterStep = observer?.(now, input);
@@ -228,7 +249,10 @@ export class SimulatedDaemon implements Host {
 		};
 		this.#driver = new Driver(
 			{ handle, timerAt: () => core.timerAt() },
-			{ ...this.#dependencies(), observer: { performed: (output) => this.isUp && this.onOutput(output), write: () => {} } },
+			{
+				...this.#dependencies(),
+				observer: { performed: (output) => this.isUp && this.onOutput(output), write: () => {} },
+			},
 		);
 		this.database.open(answer);
 		this.#driver.feed({ type: "start", restored: restoreCore(stored, this.key) });
@@ -237,7 +261,14 @@ export class SimulatedDaemon implements Host {
 	}
 
 	#coreOptions(): CoreOptions {
-		const { id, peers, advertise, links = DIALLED_LINKS, generateEveryMs = TIMING.generateEveryMs, configured } = this.options;
+		const {
+			id,
+			peers,
+			advertise,
+			links = DIALLED_LINKS,
+			generateEveryMs = TIMING.generateEveryMs,
+			configured,
+		} = this.options;
 		const { search = "alone", from = 2, to = null, workers = 1, doubleCheck = DOUBLE_CHECK_SHARE } = this.options;
 		const searchOptions = { key: this.key, from, to, workers, testsAtOnce: TESTS_AT_ONCE * workers, doubleCheck };
 		const timing = { ...TIMING, generateEveryMs };
@@ -245,7 +276,10 @@ export class SimulatedDaemon implements Host {
 		return { ...(configured?.(this.key) ?? usual), firstMessageId: this.#lastMessageId };
 	}
 
-	/** Like the command run: restarts the node if its key is spent, and ends it if it should exit when it is done. */
+	/**
+	 * Like the command run: restarts the node if its key is spent, and ends it if it should exit when
+	 * it is done.
+	 */
 	#supervise(): void {
 		const isKeySpent = this.#core.shared?.needsNewKey === true;
 		if (this.#isLeaving || !(isKeySpent || (this.options.exitsWhenDone === true && this.#core.isDone))) return;
@@ -275,7 +309,10 @@ export class SimulatedDaemon implements Host {
 		this.down(true, false);
 	}
 
-	/** Ends the process. isNoticed: whether its peers notice at once. A crash that they do not notice is a power cut. */
+	/**
+	 * Ends the process. isNoticed: whether its peers notice at once. A crash that they do not notice
+	 * is a power cut.
+	 */
 	down(isNoticed: boolean, isCrash = true): void {
 		if (!this.isUp) return;
 		this.#lastMessageId = this.node.base.messageId;
@@ -351,14 +388,19 @@ export class SimulatedDaemon implements Host {
 				},
 				// With a clock error, rounding could wake the node just too early, again and again.
 				setTimer: (time, wake) =>
-					this.#timer.set(time - this.#errorMs + (this.#errorMs === 0 ? 0 : 1e-3), () => this.#runInPhase("timer", wake)),
+					this.#timer.set(time - this.#errorMs + (this.#errorMs === 0 ? 0 : 1e-3), () =>
+						this.#runInPhase("timer", wake),
+					),
 			},
 			connections: {
 				send: ({ to, message }) => {
 					if (message.msg_type === this.withholds) return;
 					this.onSent(message, to.length);
-					// An honest node sends only valid messages, so they are parsed only if invariants are checked.
-					const received = this.checksInvariants ? parseMessage(JSON.stringify(message)) : ({ kind: "message", message } as const);
+					// An honest node sends only valid messages, so they are parsed only if invariants are
+					// checked.
+					const received = this.checksInvariants
+						? parseMessage(JSON.stringify(message))
+						: ({ kind: "message", message } as const);
 					for (const { link } of to) connections.send(link, received);
 					if (message.data === null || --this.sendsUntilCrash > 0) return;
 					this.sendsUntilCrash = Infinity;
@@ -369,7 +411,10 @@ export class SimulatedDaemon implements Host {
 				credit: () => {},
 				"await-drain": ({ link }) => {
 					const { incarnation } = this;
-					clock.after(DRAIN_MS, () => this.incarnation === incarnation && this.isUp && this.#driver.feed({ type: "drained", link }));
+					clock.after(
+						DRAIN_MS,
+						() => this.incarnation === incarnation && this.isUp && this.#driver.feed({ type: "drained", link }),
+					);
 				},
 				"close-link": ({ link, reason }) => {
 					this.#links.delete(link);

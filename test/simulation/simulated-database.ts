@@ -113,7 +113,10 @@ export class SimulatedDatabase {
 		});
 	}
 
-	/** The process ends at once. The operating system still completes what was written, unless the power has failed. */
+	/**
+	 * The process ends at once. The operating system still completes what was written, unless the
+	 * power has failed.
+	 */
 	crash({ isPowerCut }: { readonly isPowerCut: boolean }): void {
 		this.#syncIfDue();
 		if (isPowerCut) this.#disk.cutPower();
@@ -142,7 +145,8 @@ export class SimulatedDatabase {
 	/** Whether this batch of the key would survive a power cut now. */
 	isBatchDurable(key: string, seq: number): boolean {
 		this.#syncIfDue();
-		if (this.#unsynced.some(({ batches = [] }) => batches.some(({ batch }) => batch.key === key && batch.seq === seq))) return false;
+		if (this.#unsynced.some(({ batches = [] }) => batches.some(({ batch }) => batch.key === key && batch.seq === seq)))
+			return false;
 		return query(this.#disk, "SELECT 1 FROM journals WHERE key = ? AND seq >= ?", key, seq).length > 0;
 	}
 

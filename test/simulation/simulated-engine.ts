@@ -1,5 +1,6 @@
-// A simulated engine in virtual time. It has a number of workers, tests take time, and their results follow from the list of known primes and from
-// simulated residues that are equal on all engines. A faulty machine can return false ones.
+// A simulated engine in virtual time. It has a number of workers, tests take time, and their
+// results follow from the list of known primes and from simulated residues that are equal on all
+// engines. A faulty machine can return false ones.
 import type { SeededRandom } from "../../src/simulation/random.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import { MAX_FACTOR_K, factorOf } from "./small-factors.ts";
@@ -129,7 +130,11 @@ export class SimulatedEngine {
 		const kind = requestedKind ?? (this.#options.isProving ? "PRP" : "LL");
 		const outcome = this.lie?.(exponent, random) ?? outcomeOf(exponent, kind, random);
 		const isProved = outcome.kind === "PRP" && this.#options.isProving;
-		answer({ type: "tested", exponent, outcome: isProved ? { ...outcome, proof: proofs.make(exponent, outcome.res64) } : outcome });
+		answer({
+			type: "tested",
+			exponent,
+			outcome: isProved ? { ...outcome, proof: proofs.make(exponent, outcome.res64) } : outcome,
+		});
 		this.#startWaiting();
 	}
 
@@ -147,8 +152,10 @@ export class SimulatedEngine {
 	}
 
 	#verdict(exponent: number): { readonly verdict: Verdict; readonly outcome: TestOutcome | null } {
-		if (this.#dependencies.isFailing()) return { verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome: null };
-		if (exponent > this.#options.largestTestable) return { verdict: isKnownMersenne(exponent) ? "prime" : "unverified", outcome: null };
+		if (this.#dependencies.isFailing())
+			return { verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome: null };
+		if (exponent > this.#options.largestTestable)
+			return { verdict: isKnownMersenne(exponent) ? "prime" : "unverified", outcome: null };
 		const { random } = this.#dependencies;
 		return {
 			verdict: isKnownMersenne(exponent) ? "prime" : "composite",
@@ -161,9 +168,20 @@ export class SimulatedEngine {
 export type Lie = (exponent: number, random: SeededRandom) => TestOutcome | null;
 
 export const LIES = {
-	residue: (exponent, random) => ({ kind: "LL", res64: falseResidue(exponent, random), shift: random.integer(0, exponent - 1) }),
-	factor: (exponent, random) => ({ kind: "factor", factor: String(2 * random.integer(41, MAX_FACTOR_K) * exponent + 1) }),
-	proof: (exponent, random) => ({ kind: "PRP", res64: falseResidue(exponent, random), shift: random.integer(0, exponent - 1) }),
+	residue: (exponent, random) => ({
+		kind: "LL",
+		res64: falseResidue(exponent, random),
+		shift: random.integer(0, exponent - 1),
+	}),
+	factor: (exponent, random) => ({
+		kind: "factor",
+		factor: String(2 * random.integer(41, MAX_FACTOR_K) * exponent + 1),
+	}),
+	proof: (exponent, random) => ({
+		kind: "PRP",
+		res64: falseResidue(exponent, random),
+		shift: random.integer(0, exponent - 1),
+	}),
 	prime: (exponent, random) => ({ kind: "LL", res64: "0000000000000000", shift: random.integer(0, exponent - 1) }),
 } satisfies Readonly<Record<string, Lie>>;
 
@@ -171,5 +189,9 @@ export const LIES = {
 function outcomeOf(exponent: number, kind: TestKind, random: SeededRandom): TestOutcome {
 	const factor = factorOf(exponent);
 	if (factor !== null) return { kind: "factor", factor };
-	return { kind, res64: kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent), shift: random.integer(0, exponent - 1) };
+	return {
+		kind,
+		res64: kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent),
+		shift: random.integer(0, exponent - 1),
+	};
 }

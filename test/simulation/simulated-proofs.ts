@@ -1,4 +1,5 @@
-// Simulated proof files. Each begins with the residue that it proves, and only one with the correct residue is valid.
+// Simulated proof files. Each begins with the residue that it proves, and only one with the correct
+// residue is valid.
 import type { Clock } from "../../src/simulation/clock.ts";
 import { hashOf } from "./simulated-crypto.ts";
 import { prpResidueOf } from "./residues.ts";

@@ -1,8 +1,12 @@
-// The quick check and the small factors of Mersenne numbers, memoized so that all simulated nodes of the process share the work.
+// The quick check and the small factors of Mersenne numbers, memoized so that all simulated nodes
+// of the process share the work.
 import * as exponents from "../../src/search/exponents.ts";
 import { dividesMersenne, isKnownMersenne, isPrime } from "../../src/search/exponents.ts";
 
-/** Simulated engines find factors 2kp + 1 up to this k before a test. The quick check finds the smallest ones. */
+/**
+ * Simulated engines find factors 2kp + 1 up to this k before a test. The quick check finds the
+ * smallest ones.
+ */
 export const MAX_FACTOR_K = 200;
 
 export const refutes = memoize(exponents.failsQuickCheck);
@@ -11,7 +15,8 @@ export const refutes = memoize(exponents.failsQuickCheck);
 export const factorOf = memoize((exponent: number): string | null => {
 	for (let k = 1; k <= MAX_FACTOR_K && !isKnownMersenne(exponent); k++) {
 		const factor = 2 * k * exponent + 1;
-		if ((factor % 8 === 1 || factor % 8 === 7) && isPrime(factor) && dividesMersenne(exponent, String(factor))) return String(factor);
+		if ((factor % 8 === 1 || factor % 8 === 7) && isPrime(factor) && dividesMersenne(exponent, String(factor)))
+			return String(factor);
 	}
 	return null;
 });

@@ -1,4 +1,5 @@
-// Tests hostile peers that try to keep a node waiting forever: for the rest of its own journal, or for the end of a search.
+// Tests hostile peers that try to keep a node waiting forever: for the rest of its own journal, or
+// for the end of a search.
 import { expect, it } from "vitest";
 import { FalseAnnouncer } from "./false-announcer.ts";
 import { KeyFlood } from "./key-flood.ts";
@@ -25,7 +26,14 @@ it("a node that lost its database continues its journal, even if a peer claims t
 });
 
 it("a bounded search ends even if new keys keep claiming false primes", { tags: "long" }, () => {
-	const network = new SharedNetwork({ seed, nodes: 3, from: 131_072, to: 131_500, secondsPerTest: 4, checksInvariants: false });
+	const network = new SharedNetwork({
+		seed,
+		nodes: 3,
+		from: 131_072,
+		to: 131_500,
+		secondsPerTest: 4,
+		checksInvariants: false,
+	});
 	const victims = network.daemons.map(({ port }) => port);
 	const primes = primesBetween(140_000, 300_000);
 	const records = (key: number) => [[primes[key]!, "L", "0".repeat(16), 1]] as const;

@@ -1,5 +1,6 @@
-// Runs many plans: `npm run simulate -- --storm --seeds N`. A plan that fails is shrunk, printed, and added to failed-storms.jsonl, which the tests
-// replay from then on. The exit code is 1 if a plan failed, or if a mutation (--plant) was not detected.
+// Runs many plans: `npm run simulate -- --storm --seeds N`. A plan that fails is shrunk, printed,
+// and added to failed-storms.jsonl, which the tests replay from then on. The exit code is 1 if a
+// plan failed, or if a mutation (--plant) was not detected.
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { commandOf, failureOf, planOf, shrink } from "./storm.ts";
@@ -36,11 +37,16 @@ export function runStorms(options: StormOptions): void {
 		process.stdout.write(`seed ${seed}: ${error.message}\n${seeds.length === 1 ? `${error.stack}\n` : ""}`);
 		if (plan.mutation === undefined) appendFileSync(FAILED_PLANS_FILE, `${JSON.stringify(shrinkAndReport(plan))}\n`);
 	}
-	process.stdout.write(`${seeds.length} storms, ${failed} failed, ${((performance.now() - started) / 1_000).toFixed(1)} s\n`);
+	process.stdout.write(
+		`${seeds.length} storms, ${failed} failed, ${((performance.now() - started) / 1_000).toFixed(1)} s\n`,
+	);
 	if (failed > 0) process.exitCode = 1;
 }
 
-/** Looks for the first seed that detects the mutation with this name, or each mutation if the name is "all". */
+/**
+ * Looks for the first seed that detects the mutation with this name, or each mutation if the name
+ * is "all".
+ */
 export function detectMutations(name: string, options: StormOptions): void {
 	for (const mutation of MUTATION_NAMES.filter((each) => name === "all" || name === each)) {
 		const seed = seedsOf(options).find((each) => failureOf({ ...planFor(each, options), mutation }) !== null);

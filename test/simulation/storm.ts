@@ -1,5 +1,6 @@
-// Runs one "storm": injects random faults into a network according to a plan, lets it recover, and checks the result. A plan that fails can be shrunk to a
-// smaller one, and printed as the command that repeats it.
+// Runs one "storm": injects random faults into a network according to a plan, lets it recover, and
+// checks the result. A plan that fails can be shrunk to a smaller one, and printed as the command
+// that repeats it.
 import { strict as assert } from "node:assert";
 import { ATTACKS } from "./attacks.ts";
 import { Network } from "./network.ts";
@@ -19,13 +20,19 @@ export interface Plan {
 	/** Whether one node is lost forever. */
 	readonly isLoss: boolean;
 	readonly search: "alone" | "shared";
-	/** The kinds of faults to inject. The field has the name of the option --troubles, and is stored in failed-storms.jsonl. */
+	/**
+	 * The kinds of faults to inject. The field has the name of the option --troubles, and is stored
+	 * in failed-storms.jsonl.
+	 */
 	readonly troubles: readonly Fault[];
 	/** A deliberate bug (mutations.ts) that this run should detect. */
 	readonly mutation?: MutationName;
 }
 
-/** The range of a shared search: 45 prime exponents with two Mersenne primes. The tests are so long that the search outlasts most of the faults. */
+/**
+ * The range of a shared search: 45 prime exponents with two Mersenne primes. The tests are so long
+ * that the search outlasts most of the faults.
+ */
 const FROM = 9_600;
 const TO = 10_000;
 const SECONDS_PER_TEST = 2;
@@ -85,8 +92,9 @@ export function failureOf(plan: Plan): Error | null {
 }
 
 /**
- * Shrinks a failing plan to a smaller one that also fails, by leaving out one part after another. fast-check finds the same plans, but needs more code:
- * it shrinks only values that it can also generate.
+ * Shrinks a failing plan to a smaller one that also fails, by leaving out one part after another.
+ * fast-check finds the same plans, but needs more code: it shrinks only values that it can also
+ * generate.
  */
 export function shrink(plan: Plan): Plan {
 	let smallest = plan;
@@ -106,7 +114,9 @@ export function shrink(plan: Plan): Plan {
 }
 
 export function commandOf({ seed, nodes, minutes, liars, naive, isLoss, search, troubles, mutation }: Plan): string {
-	const numbers = Object.entries({ seed, nodes, minutes, liars, naive, loss: isLoss ? 1 : 0 }).map(([name, value]) => `--${name} ${value}`);
+	const numbers = Object.entries({ seed, nodes, minutes, liars, naive, loss: isLoss ? 1 : 0 }).map(
+		([name, value]) => `--${name} ${value}`,
+	);
 	const rest = [
 		`--search ${search}`,
 		`--troubles ${troubles.join(",") || "none"}`,

@@ -1,4 +1,5 @@
-// Measures what a simulated network did: how many of its tests were useful, how long gaps (open exponents below a resolved one) lasted, and how many bytes it sent.
+// Measures what a simulated network did: how many of its tests were useful, how long gaps (open
+// exponents below a resolved one) lasted, and how many bytes it sent.
 import type { Clock } from "../../src/simulation/clock.ts";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { lineLength, sharedLength } from "./line-length.ts";
@@ -27,7 +28,10 @@ export class WorkStats {
 	#lowest: number;
 	#highest = 0;
 	#unleasedSince = new Map<number, number>();
-	/** The longest time that no node worked on an open exponent below a resolved one, in lease periods. */
+	/**
+	 * The longest time that no node worked on an open exponent below a resolved one, in lease
+	 * periods.
+	 */
 	longestUnleased = 0;
 	/** How many tests all nodes could have completed while they were running. */
 	capacity = 0;
@@ -44,7 +48,8 @@ export class WorkStats {
 	}
 
 	watch(daemon: SimulatedDaemon): void {
-		daemon.onTested = (exponent) => this.#onTested(exponent, daemon.core.shared!.tests.reasonOf(exponent) ?? "cancelled");
+		daemon.onTested = (exponent) =>
+			this.#onTested(exponent, daemon.core.shared!.tests.reasonOf(exponent) ?? "cancelled");
 		daemon.onSent = (message, copies) => {
 			const { msg_type } = message;
 			if (this.#isCounting) this.#bytes.set(msg_type, (this.#bytes.get(msg_type) ?? 0) + lineLength(message) * copies);
@@ -56,7 +61,10 @@ export class WorkStats {
 		return this.#firstTests;
 	}
 
-	/** The share of useful tests: the first test of each exponent, and double checks up to their share. */
+	/**
+	 * The share of useful tests: the first test of each exponent, and double checks up to their
+	 * share.
+	 */
 	get useful(): number {
 		if (this.tests === 0) return 0;
 		const repeats = this.tests - this.#firstTests;
@@ -65,10 +73,15 @@ export class WorkStats {
 
 	/** The bytes received per resolved exponent and node, by kind of message. */
 	bytes(nodes: number): { readonly kind: string; readonly bytes: number }[] {
-		return [...this.#bytes].map(([kind, bytes]) => ({ kind, bytes: bytes / this.#firstTests / nodes })).sort((a, b) => b.bytes - a.bytes);
+		return [...this.#bytes]
+			.map(([kind, bytes]) => ({ kind, bytes: bytes / this.#firstTests / nodes }))
+			.sort((a, b) => b.bytes - a.bytes);
 	}
 
-	/** The bytes sent for batches, including announcements and requests, relative to the bytes of the batches themselves. */
+	/**
+	 * The bytes sent for batches, including announcements and requests, relative to the bytes of the
+	 * batches themselves.
+	 */
 	get overhead(): number {
 		const kinds = ["HAVE", "WANT", "RESULT"];
 		return kinds.reduce((sum, kind) => sum + (this.#bytes.get(kind) ?? 0), 0) / this.#batchBytes;
@@ -86,7 +99,8 @@ export class WorkStats {
 		const seconds = this.#isCounting ? (now - this.#sampledAt) / 1_000 : 0;
 		this.#sampledAt = now;
 		this.capacity += up.reduce((sum, daemon) => sum + seconds / daemon.secondsPerTest(this.#options.from), 0);
-		while (this.#lowest < this.#highest && (this.#resolvedAt.has(this.#lowest) || refutes(this.#lowest))) this.#lowest++;
+		while (this.#lowest < this.#highest && (this.#resolvedAt.has(this.#lowest) || refutes(this.#lowest)))
+			this.#lowest++;
 		const held = new Set(up.flatMap(({ core }) => core.shared!.scheduler.own.blocks));
 		const unleased = new Map<number, number>();
 		for (let exponent = this.#lowest; exponent < this.#highest; exponent++) {
@@ -98,7 +112,10 @@ export class WorkStats {
 		this.#unleasedSince = unleased;
 	}
 
-	/** The longest time that an exponent stayed open after a higher one was resolved, in lease periods. */
+	/**
+	 * The longest time that an exponent stayed open after a higher one was resolved, in lease
+	 * periods.
+	 */
 	oldestGap(): number {
 		const resolved = [...this.#resolvedAt.keys()].sort((a, b) => b - a);
 		const { now } = this.#clock;

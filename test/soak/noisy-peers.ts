@@ -1,11 +1,15 @@
-// Untrusted peers that cause as much load as a node tolerates: many messages from many originators, false claims, short connections, and a link that never
-// reads. They reconnect whenever they are disconnected, until close().
+// Untrusted peers that cause as much load as a node tolerates: many messages from many originators,
+// false claims, short connections, and a link that never reads. They reconnect whenever they are
+// disconnected, until close().
 import { setTimeout as sleep } from "node:timers/promises";
 import { PlainPeer } from "../end-to-end/plain-peer.ts";
 
 /** The first id of these peers. */
 const FIRST_ID = 45_900;
-/** The first ids of two ranges of invented originators. Those in the first range are valid port numbers, on which nothing listens. */
+/**
+ * The first ids of two ranges of invented originators. Those in the first range are valid port
+ * numbers, on which nothing listens.
+ */
 const FIRST_ORIGINATORS = [61_000, 1_000_000] as const;
 /** More originators than fit into a peer list, so that it is always full. */
 const ORIGINATOR_COUNT = 1_000;
@@ -27,7 +31,9 @@ export class NoisyPeers {
 	#messageId = Date.now();
 	#turn = 0;
 
-	/** Each port gets two peers that send continuously. The other peers connect to the ports in turn. */
+	/**
+	 * Each port gets two peers that send continuously. The other peers connect to the ports in turn.
+	 */
 	constructor(ports: readonly number[]) {
 		this.#ports = ports;
 		for (const [index, port] of ports.entries())
@@ -84,7 +90,10 @@ export class NoisyPeers {
 		});
 	}
 
-	/** Sends PINGs without reading the answers. The node disconnects it when its queue is full or stalled. */
+	/**
+	 * Sends PINGs without reading the answers. The node disconnects it when its queue is full or
+	 * stalled.
+	 */
 	#sendWithoutReading(): Promise<void> {
 		return this.#withConnection(this.#nextPort(), FIRST_ID + 60, async (peer) => {
 			peer.socket.pause();

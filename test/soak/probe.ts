@@ -1,5 +1,6 @@
-// The soak test loads this file into its daemons with `--import`. On SIGUSR2 it collects garbage, and reports the memory and resources in use to the
-// parent process. The trigger is a signal because the daemon itself handles IPC messages from the parent.
+// The soak test loads this file into its daemons with `--import`. On SIGUSR2 it collects garbage,
+// and reports the memory and resources in use to the parent process. The trigger is a signal
+// because the daemon itself handles IPC messages from the parent.
 import { getHeapSpaceStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
 
@@ -7,7 +8,10 @@ import { isMainThread } from "node:worker_threads";
 export interface ProbeReport {
 	/** The size of the objects on the heap, excluding code. */
 	readonly heap: number;
-	/** The size of compiled code. It can grow for hours, because functions are compiled when they have run often enough. */
+	/**
+	 * The size of compiled code. It can grow for hours, because functions are compiled when they have
+	 * run often enough.
+	 */
 	readonly code: number;
 	/** The memory that V8 has reserved for the heap. */
 	readonly committed: number;

@@ -1,4 +1,5 @@
-// A daemon of the soak test, in a separate process. Its resources are measured from inside (probe.ts), by the operating system, and in its folder.
+// A daemon of the soak test, in a separate process. Its resources are measured from inside
+// (probe.ts), by the operating system, and in its folder.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -8,7 +9,10 @@ import { descendants } from "../end-to-end/process-tree.ts";
 import type { ProbeReport } from "./probe.ts";
 
 const PROBE = fileURLToPath(new URL("probe.ts", import.meta.url));
-/** The built program. Running the sources directly would need more memory, because Node removes the types. */
+/**
+ * The built program. Running the sources directly would need more memory, because Node removes the
+ * types.
+ */
 const CLI = `${ROOT}dist/cli/main.js`;
 const DATABASE_FILE = "ledger.sqlite";
 const WAL_FILE = "ledger.sqlite-wal";
@@ -21,7 +25,10 @@ export interface Sample extends ProbeReport {
 	readonly computeMemory: number;
 	readonly descriptors: number;
 	readonly threads: number;
-	/** The sizes of the database, its write-ahead log and all other files in bytes, and the number of files. */
+	/**
+	 * The sizes of the database, its write-ahead log and all other files in bytes, and the number of
+	 * files.
+	 */
 	readonly database: number;
 	readonly wal: number;
 	readonly otherFiles: number;
@@ -66,7 +73,9 @@ export class SoakNode {
 	}
 
 	#start(): DaemonProcess {
-		return new DaemonProcess(this.#args, { program: [process.execPath, "--expose-gc", "--import", PROBE, CLI] as never });
+		return new DaemonProcess(this.#args, {
+			program: [process.execPath, "--expose-gc", "--import", PROBE, CLI] as never,
+		});
 	}
 
 	async #probe(): Promise<ProbeReport> {
@@ -87,11 +96,17 @@ export class SoakNode {
 		return Promise.race([answer, end]);
 	}
 
-	/** Opens a new connection for each request, because the node could close an idle one just when it is used again. */
+	/**
+	 * Opens a new connection for each request, because the node could close an idle one just when it
+	 * is used again.
+	 */
 	async #records(): Promise<number> {
 		for (;;) {
-			const answer = await fetch(`${this.process.url}/state`, { headers: { connection: "close" } }).catch(() => undefined);
-			// If the node is suspended for longer than its timeout for requests, it refuses them or hangs up.
+			const answer = await fetch(`${this.process.url}/state`, { headers: { connection: "close" } }).catch(
+				() => undefined,
+			);
+			// If the node is suspended for longer than its timeout for requests, it refuses them or hangs
+			// up.
 			if (answer?.ok) return ((await answer.json()) as NodeState).search.records;
 			// This throws if the node has ended.
 			await this.#probe();
@@ -102,7 +117,9 @@ export class SoakNode {
 		let [database, wal, otherFiles, files] = [0, 0, 0, 0];
 		for (const file of readdirSync(this.#folder, { recursive: true, withFileTypes: true })) {
 			// Files of saved tests may be deleted while they are counted.
-			const size = file.isFile() ? (statSync(join(file.parentPath, file.name), { throwIfNoEntry: false })?.size ?? 0) : 0;
+			const size = file.isFile()
+				? (statSync(join(file.parentPath, file.name), { throwIfNoEntry: false })?.size ?? 0)
+				: 0;
 			if (file.isFile()) files++;
 			if (file.name === DATABASE_FILE) database += size;
 			else if (file.name === WAL_FILE) wal += size;
@@ -112,11 +129,17 @@ export class SoakNode {
 	}
 }
 
-/** Returns the private memory of a process, including swapped memory. Mapped code is not counted, because the system loads and drops it at any time. */
+/**
+ * Returns the private memory of a process, including swapped memory. Mapped code is not counted,
+ * because the system loads and drops it at any time.
+ */
 function privateBytes(pid: number): number {
 	const file = `/proc/${pid}/status`;
 	const status = existsSync(file) ? readFileSync(file, "utf8") : "";
-	const kibibytes = [...status.matchAll(/^(?:RssAnon|VmSwap):\s+(\d+) kB$/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
+	const kibibytes = [...status.matchAll(/^(?:RssAnon|VmSwap):\s+(\d+) kB$/gm)].reduce(
+		(sum, [, count]) => sum + Number(count),
+		0,
+	);
 	return kibibytes * 1_024;
 }
 

@@ -1,6 +1,8 @@
-// `npm run soak -- --minutes N`: runs daemons that search together, some of which are killed and restarted all the time, with peers that send floods and
-// false claims. The resources of the others are measured every few seconds after a warm-up, and may grow by at most 5 % besides what new results need.
-// Prints a table. The exit code is 1 if a value grew too much, if a node ended, or if it logged an error.
+// `npm run soak -- --minutes N`: runs daemons that search together, some of which are killed and
+// restarted all the time, with peers that send floods and false claims. The resources of the others
+// are measured every few seconds after a warm-up, and may grow by at most 5 % besides what new
+// results need. Prints a table. The exit code is 1 if a value grew too much, if a node ended, or if
+// it logged an error.
 import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,8 +19,9 @@ const { values } = parseArgs({
 		/** How long to measure, after the warm-up. */
 		minutes: { type: "string", default: "10" },
 		/**
-		 * The minutes of warm-up. For about a quarter of an hour, V8 compiles more code, the set of seen
-		 * messages fills up to its limit, and malloc keeps more freed memory. Each looks like a leak.
+		 * The minutes of warm-up. For about a quarter of an hour, V8 compiles more code, the set of
+		 * seen messages fills up to its limit, and malloc keeps more freed memory. Each looks like a
+		 * leak.
 		 */
 		warmup: { type: "string", default: "16" },
 		from: { type: "string", default: "20000" },
@@ -48,9 +51,15 @@ interface Metric {
 const METRICS: readonly Metric[] = [
 	{ name: "heap after collection, MiB", value: ({ heap }) => heap, unit: MIB, bytesPerRecord: 100 },
 	{ name: "code, MiB", value: ({ code }) => code, unit: MIB, upTo: 12 * MIB },
-	{ name: "memory outside heap, MiB", value: ({ memory, committed }) => memory - committed, unit: MIB, bytesPerRecord: 100 },
+	{
+		name: "memory outside heap, MiB",
+		value: ({ memory, committed }) => memory - committed,
+		unit: MIB,
+		bytesPerRecord: 100,
+	},
 	{ name: "external memory, MiB", value: ({ external }) => external, unit: MIB, bytesPerRecord: 100 },
-	// V8 changes the size of its heap as it likes: up to 48 MiB for new objects, and some more for old ones.
+	// V8 changes the size of its heap as it likes: up to 48 MiB for new objects, and some more for
+	// old ones.
 	{ name: "reserved heap, MiB", value: ({ committed }) => committed, unit: MIB, upTo: 100 * MIB },
 	{ name: "compute processes, MiB", value: ({ computeMemory }) => computeMemory, unit: MIB, upTo: 80 * MIB },
 	{ name: "file descriptors", value: ({ descriptors }) => descriptors },
@@ -86,7 +95,8 @@ try {
 	for (let next = started + 60_000 * Number(values.warmup); next < end; next += SAMPLE_INTERVAL_MS) {
 		await sleep(Math.max(0, next - performance.now()));
 		for (const node of stableNodes) await takeSample(node, (performance.now() - started) / 1_000);
-		if (process.stdout.isTTY) process.stdout.write(`\r${Math.round((end - performance.now()) / 1_000)} s to go, ${kills} kills `);
+		if (process.stdout.isTTY)
+			process.stdout.write(`\r${Math.round((end - performance.now()) / 1_000)} s to go, ${kills} kills `);
 	}
 	stop.abort();
 	await Promise.all(churn);
@@ -101,7 +111,8 @@ try {
 async function takeSample(node: SoakNode, at: number): Promise<void> {
 	const sample = await node.sample(at);
 	samples.get(node)!.push(sample);
-	if (values.samples !== undefined) appendFileSync(values.samples, `${JSON.stringify({ node: node.port, ...sample })}\n`);
+	if (values.samples !== undefined)
+		appendFileSync(values.samples, `${JSON.stringify({ node: node.port, ...sample })}\n`);
 }
 
 async function killAndRestart(node: SoakNode): Promise<void> {
@@ -118,13 +129,20 @@ function checkAndReport(node: SoakNode): void {
 	const [earliest, latest] = [series[0]!, series[series.length - 1]!];
 	const records = latest.records - earliest.records;
 	const line = (...texts: readonly string[]): void =>
-		void process.stdout.write(`${texts.map((text, index) => (index === 0 ? text.padEnd(28) : text.padStart(11))).join("")}\n`);
-	process.stdout.write(`\nnode ${node.port}: ${series.length} samples, ${records} new records, ${kills} kills of other nodes\n`);
+		void process.stdout.write(
+			`${texts.map((text, index) => (index === 0 ? text.padEnd(28) : text.padStart(11))).join("")}\n`,
+		);
+	process.stdout.write(
+		`\nnode ${node.port}: ${series.length} samples, ${records} new records, ${kills} kills of other nodes\n`,
+	);
 	line("", "first", "median", "last", "growth", "allowed", "excess");
 	for (const metric of METRICS) {
 		const { name, value, unit = 1, bytesPerRecord = 0, upTo } = metric;
 		const trend = trendOf(series.map((sample) => ({ at: sample.at, value: value(sample) })));
-		const allowed = upTo === undefined ? records * bytesPerRecord : Math.max(0, upTo + latest.records * bytesPerRecord - value(earliest));
+		const allowed =
+			upTo === undefined
+				? records * bytesPerRecord
+				: Math.max(0, upTo + latest.records * bytesPerRecord - value(earliest));
 		const excess = excessOf(trend, allowed);
 		const isFlat = excess <= MAX_GROWTH;
 		if (!isFlat) process.exitCode = 1;

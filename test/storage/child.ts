@@ -13,7 +13,12 @@ export class Child {
 
 	/** `wrapper` is a command, with its arguments, that in turn runs the script, such as prlimit. */
 	constructor(script: string, args: readonly string[], wrapper: readonly string[] = []) {
-		const [file = "", ...rest] = [...wrapper, process.execPath, fileURLToPath(new URL(script, import.meta.url)), ...args];
+		const [file = "", ...rest] = [
+			...wrapper,
+			process.execPath,
+			fileURLToPath(new URL(script, import.meta.url)),
+			...args,
+		];
 		this.#process = spawn(file, rest, { stdio: ["pipe", "pipe", "inherit"] });
 		this.#reader = createInterface({ input: this.#process.stdout });
 		this.#reader.on("line", (line) => this.lines.push(line));
@@ -30,7 +35,8 @@ export class Child {
 			const found = this.lines.find((line) => line.startsWith(prefix));
 			if (found !== undefined) return found;
 			const outcome = await Promise.race([once(this.#reader, "line"), this.#ended.then(() => "ended" as const)]);
-			if (outcome === "ended" && !this.lines.some((line) => line.startsWith(prefix))) throw new Error(`ended without "${prefix}"`);
+			if (outcome === "ended" && !this.lines.some((line) => line.startsWith(prefix)))
+				throw new Error(`ended without "${prefix}"`);
 		}
 	}
 

@@ -25,8 +25,10 @@ describe("a damaged database", () => {
 	let folder = "";
 	let path = "";
 	const reports: string[] = [];
-	// The same code runs with and without a thread, and starting one takes most of the time of these tests.
-	const open = (): Promise<NodeDatabase> => openNodeDatabase({ folder, onReport: (line) => reports.push(line), hasThread: isLong });
+	// The same code runs with and without a thread, and starting one takes most of the time of these
+	// tests.
+	const open = (): Promise<NodeDatabase> =>
+		openNodeDatabase({ folder, onReport: (line) => reports.push(line), hasThread: isLong });
 	const filesMovedAside = async (): Promise<string[]> =>
 		(await readdir(folder)).filter((name) => name.startsWith("ledger.sqlite.damaged-"));
 
@@ -47,7 +49,10 @@ describe("a damaged database", () => {
 		return { key: maker.key, batches };
 	}
 
-	/** Checks that a new database replaces it, contains this many of its batches, and can be written to. */
+	/**
+	 * Checks that a new database replaces it, contains this many of its batches, and can be written
+	 * to.
+	 */
 	async function expectReplaced({ key, batches }: Filled, expected: number | "some"): Promise<void> {
 		const database = await open();
 		const salvaged = expected === "some" ? (database.restored.journals[0]?.seq ?? 0) : expected;
@@ -57,7 +62,9 @@ describe("a damaged database", () => {
 		expect(await batchesOf(database, key)).toEqual(batches.slice(0, salvaged).map(({ batch }) => batch));
 		const withBatches = salvaged === 0 ? "" : ` with the ${salvaged} batches that could be read`;
 		expect(reports).toEqual([
-			expect.stringMatching(new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one was created${withBatches}$`)),
+			expect.stringMatching(
+				new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one was created${withBatches}$`),
+			),
 		]);
 		await database.write({ lease: leaseOf(1), batches: batches.slice(salvaged) });
 		await database.close();
@@ -124,7 +131,9 @@ describe("a damaged database", () => {
 	it("is moved aside if its rows are out of order", async () => {
 		const filled = await fill();
 		const sqlite = new DatabaseSync(path);
-		const leaves = sqlite.prepare("SELECT pgoffset, pgsize FROM dbstat WHERE name = 'pages' AND pagetype = 'leaf' ORDER BY path").all();
+		const leaves = sqlite
+			.prepare("SELECT pgoffset, pgsize FROM dbstat WHERE name = 'pages' AND pagetype = 'leaf' ORDER BY path")
+			.all();
 		sqlite.close();
 		const [first, , third, fourth] = leaves.map(({ pgoffset }) => Number(pgoffset));
 		const bytes = await readFile(path);
@@ -137,22 +146,28 @@ describe("a damaged database", () => {
 		["NULL REFERENCES journals", "NULL REFERENCES journalx"],
 		["NULL REFERENCES journals (id)", "NULL REFERENCES journals (ix)"],
 		["CHECK (id = 1)", "CHECK (id = 2)"],
-	])("is detected at the first write if %s has become %s, and moved aside at the next start", async (definition, changed) => {
-		const filled = await fill();
-		const bytes = await readFile(path);
-		bytes.write(changed, bytes.indexOf(definition));
-		await writeFile(path, bytes);
-		const database = await open();
-		await expect(database.write({ lease: leaseOf(1), batches: new JournalMaker().batches(1) })).rejects.toMatchObject({ code: "damaged" });
-		await database.close();
-		await expectReplaced(filled, 40);
-	});
+	])(
+		"is detected at the first write if %s has become %s, and moved aside at the next start",
+		async (definition, changed) => {
+			const filled = await fill();
+			const bytes = await readFile(path);
+			bytes.write(changed, bytes.indexOf(definition));
+			await writeFile(path, bytes);
+			const database = await open();
+			await expect(database.write({ lease: leaseOf(1), batches: new JournalMaker().batches(1) })).rejects.toMatchObject(
+				{ code: "damaged" },
+			);
+			await database.close();
+			await expectReplaced(filled, 40);
+		},
+	);
 
 	it("is moved aside if an index lacks a journal that exists", async () => {
 		const filled = await fill();
 		const sqlite = new DatabaseSync(path);
 		const { key } = filled;
-		const index = "SELECT rootpage, page_size AS bytes FROM sqlite_schema, pragma_page_size WHERE name = 'sqlite_autoindex_journals_1'";
+		const index =
+			"SELECT rootpage, page_size AS bytes FROM sqlite_schema, pragma_page_size WHERE name = 'sqlite_autoindex_journals_1'";
 		const { rootpage, bytes: pageBytes } = sqlite.prepare(index).get()!;
 		sqlite.close();
 		const bytes = await readFile(path);
@@ -221,7 +236,8 @@ describe("a damaged database", () => {
 		const filled = await fill();
 		const { key, batches } = filled;
 		const bytes = await readFile(path);
-		// The changed character belongs to a residue, so that the text is still valid JSON and hexadecimal.
+		// The changed character belongs to a residue, so that the text is still valid JSON and
+		// hexadecimal.
 		const at = bytes.indexOf(batches[20]!.batch.records[15]![2] as string);
 		bytes[at] = bytes[at] === 0x30 ? 0x31 : 0x30;
 		await writeFile(path, bytes);
@@ -244,7 +260,8 @@ describe("a damaged database", () => {
 		for (let round = 0; round < ROUNDS; round++) {
 			for (const name of await readdir(folder)) await rm(join(folder, name));
 			const bytes = Buffer.from(good);
-			for (let change = 0; change <= round % 4; change++) bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
+			for (let change = 0; change <= round % 4; change++)
+				bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
 			await writeFile(path, bytes);
 			outcomes[await read(key, batches, `seed ${seed}, round ${round}`)]++;
 		}
@@ -252,7 +269,11 @@ describe("a damaged database", () => {
 		expect(outcomes.damaged + outcomes.moved, `seed ${seed}`).toBeGreaterThan(0);
 	});
 
-	async function read(key: string, batches: readonly HashedBatch[], hint: string): Promise<"good" | "moved" | "damaged"> {
+	async function read(
+		key: string,
+		batches: readonly HashedBatch[],
+		hint: string,
+	): Promise<"good" | "moved" | "damaged"> {
 		let database: NodeDatabase | undefined;
 		try {
 			database = await open();

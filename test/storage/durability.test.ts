@@ -29,9 +29,16 @@ describe("a database under failures", () => {
 		await rm(folder, { recursive: true });
 	});
 
-	/** Checks that every acknowledged batch exists, and that no journal has a gap. Returns the number of the stored lease. */
+	/**
+	 * Checks that every acknowledged batch exists, and that no journal has a gap. Returns the number
+	 * of the stored lease.
+	 */
 	async function expectStored(acknowledged: readonly string[]): Promise<number> {
-		const database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong });
+		const database = await openNodeDatabase({
+			folder,
+			onReport: (line) => expect.unreachable(line),
+			hasThread: isLong,
+		});
 		const hashes = new Map<string, string[]>();
 		for (const { key, seq } of database.restored.journals) {
 			const batches = await batchesOf(database, key, 1, seq + 1);
@@ -72,7 +79,9 @@ describe("a database under failures", () => {
 	it("refuses all calls after an unexpected error, but can be closed and opened again", async () => {
 		const database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
 		await database.write({ lease: leaseOf(1) });
-		const writing = database.write({ primes: [{ exponent: 31, finder: "a name" as never, message: null, isTested: true }] });
+		const writing = database.write({
+			primes: [{ exponent: 31, finder: "a name" as never, message: null, isTested: true }],
+		});
 		await expect(writing).rejects.toThrow("cannot store TEXT value");
 		await expect(database.write({ lease: leaseOf(2) })).rejects.toThrow("cannot store TEXT value");
 		await expect(batchesOf(database, "key")).rejects.toThrow("cannot store TEXT value");
@@ -81,23 +90,26 @@ describe("a database under failures", () => {
 	});
 
 	const canLimit = process.platform === "linux" && spawnSync("prlimit", ["--version"]).status === 0;
-	it.skipIf(!canLimit)("refuses data if the disk is full, stores no partial change, and continues when there is space again", async () => {
-		child = new Child("full-disk-writer.ts", [folder], ["prlimit", "--fsize=3000000:unlimited"]);
-		expect(await child.line("refused")).toMatch(/^refused unusable cannot use .*ledger\.sqlite/);
-		expect(await child.line("refused again")).toBe("refused again unusable");
-		spawnSync("prlimit", ["--pid", `${child.pid}`, "--fsize=unlimited"]);
-		child.writeLine("there is room");
-		await child.line("closed");
-		const reports = child.lines.filter((line) => line.startsWith("report "));
-		// The caller reports the error to the user.
-		expect(reports).toEqual([]);
-		const stored = child.lines.filter((line) => line.startsWith("stored "));
-		await child.kill();
-		await expectStored(stored);
-		const database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
-		expect(database.restored.journals[0]?.seq).toBe(stored.length);
-		// Each change consists of a batch and a prime, which are stored together or not at all.
-		expect(database.restored.primes).toHaveLength(stored.length);
-		await database.close();
-	});
+	it.skipIf(!canLimit)(
+		"refuses data if the disk is full, stores no partial change, and continues when there is space again",
+		async () => {
+			child = new Child("full-disk-writer.ts", [folder], ["prlimit", "--fsize=3000000:unlimited"]);
+			expect(await child.line("refused")).toMatch(/^refused unusable cannot use .*ledger\.sqlite/);
+			expect(await child.line("refused again")).toBe("refused again unusable");
+			spawnSync("prlimit", ["--pid", `${child.pid}`, "--fsize=unlimited"]);
+			child.writeLine("there is room");
+			await child.line("closed");
+			const reports = child.lines.filter((line) => line.startsWith("report "));
+			// The caller reports the error to the user.
+			expect(reports).toEqual([]);
+			const stored = child.lines.filter((line) => line.startsWith("stored "));
+			await child.kill();
+			await expectStored(stored);
+			const database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
+			expect(database.restored.journals[0]?.seq).toBe(stored.length);
+			// Each change consists of a batch and a prime, which are stored together or not at all.
+			expect(database.restored.primes).toHaveLength(stored.length);
+			await database.close();
+		},
+	);
 });

@@ -1,8 +1,12 @@
-// Stores batches of two journals until it is killed, several at the same time, and prints each as soon as it is acknowledged.
+// Stores batches of two journals until it is killed, several at the same time, and prints each as
+// soon as it is acknowledged.
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { JournalMaker, leaseOf } from "./journal-maker.ts";
 
-const database = await openNodeDatabase({ folder: process.argv[2] ?? "", onReport: (line) => console.log(`report ${line}`) });
+const database = await openNodeDatabase({
+	folder: process.argv[2] ?? "",
+	onReport: (line) => console.log(`report ${line}`),
+});
 const makers = [new JournalMaker(), new JournalMaker()];
 
 async function store(at: number): Promise<void> {

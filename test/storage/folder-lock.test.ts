@@ -44,7 +44,10 @@ describe("the lock of a data folder", () => {
 			const child = start();
 			await child.line("locked");
 			const refused = openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
-			await expect(refused).rejects.toMatchObject({ code: "in-use", message: expect.stringContaining(`process ${child.pid}`) });
+			await expect(refused).rejects.toMatchObject({
+				code: "in-use",
+				message: expect.stringContaining(`process ${child.pid}`),
+			});
 			await child.kill();
 			lockFolder(folder).release();
 		}
@@ -70,7 +73,10 @@ describe("the lock of a data folder", () => {
 		const unusable = [join(folder, "a file"), join(folder, "a file", "below")];
 		if (process.platform === "linux") unusable.push("/proc/nope", "/proc/nope/below", "/proc");
 		for (const path of unusable)
-			await expect(openNodeDatabase({ folder: path, onReport: (line) => expect.unreachable(line) }), path).rejects.toMatchObject({
+			await expect(
+				openNodeDatabase({ folder: path, onReport: (line) => expect.unreachable(line) }),
+				path,
+			).rejects.toMatchObject({
 				name: "StorageError",
 				code: "unusable",
 				message: expect.stringMatching(/^cannot (use|lock) the data folder: [^\n]+$/),

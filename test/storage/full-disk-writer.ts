@@ -1,16 +1,23 @@
-// Stores batches until the disk is full, tries once more, and after a line on stdin stores everything that was refused.
+// Stores batches until the disk is full, tries once more, and after a line on stdin stores
+// everything that was refused.
 import { once } from "node:events";
 import { type StorageError } from "../../src/storage/types.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import type { HashedBatch } from "../../src/search/batch.ts";
 import { JournalMaker } from "./journal-maker.ts";
 
-const database = await openNodeDatabase({ folder: process.argv[2] ?? "", onReport: (line) => console.log(`report ${line}`) });
+const database = await openNodeDatabase({
+	folder: process.argv[2] ?? "",
+	onReport: (line) => console.log(`report ${line}`),
+});
 const maker = new JournalMaker();
 
 async function store(hashed: HashedBatch): Promise<void> {
 	const { batch, hash } = hashed;
-	await database.write({ batches: [hashed], primes: [{ exponent: batch.seq, finder: 1, message: null, isTested: true }] });
+	await database.write({
+		batches: [hashed],
+		primes: [{ exponent: batch.seq, finder: 1, message: null, isTested: true }],
+	});
 	console.log(`stored ${batch.key} ${batch.seq} ${hash}`);
 }
 

@@ -13,7 +13,8 @@ describe("a node's identity", () => {
 	let path = "";
 	const reports: string[] = [];
 	const open = (): Identity => openIdentity({ folder, onReport: (line) => reports.push(line) });
-	const refused = (message: string) => expect.objectContaining({ name: "StorageError", message: expect.stringContaining(message) });
+	const refused = (message: string) =>
+		expect.objectContaining({ name: "StorageError", message: expect.stringContaining(message) });
 
 	beforeEach(async () => {
 		folder = join(await mkdtemp(join(tmpdir(), "identity-")), "made by it");
@@ -69,13 +70,18 @@ describe("a node's identity", () => {
 
 	it("is never replaced if it cannot be read", async () => {
 		open();
-		const rsa = generateKeyPairSync("rsa", { modulusLength: 1_024 }).privateKey.export({ type: "pkcs8", format: "pem" });
+		const rsa = generateKeyPairSync("rsa", { modulusLength: 1_024 }).privateKey.export({
+			type: "pkcs8",
+			format: "pem",
+		});
 		for (const content of ["", "not a key", (await readFile(path, "utf8")).slice(0, 60), rsa]) {
 			await writeFile(path, content);
 			expect(open).toThrow(refused(`cannot use the key ${path}`));
 			expect(await readFile(path, "utf8")).toBe(content);
 		}
-		expect(() => openIdentity({ folder: path, onReport: () => undefined })).toThrow(refused("is a file where a folder is needed"));
+		expect(() => openIdentity({ folder: path, onReport: () => undefined })).toThrow(
+			refused("is a file where a folder is needed"),
+		);
 	});
 
 	it("is not replaced if it is a link to a file that is missing, as on a disk that is not mounted", async () => {
@@ -98,7 +104,9 @@ describe("a node's identity", () => {
 		expect(await verifyText(publicKey, text, sig)).toBe(true);
 		expect(await verifyText(publicKey, `${text} `, sig)).toBe(false);
 		expect(await verifyText(publicKey, text, sign("another"))).toBe(false);
-		const many = await Promise.all(Array.from({ length: 200 }, (_, at) => verifyText(publicKey, `${at % 2}`, sign(`${(at % 3) % 2}`))));
+		const many = await Promise.all(
+			Array.from({ length: 200 }, (_, at) => verifyText(publicKey, `${at % 2}`, sign(`${(at % 3) % 2}`))),
+		);
 		expect(many).toEqual(Array.from({ length: 200 }, (_, at) => at % 2 === (at % 3) % 2));
 	});
 

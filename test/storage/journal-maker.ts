@@ -1,4 +1,5 @@
-// Creates journals for tests, and reads them back. Their batches are chained and signed like real ones, and their residues are derived from the exponents.
+// Creates journals for tests, and reads them back. Their batches are chained and signed like real
+// ones, and their residues are derived from the exponents.
 import { createHash, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { type HashedBatch, type Batch, batchText } from "../../src/search/batch.ts";
 import type { Want } from "../../src/search/payloads.ts";
@@ -23,10 +24,15 @@ export class JournalMaker {
 		const unsigned = { key: this.key, seq: ++this.#seq, prev: this.#hash, time: 1_800_000_000 + this.#seq, records };
 		const text = batchText(unsigned);
 		this.#hash = createHash("sha256").update(text).digest("base64url");
-		return { batch: { ...unsigned, sig: sign(null, Buffer.from(text), this.#privateKey).toString("base64url") }, hash: this.#hash };
+		return {
+			batch: { ...unsigned, sig: sign(null, Buffer.from(text), this.#privateKey).toString("base64url") },
+			hash: this.#hash,
+		};
 	}
 
-	/** Returns the next `count` batches, each with `recordsEach` residues, for ascending exponents. */
+	/**
+	 * Returns the next `count` batches, each with `recordsEach` residues, for ascending exponents.
+	 */
 	batches(count: number, recordsEach = 3): HashedBatch[] {
 		return Array.from({ length: count }, () => {
 			const first = 1_000 * (this.#seq + 1);

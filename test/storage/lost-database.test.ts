@@ -1,5 +1,6 @@
 /** @module-tag rounds */
-// After a lost database a node must ask its peers for the end of its own journal before it signs a batch, but only if they may have batches that it lacks.
+// After a lost database a node must ask its peers for the end of its own journal before it signs a
+// batch, but only if they may have batches that it lacks.
 import { mkdtemp, rename, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,7 +20,10 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-/** Starts the node. Returns whether it has to ask its peers. `during` runs while the database is open. */
+/**
+ * Starts the node. Returns whether it has to ask its peers. `during` runs while the database is
+ * open.
+ */
 async function needsRecovery(during: (database: NodeDatabase) => Promise<void> = async () => {}): Promise<boolean> {
 	const database = await openNodeDatabase({ folder, onReport: () => {}, hasThread: isLong });
 	const { publicKey } = openIdentity({ folder, onReport: () => {} });
@@ -40,9 +44,11 @@ it.each([
 	await needsRecovery();
 	await lose();
 	// Batches of others say nothing about the node's own journal.
-	const storeOthersBatches = (database: NodeDatabase): Promise<void> => database.write({ batches: new JournalMaker().batches(2) });
+	const storeOthersBatches = (database: NodeDatabase): Promise<void> =>
+		database.write({ batches: new JournalMaker().batches(2) });
 	expect(await needsRecovery(storeOthersBatches)).toBe(true);
-	const markRecovered = (database: NodeDatabase): Promise<void> => database.write({ isJournalRecovered: true }, { durable: false });
+	const markRecovered = (database: NodeDatabase): Promise<void> =>
+		database.write({ isJournalRecovered: true }, { durable: false });
 	expect(await needsRecovery(markRecovered)).toBe(true);
 	expect(await needsRecovery()).toBe(false);
 });

@@ -25,7 +25,14 @@ async function allRecords(database: NodeDatabase): Promise<(readonly (string | n
 	const hex = (value: number) => value.toString(16).toUpperCase().padStart(8, "0");
 	await database.records(({ rows }) => {
 		for (let at = 0; at < rows.length; at += PACKED_NUMBERS) {
-			const [key, exponent, kind, high, low, shift] = rows.subarray(at) as unknown as [number, number, number, number, number, number];
+			const [key, exponent, kind, high, low, shift] = rows.subarray(at) as unknown as [
+				number,
+				number,
+				number,
+				number,
+				number,
+				number,
+			];
 			found.push([key, exponent, ["factor", "LL", "PRP"][kind] ?? "unknown", `${hex(high)}${hex(low)}`, shift]);
 		}
 	});
@@ -87,7 +94,14 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 			{ address: "127.0.0.1:5002", id: 5002 },
 			{ address: "127.0.0.1:5003", id: 5003 },
 		];
-		const values = { lease, primes, peers, standing: { known: ["a"], wrong: ["b"] }, unwritten: [residue(31)], givenUpKey: "c" };
+		const values = {
+			lease,
+			primes,
+			peers,
+			standing: { known: ["a"], wrong: ["b"] },
+			unwritten: [residue(31)],
+			givenUpKey: "c",
+		};
 		const forks = [{ key: maker.key, batches: conflicting }];
 		await database.write({ batches, forks, ...values });
 		database = await reopen(database, folder);
@@ -105,11 +119,23 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 	it("leaves alone what a change does not mention, and replaces older values", async () => {
 		const first = { exponent: 31, finder: 5002, message: null, isTested: true };
 		const unwritten = [residue(31)];
-		await database.write({ lease: leaseOf(1), primes: [first], peers: [{ address: "a:1", id: 1 }], unwritten, givenUpKey: "a" });
+		await database.write({
+			lease: leaseOf(1),
+			primes: [first],
+			peers: [{ address: "a:1", id: 1 }],
+			unwritten,
+			givenUpKey: "a",
+		});
 		await database.write({});
 		await database.write({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
 		database = await reopen(database, folder);
-		const changed = { lease: leaseOf(1), primes: [{ finder: 5001 }], peers: [{ address: "a:1" }], unwritten, givenUpKey: "" };
+		const changed = {
+			lease: leaseOf(1),
+			primes: [{ finder: 5001 }],
+			peers: [{ address: "a:1" }],
+			unwritten,
+			givenUpKey: "",
+		};
 		expect(database.restored).toMatchObject(changed);
 		await database.write({ lease: leaseOf(2), peers: [], unwritten: [] });
 		database = await reopen(database, folder);
@@ -164,7 +190,10 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		const batches = makers.flatMap(({ maker, recordsEach }) => maker.batches(MAX_BATCHES_PER_WANT, recordsEach));
 		await database.write({ batches });
 		const sigs: string[] = [];
-		for (let remaining: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, MAX_BATCHES_PER_WANT]); remaining.length > 0;) {
+		for (
+			let remaining: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, MAX_BATCHES_PER_WANT]);
+			remaining.length > 0;
+		) {
 			const answer = await database.batches(remaining);
 			expect(answer.batches.length).toBeGreaterThan(0);
 			expect(JSON.stringify(answer.batches).length).toBeLessThan(DEFAULT_LIMITS.lineLimitBytes);
@@ -232,7 +261,10 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		await Promise.all([database.close(), database.close()]);
 		await database.close();
 		await writing;
-		await expect(database.write({ lease: leaseOf(1) })).rejects.toMatchObject({ name: "StorageError", message: "the database is closed" });
+		await expect(database.write({ lease: leaseOf(1) })).rejects.toMatchObject({
+			name: "StorageError",
+			message: "the database is closed",
+		});
 		database = await reopen(database, folder);
 		expect(database.restored).toMatchObject({ lease: null, journals: [{ seq: 5 }] });
 	});

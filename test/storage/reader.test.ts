@@ -44,10 +44,13 @@ describe("a reader of a node database", () => {
 	it("reads a closed database, and returns only the batches of a range and a key", async () => {
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
 		const writer = await open();
-		await writer.write({ batches: [one.batch([residue(500), residue(100)]), other.batch([residue(300)]), one.batch([residue(700)])] });
+		await writer.write({
+			batches: [one.batch([residue(500), residue(100)]), other.batch([residue(300)]), one.batch([residue(700)])],
+		});
 		await writer.close();
 		const reader = new DatabaseReader(folder);
-		const first = (range: Parameters<typeof reader.batches>[0]) => [...reader.batches(range)].map(({ records }) => records[0]?.[0]);
+		const first = (range: Parameters<typeof reader.batches>[0]) =>
+			[...reader.batches(range)].map(({ records }) => records[0]?.[0]);
 		expect(first({})).toEqual([500, 300, 700]);
 		expect(first({ from: 100, to: 100 })).toEqual([500]);
 		expect(first({ from: 301 })).toEqual([500, 700]);
@@ -62,7 +65,9 @@ describe("a reader of a node database", () => {
 		const path = join(folder, "ledger.sqlite");
 		const good = await readFile(path);
 		await writeFile(path, good.fill(0x55, 0, 100));
-		expect(() => new DatabaseReader(folder)).toThrow(expect.objectContaining({ name: "StorageError", code: "damaged" }));
+		expect(() => new DatabaseReader(folder)).toThrow(
+			expect.objectContaining({ name: "StorageError", code: "damaged" }),
+		);
 		await rm(path);
 		const sqlite = new DatabaseSync(path);
 		sqlite.exec("PRAGMA user_version = 99");

@@ -1,4 +1,5 @@
-// npm run bench:ledger: measures how long a daemon waits for its database at the start, and how much memory that takes.
+// npm run bench:ledger: measures how long a daemon waits for its database at the start, and how
+// much memory that takes.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -50,7 +51,9 @@ else
 		const folder = mkdtempSync(join(tmpdir(), "database-"));
 		await fill(folder, shape);
 		const { size } = statSync(join(folder, "ledger.sqlite"));
-		console.log(`${shape.batches} batches of ${shape.recordsEach} in ${shape.journals} journals, ${Math.round(size / MIB)} MiB`);
+		console.log(
+			`${shape.batches} batches of ${shape.recordsEach} in ${shape.journals} journals, ${Math.round(size / MIB)} MiB`,
+		);
 		for (let run = 0; run < 3; run++) spawnSync(process.execPath, [self, folder], { stdio: "inherit" });
 		rmSync(folder, { recursive: true });
 	}

@@ -1,4 +1,5 @@
-// How the spread of a message is reconstructed from the nodes' logs, and what follows from cut links, without a browser.
+// How the spread of a message is reconstructed from the nodes' logs, and what follows from cut
+// links, without a browser.
 import { describe, expect, test } from "vitest";
 import type { Find } from "../../src/http/merge-finds.ts";
 import { type Broadcast, broadcastOf, hasMissed, informedNodes } from "../../src/web/gossip/broadcast.ts";
@@ -30,12 +31,19 @@ const FIND: Find = {
 	tested: [],
 };
 const NETWORK = { watchedIds: new Set([1, 2, 3, 4]), isCut: () => false, pausedUntil: 0 };
-const outcomes = ({ transmissions }: Broadcast) => transmissions.map(({ from, to, outcome }) => `${from}>${to} ${outcome}`);
+const outcomes = ({ transmissions }: Broadcast) =>
+	transmissions.map(({ from, to, outcome }) => `${from}>${to} ${outcome}`);
 
 describe("a broadcast", () => {
 	test("reaches each node by the copy that arrived first, even if it made more hops", () => {
 		const broadcast = broadcastOf(FIND, NETWORK, 200);
-		expect(outcomes(broadcast)).toEqual(["1>2 first copy", "2>3 first copy", "3>4 first copy", "1>3 duplicate", "2>4 duplicate"]);
+		expect(outcomes(broadcast)).toEqual([
+			"1>2 first copy",
+			"2>3 first copy",
+			"3>4 first copy",
+			"1>3 duplicate",
+			"2>4 duplicate",
+		]);
 		expect([...broadcast.firstCopies].map(([node, first]) => [node, Math.round(first?.arrivedMs ?? 0)])).toEqual([
 			[1, 0],
 			[2, 10],
@@ -43,7 +51,9 @@ describe("a broadcast", () => {
 			[4, 30],
 		]);
 		expect(broadcast).toMatchObject({ isComplete: true, maxHops: 3, isRumour: true });
-		expect([0, broadcast.transmissions[1]!.end, 1].map((position) => informedNodes(broadcast, position).length)).toEqual([1, 3, 4]);
+		expect(
+			[0, broadcast.transmissions[1]!.end, 1].map((position) => informedNodes(broadcast, position).length),
+		).toEqual([1, 3, 4]);
 	});
 
 	test("has copies in transit until they count as lost: after a while, or at once if the link is cut, but not while all messages are held", () => {

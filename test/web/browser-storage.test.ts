@@ -1,4 +1,5 @@
-// The database of a visitor's node, while the browser closes it, deletes it, or shares it between tabs.
+// The database of a visitor's node, while the browser closes it, deletes it, or shares it between
+// tabs.
 import { forceCloseDatabase, IDBDatabase, IDBObjectStore } from "fake-indexeddb";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { identityOf } from "../../src/web/join/signatures.ts";

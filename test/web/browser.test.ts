@@ -1,5 +1,6 @@
-// The page of a real cluster in a real browser: what it shows is compared with the daemons' own states and logs.
-// With SCREENSHOT=FILE.png in the environment it saves the picture that the README shows.
+// The page of a real cluster in a real browser: what it shows is compared with the daemons' own
+// states and logs. With SCREENSHOT=FILE.png in the environment it saves the picture that the README
+// shows.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -89,7 +90,8 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		const find = await until("all nodes have confirmed a prime", async () => {
 			const finds = await getJson<Find[]>("nodes/finds");
 			return finds.findLast(
-				({ agreed, hops }) => Object.keys(agreed).length === 4 && hops.length >= 8 && hops.every(({ received }) => received !== null),
+				({ agreed, hops }) =>
+					Object.keys(agreed).length === 4 && hops.length >= 8 && hops.every(({ received }) => received !== null),
 			);
 		});
 		const { exponent, finder } = find;
@@ -97,12 +99,16 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		const hops = new Map<string, { sent?: number; received?: number; news?: boolean }>();
 		for (const node of ports) {
 			// The log is read first, because a node can send the prime again between the two requests.
-			const logged = (await getJson<LogEntry[]>(`${node}/message_log`)).filter((entry) => "data" in entry && entry.data === exponent);
-			const reported = (await getJson<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`)).finds;
+			const logged = (await getJson<LogEntry[]>(`${node}/message_log`)).filter(
+				(entry) => "data" in entry && entry.data === exponent,
+			);
+			const reported = (await getJson<{ finds: { exponent: number; messages: MessageEntry[] }[] }>(`${node}/finds`))
+				.finds;
 			const messages = reported.find((one) => one.exponent === exponent)?.messages ?? [];
 			expect(messages).toEqual(expect.arrayContaining(logged));
 			for (const { msg_id, msg_originator, msg_forwarder, peer, ttl, received, duplicate, timestamp } of messages) {
-				if (msg_id !== find.msg_id || msg_originator !== finder || (ttl === 0 && received !== true && peer === finder)) continue;
+				if (msg_id !== find.msg_id || msg_originator !== finder || (ttl === 0 && received !== true && peer === finder))
+					continue;
 				const key = received === true ? `${msg_forwarder}>${node} ${ttl}` : `${node}>${peer} ${ttl}`;
 				hops.set(key, {
 					...hops.get(key),
@@ -114,12 +120,15 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 			expect(hops.get(`${from}>${to} ${ttl}`)).toEqual({ sent, received, news });
 
 		const { name } = await state(finder);
-		const heading = page.getByRole("heading", { name: `${name} found two to the power of ${exponent.toLocaleString("en-US")}, minus 1` });
+		const heading = page.getByRole("heading", {
+			name: `${name} found two to the power of ${exponent.toLocaleString("en-US")}, minus 1`,
+		});
 		await show("gossip");
 		// Waits for the automatic first rumour, which would replace the selected prime.
 		await page.locator(".score").waitFor();
 		await page.getByRole("button", { name: /^How .* spread/ }).click();
-		// The page may begin with an older or a newer prime than ours, so this turns around at each end of the list.
+		// The page may begin with an older or a newer prime than ours, so this turns around at each end
+		// of the list.
 		let direction = "Older";
 		await until("the prime is shown", async () => {
 			if (await heading.isVisible()) return true;
@@ -138,7 +147,8 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		// A click on a node that has not reported yet would start nothing.
 		await page.getByText("4 nodes, all well").waitFor();
 		await page.locator(`[data-node="${ports[2]}"] .body`).click();
-		const latestRumour = async () => (await getJson<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
+		const latestRumour = async () =>
+			(await getJson<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
 		const rumour = await until("the rumour is recorded", latestRumour);
 		await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 		await until("the page counts as many messages as the nodes", async () => {
@@ -182,7 +192,8 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		await page.locator(`[data-row="${node}"]`, { hasText: /reset \d\d:\d\d/ }).waitFor();
 		await open(other);
 		// The daemon keeps only its latest lines, so its log is read both before and after the click.
-		const readLog = async () => (await getJson<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry));
+		const readLog = async () =>
+			(await getJson<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry));
 		const logBefore = await readLog();
 		// The confirmation is shown only briefly, so the page records that it appeared.
 		await page.evaluate(`new MutationObserver(() => (globalThis.hasConfirmed ||= document.body.textContent.includes("Copied")))
@@ -222,7 +233,8 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 	test("a click on a node starts a rumour that reaches all others", async () => {
 		const { page: gossip } = await openPage(browser, `${url}/#gossip`);
 		await gossip.getByText("4 nodes, all well").waitFor();
-		const rumoursOfNode = async () => (await getJson<Find[]>("nodes/rumours")).filter(({ finder }) => finder === ports[0]);
+		const rumoursOfNode = async () =>
+			(await getJson<Find[]>("nodes/rumours")).filter(({ finder }) => finder === ports[0]);
 		const earlierIds = new Set((await rumoursOfNode()).map(({ msg_id }) => msg_id));
 		await gossip.locator(`[data-node="${ports[0]}"] .body`).click();
 		await until("a new rumour has reached all others", async () => {
@@ -235,7 +247,9 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 	});
 
 	test("provides the screenshot for the README: twelve simulated nodes, with one link cut", async () => {
-		const standalone = await openPage(browser, `${url}/gossip.html#cut=5001-5002`, { viewport: { width: 1_280, height: 680 } });
+		const standalone = await openPage(browser, `${url}/gossip.html#cut=5001-5002`, {
+			viewport: { width: 1_280, height: 680 },
+		});
 		await standalone.page.locator(".caption", { hasText: /all 12 nodes.*1 link cut/ }).waitFor();
 		const path = process.env["SCREENSHOT"];
 		const picture = await standalone.page.screenshot(path === undefined ? {} : { path });

@@ -1,4 +1,5 @@
-// Starts a headless Chromium for tests. If it is not installed, the browser tests are skipped, and the reason is printed.
+// Starts a headless Chromium for tests. If it is not installed, the browser tests are skipped, and
+// the reason is printed.
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
@@ -32,7 +33,10 @@ export function launch(executablePath: string = CHROMIUM): Promise<Browser> {
 	});
 }
 
-/** Runs `reset` before each retry in the current suite. Suites that share a page use this, because a failed try can leave the page in any state. */
+/**
+ * Runs `reset` before each retry in the current suite. Suites that share a page use this, because a
+ * failed try can leave the page in any state.
+ */
 export function beforeRetry(reset: () => Promise<unknown>): void {
 	beforeEach(async ({ task }) => {
 		if ((task.result?.retryCount ?? 0) > 0) await reset();
@@ -45,8 +49,16 @@ export interface OpenedPage {
 	readonly problems: string[];
 }
 
-export async function openPage(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<OpenedPage> {
-	const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: "reduce", ...options });
+export async function openPage(
+	browser: Browser,
+	url: string,
+	options: BrowserContextOptions = {},
+): Promise<OpenedPage> {
+	const context = await browser.newContext({
+		viewport: { width: 1280, height: 900 },
+		reducedMotion: "reduce",
+		...options,
+	});
 	context.setDefaultTimeout(TIMEOUT_MS);
 	const page = await context.newPage();
 	const problems: string[] = [];
@@ -61,13 +73,18 @@ export async function openPage(browser: Browser, url: string, options: BrowserCo
 	return { page, problems };
 }
 
-/** Returns the accessibility violations that axe-core rates serious or critical. If `rules` is given, only those are checked. */
+/**
+ * Returns the accessibility violations that axe-core rates serious or critical. If `rules` is
+ * given, only those are checked.
+ */
 export async function accessibilityViolations(page: Page, rules?: readonly string[]): Promise<string[]> {
 	if (!(await page.evaluate(() => "axe" in globalThis)))
 		await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
 	const found = await page.evaluate(async (runOnly) => {
 		const { axe } = globalThis as unknown as {
-			axe: { run(options: object): Promise<{ violations: { id: string; impact: string; nodes: { html: string }[] }[] }> };
+			axe: {
+				run(options: object): Promise<{ violations: { id: string; impact: string; nodes: { html: string }[] }[] }>;
+			};
 		};
 		return (await axe.run(runOnly === undefined ? {} : { runOnly })).violations.map(({ id, impact, nodes }) => ({
 			id,
@@ -75,5 +92,7 @@ export async function accessibilityViolations(page: Page, rules?: readonly strin
 			html: nodes.map((node) => node.html).slice(0, 3),
 		}));
 	}, rules);
-	return found.filter(({ impact }) => impact === "serious" || impact === "critical").map(({ id, html }) => `${id}: ${html.join(" ")}`);
+	return found
+		.filter(({ impact }) => impact === "serious" || impact === "critical")
+		.map(({ id, html }) => `${id}: ${html.join(" ")}`);
 }

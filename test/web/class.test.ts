@@ -1,4 +1,5 @@
-// A class in which nobody installs anything: students open the link, write `respond` in the page, and their tabs are nodes of the class's network.
+// A class in which nobody installs anything: students open the link, write `respond` in the page,
+// and their tabs are nodes of the class's network.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -21,7 +22,8 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 	let options: readonly string[];
 	let [http, visitors] = [0, 0];
 
-	const getJson = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
+	const getJson = async <T>(path: string): Promise<T> =>
+		(await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
 	const student = async (name: string): Promise<Student | undefined> =>
 		(await getJson<ClusterState>("cluster")).lesson?.students.find((one) => one.name === name);
 	const write = (page: Page, code: string): Promise<void> => page.getByRole("textbox", { name: "respond" }).fill(code);
@@ -55,9 +57,13 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		const open = (name: string) => openPage(browser, `http://127.0.0.1:${visitors}/?name=${name}`);
 		const [anna, ben] = [await open("Anna"), await open("")];
 		// Ben's browser stores nothing.
-		await ben.page.addInitScript("Object.defineProperty(self, 'localStorage', { get() { throw new Error('not allowed'); } })");
+		await ben.page.addInitScript(
+			"Object.defineProperty(self, 'localStorage', { get() { throw new Error('not allowed'); } })",
+		);
 		await ben.page.goto(`http://127.0.0.1:${visitors}/?name=Ben`);
-		await until("the class knows which rule Anna's function breaks", async () => (await student("Anna"))?.next.includes("alive"));
+		await until("the class knows which rule Anna's function breaks", async () =>
+			(await student("Anna"))?.next.includes("alive"),
+		);
 		expect(await student("Anna")).toMatchObject({ level: 0, condition: "judged" });
 
 		const carl = await open("Carl");
@@ -71,7 +77,10 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 		await write(anna.page, solutionOf("js"));
 		await ben.page.getByRole("button", { name: "Python" }).click();
 		await write(ben.page, solutionOf("py"));
-		await until("both functions are right", async () => (await student("Anna"))?.level === 7 && (await student("Ben"))?.level === 7);
+		await until(
+			"both functions are right",
+			async () => (await student("Anna"))?.level === 7 && (await student("Ben"))?.level === 7,
+		);
 		const ids = { Anna: (await student("Anna"))!.id, Ben: (await student("Ben"))!.id };
 		await until("a student is credited with a prime by the teacher's nodes", async () => {
 			const { students } = (await getJson<ClusterState>("cluster")).lesson!;

@@ -11,13 +11,16 @@ import { tooNewInScript, tooNewInSources, tooNewInStyles } from "./too-new.ts";
 
 const read = (path: string): string => readFileSync(`${ROOT}${path}`, "utf8");
 /** Without these a page only looks a little different. */
-const COSMETIC_STYLES = /^(cursor|outline|accent-color|resize|scrollbar-|text-wrap|overscroll-behavior|user-select|::?marker)/;
-const essential = (styles: string): string[] => tooNewInStyles(styles).filter((feature) => !COSMETIC_STYLES.test(feature));
+const COSMETIC_STYLES =
+	/^(cursor|outline|accent-color|resize|scrollbar-|text-wrap|overscroll-behavior|user-select|::?marker)/;
+const essential = (styles: string): string[] =>
+	tooNewInStyles(styles).filter((feature) => !COSMETIC_STYLES.test(feature));
 
 test("the served pages and their workers", () => {
 	const files = readdirSync(`${ROOT}dist/page/assets`).filter((file) => /\.(js|css)$/.test(file));
 	expect(files.join()).toContain("node-worker");
-	const check = (file: string): string[] => (file.endsWith(".js") ? tooNewInScript : essential)(read(`dist/page/assets/${file}`));
+	const check = (file: string): string[] =>
+		(file.endsWith(".js") ? tooNewInScript : essential)(read(`dist/page/assets/${file}`));
 	expect(files.flatMap((file) => check(file).map((feature) => `${file}: ${feature}`))).toEqual([]);
 });
 
@@ -29,7 +32,8 @@ test("gossip.html and its worker", () => {
 
 test("the sources of the pages", { tags: "long" }, () => {
 	const polyfills = read("src/web/compatibility/polyfills.js");
-	const isPolyfilled = (use: string): boolean => polyfills.includes(`${use.split(" ")[1]!.replace(".", ".prototype.")} ??=`);
+	const isPolyfilled = (use: string): boolean =>
+		polyfills.includes(`${use.split(" ")[1]!.replace(".", ".prototype.")} ??=`);
 	expect(tooNewInSources(`${ROOT}src/web/tsconfig.json`).filter((use) => !isPolyfilled(use))).toEqual([]);
 });
 
@@ -44,7 +48,9 @@ describe("the check", () => {
 	] as const)("finds $1", ([script, feature]) => expect(tooNewInScript(script)).toContain(feature));
 
 	test("accepts what is old enough, defined, or tested for", () => {
-		expect(tooNewInScript("a.toSorted(); URL.parse ??= a; URL.parse(a); navigator.getBattery?.(); Object.values(a).map(b)")).toEqual([]);
+		expect(
+			tooNewInScript("a.toSorted(); URL.parse ??= a; URL.parse(a); navigator.getBattery?.(); Object.values(a).map(b)"),
+		).toEqual([]);
 	});
 
 	test("tells members of the same name apart by their types", { tags: "long" }, () => {
@@ -54,7 +60,10 @@ describe("the check", () => {
 		const source = `document.createElement("canvas").getContext("2d")?.reset(); document.forms[0].reset();
 			new Map().keys().map(String); [1].map(String); new Set().union(new Set()); "".isWellFormed();`;
 		writeFileSync(join(folder, "page.ts"), source);
-		writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions: { lib: ["esnext", "dom"], types: [] } }));
+		writeFileSync(
+			join(folder, "tsconfig.json"),
+			JSON.stringify({ compilerOptions: { lib: ["esnext", "dom"], types: [] } }),
+		);
 		const features = tooNewInSources(join(folder, "tsconfig.json")).map((use) => use.split(" ")[1]);
 		expect(features).toEqual(["CanvasRenderingContext2D.reset", "Iterator.map", "Set.union", "String.isWellFormed"]);
 	});
@@ -78,8 +87,10 @@ test.for([
 ])("the polyfills give the same as the real functions for %s", async (expression) => {
 	const polyfills = read("src/web/compatibility/polyfills.js");
 	const removal = polyfills.match(/^[\w.]+(?= \?\?=)/gm)!.map((name) => `delete ${name};`);
-	// These two classes are the test's own, so they must stay intact. A bound class has no static methods of its own.
-	const withoutStatics = (type: new (...args: never[]) => object): unknown => Object.setPrototypeOf(type.bind(null), Function.prototype);
+	// These two classes are the test's own, so they must stay intact. A bound class has no static
+	// methods of its own.
+	const withoutStatics = (type: new (...args: never[]) => object): unknown =>
+		Object.setPrototypeOf(type.bind(null), Function.prototype);
 	const globals = { URL: withoutStatics(URL), Response: withoutStatics(Response), Headers };
 	const polyfilled = await runInNewContext([...removal, polyfills, expression].join("\n"), globals);
 	expect(JSON.stringify(polyfilled)).toBe(JSON.stringify(await runInNewContext(expression, { URL, Response })));

@@ -1,4 +1,5 @@
-// The exercise, in the file that `gimps-node page` writes and on a cluster's page: a visitor fills in the function, and the rules are ticked off.
+// The exercise, in the file that `gimps-node page` writes and on a cluster's page: a visitor fills
+// in the function, and the rules are ticked off.
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -111,20 +112,27 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		await page.getByLabel("Examples").selectOption("hard");
 		await page.getByRole("button", { name: "Go on to the challenge" }).click();
 		await panel().getByText("90 of 100 nodes").waitFor();
-		await write((await editor().inputValue()).replace("state, state.peers, find", "state, randomPeers(state, 4), find"));
+		await write(
+			(await editor().inputValue()).replace("state, state.peers, find", "state, randomPeers(state, 4), find"),
+		);
 		expect(await panel().innerText()).toContain("random fan-out");
 		await page.getByRole("link", { name: "Exercise" }).click();
 		await expect.poll(() => editor().inputValue()).toContain("evict_stale_peers");
 	});
 
 	test("names the message for which a function does not return, and runs the next function", async () => {
-		expect(await write(SOLUTION.replace("return actions;\n}", 'while (message.msg_type === "PRIME");\n\treturn actions;\n}'))).toBe(0);
+		expect(
+			await write(
+				SOLUTION.replace("return actions;\n}", 'while (message.msg_type === "PRIME");\n\treturn actions;\n}'),
+			),
+		).toBe(0);
 		expect(await page.getByText("never ends when it gets a PRIME").count()).toBe(1);
 		expect(await write(SOLUTION)).toBe(9);
 	});
 
 	test("a function that is slow once is not called an endless loop", async () => {
-		// The first run falls silent, as on a busy device. By the time of the second, the pause is over.
+		// The first run falls silent, as on a busy device. By the time of the second, the pause is
+		// over.
 		const pause = `while (Date.now() < ${Date.now()} + 3500);`;
 		expect(await write(pause + SOLUTION)).toBe(9);
 	});
@@ -141,7 +149,8 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 	test("is busy from an edit until the verdict for that edit, even if an earlier run ends in between", async () => {
 		const typing = await open();
 		await typing.locator("main[aria-busy=false]").waitFor();
-		// Empties the function as soon as the run of the correct one starts. Slower timers make that run end before the next one starts.
+		// Empties the function as soon as the run of the correct one starts. Slower timers make that
+		// run end before the next one starts.
 		const rulesPassed = await typing.evaluate(`new Promise((resolve) => {
 			const area = document.querySelector("textarea");
 			const type = (code) => area.dispatchEvent(new InputEvent("input", { data: (area.value = code) }));
@@ -210,11 +219,15 @@ if __name__ == "__main__":
 
 		test("mistakes are reported with their lines, and an endless loop is ended", async () => {
 			await write(ORIGINAL.replace("STATE[", "STATES["));
-			expect(await page.locator("#code-error").innerText()).toMatch(/^Line \d+: NameError: name 'STATES' is not defined/);
+			expect(await page.locator("#code-error").innerText()).toMatch(
+				/^Line \d+: NameError: name 'STATES' is not defined/,
+			);
 			await write("def respond(:\n");
 			expect(await page.locator("#code-error").innerText()).toMatch(/^Line 1: .*cannot be loaded: SyntaxError/);
 			expect(await write("def respond(*message):\n\twhile True: pass\n")).toBe(0);
-			expect(await page.locator("#code-error").innerText()).toBe("Line 2: The function never ends when it gets a PING.");
+			expect(await page.locator("#code-error").innerText()).toBe(
+				"Line 2: The function never ends when it gets a PING.",
+			);
 			expect(await write(ORIGINAL)).toBe(9);
 			await page.getByRole("button", { name: "JavaScript" }).click();
 		});
@@ -252,15 +265,18 @@ if __name__ == "__main__":
 	test.each([
 		["on a phone", { viewport: { width: 390, height: 664 } }],
 		["in dark mode", { colorScheme: "dark" }],
-	] as const)("%s it has no serious accessibility violation, nothing is cut off, and the panel stays in view", async (_, options) => {
-		page = await open(options);
-		await page.getByRole("heading", { name: "forget each other" }).waitFor();
-		expect(await accessibilityViolations(page)).toEqual([]);
-		expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
-		await page.getByRole("button", { name: "Write them myself" }).scrollIntoViewIfNeeded();
-		const { y, height } = (await panel().boundingBox())!;
-		expect([y >= 0, y + height <= page.viewportSize()!.height]).toEqual([true, true]);
-	});
+	] as const)(
+		"%s it has no serious accessibility violation, nothing is cut off, and the panel stays in view",
+		async (_, options) => {
+			page = await open(options);
+			await page.getByRole("heading", { name: "forget each other" }).waitFor();
+			expect(await accessibilityViolations(page)).toEqual([]);
+			expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
+			await page.getByRole("button", { name: "Write them myself" }).scrollIntoViewIfNeeded();
+			const { y, height } = (await panel().boundingBox())!;
+			expect([y >= 0, y + height <= page.viewportSize()!.height]).toEqual([true, true]);
+		},
+	);
 
 	test("a network that the visitor left while Python was loading does not start", async () => {
 		const server = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [] });
@@ -305,7 +321,9 @@ if __name__ == "__main__":
 			await page.getByRole("button", { name: "JavaScript" }).click();
 			expect(await countPassedRules()).toBe(9);
 			expect(problemsByPage.flat()).toEqual([]);
-			await write(`const address = self.location.origin;\n${fetchNodes.replace('"/nodes"', "`${address}/nodes`")}\n${SOLUTION}`);
+			await write(
+				`const address = self.location.origin;\n${fetchNodes.replace('"/nodes"', "`${address}/nodes`")}\n${SOLUTION}`,
+			);
 			expect(await page.locator("#code-error").innerText()).toContain("no way out");
 		} finally {
 			await server.close();

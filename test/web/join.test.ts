@@ -1,4 +1,5 @@
-// The page for visitors in a real browser: each tab is a node of the network, which searches for primes and is credited with those that it finds.
+// The page for visitors in a real browser: each tab is a node of the network, which searches for
+// primes and is credited with those that it finds.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -36,12 +37,15 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		[http, visitors] = [await freePorts(), await freePorts()];
 		ports = [0, 1, 2].map((index) => first + index);
 		const addresses = ["--base-port", first, "--http", http, "--visitors", visitors, "--data-dir", folder];
-		// These nodes do not search, so the visitors find the primes of this range: 2^2203 - 1 to 2^4423 - 1.
+		// These nodes do not search, so the visitors find the primes of this range: 2^2203 - 1 to
+		// 2^4423 - 1.
 		const search = ["--workers", 0, "--from", 2_100, "--to", 4_500];
 		cluster = new DaemonProcess(["cluster", "--nodes", 3, ...search, ...addresses].map(String));
 		browser = await launch();
 		await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
-		await until("all nodes run", async () => (await Promise.all(ports.map(stateOf))).every(({ links }) => links.length === 2));
+		await until("all nodes run", async () =>
+			(await Promise.all(ports.map(stateOf))).every(({ links }) => links.length === 2),
+		);
 	});
 
 	afterAll(async () => {
@@ -50,7 +54,8 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await rm(folder, { recursive: true, force: true });
 	});
 
-	// Visitors of a failed try must leave, because a retry looks up its own visitors by the same names.
+	// Visitors of a failed try must leave, because a retry looks up its own visitors by the same
+	// names.
 	afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 
 	test("the page of the cluster invites phones", async () => {
@@ -71,7 +76,9 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		const ids = await Promise.all([idOf("Anna"), idOf("Ben")]);
 		await until("each node knows a prime that a visitor found", async () => {
 			const states = await Promise.all(ports.map(stateOf));
-			return states.every(({ biggest_prime: prime, biggest_prime_sender: finder }) => prime >= 2_203 && ids.includes(finder));
+			return states.every(
+				({ biggest_prime: prime, biggest_prime_sender: finder }) => prime >= 2_203 && ids.includes(finder),
+			);
 		});
 		await anna.page.getByText(/Your device: (\d+ ms|less)/).waitFor();
 		await ben.page.getByText(/you have reached 19\d\d/).waitFor();
@@ -93,7 +100,10 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 	});
 
 	test("a rumour that one phone starts reaches another, whose user joined by keyboard", async () => {
-		const { page, problems } = await openPage(browser, `http://127.0.0.1:${visitors}/`, { ...PHONE, colorScheme: "dark" });
+		const { page, problems } = await openPage(browser, `http://127.0.0.1:${visitors}/`, {
+			...PHONE,
+			colorScheme: "dark",
+		});
 		expect(await accessibilityViolations(page)).toEqual([]);
 		const networkAnswer = Promise.withResolvers<void>();
 		await page.route("**/network", (route) => networkAnswer.promise.then(() => route.continue()));
@@ -105,7 +115,8 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		networkAnswer.resolve();
 		await page.getByText("Its neighbours:").waitFor();
 		const { page: other } = await open("Emil");
-		// The headline is about the latest broadcast, so a prime that is found meanwhile can hide the rumour.
+		// The headline is about the latest broadcast, so a prime that is found meanwhile can hide the
+		// rumour.
 		await until("both phones show a rumour", async () => {
 			await other.getByRole("button", { name: "Start a rumour" }).click();
 			await other.getByRole("heading", { name: "You started a rumour" }).waitFor({ timeout: 5_000 });
@@ -147,7 +158,9 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		);
 		const page = await context.newPage();
 		await page.goto(`http://127.0.0.1:${visitors}/?name=Hal`);
-		await expect.poll(() => page.locator("main").innerText()).toMatch(new RegExp(`Your node has stopped.*not yours.*${shown}`, "s"));
+		await expect
+			.poll(() => page.locator("main").innerText())
+			.toMatch(new RegExp(`Your node has stopped.*not yours.*${shown}`, "s"));
 	});
 
 	test("a browser that is too old is told so, on each page", async () => {

@@ -31,7 +31,11 @@ describe("a node's state", () => {
 			{ peer: 2, heard: null, evicted: 111 },
 			{ peer: 3, heard: 20, evicted: 111 },
 		];
-		expect(readState({ stale_after: 10, acquaintances: seen }).acquaintances.map(({ evicted }) => evicted)).toEqual([111, null, null]);
+		expect(readState({ stale_after: 10, acquaintances: seen }).acquaintances.map(({ evicted }) => evicted)).toEqual([
+			111,
+			null,
+			null,
+		]);
 	});
 
 	test("can have the fields of the base protocol alone", () => {
@@ -65,7 +69,13 @@ describe("a log", () => {
 
 	test("contains each entry once, even if the server repeats it", () => {
 		const record = new NodeRecord(0, "url", 5001);
-		const entries = [1, 2, 3].map((id) => ({ msg_type: "PING", msg_id: id, received: true, msg_forwarder: 2, peer: 2 }));
+		const entries = [1, 2, 3].map((id) => ({
+			msg_type: "PING",
+			msg_id: id,
+			received: true,
+			msg_forwarder: 2,
+			peer: 2,
+		}));
 		expect(record.addEntries("a", 3, entries)).toHaveLength(3);
 		expect(record.addEntries("a", 3, entries)).toHaveLength(0);
 		expect(record.addEntries("a", 4, entries)).toHaveLength(1);
@@ -123,7 +133,11 @@ describe("the network", () => {
 	test("learns a link from either end, which end dialled, and a cut link from the cluster", () => {
 		const network = createNetwork();
 		network.apply("cluster", { cut: [[1, 3]] });
-		for (const [index, links] of [[{ peer: 2, direction: "accepted" }], [{ peer: 1, direction: "dialled" }], []].entries()) {
+		for (const [index, links] of [
+			[{ peer: 2, direction: "accepted" }],
+			[{ peer: 1, direction: "dialled" }],
+			[],
+		].entries()) {
 			network.apply("reach", { node: index, reachable: true });
 			network.apply("state", { node: index, state: { id: index + 1, peers: {}, links } });
 		}
@@ -197,11 +211,20 @@ describe("formatting", () => {
 
 	test("names the day unless it is today", () => {
 		const now = new Date(2026, 11, 20, 13, 50).getTime() / 1_000;
-		expect([0, 16, 40].map((hours) => formatDate(now - 3_600 * hours, now))).toEqual(["13:50", "yesterday 21:50", "18 December 21:50"]);
+		expect([0, 16, 40].map((hours) => formatDate(now - 3_600 * hours, now))).toEqual([
+			"13:50",
+			"yesterday 21:50",
+			"18 December 21:50",
+		]);
 	});
 
 	test("shortens long lists and large numbers", () => {
-		expect([[], ["A"], ["A", "B"], ["A", "B", "C", "D"]].map((names) => joinNames(names))).toEqual(["", "A", "A and B", "A, B and 2 more"]);
+		expect([[], ["A"], ["A", "B"], ["A", "B", "C", "D"]].map((names) => joinNames(names))).toEqual([
+			"",
+			"A",
+			"A and B",
+			"A, B and 2 more",
+		]);
 		expect([0, 12, 1_234, 23_400, 2e6].map(formatCompact)).toEqual(["0", "12", "1,234", "23.4k", "2M"]);
 	});
 
@@ -231,10 +254,16 @@ describe("the strip chart of the search range", () => {
 	test("divides each column by its results, and always shows disputes", () => {
 		const drawn = strip([0, 10, 20, 30], { open: [1, 0, 0], tested: [3, 1_000, 0], disputed: [0, 1, 0] });
 		const paths = stripPaths(drawn!, 30, 40);
-		expect(paths.tested).toBe("M0.00 10.00h10.00v30.00h-10.00zM10.00 0.04h10.00v39.96h-10.00zM20.00 0.04h10.00v39.96h-10.00z");
+		expect(paths.tested).toBe(
+			"M0.00 10.00h10.00v30.00h-10.00zM10.00 0.04h10.00v39.96h-10.00zM20.00 0.04h10.00v39.96h-10.00z",
+		);
 		expect(paths.open).toBe("M0.00 0.00h10.00v10.00h-10.00z");
 		expect(paths.disputed).toContain("M10.00 0.00h10.00v3.00");
-		expect([stripPosition(drawn!, 15, 30), stripPosition(drawn!, 30, 30), stripPosition(drawn!, -1, 30)]).toEqual([15, null, null]);
+		expect([stripPosition(drawn!, 15, 30), stripPosition(drawn!, 30, 30), stripPosition(drawn!, -1, 30)]).toEqual([
+			15,
+			null,
+			null,
+		]);
 	});
 });
 

@@ -1,4 +1,5 @@
-// How a visitor's node shares the engine's worker between its search and its checks of claims. The node's core and the engine are stand-ins.
+// How a visitor's node shares the engine's worker between its search and its checks of claims. The
+// node's core and the engine are stand-ins.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { FromEngine, ToEngine } from "../../src/engine/browser-messages.ts";
 import type { DriverDependencies } from "../../src/node/driver.ts";
@@ -37,7 +38,9 @@ beforeEach(async () => {
 	// A static import would run before the stand-ins exist.
 	await vi.importActual("../../src/web/join/node-worker.ts");
 	vi.useFakeTimers();
-	page.dispatchEvent(new MessageEvent("message", { data: { type: "join", options: { network: {}, peers: [], benchmarkExponent: 3 } } }));
+	page.dispatchEvent(
+		new MessageEvent("message", { data: { type: "join", options: { network: {}, peers: [], benchmarkExponent: 3 } } }),
+	);
 	handlers = (await started.promise).engine!;
 	toEngine = [];
 });
@@ -54,7 +57,9 @@ async function perform(...types: readonly ("test" | "check" | "cancel")[]): Prom
 	await vi.advanceTimersByTimeAsync(1);
 }
 
-async function answer(data: FromEngine = { type: "tested", exponent, prime: true, res64: outcome.res64, shift: 0, seconds: 1 }) {
+async function answer(
+	data: FromEngine = { type: "tested", exponent, prime: true, res64: outcome.res64, shift: 0, seconds: 1 },
+) {
 	engine.dispatchEvent(new MessageEvent("message", { data }));
 	await vi.advanceTimersByTimeAsync(1);
 }

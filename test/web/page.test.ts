@@ -1,5 +1,6 @@
-// The live page in a real browser, over a network of fake nodes whose states and messages the tests control. The tests share one page and network,
-// but a retry gets new ones, so no test may depend on an earlier one.
+// The live page in a real browser, over a network of fake nodes whose states and messages the tests
+// control. The tests share one page and network, but a retry gets new ones, so no test may depend
+// on an earlier one.
 import { subscribe } from "node:diagnostics_channel";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Browser, Page } from "playwright-core";
@@ -11,7 +12,10 @@ import { beforeRetry, launch, noBrowser, openPage, accessibilityViolations } fro
 import { startFakeNetwork, type FakeNetwork } from "../http/fake-network.ts";
 import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../http/fake-node.ts";
 
-/** A timestamp in the future. The page shows some notices only for seconds after their event; with this time they last until the test has seen them. */
+/**
+ * A timestamp in the future. The page shows some notices only for seconds after their event; with
+ * this time they last until the test has seen them.
+ */
 const inAnHour = (): number => Date.now() / 1_000 + 3_600;
 
 const HOSTILE = `<img src=x onerror="globalThis.pwned=1">`;
@@ -84,7 +88,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	const card = (index: number) => page.locator(`#node-${index}`);
 	const open = (id: number) => page.locator(`[data-row="${id}"] button`).click();
 
-	/** The page starts a rumour automatically and then shows it, which would replace a prime that a test had selected in the meantime. */
+	/**
+	 * The page starts a rumour automatically and then shows it, which would replace a prime that a
+	 * test had selected in the meantime.
+	 */
 	const waitForFirstRumour = () => page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 	const start = async () => {
 		network = await startFakeNetwork({ nodes: 4, finds: 12 });
@@ -92,7 +99,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		page = opened.page;
 		problemsByPage.push(opened.problems);
 	};
-	/** Makes Hurwitz find 2^1279 - 1, unless an earlier test has done so. Returns whether the prime is new. */
+	/**
+	 * Makes Hurwitz find 2^1279 - 1, unless an earlier test has done so. Returns whether the prime is
+	 * new.
+	 */
 	const findLatestPrime = (): boolean => {
 		const isNew = !network.fakes[3]!.current.discoveries.some(({ exponent }) => exponent === 1_279);
 		if (isNew) network.find(1_279, 5004, Date.now() / 1_000 - 10);
@@ -125,9 +135,15 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await expect.poll(caption).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
 			expect(network.fakes.map(({ commands }) => commands)).toEqual([["rumour null"], [], [], []]);
 			await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(4);
-			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe("Cole, sent it: start a rumour here");
-			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe("Robinson, received it: start a rumour here");
-			await page.locator(".summary-bar [role=status]", { hasText: /stop it.*all 4 nodes/ }).waitFor({ state: "attached" });
+			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe(
+				"Cole, sent it: start a rumour here",
+			);
+			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe(
+				"Robinson, received it: start a rumour here",
+			);
+			await page
+				.locator(".summary-bar [role=status]", { hasText: /stop it.*all 4 nodes/ })
+				.waitFor({ state: "attached" });
 		});
 
 		test("is shown correctly in a tab that is opened later, even if it receives the rumour before the links", async () => {
@@ -159,7 +175,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await cut("5003-5004");
 			await page.getByRole("heading", { name: "You cut off Riesel" }).waitFor();
 			await expect.poll(caption).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
-			await expect.poll(() => page.locator("[data-node='5003']").getAttribute("aria-label")).toContain("Riesel, missed it:");
+			await expect
+				.poll(() => page.locator("[data-node='5003']").getAttribute("aria-label"))
+				.toContain("Riesel, missed it:");
 			await page.locator(".space-time .missed").waitFor({ state: "attached" });
 			for (const [index, link] of ["5001-5003", "5002-5003", "5003-5004"].entries()) {
 				await cut(link);
@@ -170,7 +188,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 					.waitFor();
 			}
 			const pairs = ["5001 5003", "5002 5003", "5003 5004"];
-			expect(network.cluster.commands).toEqual([...pairs.map((pair) => `cut ${pair}`), ...pairs.map((pair) => `mend ${pair}`)]);
+			expect(network.cluster.commands).toEqual([
+				...pairs.map((pair) => `cut ${pair}`),
+				...pairs.map((pair) => `mend ${pair}`),
+			]);
 		});
 
 		test("can be replayed, also step by step, and links can be cut by keyboard", async () => {
@@ -195,7 +216,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			// The second press restores the link only if the page knows that it is cut.
 			await page.locator(".health", { hasText: "1 link cut" }).waitFor();
 			await page.keyboard.press("Enter");
-			await expect.poll(() => network.cluster.commands).toEqual(["cut", "mend"].map((verb) => `${verb} ${second.replace("-", " ")}`));
+			await expect
+				.poll(() => network.cluster.commands)
+				.toEqual(["cut", "mend"].map((verb) => `${verb} ${second.replace("-", " ")}`));
 			// Each press is followed by a rumour, which must not fall into the next test.
 			await expect.poll(() => network.fakes[2]?.commands.length).toBe(3);
 		});
@@ -261,7 +284,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.locator(".aside", { hasText: /Riesel is silent;.* in \d s \(eviction\)/s }).waitFor();
 		await show("nodes");
 		await card(0).locator("[data-peer='5003'].stale").waitFor();
-		fake?.set({ peers: { 5002: inAnHour() }, acquaintances: [acquaintance(5003, { heard: inAnHour(), evicted: inAnHour() })] });
+		fake?.set({
+			peers: { 5002: inAnHour() },
+			acquaintances: [acquaintance(5003, { heard: inAnHour(), evicted: inAnHour() })],
+		});
 		await card(0).locator("[data-gone='5003'] s", { hasText: "Riesel" }).waitFor();
 		await show("gossip");
 		await page.locator(".aside", { hasText: /Riesel .* dropped it/ }).waitFor();
@@ -284,7 +310,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			{ error: "bad-field ttl", count: 3, last: 1 },
 			{ error: "not-json", count: 1, last: 2 },
 		];
-		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [linkTo(5999)], acquaintances: [acquaintance(5999, { faults })] });
+		for (const fake of network.fakes.slice(0, 2))
+			fake.set({ links: [linkTo(5999)], acquaintances: [acquaintance(5999, { faults })] });
 		await show("nodes");
 		await open(5999);
 		const foreign = page.locator("#foreign-5999");
@@ -302,7 +329,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.locator(".aside", { hasText: /5999 .* cannot control/ }).waitFor();
 		await show("nodes");
 		await open(5999);
-		for (const fake of network.fakes.slice(0, 2)) fake.set({ links: [], acquaintances: [acquaintance(5999, { evicted: 1 })] });
+		for (const fake of network.fakes.slice(0, 2))
+			fake.set({ links: [], acquaintances: [acquaintance(5999, { evicted: 1 })] });
 		await foreign.getByText("gone", { exact: true }).waitFor();
 		await foreign.getByText("nobody; evicted by Cole and Robinson").waitFor();
 		for (const fake of network.fakes) fake.set({ acquaintances: [] });
@@ -322,11 +350,15 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	describe("a log", () => {
-		/** Opens the log of Hurwitz, which has a prime, 149 routine messages and an introduction, and waits until the page has received them. */
+		/**
+		 * Opens the log of Hurwitz, which has a prime, 149 routine messages and an introduction, and
+		 * waits until the page has received them.
+		 */
 		const openLog = async () => {
 			const fake = network.fakes[3];
 			if (findLatestPrime()) {
-				for (let id = 2; id <= 150; id++) fake?.log({ ...pingEntry(id, 5002, 5004), msg_type: "HAVE", about: `${id} journals` });
+				for (let id = 2; id <= 150; id++)
+					fake?.log({ ...pingEntry(id, 5002, 5004), msg_type: "HAVE", about: `${id} journals` });
 				fake?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
 			}
 			await show("nodes");
@@ -366,8 +398,17 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	test("shows the progress of a search: next result, latest prime, and what is open, idle and disputed", async () => {
 		findLatestPrime();
 		const [one, two] = network.fakes;
-		const running = { exponent: 77_232_917, iteration: 4_000, iterations: 8_000, ms_per_iteration: 1, eta: 4, purpose: "search" as const };
-		const reservations = [{ exponent: 77_232_931, key: "absent", done: 0.412, last_seen: Date.now() / 1_000 - 3 * 86_400 }];
+		const running = {
+			exponent: 77_232_917,
+			iteration: 4_000,
+			iterations: 8_000,
+			ms_per_iteration: 1,
+			eta: 4,
+			purpose: "search" as const,
+		};
+		const reservations = [
+			{ exponent: 77_232_931, key: "absent", done: 0.412, last_seen: Date.now() / 1_000 - 3 * 86_400 },
+		];
 		one?.set({
 			search: {
 				...IDLE,
@@ -394,7 +435,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		for (const fact of ["9,227", "99,999,999", "42", "2, being retested"]) expect(progress).toContain(fact);
 		await expect.poll(() => page.locator(".strip circle.prime-mark").count()).toBe(1);
 		const description = await page.locator(".strip .sr-only").innerText();
-		expect(description).toContain("100 to 99,999,999: 30 factored, 42 tested once, 3 double-checked, 1 prime, 2 disputed");
+		expect(description).toContain(
+			"100 to 99,999,999: 30 factored, 42 tested once, 3 double-checked, 1 prime, 2 disputed",
+		);
 		expect(description).toMatch(/below 9,227.* Cole .* 4 blocks from 9,216; key stranger .* 1 block from 20,000/);
 		two?.wakeUp();
 	});
@@ -439,8 +482,17 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		one?.set({ name: HOSTILE, [HOSTILE]: HOSTILE, links: [{ ...linkTo(5002), address: HOSTILE }] });
 		one?.log({ ...pingEntry(1, 5002, 5001), msg_type: HOSTILE });
 		one?.log({ error: HOSTILE, timestamp: 1, received: true, peer: 5002 });
-		two?.set({ peers: [1], links: "x", search: null, unverified: { a: 1 }, discoveries: [null], biggest_prime: "7", name: 5 } as never);
-		for (const entry of [null, 5, [], { msg_type: 7 }, { msg_type: "PRIME", data: "x", ttl: -1e99 }]) two?.log(entry as never);
+		two?.set({
+			peers: [1],
+			links: "x",
+			search: null,
+			unverified: { a: 1 },
+			discoveries: [null],
+			biggest_prime: "7",
+			name: 5,
+		} as never);
+		for (const entry of [null, 5, [], { msg_type: 7 }, { msg_type: "PRIME", data: "x", ttl: -1e99 }])
+			two?.log(entry as never);
 		await show("nodes");
 		await card(0).getByRole("heading", { name: HOSTILE }).waitFor();
 		await card(0)
@@ -483,7 +535,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		finder?.set({ discoveries: [...finder.current.discoveries, { exponent: 3, finder: 5004, timestamp: now - 20 }] });
 		const copy = { msg_type: "PRIME", msg_id: 3, msg_originator: 5004, data: 3, ttl: 0, timestamp: now - 19.9 };
 		for (const other of others) other.log({ ...pingEntry(0, 5004, 5004, true), ...copy });
-		for (const fake of small.fakes) fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
+		for (const fake of small.fakes)
+			fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
 		await page.goto(small.dashboard.url);
 		await show("gossip");
 		await waitForFirstRumour();
@@ -505,7 +558,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const [port, nodePort] = [await freePorts(), await freePorts()];
 		const fake = new FakeNode(5001, { name: "Cole" });
 		const serveNode = () => startNodeHttp({ host: "127.0.0.1", port: nodePort, view: fake, control: fake });
-		const serve = () => startClusterHttp({ host: "127.0.0.1", port, nodes: [{ url: `http://127.0.0.1:${nodePort}`, port: 5001 }] });
+		const serve = () =>
+			startClusterHttp({ host: "127.0.0.1", port, nodes: [{ url: `http://127.0.0.1:${nodePort}`, port: 5001 }] });
 		let [node, server] = [await serveNode(), await serve()];
 		await page.goto(`${server.url}/#nodes`);
 		await card(0).getByText("awake", { exact: true }).waitFor();

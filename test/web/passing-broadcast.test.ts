@@ -1,4 +1,5 @@
-// What a visitor's page shows as a broadcast, and which messages only introduce nodes to each other.
+// What a visitor's page shows as a broadcast, and which messages only introduce nodes to each
+// other.
 import { expect, test } from "vitest";
 import { BroadcastTracker } from "../../src/web/join/passing-broadcast.ts";
 

@@ -1,4 +1,5 @@
-// The page without a server, written by its command and opened from the disk. Its nodes run in virtual time, so a given URL always gives the same result.
+// The page without a server, written by its command and opened from the disk. Its nodes run in
+// virtual time, so a given URL always gives the same result.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

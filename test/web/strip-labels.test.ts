@@ -8,7 +8,14 @@ function labels(from: number, to: number, width: number) {
 }
 
 it("a million exponents near 160 million get round labels", () => {
-	expect(labels(160e6, 161e6, 500).map(({ text }) => text)).toEqual(["160M", "160.2M", "160.4M", "160.6M", "160.8M", "161M"]);
+	expect(labels(160e6, 161e6, 500).map(({ text }) => text)).toEqual([
+		"160M",
+		"160.2M",
+		"160.4M",
+		"160.6M",
+		"160.8M",
+		"161M",
+	]);
 });
 
 it("labels are different from each other, and within the strip", () => {

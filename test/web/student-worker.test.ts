@@ -19,7 +19,9 @@ test("a heartbeat is sent before the student's code runs, so that the page notic
 	await vi.importActual("../../src/web/join/student-worker.ts");
 	// Loading JavaScript redirects the console.
 	vi.stubGlobal("console", { ...console });
-	page.dispatchEvent(new MessageEvent("message", { data: { type: "function", code: 'throw new Error("it ran")', python: null } }));
+	page.dispatchEvent(
+		new MessageEvent("message", { data: { type: "function", code: 'throw new Error("it ran")', python: null } }),
+	);
 	await expect
 		.poll(() => postMessage.mock.calls.flat())
 		.toEqual([{ type: "loading" }, { type: "heartbeat" }, { type: "load-error", reason: "it ran" }]);

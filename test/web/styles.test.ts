@@ -1,4 +1,5 @@
-// Style sheets of the pages. A browser silently drops a colour whose variable is not defined, and the element becomes invisible.
+// Style sheets of the pages. A browser silently drops a colour whose variable is not defined, and
+// the element becomes invisible.
 import { globSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";

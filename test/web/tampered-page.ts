@@ -1,14 +1,24 @@
-// A proxy in front of the visitors' page that injects code into the worker that runs the tests, as anybody could with the browser's developer tools.
+// A proxy in front of the visitors' page that injects code into the worker that runs the tests, as
+// anybody could with the browser's developer tools.
 import { once } from "node:events";
 import { createServer, request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
 import type { AddressInfo } from "node:net";
 
-/** Starts the proxy in front of the port `visitors`. `code` runs in the worker before the engine's own code. */
+/**
+ * Starts the proxy in front of the port `visitors`. `code` runs in the worker before the engine's
+ * own code.
+ */
 export async function serveTampered(visitors: number, code: string) {
 	const forwardOptions = ({ url, method, headers }: IncomingMessage): RequestOptions => {
 		const host = `127.0.0.1:${visitors}`;
 		const { "accept-encoding": _, ...others } = headers;
-		return { port: visitors, host: "127.0.0.1", path: url, method, headers: { ...others, host, origin: `http://${host}` } };
+		return {
+			port: visitors,
+			host: "127.0.0.1",
+			path: url,
+			method,
+			headers: { ...others, host, origin: `http://${host}` },
+		};
 	};
 	const server = createServer((request, response) => {
 		const forwarded = httpRequest(forwardOptions(request), (answer) => {
@@ -27,10 +37,14 @@ export async function serveTampered(visitors: number, code: string) {
 			const lines = rawHeaders.flatMap((name, index) => (index % 2 === 0 ? `${name}: ${rawHeaders[index + 1]}` : []));
 			socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join("\r\n")}\r\n\r\n`);
 			upgraded.pipe(socket).pipe(upgraded);
-			for (const end of [socket, upgraded]) end.on("error", () => {}).on("close", () => (socket.destroy(), upgraded.destroy()));
+			for (const end of [socket, upgraded])
+				end.on("error", () => {}).on("close", () => (socket.destroy(), upgraded.destroy()));
 		});
 		forwarded.on("error", () => socket.destroy()).end();
 	});
 	await once(server.listen(0, "127.0.0.1"), "listening");
-	return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, close: () => server.close().closeAllConnections() };
+	return {
+		url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+		close: () => server.close().closeAllConnections(),
+	};
 }

@@ -1,8 +1,9 @@
 // Finds what the pages use and one of the oldest supported browsers lacks, according to MDN's
 // compatibility data. Syntax is not checked here, since the build rewrites it.
 //
-// Global names and their members are looked up in the bundles, which include all packages. Members of
-// other objects are looked up in the sources, because only a type says which interface `.reset()` means.
+// Global names and their members are looked up in the bundles, which include all packages. Members
+// of other objects are looked up in the sources, because only a type says which interface
+// `.reset()` means.
 import { createRequire } from "node:module";
 import { relative } from "node:path";
 import type { CompatData, Identifier } from "@mdn/browser-compat-data";
@@ -37,7 +38,10 @@ function memberOf(owner: Identifier | undefined, name: string): Identifier | und
 	return owner !== undefined && Object.hasOwn(owner, name) ? owner[name] : undefined;
 }
 
-/** Leaves out what the script defines itself (as polyfills do), tests with typeof, or calls with `?.`. */
+/**
+ * Leaves out what the script defines itself (as polyfills do), tests with typeof, or calls with
+ * `?.`.
+ */
 export function tooNewInScript(script: string, isEmbedded = false): string[] {
 	const { program, errors } = parseSync("bundle.js", script, { sourceType: "module", preserveParens: false });
 	if (errors.length > 0 && !isEmbedded) throw new Error(errors[0]!.message);
@@ -49,7 +53,8 @@ export function tooNewInScript(script: string, isEmbedded = false): string[] {
 		if (isTooNew(memberOf(INTERFACES, name) ?? memberOf(api["Window"], name))) found.add(name);
 		// The interface of navigator is Navigator.
 		const owner = memberOf(INTERFACES, name[0]!.toUpperCase() + name.slice(1));
-		if (member !== undefined && isTooNew(memberOf(owner, `${member}_static`) ?? memberOf(owner, member))) found.add(`${name}.${member}`);
+		if (member !== undefined && isTooNew(memberOf(owner, `${member}_static`) ?? memberOf(owner, member)))
+			found.add(`${name}.${member}`);
 	};
 	const onText = (text: unknown): void => {
 		if (typeof text !== "string" || text.length < MIN_EMBEDDED_SCRIPT_LENGTH) return;
@@ -67,7 +72,10 @@ export function tooNewInScript(script: string, isEmbedded = false): string[] {
 	return [...found.difference(handled).union(embedded)].toSorted();
 }
 
-/** Returns each use as "FILE: Interface.member". Code that the pages share with Node is checked only for members of the language itself. */
+/**
+ * Returns each use as "FILE: Interface.member". Code that the pages share with Node is checked only
+ * for members of the language itself.
+ */
 export function tooNewInSources(tsconfig: string): string[] {
 	const owners = Object.values(INTERFACES) as Identifier[];
 	const suspects = new Set(owners.flatMap((owner) => Object.keys(owner).filter((member) => isTooNew(owner[member]))));
@@ -110,7 +118,9 @@ export function tooNewInStyles(styles: string): string[] {
 		[...styles.matchAll(pattern)].filter(([, ...names]) => isTooNew(featureOf(...names))).map(([text]) => text);
 	const found = [
 		...tooNew(/(?<=[{;])([a-z-]+)(?=:[^{}]*[;}])/g, (property) => memberOf(properties, property)),
-		...tooNew(/(?<=[{;])([a-z-]+):([a-z-]+)(?=[;}])/g, (property, keyword) => memberOf(memberOf(properties, property), keyword)),
+		...tooNew(/(?<=[{;])([a-z-]+):([a-z-]+)(?=[;}])/g, (property, keyword) =>
+			memberOf(memberOf(properties, property), keyword),
+		),
 		...tooNew(/([a-z-]+)\(/g, (name) => memberOf(types, name) ?? memberOf(types!["color"], name)),
 		...tooNew(/:([a-z-]+)(?=[^;{}]*\{)/g, (name) => memberOf(selectors, name)),
 		...tooNew(/@([a-z-]+)/g, (name) => memberOf(atRules, name)),

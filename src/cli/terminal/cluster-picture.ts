@@ -1,5 +1,6 @@
-// Renders the live view of a cluster (live-view.ts) as lines of text that fit the terminal. From top to bottom: a title, the primes found and which nodes
-// have confirmed each, long tests, nodes with a problem, and the latest events. Pure. The line of a prime looks like this:
+// Renders the live view of a cluster (live-view.ts) as lines of text that fit the terminal. From
+// top to bottom: a title, the primes found and which nodes have confirmed each, long tests, nodes
+// with a problem, and the latest events. Pure. The line of a prime looks like this:
 //
 //   12:00:00  2^127 - 1  Cole  Robinson ●  Riesel ◐  Hurwitz ○  1 of 3 agree
 import stringWidth from "string-width";
@@ -32,7 +33,10 @@ export interface ClusterView {
 	readonly hint: string;
 }
 
-/** `now` is in Unix milliseconds, while the times in finds and in the states of nodes are in Unix seconds. */
+/**
+ * `now` is in Unix milliseconds, while the times in finds and in the states of nodes are in Unix
+ * seconds.
+ */
 type Frame = Size & { readonly paint: Paint; readonly now: number };
 
 const GAP = "  ";
@@ -40,11 +44,17 @@ const GAP = "  ";
 const FIXED_LINES = 3;
 const MIN_EVENT_LINES = 4;
 const MAX_NAME_COLUMNS = 12;
-/** A node's silence is shown from this share of staleAfterSeconds on. Up to 0.5 it is normal, since by default PINGs come that far apart. */
+/**
+ * A node's silence is shown from this share of staleAfterSeconds on. Up to 0.5 it is normal, since
+ * by default PINGs come that far apart.
+ */
 const SILENCE_WARNING_SHARE = 0.6;
 /** In larger clusters the tests of the nodes would take too many lines. */
 const MAX_NODES_WITH_TESTS = 4;
-/** A node that confirms a prime later than this probably had a long test or was not running before, so the time says little about the network. */
+/**
+ * A node that confirms a prime later than this probably had a long test or was not running before,
+ * so the time says little about the network.
+ */
 const MAX_CONFIRMATION_SECONDS = 600;
 /** Shorter countdowns are not shown, because they would only flicker. */
 const MIN_COUNTDOWN_SECONDS = 5;
@@ -54,19 +64,32 @@ export function clusterPicture(view: ClusterView, frame: Frame): string[] {
 	const { members, log } = view;
 	const { columns, rows, paint, now } = frame;
 	const nameColumns = Math.min(MAX_NAME_COLUMNS, widest(members.map(({ name }) => sanitize(name))));
-	const lineFor = ({ name }: Member, text: string): string[] => (text === "" ? [] : [`${pad(sanitize(name), nameColumns)}${GAP}${text}`]);
-	const problems = members.flatMap((member) => lineFor(member, describeProblem(member, view, now))).map(paint.tone.gone);
-	const tests = members.length > MAX_NODES_WITH_TESTS ? [] : members.flatMap((member) => lineFor(member, describeLongTest(member)));
-	const rowsForPrimes = rows - FIXED_LINES - problems.length - tests.length - Math.min(log.events.length, MIN_EVENT_LINES);
+	const lineFor = ({ name }: Member, text: string): string[] =>
+		text === "" ? [] : [`${pad(sanitize(name), nameColumns)}${GAP}${text}`];
+	const problems = members
+		.flatMap((member) => lineFor(member, describeProblem(member, view, now)))
+		.map(paint.tone.gone);
+	const tests =
+		members.length > MAX_NODES_WITH_TESTS ? [] : members.flatMap((member) => lineFor(member, describeLongTest(member)));
+	const rowsForPrimes =
+		rows - FIXED_LINES - problems.length - tests.length - Math.min(log.events.length, MIN_EVENT_LINES);
 	const primes = primeLines(view, frame).slice(-Math.max(1, rowsForPrimes));
 	const top = [titleLine(view, problems.length, frame), "", ...primes, ...tests, ...problems];
 	const rowsForEvents = rows - top.length - 1;
-	const events = rowsForEvents > 0 ? log.events.slice(-rowsForEvents).map((event) => formatEvent(event, log.names, paint)) : [];
+	const events =
+		rowsForEvents > 0 ? log.events.slice(-rowsForEvents).map((event) => formatEvent(event, log.names, paint)) : [];
 	return [...top, ...(events.length > 0 ? ["", ...events] : [])].slice(0, rows).map((line) => truncate(line, columns));
 }
 
-/** Returns the line that stays on the terminal at the end, such as "26 primes in 10 min, largest 2^44497 - 1 by Cole". */
-export function summary({ finds, members }: Pick<ClusterView, "finds" | "members">, startedAt: number, now: number): string {
+/**
+ * Returns the line that stays on the terminal at the end, such as "26 primes in 10 min, largest
+ * 2^44497 - 1 by Cole".
+ */
+export function summary(
+	{ finds, members }: Pick<ClusterView, "finds" | "members">,
+	startedAt: number,
+	now: number,
+): string {
 	const newFinds = finds.filter(({ found }) => found * 1_000 >= startedAt);
 	const largest = (newFinds.length > 0 ? newFinds : finds).toSorted((a, b) => b.exponent - a.exponent)[0];
 	const count = `${newFinds.length === 0 ? "no primes" : plural(newFinds.length, "prime")} in ${duration((now - startedAt) / 1_000)}`;
@@ -75,7 +98,11 @@ export function summary({ finds, members }: Pick<ClusterView, "finds" | "members
 }
 
 /** Leaves out the less important parts if the terminal is narrow. */
-function titleLine({ members, dashboardUrl, hint }: ClusterView, problemCount: number, { columns, paint }: Frame): string {
+function titleLine(
+	{ members, dashboardUrl, hint }: ClusterView,
+	problemCount: number,
+	{ columns, paint }: Frame,
+): string {
 	const isStarting = members.every(({ pid, state }) => pid !== null && state === null);
 	const health = problemCount === 0 ? "all well" : `${members.length - problemCount} well`;
 	const status = `${plural(members.length, "node")}, ${isStarting ? "starting" : health}`;
@@ -93,14 +120,19 @@ function describeSpeed(members: readonly Member[]): string {
 	return Number.isFinite(soonest) && soonest > MIN_COUNTDOWN_SECONDS ? `next result in ${duration(soonest)}` : "";
 }
 
-/** Returns a line for each prime, in the widest of three layouts that fits, or else in the narrowest. */
+/**
+ * Returns a line for each prime, in the widest of three layouts that fits, or else in the
+ * narrowest.
+ */
 function primeLines({ finds, members }: ClusterView, { columns, now, paint }: Frame): string[] {
 	const numberColumns = widest(finds.map(mersenne));
 	const finderColumns = Math.min(MAX_NAME_COLUMNS, widest(finds.map((find) => finderName(find, members))));
 	const layOut = (separator: string, hasNames: boolean): string[] => {
 		const marks = finds.map((find) => {
 			const others = members.filter(({ id }) => id !== find.finder);
-			return others.map(({ id, name }) => (hasNames ? `${sanitize(name)} ` : "") + markOf(find, id, paint)).join(separator);
+			return others
+				.map(({ id, name }) => (hasNames ? `${sanitize(name)} ` : "") + markOf(find, id, paint))
+				.join(separator);
 		});
 		const markColumns = widest(marks);
 		return finds.map((find, index) => {
@@ -112,20 +144,30 @@ function primeLines({ finds, members }: ClusterView, { columns, now, paint }: Fr
 	return [layOut(GAP, true), layOut(" ", true)].find((lines) => widest(lines) <= columns) ?? layOut("", false);
 }
 
-/** Returns ○ for a node that has not received the prime yet, ◐ for one that has, and ● for one that has confirmed it. */
+/**
+ * Returns ○ for a node that has not received the prime yet, ◐ for one that has, and ● for one that
+ * has confirmed it.
+ */
 function markOf(find: Find, node: number, paint: Paint): string {
 	if (find.agreed[node] !== undefined) return paint.green("●");
 	return find.hops.some(({ to, received }) => to === node && received !== null) ? "◐" : paint.dim("○");
 }
 
-/** Says how many of the running nodes, apart from its finder, have confirmed the prime. A node that knows a larger prime may skip a smaller one. */
+/**
+ * Says how many of the running nodes, apart from its finder, have confirmed the prime. A node that
+ * knows a larger prime may skip a smaller one.
+ */
 function describeAgreement(find: Find, members: readonly Member[]): string {
 	const others = members.filter(({ id, pid }) => id !== find.finder && pid !== null);
 	if (others.length === 0) return "";
 	const confirmedAt = others.flatMap(({ id }) => find.agreed[id] ?? []);
 	if (confirmedAt.length < others.length) {
-		const isWaiting = others.some(({ id, state }) => find.agreed[id] === undefined && (state?.biggest_prime ?? 0) <= find.exponent);
-		return isWaiting ? `${confirmedAt.length} of ${others.length} agree` : `${confirmedAt.length} agree, the others know a larger one`;
+		const isWaiting = others.some(
+			({ id, state }) => find.agreed[id] === undefined && (state?.biggest_prime ?? 0) <= find.exponent,
+		);
+		return isWaiting
+			? `${confirmedAt.length} of ${others.length} agree`
+			: `${confirmedAt.length} agree, the others know a larger one`;
 	}
 	const seconds = Math.max(...confirmedAt) - find.found;
 	return seconds >= 0.05 && seconds <= MAX_CONFIRMATION_SECONDS ? `all agree, ${seconds.toFixed(1)} s` : "all agree";
@@ -137,27 +179,39 @@ function describeProblem(member: Member, { members, staleAfterSeconds }: Cluster
 	const untilEviction = Math.ceil(staleAfterSeconds - silence);
 	const problems = [describeAbsence(member, now)];
 	if (silence >= SILENCE_WARNING_SHARE * staleAfterSeconds)
-		problems.push(`silent for ${Math.floor(silence)} s`, untilEviction > 0 ? `will be evicted in ${untilEviction} s` : "");
+		problems.push(
+			`silent for ${Math.floor(silence)} s`,
+			untilEviction > 0 ? `will be evicted in ${untilEviction} s` : "",
+		);
 	return problems.filter(Boolean).join(", ");
 }
 
 /** Says why a node is not taking part, or returns "" if it is. */
 function describeAbsence({ pid, starts_at, ended_at, state, isReachable }: Member, now: number): string {
 	if (pid === null && starts_at === null) return ended_at === null ? "starts soon" : "ended";
-	if (pid === null) return `ended, starts again in ${Math.max(0, Math.ceil(Math.round(1_000 * starts_at! - now) / 1_000))} s`;
+	if (pid === null)
+		return `ended, starts again in ${Math.max(0, Math.ceil(Math.round(1_000 * starts_at! - now) / 1_000))} s`;
 	if (state === null) return "starting";
 	if (!isReachable) return "does not answer";
 	return state.awake ? "" : "asleep";
 }
 
 function describeLongTest({ state, isReachable }: Member): string {
-	const test = isReachable && state?.awake ? state.search.testing.find(({ to_go }) => to_go > MIN_COUNTDOWN_SECONDS) : undefined;
-	return test?.exponent === undefined ? "" : `tests ${mersenne(test)}, ${Math.floor(100 * test.done)} %, ${duration(test.to_go)} to go`;
+	const test =
+		isReachable && state?.awake ? state.search.testing.find(({ to_go }) => to_go > MIN_COUNTDOWN_SECONDS) : undefined;
+	return test?.exponent === undefined
+		? ""
+		: `tests ${mersenne(test)}, ${Math.floor(100 * test.done)} %, ${duration(test.to_go)} to go`;
 }
 
-/** Returns the time since any other node received a message from this one, or 0 if none has it as a peer. */
+/**
+ * Returns the time since any other node received a message from this one, or 0 if none has it as a
+ * peer.
+ */
 function silentSeconds(node: number, members: readonly Member[], now: number): number {
-	const lastSeen = members.flatMap(({ id, state, isReachable }) => (id === node || !isReachable ? [] : (state?.peers[node] ?? [])));
+	const lastSeen = members.flatMap(({ id, state, isReachable }) =>
+		id === node || !isReachable ? [] : (state?.peers[node] ?? []),
+	);
 	return lastSeen.length === 0 ? 0 : Math.max(0, now / 1_000 - Math.max(...lastSeen));
 }
 
@@ -169,7 +223,9 @@ function finderName({ finder }: Find, members: readonly Member[]): string {
 /** Returns the time at which a prime was found, or the date if that was more than a day ago. */
 function timeOf({ found }: Find, now: number): string {
 	const at = found * 1_000;
-	return now - at < DAY_MS ? timeOfDay(at) : new Date(at).toLocaleDateString("en", { day: "numeric", month: "short" }).padEnd(8);
+	return now - at < DAY_MS
+		? timeOfDay(at)
+		: new Date(at).toLocaleDateString("en", { day: "numeric", month: "short" }).padEnd(8);
 }
 
 function mersenne({ exponent }: { readonly exponent: number }): string {

@@ -1,15 +1,21 @@
-// The list of recent events in the live view of a cluster. It merges the logs of all nodes: an event that several nodes report at about the same time
-// appears once, with all their names. Pure.
+// The list of recent events in the live view of a cluster. It merges the logs of all nodes: an
+// event that several nodes report at about the same time appears once, with all their names. Pure.
 import { LOG_LINES, type Tone } from "../../daemon/reports/log-lines.ts";
 import { type LogEvent, type LogRecord, toEvent } from "./log-sentences.ts";
 
 const MAX_EVENTS = 300;
-/** Reports of the same event are merged if they are this close in time, and the earlier one is among the last MERGE_LOOKBACK events. */
+/**
+ * Reports of the same event are merged if they are this close in time, and the earlier one is among
+ * the last MERGE_LOOKBACK events.
+ */
 const MERGE_WINDOW_MS = 3_000;
 const MERGE_LOOKBACK = 12;
 /** The text of the event that two nodes connected, as in "Cole and Gage met". */
 const MET = "met";
-/** These log lines would mostly repeat what the live view shows elsewhere: primes, the states of the nodes, and which nodes have met. */
+/**
+ * These log lines would mostly repeat what the live view shows elsewhere: primes, the states of the
+ * nodes, and which nodes have met.
+ */
 const HIDDEN = [
 	"peer-joined",
 	"link-closed",
@@ -49,15 +55,23 @@ export class EventLog {
 	#addMeeting(at: number, node: number, peer: number): void {
 		this.#links.add(`${node} ${peer}`);
 		const meeting: LogEvent = { at, nodes: [node, peer].toSorted((a, b) => a - b), tone: "peer", text: MET };
-		const isKnown = this.events.some((event) => isSimilar(event, meeting) && event.nodes.includes(node) && event.nodes.includes(peer));
+		const isKnown = this.events.some(
+			(event) => isSimilar(event, meeting) && event.nodes.includes(node) && event.nodes.includes(peer),
+		);
 		if (!isKnown) this.#store([...this.events, meeting]);
 	}
 
 	#addOrMerge(event: LogEvent, node: number): void {
-		const earlier = this.events.slice(-MERGE_LOOKBACK).findLast((other) => other.nodes.length > 0 && isSimilar(other, event));
+		const earlier = this.events
+			.slice(-MERGE_LOOKBACK)
+			.findLast((other) => other.nodes.length > 0 && isSimilar(other, event));
 		// If one node logs the same line twice, it happened twice.
 		if (earlier === undefined || earlier.nodes.includes(node)) return this.#store([...this.events, event]);
-		const merged = { ...earlier, nodes: [...earlier.nodes, node].toSorted((a, b) => a - b), at: Math.min(earlier.at, event.at) };
+		const merged = {
+			...earlier,
+			nodes: [...earlier.nodes, node].toSorted((a, b) => a - b),
+			at: Math.min(earlier.at, event.at),
+		};
 		this.#store(this.events.with(this.events.indexOf(earlier), merged));
 	}
 

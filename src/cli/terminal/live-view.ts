@@ -1,5 +1,6 @@
-// The live view that `gimps-node cluster` shows on a terminal. It collects the states of the nodes, the primes that they find and their logs, and redraws
-// the screen whenever one of them changes. cluster-picture.ts does the layout.
+// The live view that `gimps-node cluster` shows on a terminal. It collects the states of the nodes,
+// the primes that they find and their logs, and redraws the screen whenever one of them changes.
+// cluster-picture.ts does the layout.
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
@@ -27,12 +28,22 @@ export interface LiveViewOptions {
 	readonly onQuit: () => void;
 }
 
-export function openLiveView({ dashboardUrl, cluster, dashboard, staleAfterSeconds, paint, onQuit }: LiveViewOptions): ClusterOutput {
+export function openLiveView({
+	dashboardUrl,
+	cluster,
+	dashboard,
+	staleAfterSeconds,
+	paint,
+	onQuit,
+}: LiveViewOptions): ClusterOutput {
 	const startedAt = Date.now();
 	const log = new EventLog();
 	let hint = "Ctrl-C ends all";
 	let drawTimer: NodeJS.Timeout | undefined;
-	/** For each node id, the process that was last seen to answer. The state of a restarted node is stale until its new process answers. */
+	/**
+	 * For each node id, the process that was last seen to answer. The state of a restarted node is
+	 * stale until its new process answers.
+	 */
 	const lastAnsweredPid = new Map<number, number | null>();
 
 	const memberOf = (node: ClusterNode): Member => {
@@ -40,7 +51,8 @@ export function openLiveView({ dashboardUrl, cluster, dashboard, staleAfterSecon
 		const { name = null, latest = {} } = dashboard.nodes.list.find(({ id }) => id === node.id) ?? {};
 		const isReachable = latest.reach?.["reachable"] === true;
 		if (isReachable) lastAnsweredPid.set(node.id, node.pid);
-		const state = lastAnsweredPid.get(node.id) === node.pid ? ((latest.state?.["state"] ?? null) as NodeState | null) : null;
+		const state =
+			lastAnsweredPid.get(node.id) === node.pid ? ((latest.state?.["state"] ?? null) as NodeState | null) : null;
 		return { ...node, name: name ?? defaultName(node.id), state, isReachable };
 	};
 	const view = (): ClusterView => {
@@ -57,7 +69,11 @@ export function openLiveView({ dashboardUrl, cluster, dashboard, staleAfterSecon
 
 	const screen = openScreen({ onRedraw: draw, onQuit });
 	const tickTimer = setInterval(draw, TICK_INTERVAL_MS);
-	const subscriptions = [dashboard.history.onChange(drawSoon), cluster.onChange(drawSoon), dashboard.nodes.subscribe(drawSoon)];
+	const subscriptions = [
+		dashboard.history.onChange(drawSoon),
+		cluster.onChange(drawSoon),
+		dashboard.nodes.subscribe(drawSoon),
+	];
 	draw();
 	return {
 		showLogLine: (line) => {
@@ -79,7 +95,8 @@ export function openLiveView({ dashboardUrl, cluster, dashboard, staleAfterSecon
 			clearTimeout(drawTimer);
 			for (const unsubscribe of subscriptions) unsubscribe();
 			screen.close();
-			if (lastSentence !== undefined) process.stderr.write(`${summary(view(), startedAt, Date.now())}; ${lastSentence}\n`);
+			if (lastSentence !== undefined)
+				process.stderr.write(`${summary(view(), startedAt, Date.now())}; ${lastSentence}\n`);
 		},
 	};
 }

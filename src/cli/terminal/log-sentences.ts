@@ -1,5 +1,6 @@
-// Turns the JSON log lines of nodes into sentences for the terminal, by filling in the templates of daemon/reports/log-lines.ts. For example,
-// {"node":5001,"msg":"prime found","exponent":13,...} becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
+// Turns the JSON log lines of nodes into sentences for the terminal, by filling in the templates of
+// daemon/reports/log-lines.ts. For example, {"node":5001,"msg":"prime found","exponent":13,...}
+// becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
 import { sanitize } from "../../common/printable-name.ts";
 import { attempt } from "../../common/attempt.ts";
 import { LOG_LINES, shortKey, type Tone } from "../../daemon/reports/log-lines.ts";
@@ -18,7 +19,10 @@ export interface LogRecord {
 export interface LogEvent {
 	/** Unix milliseconds. */
 	readonly at: number;
-	/** The ids of the nodes that are the subject of the sentence. Empty for messages of a cluster itself. */
+	/**
+	 * The ids of the nodes that are the subject of the sentence. Empty for messages of a cluster
+	 * itself.
+	 */
 	readonly nodes: readonly number[];
 	readonly tone: Tone;
 	/** The sentence without its subject. */
@@ -31,7 +35,10 @@ const LINES_BY_MSG = new Map(Object.values(LOG_LINES).map((line) => [line.text, 
 const COMMON_FIELDS = new Set(["level", "time", "node", "msg", "pid"]);
 const NODE_ID_FIELDS = new Set(["peer", "originator", "finder"]);
 
-/** Returns a function that turns a log line into a sentence, and leaves other lines unchanged. It remembers the names that nodes log. */
+/**
+ * Returns a function that turns a log line into a sentence, and leaves other lines unchanged. It
+ * remembers the names that nodes log.
+ */
 export function createLogFormatter(paint: Paint): (line: string) => string {
 	const names: Record<number, string> = {};
 	return (line) => {
@@ -47,7 +54,8 @@ export function createLogFormatter(paint: Paint): (line: string) => string {
 /** Returns null if the line is not in the format of the log. */
 export function parseRecord(line: string): LogRecord | null {
 	const record: unknown = attempt(() => JSON.parse(line), null);
-	const isRecord = typeof record === "object" && record !== null && "msg" in record && "node" in record && "time" in record;
+	const isRecord =
+		typeof record === "object" && record !== null && "msg" in record && "node" in record && "time" in record;
 	return isRecord ? (record as LogRecord) : null;
 }
 
@@ -82,7 +90,8 @@ function sentenceOf(record: LogRecord, names: NamesById): string {
 		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);
 		return field === "key" ? shortKey(toText(value)) : toText(value);
 	};
-	// In a template, {field} stands for a value, and a part in [brackets] is left out if its field is empty.
+	// In a template, {field} stands for a value, and a part in [brackets] is left out if its field is
+	// empty.
 	return (typeof sentence === "string" ? sentence : sentence(fieldText))
 		.replaceAll(/\[(.*?\{(\w+)\}.*?)\]/g, (_, part: string, field: string) => (fieldText(field) === "" ? "" : part))
 		.replaceAll(/\{(\w+)\}/g, (_, field: string) => fieldText(field));

@@ -1,5 +1,5 @@
-// Draws full-screen output on a terminal. Uses the terminal's alternate screen, redraws only the lines that have changed, and restores the
-// terminal when the process ends, even after an error.
+// Draws full-screen output on a terminal. Uses the terminal's alternate screen, redraws only the
+// lines that have changed, and restores the terminal when the process ends, even after an error.
 import ansiEscapes from "ansi-escapes";
 import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
@@ -10,7 +10,10 @@ export interface Size {
 }
 
 interface ScreenEvents {
-	/** Called when everything must be redrawn: after a resize, after Ctrl-L, or when the process continues after being suspended. */
+	/**
+	 * Called when everything must be redrawn: after a resize, after Ctrl-L, or when the process
+	 * continues after being suspended.
+	 */
 	readonly onRedraw: () => void;
 	/** Called when the user presses Ctrl-C or q. */
 	readonly onQuit: () => void;
@@ -47,7 +50,8 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 
 	stdout.write(ansiEscapes.enterAlternativeScreen + ansiEscapes.cursorHide + ansiEscapes.clearViewport);
 	stdout.on("resize", redraw);
-	// The screen is closed before Node prints an uncaught error, which would otherwise disappear together with the alternate screen.
+	// The screen is closed before Node prints an uncaught error, which would otherwise disappear
+	// together with the alternate screen.
 	process.on("SIGCONT", redraw).on("exit", close).on("uncaughtExceptionMonitor", close);
 	// In raw mode the terminal does not echo typed characters over the output.
 	if (stdin.isTTY) stdin.setRawMode(true).on("data", onInput).unref();
@@ -64,19 +68,30 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 				.map((row) => `${ansiEscapes.cursorTo(0, row)}${ansiEscapes.eraseLine}${lines[row] ?? ""}`);
 			drawn = lines;
 			if (changed.length === 0) return;
-			stdout.write(ansiEscapes.beginSynchronizedOutput + changed.join("") + ansiEscapes.cursorTo(0, 0) + ansiEscapes.endSynchronizedOutput);
+			stdout.write(
+				ansiEscapes.beginSynchronizedOutput +
+					changed.join("") +
+					ansiEscapes.cursorTo(0, 0) +
+					ansiEscapes.endSynchronizedOutput,
+			);
 		},
 		/** Restores the terminal. Can be called repeatedly. */
 		close,
 	};
 }
 
-/** Truncates or pads a text to this width on the terminal, where colour codes take no columns and wide characters take two. */
+/**
+ * Truncates or pads a text to this width on the terminal, where colour codes take no columns and
+ * wide characters take two.
+ */
 export function pad(text: string, columns: number): string {
 	return truncate(text, columns) + " ".repeat(Math.max(0, columns - stringWidth(text)));
 }
 
-/** Cuts a line to this width. slice-ansi and string-width disagree about some emoji, so a line that is still too wide is cut again, at an earlier `end`. */
+/**
+ * Cuts a line to this width. slice-ansi and string-width disagree about some emoji, so a line that
+ * is still too wide is cut again, at an earlier `end`.
+ */
 export function truncate(line: string, columns: number, end = columns): string {
 	return stringWidth(line) <= columns ? line : truncate(sliceAnsi(line, 0, end), columns, end - 1);
 }

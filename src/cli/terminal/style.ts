@@ -1,4 +1,5 @@
-// Decides how output is shown: as JSON for programs, or as text for users, with or without colours. Also defines the colours.
+// Decides how output is shown: as JSON for programs, or as text for users, with or without colours.
+// Also defines the colours.
 import { styleText } from "node:util";
 import type { LOG_FORMATS } from "../../config/options.ts";
 import { processStat } from "../../platform/process-stat.ts";
@@ -9,20 +10,32 @@ interface Output {
 	readonly platform?: NodeJS.Platform;
 }
 
-/** format: the value of --log-format. By default terminals get text, and everything else JSON. Colours follow https://no-color.org. */
-export function chooseStyle(format: (typeof LOG_FORMATS)[number] | null, output: Output): "json" | "plain" | "coloured" {
+/**
+ * format: the value of --log-format. By default terminals get text, and everything else JSON.
+ * Colours follow https://no-color.org.
+ */
+export function chooseStyle(
+	format: (typeof LOG_FORMATS)[number] | null,
+	output: Output,
+): "json" | "plain" | "coloured" {
 	const { isTerminal, environment = process.env } = output;
 	if (format === "json" || (format === null && !isTerminal)) return "json";
 	return canDraw(output) && !environment["NO_COLOR"] ? "coloured" : "plain";
 }
 
-/** Whether the output is a terminal that understands escape sequences, such as those that move the cursor. */
+/**
+ * Whether the output is a terminal that understands escape sequences, such as those that move the
+ * cursor.
+ */
 export function canDraw({ isTerminal, environment = process.env, platform = process.platform }: Output): boolean {
 	const terminal = environment["TERM"] ?? (platform === "win32" ? "windows" : "dumb");
 	return isTerminal && terminal !== "dumb";
 }
 
-/** Whether this process may take over the terminal on stdout. A background job must not, but that can be detected only on systems with /proc. */
+/**
+ * Whether this process may take over the terminal on stdout. A background job must not, but that
+ * can be detected only on systems with /proc.
+ */
 export function canUseFullScreen(): boolean {
 	const self = processStat("self");
 	return canDraw({ isTerminal: process.stdout.isTTY }) && self?.group === self?.foregroundGroup;
@@ -31,7 +44,10 @@ export function canUseFullScreen(): boolean {
 /** Functions that colour a text, or return it unchanged if colours are off. */
 export type Paint = ReturnType<typeof createPaint>;
 
-/** Uses only those of the terminal's 16 standard colours that are readable on both light and dark backgrounds. */
+/**
+ * Uses only those of the terminal's 16 standard colours that are readable on both light and dark
+ * backgrounds.
+ */
 export function createPaint(hasColours: boolean) {
 	const styled = (format: Parameters<typeof styleText>[0]) => (text: string) =>
 		hasColours ? styleText(format, text, { validateStream: false }) : text;

@@ -11,7 +11,10 @@ import { DATA_DIR, type WORK_OPTIONS } from "./options.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 
-/** Without assignments, the work is assumed to be what GIMPS hands out: first tests, or double checks if --workpref says so. */
+/**
+ * Without assignments, the work is assumed to be what GIMPS hands out: first tests, or double
+ * checks if --workpref says so.
+ */
 const USUAL_EXPONENT = { firstTest: 150_000_000, doubleCheck: 80_000_000 } as const;
 const DOUBLE_CHECK_PREFERENCES = new Set(["101", "151"]);
 
@@ -29,7 +32,10 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 	return { ...config, workers, threads };
 }
 
-/** The median exponent of the assignments. Trial factoring counts as 0, because it uses one thread. Certificates are too short to matter. */
+/**
+ * The median exponent of the assignments. Trial factoring counts as 0, because it uses one thread.
+ * Certificates are too short to matter.
+ */
 function typicalExponent({ dir, workpref }: WorkConfig): number {
 	const exponents = ["worktodo.txt", "worktodo.add"]
 		.flatMap((name) => new Worktodo(readText(join(dir, name))).assignments)

@@ -1,5 +1,5 @@
-// The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the files in the folder, so it also works while
-// `gimps-node work` is not running.
+// The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the
+// files in the folder, so it also works while `gimps-node work` is not running.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -20,17 +20,20 @@ export function isWorkFolder(folder: string): boolean {
 
 /** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {
-	const reason = obstacleAt(dir, true) ?? (existsSync(dir) ? undefined : `there is no folder ${dir}: create it, or give another`);
+	const reason =
+		obstacleAt(dir, true) ?? (existsSync(dir) ? undefined : `there is no folder ${dir}: create it, or give another`);
 	if (reason !== undefined) throw new UsageError(`--dir: ${reason}`);
 }
 
 export function workReport(folder: string, isJson: boolean): string {
-	const read = (...names: readonly string[]): string => fromByteString(attempt(() => readText(join(folder, ...names)), ""));
+	const read = (...names: readonly string[]): string =>
+		fromByteString(attempt(() => readText(join(folder, ...names)), ""));
 	const status = attempt((): WorkStatus | undefined => JSON.parse(read(DATA_DIR, STATUS_FILE)), undefined);
 	const running = status != null && Array.isArray(status.workers) && isStillRunning(status);
 	const results = read("results.json.txt").split("\n").filter(Boolean);
 	// The status of a result is P for a prime, and F if a factor was found.
-	const withStatus = (letter: string): string[] => results.filter((line) => new RegExp(`"status":\\s*"${letter}"`).test(line));
+	const withStatus = (letter: string): string[] =>
+		results.filter((line) => new RegExp(`"status":\\s*"${letter}"`).test(line));
 	const report = {
 		running,
 		paused: running ? status.paused : null,

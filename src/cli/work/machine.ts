@@ -1,5 +1,5 @@
-// Queries the machine for what decides whether `gimps-node work` pauses (pauses.ts): the time, the load, the battery, and the running programs.
-// Each operating system reports them in its own way.
+// Queries the machine for what decides whether `gimps-node work` pauses (pauses.ts): the time, the
+// load, the battery, and the running programs. Each operating system reports them in its own way.
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
@@ -9,7 +9,8 @@ import { attempt } from "../../common/attempt.ts";
 /** Linux has a folder for each power supply here. */
 const POWER_SUPPLIES = "/sys/class/power_supply";
 /** A PowerShell command that prints "Offline" while the machine runs on battery. */
-const POWER_LINE_STATUS = "Add-Type -A System.Windows.Forms; [Windows.Forms.SystemInformation]::PowerStatus.PowerLineStatus";
+const POWER_LINE_STATUS =
+	"Add-Type -A System.Windows.Forms; [Windows.Forms.SystemInformation]::PowerStatus.PowerLineStatus";
 /** Processor times are too coarse to measure the load over shorter intervals. */
 const MIN_LOAD_INTERVAL_MS = 1_000;
 
@@ -20,16 +21,27 @@ export type MachineProbes = ReturnType<typeof machineProbes>;
 
 /** Tests use the parameters to simulate other machines. */
 export function machineProbes({ platform = process.platform, processors = cpus, powerSupplies = POWER_SUPPLIES } = {}) {
-	return { load: loadMeter(platform, processors), time: localTime, isOnBattery: () => isOnBattery(platform, powerSupplies), firstRunning };
+	return {
+		load: loadMeter(platform, processors),
+		time: localTime,
+		isOnBattery: () => isOnBattery(platform, powerSupplies),
+		firstRunning,
+	};
 }
 
-/** Returns a time such as "14:05 CEST". Prefers `date`, because Node treats POSIX time zones such as CET-1CEST,M3.5.0,M10.5.0/3 as UTC. */
+/**
+ * Returns a time such as "14:05 CEST". Prefers `date`, because Node treats POSIX time zones such as
+ * CET-1CEST,M3.5.0,M10.5.0/3 as UTC.
+ */
 function localTime(): string {
 	const time = process.platform === "win32" ? "" : outputOf("date", "+%H:%M %Z").trim();
 	return time || new Date().toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit", timeZoneName: "short" });
 }
 
-/** Returns a function that reports the one-minute load average. Windows has none, so there it reports how many processors were busy since its last sample. */
+/**
+ * Returns a function that reports the one-minute load average. Windows has none, so there it
+ * reports how many processors were busy since its last sample.
+ */
 function loadMeter(platform: NodeJS.Platform, processors: typeof cpus): () => number {
 	if (platform !== "win32") return () => loadavg()[0] ?? 0;
 	const sample = (): { idle: number; all: number; count: number } => {
@@ -52,11 +64,15 @@ function loadMeter(platform: NodeJS.Platform, processors: typeof cpus): () => nu
 /** False if it cannot be determined. */
 function isOnBattery(platform: NodeJS.Platform, powerSupplies: string): boolean {
 	if (platform === "linux") return isLinuxOnBattery(powerSupplies);
-	if (platform === "win32") return outputOf("powershell", "-NoProfile", "-Command", POWER_LINE_STATUS).startsWith("Offline");
+	if (platform === "win32")
+		return outputOf("powershell", "-NoProfile", "-Command", POWER_LINE_STATUS).startsWith("Offline");
 	return outputOf("pmset", "-g", "batt").includes("Battery Power");
 }
 
-/** The first of these programs that is running. Names are compared without case, folder and .exe. Wine shows Windows paths on every system. */
+/**
+ * The first of these programs that is running. Names are compared without case, folder and .exe.
+ * Wine shows Windows paths on every system.
+ */
 function firstRunning(programs: readonly string[]): string | undefined {
 	if (programs.length === 0) return undefined;
 	const nameOf = (path: string): string => win32.basename(path.trim().toLowerCase(), ".exe");
@@ -72,7 +88,10 @@ function runningPrograms(): string[] {
 	return readdirSync("/proc").flatMap((pid) => (/^\d+$/.test(pid) ? namesOfProcess(pid) : []));
 }
 
-/** What a task manager on Linux may call a process: its command, the name that the kernel keeps, and the script that it runs. */
+/**
+ * What a task manager on Linux may call a process: its command, the name that the kernel keeps, and
+ * the script that it runs.
+ */
 function namesOfProcess(pid: string): string[] {
 	const read = (file: string): string => attempt(() => readFileSync(`/proc/${pid}/${file}`, "utf8"), "");
 	const [command = "", ...args] = read("cmdline").split("\0");
@@ -81,24 +100,32 @@ function namesOfProcess(pid: string): string[] {
 	// The kernel keeps 15 bytes of the name of the file that was started, which may be a #! script.
 	const shortName = read("comm").trim();
 	const script = args.find((arg) => !arg.startsWith("-") || /^-[ce]$/.test(arg)) ?? "";
-	const isScript = INTERPRETER.test(win32.basename(command)) || (shortName.length === 15 && win32.basename(script).startsWith(shortName));
+	const isScript =
+		INTERPRETER.test(win32.basename(command)) ||
+		(shortName.length === 15 && win32.basename(script).startsWith(shortName));
 	return [command, shortName, ...(isScript ? [script] : [])];
 }
 
 /** Returns "" if the command is missing or fails. */
 function outputOf(command: string, ...args: readonly string[]): string {
-	return attempt(() => execFileSync(command, args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"], windowsHide: true }), "");
+	return attempt(
+		() => execFileSync(command, args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"], windowsHide: true }),
+		"",
+	);
 }
 
 /** True if a battery of the machine is discharging and no charger is connected. */
 function isLinuxOnBattery(folder: string): boolean {
 	const supplies = attempt(() => readdirSync(folder), []).map((name) => {
-		const read = (attribute: string): string => attempt(() => readFileSync(join(folder, name, attribute), "utf8").trim(), "");
+		const read = (attribute: string): string =>
+			attempt(() => readFileSync(join(folder, name, attribute), "utf8").trim(), "");
 		// USB-C chargers report 2 if their voltage is programmable.
 		const isOnline = ["1", "2"].includes(read("online"));
 		return { type: read("type"), status: read("status"), isOnline, isPeripheral: read("scope") === "Device" };
 	});
 	if (supplies.some(({ type, isOnline }) => type !== "Battery" && isOnline)) return false;
 	// Devices such as a mouse have batteries too.
-	return supplies.some(({ type, status, isPeripheral }) => type === "Battery" && status === "Discharging" && !isPeripheral);
+	return supplies.some(
+		({ type, status, isPeripheral }) => type === "Battery" && status === "Discharging" && !isPeripheral,
+	);
 }

@@ -1,25 +1,35 @@
-// AutoPrimeNet, the client of GIMPS's server, reports the progress of tests, but can read it only from the files of programs that it knows. So
-// `gimps-node work` writes its progress in the format of one of them, Mlucas.
+// AutoPrimeNet, the client of GIMPS's server, reports the progress of tests, but can read it only
+// from the files of programs that it knows. So `gimps-node work` writes its progress in the format
+// of one of them, Mlucas.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { FactorProgress } from "../../engine/engine.ts";
 import { rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 
-/** Mlucas reports its position in stage 2 of P-1 as a number q, which AutoPrimeNet divides by 20 to get iterations. */
+/**
+ * Mlucas reports its position in stage 2 of P-1 as a number q, which AutoPrimeNet divides by 20 to
+ * get iterations.
+ */
 const STAGE_TWO_STEP = 20;
 /** Progress arrives twice a second, and writing that often would wear the disk for months. */
 const WRITE_INTERVAL_MS = 30_000;
 
-/** Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report depends on it. */
+/**
+ * Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report
+ * depends on it.
+ */
 export function writeMlucasProgress(folder: string, progress: FactorProgress): void {
-	// When a second run confirms a prime, its result has already been written. AutoPrimeNet divides by the iteration, so it must not be 0.
+	// When a second run confirms a prime, its result has already been written. AutoPrimeNet divides
+	// by the iteration, so it must not be 0.
 	if (progress.kind === "TF" || progress.isConfirmation === true || progress.iteration === 0) return;
 	const { exponent, kind, iteration, iterations, msPerIteration, transformLength } = progress;
 	const writtenAt = attempt(() => statSync(pathOf(folder, exponent)).mtimeMs, 0);
 	if (Math.abs(Date.now() - writtenAt) < WRITE_INTERVAL_MS) return;
 	const isStage2 = kind === "P-1 stage 2";
-	const position = isStage2 ? `S2 at q = ${STAGE_TWO_STEP * iteration}` : `${kind === "P-1" ? "S1 bit" : "Iter#"} = ${iteration}`;
+	const position = isStage2
+		? `S2 at q = ${STAGE_TWO_STEP * iteration}`
+		: `${kind === "P-1" ? "S1 bit" : "Iter#"} = ${iteration}`;
 	// AutoPrimeNet counts stage 2 from q0, and ignores that line in other stages.
 	const lines = [
 		`FFT length ${Math.round(transformLength / 1024)}K = ${transformLength}`,

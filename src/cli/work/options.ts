@@ -13,7 +13,11 @@ export const WORK_OPTIONS = {
 	...optionGroup("Work:", {
 		dir: { help: "folder with worktodo.txt; results.json.txt is written there", fallback: ".", read: path },
 		cores: CORES_OPTION,
-		workers: { help: "assignments to work on at the same time; all: one for each core", fallback: "1", read: workerCount(1) },
+		workers: {
+			help: "assignments to work on at the same time; all: one for each core",
+			fallback: "1",
+			read: workerCount(1),
+		},
 		threads: SHARED_OPTIONS.threads,
 		memory: SHARED_OPTIONS.memory,
 		nice: SHARED_OPTIONS.nice,
@@ -28,8 +32,14 @@ export const WORK_OPTIONS = {
 	...optionGroup("PrimeNet, the server of GIMPS:", {
 		primenet: flagOption("let AutoPrimeNet fetch work, and send results, proofs and progress"),
 		autoprimenet: { help: "path of autoprimenet.py, if it is not in --dir, your home folder or the PATH", read: path },
-		"give-back": { help: "return the assignment for this exponent to the server, and exit", read: integer(3, MAX_FACTORED_EXPONENT) },
-		workpref: { help: "kind of work to fetch: 150 first PRP tests, 151 double checks, 4 P-1, and others", read: parseWorkPreference },
+		"give-back": {
+			help: "return the assignment for this exponent to the server, and exit",
+			read: integer(3, MAX_FACTORED_EXPONENT),
+		},
+		workpref: {
+			help: "kind of work to fetch: 150 first PRP tests, 151 double checks, 4 P-1, and others",
+			read: parseWorkPreference,
+		},
 	}),
 	...optionGroup("Pauses:", {
 		hours: { help: "work only between these hours of local time, as in 22-6", read: parseHours },
@@ -49,8 +59,9 @@ function parseName(text: string): string {
 }
 
 /**
- * The kinds of work that AutoPrimeNet may fetch for this program: GIMPS's number for each, and AutoPrimeNet's name, if it has one.
- * This program cannot do kinds such as tests of cofactors, factoring by elliptic curves (ECM), or numbers of 100 million digits.
+ * The kinds of work that AutoPrimeNet may fetch for this program: GIMPS's number for each, and
+ * AutoPrimeNet's name, if it has one. This program cannot do kinds such as tests of cofactors,
+ * factoring by elliptic curves (ECM), or numbers of 100 million digits.
  */
 const WORK_PREFERENCES: ReadonlyMap<string, string | undefined> = new Map([
 	["4", "Pfactor"],

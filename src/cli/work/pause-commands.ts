@@ -1,4 +1,5 @@
-// The commands pause and resume. They create and delete a file that `gimps-node work` looks for, so they also take effect if it is started later.
+// The commands pause and resume. They create and delete a file that `gimps-node work` looks for, so
+// they also take effect if it is started later.
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rmSync } from "../../platform/retrying-files.ts";
@@ -7,7 +8,10 @@ import { type Command, defineCommand } from "../command.ts";
 import { checkFolder } from "./folder-report.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 
-/** While this file exists in the data folder, the user wants a pause. Unlike a signal, a file works on every platform and survives a restart. */
+/**
+ * While this file exists in the data folder, the user wants a pause. Unlike a signal, a file works
+ * on every platform and survives a restart.
+ */
 const PAUSED_FILE = "paused";
 
 export function isPausedByUser(dataDir: string): boolean {

@@ -1,4 +1,5 @@
-// Decides when `gimps-node work` pauses: outside its hours, under load from other programs, while named programs run, on battery, and on request.
+// Decides when `gimps-node work` pauses: outside its hours, under load from other programs, while
+// named programs run, on battery, and on request.
 import type { Config } from "../../config/reading.ts";
 import type { WORK_OPTIONS } from "./options.ts";
 import { isPausedByUser, setPausedByUser } from "./pause-commands.ts";
@@ -6,12 +7,18 @@ import { type MachineProbes, machineProbes } from "./machine.ts";
 
 /** How soon a pause by the user takes effect. */
 const CHECK_INTERVAL_MS = 1_000;
-/** The other reasons for a pause are more expensive to check, so they are checked at every tenth tick, and when the user pauses or resumes. */
+/**
+ * The other reasons for a pause are more expensive to check, so they are checked at every tenth
+ * tick, and when the user pauses or resumes.
+ */
 const TICKS_PER_FULL_CHECK = 10;
 
 interface PauseDependencies {
 	readonly dataDir: string;
-	/** The number of our own computing threads, which are part of the system's load while the work is not paused. */
+	/**
+	 * The number of our own computing threads, which are part of the system's load while the work is
+	 * not paused.
+	 */
 	readonly ownLoad: () => number;
 	/** Called when a pause begins. Resolves when the work is saved, which can take minutes. */
 	readonly onPause: () => Promise<void>;
@@ -23,7 +30,10 @@ type PauseConfig = Pick<Config<typeof WORK_OPTIONS>, "hours" | "pause-when-busy"
 
 export type Pauses = ReturnType<typeof createPauses>;
 
-export function createPauses(config: PauseConfig, { dataDir, ownLoad, onPause, log, machine = machineProbes() }: PauseDependencies) {
+export function createPauses(
+	config: PauseConfig,
+	{ dataDir, ownLoad, onPause, log, machine = machineProbes() }: PauseDependencies,
+) {
 	const { hours, "pause-when-busy": busyLoad, "pause-on-battery": onBattery, "pause-while": programs } = config;
 	/** Why the work is paused; undefined while it is not. */
 	let reason: string | undefined;
@@ -44,7 +54,8 @@ export function createPauses(config: PauseConfig, { dataDir, ownLoad, onPause, l
 			if (!isWithin) return `until ${from}:00; this machine's clock says ${time}`;
 		}
 		const ourLoad = reason === undefined ? ownLoad() : 0;
-		if (busyLoad !== null && machine.load() - ourLoad > busyLoad) return `other programs cause a load above ${busyLoad}`;
+		if (busyLoad !== null && machine.load() - ourLoad > busyLoad)
+			return `other programs cause a load above ${busyLoad}`;
 		const program = machine.firstRunning(programs);
 		if (program !== undefined) return `${program} is running`;
 		return onBattery && machine.isOnBattery() ? "the machine runs on its battery" : undefined;

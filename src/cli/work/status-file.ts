@@ -1,4 +1,5 @@
-// Writes the status file of `gimps-node work`, a JSON object that `gimps-node status` and monitoring programs read. docs/GIMPS.md lists its fields.
+// Writes the status file of `gimps-node work`, a JSON object that `gimps-node status` and
+// monitoring programs read. docs/GIMPS.md lists its fields.
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
@@ -25,7 +26,10 @@ interface StatusFileOptions {
 
 export type WorkStatus = ReturnType<typeof statusOf>;
 
-/** Writes the files atomically every few seconds, and whenever the returned function is called. Calling it with false writes them a last time. */
+/**
+ * Writes the files atomically every few seconds, and whenever the returned function is called.
+ * Calling it with false writes them a last time.
+ */
 export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => void {
 	/** Repeated failures are reported only once. */
 	let hasFailed = false;
@@ -60,7 +64,10 @@ function pidScope(): string {
 	return `${hostname()} ${attempt(() => readlinkSync("/proc/self/ns/pid"), "")}`.trim();
 }
 
-/** Signal 0 only tests whether a signal could be sent. EPERM means that the process belongs to another user, as a service usually does. */
+/**
+ * Signal 0 only tests whether a signal could be sent. EPERM means that the process belongs to
+ * another user, as a service usually does.
+ */
 function processExists(pid: number): boolean {
 	try {
 		return process.kill(pid, 0);
@@ -79,7 +86,10 @@ function statusOf({ workers, progress, pauses, resultCount }: StatusFileOptions,
 		paused: pauses.reason ?? null,
 		results: resultCount(),
 		secondsToGo: progress.secondsToGo() ?? null,
-		workers: Array.from({ length: workers }, (_, i) => ({ worker: i + 1, ...describe(running ? progress.latest(i + 1) : undefined) })),
+		workers: Array.from({ length: workers }, (_, i) => ({
+			worker: i + 1,
+			...describe(running ? progress.latest(i + 1) : undefined),
+		})),
 	};
 }
 
@@ -98,5 +108,10 @@ function describe(progress: Progress | undefined): ShownProgress {
 		return { ...rest, percent: 100 * done };
 	}
 	const { iteration, iterations, isConfirmation = false } = progress;
-	return { ...progress, isConfirmation, percent: (100 * iteration) / iterations, secondsToGo: remainingSeconds(progress) };
+	return {
+		...progress,
+		isConfirmation,
+		percent: (100 * iteration) / iterations,
+		secondsToGo: remainingSeconds(progress),
+	};
 }

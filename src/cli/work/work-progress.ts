@@ -1,5 +1,6 @@
-// Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker, and adds to it which assignment of worktodo.txt the worker
-// is on and when all of them will be done: "M86243 LL 25.00 %, 1 min 5 s to go, line 2 of 4, all done in 4 min 25 s".
+// Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker,
+// and adds to it which assignment of worktodo.txt the worker is on and when all of them will be
+// done: "M86243 LL 25.00 %, 1 min 5 s to go, line 2 of 4, all done in 4 min 25 s".
 import type { Assignment } from "../../gimps/assignment.ts";
 import type { QueueState } from "../../gimps/workers.ts";
 import { type Progress, type ProgressOptions, progressLine, remainingSeconds } from "../progress.ts";
@@ -7,26 +8,38 @@ import { duration } from "../terminal/format.ts";
 
 /** The usual duration of the search for factors by P-1, as a share of the test (docs/ENGINE.md). */
 const P_MINUS_1_SHARE = 0.03;
-/** Both stages of P-1 together take about as long as this many squarings for each unit of the bound B1. */
+/**
+ * Both stages of P-1 together take about as long as this many squarings for each unit of the bound
+ * B1.
+ */
 const SQUARINGS_PER_B1 = 3.6;
 
 export type WorkProgress = ReturnType<typeof workProgress>;
 
 export function workProgress({ workers, stream, now }: { readonly workers: number } & ProgressOptions) {
-	// On a terminal a single worker updates its line in place. Several workers, numbered from 1, print separate lines with a prefix.
+	// On a terminal a single worker updates its line in place. Several workers, numbered from 1,
+	// print separate lines with a prefix.
 	const prefixed = (worker: number) => ({ write: (text: string) => stream.write(`worker ${worker}: ${text}`) });
-	const displays = Array.from({ length: workers }, (_, i) => progressLine({ stream: workers === 1 ? stream : prefixed(i + 1), now }));
+	const displays = Array.from({ length: workers }, (_, i) =>
+		progressLine({ stream: workers === 1 ? stream : prefixed(i + 1), now }),
+	);
 	const latestByWorker = new Map<number, Progress>();
-	// These two are set by track(), because messages must be printed before the workers and the engine exist.
+	// These two are set by track(), because messages must be printed before the workers and the
+	// engine exist.
 	let queue = (): QueueState => ({ started: 0, running: new Map(), waiting: [] });
 	let testSeconds = (_exponent: number): number => Number.POSITIVE_INFINITY;
 
-	/** Estimates the time until all assignments are done, if each goes to the next free worker. Returns undefined if one cannot be estimated. */
+	/**
+	 * Estimates the time until all assignments are done, if each goes to the next free worker.
+	 * Returns undefined if one cannot be estimated.
+	 */
 	function secondsToGo(): number | undefined {
 		const { running, waiting } = queue();
 		const busySeconds = displays.map((_, i) => {
 			const assignment = running.get(i + 1)?.assignment;
-			return assignment === undefined ? 0 : secondsLeft(assignment, latestByWorker.get(i + 1), testSeconds(assignment.exponent));
+			return assignment === undefined
+				? 0
+				: secondsLeft(assignment, latestByWorker.get(i + 1), testSeconds(assignment.exponent));
 		});
 		for (const assignment of waiting) {
 			const firstFree = busySeconds.indexOf(Math.min(...busySeconds));
@@ -36,7 +49,10 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 		return Number.isFinite(seconds) ? seconds : undefined;
 	}
 
-	/** Returns "line 2 of 4" and "all done in ...", where they add anything. The latter is never less than the worker's own remaining time. */
+	/**
+	 * Returns "line 2 of 4" and "all done in ...", where they add anything. The latter is never less
+	 * than the worker's own remaining time.
+	 */
 	function describeQueue(worker: number, workerSeconds: number): readonly string[] {
 		const { started, running, waiting } = queue();
 		const number = running.get(worker)?.number;
@@ -58,7 +74,10 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			latestByWorker.set(worker, progress);
 			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
-		/** The progress of the worker's current assignment. An earlier one that ended without a result may have left its progress behind. */
+		/**
+		 * The progress of the worker's current assignment. An earlier one that ended without a result
+		 * may have left its progress behind.
+		 */
 		latest: (worker: number): Progress | undefined => {
 			const progress = latestByWorker.get(worker);
 			return progress?.exponent === queue().running.get(worker)?.assignment.exponent ? progress : undefined;
@@ -76,18 +95,27 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	};
 }
 
-/** Estimates the duration of an assignment from that of a test of its exponent. Infinite for trial factoring (TF), for which there is no estimate. */
+/**
+ * Estimates the duration of an assignment from that of a test of its exponent. Infinite for trial
+ * factoring (TF), for which there is no estimate.
+ */
 function totalSeconds(assignment: Assignment, testSeconds: number): number {
 	const { type, exponent } = assignment;
 	if (type === "test") return testSeconds * (assignment.testsSaved > 0 ? 1 + P_MINUS_1_SHARE : 1);
 	if (type === "Cert") return (testSeconds * assignment.squarings) / exponent;
 	if (type === "TF") return Number.POSITIVE_INFINITY;
-	return "b1" in assignment.bound ? (testSeconds * SQUARINGS_PER_B1 * assignment.bound.b1) / exponent : testSeconds * P_MINUS_1_SHARE;
+	return "b1" in assignment.bound
+		? (testSeconds * SQUARINGS_PER_B1 * assignment.bound.b1) / exponent
+		: testSeconds * P_MINUS_1_SHARE;
 }
 
-/** Estimates the rest of a running assignment: the rest of its current stage, plus the test if that is still to come. */
+/**
+ * Estimates the rest of a running assignment: the rest of its current stage, plus the test if that
+ * is still to come.
+ */
 function secondsLeft(assignment: Assignment, progress: Progress | undefined, testSeconds: number): number {
-	if (progress?.exponent !== assignment.exponent || progress.kind === "tuning") return totalSeconds(assignment, testSeconds);
+	if (progress?.exponent !== assignment.exponent || progress.kind === "tuning")
+		return totalSeconds(assignment, testSeconds);
 	const isBeforeTest = assignment.type === "test" && ["TF", "P-1", "P-1 stage 2", "gcd"].includes(progress.kind);
 	return remainingSeconds(progress) + (isBeforeTest ? testSeconds : 0);
 }

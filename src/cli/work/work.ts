@@ -1,5 +1,7 @@
-// The command work: does the assignments that GIMPS's server hands out, which are lines in a folder's worktodo.txt. Results go to results.json.txt and to
-// stdout. With --primenet, the program AutoPrimeNet fetches assignments and uploads results. Ctrl-C saves the work, and the same command resumes it.
+// The command work: does the assignments that GIMPS's server hands out, which are lines in a
+// folder's worktodo.txt. Results go to results.json.txt and to stdout. With --primenet, the program
+// AutoPrimeNet fetches assignments and uploads results. Ctrl-C saves the work, and the same command
+// resumes it.
 import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
 import type { Engine, ProofOptions } from "../../engine/engine.ts";
@@ -22,7 +24,10 @@ import { createPauses } from "./pauses.ts";
 import { startStatusFile, STATUS_FILE } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 
-/** GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which `gimps-node verify` can check. */
+/**
+ * GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which
+ * `gimps-node verify` can check.
+ */
 const MIN_ACCEPTED_POWER = 5;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
@@ -40,7 +45,8 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 			.example("$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"),
 	handler: async (given) => {
 		checkFolder(given.dir);
-		if (given.primenet && given.user === null) throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
+		if (given.primenet && given.user === null)
+			throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
 		// The work continues if the program that reads its output exits.
 		ignoreOutputErrors();
 		const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
@@ -62,22 +68,40 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 		progress.clearAll();
 		if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
 		else if (!isAllDone)
-			throw new CommandError("some lines could not be done; they are still in worktodo.txt, and the reason for each is given above");
+			throw new CommandError(
+				"some lines could not be done; they are still in worktodo.txt, and the reason for each is given above",
+			);
 	},
 });
 
-/** Returns false if some assignments could not be done. Rejects with the signal's reason if interrupted. */
-async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, engine: Engine, signal: AbortSignal): Promise<boolean> {
+/**
+ * Returns false if some assignments could not be done. Rejects with the signal's reason if
+ * interrupted.
+ */
+async function work(
+	config: WorkConfig,
+	credit: Credit,
+	progress: WorkProgress,
+	engine: Engine,
+	signal: AbortSignal,
+): Promise<boolean> {
 	const { dir, threads, "exit-when-done": exitWhenDone, "give-back": giveBackExponent } = config;
 	const { log } = progress;
 	const dataDir = join(dir, DATA_DIR);
 	let resultCount = 0;
 
 	// 1. Open the folder, and find the client of GIMPS's server if it is needed.
-	const folder = new WorkFolder({ folder: dir, dataDir, signal, log, deleteSaves: (exponent) => engine.forgetFinishedTests(exponent) });
+	const folder = new WorkFolder({
+		folder: dir,
+		dataDir,
+		signal,
+		log,
+		deleteSaves: (exponent) => engine.forgetFinishedTests(exponent),
+	});
 	const client = config.primenet || giveBackExponent !== null ? await findAutoPrimeNet(config, credit, log) : undefined;
 
-	// 2. Create the workers. Their callbacks use `pauses` and `writeStatus`, which exist by the time they start in step 4.
+	// 2. Create the workers. Their callbacks use `pauses` and `writeStatus`, which exist by the time
+	//    they start in step 4.
 	const workers = new Workers({
 		workers: config.workers,
 		exitWhenDone,
@@ -113,7 +137,14 @@ async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, 
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);
 	pauses.start();
 	const files = [join(dataDir, STATUS_FILE), ...(config.status === null ? [] : [config.status])];
-	const writeStatus = startStatusFile({ files, workers: config.workers, progress, pauses, resultCount: () => resultCount, log });
+	const writeStatus = startStatusFile({
+		files,
+		workers: config.workers,
+		progress,
+		pauses,
+		resultCount: () => resultCount,
+		log,
+	});
 
 	// 4. Do the work.
 	try {
@@ -122,8 +153,9 @@ async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, 
 		if (giveBackExponent !== null) return await giveBack(giveBackExponent, folder, client);
 		signal.addEventListener("abort", () => void client.stop());
 		for (;;) {
-			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched before they start. Without it they never stop, and
-			// the client fetches work in the background.
+			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched
+			// before they start. Without it they never stop, and the client fetches work in the
+			// background.
 			const hasReachedServer = !exitWhenDone || (await client.exchange());
 			signal.throwIfAborted();
 			const countBefore = resultCount;
@@ -133,12 +165,17 @@ async function work(config: WorkConfig, credit: Credit, progress: WorkProgress, 
 			// New results are sent by the next exchange, which may also bring new work.
 			if (resultCount > countBefore) continue;
 			if (hasReachedServer) return isDone;
-			throw new CommandError("could not ask GIMPS's server for work, for the reason above: nothing is lost, start again later");
+			throw new CommandError(
+				"could not ask GIMPS's server for work, for the reason above: nothing is lost, start again later",
+			);
 		}
 	} catch (error) {
-		// Errors of the operating system, such as a missing permission, are explained. Other errors are passed on.
+		// Errors of the operating system, such as a missing permission, are explained. Other errors are
+		// passed on.
 		if (!isSystemError(error)) throw error;
-		throw new CommandError(`cannot use the files in ${dir}: ${explainFileError(error)}; then start again, nothing is lost`);
+		throw new CommandError(
+			`cannot use the files in ${dir}: ${explainFileError(error)}; then start again, nothing is lost`,
+		);
 	} finally {
 		pauses.stop();
 		writeStatus(false);
@@ -165,10 +202,20 @@ async function proofFor(exponent: number, config: WorkConfig, log: Log): Promise
 	const power = wanted === null ? null : Math.min(wanted, maxPower(exponent));
 	// AutoPrimeNet uploads proofs from this folder.
 	const file = (chosen: number): string => join(dir, "proof", `${exponent}-${chosen}.proof`);
-	const { proof, description } = await chooseProof({ exponent, power, diskGib, file, workers, dataDir: join(dir, DATA_DIR) });
+	const { proof, description } = await chooseProof({
+		exponent,
+		power,
+		diskGib,
+		file,
+		workers,
+		dataDir: join(dir, DATA_DIR),
+	});
 	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
-	log(`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`);
-	// On a full disk the result waits for its proof, because recording the result deletes the saves from which the proof is made.
+	log(
+		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`,
+	);
+	// On a full disk the result waits for its proof, because recording the result deletes the saves
+	// from which the proof is made.
 	return proof && { ...proof, waitsForDiskSpace: true };
 }
 
@@ -177,6 +224,7 @@ async function giveBack(exponent: number, folder: WorkFolder, client: AutoPrimeN
 	const isListed = async (): Promise<boolean> => (await folder.read()).mentions(exponent);
 	if (!(await isListed())) throw new CommandError(`--give-back: worktodo.txt has no line for M${exponent}`);
 	await client.run(0, "--unreserve", String(exponent));
-	if (await isListed()) throw new CommandError(`the server did not take M${exponent} back; its line is still in worktodo.txt`);
+	if (await isListed())
+		throw new CommandError(`the server did not take M${exponent} back; its line is still in worktodo.txt`);
 	return true;
 }

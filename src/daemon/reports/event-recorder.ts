@@ -1,5 +1,6 @@
-// Observes a daemon: the driver passes each output of the core to performed(), which turns it into log lines, counters, and entries of the message log
-// that the HTTP API serves. It never influences the node. A protocol violation by a peer is called a "fault" in outputs, logs and metrics.
+// Observes a daemon: the driver passes each output of the core to performed(), which turns it into
+// log lines, counters, and entries of the message log that the HTTP API serves. It never influences
+// the node. A protocol violation by a peer is called a "fault" in outputs, logs and metrics.
 import { sourceOf } from "../../common/address.ts";
 import type { ConnectionInfo } from "../../common/connection.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
@@ -15,11 +16,17 @@ import { SearchRate } from "./search-rate.ts";
 
 /** For each kind of log line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
-/** How often we warn about a host that keeps connecting with the wrong network key. It may be one of the operator's own machines, set up wrongly. */
+/**
+ * How often we warn about a host that keeps connecting with the wrong network key. It may be one of
+ * the operator's own machines, set up wrongly.
+ */
 const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
 const MAX_WRONG_KEY_HOSTS = 1_024;
 
-/** The fields of a log line, except for those that the logger adds to every line: they would appear twice in the JSON object. */
+/**
+ * The fields of a log line, except for those that the logger adds to every line: they would appear
+ * twice in the JSON object.
+ */
 type Facts = object & { readonly [Name in "level" | "time" | "node" | "msg"]?: never };
 
 export class EventRecorder {
@@ -27,7 +34,10 @@ export class EventRecorder {
 	readonly searchRate = new SearchRate();
 	readonly #log: Logger;
 	readonly #now: () => number;
-	/** For each rate-limited kind of line: when its current minute began, and how many lines have occurred since. */
+	/**
+	 * For each rate-limited kind of line: when its current minute began, and how many lines have
+	 * occurred since.
+	 */
 	readonly #rateWindows = new Map<LogName, { readonly startedAt: number; lines: number }>();
 	/** When we last warned about each host with the wrong network key, oldest first. */
 	readonly #wrongKeyWarnings = new Map<string, number>();
@@ -45,7 +55,13 @@ export class EventRecorder {
 				const { message, duplicate } = output;
 				const summary = summarize(message);
 				const peer = message.msg_forwarder;
-				messageLog.add({ ...summary, timestamp: unixSeconds(at), received: true, peer, ...(duplicate && { duplicate }) });
+				messageLog.add({
+					...summary,
+					timestamp: unixSeconds(at),
+					received: true,
+					peer,
+					...(duplicate && { duplicate }),
+				});
 				return this.write("message-received", { peer, duplicate, ...summary });
 			}
 			case "send": {
@@ -82,14 +98,16 @@ export class EventRecorder {
 			if (now - startedAt < 60_000) continue;
 			this.#rateWindows.delete(limitedName);
 			const withheld = lines - MAX_LINES_PER_MINUTE;
-			if (withheld > 0) this.#log.warn({ of: LOG_LINES[limitedName].text, lines: withheld }, LOG_LINES["log-withheld"].text);
+			if (withheld > 0)
+				this.#log.warn({ of: LOG_LINES[limitedName].text, lines: withheld }, LOG_LINES["log-withheld"].text);
 		}
 		const { level, text, isRateLimited } = LOG_LINES[name];
 		if (isRateLimited) {
 			const window = this.#rateWindows.get(name) ?? { startedAt: now, lines: 0 };
 			this.#rateWindows.set(name, window);
 			window.lines++;
-			if (window.lines > MAX_LINES_PER_MINUTE) return increment(this.messageLog.counts.log_lines_dropped, "too many of a kind");
+			if (window.lines > MAX_LINES_PER_MINUTE)
+				return increment(this.messageLog.counts.log_lines_dropped, "too many of a kind");
 		}
 		this.#log[level]<object>(facts, text);
 	}
@@ -117,14 +135,20 @@ export class EventRecorder {
 		this.write("visitor-refused", { host, reason, hint });
 	}
 
-	/** A connection has ended in the middle of a line. `hint` is given if that looks like a mistake in somebody's own node; only then is it reported. */
+	/**
+	 * A connection has ended in the middle of a line. `hint` is given if that looks like a mistake in
+	 * somebody's own node; only then is it reported.
+	 */
 	onMissingNewline(address: string, hint: string | undefined): void {
 		if (hint === undefined) return;
 		this.#recordViolation(null, { code: "no-newline" });
 		this.write("first-fault", { peer: null, address, code: "no-newline", hint });
 	}
 
-	#recordViolation(peer: number | null, { hint: _hint, ...details }: { readonly code: string; readonly hint?: unknown }): void {
+	#recordViolation(
+		peer: number | null,
+		{ hint: _hint, ...details }: { readonly code: string; readonly hint?: unknown },
+	): void {
 		increment(this.messageLog.counts.faults, details.code);
 		const error = Object.values(details).join(" ");
 		this.messageLog.add({ error, timestamp: unixSeconds(this.#now()), received: true, ...(peer !== null && { peer }) });
@@ -150,22 +174,27 @@ export class EventRecorder {
 
 type MessageSummary = Omit<MessageEntry, "timestamp" | "received" | "peer" | "duplicate">;
 
-/** Messages of the base protocol are logged as they are. The data of other messages can be large, so a short description replaces it. */
+/**
+ * Messages of the base protocol are logged as they are. The data of other messages can be large, so
+ * a short description replaces it.
+ */
 function summarize(message: AnyMessage): MessageSummary {
 	const about = aboutOf(message);
 	return about === undefined ? (message as MessageSummary) : { ...message, data: null, about };
 }
 
 /**
- * Summarizes a message of the extensions (docs/EXTENSIONS.md); undefined for the base protocol. Programs may match these texts, so they keep two older
- * words: a "cell" is a block of exponents, and a "page" a signed batch of results.
+ * Summarizes a message of the extensions (docs/EXTENSIONS.md); undefined for the base protocol.
+ * Programs may match these texts, so they keep two older words: a "cell" is a block of exponents,
+ * and a "page" a signed batch of results.
  */
 function aboutOf(message: AnyMessage): string | undefined {
 	switch (message.msg_type) {
 		case "LEASE":
 			return describeList(
 				message.data,
-				({ key, cells, seconds }) => `${shortKey(key)} holds ${plural(cells.length, "cell")} from ${cells[0] ?? "none"} for ${seconds} s`,
+				({ key, cells, seconds }) =>
+					`${shortKey(key)} holds ${plural(cells.length, "cell")} from ${cells[0] ?? "none"} for ${seconds} s`,
 			);
 		case "HAVE": {
 			const { heads, forks } = message.data;
@@ -173,9 +202,15 @@ function aboutOf(message: AnyMessage): string | undefined {
 			return `${plural(heads.length, "journal")}${firstHead}${heads.length > 1 ? " ..." : ""}${forks.length > 0 ? `, ${forks.length} forked` : ""}`;
 		}
 		case "WANT":
-			return describeList(message.data, ([key, from, batches]) => `${plural(batches, "page")} of ${shortKey(key)} from ${from}`);
+			return describeList(
+				message.data,
+				([key, from, batches]) => `${plural(batches, "page")} of ${shortKey(key)} from ${from}`,
+			);
 		case "RESULT":
-			return describeList(message.data, ({ key, seq, records }) => `${shortKey(key)} page ${seq}, ${plural(records.length, "record")}`);
+			return describeList(
+				message.data,
+				({ key, seq, records }) => `${shortKey(key)} page ${seq}, ${plural(records.length, "record")}`,
+			);
 		case "KEY":
 			return `key ${shortKey(message.data.key)}`;
 		case "PROOF":

@@ -1,6 +1,7 @@
-// The table of all log lines, by the name of the event. Each has a fixed text for the JSON log, on which programs rely, and a sentence for the terminal.
-// The fixed texts use some older words: page (a signed batch of results), ledger (the database), fault (a protocol violation), rumour (a test broadcast),
-// settled (resolved), keep (store), table (the DHT), known (trusted).
+// The table of all log lines, by the name of the event. Each has a fixed text for the JSON log, on
+// which programs rely, and a sentence for the terminal. The fixed texts use some older words: page
+// (a signed batch of results), ledger (the database), fault (a protocol violation), rumour (a test
+// broadcast), settled (resolved), keep (store), table (the DHT), known (trusted).
 import type { NodeEventName } from "../../protocol/events.ts";
 import type { SharedEventName } from "../../search/shared/events.ts";
 import type { PlainCounter } from "./message-log.ts";
@@ -10,11 +11,15 @@ export type Tone = "find" | "news" | "peer" | "gone" | "warn" | "error" | "quiet
 
 interface LogLine {
 	readonly level: "debug" | "info" | "warn" | "error";
-	/** The field `msg`: stable, and documented in docs/LOGS.md. By default it is the event's name with spaces for hyphens. */
+	/**
+	 * The field `msg`: stable, and documented in docs/LOGS.md. By default it is the event's name with
+	 * spaces for hyphens.
+	 */
 	readonly text: string;
 	/**
-	 * The sentence for the terminal, which follows the node's name: "evicted 5003: silent for 10 s". {peer} is replaced by the field of that name; a part in
-	 * [brackets] is left out if its field is missing. A function builds such a template, and can read the line's fields with `fact`.
+	 * The sentence for the terminal, which follows the node's name: "evicted 5003: silent for 10 s".
+	 * {peer} is replaced by the field of that name; a part in [brackets] is left out if its field is
+	 * missing. A function builds such a template, and can read the line's fields with `fact`.
 	 */
 	readonly sentence: string | ((fact: (field: string) => string) => string);
 	/** By default the colour follows from the level. */
@@ -36,7 +41,8 @@ export const LOG_LINES = {
 	// Details, such as single messages
 	...withLevel("debug", {
 		"message-received": {
-			sentence: (fact) => `received {msg_type}[ {about}][ {data}] from {peer}${fact("duplicate") === "true" ? " again" : ""}`,
+			sentence: (fact) =>
+				`received {msg_type}[ {about}][ {data}] from {peer}${fact("duplicate") === "true" ? " again" : ""}`,
 		},
 		"message-sent": { sentence: "sent {msg_type}[ {about}][ {data}] to {peer}" },
 		"dial-failed": { sentence: "could not connect to {address}: {reason}" },
@@ -45,7 +51,10 @@ export const LOG_LINES = {
 		"claim-queued": { sentence: "will check whether 2^{exponent} - 1 is prime, as {originator} claims" },
 		// No longer written. It stays because earlier releases documented it.
 		"claim-dropped": { sentence: "has too many claims to check, and ignored 2^{exponent} - 1 of {originator}" },
-		"unknown-type": { text: "unknown message type", sentence: "ignored a message of unknown type from {peer}: {msg_type}" },
+		"unknown-type": {
+			text: "unknown message type",
+			sentence: "ignored a message of unknown type from {peer}: {msg_type}",
+		},
 		"key-proved": { sentence: "verified that {peer} has the key {key}" },
 		"run-taken": { sentence: "reserved {exponents} exponents from {from} to {to}" },
 		"page-written": { counter: "pages_written", sentence: "signed batch {seq} of its journal, with {records} results" },
@@ -53,7 +62,10 @@ export const LOG_LINES = {
 	}),
 	// The node's state changed
 	...withLevel("info", {
-		listening: { tone: "news", sentence: 'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"]' },
+		listening: {
+			tone: "news",
+			sentence: 'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"]',
+		},
 		"measuring-cores": { sentence: "measures how to use the cores best; this takes up to a minute or two" },
 		"cores-divided": { sentence: "computes with --workers {workers} --threads {threads}: {reason}" },
 		"rumour-started": { sentence: "started a test broadcast" },
@@ -76,7 +88,9 @@ export const LOG_LINES = {
 		"link-closed": {
 			isRateLimited: true,
 			sentence: (fact) =>
-				fact("still_linked") === "true" ? "closed one of two connections to {peer}: {reason}" : "lost its connection to {peer}: {reason}",
+				fact("still_linked") === "true"
+					? "closed one of two connections to {peer}: {reason}"
+					: "lost its connection to {peer}: {reason}",
 		},
 		"peer-joined": { isRateLimited: true, tone: "peer", sentence: "met {peer}" },
 		"peer-evicted": {
@@ -87,12 +101,23 @@ export const LOG_LINES = {
 		},
 		"peer-missed": { text: "dial failed", sentence: "could not connect to {address}: {reason}" },
 		"prime-found": { counter: "primes_found", tone: "find", sentence: "found 2^{exponent} - 1" },
-		"prime-confirmed": { counter: "primes_confirmed", sentence: "confirmed that 2^{exponent} - 1 is prime[, as {finder} found]" },
+		"prime-confirmed": {
+			counter: "primes_confirmed",
+			sentence: "confirmed that 2^{exponent} - 1 is prime[, as {finder} found]",
+		},
 		"largest-prime": { tone: "news", sentence: "learned of 2^{exponent} - 1, found by {originator}" },
 		"finder-settled": { isRateLimited: true, tone: "news", sentence: "credited {originator} with 2^{exponent} - 1" },
-		"claim-unverified": { isRateLimited: true, tone: "warn", sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}" },
+		"claim-unverified": {
+			isRateLimited: true,
+			tone: "warn",
+			sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}",
+		},
 		"key-known": { isRateLimited: true, tone: "peer", sentence: "now trusts the key {key}" },
-		"proof-verified": { isRateLimited: true, tone: "peer", sentence: "verified the proof of key {key} for 2^{exponent} - 1" },
+		"proof-verified": {
+			isRateLimited: true,
+			tone: "peer",
+			sentence: "verified the proof of key {key} for 2^{exponent} - 1",
+		},
 		"test-given-up": {
 			isRateLimited: true,
 			tone: "news",
@@ -102,10 +127,17 @@ export const LOG_LINES = {
 		"test-continued": {
 			sentence: (fact) => `continues its test of 2^{exponent} - 1 at ${(100 * Number(fact("done"))).toFixed(2)} %`,
 		},
-		"prime-proved": { tone: "find", sentence: "has a proof that 2^{exponent} - 1 is a probable prime, and confirms it by a second run" },
+		"prime-proved": {
+			tone: "find",
+			sentence: "has a proof that 2^{exponent} - 1 is a probable prime, and confirms it by a second run",
+		},
 		"second-run-agrees": { tone: "find", sentence: "confirmed by a Lucas-Lehmer test that 2^{exponent} - 1 is prime" },
 		"range-settled": { tone: "find", sentence: "has results for all exponents from {from} to {to}" },
-		"residue-confirmed": { text: "residue as others have it", tone: "news", sentence: "confirmed the result for 2^{exponent} - 1" },
+		"residue-confirmed": {
+			text: "residue as others have it",
+			tone: "news",
+			sentence: "confirmed the result for 2^{exponent} - 1",
+		},
 		"journal-recovered": { tone: "news", sentence: "recovered its journal up to batch {seq} from its peers" },
 		"keeping-recovered": { text: "keeping again", tone: "news", sentence: "can write to its database again" },
 		"table-reached": { tone: "peer", sentence: "searches for nodes of the network {join}" },
@@ -116,29 +148,61 @@ export const LOG_LINES = {
 		"first-fault": {
 			text: "fault",
 			isRateLimited: true,
-			sentence: (fact) => `received something invalid from ${fact("peer") === "" ? "{address}" : "{peer}"}: {code}[ ({hint})]`,
+			sentence: (fact) =>
+				`received something invalid from ${fact("peer") === "" ? "{address}" : "{peer}"}: {code}[ ({hint})]`,
 		},
 		banned: { isRateLimited: true, sentence: "banned {host} for {minutes} min" },
-		"claim-refuted": { isRateLimited: true, counter: "claims_refuted", sentence: "refuted {originator}: 2^{exponent} - 1 is not prime" },
-		"outsider-refused": { text: "not of this network", isRateLimited: true, sentence: "refused {host} of another network: {reason}" },
+		"claim-refuted": {
+			isRateLimited: true,
+			counter: "claims_refuted",
+			sentence: "refuted {originator}: 2^{exponent} - 1 is not prime",
+		},
+		"outsider-refused": {
+			text: "not of this network",
+			isRateLimited: true,
+			sentence: "refused {host} of another network: {reason}",
+		},
 		"visitor-refused": { isRateLimited: true, sentence: "refused a visitor from {host}: {reason}[ ({hint})]" },
 		"open-to-all": { sentence: "accepts connections from everybody on {host}: {hint}" },
 		"not-reachable": { sentence: "cannot be reached from other machines: {hint}" },
 		"proxy-misconfigured": { sentence: "has a problem with its page for visitors: {hint}" },
-		"table-missed": { text: "table unreachable", sentence: "finds no other nodes, because no DHT bootstrap node answers" },
+		"table-missed": {
+			text: "table unreachable",
+			sentence: "finds no other nodes, because no DHT bootstrap node answers",
+		},
 		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
-		"own-id-met": { isRateLimited: true, sentence: "found its own id at {address}: itself, or a node that needs another --id" },
-		"residue-contradicted": { text: "residue others have is different", sentence: "disagrees with others about 2^{exponent} - 1" },
-		disputed: { isRateLimited: true, counter: "disputes", sentence: "found different results for 2^{exponent} - 1, to be tested again" },
-		"page-refused": { isRateLimited: true, counter: "pages_refused", sentence: "refused batch {seq} of key {key}, sent by {peer}" },
+		"own-id-met": {
+			isRateLimited: true,
+			sentence: "found its own id at {address}: itself, or a node that needs another --id",
+		},
+		"residue-contradicted": {
+			text: "residue others have is different",
+			sentence: "disagrees with others about 2^{exponent} - 1",
+		},
+		disputed: {
+			isRateLimited: true,
+			counter: "disputes",
+			sentence: "found different results for 2^{exponent} - 1, to be tested again",
+		},
+		"page-refused": {
+			isRateLimited: true,
+			counter: "pages_refused",
+			sentence: "refused batch {seq} of key {key}, sent by {peer}",
+		},
 		"factor-refused": { isRateLimited: true, sentence: "refused a false factor of 2^{exponent} - 1 from key {key}" },
 		"proof-refused": { isRateLimited: true, sentence: "refused a false proof for 2^{exponent} - 1 from key {key}" },
 		"key-wrong": { isRateLimited: true, sentence: "no longer trusts the key {key}: {fault}[ for 2^{exponent} - 1]" },
-		"key-forked": { isRateLimited: true, sentence: "no longer trusts the key {key}: it signed two versions of its journal" },
+		"key-forked": {
+			isRateLimited: true,
+			sentence: "no longer trusts the key {key}: it signed two versions of its journal",
+		},
 		ledger: { sentence: "reports about its database: {ledger}" },
 		"proof-failed": { sentence: "could not store or check a proof: {reason}" },
 		engine: { sentence: "reports about its computations: {engine}" },
-		"log-lost": { text: "lines lost", sentence: "lost {lines} log lines, because the disk was full or nobody read them" },
+		"log-lost": {
+			text: "lines lost",
+			sentence: "lost {lines} log lines, because the disk was full or nobody read them",
+		},
 		"log-withheld": { text: "lines withheld", sentence: 'left out {lines} more lines "{of}"' },
 	}),
 	// Something failed here
@@ -146,7 +210,9 @@ export const LOG_LINES = {
 		"search-failed": { sentence: "had an error in its search: {err}" },
 		"check-failed": { sentence: "had an error in a check: {err}" },
 		"respond-failed": { isRateLimited: true, sentence: "had an error in its respond function: {reason} ({at})" },
-		"own-journal-forked": { sentence: "stopped using its key, which has signed two versions of its journal: another node may be using it" },
+		"own-journal-forked": {
+			sentence: "stopped using its key, which has signed two versions of its journal: another node may be using it",
+		},
 		"own-mistake": { sentence: "computed a wrong residue for 2^{exponent} - 1, and gives up its key: {hint}" },
 		"search-abandoned": { sentence: "stopped searching after {mistakes} wrong results: {hint}" },
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },

@@ -1,5 +1,6 @@
-// The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal. Levels: debug for details such as single messages,
-// info for changes of the node's state, warn for violations by peers and what the operator should know, error for failures of this node.
+// The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal.
+// Levels: debug for details such as single messages, info for changes of the node's state, warn for
+// violations by peers and what the operator should know, error for failures of this node.
 import { fstatSync } from "node:fs";
 import { isatty } from "node:tty";
 import pino, { type Logger } from "pino";
@@ -62,18 +63,24 @@ interface Output {
 }
 
 /**
- * Opens stdout, which may be a pipe, a terminal or a file. A reader that stops reading must not block the node: lines are buffered up to a limit, and then
- * dropped. (A pipe on Windows does block, because Node writes to it synchronously.) `onRecovered` is called when lines can be written again.
+ * Opens stdout, which may be a pipe, a terminal or a file. A reader that stops reading must not
+ * block the node: lines are buffered up to a limit, and then dropped. (A pipe on Windows does
+ * block, because Node writes to it synchronously.) `onRecovered` is called when lines can be
+ * written again.
  */
 function openOutput(onLost: () => void, onRecovered: () => void): Output {
 	const stats = fstatSync(STDOUT);
 	// On a Windows terminal only process.stdout prints non-ASCII characters correctly.
-	if (stats.isFIFO() || stats.isSocket() || (isatty(STDOUT) && process.platform === "win32")) return openPipe(onLost, onRecovered);
+	if (stats.isFIFO() || stats.isSocket() || (isatty(STDOUT) && process.platform === "win32"))
+		return openPipe(onLost, onRecovered);
 	if (isatty(STDOUT)) return openTerminal(onLost, onRecovered);
 	return { write: lineWriter(STDOUT, { onLost, onRecovered }), end: () => Promise.resolve() };
 }
 
-/** Uses process.stdout, which writes from the event loop. A background thread that waits for the reader would keep the process from exiting. */
+/**
+ * Uses process.stdout, which writes from the event loop. A background thread that waits for the
+ * reader would keep the process from exiting.
+ */
 function openPipe(onLost: () => void, onRecovered: () => void): Output {
 	const { stdout } = process;
 	stdout.on("error", ignoreClosedPipe).on("drain", onRecovered);

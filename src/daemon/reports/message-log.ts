@@ -1,12 +1,17 @@
-// A node's short-term memory for the HTTP API, all of bounded size: its latest messages (GET /message_log and /events), the primes that it accepted and
-// the nodes that it met (GET /state), the messages that announced each prime (GET /finds), and its counters (GET /metrics). event-recorder.ts fills it.
+// A node's short-term memory for the HTTP API, all of bounded size: its latest messages (GET
+// /message_log and /events), the primes that it accepted and the nodes that it met (GET /state),
+// the messages that announced each prime (GET /finds), and its counters (GET /metrics).
+// event-recorder.ts fills it.
 import type { Confirmation, Discovery, LogEntry, MessageEntry, NodeCounters, SeenFinds } from "../../http/contract.ts";
 import { countersAtStart } from "../../http/contract.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import { PeerHistory } from "./peer-history.ts";
 
 const MAX_ENTRIES = 200;
-/** PRIME messages are rare and interesting, so this many stay in the log after newer entries have displaced them. */
+/**
+ * PRIME messages are rare and interesting, so this many stay in the log after newer entries have
+ * displaced them.
+ */
 const MAX_OLDER_PRIMES = 50;
 const MAX_LISTED_PRIMES = 64;
 /** A test broadcast needs to be remembered only until its copies are sent. */
@@ -15,14 +20,19 @@ const MAX_OWN_BROADCASTS = 8;
 const SELF = 0;
 
 /** The names of the counters that have no label. */
-export type PlainCounter = { [Name in keyof NodeCounters]: NodeCounters[Name] extends number ? Name : never }[keyof NodeCounters];
+export type PlainCounter = {
+	[Name in keyof NodeCounters]: NodeCounters[Name] extends number ? Name : never;
+}[keyof NodeCounters];
 
 export class MessageLog {
 	/** Oldest first. */
 	readonly #latest: LogEntry[] = [];
 	/** PRIME messages that have dropped out of #latest. */
 	readonly #olderPrimes: LogEntry[] = [];
-	/** The two parts of lastEntryId: a text that differs with each start of the node, and the number of entries since then. */
+	/**
+	 * The two parts of lastEntryId: a text that differs with each start of the node, and the number
+	 * of entries since then.
+	 */
 	readonly #boot = Date.now().toString(36);
 	#sequence = 0;
 	readonly #listeners = new Set<(entry: LogEntry) => void>();
@@ -32,11 +42,20 @@ export class MessageLog {
 	readonly acceptedPrimes: Discovery[] = [];
 	/** Those primes of other nodes that a test of this node confirmed. */
 	readonly confirmedPrimes: Confirmation[] = [];
-	/** For GET /finds. Its revisions start at the current time, so that they are higher than those of earlier runs. */
+	/**
+	 * For GET /finds. Its revisions start at the current time, so that they are higher than those of
+	 * earlier runs.
+	 */
 	readonly #finds = new Finds(Date.now());
-	/** The msg_ids of this node's latest test broadcasts ("rumours"): PRIME messages that a user has started to watch them spread. */
+	/**
+	 * The msg_ids of this node's latest test broadcasts ("rumours"): PRIME messages that a user has
+	 * started to watch them spread.
+	 */
 	readonly #ownBroadcastIds: number[] = [];
-	/** Some things are counted by other components, such as bytes by the transport. Those stay 0 here, and node-state.ts fills them in. */
+	/**
+	 * Some things are counted by other components, such as bytes by the transport. Those stay 0 here,
+	 * and node-state.ts fills them in.
+	 */
 	readonly counts = countersAtStart();
 
 	add(entry: LogEntry): void {
@@ -47,14 +66,19 @@ export class MessageLog {
 		}
 		if (isPrimeMessage(entry)) this.#addToFinds(entry);
 		const displaced = pushBounded(this.#latest, entry, MAX_ENTRIES);
-		if (displaced !== undefined && isPrimeMessage(displaced)) pushBounded(this.#olderPrimes, displaced, MAX_OLDER_PRIMES);
+		if (displaced !== undefined && isPrimeMessage(displaced))
+			pushBounded(this.#olderPrimes, displaced, MAX_OLDER_PRIMES);
 		this.#sequence++;
 		for (const listener of this.#listeners) listener(entry);
 	}
 
-	/** Lists the primes that were accepted before a restart. Their times are not stored, so they get that of the start. */
+	/**
+	 * Lists the primes that were accepted before a restart. Their times are not stored, so they get
+	 * that of the start.
+	 */
 	restore(primes: readonly Omit<Discovery, "timestamp">[], timestamp: number): void {
-		for (const { exponent, finder } of primes) pushBounded(this.acceptedPrimes, { exponent, finder, timestamp }, MAX_LISTED_PRIMES);
+		for (const { exponent, finder } of primes)
+			pushBounded(this.acceptedPrimes, { exponent, finder, timestamp }, MAX_LISTED_PRIMES);
 	}
 
 	/** The node has accepted a prime. A second call for the same exponent corrects its finder. */
@@ -76,7 +100,10 @@ export class MessageLog {
 		pushBounded(this.#ownBroadcastIds, msg_id, MAX_OWN_BROADCASTS);
 	}
 
-	/** For POST /reset: forgets messages, primes and evictions. The counters and the data for GET /finds stay. */
+	/**
+	 * For POST /reset: forgets messages, primes and evictions. The counters and the data for GET
+	 * /finds stay.
+	 */
 	clear(timestamp: number): void {
 		this.resetAt = timestamp;
 		this.peers.forgetEvictions();
@@ -105,7 +132,8 @@ export class MessageLog {
 
 	#addToFinds(entry: MessageEntry): void {
 		const { data: exponent, msg_id, received, timestamp } = entry;
-		// Faulty nodes may announce 0 or 1. TEST_BROADCAST_EXPONENT is 2, the lowest valid exponent, which test broadcasts use.
+		// Faulty nodes may announce 0 or 1. TEST_BROADCAST_EXPONENT is 2, the lowest valid exponent,
+		// which test broadcasts use.
 		if (exponent === null || exponent < TEST_BROADCAST_EXPONENT) return;
 		// For a test broadcast that this node started, `agreed` is the time of its start.
 		const isStart = exponent === TEST_BROADCAST_EXPONENT && received !== true && this.#ownBroadcastIds.includes(msg_id);

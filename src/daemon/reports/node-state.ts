@@ -1,5 +1,6 @@
-// Connects the HTTP API to a daemon. createView() reads the node's state and counters from its components, and createControl() turns commands such as
-// POST /sleep into inputs of the core. http/contract.ts defines both interfaces and their fields.
+// Connects the HTTP API to a daemon. createView() reads the node's state and counters from its
+// components, and createControl() turns commands such as POST /sleep into inputs of the core.
+// http/contract.ts defines both interfaces and their fields.
 import type { NodeConfig } from "../../config/options.ts";
 import type { LinkState, NodeControl, NodeState, NodeView, TestingState } from "../../http/contract.ts";
 import type { CoreStatus, LinkStatus } from "../../node/status.ts";
@@ -9,12 +10,20 @@ import { createSearchReport, toThreeDigits } from "./search-state.ts";
 
 type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
 
-export function createView(config: NodeConfig, daemon: DaemonNode, identity: Identity, linesLost: () => number): NodeView {
+export function createView(
+	config: NodeConfig,
+	daemon: DaemonNode,
+	identity: Identity,
+	linesLost: () => number,
+): NodeView {
 	const { core, tests, transport, engines, clock, workDone } = daemon;
 	const { messageLog, searchRate } = daemon.recorder;
 	const { workers, from, to } = config;
 	const startedAt = clock.now();
-	/** A check repeats a test of another node. To the engine it is an ordinary test of the search, so we have to ask the core. */
+	/**
+	 * A check repeats a test of another node. To the engine it is an ordinary test of the search, so
+	 * we have to ask the core.
+	 */
 	const isCheck = ({ exponent, purpose }: TestingState): boolean => purpose === "search" && core.isCheck(exponent);
 	const readSearch = createSearchReport({ ...daemon, searchRate, key: identity.key, from, to, now: clock.now });
 	const stateOf = (status: CoreStatus): NodeState => ({

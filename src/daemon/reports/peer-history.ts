@@ -1,5 +1,6 @@
-// Statistics for up to 64 nodes that this node has talked to. For each: messages exchanged, when it was last seen, and its protocol violations ("faults").
-// message-log.ts passes each log entry here, and GET /state reports the result as "acquaintances".
+// Statistics for up to 64 nodes that this node has talked to. For each: messages exchanged, when it
+// was last seen, and its protocol violations ("faults"). message-log.ts passes each log entry here,
+// and GET /state reports the result as "acquaintances".
 import type { Acquaintance, LogEntry } from "../../http/contract.ts";
 
 const MAX_PEERS = 64;
@@ -10,7 +11,9 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 type PeerRecord = Mutable<Acquaintance> & { readonly faults: Violation[] };
 
 export class PeerHistory {
-	/** By peer id. The key null collects the violations on connections whose node was not identified. */
+	/**
+	 * By peer id. The key null collects the violations on connections whose node was not identified.
+	 */
 	readonly #peers = new Map<number | null, PeerRecord>();
 
 	add(entry: LogEntry): void {
@@ -42,7 +45,8 @@ export class PeerHistory {
 		const added = { peer, heard: null, evicted: null, messages_received: 0, messages_sent: 0, faults: [] };
 		this.#peers.set(peer, added);
 		if (this.#peers.size <= MAX_PEERS) return added;
-		// Forgets the peer that has been silent the longest, so that many short visits do not displace the active ones.
+		// Forgets the peer that has been silent the longest, so that many short visits do not displace
+		// the active ones.
 		const others = [...this.#peers.values()].slice(0, -1);
 		this.#peers.delete(others.reduce((a, b) => ((b.heard ?? 0) < (a.heard ?? 0) ? b : a)).peer);
 		return added;

@@ -1,9 +1,11 @@
-// Writes the progress of a node's search to the log, because finds are rare and a test may take months.
-// Two lines look the same only if the node is stuck, and then they say for how long.
+// Writes the progress of a node's search to the log, because finds are rare and a test may take
+// months. Two lines look the same only if the node is stuck, and then they say for how long.
 import type { TestingState } from "../../http/contract.ts";
 import type { EventRecorder } from "./event-recorder.ts";
 
-/** Each line names one test. The others get lines of their own this often, if they last that long. */
+/**
+ * Each line names one test. The others get lines of their own this often, if they last that long.
+ */
 const OTHER_TESTS_INTERVAL_MS = 600_000;
 
 interface SearchProgress {
@@ -19,7 +21,10 @@ interface SearchProgress {
 }
 
 /** Returns a function to call about once a minute. */
-export function createProgressLog(recorder: Pick<EventRecorder, "write">, startedAt: number): (progress: SearchProgress) => void {
+export function createProgressLog(
+	recorder: Pick<EventRecorder, "write">,
+	startedAt: number,
+): (progress: SearchProgress) => void {
 	let lastWork = { at: startedAt, testsDone: 0, cpuSeconds: 0 };
 	let otherTestsAt = Number.NEGATIVE_INFINITY;
 	return ({ now, above, testing, testsDone, squarings, cpuSeconds }) => {
@@ -41,5 +46,10 @@ export function createProgressLog(recorder: Pick<EventRecorder, "write">, starte
 
 /** A test of three months advances by about 0.001 % a minute. */
 function describe({ exponent, stage, step, done, stage_done = done, to_go }: TestingState) {
-	return { exponent, stage: step ?? stage, percent: Number((100 * stage_done).toFixed(4)), seconds_to_go: Math.round(to_go) };
+	return {
+		exponent,
+		stage: step ?? stage,
+		percent: Number((100 * stage_done).toFixed(4)),
+		seconds_to_go: Math.round(to_go),
+	};
 }

@@ -1,6 +1,7 @@
-// Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who works where, and which keys are trusted.
-// http/contract.ts defines the fields. Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells" in the API), and
-// reserve blocks by announcing a lease.
+// Computes most of the field `search` of GET /state from the core: how far the search has come, how
+// fast it is, who works where, and which keys are trusted. http/contract.ts defines the fields.
+// Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells"
+// in the API), and reserve blocks by announcing a lease.
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../http/contract.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
@@ -33,7 +34,10 @@ interface SearchReportOptions extends Pick<DaemonNode, "core" | "workDone"> {
 	readonly now: () => number;
 }
 
-/** Returns a function that returns the state. The computation is expensive, so its result is cached for a second. */
+/**
+ * Returns a function that returns the state. The computation is expensive, so its result is cached
+ * for a second.
+ */
 export function createSearchReport(options: SearchReportOptions): () => SearchState {
 	let state = NO_SEARCH;
 	let computedAt = Number.NEGATIVE_INFINITY;
@@ -79,8 +83,8 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	const held = [...leasedBlocks, ...reservations.map(({ exponent }) => exponent)];
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
-	// The strip is the page's bar chart: the search range divided into columns, each with the number of its exponents in each state.
-	// There may be too many leased blocks to pass them as arguments.
+	// The strip is the page's bar chart: the search range divided into columns, each with the number
+	// of its exponents in each state. There may be too many leased blocks to pass them as arguments.
 	const highestHeld = held.reduce((max, at) => (to === null || at <= to ? Math.max(max, at) : max), from);
 	const highest = Math.max(frontier ?? from, status.highest ?? from, highestHeld);
 	const layout = stripBounds({ from, to, frontier, highest });
@@ -123,7 +127,10 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	};
 }
 
-/** `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing` lists ours and those, up to MAX_KEYS. */
+/**
+ * `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing`
+ * lists ours and those, up to MAX_KEYS.
+ */
 function keyStates(keys: readonly KeyStatus[]): Pick<SearchState, "standing" | "keys"> {
 	const withTrust = (wanted: string): KeyStatus[] => keys.filter(({ trust }) => trust === wanted);
 	const count = (wanted: KeyStatus["trust"]): number => withTrust(wanted).length;

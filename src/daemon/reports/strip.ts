@@ -1,14 +1,24 @@
-// The page draws the search range as a strip of up to 120 columns, each of which shows how many of its exponents are factored, tested, still open, and
-// so on. This file chooses the bounds of the columns, and builds the field `search.strip` of GET /state.
+// The page draws the search range as a strip of up to 120 columns, each of which shows how many of
+// its exponents are factored, tested, still open, and so on. This file chooses the bounds of the
+// columns, and builds the field `search.strip` of GET /state.
 import type { StripState } from "../../http/contract.ts";
 import type { Column } from "../../search/knowledge/exponent-states.ts";
 
 const COLUMNS = 120;
-/** The strip extends at least 5 % beyond the highest exponent of which something is known, unless the search range ends before that. */
+/**
+ * The strip extends at least 5 % beyond the highest exponent of which something is known, unless
+ * the search range ends before that.
+ */
 const HEADROOM = 1.05;
-/** The scale is logarithmic if the strip ends more than this factor above the frontier and LOG_SCALE_START. Otherwise the finished part would be tiny. */
+/**
+ * The scale is logarithmic if the strip ends more than this factor above the frontier and
+ * LOG_SCALE_START. Otherwise the finished part would be tiny.
+ */
 const MAX_LINEAR_RATIO = 10;
-/** On the logarithmic scale all exponents below this share the first column, since a search soon passes them. */
+/**
+ * On the logarithmic scale all exponents below this share the first column, since a search soon
+ * passes them.
+ */
 const LOG_SCALE_START = 1_024;
 
 interface StripRange {
@@ -28,13 +38,23 @@ export function stripBounds({ from, to, frontier, highest }: StripRange): StripB
 	const openEnd = roundUpToTwoDigits(Math.max(HEADROOM * highest, from + COLUMNS));
 	const end = to === null ? openEnd : Math.max(from + 1, Math.min(openEnd, to + 1));
 	const isLogarithmic = end > MAX_LINEAR_RATIO * Math.max(from, frontier ?? end, LOG_SCALE_START);
-	return isLogarithmic ? { scale: "log", bounds: logarithmicBounds(from, end) } : { scale: "linear", bounds: linearBounds(from, end) };
+	return isLogarithmic
+		? { scale: "log", bounds: logarithmicBounds(from, end) }
+		: { scale: "linear", bounds: linearBounds(from, end) };
 }
 
-/** `leases` has an entry for each reservation that is shown: the lowest exponent of each of its blocks. */
-export function stripState({ scale, bounds }: StripBounds, columns: readonly Column[], leases: readonly (readonly number[])[]): StripState {
+/**
+ * `leases` has an entry for each reservation that is shown: the lowest exponent of each of its
+ * blocks.
+ */
+export function stripState(
+	{ scale, bounds }: StripBounds,
+	columns: readonly Column[],
+	leases: readonly (readonly number[])[],
+): StripState {
 	const leasesByColumn = columns.map(() => new Set<number>());
-	for (const [leaseIndex, blocks] of leases.entries()) for (const block of blocks) leasesByColumn[columnOf(bounds, block)]?.add(leaseIndex);
+	for (const [leaseIndex, blocks] of leases.entries())
+		for (const block of blocks) leasesByColumn[columnOf(bounds, block)]?.add(leaseIndex);
 	return {
 		scale,
 		bounds,
@@ -48,7 +68,10 @@ export function stripState({ scale, bounds }: StripBounds, columns: readonly Col
 	};
 }
 
-/** A block that starts below the strip belongs to the first column. For one beyond the strip this returns an index that no column has. */
+/**
+ * A block that starts below the strip belongs to the first column. For one beyond the strip this
+ * returns an index that no column has.
+ */
 function columnOf(bounds: readonly number[], block: number): number {
 	const lowerBoundIndex = bounds.findLastIndex((bound) => bound <= block);
 	return Math.max(0, lowerBoundIndex);
@@ -63,7 +86,9 @@ function linearBounds(from: number, end: number): number[] {
 function logarithmicBounds(from: number, end: number): number[] {
 	const start = Math.max(from, LOG_SCALE_START);
 	const columns = start > from ? COLUMNS - 1 : COLUMNS;
-	const bounds = Array.from({ length: columns + 1 }, (_, index) => Math.round(start * (end / start) ** (index / columns)));
+	const bounds = Array.from({ length: columns + 1 }, (_, index) =>
+		Math.round(start * (end / start) ** (index / columns)),
+	);
 	return start > from ? [from, ...bounds] : bounds;
 }
 

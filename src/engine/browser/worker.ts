@@ -1,5 +1,6 @@
-// The web worker in which a browser tab runs its Lucas-Lehmer primality tests, one after another. It shares its arithmetic with the daemon, but uses
-// one thread, and does not confirm a prime by a second run. The tab's node controls it with the messages of browser-messages.ts.
+// The web worker in which a browser tab runs its Lucas-Lehmer primality tests, one after another.
+// It shares its arithmetic with the daemon, but uses one thread, and does not confirm a prime by a
+// second run. The tab's node controls it with the messages of browser-messages.ts.
 import type { FromEngine, ToEngine } from "../browser-messages.ts";
 import type { SequenceState } from "../saves/save-file.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
@@ -19,10 +20,14 @@ declare function addEventListener(type: "message", listener: (event: { readonly 
 const KERNEL = "wasm-128";
 /** For smaller exponents BigInt is faster than the transform. */
 const MIN_TRANSFORM_EXPONENT = 2_000;
-/** How often the node is sent a state from which the test can be resumed after the tab was closed. */
+/**
+ * How often the node is sent a state from which the test can be resumed after the tab was closed.
+ */
 const SAVE_INTERVAL_MS = 10_000;
 
-/** The abort controller of each exponent's most recent test, while that test is queued or running. */
+/**
+ * The abort controller of each exponent's most recent test, while that test is queued or running.
+ */
 const controllers = new Map<number, AbortController>();
 /** Resolves when all tests requested so far have ended. */
 let queue = Promise.resolve();
@@ -37,7 +42,9 @@ addEventListener("message", ({ data }) => {
 		controllers.set(exponent, abort);
 		queue = queue
 			.then(() => test(exponent, resume, abort.signal))
-			.catch((error: unknown) => (abort.signal.aborted ? undefined : postMessage({ type: "failed", exponent, reason: String(error) })))
+			.catch((error: unknown) =>
+				abort.signal.aborted ? undefined : postMessage({ type: "failed", exponent, reason: String(error) }),
+			)
 			.finally(() => controllers.get(exponent) === abort && controllers.delete(exponent));
 	}
 });
@@ -60,10 +67,22 @@ async function test(exponent: number, resume: SequenceState | null, signal: Abor
 	const { transformLength } = sequence.squarer;
 	const result = residueResult(sequence.result(), { kind: "LL", exponent, iterations, transformLength, ...history });
 	sequence.squarer.close();
-	postMessage({ type: "tested", exponent, prime: result.prime, res64: result.res64, shift: result.shift, seconds: result.seconds });
+	postMessage({
+		type: "tested",
+		exponent,
+		prime: result.prime,
+		res64: result.res64,
+		shift: result.shift,
+		seconds: result.seconds,
+	});
 }
 
 function squarerFor(exponent: number): Squarer {
 	if (exponent < MIN_TRANSFORM_EXPONENT) return new BigIntSquarer(exponent);
-	return new TransformSquarer({ exponent, kernel: KERNEL, shape: defaultShape(lengthFor(exponent, KERNEL), KERNEL), threads: 1 });
+	return new TransformSquarer({
+		exponent,
+		kernel: KERNEL,
+		shape: defaultShape(lengthFor(exponent, KERNEL), KERNEL),
+		threads: 1,
+	});
 }

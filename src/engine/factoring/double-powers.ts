@@ -16,8 +16,15 @@ const BIAS = 5;
 const START_EXTRA_BITS = { oneDouble: 47, twoDoubles: 87 } as const;
 const MAX_LANES = 8;
 
-/** `parameters` is the memory that the kernel's function gets. Testers can share it if each calls setCandidates() before it is used. */
-export function createDoubleTester(test: TestFunction, isOneDouble: boolean, parameters: Float64Array): CandidateTester {
+/**
+ * `parameters` is the memory that the kernel's function gets. Testers can share it if each calls
+ * setCandidates() before it is used.
+ */
+export function createDoubleTester(
+	test: TestFunction,
+	isOneDouble: boolean,
+	parameters: Float64Array,
+): CandidateTester {
 	const integers = new Int32Array(parameters.buffer, parameters.byteOffset);
 	const result = parameters.subarray(DOUBLE_PARAMETERS.result / 8).subarray(0, MAX_LANES);
 	const set = (name: keyof typeof DOUBLE_PARAMETERS, value: number): void => {

@@ -1,13 +1,22 @@
-// The fast inner part of trial factoring, which trial-factoring.ts drives. Every factor of 2^p - 1 has the form q = 2kp + 1, and q is a factor if
-// 2^p = 1 modulo q. A kernel (WebAssembly or machine code) handles a run of evenly spaced k in two steps. A sieve first drops the candidates that are
-// divisible by a small prime, and lists the rest in the kernel's memory. A "test" then computes 2^p modulo the listed candidates with SIMD. Each
-// kernel has several tests, for candidates of different sizes.
+// The fast inner part of trial factoring, which trial-factoring.ts drives. Every factor of 2^p - 1
+// has the form q = 2kp + 1, and q is a factor if 2^p = 1 modulo q. A kernel (WebAssembly or machine
+// code) handles a run of evenly spaced k in two steps. A sieve first drops the candidates that are
+// divisible by a small prime, and lists the rest in the kernel's memory. A "test" then computes 2^p
+// modulo the listed candidates with SIMD. Each kernel has several tests, for candidates of
+// different sizes.
 //
-// A test can give false positives, so each hit is verified with BigInt. Before a kernel is used, each of its tests must find known factors.
+// A test can give false positives, so each hit is verified with BigInt. Before a kernel is used,
+// each of its tests must find known factors.
 import { EngineError } from "../engine.ts";
 import { compileKernel } from "../host/flags.ts";
 import { powerOfTwo } from "../integers/primes.ts";
-import { FACTOR_GROUP_SIZE as GROUP_SIZE, FACTOR_VARIANTS, FACTOR_WORD_BITS, type FactorKernelName, isNative } from "../kernel/variants.ts";
+import {
+	FACTOR_GROUP_SIZE as GROUP_SIZE,
+	FACTOR_VARIANTS,
+	FACTOR_WORD_BITS,
+	type FactorKernelName,
+	isNative,
+} from "../kernel/variants.ts";
 import { type KernelChoice, MAX_FACTOR_BITS } from "../limits.ts";
 import { openNativeLibrary } from "../native/native-library.ts";
 import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
@@ -20,9 +29,15 @@ export interface FactorTest {
 	readonly name: "testOneWord" | "testTwoWords" | "testOneDouble" | "testTwoDoubles" | "testLongDoubles";
 	/** It accepts only q < 2^bits. */
 	readonly bits: number;
-	/** If this is set, it accepts only q > 2^minBits, and the largest q of a call must be less than twice the smallest. */
+	/**
+	 * If this is set, it accepts only q > 2^minBits, and the largest q of a call must be less than
+	 * twice the smallest.
+	 */
 	readonly minBits?: number;
-	/** Nanoseconds on a typical machine for one modular squaring, averaged over all k, including those that the sieve drops. */
+	/**
+	 * Nanoseconds on a typical machine for one modular squaring, averaged over all k, including those
+	 * that the sieve drops.
+	 */
 	readonly squaringNs: number;
 }
 
@@ -35,7 +50,10 @@ function testsWithDoubles(squaringNs: number): readonly Omit<FactorTest, "tester
 	];
 }
 
-/** The tests of each kernel, the fastest first. Section 11 of docs/ARITHMETIC.md derives the limits of those named after doubles. */
+/**
+ * The tests of each kernel, the fastest first. Section 11 of docs/ARITHMETIC.md derives the limits
+ * of those named after doubles.
+ */
 const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester">[]>> = {
 	"native-factor-512": [
 		// x < q is doubled, and must still fit into a word.
@@ -46,14 +64,16 @@ const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester
 	"native-factor-fma-256": testsWithDoubles(0.03),
 	"factor-fma-256": testsWithDoubles(0.036),
 	"factor-128": [
-		// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below 2q if q < W / 8.
+		// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below
+		// 2q if q < W / 8.
 		{ name: "testOneWord", bits: FACTOR_WORD_BITS.singleDouble - 3, squaringNs: 0.12 },
 		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.6 },
 	],
 };
 /**
- * The sieve uses up to this many odd primes for a segment of the maximum length. Before a fast test, more would take longer than the tests that they
- * save. Before a slower one it uses all that it has.
+ * The sieve uses up to this many odd primes for a segment of the maximum length. Before a fast
+ * test, more would take longer than the tests that they save. Before a slower one it uses all that
+ * it has.
  */
 const SIEVE_PRIMES = { beforeFastTest: 9_000, all: 16_384 } as const;
 const MAX_FAST_SQUARING_NS = 0.015;
@@ -76,7 +96,10 @@ export function candidateFor(k: bigint, exponent: number): bigint {
 	return 2n * k * BigInt(exponent) + 1n;
 }
 
-/** Searches one "segment": the values k = kClass + modulus * (first + j) for 0 <= j < length. Returns the k of a factor, or undefined. */
+/**
+ * Searches one "segment": the values k = kClass + modulus * (first + j) for 0 <= j < length.
+ * Returns the k of a factor, or undefined.
+ */
 export type Finder = (kClass: number, first: number) => bigint | undefined;
 
 export class FactorKernel {
@@ -88,7 +111,8 @@ export class FactorKernel {
 	/** Throws EngineError if the kernel was not built or does not work on this machine. */
 	constructor(name: FactorKernelName) {
 		this.name = name;
-		// The machine code contains only the tests. Its candidates come from the sieve of a WebAssembly kernel.
+		// The machine code contains only the tests. Its candidates come from the sieve of a WebAssembly
+		// kernel.
 		this.#wasm = instantiate(isNative(name) ? "factor-fma-256" : name);
 		const { memory } = this.#wasm;
 		// Growing the memory invalidates existing views, so it is grown before they are created.
@@ -101,7 +125,8 @@ export class FactorKernel {
 			return { ...test, tester: create(this.#testFunction(test.name), test.name.startsWith("testOne"), parameters) };
 		});
 		this.#wasm.makePrimes();
-		if (!this.tests.every((test) => this.#passesSelfTest(test))) throw new EngineError(`${name}: its results in the self-test were wrong`);
+		if (!this.tests.every((test) => this.#passesSelfTest(test)))
+			throw new EngineError(`${name}: its results in the self-test were wrong`);
 	}
 
 	#testFunction(test: FactorTest["name"]): TestFunction {
@@ -114,14 +139,24 @@ export class FactorKernel {
 		return (parameters, list, count) => void entry(base, base + BigInt(parameters), base + BigInt(list), count);
 	}
 
-	/** Returns the fastest test for candidates below 2^bits, if any. Some tests are ruled out if the largest candidate may be twice the smallest. */
+	/**
+	 * Returns the fastest test for candidates below 2^bits, if any. Some tests are ruled out if the
+	 * largest candidate may be twice the smallest.
+	 */
 	testFor(bits: number, spansFactorOfTwo = false): FactorTest | undefined {
-		// minBits needs no check: the ranges of the tests overlap, so candidates that are too large for one test are large enough for the next.
+		// minBits needs no check: the ranges of the tests overlap, so candidates that are too large for
+		// one test are large enough for the next.
 		return this.tests.find((test) => bits <= test.bits && !(spansFactorOfTwo && test.minBits !== undefined));
 	}
 
-	/** Prepares the search for one exponent and segment length. The returned function is valid until the next call of this method. */
-	createFinder({ exponent, modulus, length }: { exponent: number; modulus: number; length: number }, test: FactorTest): Finder {
+	/**
+	 * Prepares the search for one exponent and segment length. The returned function is valid until
+	 * the next call of this method.
+	 */
+	createFinder(
+		{ exponent, modulus, length }: { exponent: number; modulus: number; length: number },
+		test: FactorTest,
+	): Finder {
 		const primes = test.squaringNs <= MAX_FAST_SQUARING_NS ? SIEVE_PRIMES.beforeFastTest : SIEVE_PRIMES.all;
 		this.#wasm.setExponent(exponent, modulus, Math.ceil((primes * length) / MAX_SEGMENT_LENGTH));
 		const { tester } = test;
@@ -147,7 +182,10 @@ export class FactorKernel {
 		};
 	}
 
-	/** For self-tests: whether the test reports a hit in a group that has the known factor at this index. With index -1, the group does not contain it. */
+	/**
+	 * For self-tests: whether the test reports a hit in a group that has the known factor at this
+	 * index. With index -1, the group does not contain it.
+	 */
 	detects({ factor, exponent }: KnownFactor, { tester }: FactorTest, index: number, distance = 2n): boolean {
 		const list = this.#wasm.LIST.value;
 		for (let j = 0; j < GROUP_SIZE; j++) this.#doubles[list / Float64Array.BYTES_PER_ELEMENT + j] = LIST_OFFSET + j;
@@ -172,7 +210,10 @@ interface KnownFactor {
 	readonly exponent: number;
 }
 
-/** Factors of 2^n - 1 for n = 101, 71, 79 and 109. They also divide 2^m - 1 for every multiple m of n. */
+/**
+ * Factors of 2^n - 1 for n = 101, 71, 79 and 109. They also divide 2^m - 1 for every multiple m of
+ * n.
+ */
 const KNOWN_FACTORS: readonly KnownFactor[] = [
 	{ factor: 7_432_339_208_719n, exponent: 101 * 21_000_011 },
 	{ factor: 48_544_121n * 212_885_833n, exponent: 71 * 30_000_001 },
@@ -189,10 +230,14 @@ function instantiate(name: FactorKernelName): KernelExports {
 }
 
 /**
- * Returns the fastest kernel that works here, optionally without fused multiply-add. If the user chose a squaring kernel, it uses machine code only if that
- * does, and with vectors no wider. Throws EngineError if there is none.
+ * Returns the fastest kernel that works here, optionally without fused multiply-add. If the user
+ * chose a squaring kernel, it uses machine code only if that does, and with vectors no wider.
+ * Throws EngineError if there is none.
  */
-export function loadFactorKernel({ choice = "auto", fused = true }: { choice?: KernelChoice; fused?: boolean } = {}): FactorKernel {
+export function loadFactorKernel({
+	choice = "auto",
+	fused = true,
+}: { choice?: KernelChoice; fused?: boolean } = {}): FactorKernel {
 	const isAllowed = (name: string): boolean =>
 		!isNative(name) || !(choice.startsWith("wasm") || (choice === "native-256" && name.endsWith("512")));
 	const names = FACTOR_VARIANTS.filter(({ name, fusedMultiplyAdd }) => isAllowed(name) && (fused || !fusedMultiplyAdd));

@@ -1,6 +1,7 @@
-// Handles a request to search for a factor of 2^p - 1 in a compute process. It fills in the request's defaults and runs one of two methods. Trial
-// factoring ("TF") tries the candidates 2kp + 1 in a range of sizes, given in bits. Pollard's "P-1" finds larger factors, with an effort set by the
-// bounds B1 and B2. A search that was stopped resumes from its save.
+// Handles a request to search for a factor of 2^p - 1 in a compute process. It fills in the
+// request's defaults and runs one of two methods. Trial factoring ("TF") tries the candidates 2kp +
+// 1 in a range of sizes, given in bits. Pollard's "P-1" finds larger factors, with an effort set by
+// the bounds B1 and B2. A search that was stopped resumes from its save.
 import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { MAX_B2, MAX_K_BITS, MIN_B1_WITH_B2 } from "../limits.ts";
@@ -14,7 +15,10 @@ import { bitsForK, kForBits } from "./trial-factoring.ts";
 
 type PMinusOneSearch = Exclude<FactorSearch, TrialSearch>;
 
-/** With this ratio of B2 to B1, the second stage of P-1 typically takes 0.1 to 5 times as long as the first, depending on B1 and the memory. */
+/**
+ * With this ratio of B2 to B1, the second stage of P-1 typically takes 0.1 to 5 times as long as
+ * the first, depending on B1 and the memory.
+ */
 const BALANCED_B2_RATIO = 30;
 
 export interface FactorOrder {
@@ -27,27 +31,49 @@ export interface FactoringContext extends Omit<WorkContext, "onProgress"> {
 	readonly onProgress: (progress: FactorProgress) => void;
 }
 
-/** Rejects with the signal's reason when aborted and saved, and with EngineError if this machine cannot do the search. */
-export async function searchFactor({ exponent, search }: FactorOrder, context: FactoringContext): Promise<FactorResult> {
+/**
+ * Rejects with the signal's reason when aborted and saved, and with EngineError if this machine
+ * cannot do the search.
+ */
+export async function searchFactor(
+	{ exponent, search }: FactorOrder,
+	context: FactoringContext,
+): Promise<FactorResult> {
 	const started = now();
 	const { factor, ...details } = await (search.method === "TF"
 		? runTrialFactoring(exponent, search, context)
 		: runPMinusOne(exponent, search, context));
-	return { ...details, exponent, factor: factor === undefined ? null : String(factor), seconds: (now() - started) / 1000 };
+	return {
+		...details,
+		exponent,
+		factor: factor === undefined ? null : String(factor),
+		seconds: (now() - started) / 1000,
+	};
 }
 
-async function runTrialFactoring(exponent: number, search: TrialSearch, { factoring, signal, onProgress }: FactoringContext) {
+async function runTrialFactoring(
+	exponent: number,
+	search: TrialSearch,
+	{ factoring, signal, onProgress }: FactoringContext,
+) {
 	const { from = bitsForK(1, exponent) } = search;
 	const worthwhileBits = (): number => bitsForK(factoring.trialLimit(exponent), exponent);
-	const bits = Math.max(from, search.bits ?? (search.from === undefined ? worthwhileBits() : Math.floor(worthwhileBits())));
-	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as at 99 bits.
+	const bits = Math.max(
+		from,
+		search.bits ?? (search.from === undefined ? worthwhileBits() : Math.floor(worthwhileBits())),
+	);
+	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as
+	// at 99 bits.
 	if (bits === from) return { method: "TF", from, bits, factor: undefined } as const;
 	// The search ends at the square root of 2^p - 1 at the latest.
 	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
 	let lastReportAt = now();
-	/** The speed is measured from the end of the first segment, because a resumed search does not begin at fromK. */
+	/**
+	 * The speed is measured from the end of the first segment, because a resumed search does not
+	 * begin at fromK.
+	 */
 	let first: { readonly k: number; readonly at: number } | undefined;
 	const onTried = (k: number): void => {
 		first ??= { k, at: now() };
@@ -69,11 +95,14 @@ async function runTrialFactoring(exponent: number, search: TrialSearch, { factor
 async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
 	const slots = context.squarers.slotsFor(exponent);
 	const chosen = boundsFor(exponent, search, slots);
-	// The best B1 depends on the memory and may have changed, but a first stage that has begun is worth more.
+	// The best B1 depends on the memory and may have changed, but a first stage that has begun is
+	// worth more.
 	const begun = search.b1 === "auto" ? savedB1(context.dataDir, exponent) : undefined;
 	const b1 = begun !== undefined && begun >= chosen.b1 / 2 ? begun : chosen.b1;
-	const bounds = b1 === chosen.b1 ? chosen : { b1, b2: Number.isFinite(costInSquarings(slots, { ...chosen, b1 })) ? chosen.b2 : 0 };
-	const found = bounds.b1 === 0 ? { factor: undefined, transformLength: 0 } : await searchPMinusOne(exponent, bounds, context);
+	const bounds =
+		b1 === chosen.b1 ? chosen : { b1, b2: Number.isFinite(costInSquarings(slots, { ...chosen, b1 })) ? chosen.b2 : 0 };
+	const found =
+		bounds.b1 === 0 ? { factor: undefined, transformLength: 0 } : await searchPMinusOne(exponent, bounds, context);
 	return { method: "P-1", ...bounds, ...found } as const;
 }
 

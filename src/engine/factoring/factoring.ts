@@ -1,9 +1,11 @@
-// Plans and tracks the search for factors of 2^p - 1. A factor proves the number composite and makes the expensive primality test unnecessary, so
-// factoring is worthwhile as long as it saves more time on average than it costs.
+// Plans and tracks the search for factors of 2^p - 1. A factor proves the number composite and
+// makes the expensive primality test unnecessary, so factoring is worthwhile as long as it saves
+// more time on average than it costs.
 //
-// Two methods are used in turn. Trial factoring tries the candidates 2kp + 1 for one k after another. Pollard's P-1 finds larger factors, with an
-// effort set by the bounds B1 and B2. This class runs the first and chooses the bounds for the second. It stores the progress of both, so that a
-// restart repeats little work.
+// Two methods are used in turn. Trial factoring tries the candidates 2kp + 1 for one k after
+// another. Pollard's P-1 finds larger factors, with an effort set by the bounds B1 and B2. This
+// class runs the first and chooses the bounds for the second. It stores the progress of both, so
+// that a restart repeats little work.
 import type { Stage, TriedElsewhere } from "../engine.ts";
 import type { CostModel } from "../host/cost-model.ts";
 import { now } from "../host/machine.ts";
@@ -17,9 +19,15 @@ import { bitsForK, findFactor, kForBits, measureSlowness, secondsToTry, worthwhi
 const SAVE_INTERVAL_MS = 60_000;
 /** When aborted, less work than this is repeated instead of saved. */
 const MIN_WORK_TO_SAVE_MS = 1_000;
-/** The speed of trial factoring is measured before the first test that takes longer than this. Until then, a typical machine is assumed. */
+/**
+ * The speed of trial factoring is measured before the first test that takes longer than this. Until
+ * then, a typical machine is assumed.
+ */
 const MIN_TEST_SECONDS_TO_MEASURE = 60;
-/** If P-1 has already run with this share of the best B1, it is not repeated, because it would find few new factors. */
+/**
+ * If P-1 has already run with this share of the best B1, it is not repeated, because it would find
+ * few new factors.
+ */
 const SUFFICIENT_B1_SHARE = 1 / 2;
 
 interface FactoringDependencies extends Pick<WorkContext, "dataDir" | "onWarning"> {
@@ -37,7 +45,10 @@ export class Factoring {
 	readonly costs: CostModel;
 	readonly #dependencies: FactoringDependencies;
 	#loadedKernel: FactorKernel | undefined;
-	/** The time of trial factoring on this machine as a multiple of that on a typical one, once it has been measured. */
+	/**
+	 * The time of trial factoring on this machine as a multiple of that on a typical one, once it has
+	 * been measured.
+	 */
 	#slowness: number | undefined;
 
 	constructor(dependencies: FactoringDependencies) {
@@ -50,7 +61,10 @@ export class Factoring {
 		return this.#loadedKernel;
 	}
 
-	/** The expected seconds of each stage of factoring, without what was done elsewhere. `slots` is how many numbers P-1 may hold in memory. */
+	/**
+	 * The expected seconds of each stage of factoring, without what was done elsewhere. `slots` is
+	 * how many numbers P-1 may hold in memory.
+	 */
 	estimateStages(exponent: number, slots: number, elsewhere?: TriedElsewhere): readonly (readonly [Stage, number])[] {
 		const fromK = firstUntriedK(exponent, elsewhere);
 		const toK = Math.max(fromK, this.trialLimit(exponent));
@@ -73,14 +87,18 @@ export class Factoring {
 		return worthwhileK(this.#kernel, exponent, testSeconds / (this.#slowness ?? 1));
 	}
 
-	/** Searches the untried k with fromK <= k < toK, and returns a factor if it finds one. onTried regularly gets the k reached so far. Rejects when aborted. */
+	/**
+	 * Searches the untried k with fromK <= k < toK, and returns a factor if it finds one. onTried
+	 * regularly gets the k reached so far. Rejects when aborted.
+	 */
 	async trialFactor(
 		{ exponent, fromK = 1, toK }: { exponent: number; fromK?: number; toK: number },
 		signal: AbortSignal,
 		onTried?: (k: number) => void,
 	): Promise<bigint | undefined> {
 		const earlier = await this.#file(exponent).read();
-		// A search that starts above the k tried so far leaves a gap, so it must not advance the main file. It gets a temporary one of its own.
+		// A search that starts above the k tried so far leaves a gap, so it must not advance the main
+		// file. It gets a temporary one of its own.
 		const leavesGap = fromK > earlier.tried;
 		const file = this.#file(exponent, leavesGap ? fromK : undefined);
 		const progress = leavesGap ? await file.read() : earlier;
@@ -108,7 +126,10 @@ export class Factoring {
 		return factor;
 	}
 
-	/** Chooses the bounds for P-1 and stores them, so that a resumed search uses the same. Both are 0 if P-1 is not worthwhile or already done. */
+	/**
+	 * Chooses the bounds for P-1 and stores them, so that a resumed search uses the same. Both are 0
+	 * if P-1 is not worthwhile or already done.
+	 */
 	async chooseBounds(exponent: number, slots: number): Promise<Bounds> {
 		const toK = this.trialLimit(exponent);
 		const usual = bestBounds({ exponent, factoredBits: bitsForK(toK, exponent), slots });

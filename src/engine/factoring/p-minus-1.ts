@@ -1,10 +1,14 @@
-// Pollard's P-1 method for finding a factor q of N = 2^p - 1 (J. M. Pollard, Theorems on factorization and primality testing, 1974).
+// Pollard's P-1 method for finding a factor q of N = 2^p - 1 (J. M. Pollard, Theorems on
+// factorization and primality testing, 1974).
 //
-// By Fermat's little theorem, a prime q > 3 divides 3^E - 1 whenever E is a multiple of q - 1. Here q - 1 is always 2kp for some k. The first stage takes
-// for E 2p times the largest power of each prime up to a bound B1, and computes h = 3^E modulo N. If all prime powers in k are at most B1,
-// gcd(h - 1, N) reveals q. The second stage also allows k to have one larger prime factor, up to B2.
+// By Fermat's little theorem, a prime q > 3 divides 3^E - 1 whenever E is a multiple of q - 1. Here
+// q - 1 is always 2kp for some k. The first stage takes for E 2p times the largest power of each
+// prime up to a bound B1, and computes h = 3^E modulo N. If all prime powers in k are at most B1,
+// gcd(h - 1, N) reveals q. The second stage also allows k to have one larger prime factor, up to
+// B2.
 //
-// For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and B2 = 2677 find it.
+// For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and
+// B2 = 2677 find it.
 import { EngineError } from "../engine.ts";
 import { runInThread } from "../host/thread-task.ts";
 import { gcd, HALF_GCD_MODULE } from "../integers/half-gcd.ts";
@@ -18,18 +22,31 @@ import { convertOldSave } from "./stage-one-old-saves.ts";
 import { doneUpTo, StageTwo } from "./stage-two.ts";
 import { chooseStageTwo } from "./stage-two-plan.ts";
 
-/** Up to this exponent, the greatest common divisor takes a fraction of a second, and is not computed in a thread. */
+/**
+ * Up to this exponent, the greatest common divisor takes a fraction of a second, and is not
+ * computed in a thread.
+ */
 const MAX_EXPONENT_WITHOUT_THREAD = 1_200_000;
 
 interface PMinusOneOutcome {
-	/** A proper factor, which may be the product of several factors found at once, or undefined if none was found. */
+	/**
+	 * A proper factor, which may be the product of several factors found at once, or undefined if
+	 * none was found.
+	 */
 	readonly factor: bigint | undefined;
 	/** The length of the Fourier transform that the first stage squared with. */
 	readonly transformLength: number;
 }
 
-/** Resumes from a save (checkpoint), if there is one. When aborted, it saves and rejects with the signal's reason. */
-export async function searchPMinusOne(exponent: number, bounds: Bounds, context: WorkContext): Promise<PMinusOneOutcome> {
+/**
+ * Resumes from a save (checkpoint), if there is one. When aborted, it saves and rejects with the
+ * signal's reason.
+ */
+export async function searchPMinusOne(
+	exponent: number,
+	bounds: Bounds,
+	context: WorkContext,
+): Promise<PMinusOneOutcome> {
 	const { b1, b2 } = bounds;
 	const modulus = (1n << BigInt(exponent)) - 1n;
 	const firstStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}`, context.onWarning);
@@ -45,13 +62,16 @@ export async function searchPMinusOne(exponent: number, bounds: Bounds, context:
 
 	const { h, transformLength } = await runStageOne(exponent, bounds, { ...context, store: firstStore });
 	const hMinusOne = bytesToBigInt(h) - 1n;
-	const product = b2 > b1 ? await runStageTwo(exponent, bounds, { h, hMinusOne }, { ...context, store: secondStore }) : hMinusOne;
+	const product =
+		b2 > b1 ? await runStageTwo(exponent, bounds, { h, hMinusOne }, { ...context, store: secondStore }) : hMinusOne;
 	let divisor = await gcdWithModulus(product);
-	// A divisor of N itself is useless: all factors were found at once. The first stage alone may have found only some of them.
+	// A divisor of N itself is useless: all factors were found at once. The first stage alone may
+	// have found only some of them.
 	if (divisor === modulus) divisor = await gcdWithModulus(hMinusOne);
 	await firstStore?.remove();
 	await secondStore?.remove();
-	// If the first stage also found all factors, a smaller B1 may separate them. If repeated halving finds no such B1, no factor is reported.
+	// If the first stage also found all factors, a smaller B1 may separate them. If repeated halving
+	// finds no such B1, no factor is reported.
 	if (divisor === modulus && b1 >= 4) return searchPMinusOne(exponent, { b1: Math.floor(b1 / 2), b2: 0 }, context);
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
 }
@@ -59,21 +79,30 @@ export async function searchPMinusOne(exponent: number, bounds: Bounds, context:
 type StageContext = WorkContext & { readonly store: SaveStore | undefined };
 
 async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageContext) {
-	const squarer = await context.squarers.fastest(exponent, { iterations: b1, pause: reportingPause(exponent, "tuning", context) });
+	const squarer = await context.squarers.fastest(exponent, {
+		iterations: b1,
+		pause: reportingPause(exponent, "tuning", context),
+	});
 	const exponentBits = stageOneExponent(exponent, b1);
 	const stored = await context.store?.read({ exponent, kind: "P-1" });
 	const saved = stored && convertOldSave(stored, exponentBits, squarer);
 	const stage = new StageOne({ squarer, exponentBits, resume: saved?.state });
 	const { save } = await runSequence(stage, { ...context, history: saved?.history });
 	const h = stage.result().residue;
-	// Saves the result if something slow follows: the second stage, or the gcd of large numbers, which can take minutes.
+	// Saves the result if something slow follows: the second stage, or the gcd of large numbers,
+	// which can take minutes.
 	if (b2 > b1 || exponent > MAX_EXPONENT_WITHOUT_THREAD) await save();
 	stage.squarer.close();
 	return { h, transformLength: squarer.transformLength };
 }
 
 /** Returns h - 1 multiplied by the terms of the second stage. */
-async function runStageTwo(exponent: number, { b1, b2 }: Bounds, first: { h: Uint8Array; hMinusOne: bigint }, context: StageContext) {
+async function runStageTwo(
+	exponent: number,
+	{ b1, b2 }: Bounds,
+	first: { h: Uint8Array; hMinusOne: bigint },
+	context: StageContext,
+) {
 	const { squarers, store } = context;
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
 	const from = saved === undefined ? b1 : doneUpTo(saved, b1, b2);
@@ -87,7 +116,15 @@ async function runStageTwo(exponent: number, { b1, b2 }: Bounds, first: { h: Uin
 	context.onStageTwo?.();
 	const pause = reportingPause(exponent, "tuning", context);
 	const squarer = await squarers.fastest(exponent, { pause, slots: plan.slots, coefficients: plan.length });
-	const stage = new StageTwo({ squarer, base: first.h, plan, from, b2, start, costSoFar: saved?.state.current.iteration });
+	const stage = new StageTwo({
+		squarer,
+		base: first.h,
+		plan,
+		from,
+		b2,
+		start,
+		costSoFar: saved?.state.current.iteration,
+	});
 	const { save } = await runSequence(stage, { ...context, history: saved?.history });
 	const { residue } = stage.result();
 	if (exponent > MAX_EXPONENT_WITHOUT_THREAD) await save();

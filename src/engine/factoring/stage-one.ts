@@ -1,6 +1,7 @@
-// The first stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). It computes h = 3^E modulo 2^p - 1, where E is 2p times the largest power
-// of each prime up to the bound B1. For example, B1 = 10 gives E = 2p * 8 * 9 * 5 * 7. By Fermat's little theorem, a prime factor q then divides
-// h - 1 if q - 1 divides E.
+// The first stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). It computes h = 3^E
+// modulo 2^p - 1, where E is 2p times the largest power of each prime up to the bound B1. For
+// example, B1 = 10 gives E = 2p * 8 * 9 * 5 * 7. By Fermat's little theorem, a prime factor q then
+// divides h - 1 if q - 1 divides E.
 import { primesUpTo } from "../integers/primes.ts";
 import { smallResidue } from "../integers/residue-bytes.ts";
 import type { SequenceState } from "../saves/save-file.ts";
@@ -14,7 +15,10 @@ interface StageOneOptions {
 	readonly resume?: SequenceState | undefined;
 }
 
-/** Square-and-multiply, from the highest bit of E downwards. The base 3 is small, so the squarer can multiply by it at almost no cost. */
+/**
+ * Square-and-multiply, from the highest bit of E downwards. The base 3 is small, so the squarer can
+ * multiply by it at almost no cost.
+ */
 export class StageOne extends PMinusOneStage {
 	readonly kind = "P-1";
 	/** The bits of E after the first one, each as 0 or 1. */
@@ -40,7 +44,10 @@ export function stageOneExponent(exponent: number, b1: number): string {
 	return (2n * BigInt(exponent) * productUpTo(b1)).toString(2);
 }
 
-/** Returns the product of the largest power of each prime up to the bound. It has about 1.44 bits per unit of the bound. */
+/**
+ * Returns the product of the largest power of each prime up to the bound. It has about 1.44 bits
+ * per unit of the bound.
+ */
 function productUpTo(bound: number): bigint {
 	let factors: bigint[] = [];
 	for (const prime of primesUpTo(bound)) {
@@ -48,9 +55,13 @@ function productUpTo(bound: number): bigint {
 		while (power * prime <= bound) power *= prime;
 		factors.push(BigInt(power));
 	}
-	// A product tree: multiplying numbers of similar length in pairs is much faster than accumulating one product.
+	// A product tree: multiplying numbers of similar length in pairs is much faster than accumulating
+	// one product.
 	while (factors.length > 1) {
-		factors = Array.from({ length: Math.ceil(factors.length / 2) }, (_, i) => (factors[2 * i] ?? 1n) * (factors[2 * i + 1] ?? 1n));
+		factors = Array.from(
+			{ length: Math.ceil(factors.length / 2) },
+			(_, i) => (factors[2 * i] ?? 1n) * (factors[2 * i + 1] ?? 1n),
+		);
 	}
 	return factors[0] ?? 1n;
 }

@@ -1,11 +1,16 @@
-// The base class of the two methods for the second stage of P-1 factoring (stage-two-pairs.ts and stage-two-polynomials.ts). Each prime of the stage is
-// a multiple of a step size (a "giant step") plus or minus a small offset (a "baby step"). Both methods multiply the squarer's current value x by terms
-// made from these powers of h, the result of the first stage. They hold the powers in the squarer's "slots", its numbered storage cells.
-// The work takes long, so it is written as generators: each one yields after every small piece, with that piece's cost in squarings.
+// The base class of the two methods for the second stage of P-1 factoring (stage-two-pairs.ts and
+// stage-two-polynomials.ts). Each prime of the stage is a multiple of a step size (a "giant step")
+// plus or minus a small offset (a "baby step"). Both methods multiply the squarer's current value x
+// by terms made from these powers of h, the result of the first stage. They hold the powers in the
+// squarer's "slots", its numbered storage cells. The work takes long, so it is written as
+// generators: each one yields after every small piece, with that piece's cost in squarings.
 import type { Product, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, convolutionCost, COST, type StageTwoPlan } from "./stage-two-plan.ts";
 
-/** The giant steps that remain, counted in multiples of `size`: giant step 4 of size 30 is the number 120. */
+/**
+ * The giant steps that remain, counted in multiples of `size`: giant step 4 of size 30 is the
+ * number 120.
+ */
 export interface GiantSteps {
 	readonly size: number;
 	next: number;
@@ -29,7 +34,10 @@ export abstract class StageTwoMethod {
 
 	/** Fills the slots. This overwrites x. */
 	abstract prepare(): Generator<number, void>;
-	/** Multiplies x by the terms for all remaining giant steps, and advances giantSteps.next after each. */
+	/**
+	 * Multiplies x by the terms for all remaining giant steps, and advances giantSteps.next after
+	 * each.
+	 */
 	abstract multiplyAll(): Generator<number, void>;
 
 	/** The products must not depend on each other. */
@@ -38,12 +46,18 @@ export abstract class StageTwoMethod {
 	}
 
 	/** The arguments list the slots of the coefficients; see Squarer. */
-	protected *multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Generator<number, void> {
+	protected *multiplyPolynomials(
+		first: readonly number[],
+		second: readonly number[],
+		result: readonly number[],
+	): Generator<number, void> {
 		const cost = convolutionCost(result.length) + COST.carry * result.filter((slot) => slot >= 0).length;
 		for (const share of this.squarer.multiplyPolynomials(first, second, result)) yield share * cost;
 	}
 
-	/** Slot `to` becomes slot `base` raised to the power, or the negative of that. This overwrites x. */
+	/**
+	 * Slot `to` becomes slot `base` raised to the power, or the negative of that. This overwrites x.
+	 */
 	protected raise(to: number, base: number, power: bigint, isNegative = false): void {
 		const { squarer } = this;
 		squarer.load(1n);

@@ -1,14 +1,17 @@
-// The low-memory method for the second stage of P-1 factoring (see stage-two.ts). That stage needs a product that contains h^r - 1 for every prime r
-// in a range, where h is the result of the first stage. Each r is m - d or m + d, for a "giant step" m and a small "baby step" d.
+// The low-memory method for the second stage of P-1 factoring (see stage-two.ts). That stage needs
+// a product that contains h^r - 1 for every prime r in a range, where h is the result of the first
+// stage. Each r is m - d or m + d, for a "giant step" m and a small "baby step" d.
 //
-// Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) is a multiple of both h^(m - d) - 1 and h^(m + d) - 1. So this method stores
-// h^(d^2) for all baby steps, and needs one multiplication for each pair (m, d) that gives at least one prime.
+// Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) is a multiple of both h^(m -
+// d) - 1 and h^(m + d) - 1. So this method stores h^(d^2) for all baby steps, and needs one
+// multiplication for each pair (m, d) that gives at least one prime.
 import { isPrime } from "../integers/primes.ts";
 import { BASE, StageTwoMethod } from "./stage-two-method.ts";
 import { FIXED_SLOTS, COST } from "./stage-two-plan.ts";
 
-// Three slots (storage cells of the squarer) lead from one giant step m to the next, m + size. GIANT holds h^(m^2), and is multiplied by RATIO, which
-// holds h^((m + size)^2 - m^2). RATIO is in turn multiplied by GROWTH, which holds the constant h^(2 size^2).
+// Three slots (storage cells of the squarer) lead from one giant step m to the next, m + size.
+// GIANT holds h^(m^2), and is multiplied by RATIO, which holds h^((m + size)^2 - m^2). RATIO is in
+// turn multiplied by GROWTH, which holds the constant h^(2 size^2).
 const GIANT = 2;
 const RATIO = 3;
 const GROWTH = 4;

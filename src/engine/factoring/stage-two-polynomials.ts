@@ -1,26 +1,31 @@
-// The fast, memory-hungry method for the second stage of P-1 factoring (see stage-two.ts), after P. L. Montgomery and A. Kruppa, Improved stage 2 to
-// P±1 factoring algorithms (2008).
+// The fast, memory-hungry method for the second stage of P-1 factoring (see stage-two.ts), after P.
+// L. Montgomery and A. Kruppa, Improved stage 2 to P±1 factoring algorithms (2008).
 //
-// The problem: compute a product, modulo 2^p - 1, that contains h^(m + d) - 1 and h^(m - d) - 1 for all "giant steps" m (multiples of `step`) and all
-// small "baby steps" d. Here h is the result of the first stage. Extra factors that are powers of h do no harm. The method:
+// The problem: compute a product, modulo 2^p - 1, that contains h^(m + d) - 1 and h^(m - d) - 1 for
+// all "giant steps" m (multiples of `step`) and all small "baby steps" d. Here h is the result of
+// the first stage. Extra factors that are powers of h do no harm. The method:
 //
 //   1. Build the polynomial F(X), the product of (h^d X + 1)(X + h^d) over all d. Its value at X = -h^m contains all the terms for that m.
 //   2. Evaluate F at many giant steps at once, with a single multiplication of polynomials.
 //   3. Multiply those values into the result, move on to the next giant steps, and repeat from 2. Each repetition is a "pass".
 //
-// Step 2 is Bluestein's algorithm (the chirp z-transform). It works because the points form a geometric progression: giant step number i has
-// X = -b^i, where b = h^step. With C(n) = n (n - 1) / 2, the identity i t = C(i) + C(-t) - C(i - t) turns the evaluation into a convolution:
+// Step 2 is Bluestein's algorithm (the chirp z-transform). It works because the points form a
+// geometric progression: giant step number i has X = -b^i, where b = h^step. With C(n) = n (n - 1)
+// / 2, the identity i t = C(i) + C(-t) - C(i - t) turns the evaluation into a convolution:
 //     F(-b^i) = sum over t of (-1)^t F[t] b^(i t) = b^C(i) * sum over t of A[t] B[i - t]
-// F[t] are the coefficients of F, A[t] = (-1)^t F[t] b^C(-t) are the scaled coefficients, and B[n] = b^-C(n) is the "chirp". The factor b^C(i) is
-// dropped, and A and B are each multiplied by a power of b so that no exponent is negative.
+// F[t] are the coefficients of F, A[t] = (-1)^t F[t] b^C(-t) are the scaled coefficients, and B[n]
+// = b^-C(n) is the "chirp". The factor b^C(i) is dropped, and A and B are each multiplied by a
+// power of b so that no exponent is negative.
 //
-// Example: step 6 has only the baby step 1, so F = h X^2 + (h^2 + 1) X + h. Polynomials of length 4 give two values at once, say for m = 120 and 126,
-// where i is 20 and 21. Counting i from 19 multiplies A[t] by b^(19 t):
+// Example: step 6 has only the baby step 1, so F = h X^2 + (h^2 + 1) X + h. Polynomials of length 4
+// give two values at once, say for m = 120 and 126, where i is 20 and 21. Counting i from 19
+// multiplies A[t] by b^(19 t):
 //     A[0], A[1], A[2] = h, -(h^2 + 1) b^20, h b^41        B[-1], B[0], B[1], B[2] = 1, b, b, 1
 //     A[0] B[1] + A[1] B[0] + A[2] B[-1] = b F(-b^20), which contains h^119 - 1 and h^121 - 1
 //     A[0] B[2] + A[1] B[1] + A[2] B[0]  =   F(-b^21), which contains h^125 - 1 and h^127 - 1
 //
-// All numbers are held in the squarer's "slots", so the arrays in this file contain slot numbers, not values.
+// All numbers are held in the squarer's "slots", so the arrays in this file contain slot numbers,
+// not values.
 import { polynomialLength } from "../kernel/points.ts";
 import { type Product, type Squarer, SLOTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
 import { BASE, type GiantSteps, ONE, StageTwoMethod } from "./stage-two-method.ts";
@@ -28,10 +33,16 @@ import { FIXED_SLOTS, COST, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The slot with b = h^step. */
 const STEP_POWER = 2;
-/** Scratch slots for running through a sequence of factors: the current factor, and the ratio to the next one. */
+/**
+ * Scratch slots for running through a sequence of factors: the current factor, and the ratio to the
+ * next one.
+ */
 const FACTOR = 3;
 const RATIO = 4;
-/** In the lists of a product of polynomials: a coefficient that is zero, or a result that is not needed. */
+/**
+ * In the lists of a product of polynomials: a coefficient that is zero, or a result that is not
+ * needed.
+ */
 const NONE = -1;
 
 /** Extends a list of result slots to a length that the squarer supports. */
@@ -44,7 +55,10 @@ export class PolynomialMethod extends StageTwoMethod {
 	readonly #length: number;
 	/** The degree of F. */
 	readonly #degree: number;
-	/** The index of the first value of F in each product. Index i is a value of F only if the chirp has B[i - t] for every t from 0 to the degree. */
+	/**
+	 * The index of the first value of F in each product. Index i is a value of F only if the chirp
+	 * has B[i - t] for every t from 0 to the degree.
+	 */
 	readonly #firstValueIndex: number;
 
 	// The slots from FIXED_SLOTS on, in this order:
@@ -54,7 +68,10 @@ export class PolynomialMethod extends StageTwoMethod {
 	readonly #values: readonly number[];
 	/** length / 2 - 1 slots for B[1], B[2] ... The next one, B[length / 2], is 1. */
 	readonly #chirp: readonly number[];
-	/** Any spare slots cache the powers of b^values.length that #advanceCoefficients() needs between two passes. */
+	/**
+	 * Any spare slots cache the powers of b^values.length that #advanceCoefficients() needs between
+	 * two passes.
+	 */
 	readonly #cachedPowers: readonly number[];
 
 	constructor(squarer: Squarer, plan: StageTwoPlan, giantSteps: GiantSteps) {
@@ -65,7 +82,8 @@ export class PolynomialMethod extends StageTwoMethod {
 		this.#degree = degree;
 		// The chirp reaches from 1 - length / 2 to length / 2.
 		this.#firstValueIndex = degree + 1 - length / 2;
-		const slots = (first: number, count: number): number[] => Array.from({ length: count }, (_, i) => FIXED_SLOTS + first + i);
+		const slots = (first: number, count: number): number[] =>
+			Array.from({ length: count }, (_, i) => FIXED_SLOTS + first + i);
 		this.#coefficients = slots(0, degree + 1);
 		this.#values = slots(degree + 1, length - degree);
 		this.#chirp = slots(length + 1, length / 2 - 1);
@@ -104,7 +122,8 @@ export class PolynomialMethod extends StageTwoMethod {
 
 	/** Computes the coefficients of F. `free` are scratch slots. */
 	*#buildPolynomial(free: readonly number[]): Generator<number, void> {
-		// Each h^d is the previous one times h^gap. There are only a few different gaps between baby steps.
+		// Each h^d is the previous one times h^gap. There are only a few different gaps between baby
+		// steps.
 		const slotOfGap = new Map<number, number>();
 		let polynomials: (readonly number[])[] = [];
 		let previousSlot = ONE;
@@ -120,7 +139,8 @@ export class PolynomialMethod extends StageTwoMethod {
 			polynomials.push([ONE, slot]);
 			previousSlot = slot;
 		}
-		// A product tree multiplies all (h^d X + 1). The product of all (X + h^d) has the same coefficients in reverse order.
+		// A product tree multiplies all (h^d X + 1). The product of all (X + h^d) has the same
+		// coefficients in reverse order.
 		while (polynomials.length > 1) {
 			const products: (readonly number[])[] = [];
 			for (let i = 0; i < polynomials.length; i += 2) {
@@ -133,23 +153,34 @@ export class PolynomialMethod extends StageTwoMethod {
 		yield* this.multiplyPolynomials(half, half.toReversed(), padded(this.#coefficients));
 	}
 
-	/** Multiplies two polynomials that begin with the coefficient 1, and stores the product in their slots. Returns the slots of its coefficients. */
+	/**
+	 * Multiplies two polynomials that begin with the coefficient 1, and stores the product in their
+	 * slots. Returns the slots of its coefficients.
+	 */
 	*#multiplyInPlace(a: readonly number[], b: readonly number[]): Generator<number, readonly number[]> {
 		const product = [...a, ...b.slice(1)];
-		// The product also begins with 1. That coefficient is not computed, because it would overwrite the slot ONE.
+		// The product also begins with 1. That coefficient is not computed, because it would overwrite
+		// the slot ONE.
 		yield* this.multiplyPolynomials(a, b, padded(product.with(0, NONE)));
 		return product;
 	}
 
-	/** Computes B[n] for n from 1 to length / 2 - 1, times the common power of b for which B[length / 2] is 1. */
+	/**
+	 * Computes B[n] for n from 1 to length / 2 - 1, times the common power of b for which B[length /
+	 * 2] is 1.
+	 */
 	*#buildChirp(): Generator<number, void> {
 		const slots = this.#chirp;
-		// First B[n] becomes b^n, which is the ratio of B[n] to B[n + 1]. Then each is multiplied by all that follow.
+		// First B[n] becomes b^n, which is the ratio of B[n] to B[n + 1]. Then each is multiplied by
+		// all that follow.
 		for (const [i, slot] of slots.entries()) yield* this.multiply([slot, STEP_POWER, i === 0 ? ONE : slots[i - 1]!]);
 		for (let i = slots.length - 2; i >= 0; i--) yield* this.multiply([slots[i]!, slots[i]!, slots[i + 1]!]);
 	}
 
-	/** The slots of the chirp in cyclic order: B[0] to B[length / 2], and then B[1 - length / 2] to B[-1]. */
+	/**
+	 * The slots of the chirp in cyclic order: B[0] to B[length / 2], and then B[1 - length / 2] to
+	 * B[-1].
+	 */
 	#cyclicChirp(): number[] {
 		const half = this.#length / 2;
 		return Array.from({ length: this.#length }, (_, index) => {
@@ -160,10 +191,16 @@ export class PolynomialMethod extends StageTwoMethod {
 		});
 	}
 
-	/** Changes F[t] to A[t] = (-1)^t F[t] b^(first t + C(-t)), times a common factor. first: the giant step from which i is counted. */
+	/**
+	 * Changes F[t] to A[t] = (-1)^t F[t] b^(first t + C(-t)), times a common factor. first: the giant
+	 * step from which i is counted.
+	 */
 	*#scaleCoefficients(first: number): Generator<number, void> {
 		const coefficients = this.#coefficients;
-		/** The t with the smallest exponent. This coefficient stays as it is, and the exponents grow towards both ends. */
+		/**
+		 * The t with the smallest exponent. This coefficient stays as it is, and the exponents grow
+		 * towards both ends.
+		 */
 		const pivot = Math.min(this.#degree, Math.max(0, -first));
 		yield* this.#multiplyBySequence(coefficients.slice(pivot + 1), first + pivot + 1);
 		yield* this.#multiplyBySequence(coefficients.slice(0, pivot).toReversed(), -first - pivot);
@@ -179,7 +216,10 @@ export class PolynomialMethod extends StageTwoMethod {
 		}
 	}
 
-	/** Prepares the next pass. Its giant steps are values.length later, which multiplies A[t] by the t-th power of b^values.length. */
+	/**
+	 * Prepares the next pass. Its giant steps are values.length later, which multiplies A[t] by the
+	 * t-th power of b^values.length.
+	 */
 	*#advanceCoefficients(): Generator<number, void> {
 		// The values have been used, so their slots can hold the powers that are not cached.
 		const powers = [...this.#cachedPowers, ...this.#values].slice(0, this.#degree);
@@ -188,7 +228,10 @@ export class PolynomialMethod extends StageTwoMethod {
 		yield* this.multiply(...coefficients.map((slot, i): Product => [slot, slot, powers[i]!]));
 	}
 
-	/** Fills the slots with RATIO^1, RATIO^2 and so on. The first `existing` of them are already filled. */
+	/**
+	 * Fills the slots with RATIO^1, RATIO^2 and so on. The first `existing` of them are already
+	 * filled.
+	 */
 	*#buildPowers(slots: readonly number[], existing: number): Generator<number, void> {
 		if (existing === 0 && slots.length > 0) yield* this.multiply([slots[0]!, RATIO, ONE]);
 		// Each round doubles their number, by multiplying the existing powers by the highest one.

@@ -1,11 +1,14 @@
-// The second stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). The first stage has computed a number h. If it missed a factor only
-// because one prime r between the bounds B1 and B2 was not covered, that factor divides h^r - 1. So this stage builds one product, modulo 2^p - 1,
+// The second stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). The first stage has
+// computed a number h. If it missed a factor only because one prime r between the bounds B1 and B2
+// was not covered, that factor divides h^r - 1. So this stage builds one product, modulo 2^p - 1,
 // that contains h^r - 1 for all those primes. A gcd with 2^p - 1 then reveals the factor.
 //
-// To avoid a separate power for each prime, it uses baby steps and giant steps: each prime is written as m - d or m + d, where the giant step m is a
-// multiple of `step`, and the baby step d is at most step / 2 and coprime to `step`. With step 30 the baby steps are 1, 7, 11 and 13, and the primes
-// 113 and 127 are 120 - 7 and 120 + 7. Two methods compute the terms: stage-two-pairs.ts needs little memory, and stage-two-polynomials.ts is faster
-// if there is enough. This class wraps them as a Sequence that can be saved, resumed and rolled back.
+// To avoid a separate power for each prime, it uses baby steps and giant steps: each prime is
+// written as m - d or m + d, where the giant step m is a multiple of `step`, and the baby step d is
+// at most step / 2 and coprime to `step`. With step 30 the baby steps are 1, 7, 11 and 13, and the
+// primes 113 and 127 are 120 - 7 and 120 + 7. Two methods compute the terms: stage-two-pairs.ts
+// needs little memory, and stage-two-polynomials.ts is faster if there is enough. This class wraps
+// them as a Sequence that can be saved, resumed and rolled back.
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import type { Point, Save, SequenceState } from "../saves/save-file.ts";
@@ -113,9 +116,11 @@ export function doneUpTo({ iterations, state }: Save, from: number, b2: number):
 	const { current, pairing } = state;
 	if (current.iteration >= iterations) return b2;
 	if (pairing === undefined) return state.doneUpTo ?? from;
-	// Only saves of earlier versions have `pairing`. Their `iteration` counts multiplications, each of which covered at least one prime. The primes came
-	// in ascending order, except that the two of a pair were up to 2 * reach apart.
+	// Only saves of earlier versions have `pairing`. Their `iteration` counts multiplications, each
+	// of which covered at least one prime. The primes came in ascending order, except that the two of
+	// a pair were up to 2 * reach apart.
 	let products = current.iteration;
-	for (const prime of primesUpTo(b2)) if (prime > pairing.from && --products < 0) return Math.max(pairing.from, prime - 2 * pairing.reach);
+	for (const prime of primesUpTo(b2))
+		if (prime > pairing.from && --products < 0) return Math.max(pairing.from, prime - 2 * pairing.reach);
 	return pairing.from;
 }

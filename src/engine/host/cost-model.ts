@@ -1,9 +1,13 @@
-// Estimates how long a primality test of 2^p - 1, which is about p squarings, takes on this machine. It starts from the speed of a typical machine,
-// and learns from the progress reports and results of real tests.
+// Estimates how long a primality test of 2^p - 1, which is about p squarings, takes on this
+// machine. It starts from the speed of a typical machine, and learns from the progress reports and
+// results of real tests.
 import type { Certificate, FactorProgress, FactorResult, ProofVerdict, TestResult } from "../engine.ts";
 import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 
-/** Milliseconds per squaring for p = 1,000,000 on one typical core. This is used until something has been measured. */
+/**
+ * Milliseconds per squaring for p = 1,000,000 on one typical core. This is used until something has
+ * been measured.
+ */
 const DEFAULT_MS_AT_A_MILLION = 0.1;
 /** Tests of smaller exponents are too short to justify a measurement in advance. */
 const MIN_MEASURED_EXPONENT = 500_000;
@@ -15,22 +19,35 @@ export class CostModel {
 	readonly #rates = new Map<number, number>();
 	readonly #measure: ((exponent: number) => number) | undefined;
 
-	/** `measure` times one squaring, in milliseconds. If it is given, it is called for large exponents that are far from all known measurements. */
+	/**
+	 * `measure` times one squaring, in milliseconds. If it is given, it is called for large exponents
+	 * that are far from all known measurements.
+	 */
 	constructor(measure?: (exponent: number) => number) {
 		this.#measure = measure;
 	}
 
-	/** Learns from a progress report. The steps of trial factoring and of the second stage of P-1 are not squarings. */
+	/**
+	 * Learns from a progress report. The steps of trial factoring and of the second stage of P-1 are
+	 * not squarings.
+	 */
 	recordProgress(progress: FactorProgress): void {
-		if (progress.kind !== "TF" && progress.kind !== "P-1 stage 2") this.#learn(progress.exponent, progress.msPerIteration);
+		if (progress.kind !== "TF" && progress.kind !== "P-1 stage 2")
+			this.#learn(progress.exponent, progress.msPerIteration);
 	}
 
-	/** Learns from the total time of a test. Primes are skipped, because their time may include a second run. */
+	/**
+	 * Learns from the total time of a test. Primes are skipped, because their time may include a
+	 * second run.
+	 */
 	recordResult(result: TestResult | FactorResult | ProofVerdict | Certificate): void {
 		if ("kind" in result && !result.prime) this.#learn(result.exponent, (result.seconds * 1000) / result.iterations);
 	}
 
-	/** Extrapolates from the nearest measured octave. This also works for exponents that can only be factored, not tested. */
+	/**
+	 * Extrapolates from the nearest measured octave. This also works for exponents that can only be
+	 * factored, not tested.
+	 */
 	msPerIteration(exponent: number): number {
 		const distance = (octave: number): number => Math.abs(octave + 0.5 - Math.log2(exponent));
 		const [nearest = Number.POSITIVE_INFINITY] = [...this.#rates.keys()].toSorted((a, b) => distance(a) - distance(b));

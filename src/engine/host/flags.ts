@@ -1,5 +1,6 @@
-// The experimental features of Node and V8 that make the engine's arithmetic code (its kernels) fast: which flags a compute process is started with,
-// how a WebAssembly kernel is compiled, and explicit garbage collection. In browsers, browser/runtime.ts replaces this module.
+// The experimental features of Node and V8 that make the engine's arithmetic code (its kernels)
+// fast: which flags a compute process is started with, how a WebAssembly kernel is compiled, and
+// explicit garbage collection. In browsers, browser/runtime.ts replaces this module.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
@@ -7,7 +8,10 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { KERNELS_FOLDER } from "../kernel/variants.ts";
 
-/** V8's flag that joins pairs of 128-bit WebAssembly instructions into 256-bit ones. The kernel wasm-fma-256 needs it to be fast. */
+/**
+ * V8's flag that joins pairs of 128-bit WebAssembly instructions into 256-bit ones. The kernel
+ * wasm-fma-256 needs it to be fast.
+ */
 export const REVECTORIZE_FLAG = revectorizeFlag(
 	process.versions.v8,
 	() => spawnSync(process.execPath, ["--v8-options"], { encoding: "utf8" }).stdout ?? "",
@@ -18,11 +22,16 @@ const FFI_FLAG = "--experimental-ffi";
 /** Whether WebAssembly memory can be shared, so that several threads can work on one squaring. */
 export const HAS_SHARED_MEMORY = true;
 
-/** V8 has dropped "experimental" from the name after version 14.6 (Node 26). Asking it takes a process, so only later versions are asked. */
+/**
+ * V8 has dropped "experimental" from the name after version 14.6 (Node 26). Asking it takes a
+ * process, so only later versions are asked.
+ */
 export function revectorizeFlag(v8Version: string, listOptions: () => string): string {
 	const [major = 0, minor = 0] = v8Version.split(".").map(Number);
 	const isLater = major > 14 || (major === 14 && minor > 6);
-	return isLater && / --wasm-revectorize\b/.test(listOptions()) ? "--wasm-revectorize" : "--experimental-wasm-revectorize";
+	return isLater && / --wasm-revectorize\b/.test(listOptions())
+		? "--wasm-revectorize"
+		: "--experimental-wasm-revectorize";
 }
 
 export function isRevectorizing(): boolean {
@@ -30,18 +39,25 @@ export function isRevectorizing(): boolean {
 }
 
 /**
- * Compiles a WebAssembly kernel. A compute process gets REVECTORIZE_FLAG as an argument of its script, and it takes effect here. As an option of Node it
- * would slow down every start, because the code cache of Node's own modules is valid only with the default flags.
+ * Compiles a WebAssembly kernel. A compute process gets REVECTORIZE_FLAG as an argument of its
+ * script, and it takes effect here. As an option of Node it would slow down every start, because
+ * the code cache of Node's own modules is valid only with the default flags.
  */
 export function compileKernel(name: string): WebAssembly.Module {
 	if (process.argv.includes(REVECTORIZE_FLAG)) setFlagsFromString(REVECTORIZE_FLAG);
 	return new WebAssembly.Module(readFileSync(new URL(`${name}.wasm`, KERNELS_FOLDER)));
 }
 
-/** Each feature is disabled once this many compute processes have crashed. Without the transform, only BigInt arithmetic is left. */
+/**
+ * Each feature is disabled once this many compute processes have crashed. Without the transform,
+ * only BigInt arithmetic is left.
+ */
 export const CRASH_LIMITS = { machineCode: 1, revectorize: 2, fusedMultiplyAdd: 3, transform: 4 } as const;
 
-/** The flags for a new process. Only flags that this Node supports are included, because an unknown one would make it exit at once. */
+/**
+ * The flags for a new process. Only flags that this Node supports are included, because an unknown
+ * one would make it exit at once.
+ */
 export function flagsFor(crashCount: number): string[] {
 	const needsFfiFlag = !isBuiltin("node:ffi") && process.allowedNodeEnvironmentFlags.has(FFI_FLAG);
 	return [
@@ -50,7 +66,10 @@ export function flagsFor(crashCount: number): string[] {
 	];
 }
 
-/** Only V8 for x64 has the flag. Node's list of allowed flags does not include V8's, so this looks at the build configuration. */
+/**
+ * Only V8 for x64 has the flag. Node's list of allowed flags does not include V8's, so this looks
+ * at the build configuration.
+ */
 function canRevectorize(): boolean {
 	const variables = Object.entries(process.config.variables);
 	return variables.some(([name, value]) => name === "v8_enable_wasm_simd256_revec" && Number(value) === 1);

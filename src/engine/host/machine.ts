@@ -1,9 +1,13 @@
-// The engine's access to the machine: process priority, processor time, memory size, and a clock that stops while the process is suspended.
+// The engine's access to the machine: process priority, processor time, memory size, and a clock
+// that stops while the process is suspended.
 import { constants, setPriority, totalmem } from "node:os";
 
 export const LOWEST_PRIORITY: number = constants.priority.PRIORITY_LOW;
 
-/** A gap between two now() calls counts as a suspension if it exceeds MIN_SUSPENSION_MS and is UNUSUAL_FACTOR times longer than recent gaps. */
+/**
+ * A gap between two now() calls counts as a suspension if it exceeds MIN_SUSPENSION_MS and is
+ * UNUSUAL_FACTOR times longer than recent gaps.
+ */
 const MIN_SUSPENSION_MS = 3_000;
 const UNUSUAL_FACTOR = 10;
 /** The longest recent gap decays by this factor with each call. */
@@ -13,21 +17,26 @@ let suspendedMs = 0;
 let longestGapMs = 0;
 
 /**
- * Monotonic milliseconds during which this process could run. Time in which it was suspended (Ctrl-Z, `docker pause`) or the machine slept is left
- * out, because it would distort the measured speeds. Call it often during work, so that long gaps are only suspensions. It uses process.uptime(),
- * because the first performance.now() of a process takes 5 ms.
+ * Monotonic milliseconds during which this process could run. Time in which it was suspended
+ * (Ctrl-Z, `docker pause`) or the machine slept is left out, because it would distort the measured
+ * speeds. Call it often during work, so that long gaps are only suspensions. It uses
+ * process.uptime(), because the first performance.now() of a process takes 5 ms.
  */
 export function now(): number {
 	const time = process.uptime() * 1_000;
 	const gap = time - lastCallMs;
 	if (gap > Math.max(MIN_SUSPENSION_MS, UNUSUAL_FACTOR * longestGapMs)) suspendedMs += gap;
-	// Suspensions count as recent gaps too. Otherwise work in steps of several seconds would always look like a suspension.
+	// Suspensions count as recent gaps too. Otherwise work in steps of several seconds would always
+	// look like a suspension.
 	longestGapMs = Math.max(gap, GAP_DECAY * longestGapMs);
 	lastCallMs = time;
 	return time - suspendedMs;
 }
 
-/** Sets the priority, from 0 (normal) to 19 (lowest). A refusal is ignored: usually only root may raise the priority. */
+/**
+ * Sets the priority, from 0 (normal) to 19 (lowest). A refusal is ignored: usually only root may
+ * raise the priority.
+ */
 export function trySetPriority(nice: number): void {
 	try {
 		setPriority(nice);
@@ -42,7 +51,10 @@ export function cpuSeconds(): number {
 	return (user + system) / 1e6;
 }
 
-/** The default share of the memory for P-1 factoring, which is faster the more it has. The rest is for tests and other programs. */
+/**
+ * The default share of the memory for P-1 factoring, which is faster the more it has. The rest is
+ * for tests and other programs.
+ */
 const MEMORY_SHARE = 1 / 4;
 const MIB = 2 ** 20;
 

@@ -1,23 +1,32 @@
-// The greatest common divisor (gcd) and the Jacobi symbol of numbers with millions of bits. P-1 factoring needs the first. The second is a sign that
-// the Lucas-Lehmer test uses as an error check; it can be tracked along the steps of a gcd computation.
+// The greatest common divisor (gcd) and the Jacobi symbol of numbers with millions of bits. P-1
+// factoring needs the first. The second is a sign that the Lucas-Lehmer test uses as an error
+// check; it can be tracked along the steps of a gcd computation.
 //
-// Euclid's algorithm subtracts a multiple of the smaller number from the larger one until one is zero, which takes quadratic time. But the multiples
-// depend almost only on the leading bits. So the half-gcd algorithm runs recursively on the upper halves of the numbers, records the steps in a 2x2
-// matrix, and applies that to the whole numbers with a few fast multiplications.
+// Euclid's algorithm subtracts a multiple of the smaller number from the larger one until one is
+// zero, which takes quadratic time. But the multiples depend almost only on the leading bits. So
+// the half-gcd algorithm runs recursively on the upper halves of the numbers, records the steps in
+// a 2x2 matrix, and applies that to the whole numbers with a few fast multiplications.
 //
-// N. Möller, On Schönhage's algorithm and subquadratic integer gcd computation (2008), gives the rule for stopping before a step could be wrong for
-// the whole numbers. R. P. Brent and P. Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), describe a related, binary method for
-// the symbol.
+// N. Möller, On Schönhage's algorithm and subquadratic integer gcd computation (2008), gives the
+// rule for stopping before a step could be wrong for the whole numbers. R. P. Brent and P.
+// Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), describe a related, binary
+// method for the symbol.
 
 /** The URL of this module, for runInThread(). */
 export const HALF_GCD_MODULE: string = import.meta.url;
 
 /** Numbers of at most this many bits are reduced in doubles. */
 const DOUBLE_BITS = 50;
-/** For numbers of at most this many bits, the upper DOUBLE_BITS bits are reduced repeatedly. Longer numbers are split into halves. */
+/**
+ * For numbers of at most this many bits, the upper DOUBLE_BITS bits are reduced repeatedly. Longer
+ * numbers are split into halves.
+ */
 const SHORT_BITS = 1000;
 
-/** The Jacobi symbol (value | modulus): -1, 0 or 1. The modulus is odd and positive, and the value is not negative. */
+/**
+ * The Jacobi symbol (value | modulus): -1, 0 or 1. The modulus is odd and positive, and the value
+ * is not negative.
+ */
 export function jacobi(value: bigint, modulus: bigint): number {
 	const numerator = value % modulus;
 	const symbol = new SymbolState(Number(numerator & 7n), Number(modulus & 7n));
@@ -40,8 +49,9 @@ function reduce(a: bigint, b: bigint, symbol: SymbolState | undefined): bigint {
 }
 
 /**
- * Tracks the Jacobi symbol (a | b) during Euclid's algorithm, which needs only a and b modulo 8. Subtracting a multiple of the "denominator" b from
- * the "numerator" a leaves the symbol unchanged. To reduce b instead, the two swap roles, which may flip the sign by the law of quadratic
+ * Tracks the Jacobi symbol (a | b) during Euclid's algorithm, which needs only a and b modulo 8.
+ * Subtracting a multiple of the "denominator" b from the "numerator" a leaves the symbol unchanged.
+ * To reduce b instead, the two swap roles, which may flip the sign by the law of quadratic
  * reciprocity. The denominator must always be odd.
  */
 class SymbolState {
@@ -66,7 +76,8 @@ class SymbolState {
 			this.sign *= reciprocity(from, numerator);
 			this.#denominatorIndex = other;
 		} else if (numerator % 4 === 2) {
-			// An even numerator cannot. For 2m with m odd, (2m | d) = (2 | d)(m | d) gives the change of sign. For a multiple of 4 there is none.
+			// An even numerator cannot. For 2m with m odd, (2m | d) = (2 | d)(m | d) gives the change of
+			// sign. For a multiple of 4 there is none.
 			const odd = numerator / 2;
 			this.sign *= symbolOfTwo(from) * symbolOfTwo(reduced) * reciprocity(from, odd) * reciprocity(reduced, odd);
 		}
@@ -83,7 +94,10 @@ function symbolOfTwo(d: number): number {
 	return d === 1 || d === 7 ? 1 : -1;
 }
 
-/** Records steps of Euclid's algorithm: (a, b) before them = matrix * (a, b) after them. Its entries are not negative, and its determinant is 1. */
+/**
+ * Records steps of Euclid's algorithm: (a, b) before them = matrix * (a, b) after them. Its entries
+ * are not negative, and its determinant is 1.
+ */
 type Matrix = readonly [bigint, bigint, bigint, bigint];
 const IDENTITY: Matrix = [1n, 0n, 0n, 1n];
 
@@ -94,8 +108,9 @@ interface Reduced {
 }
 
 /**
- * Runs Euclid's algorithm on two numbers of at most n bits until they have about half as many: both stay at least 2^s, with s = floor(n / 2) + 1. The
- * entries of the matrix are then at most 2^(n - s), so the same steps are valid for any longer numbers that begin with a and b.
+ * Runs Euclid's algorithm on two numbers of at most n bits until they have about half as many: both
+ * stay at least 2^s, with s = floor(n / 2) + 1. The entries of the matrix are then at most 2^(n -
+ * s), so the same steps are valid for any longer numbers that begin with a and b.
  */
 function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced {
 	const n = bitLength(a > b ? a : b);
@@ -107,7 +122,8 @@ function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced
 	let matrix = IDENTITY;
 	for (;;) {
 		const largerBits = bitLength(a > b ? a : b);
-		// Recurses on at most maxUpperBits upper bits, and on so few that halving their length leaves the whole numbers at least 2^s.
+		// Recurses on at most maxUpperBits upper bits, and on so few that halving their length leaves
+		// the whole numbers at least 2^s.
 		const droppedBits = Math.max(0, 2 * s - largerBits, largerBits - maxUpperBits);
 		const shift = BigInt(droppedBits);
 		const upper = halfGcd(a >> shift, b >> shift, symbol);
@@ -115,7 +131,8 @@ function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced
 		const steps = upper.matrix === IDENTITY ? euclidStep(a, b, min, symbol) : upper.matrix;
 		if (steps === undefined) return { matrix, a, b };
 		if (steps === upper.matrix && n > SHORT_BITS) {
-			// The upper bits are already reduced, so it is faster to apply the steps only to the lower ones.
+			// The upper bits are already reduced, so it is faster to apply the steps only to the lower
+			// ones.
 			const [lowA, lowB] = applySteps(steps, BigInt.asUintN(droppedBits, a), BigInt.asUintN(droppedBits, b));
 			a = (upper.a << shift) + lowA;
 			b = (upper.b << shift) + lowB;
@@ -124,7 +141,10 @@ function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced
 	}
 }
 
-/** One step: subtracts the smaller number from the larger as often as possible while leaving at least `min`. Returns undefined if it cannot at all. */
+/**
+ * One step: subtracts the smaller number from the larger as often as possible while leaving at
+ * least `min`. Returns undefined if it cannot at all.
+ */
 function euclidStep(a: bigint, b: bigint, min: bigint, symbol: SymbolState | undefined): Matrix | undefined {
 	if (a < min || b < min) return undefined;
 	const quotient = a >= b ? (a - min) / b : (b - min) / a;

@@ -1,4 +1,5 @@
-// Elementary number theory for small numbers: a primality test, a prime sieve, and modular powers of 2.
+// Elementary number theory for small numbers: a primality test, a prime sieve, and modular powers
+// of 2.
 
 /** Tests by trial division whether n is prime. */
 export function isPrime(n: number): boolean {
@@ -10,7 +11,10 @@ export function isPrime(n: number): boolean {
 /** This many numbers are sieved at a time, so that their flags fit into the second-level cache. */
 const SEGMENT_LENGTH = 2 ** 18;
 
-/** Yields the primes up to the bound in ascending order, by a segmented sieve of Eratosthenes that runs only as far as the caller reads. */
+/**
+ * Yields the primes up to the bound in ascending order, by a segmented sieve of Eratosthenes that
+ * runs only as far as the caller reads.
+ */
 export function* primesUpTo(bound: number): Generator<number, void> {
 	if (bound < 2) return;
 	const divisors = [...primesUpTo(Math.floor(Math.sqrt(bound)))];

@@ -1,5 +1,6 @@
-// The description of a kernel, an intermediate form of its SIMD code: a list of lines of scalar code and of statements on vectors. generator/emitter.ts
-// builds it. generator/assembly-script.ts prints it as AssemblyScript, and ../native/compiler/ translates it into machine code.
+// The description of a kernel, an intermediate form of its SIMD code: a list of lines of scalar
+// code and of statements on vectors. generator/emitter.ts builds it. generator/assembly-script.ts
+// prints it as AssemblyScript, and ../native/compiler/ translates it into machine code.
 
 /** The name of a vector of L doubles, its lanes. */
 export type Vector = string;
@@ -39,7 +40,10 @@ type NativeIntegerOperation =
 	| "minIntegers"
 	/** Arithmetic shift of a by b bits. */
 	| "shiftRight"
-	/** c + the lower or the upper 52 bits of a * b, where a and b are integers of 52 bits: AVX-512 IFMA. */
+	/**
+	 * c + the lower or the upper 52 bits of a * b, where a and b are integers of 52 bits: AVX-512
+	 * IFMA.
+	 */
 	| ("addLowProduct" | "addHighProduct");
 
 /** These move lanes, and exist only in machine code. Each needs a certain L. */
@@ -63,25 +67,42 @@ type LaneMove =
 
 export type MaskedOperation = "sub" | "addIntegers" | "subIntegers" | "copy";
 
-/** `pointer` is the name of a variable, or in machine code also the sum of two, one of which may be scaled by 2, 4 or 8. `offset` is in bytes. */
+/**
+ * `pointer` is the name of a variable, or in machine code also the sum of two, one of which may be
+ * scaled by 2, 4 or 8. `offset` is in bytes.
+ */
 interface Address {
 	readonly pointer: string;
 	readonly offset: number;
 }
 
-/** Whether a load copies one double into all lanes. "pair" (machine code with L = 4) copies two doubles into both halves of the vector. */
+/**
+ * Whether a load copies one double into all lanes. "pair" (machine code with L = 4) copies two
+ * doubles into both halves of the vector.
+ */
 export type Broadcast = boolean | "pair";
 
-/** `operands` are all vectors and masks that a statement reads. The kinds "prefetch", "mask" and "where" exist only in machine code. */
+/**
+ * `operands` are all vectors and masks that a statement reads. The kinds "prefetch", "mask" and
+ * "where" exist only in machine code.
+ */
 export type VectorStatement =
 	| (Address & { readonly kind: "load"; readonly target: Vector; readonly broadcast: Broadcast })
 	| (Address & { readonly kind: "store"; readonly operands: readonly [Vector] })
-	| { readonly kind: "operation"; readonly target: Vector; readonly operation: Operation; readonly operands: readonly Vector[] }
+	| {
+			readonly kind: "operation";
+			readonly target: Vector;
+			readonly operation: Operation;
+			readonly operands: readonly Vector[];
+	  }
 	/** Prefetches a cache line. The address may be invalid. */
 	| (Address & { readonly kind: "prefetch" })
 	/** Loads one byte as a mask. */
 	| (Address & { readonly kind: "mask"; readonly target: Mask })
-	/** The operands are a mask, a default vector, and those of the operation. Lanes in the mask get the operation's result, the others the default. */
+	/**
+	 * The operands are a mask, a default vector, and those of the operation. Lanes in the mask get
+	 * the operation's result, the others the default.
+	 */
 	| {
 			readonly kind: "where";
 			readonly target: Vector;

@@ -1,9 +1,12 @@
-// The interface between a kernel, the generated SIMD code (WebAssembly or x86-64) that squares a number modulo 2^p - 1, and its host (../transform/):
-// the functions that a kernel exports, the fields (global variables) that the host sets, and the layout of the tables that the host fills.
+// The interface between a kernel, the generated SIMD code (WebAssembly or x86-64) that squares a
+// number modulo 2^p - 1, and its host (../transform/): the functions that a kernel exports, the
+// fields (global variables) that the host sets, and the layout of the tables that the host fills.
 //
-// A kernel squares with a weighted FFT (docs/ARITHMETIC.md). The number is cut into N words, and each even word forms a complex number, a point, with
-// the next odd one. The points are stored as a matrix of vectors. One squaring goes through it twice: the row pass completes the FFT of each row,
-// squares it and transforms it back; the column pass completes the inverse FFT, carries from word to word, and begins the next FFT.
+// A kernel squares with a weighted FFT (docs/ARITHMETIC.md). The number is cut into N words, and
+// each even word forms a complex number, a point, with the next odd one. The points are stored as a
+// matrix of vectors. One squaring goes through it twice: the row pass completes the FFT of each
+// row, squares it and transforms it back; the column pass completes the inverse FFT, carries from
+// word to word, and begins the next FFT.
 //
 //   weight      Words have one of two sizes. Each word is multiplied by a weight between 1 and 2 that makes up for this (../transform/weights.ts).
 //   L           lanes: the doubles in a vector. A complex vector has L real parts, followed by L imaginary parts.
@@ -17,28 +20,38 @@
 //   special     One or two special rows are their own mirrors. All other rows form pairs.
 import type { Variant } from "./variants.ts";
 
-/** The fields, each with its description. The kernel calls them g_main, g_pitch and so on. Addresses are in bytes; isAddress() relies on "address of". */
+/**
+ * The fields, each with its description. The kernel calls them g_main, g_pitch and so on. Addresses
+ * are in bytes; isAddress() relies on "address of".
+ */
 export const FIELDS = {
 	main: "address of the matrix with the residue; between two iterations its columns are transformed and its rows are not",
 	pitch: "bytes from one row of a matrix to the next",
 	multiplier: "address of the matrix by which main is multiplied, completely transformed",
 	subtrahend: "address of the matrix that OPERATION.multiplyDifference subtracts from the multiplier",
-	carries: "address of the carries: R vectors for each segment, and R more for those that wrap around from the last segment to the first",
+	carries:
+		"address of the carries: R vectors for each segment, and R more for those that wrap around from the last segment to the first",
 	columnRoots: "address of the twiddles of the column pass's radix-4 stages: w, w^2, w^3 for each stage and node",
 	oddRoots: "address of the twiddles of the odd stage: w, w^2 ... w^(F - 1) for each band",
-	rowRoots: "address of the factor of the row pass's twiddles that depends on the node: w, w^2, w^3 for each node of the last stage",
-	rowTwiddles: "address of the factor of the row pass's twiddles that depends on the row: vectors w, w^2, w^3 for each row and stage",
+	rowRoots:
+		"address of the factor of the row pass's twiddles that depends on the node: w, w^2, w^3 for each node of the last stage",
+	rowTwiddles:
+		"address of the factor of the row pass's twiddles that depends on the row: vectors w, w^2, w^3 for each row and stage",
 	laneRoots: "address of the twiddles of the stage that works across the lanes of a vector, for each row",
 	specialWeights: "address of (1 + zeta) / 4 for each point of the special rows",
-	specialMirrors: "address of an i32 for each point of the special rows: the offset of its mirror point in the row, in bytes",
+	specialMirrors:
+		"address of an i32 for each point of the special rows: the offset of its mirror point in the row, in bytes",
 	scratch: "address of this thread's three spare rows, for copies of mirror points and for multiplier - subtrahend",
 	pairs: "address of the pairs of a row and its mirror row: two i32 each",
 	pairCount: "number of these pairs",
 	specialRows: "number of special rows: 2 if R is even, otherwise 1",
 	secondSpecialRow: "index of the special row other than row 0",
-	rowWeights: "address of the rows' factors of the weights: a vector and its inverse for each row of a band and each band",
-	columnWeights: "address of the columns' factors of the weights: weight and 2 / (N weight) for the even and the odd word of each column",
-	wordWeights: "address of the complete weights, in short transforms: weight and 2 / (N weight) for all words, in the order of the flags",
+	rowWeights:
+		"address of the rows' factors of the weights: a vector and its inverse for each row of a band and each band",
+	columnWeights:
+		"address of the columns' factors of the weights: weight and 2 / (N weight) for the even and the odd word of each column",
+	wordWeights:
+		"address of the complete weights, in short transforms: weight and 2 / (N weight) for all words, in the order of the flags",
 	constants: "address of the table that CONSTANTS describes",
 	flags: "address of the words' flags: FLAG_BYTES for each group, row of a band, column of the group, and band",
 	flagTables: "address of the tables that flagTables() describes",
@@ -51,9 +64,11 @@ export const FIELDS = {
 	rowStages: "number of radix-4 stages in the row pass",
 	groupColumns: "W",
 	groups: "CL / W",
-	segments: "number of segments: ranges of groups that have their own carries, so that threads can process them independently",
+	segments:
+		"number of segments: ranges of groups that have their own carries, so that threads can process them independently",
 	roundOff: "address of this thread's vector of the largest round-off errors (distances of results from integers)",
-	pointRoots: "address of the matrix of the DFT of T points: T complex numbers for each input, in the order of binOrder()",
+	pointRoots:
+		"address of the matrix of the DFT of T points: T complex numbers for each input, in the order of binOrder()",
 	threads: "number of threads that work together",
 	counters: "address of the counters that the threads share: COUNTERS",
 	subtractions: "address of this thread's SUBTRACTION records, one for each residue",
@@ -81,9 +96,15 @@ export interface KernelFunctions {
 	iterateTogether(count: number, operation: number): void;
 	/** Transforms the rows of the residue at `multiplier`, so that main can be multiplied by it. */
 	prepareMultiplier(): void;
-	/** Computes one of the CONVOLVE_PARTS parts of a cyclic product of polynomials. The results still need settle(). */
+	/**
+	 * Computes one of the CONVOLVE_PARTS parts of a cyclic product of polynomials. The results still
+	 * need settle().
+	 */
 	convolve(coefficients: number, oddRadix: number, part: number): void;
-	/** Turns the result of convolve() at `main` into a normal residue: transforms its rows back, and does a column pass, which carries. */
+	/**
+	 * Turns the result of convolve() at `main` into a normal residue: transforms its rows back, and
+	 * does a column pass, which carries.
+	 */
 	settle(): void;
 	/** Weights and transforms the columns of a group, after the host has written words there. */
 	loadGroup(group: number): void;
@@ -97,15 +118,18 @@ export interface Kernel {
 }
 
 /**
- * What an iteration computes: x^2; x^2 - 2; x^2 or 3 x^2, as `raiseBits` says; x * multiplier; x * (multiplier - subtrahend). Kernels rely on the
- * order: every operation before `multiply` squares.
+ * What an iteration computes: x^2; x^2 - 2; x^2 or 3 x^2, as `raiseBits` says; x * multiplier; x *
+ * (multiplier - subtrahend). Kernels rely on the order: every operation before `multiply` squares.
  */
 export const OPERATION = { square: 0, squareMinusTwo: 1, raise: 2, multiply: 3, multiplyDifference: 4 } as const;
 
 /** The largest number of squarings in one call of OPERATION.raise. */
 export const MAX_RAISE_BITS = 1024;
 
-/** The area of the memory where a WebAssembly kernel has the constants that are compiled into it. The host's data follows. */
+/**
+ * The area of the memory where a WebAssembly kernel has the constants that are compiled into it.
+ * The host's data follows.
+ */
 export const CONSTANTS_ADDRESS = 1024;
 export const CONSTANTS_END = 4096;
 
@@ -115,24 +139,35 @@ export const CONSTANTS = {
 	magic: 0,
 	/** All bits except the sign. */
 	absoluteMask: 1,
-	/** The number of points in a row. readGroup() multiplies by it, because it skips the row pass, which would do so. */
+	/**
+	 * The number of points in a row. readGroup() multiplies by it, because it skips the row pass,
+	 * which would do so.
+	 */
 	readScale: 2,
 	/** Up to three vectors of signs for the DFT across the lanes (generator/lane-mixing.ts). */
 	signs: 8,
-	/** With 8 lanes, a vector of integers for each special row: which lane holds the mirror points of each lane. */
+	/**
+	 * With 8 lanes, a vector of integers for each special row: which lane holds the mirror points of
+	 * each lane.
+	 */
 	mirrorLanes: 24,
 	/** 1 and 3, the numbers by which the carry can multiply the words. */
 	oneAndThree: 40,
 	/** For each lane, a vector with 1 in this lane and 0 in the others. */
 	unitVectors: 42,
-	/** For each bit b of a word, -2^b as a real and as an imaginary number, scaled like the data (generator/minus-two.ts). */
+	/**
+	 * For each bit b of a word, -2^b as a real and as an imaginary number, scaled like the data
+	 * (generator/minus-two.ts).
+	 */
 	negatedBits: 106,
 	length: 202,
 } as const;
 
 /**
- * Offsets in the record for the "- 2" of a Lucas-Lehmer step. The host writes the exponent, and the shift by which the residue is rotated. In each step
- * the kernel updates the shift, and writes where the bit with the value 2 is: group, band, row in the band, column, lane, odd or even word, bit in the word.
+ * Offsets in the record for the "- 2" of a Lucas-Lehmer step. The host writes the exponent, and the
+ * shift by which the residue is rotated. In each step the kernel updates the shift, and writes
+ * where the bit with the value 2 is: group, band, row in the band, column, lane, odd or even word,
+ * bit in the word.
  */
 export const SUBTRACTION = {
 	exponent: 0,
@@ -148,36 +183,62 @@ export const SUBTRACTION = {
 } as const;
 
 /**
- * Offsets in the record that describes a product of polynomials with n coefficients. It starts with the doubles 1 and 1 / n. Then come n entries of
- * four i32: the slots that hold this coefficient of the first factor, the second factor and the result (-1 for none), and the index of the entry that
+ * Offsets in the record that describes a product of polynomials with n coefficients. It starts with
+ * the doubles 1 and 1 / n. Then come n entries of four i32: the slots that hold this coefficient of
+ * the first factor, the second factor and the result (-1 for none), and the index of the entry that
  * has the conjugate root after the FFT over the coefficients.
  */
-export const POLYNOMIAL = { one: 0, scale: 8, entries: 16, first: 0, second: 4, result: 8, mirror: 12, entryBytes: 16 } as const;
+export const POLYNOMIAL = {
+	one: 0,
+	scale: 8,
+	entries: 16,
+	first: 0,
+	second: 4,
+	result: 8,
+	mirror: 12,
+	entryBytes: 16,
+} as const;
 
-/** A product of polynomials takes this many calls of convolve(), because a call cannot be interrupted. */
+/**
+ * A product of polynomials takes this many calls of convolve(), because a call cannot be
+ * interrupted.
+ */
 export const CONVOLVE_PARTS = 16;
 
 /** convolve() tries to keep its work area within this size, so that it can stay in the L2 cache. */
 export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
 
-/** Offsets of the two counters of the threads' barrier, and of the counter of work items. They are 64 bytes apart, a cache line on most processors. */
+/**
+ * Offsets of the two counters of the threads' barrier, and of the counter of work items. They are
+ * 64 bytes apart, a cache line on most processors.
+ */
 export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } as const;
 
 /**
- * The carry needs two flags for each word: whether the product of its row's and its column's weight reaches 2 (overflows), and whether the word has
- * the larger of the two sizes. A flag byte has a bit for each lane. A complex vector has two such bytes for its even words and two for its odd ones.
+ * The carry needs two flags for each word: whether the product of its row's and its column's weight
+ * reaches 2 (overflows), and whether the word has the larger of the two sizes. A flag byte has a
+ * bit for each lane. A complex vector has two such bytes for its even words and two for its odd
+ * ones.
  */
 export const FLAG_BYTES = 4;
 
-/** With fewer than 8 lanes, a flag byte indexes a table of vectors. It is stored multiplied by this, because an x86 address can scale an index only up to 8. */
+/**
+ * With fewer than 8 lanes, a flag byte indexes a table of vectors. It is stored multiplied by this,
+ * because an x86 address can scale an index only up to 8.
+ */
 export const FLAG_STEP = 8;
 
-/** Number of columns in the narrowest groups. Where the column pass prefetches, it does so this many columns ahead. */
+/**
+ * Number of columns in the narrowest groups. Where the column pass prefetches, it does so this many
+ * columns ahead.
+ */
 export const NARROW_GROUP_COLUMNS = 4;
 
 /**
- * Describes two tables by their offsets in doubles. An entry of `overflow` is a vector that corrects the weights; one of `bases` is the vectors 2^-b and 2^b
- * for words of b bits. There is an entry for each pattern of flag bits or, with 8 lanes, just two that masks select from: all lanes flagged, and none.
+ * Describes two tables by their offsets in doubles. An entry of `overflow` is a vector that
+ * corrects the weights; one of `bases` is the vectors 2^-b and 2^b for words of b bits. There is an
+ * entry for each pattern of flag bits or, with 8 lanes, just two that masks select from: all lanes
+ * flagged, and none.
  */
 export function flagTables(lanes: number) {
 	const patterns = isWide(lanes) ? [2 ** lanes - 1, 0] : Array.from({ length: 2 ** lanes }, (_, pattern) => pattern);
@@ -186,25 +247,34 @@ export function flagTables(lanes: number) {
 
 type Lanes = Pick<Variant, "lanes" | "independentLanes">;
 
-/** Doubles for a column in `columnWeights`: four numbers or, if each lane holds a separate residue, four vectors. */
+/**
+ * Doubles for a column in `columnWeights`: four numbers or, if each lane holds a separate residue,
+ * four vectors.
+ */
 export function columnWeightDoubles({ lanes, independentLanes }: Lanes): number {
 	return independentLanes ? 4 * lanes : 4;
 }
 
 /**
- * The largest N for which the carry reads complete weights from `wordWeights`, or 0 if it never does. That table saves a third of the carry's
- * operations, but it is twice as large as the data.
+ * The largest N for which the carry reads complete weights from `wordWeights`, or 0 if it never
+ * does. That table saves a third of the carry's operations, but it is twice as large as the data.
  */
 export function maxLengthWithWeightTable({ lanes, independentLanes }: Lanes): number {
 	return lanes >= 4 && !independentLanes ? 16_384 : 0;
 }
 
-/** Whether vectors have the 8 lanes of AVX-512, which can select lanes by masks and permute them freely. */
+/**
+ * Whether vectors have the 8 lanes of AVX-512, which can select lanes by masks and permute them
+ * freely.
+ */
 export function isWide(lanes: number): boolean {
 	return lanes === 8;
 }
 
-/** Complex vectors for a row in `laneRoots`. With 8 lanes there are two for each direction, otherwise L - 1 forward and one inverse. */
+/**
+ * Complex vectors for a row in `laneRoots`. With 8 lanes there are two for each direction,
+ * otherwise L - 1 forward and one inverse.
+ */
 export function laneRootVectors(lanes: number): number {
 	return isWide(lanes) ? 4 : lanes;
 }

@@ -1,7 +1,12 @@
-// Lists the generated kernels (SIMD code for squaring or for trial factoring) with their properties, and defines how the factoring kernels get their
-// parameters. Names that start with "native" are x86-64 machine code, the others WebAssembly; the number is the width of the vectors in bits.
+// Lists the generated kernels (SIMD code for squaring or for trial factoring) with their
+// properties, and defines how the factoring kernels get their parameters. Names that start with
+// "native" are x86-64 machine code, the others WebAssembly; the number is the width of the vectors
+// in bits.
 
-/** The folder with NAME.wasm, NAME.so and NAME.dll. The path is the same from the sources and from the bundled program. */
+/**
+ * The folder with NAME.wasm, NAME.so and NAME.dll. The path is the same from the sources and from
+ * the bundled program.
+ */
 export const KERNELS_FOLDER = new URL(/* @vite-ignore */ "../../../dist/kernels/", import.meta.url);
 
 export interface Variant {
@@ -10,7 +15,10 @@ export interface Variant {
 	readonly lanes: number;
 	/** In WebAssembly this needs relaxed SIMD. */
 	readonly fusedMultiplyAdd: boolean;
-	/** Whether each lane works on a separate number: a residue with its own exponent, or a candidate for a factor. */
+	/**
+	 * Whether each lane works on a separate number: a residue with its own exponent, or a candidate
+	 * for a factor.
+	 */
 	readonly independentLanes: boolean;
 }
 
@@ -63,8 +71,9 @@ export function lanesOf(kernel: KernelName | LaneKernelName): number {
 }
 
 /**
- * Offsets in bytes of the parameters and the result of the tests in generator/montgomery-powers.ts. The kernel gets a list of numbers j, stored as
- * the doubles 2^52 + j, and tests the candidates q = low + high + distance * j. For machine code, `high` is in units of 2^52.
+ * Offsets in bytes of the parameters and the result of the tests in generator/montgomery-powers.ts.
+ * The kernel gets a list of numbers j, stored as the doubles 2^52 + j, and tests the candidates q =
+ * low + high + distance * j. For machine code, `high` is in units of 2^52.
  */
 export const FACTOR_PARAMETERS = {
 	low: 0,
@@ -75,12 +84,18 @@ export const FACTOR_PARAMETERS = {
 	steps: 32,
 	/** A vector that contains a value near 0 if there is a factor. */
 	result: 64,
-	/** A bit for each squaring, which says whether its result is doubled. Each takes 8 bytes: a mask for machine code, a factor for WebAssembly. */
+	/**
+	 * A bit for each squaring, which says whether its result is doubled. Each takes 8 bytes: a mask
+	 * for machine code, a factor for WebAssembly.
+	 */
 	bits: 128,
 	length: 384,
 } as const;
 
-/** Bits per word of a candidate. Machine code uses `native`. In WebAssembly a word is a double: `double` if a candidate takes two, `singleDouble` if one. */
+/**
+ * Bits per word of a candidate. Machine code uses `native`. In WebAssembly a word is a double:
+ * `double` if a candidate takes two, `singleDouble` if one.
+ */
 export const FACTOR_WORD_BITS = { native: 52, double: 48, singleDouble: 51 } as const;
 
 /** The tests of candidates read their list in groups whose size divides this number. */
@@ -93,7 +108,10 @@ export const DOUBLE_PARAMETERS = {
 	low: 64,
 	high: 72,
 	distance: 80,
-	/** The kernel begins with `start`, a power of 2, and squares it for each of the last `steps` bits of `exponent`. These two are integers. */
+	/**
+	 * The kernel begins with `start`, a power of 2, and squares it for each of the last `steps` bits
+	 * of `exponent`. These two are integers.
+	 */
 	start: 88,
 	steps: 96,
 	exponent: 104,

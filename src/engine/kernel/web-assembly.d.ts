@@ -1,4 +1,5 @@
-// Types for the parts of WebAssembly's JavaScript interface that the engine relies on: TypeScript declares it for browsers only.
+// Types for the parts of WebAssembly's JavaScript interface that the engine relies on: TypeScript
+// declares it for browsers only.
 declare namespace WebAssembly {
 	class Memory {
 		constructor(descriptor: {

@@ -1,17 +1,30 @@
-// Loads the kernels (SIMD code for squaring and factoring) that exist as x86-64 machine code. compiler/ writes them as shared libraries, and node:ffi
-// calls them. A library keeps no state: the first argument of a kernel's functions is the address of an array with its global variables.
+// Loads the kernels (SIMD code for squaring and factoring) that exist as x86-64 machine code.
+// compiler/ writes them as shared libraries, and node:ffi calls them. A library keeps no state: the
+// first argument of a kernel's functions is the address of an array with its global variables.
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
 import { type FactorKernelName, KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
 
-/** Each function for the host has two entry points, with the calling conventions of the two systems. These are the prefixes of their names. */
+/**
+ * Each function for the host has two entry points, with the calling conventions of the two systems.
+ * These are the prefixes of their names.
+ */
 export const ENTRY_PREFIXES = { linux: "kernel_", win32: "windows_" } as const;
-/** The exported function that checks whether the processor and the operating system support the code. */
+/**
+ * The exported function that checks whether the processor and the operating system support the
+ * code.
+ */
 export const PROCESSOR_CHECK = "check_processor";
-/** The globals have 8 bytes each: first the FIELDS in their order, then the kernel's own variables, and finally the SYSTEM_FUNCTIONS. */
+/**
+ * The globals have 8 bytes each: first the FIELDS in their order, then the kernel's own variables,
+ * and finally the SYSTEM_FUNCTIONS.
+ */
 const GLOBAL_COUNT = 64;
-/** Indices of the globals that hold the addresses of the Windows functions with which threads wait for each other. On Linux these globals are 0. */
+/**
+ * Indices of the globals that hold the addresses of the Windows functions with which threads wait
+ * for each other. On Linux these globals are 0.
+ */
 export const SYSTEM_FUNCTIONS = { WaitOnAddress: 62, WakeByAddressAll: 63 } as const;
 
 /** The exported functions, with the types of their parameters after the address of the globals. */
@@ -60,7 +73,10 @@ interface Refusal {
 /** Libraries stay open, because looking up their functions takes a millisecond. */
 const opened = new Map<NativeName, NativeLibrary<NativeName> | Refusal>();
 
-/** On an unsupported processor or system, with an older Node, or under Node's permission model, this returns the reason instead of a library. */
+/**
+ * On an unsupported processor or system, with an older Node, or under Node's permission model, this
+ * returns the reason instead of a library.
+ */
 export function openNativeLibrary<Name extends NativeName>(kernel: Name): NativeLibrary<Name> | Refusal {
 	const library = opened.get(kernel) ?? open(kernel);
 	opened.set(kernel, library);
@@ -69,18 +85,26 @@ export function openNativeLibrary<Name extends NativeName>(kernel: Name): Native
 
 function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 	const { platform, arch } = process;
-	if ((platform !== "linux" && platform !== "win32") || arch !== "x64") return { reason: `not for ${platform} on ${arch}` };
+	if ((platform !== "linux" && platform !== "win32") || arch !== "x64")
+		return { reason: `not for ${platform} on ${arch}` };
 	const file = fileURLToPath(new URL(`${kernel}.${platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER));
-	if (!existsSync(file)) return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
+	if (!existsSync(file))
+		return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
 	const ffi = loadFfi();
 	if (ffi === undefined)
-		return { reason: `Node ${process.versions.node} has no node:ffi`, remedy: "use Node 26 or newer, from https://nodejs.org" };
+		return {
+			reason: `Node ${process.versions.node} has no node:ffi`,
+			remedy: "use Node 26 or newer, from https://nodejs.org",
+		};
 	try {
 		const library = new ffi.DynamicLibrary(file);
 		const check = library.getFunction(PROCESSOR_CHECK, { return: "i32", arguments: [] });
 		if (check() !== 1) return { reason: `the processor has no ${LIBRARIES[kernel].needs}` };
 		const entries = Object.entries(LIBRARIES[kernel].signatures).map(([name, types]) => {
-			return [name, library.getFunction(`${ENTRY_PREFIXES[platform]}${name}`, { return: "u64", arguments: ["pointer", ...types] })];
+			return [
+				name,
+				library.getFunction(`${ENTRY_PREFIXES[platform]}${name}`, { return: "u64", arguments: ["pointer", ...types] }),
+			];
 		});
 		const system = platform === "win32" ? new ffi.DynamicLibrary("kernelbase.dll") : undefined;
 		return {
@@ -91,7 +115,11 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 		};
 	} catch (error) {
 		const reason = error instanceof Error ? error.message : String(error);
-		return { reason, remedy: "install the program where the system allows machine code, which a file system mounted with noexec does not" };
+		return {
+			reason,
+			remedy:
+				"install the program where the system allows machine code, which a file system mounted with noexec does not",
+		};
 	}
 }
 
@@ -99,18 +127,27 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 const MIN_HUGE_PAGES_BYTES = 2 ** 26;
 const MADV_HUGEPAGE = 14;
 
-/** Asks Linux for pages of 2 MiB, because a product of polynomials uses thousands of small pages at a time. */
+/**
+ * Asks Linux for pages of 2 MiB, because a product of polynomials uses thousands of small pages at
+ * a time.
+ */
 function adviseHugePages(ffi: Ffi, buffer: SharedArrayBuffer): void {
 	if (process.platform !== "linux" || buffer.byteLength < MIN_HUGE_PAGES_BYTES) return;
 	try {
-		const advise = new ffi.DynamicLibrary("libc.so.6").getFunction("madvise", { return: "i32", arguments: ["pointer", "u64", "i32"] });
+		const advise = new ffi.DynamicLibrary("libc.so.6").getFunction("madvise", {
+			return: "i32",
+			arguments: ["pointer", "u64", "i32"],
+		});
 		advise(ffi.getRawPointer(new Uint8Array(buffer)), BigInt(buffer.byteLength), MADV_HUGEPAGE);
 	} catch {
 		// Without glibc the memory keeps its small pages.
 	}
 }
 
-/** Loads node:ffi without the warning that it is experimental, which means nothing to users of this program. */
+/**
+ * Loads node:ffi without the warning that it is experimental, which means nothing to users of this
+ * program.
+ */
 function loadFfi(): Ffi | undefined {
 	const warn = Reflect.get(process, "emitWarning");
 	process.emitWarning = () => {};
@@ -123,7 +160,10 @@ function loadFfi(): Ffi | undefined {
 	}
 }
 
-/** Creates a squaring kernel with new globals. The memory has the same layout as for WebAssembly kernels. Throws if the library cannot be opened. */
+/**
+ * Creates a squaring kernel with new globals. The memory has the same layout as for WebAssembly
+ * kernels. Throws if the library cannot be opened.
+ */
 export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Kernel {
 	const library = openNativeLibrary(name);
 	if ("reason" in library) throw new Error(`${name}: ${library.reason}`);
@@ -134,7 +174,8 @@ export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Ke
 	const memoryAddress = addressOf(memory);
 	for (const [index, address] of systemFunctions) globals[index] = address;
 	return {
-		// One closure for each function: a generic one would take a third of the time of a short squaring.
+		// One closure for each function: a generic one would take a third of the time of a short
+		// squaring.
 		functions: {
 			iterate: (count, operation) => void entries.iterate(globalsAddress, count, operation),
 			iterateTogether: (count, operation) => void entries.iterateTogether(globalsAddress, count, operation),

@@ -1,6 +1,7 @@
-// The entry point of a compute process, a child process that tests and factors numbers for the engine's pool (create-engine.ts). It receives orders
-// over IPC and runs them at a low priority. When the channel to its parent closes, it saves its work and exits. Only an EngineError is reported as a
-// failed order; any other error is a bug and crashes the process.
+// The entry point of a compute process, a child process that tests and factors numbers for the
+// engine's pool (create-engine.ts). It receives orders over IPC and runs them at a low priority.
+// When the channel to its parent closes, it saves its work and exits. Only an EngineError is
+// reported as a failed order; any other error is a bug and crashes the process.
 import { EngineError } from "../engine.ts";
 import { cpuSeconds, trySetPriority } from "../host/machine.ts";
 import { removeOldSaves } from "../saves/remove-saves.ts";
@@ -22,13 +23,15 @@ let isClosing = false;
 
 process.on("message", onOrder);
 process.on("disconnect", close);
-// A terminal sends these signals to the whole process group. The parent decides how to react; if it ends, the channel closes.
+// A terminal sends these signals to the whole process group. The parent decides how to react; if it
+// ends, the channel closes.
 process.on("SIGINT", () => {});
 process.on("SIGHUP", () => {});
 // Without a listener, Node starts its debugger on this signal.
 if (process.platform !== "win32") process.on("SIGUSR1", () => {});
 process.on("SIGTERM", close);
-// An explicit exit avoids a crash: at a normal end, Node frees the functions of node:ffi while V8 may still be compiling code that calls them.
+// An explicit exit avoids a crash: at a normal end, Node frees the functions of node:ffi while V8
+// may still be compiling code that calls them.
 process.once("beforeExit", () => process.exit());
 
 function onOrder(order: Order): void {
@@ -50,7 +53,10 @@ function onOrder(order: Order): void {
 	}
 }
 
-/** Start-up runs at normal priority: at the lowest one, its few milliseconds would become seconds when many nodes start at once. */
+/**
+ * Start-up runs at normal priority: at the lowest one, its few milliseconds would become seconds
+ * when many nodes start at once.
+ */
 async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	if (settings.dataDir !== null) await removeOldSaves(testsFolder(settings.dataDir));
 	const capabilities = await findCapabilities(settings, (line) => send({ type: "log", line }));
@@ -60,7 +66,10 @@ async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	return createOrderRunner(settings, capabilities, tasks, send);
 }
 
-/** Implements the option `throttle`: blocks this thread for a part of the time to keep the processor cool. Messages wait meanwhile. */
+/**
+ * Implements the option `throttle`: blocks this thread for a part of the time to keep the processor
+ * cool. Messages wait meanwhile.
+ */
 function startThrottling({ throttle, threads }: ComputeSettings): void {
 	const neverNotified = new Int32Array(new SharedArrayBuffer(4));
 	let lastCpuSeconds = cpuSeconds();
@@ -74,7 +83,8 @@ function startThrottling({ throttle, threads }: ComputeSettings): void {
 function abort(id: number): void {
 	const state = tasks.abort(id);
 	if (state === "dropped") send({ type: "aborted", id });
-	// The caller is waiting for the save, which could take long at the lowest priority on a busy machine.
+	// The caller is waiting for the save, which could take long at the lowest priority on a busy
+	// machine.
 	if (state === "aborting") trySetPriority(NORMAL_PRIORITY);
 }
 
@@ -86,7 +96,10 @@ async function runOrders(): Promise<void> {
 	if (isClosing) disconnect();
 }
 
-/** Start-up failed, for example because the chosen kernel cannot be used here. Fails every waiting order with that error. */
+/**
+ * Start-up failed, for example because the chosen kernel cannot be used here. Fails every waiting
+ * order with that error.
+ */
 function failOrders(error: unknown): undefined {
 	if (!(error instanceof EngineError)) throw error;
 	for (const task of tasks.inState("waiting")) {
@@ -101,7 +114,10 @@ function send(report: Report): void {
 	if (process.connected) process.send?.(report, undefined, undefined, () => {});
 }
 
-/** Aborts the running work, which saves its state first. The process exits once the work has stopped and the channel is closed. */
+/**
+ * Aborts the running work, which saves its state first. The process exits once the work has stopped
+ * and the channel is closed.
+ */
 function close(): void {
 	isClosing = true;
 	trySetPriority(NORMAL_PRIORITY);

@@ -1,5 +1,6 @@
-// The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders to the child, and passes the child's reports
-// and its exit to a listener. The death of the child never causes an exception in the parent.
+// The parent's handle on one compute process, a child process that runs compute-main.ts. It sends
+// orders to the child, and passes the child's reports and its exit to a listener. The death of the
+// child never causes an exception in the parent.
 import { type ChildProcess, fork } from "node:child_process";
 import { existsSync } from "node:fs";
 import { extname } from "node:path";
@@ -9,8 +10,9 @@ import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 
 /**
- * A process that has not saved its work this long after being asked to is considered hung, and is killed. A save takes only 0.2 s of processor time,
- * but at the lowest priority, next to ten busy processes, one took seven minutes. On Linux, raising the priority again normally needs root.
+ * A process that has not saved its work this long after being asked to is considered hung, and is
+ * killed. A save takes only 0.2 s of processor time, but at the lowest priority, next to ten busy
+ * processes, one took seven minutes. On Linux, raising the priority again normally needs root.
  */
 const GRACE_SECONDS = 1_800;
 /** Signals that users and Linux's out-of-memory killer send. A crash causes other signals. */
@@ -18,7 +20,10 @@ const EXTERNAL_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGKILL", "SIGTER
 
 /** How a process ended. */
 export interface ProcessEnd {
-	/** "not-started": it never ran our code. "crashed": it failed on its own. "stopped": it exited or was ended from outside. */
+	/**
+	 * "not-started": it never ran our code. "crashed": it failed on its own. "stopped": it exited or
+	 * was ended from outside.
+	 */
 	readonly cause: "not-started" | "crashed" | "stopped";
 	/** The exit code, the signal or why the fork failed, for messages. */
 	readonly reason: string;
@@ -49,7 +54,8 @@ export class ComputeProcess {
 		let hasStarted = false;
 		/** What a process prints before it has started. Its first error tells why it could not. */
 		const earlyLines: string[] = [];
-		const log = (line: string): void => (hasStarted ? listener.onReport({ type: "log", line }) : void earlyLines.push(line));
+		const log = (line: string): void =>
+			hasStarted ? listener.onReport({ type: "log", line }) : void earlyLines.push(line);
 		this.send({ type: "start", settings });
 		child.on("message", (report: Report) => {
 			hasStarted = true;
@@ -58,7 +64,8 @@ export class ComputeProcess {
 		});
 		// If the fork failed for lack of file descriptors, stderr is undefined, despite its type.
 		if (child.stderr) createInterface({ input: child.stderr }).on("line", log);
-		// Without this listener, a failed fork or a message to a dead process would throw an exception in the parent.
+		// Without this listener, a failed fork or a message to a dead process would throw an exception
+		// in the parent.
 		child.on("error", (error) => {
 			if (child.pid === undefined) resolve({ cause: "not-started", reason: error.message });
 		});
@@ -79,7 +86,10 @@ export class ComputeProcess {
 		if (this.#child?.pid !== undefined) this.#child.kill("SIGKILL");
 	}
 
-	/** Kills the process after GRACE_SECONDS, unless the returned function is called first. It counts timer ticks, so a suspension does not count. */
+	/**
+	 * Kills the process after GRACE_SECONDS, unless the returned function is called first. It counts
+	 * timer ticks, so a suspension does not count.
+	 */
 	killIfHung(): () => void {
 		let secondsLeft = GRACE_SECONDS;
 		const timer = setInterval(() => {
@@ -97,10 +107,16 @@ export class ComputeProcess {
 	}
 }
 
-/** Makes glibc return freed blocks of 1 MiB or more to the system at once. By default, it would keep about 40 MB at p = 100 million. */
+/**
+ * Makes glibc return freed blocks of 1 MiB or more to the system at once. By default, it would keep
+ * about 40 MB at p = 100 million.
+ */
 const ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: String(2 ** 20) };
 
-/** On Windows the child is detached, so that it can save its work when the console is closed. Otherwise it would be killed at once with its parent. */
+/**
+ * On Windows the child is detached, so that it can save its work when the console is closed.
+ * Otherwise it would be killed at once with its parent.
+ */
 function start(flags: readonly string[]): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);
 	// This flag goes to the script instead of to Node; compileKernel() in host/flags.ts explains why.

@@ -1,4 +1,5 @@
-// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one order, sends back rows of results, and exits.
+// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one
+// order, sends back rows of results, and exits.
 import { type BenchRow, EngineError, type KernelReport, type TortureRow } from "../engine.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { measureNsPerK } from "../factoring/trial-factoring.ts";
@@ -24,7 +25,8 @@ async function answer(order: BenchOrder | TortureOrder): Promise<void> {
 	for await (const row of "exponents" in order ? bench(order) : torture(order))
 		// If the send fails, the parent has ended and the remaining rows are not needed.
 		process.send?.(row, undefined, undefined, (error) => error !== null && process.exit());
-	// The parent disconnects when it has read this null. Disconnecting here would discard unread messages on Windows.
+	// The parent disconnects when it has read this null. Disconnecting here would discard unread
+	// messages on Windows.
 	process.send?.(null, undefined, undefined, () => {});
 }
 
@@ -38,12 +40,16 @@ function* bench({ exponents, threads, kernel: choice }: BenchOrder): Generator<K
 	for (const exponent of report.kernels.length === 0 ? [] : exponents) {
 		const { length, kernel, msPerIteration } = tune(exponent, { threads, kernels: report.kernels });
 		// The candidates are 2kp + 1, so that range contains 2^64 / p values of k.
-		const factoringSeconds = (measureNsPerK(factorKernel, exponent, FACTOR_BITS) * 2 ** (FACTOR_BITS - 2)) / exponent / 1e9;
+		const factoringSeconds =
+			(measureNsPerK(factorKernel, exponent, FACTOR_BITS) * 2 ** (FACTOR_BITS - 2)) / exponent / 1e9;
 		yield { exponent, length, kernel, threads, msPerIteration, factoringSeconds };
 	}
 }
 
-/** Returns the kernels to measure. If the named kernel cannot be used, there are none, and `refused` has the reason. */
+/**
+ * Returns the kernels to measure. If the named kernel cannot be used, there are none, and `refused`
+ * has the reason.
+ */
 function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: readonly KernelName[] } {
 	try {
 		const trusted = chosenFirst(choice, findKernels({ native: true }));
@@ -55,15 +61,24 @@ function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: re
 	}
 }
 
-/** The transform lengths that torture() tests: from one that fits into the first-level cache to the one for the largest known prime. */
+/**
+ * The transform lengths that torture() tests: from one that fits into the first-level cache to the
+ * one for the largest known prime.
+ */
 const MIN_LENGTH = 1_024;
 const MAX_LENGTH = 7.5 * 2 ** 20;
 /** A row is one kernel with one length. Each takes about one second on a common machine. */
 const ROW_NS = 1e9;
 const NS_PER_WORD = 3;
-/** The exponent is slightly below the maximum for the length. With this margin, a large rounding error points to a hardware error. */
+/**
+ * The exponent is slightly below the maximum for the length. With this margin, a large rounding
+ * error points to a hardware error.
+ */
 const EXPONENT_SHARE = 0.995;
-/** Rows are visited in steps of this size. It is coprime to their number, so a long run covers every row, and a short one a mix of sizes. */
+/**
+ * Rows are visited in steps of this size. It is coprime to their number, so a long run covers every
+ * row, and a short one a mix of sizes.
+ */
 const STRIDE = 61;
 
 async function* torture({ worker, workers, seconds, nice }: TortureOrder): AsyncGenerator<TortureRow> {
@@ -71,16 +86,25 @@ async function* torture({ worker, workers, seconds, nice }: TortureOrder): Async
 	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
 	const rows = availableKernels().flatMap((kernel) => lengths.map((length) => ({ kernel, length })));
 	const started = performance.now();
-	for (let i = worker; performance.now() - started < seconds * 1000; i += workers) yield testRow(rows[(i * STRIDE) % rows.length]!);
+	for (let i = worker; performance.now() - started < seconds * 1000; i += workers)
+		yield testRow(rows[(i * STRIDE) % rows.length]!);
 }
 
 /** Runs the start of a PRP test, whose error check detects practically every wrong result. */
-async function testRow({ kernel, length }: { readonly kernel: KernelName; readonly length: number }): Promise<TortureRow> {
+async function testRow({
+	kernel,
+	length,
+}: {
+	readonly kernel: KernelName;
+	readonly length: number;
+}): Promise<TortureRow> {
 	const exponent = Math.floor(largestExponent(length, kernel) * EXPONENT_SHARE);
 	const squarings = Math.ceil(ROW_NS / NS_PER_WORD / length);
-	const create = (): Squarer => new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1 });
+	const create = (): Squarer =>
+		new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1 });
 	const sequence = new ProbablePrime({ squarer: create(), iterations: squarings });
-	// After an error, retry with fresh tables but the same kernel and length, since those are what this row tests.
+	// After an error, retry with fresh tables but the same kernel and length, since those are what
+	// this row tests.
 	const { history } = await runSequence(sequence, { squarers: { safer: create } });
 	sequence.squarer.close();
 	return { kernel, length, exponent, squarings, roundOff: history.roundOff, errors: history.errors };

@@ -1,5 +1,6 @@
-// The IPC messages between the engine and its child processes. The parent sends orders, and the child answers with reports. All messages are small,
-// because the numbers under test never leave the child.
+// The IPC messages between the engine and its child processes. The parent sends orders, and the
+// child answers with reports. All messages are small, because the numbers under test never leave
+// the child.
 import type * as engine from "../engine.ts";
 import type { FactorOrder } from "../factoring/factor-search.ts";
 import type { KernelChoice } from "../limits.ts";
@@ -34,31 +35,48 @@ export type Report =
 	| { readonly type: "spent"; readonly squarings: number; readonly cpuSeconds: number }
 	| { readonly type: "result"; readonly id: number; readonly result: WorkResult }
 	| { readonly type: "aborted"; readonly id: number }
-	/** The order ended with an EngineError, for example because of a bad file. Any other error is a bug and crashes the process. */
+	/**
+	 * The order ended with an EngineError, for example because of a bad file. Any other error is a
+	 * bug and crashes the process.
+	 */
 	| { readonly type: "failed"; readonly id: number; readonly reason: string }
 	| { readonly type: "log"; readonly line: string };
 
 /** Settings for all work of a compute process: the engine's options, with defaults filled in. */
-export interface ComputeSettings extends Required<Pick<engine.EngineOptions, "threads" | "workers" | "nice" | "throttle" | "kernel">> {
+export interface ComputeSettings extends Required<
+	Pick<engine.EngineOptions, "threads" | "workers" | "nice" | "throttle" | "kernel">
+> {
 	readonly dataDir: string | null;
 	readonly saveIntervalMs: number;
 	readonly saveBytesPerDay: number;
 	/** Memory for the second stage of P-1. */
 	readonly memoryBytes: number;
-	/** The share that stage uses of what it could. It is halved whenever a process is killed in that stage. */
+	/**
+	 * The share that stage uses of what it could. It is halved whenever a process is killed in that
+	 * stage.
+	 */
 	readonly slotShare: number;
-	/** How many compute processes have crashed so far. Each of the first few disables one risky feature (see CRASH_LIMITS in host/flags.ts). */
+	/**
+	 * How many compute processes have crashed so far. Each of the first few disables one risky
+	 * feature (see CRASH_LIMITS in host/flags.ts).
+	 */
 	readonly crashCount: number;
 }
 
-/** The only message that bench() (measure.ts) sends. The answers are a KernelReport and, if it lists a kernel, a BenchRow for each exponent. */
+/**
+ * The only message that bench() (measure.ts) sends. The answers are a KernelReport and, if it lists
+ * a kernel, a BenchRow for each exponent.
+ */
 export interface BenchOrder {
 	readonly exponents: readonly number[];
 	readonly threads: number;
 	readonly kernel: KernelChoice;
 }
 
-/** The only message that torture() (measure.ts) sends. The process answers with TortureRows for the given number of seconds. */
+/**
+ * The only message that torture() (measure.ts) sends. The process answers with TortureRows for the
+ * given number of seconds.
+ */
 export interface TortureOrder {
 	/** Index of this process among `workers` processes that share the work. */
 	readonly worker: number;

@@ -1,5 +1,6 @@
-// The main loop of a compute process. It runs the queued tasks one after another, except that tests of small exponents are collected and run side by
-// side, one in each SIMD lane. A task ends with one report to the parent: result, aborted or failed.
+// The main loop of a compute process. It runs the queued tasks one after another, except that tests
+// of small exponents are collected and run side by side, one in each SIMD lane. A task ends with
+// one report to the parent: result, aborted or failed.
 import { EngineError } from "../engine.ts";
 import { cpuSeconds, trySetPriority } from "../host/machine.ts";
 import { hasSave } from "../saves/saves.ts";
@@ -11,7 +12,9 @@ import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./messages.
 import { testGroup } from "./side-by-side.ts";
 import type { Task, Tasks } from "./tasks.ts";
 
-/** Runs tasks until none is left. It rejects only on an unexpected error, which ends the process. */
+/**
+ * Runs tasks until none is left. It rejects only on an unexpected error, which ends the process.
+ */
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(
@@ -36,7 +39,10 @@ export function createOrderRunner(
 		}
 	}
 
-	/** Searches for a factor. If there is none, the test waits for a group, unless it has a save from which to resume. */
+	/**
+	 * Searches for a factor. If there is none, the test waits for a group, unless it has a save from
+	 * which to resume.
+	 */
 	async function prepareSmallTest(task: TestTask): Promise<void> {
 		const isFinished = await runStep(task, (context) => new ExponentTest(task.order, context).findFactor());
 		if (isFinished) return;
@@ -45,12 +51,17 @@ export function createOrderRunner(
 		task.state = "grouping";
 	}
 
-	/** Runs the tests side by side if possible. Tests that are still unfinished after that are run alone. */
+	/**
+	 * Runs the tests side by side if possible. Tests that are still unfinished after that are run
+	 * alone.
+	 */
 	async function testTogether(group: readonly TestTask[]): Promise<void> {
 		for (const task of group) task.state = "running";
 		const length = Math.max(...group.map((task) => task.transformLength));
 		const usesLanes = group.length > 1 && lanes !== undefined && lanes.passesCheck(length);
-		const remaining = usesLanes ? await testGroup(group, { createSquarer: lanes.createSquarer, contextFor, finish }) : group;
+		const remaining = usesLanes
+			? await testGroup(group, { createSquarer: lanes.createSquarer, contextFor, finish })
+			: group;
 		for (const task of remaining) await testAlone(task);
 	}
 
@@ -58,8 +69,14 @@ export function createOrderRunner(
 		await runStep(task, (context) => new ExponentTest(task.order, context).test());
 	}
 
-	/** Runs one step of a task. Returns true if that finished the task, because the step had a result, failed or was aborted. */
-	async function runStep(task: Task, step: (context: TestContext) => Promise<WorkResult | undefined>): Promise<boolean> {
+	/**
+	 * Runs one step of a task. Returns true if that finished the task, because the step had a result,
+	 * failed or was aborted.
+	 */
+	async function runStep(
+		task: Task,
+		step: (context: TestContext) => Promise<WorkResult | undefined>,
+	): Promise<boolean> {
 		const { id, abort } = task;
 		task.state = "running";
 		try {
@@ -87,12 +104,14 @@ export function createOrderRunner(
 			factoring,
 			onProgress: (measured) => {
 				costs.recordProgress(measured);
-				const progress = measured.kind === "TF" ? measured : { ...measured, msPerIteration: throttled(measured.msPerIteration) };
+				const progress =
+					measured.kind === "TF" ? measured : { ...measured, msPerIteration: throttled(measured.msPerIteration) };
 				sendWithUsage({ type: "progress", id, progress });
 			},
 			onStep: (progress) => sendWithUsage({ type: "step", id, progress }),
 			onStageTwo: () => send({ type: "stage-two", id }),
-			onOverall: (overall) => sendWithUsage({ type: "overall", id, progress: { ...overall, secondsToGo: throttled(overall.secondsToGo) } }),
+			onOverall: (overall) =>
+				sendWithUsage({ type: "overall", id, progress: { ...overall, secondsToGo: throttled(overall.secondsToGo) } }),
 			onSquarings: (count) => void (unreportedSquarings += count),
 			onWarning: (line) => send({ type: "log", line }),
 		};
@@ -106,7 +125,10 @@ export function createOrderRunner(
 		trySetPriority(nice);
 	}
 
-	/** Sends the resources used since the last report first, so that a node's metrics stay current during work that takes hours. */
+	/**
+	 * Sends the resources used since the last report first, so that a node's metrics stay current
+	 * during work that takes hours.
+	 */
 	function sendWithUsage(report: Report): void {
 		const totalCpuSeconds = cpuSeconds();
 		send({ type: "spent", squarings: unreportedSquarings, cpuSeconds: totalCpuSeconds - reportedCpuSeconds });

@@ -1,6 +1,7 @@
-// Runs the primality tests of several small exponents at once, one in each SIMD lane. With short transforms, this takes 0.75 to 0.9 of the time
-// of separate tests. It is the counterpart of sequence/sequence-run.ts for a group: it squares in short steps, reports progress and saves. Unlike that
-// file, it does not repair errors, but returns the affected tests to the caller.
+// Runs the primality tests of several small exponents at once, one in each SIMD lane. With short
+// transforms, this takes 0.75 to 0.9 of the time of separate tests. It is the counterpart of
+// sequence/sequence-run.ts for a group: it squares in short steps, reports progress and saves.
+// Unlike that file, it does not repair errors, but returns the affected tests to the caller.
 import type { History } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
@@ -25,8 +26,14 @@ interface GroupDependencies {
 	readonly finish: (test: TestTask, report: Report) => void;
 }
 
-/** All tests must be of the same kind. Returns the tests to repeat alone: apparent primes or, after an error, all that were not aborted. */
-export async function testGroup(group: readonly TestTask[], dependencies: GroupDependencies): Promise<readonly TestTask[]> {
+/**
+ * All tests must be of the same kind. Returns the tests to repeat alone: apparent primes or, after
+ * an error, all that were not aborted.
+ */
+export async function testGroup(
+	group: readonly TestTask[],
+	dependencies: GroupDependencies,
+): Promise<readonly TestTask[]> {
 	const { createSquarer, contextFor, finish } = dependencies;
 	const kind = kindOf(group[0]!);
 	const tests = group.map((task) => {
@@ -44,7 +51,8 @@ export async function testGroup(group: readonly TestTask[], dependencies: GroupD
 	let lastSaveAt = started;
 	let roundOff = 0;
 	/** Squarings until the longest test ends. Aborted tests do not count. */
-	const squaringsLeft = (): number => sequences.squaringsTo(Math.max(...tests.map((test) => (test.isAborted ? 0 : test.iterations))));
+	const squaringsLeft = (): number =>
+		sequences.squaringsTo(Math.max(...tests.map((test) => (test.isAborted ? 0 : test.iterations))));
 
 	/** Each test is charged with its share of the time. */
 	const history = (): History => ({ seconds: (now() - started) / 1000 / tests.length, errors: 0, roundOff });
@@ -86,7 +94,8 @@ export async function testGroup(group: readonly TestTask[], dependencies: GroupD
 			const before = now();
 			const done = sequences.advance(count);
 			const msPerSquaring = Math.max(1e-6, (now() - before) / done);
-			// The growth is limited because a step during which the machine was suspended may seem to take no time.
+			// The growth is limited because a step during which the machine was suspended may seem to
+			// take no time.
 			count = Math.max(1, Math.min(count * 4, Math.floor(STEP_MS / msPerSquaring)));
 			for (const { context } of tests) context.onSquarings(done);
 			roundOff = Math.max(roundOff, squarer.takeRoundOff());
@@ -104,7 +113,8 @@ export async function testGroup(group: readonly TestTask[], dependencies: GroupD
 	for (const [i, { task, exponent, iterations, store, isAborted }] of tests.entries()) {
 		if (isAborted) continue;
 		const end = isReliable ? sequences.finalPoints[i] : undefined;
-		const result = end && residueResult(unshifted(end, exponent), { kind, exponent, iterations, transformLength, ...history() });
+		const result =
+			end && residueResult(unshifted(end, exponent), { kind, exponent, iterations, transformLength, ...history() });
 		if (result === undefined || result.prime) toRepeat.push(task);
 		else {
 			await store?.remove();

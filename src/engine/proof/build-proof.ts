@@ -1,10 +1,11 @@
-// Builds the proof that a probable-prime test did its squarings correctly, by Pietrzak's method (K. Pietrzak, Simple verifiable delay functions,
-// 2018), in version 2 of GIMPS's file format.
+// Builds the proof that a probable-prime test did its squarings correctly, by Pietrzak's method (K.
+// Pietrzak, Simple verifiable delay functions, 2018), in version 2 of GIMPS's file format.
 //
-// The claim is that T squarings lead from A to B. The prover supplies the "middle" M, the value after T / 2 squarings. With a pseudo-random
-// "challenge" h, the two halves merge into one claim of half the length: T / 2 squarings lead from A^h M to M^h B. This is repeated `power` times.
-// The later middles need no new squarings, because they are products of values ("residues") that the test stored. With x[f] for the residue after the
-// fraction f of the test:
+// The claim is that T squarings lead from A to B. The prover supplies the "middle" M, the value
+// after T / 2 squarings. With a pseudo-random "challenge" h, the two halves merge into one claim of
+// half the length: T / 2 squarings lead from A^h M to M^h B. This is repeated `power` times. The
+// later middles need no new squarings, because they are products of values ("residues") that the
+// test stored. With x[f] for the residue after the fraction f of the test:
 //     M(0) = x[1/2]
 //     M(1) = x[1/4]^h(0) * x[3/4]
 //     M(2) = (x[1/8]^h(1) * x[3/8])^h(0) * (x[5/8]^h(1) * x[7/8])
@@ -15,15 +16,25 @@ import { Challenge, encodeHeader } from "./proof-file.ts";
 
 interface ProofSource {
 	readonly power: number;
-	/** Returns the residue after point / 2^power of the test, for the points 1 to 2^power, little-endian. */
+	/**
+	 * Returns the residue after point / 2^power of the test, for the points 1 to 2^power,
+	 * little-endian.
+	 */
 	readonly residue: (point: number) => Promise<Uint8Array>;
 	/** It must have POWER_SLOTS slots. */
 	readonly squarer: Squarer;
 	readonly pause: Pause;
 }
 
-/** Yields the content of the proof file: the header, the final residue B, and the middle residues. */
-export async function* buildProof({ power, residue, squarer, pause }: ProofSource): AsyncGenerator<string | Uint8Array> {
+/**
+ * Yields the content of the proof file: the header, the final residue B, and the middle residues.
+ */
+export async function* buildProof({
+	power,
+	residue,
+	squarer,
+	pause,
+}: ProofSource): AsyncGenerator<string | Uint8Array> {
 	yield encodeHeader(power, `M${squarer.exponent}`);
 	const final = await residue(2 ** power);
 	yield final;
@@ -31,8 +42,9 @@ export async function* buildProof({ power, residue, squarer, pause }: ProofSourc
 	const challenges: bigint[] = [];
 
 	/**
-	 * Computes the next middle, or one bracket of it, from 2^levels residues: (lower half)^challenge * (upper half). The middle M(j) uses the residues
-	 * at the odd multiples of 1 / 2^(j+1), and `first` is an index into these.
+	 * Computes the next middle, or one bracket of it, from 2^levels residues: (lower half)^challenge
+	 * * (upper half). The middle M(j) uses the residues at the odd multiples of 1 / 2^(j+1), and
+	 * `first` is an index into these.
 	 */
 	const combine = async (first: number, levels: number): Promise<Digits> => {
 		const spacing = 2 ** (power - challenges.length);

@@ -1,6 +1,8 @@
-// The file format for proofs of probable-prime tests: version 2 of GIMPS's format. After a text header come the test's final value B and `power`
-// "middle" values (see build-proof.ts), all of them "residues" modulo the tested number. A file may hold several proofs for successive parts of a
-// test: "POWER=7x2" means power 7 and multiplicity 2. A file is untrusted, so it is read in pieces, and only if its length matches its header.
+// The file format for proofs of probable-prime tests: version 2 of GIMPS's format. After a text
+// header come the test's final value B and `power` "middle" values (see build-proof.ts), all of
+// them "residues" modulo the tested number. A file may hold several proofs for successive parts of
+// a test: "POWER=7x2" means power 7 and multiplicity 2. A file is untrusted, so it is read in
+// pieces, and only if its length matches its header.
 import { createHash } from "node:crypto";
 import { EngineError } from "../engine.ts";
 import { bytesToBigInt } from "../integers/residue-bytes.ts";
@@ -46,7 +48,8 @@ function decodeHeader(beginning: Buffer): { readonly header: ProofHeader; readon
 		number: new ProvedNumber(number),
 	};
 	if (header.hashSize % 8 !== 0) throw new InvalidProofError("its HASHSIZE is not a whole number of bytes");
-	if (header.number.n < header.multiplicity * 2 ** header.power) throw new InvalidProofError("its power is too large for its exponent");
+	if (header.number.n < header.multiplicity * 2 ** header.power)
+		throw new InvalidProofError("its power is too large for its exponent");
 	return { header, bytes: whole.length };
 }
 
@@ -58,9 +61,13 @@ function parseInRange(text: string | number | undefined, name: string, min: numb
 
 export type ProofFile = Awaited<ReturnType<typeof openProof>>;
 
-/** Rejects with InvalidProofError if the file is not a proof, and with EngineError if the system cannot read it. */
+/**
+ * Rejects with InvalidProofError if the file is not a proof, and with EngineError if the system
+ * cannot read it.
+ */
 export async function openProof(path: string) {
-	const explain = (error: unknown): unknown => (isSystemError(error) ? new EngineError(explainFileError(error, path)) : error);
+	const explain = (error: unknown): unknown =>
+		isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
 	const file = await open(path, "r").catch((error: unknown) => Promise.reject(explain(error)));
 	try {
 		const stats = await file.stat();
@@ -73,14 +80,18 @@ export async function openProof(path: string) {
 		const { power, multiplicity, number } = header;
 		const bytes = number.residueBytes;
 		const expected = start + multiplicity * (power + 1) * bytes;
-		if (stats.size !== expected) throw new InvalidProofError(`it has ${stats.size} bytes, not the ${expected} of its header`);
-		/** Returns a residue of one of the proofs in the file: B at index 0, then the middle residues. */
+		if (stats.size !== expected)
+			throw new InvalidProofError(`it has ${stats.size} bytes, not the ${expected} of its header`);
+		/**
+		 * Returns a residue of one of the proofs in the file: B at index 0, then the middle residues.
+		 */
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
 			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);
 			if (content.length !== bytes) throw new InvalidProofError("it was truncated while it was being read");
 			const value = bytesToBigInt(content);
 			// A residue of zero would satisfy every equation.
-			if (value === 0n || value >= number.modulus) throw new InvalidProofError("it contains a value that is not a residue of its number");
+			if (value === 0n || value >= number.modulus)
+				throw new InvalidProofError("it contains a value that is not a residue of its number");
 			return content;
 		};
 		return { header, residue, [Symbol.asyncDispose]: () => file.close() };
@@ -90,7 +101,10 @@ export async function openProof(path: string) {
 	}
 }
 
-/** Generates the proof's "random" challenges. Each is a hash of the residues before it, so the prover cannot choose it (the Fiat-Shamir heuristic). */
+/**
+ * Generates the proof's "random" challenges. Each is a hash of the residues before it, so the
+ * prover cannot choose it (the Fiat-Shamir heuristic).
+ */
 export class Challenge {
 	#hash: Buffer;
 	readonly #bytes: number;

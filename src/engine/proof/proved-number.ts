@@ -1,5 +1,7 @@
-// Parses and validates the NUMBER line of a proof file: the number N = k * 2^n + c whose probable-prime test the file proves. Examples are M127
-// (2^127 - 1), F14 (2^(2^14) + 1) and 27*2^1002+1. Known factors may follow, as in (M947)/295130657; the test is then about N divided by them.
+// Parses and validates the NUMBER line of a proof file: the number N = k * 2^n + c whose
+// probable-prime test the file proves. Examples are M127 (2^127 - 1), F14 (2^(2^14) + 1) and
+// 27*2^1002+1. Known factors may follow, as in (M947)/295130657; the test is then about N divided
+// by them.
 import { powerOfTwo } from "../integers/primes.ts";
 import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 
@@ -43,7 +45,9 @@ export class ProvedNumber {
 		if (this.k === 0 || this.c === 0 || largest > MAX_COEFFICIENT || this.n <= Math.log2(Math.abs(this.c)))
 			throw new InvalidProofError(`its number ${excerpt} has coefficients out of bounds`);
 		if (!this.isMersenne && this.n > MAX_BIGINT_BITS)
-			throw new InvalidProofError(`numbers other than 2^p - 1 are checked up to ${MAX_BIGINT_BITS} bits, and ${excerpt} has more`);
+			throw new InvalidProofError(
+				`numbers other than 2^p - 1 are checked up to ${MAX_BIGINT_BITS} bits, and ${excerpt} has more`,
+			);
 		if (this.factors < 1n || this.modulo(this.factors) !== 0n || this.factors.toString(2).length >= this.n)
 			throw new InvalidProofError("its known factors do not divide its number, or are too large");
 	}

@@ -1,7 +1,9 @@
-// Manages the proof of one probable-prime test, with which others can verify the result far faster than by repeating the test. During the test,
-// 2^power intermediate values ("residues") are stored on disk. At the end, the proof is built from them (build-proof.ts), verified, and moved to its
-// final place. If residues were lost or the disk is full, the proof gets a lower power. Other errors of the disk are waited out for a while.
-// If no proof can be made, that is logged and the test still has its result.
+// Manages the proof of one probable-prime test, with which others can verify the result far faster
+// than by repeating the test. During the test, 2^power intermediate values ("residues") are stored
+// on disk. At the end, the proof is built from them (build-proof.ts), verified, and moved to its
+// final place. If residues were lost or the disk is full, the proof gets a lower power. Other
+// errors of the disk are waited out for a while. If no proof can be made, that is logged and the
+// test still has its result.
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -23,7 +25,10 @@ import { proofPoints, ResidueStore } from "./residue-store.ts";
 import { verifyProof } from "./verify-proof.ts";
 
 const DISK_POLL_INTERVAL_MS = 1_000;
-/** After an error of the disk, the pauses double up to a limit that grows with the test: 8 s for small ones, 2 hours at 160 million. */
+/**
+ * After an error of the disk, the pauses double up to a limit that grows with the test: 8 s for
+ * small ones, 2 hours at 160 million.
+ */
 const FIRST_RETRY_MS = 1_000;
 const longestRetryMs = (exponent: number): number => Math.max(8_000, exponent / 20);
 
@@ -43,10 +48,19 @@ export class Prover {
 		this.#folder = residueFolder(context.dataDir, exponent);
 	}
 
-	/** Returns the store for the test's residues, or undefined if too many from before the iteration `resumedAt` are missing. */
+	/**
+	 * Returns the store for the test's residues, or undefined if too many from before the iteration
+	 * `resumedAt` are missing.
+	 */
 	residuesFrom(resumedAt: number): ResidueStore | undefined {
 		const { power } = this.#options;
-		const store = new ResidueStore({ ...this.#context, folder: this.#folder, exponent: this.#exponent, power, resumedAt });
+		const store = new ResidueStore({
+			...this.#context,
+			folder: this.#folder,
+			exponent: this.#exponent,
+			power,
+			resumedAt,
+		});
 		this.#store = store;
 		if (store.power < power && resumedAt < this.#exponent) {
 			this.#isLossLogged = store.power === 0;
@@ -56,7 +70,10 @@ export class Prover {
 		return store.power === 0 ? undefined : store;
 	}
 
-	/** Returns a new proof, or the existing one. If none can be made, logs why and returns undefined. `residue` is the test's final value. */
+	/**
+	 * Returns a new proof, or the existing one. If none can be made, logs why and returns undefined.
+	 * `residue` is the test's final value.
+	 */
 	async prove(residue: Uint8Array): Promise<ProofSummary | undefined> {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
@@ -98,7 +115,8 @@ export class Prover {
 		const { squarers, signal } = this.#context;
 		const squarer = await squarers.fastest(this.#exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
 		const length = squarer.transformLength;
-		// If the proof is invalid, the error may have been in building it. The second attempt uses a longer Fourier transform where possible.
+		// If the proof is invalid, the error may have been in building it. The second attempt uses a
+		// longer Fourier transform where possible.
 		const proof =
 			(await this.#buildAndVerify(store, power, squarer)) ??
 			(await this.#buildAndVerify(store, power, squarers.different(this.#exponent, length, POWER_SLOTS)));
@@ -108,7 +126,9 @@ export class Prover {
 		return proof;
 	}
 
-	/** Builds, writes and verifies a proof. Returns undefined if it is not valid. Closes the squarer. */
+	/**
+	 * Builds, writes and verifies a proof. Returns undefined if it is not valid. Closes the squarer.
+	 */
 	async #buildAndVerify(store: ResidueStore, power: number, squarer: Squarer): Promise<ProofSummary | undefined> {
 		const iterations = proofPoints(this.#exponent, power);
 		const report = this.#progressReporter(iterations.length);
@@ -119,13 +139,17 @@ export class Prover {
 			report();
 			return bytes;
 		};
-		// The proof is built outside its target folder, because on Windows a program that watches that folder would not notice a rename within it.
+		// The proof is built outside its target folder, because on Windows a program that watches that
+		// folder would not notice a rename within it.
 		const unverified = join(this.#folder, "made.proof");
 		const target = this.#pathFor(power);
 		try {
 			// If the target's folder cannot be made, the log says so before the long work on the proof.
 			await mkdir(dirname(target), { recursive: true });
-			await writeAtomically(unverified, buildProof({ power, residue, squarer, pause: pauseUnlessAborted(this.#context.signal) }));
+			await writeAtomically(
+				unverified,
+				buildProof({ power, residue, squarer, pause: pauseUnlessAborted(this.#context.signal) }),
+			);
 			// Frees the memory for the squarer of the verification.
 			squarer.close();
 			const { refusal, proof } = await verifyProof(unverified, { ...this.#context, isOwn: true });
@@ -138,7 +162,10 @@ export class Prover {
 		}
 	}
 
-	/** Returns a function to call for each residue that the proof uses. Each costs about the same time. */
+	/**
+	 * Returns a function to call for each residue that the proof uses. Each costs about the same
+	 * time.
+	 */
 	#progressReporter(total: number): () => void {
 		const started = now();
 		let [count, lastReportAt] = [0, started];
@@ -156,7 +183,8 @@ export class Prover {
 		const { power } = this.#options;
 		const files = Array.from({ length: power }, (_, i) => this.#pathFor(power - i));
 		const existing = files.find((path) => existsSync(path));
-		if (existing === undefined) return this.#isLossLogged ? undefined : this.#log("too few residues are left: no proof");
+		if (existing === undefined)
+			return this.#isLossLogged ? undefined : this.#log("too few residues are left: no proof");
 		const verdict = await verifyProof(existing, this.#context);
 		const isValid = verdict.number === `M${this.#exponent}` && verdict.base === 3 && verdict.refusal === null;
 		// The test ends with 3^(2^p), and the verdict reports a ninth of that.
@@ -164,14 +192,20 @@ export class Prover {
 		return this.#log(`${existing} does not contain a proof of this test`);
 	}
 
-	/** If the file name ends with the requested power, as in "-8.proof", that is replaced by the power that the proof has. */
+	/**
+	 * If the file name ends with the requested power, as in "-8.proof", that is replaced by the power
+	 * that the proof has.
+	 */
 	#pathFor(power: number): string {
 		const { file } = this.#options;
 		const suffix = `-${this.#options.power}.proof`;
 		return file.endsWith(suffix) ? `${file.slice(0, -suffix.length)}-${power}.proof` : file;
 	}
 
-	/** Resolves when the disk seems to have space for the file. A quota shows only when the file is written. */
+	/**
+	 * Resolves when the disk seems to have space for the file. A quota shows only when the file is
+	 * written.
+	 */
 	async #waitForDiskSpace(): Promise<void> {
 		for (let freeBytes = 0; freeBytes < proofFileBytes(this.#exponent, this.#store?.power ?? 0);) {
 			await this.#sleep(DISK_POLL_INTERVAL_MS);
@@ -191,7 +225,10 @@ export class Prover {
 	}
 }
 
-/** Renames a file. If the target is on another disk, copies it directly to its final name, so that programs that watch the folder notice it. */
+/**
+ * Renames a file. If the target is on another disk, copies it directly to its final name, so that
+ * programs that watch the folder notice it.
+ */
 async function move(from: string, to: string): Promise<void> {
 	try {
 		await rename(from, to);

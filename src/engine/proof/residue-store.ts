@@ -1,9 +1,11 @@
-// Stores the intermediate values ("residues") that a probable-prime test needs for its proof: 2^power of them, at the iterations given by
-// proofPoints(), each in its own file. They are read only after the test has ended and been checked. If the test rolls back after an error or a
-// crash, it simply overwrites the later files.
+// Stores the intermediate values ("residues") that a probable-prime test needs for its proof:
+// 2^power of them, at the iterations given by proofPoints(), each in its own file. They are read
+// only after the test has ended and been checked. If the test rolls back after an error or a crash,
+// it simply overwrites the later files.
 //
-// While the disk is full or cannot be written, a few residues wait in memory. If that is not enough, the
-// power is lowered: the points of a lower power are every second one, so half of the files are freed.
+// While the disk is full or cannot be written, a few residues wait in memory. If that is not
+// enough, the power is lowered: the points of a lower power are every second one, so half of the
+// files are freed.
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -46,7 +48,10 @@ export class ResidueStore {
 		this.#setPower(power);
 	}
 
-	/** The power of the proof that these residues allow. It is at most the requested one, and never rises. */
+	/**
+	 * The power of the proof that these residues allow. It is at most the requested one, and never
+	 * rises.
+	 */
 	get power(): number {
 		return this.#power;
 	}
@@ -56,7 +61,10 @@ export class ResidueStore {
 		return this.#points.find((point) => point > iteration) ?? Number.POSITIVE_INFINITY;
 	}
 
-	/** Stores a residue, little-endian. After a rollback, this may be called again for the same iteration. */
+	/**
+	 * Stores a residue, little-endian. After a rollback, this may be called again for the same
+	 * iteration.
+	 */
 	add(iteration: number, bytes: Uint8Array): void {
 		this.#pending.set(iteration, Buffer.concat([bytes, hash("sha256", bytes, "buffer")]));
 		this.#writePending();
@@ -67,7 +75,10 @@ export class ResidueStore {
 		}
 	}
 
-	/** Makes the residues received so far survive a power failure, except for those that still cannot be written. */
+	/**
+	 * Makes the residues received so far survive a power failure, except for those that still cannot
+	 * be written.
+	 */
 	async flush(): Promise<void> {
 		this.#writePending();
 		// A residue that is only in memory is lost at the next stop, which may cost the whole proof.
@@ -90,7 +101,10 @@ export class ResidueStore {
 		return true;
 	}
 
-	/** Returns undefined if the file is missing or damaged. Rejects if the system cannot read it, which may pass. */
+	/**
+	 * Returns undefined if the file is missing or damaged. Rejects if the system cannot read it,
+	 * which may pass.
+	 */
 	async read(iteration: number): Promise<Buffer | undefined> {
 		const content = this.#pending.get(iteration) ?? (await readIfPresent(this.#path(iteration)));
 		if (content === undefined) return undefined;
@@ -98,7 +112,10 @@ export class ResidueStore {
 		return content.subarray(bytes.length).equals(hash("sha256", bytes, "buffer")) ? bytes : undefined;
 	}
 
-	/** Lowers the power until no residue is missing or damaged. With `isLastTry`, one that cannot be read counts as missing. */
+	/**
+	 * Lowers the power until no residue is missing or damaged. With `isLastTry`, one that cannot be
+	 * read counts as missing.
+	 */
 	async dropDamaged(isLastTry: boolean): Promise<void> {
 		const read = (point: number) => (isLastTry ? this.read(point).catch(() => undefined) : this.read(point));
 		for (const point of this.#points) {
@@ -127,10 +144,13 @@ export class ResidueStore {
 		for (const collection of [this.#pending, this.#unsynced])
 			for (const iteration of collection.keys()) if (!needed.has(iteration)) collection.delete(iteration);
 		for (const name of attempt(() => readdirSync(folder), []))
-			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10))) attempt(() => rmSync(join(folder, name)), undefined);
+			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10)))
+				attempt(() => rmSync(join(folder, name)), undefined);
 	}
 
-	/** Earlier versions gave a residue the suffix ".unverified" until an error check had covered it. */
+	/**
+	 * Earlier versions gave a residue the suffix ".unverified" until an error check had covered it.
+	 */
 	#renameOldFiles(): void {
 		const { folder } = this.#options;
 		for (const name of readdirSync(folder))
@@ -143,7 +163,8 @@ export class ResidueStore {
 			const path = this.#path(iteration);
 			try {
 				mkdirSync(folder, { recursive: true });
-				// This need not be atomic, since the hash at the end of the file shows whether it is complete.
+				// This need not be atomic, since the hash at the end of the file shows whether it is
+				// complete.
 				writeFileSync(path, content);
 			} catch (error) {
 				if (!isSystemError(error)) throw error;
@@ -166,13 +187,17 @@ export class ResidueStore {
 }
 
 /**
- * The iterations of the 2^power residues, as GIMPS's format prescribes. The spans are the whole test, its half, its quarter and so on, each rounded up,
- * and point r is the sum of the spans selected by the bits of r. For example, 127 squarings and power 2 give the spans 127, 64 and 32, and the points
- * 32, 64, 96 and 127. If the shortest span has only a few squarings, rounding can make points coincide, fall out of order or lie beyond the end.
+ * The iterations of the 2^power residues, as GIMPS's format prescribes. The spans are the whole
+ * test, its half, its quarter and so on, each rounded up, and point r is the sum of the spans
+ * selected by the bits of r. For example, 127 squarings and power 2 give the spans 127, 64 and 32,
+ * and the points 32, 64, 96 and 127. If the shortest span has only a few squarings, rounding can
+ * make points coincide, fall out of order or lie beyond the end.
  */
 export function proofPoints(squarings: number, power: number): number[] {
 	const spans = [squarings];
 	for (let i = 0; i < power; i++) spans.push(Math.ceil(spans[i]! / 2));
 	const isSet = (r: number, bit: number): boolean => Math.floor(r / 2 ** bit) % 2 === 1;
-	return Array.from({ length: 2 ** power }, (_, i) => spans.reduce((sum, span, j) => (isSet(i + 1, power - j) ? sum + span : sum), 0));
+	return Array.from({ length: 2 ** power }, (_, i) =>
+		spans.reduce((sum, span, j) => (isSet(i + 1, power - j) ? sum + span : sum), 0),
+	);
 }

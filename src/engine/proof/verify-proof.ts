@@ -1,11 +1,13 @@
-// Verifies a proof file in version 2 of GIMPS's format, and derives from it whether the number is a probable prime. The method is Pietrzak's
-// (K. Pietrzak, Simple verifiable delay functions, 2018).
+// Verifies a proof file in version 2 of GIMPS's format, and derives from it whether the number is a
+// probable prime. The method is Pietrzak's (K. Pietrzak, Simple verifiable delay functions, 2018).
 //
-// The file claims that T squarings modulo a number N lead from a start value A to the final "residue" B. It supplies the value M in the middle. With
-// a pseudo-random challenge h, the two halves "fold" into one claim of half the length: T / 2 squarings lead from A^h M to M^h B. After `power`
-// folds, the remaining squarings are simply done. With the usual challenges of 64 bits, a false proof passes with a probability of about 2^-64,
-// except for the cheat described at rootsExponent(). A failure could also be an error of this machine, so a proof that fails with the floating-point
-// transform gets a second attempt, with a longer transform if there is one.
+// The file claims that T squarings modulo a number N lead from a start value A to the final
+// "residue" B. It supplies the value M in the middle. With a pseudo-random challenge h, the two
+// halves "fold" into one claim of half the length: T / 2 squarings lead from A^h M to M^h B. After
+// `power` folds, the remaining squarings are simply done. With the usual challenges of 64 bits, a
+// false proof passes with a probability of about 2^-64, except for the cheat described at
+// rootsExponent(). A failure could also be an error of this machine, so a proof that fails with the
+// floating-point transform gets a second attempt, with a longer transform if there is one.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { EngineError, type ProofVerdict } from "../engine.ts";
@@ -22,13 +24,22 @@ import { Challenge, openProof, PROOF_VERSION, type ProofFile, type ProofHeader }
 import { InvalidProofError, type ProvedNumber } from "./proved-number.ts";
 
 interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs"> {
-	/** Set for a proof that this process has just built. It need not be checked for the cheat described at rootsExponent(). */
+	/**
+	 * Set for a proof that this process has just built. It need not be checked for the cheat
+	 * described at rootsExponent().
+	 */
 	readonly isOwn?: boolean;
 }
 
-/** The approximate cost in squarings of raising a residue to a challenge. It is used for progress reports. */
+/**
+ * The approximate cost in squarings of raising a residue to a challenge. It is used for progress
+ * reports.
+ */
 const POWER_SQUARINGS = 90;
-/** There is a pause whenever this many bits have been squared in total, which typically takes less than a tenth of a second. */
+/**
+ * There is a pause whenever this many bits have been squared in total, which typically takes less
+ * than a tenth of a second.
+ */
 const STEP_BITS = 5e8;
 
 /** What the final residue says about the number, and why the proof is invalid, if it is. */
@@ -38,7 +49,10 @@ const NO_RESULT = { prime: false, res64: "0".repeat(16), residueType: 3 } as con
 /** The outcome if the rounding error was so large that the arithmetic may have been wrong. */
 const INCONCLUSIVE: Outcome = { ...NO_RESULT, refusal: "the round-off is too large to check it here" };
 
-/** Rejects with the signal's reason when aborted, and with EngineError if the file is not a proof that can be verified here. */
+/**
+ * Rejects with the signal's reason when aborted, and with EngineError if the file is not a proof
+ * that can be verified here.
+ */
 export async function verifyProof(path: string, context: VerifyContext): Promise<ProofVerdict> {
 	try {
 		await using file = await openProof(path);
@@ -73,7 +87,11 @@ async function verifyWithRetry(path: string, file: ProofFile, context: VerifyCon
 	const { number, multiplicity } = file.header;
 	const iterations = squaringsAfterFolding(file.header) * multiplicity;
 	const squarer = number.isMersenne
-		? await context.squarers.fastest(number.n, { iterations, pause: pauseUnlessAborted(context.signal), slots: POWER_SLOTS })
+		? await context.squarers.fastest(number.n, {
+				iterations,
+				pause: pauseUnlessAborted(context.signal),
+				slots: POWER_SLOTS,
+			})
 		: new BigIntSquarer(number.modulus.toString(2).length, POWER_SLOTS, number.modulus);
 	const first = await verifyOnce(file, squarer, context).finally(() => squarer.close());
 	if (first.refusal === null || squarer.transformLength === 0) return first;
@@ -88,7 +106,14 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 	const { exponent, transformLength } = squarer;
 	const pause = pauseUnlessAborted(context.signal);
 	const step = Math.max(1, Math.floor(STEP_BITS / exponent));
-	const progress = { exponent, kind: "verify", iterations: totalCost(file.header), transformLength, errors: 0, resumedAt: 0 } as const;
+	const progress = {
+		exponent,
+		kind: "verify",
+		iterations: totalCost(file.header),
+		transformLength,
+		errors: 0,
+		resumedAt: 0,
+	} as const;
 	let costSoFar = 0;
 	let lastReportAt = 0;
 	let roundOff = 0;
@@ -98,7 +123,8 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 		return roundOff <= ROUND_OFF_LIMIT;
 	};
 
-	// For N = k * 2^n + c, the test squares base^k n times. The proofs cover all of these squarings except the first n mod multiplicity.
+	// For N = k * 2^n + c, the test squares base^k n times. The proofs cover all of these squarings
+	// except the first n mod multiplicity.
 	await loadPower(squarer, squarer.digitsOf(BigInt(base)), BigInt(number.k), pause);
 	squarer.square(number.n % multiplicity);
 	let residue = squarer.read();
@@ -107,7 +133,8 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 		const { a, b } = await fold(file, proof, residue, squarer, pause);
 		costSoFar += 2 * power * POWER_SQUARINGS;
 		if (!isRoundOffSafe()) return INCONCLUSIVE;
-		// Zero would satisfy any claim. A cheater could reach it with middles that are multiples of N's factors.
+		// Zero would satisfy any claim. A cheater could reach it with middles that are multiples of N's
+		// factors.
 		if (a === 0n) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
 		squarer.load(a);
 		for (let left = squaringsAfterFolding(file.header); left > 0; left -= step) {
@@ -119,7 +146,12 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 			if (!isRoundOffSafe()) return INCONCLUSIVE;
 			if (now() - lastReportAt >= PROGRESS_INTERVAL_MS) {
 				lastReportAt = now();
-				context.onProgress({ ...progress, iteration: costSoFar, msPerIteration: (lastReportAt - before) / count, roundOff });
+				context.onProgress({
+					...progress,
+					iteration: costSoFar,
+					msPerIteration: (lastReportAt - before) / count,
+					roundOff,
+				});
 			}
 			await pause();
 		}
@@ -131,7 +163,13 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 }
 
 /** Folds one proof of the file, and returns the A and B of the short claim that remains. */
-async function fold(file: ProofFile, proof: number, start: bigint, squarer: Squarer, pause: Pause): Promise<{ a: bigint; b: bigint }> {
+async function fold(
+	file: ProofFile,
+	proof: number,
+	start: bigint,
+	squarer: Squarer,
+	pause: Pause,
+): Promise<{ a: bigint; b: bigint }> {
 	const final = await file.residue(proof, 0);
 	const challenge = new Challenge(final, file.header.hashSize);
 	let a = squarer.digitsOf(start);
@@ -143,7 +181,8 @@ async function fold(file: ProofFile, proof: number, start: bigint, squarer: Squa
 		const h = challenge.next(bytes);
 		await loadPower(squarer, middle, h, pause);
 		squarer.multiply(b);
-		// An odd number of squarings cannot be halved, so the claim is first extended by one, which squares B.
+		// An odd number of squarings cannot be halved, so the claim is first extended by one, which
+		// squares B.
 		if (squarings % 2 === 1) squarer.multiply(b);
 		b = squarer.save();
 		await loadPower(squarer, a, h, pause);
@@ -159,10 +198,16 @@ async function fold(file: ProofFile, proof: number, start: bigint, squarer: Squa
 }
 
 /**
- * Applies Fermat's test to the final residue, which for N = k * 2^n + c is base^(N - c). Let f be the product of the known factors, and N' = N / f the
- * number under test. If N' is prime, base^N' = base modulo N', and so final * base^c = base^f.
+ * Applies Fermat's test to the final residue, which for N = k * 2^n + c is base^(N - c). Let f be
+ * the product of the known factors, and N' = N / f the number under test. If N' is prime, base^N' =
+ * base modulo N', and so final * base^c = base^f.
  */
-async function evaluate({ number, base }: ProofHeader, final: bigint, squarer: Squarer, context: VerifyContext): Promise<Outcome> {
+async function evaluate(
+	{ number, base }: ProofHeader,
+	final: bigint,
+	squarer: Squarer,
+	context: VerifyContext,
+): Promise<Outcome> {
 	const pause = pauseUnlessAborted(context.signal);
 	const powerOf = async (value: bigint, exponent: bigint): Promise<bigint> => {
 		await loadPower(squarer, squarer.digitsOf(value), exponent, pause);
@@ -193,8 +238,15 @@ function areCongruent(x: bigint, y: bigint, { factors, modulus }: Pick<ProvedNum
 	return x === y || (factors > 1n && ((x - y) * factors) % modulus === 0n);
 }
 
-/** The residue as GIMPS reports it. For c = 1 or -1 that is base^(N - 1): type 1, or 5 with known factors. Otherwise it is `final`: type 3. */
-function reportedResidue({ c, factors, modulus }: ProvedNumber, base: number, final: bigint): Pick<Outcome, "res64" | "residueType"> {
+/**
+ * The residue as GIMPS reports it. For c = 1 or -1 that is base^(N - 1): type 1, or 5 with known
+ * factors. Otherwise it is `final`: type 3.
+ */
+function reportedResidue(
+	{ c, factors, modulus }: ProvedNumber,
+	base: number,
+	final: bigint,
+): Pick<Outcome, "res64" | "residueType"> {
 	const residueType = factors === 1n ? 1 : 5;
 	const res64Of = (residue: bigint): string => res64(bigIntToBytes(BigInt.asUintN(64, residue), 8));
 	if (c === 1) return { res64: res64Of(final), residueType };
@@ -211,23 +263,30 @@ function modularInverse(value: bigint, modulus: bigint): bigint {
 	return value === 1n ? 1n : (1n + modulus * (value - modularInverse(modulus % value, value))) / value;
 }
 
-/** With a larger prime, the cheat below takes more than this many attempts on average. The limit must be below 2^26 for smallPowerOfTwo(). */
+/**
+ * With a larger prime, the cheat below takes more than this many attempts on average. The limit
+ * must be below 2^26 for smallPowerOfTwo().
+ */
 const MAX_ROOT_PRIME = 2 ** 20;
 const MAX_PRIME_POWER = 2n ** 64n;
 
 /**
- * A cheater could make a prime look composite by multiplying the final residue by a "root of unity", a number z with z^r = 1. The proof would still
- * pass with probability 1 / r. If the number under test N' is prime, the least such r divides N' - 1. This returns the product of the highest powers
- * of small primes that divide N' - 1, so raising a residue to it removes any z with a small r.
+ * A cheater could make a prime look composite by multiplying the final residue by a "root of
+ * unity", a number z with z^r = 1. The proof would still pass with probability 1 / r. If the number
+ * under test N' is prime, the least such r divides N' - 1. This returns the product of the highest
+ * powers of small primes that divide N' - 1, so raising a residue to it removes any z with a small
+ * r.
  */
 function rootsExponent(number: ProvedNumber): bigint {
 	const { k, n, c, factors } = number;
 	let product = 1n;
 	for (const prime of primesUpTo(MAX_ROOT_PRIME)) {
 		const factor = BigInt(prime);
-		// If the prime divides N' - 1, it also divides N - f, where f = N / N'. That is quick to test, and excludes most primes.
+		// If the prime divides N' - 1, it also divides N - f, where f = N / N'. That is quick to test,
+		// and excludes most primes.
 		if (((k % prime) * smallPowerOfTwo(n, prime) + c - Number(factors % factor)) % prime !== 0) continue;
-		for (let power = factor; power < MAX_PRIME_POWER && number.modulo(power * factors) === factors; power *= factor) product *= factor;
+		for (let power = factor; power < MAX_PRIME_POWER && number.modulo(power * factors) === factors; power *= factor)
+			product *= factor;
 	}
 	return product;
 }

@@ -1,29 +1,52 @@
-// Parses the checkpoint file of an unfinished primality test by Prime95 or mprime, the usual GIMPS clients, and converts it to our own Save. The
-// layouts follow Prime95's published source code (commonb.c, commonc.c). This module does no I/O.
+// Parses the checkpoint file of an unfinished primality test by Prime95 or mprime, the usual GIMPS
+// clients, and converts it to our own Save. The layouts follow Prime95's published source code
+// (commonb.c, commonc.c). This module does no I/O.
 //
-// A test repeatedly squares a "residue" modulo 2^p - 1, whose bits are rotated by a "shift". It is either a Lucas-Lehmer test (LL) or a
-// probable-prime test (PRP). PRP runs in blocks of squarings, and multiplies the residue after each block into a product for the Gerbicz error check.
+// A test repeatedly squares a "residue" modulo 2^p - 1, whose bits are rotated by a "shift". It is
+// either a Lucas-Lehmer test (LL) or a probable-prime test (PRP). PRP runs in blocks of squarings,
+// and multiplies the residue after each block into a product for the Gerbicz error check.
 import { bigIntToBytes, bytesToBigInt, isResidue, isZero } from "../integers/residue-bytes.ts";
 import { type GerbiczState, type Point, type Save, InvalidSaveError } from "./save-file.ts";
 
 const LL_MAGIC = 0x2c7330a8;
 const PRP_MAGIC = 0x87f2a91b;
-/** The header has: magic, version, the number as k (double), b, n, c in k * b^n + c, stage (12 bytes), progress (double), checksum of the body. */
+/**
+ * The header has: magic, version, the number as k (double), b, n, c in k * b^n + c, stage (12
+ * bytes), progress (double), checksum of the body.
+ */
 const CHECKSUM_OFFSET = 48;
 const BODY_OFFSET = 52;
 /** Space for the digits of the result, which an unfinished test does not have. */
 const RESULT_BYTES = 512 + 16;
-/** The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none. */
+/**
+ * The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none.
+ */
 const MIN_PRP_VERSION = 6;
 /**
- * The first fields of a PRP test, in file order; "" is not needed. onlySquares: the test consists of plain squarings. type: GIMPS's code for the kind of
- * result. altShift: the shift of `a` (see below). block: the squarings in a block. lastCheckAt, nextCheckAt: the iterations of the error checks.
+ * The first fields of a PRP test, in file order; "" is not needed. onlySquares: the test consists
+ * of plain squarings. type: GIMPS's code for the kind of result. altShift: the shift of `a` (see
+ * below). block: the squarings in a block. lastCheckAt, nextCheckAt: the iterations of the error
+ * checks.
  */
-const PRP_FIELDS = ["base", "shift", "onlySquares", "type", "", "state", "altShift", "block", "lastCheckAt", "", "nextCheckAt"] as const;
+const PRP_FIELDS = [
+	"base",
+	"shift",
+	"onlySquares",
+	"type",
+	"",
+	"state",
+	"altShift",
+	"block",
+	"lastCheckAt",
+	"",
+	"nextCheckAt",
+] as const;
 /**
- * The residues that the file contains in each state of Prime95's PRP test, in file order. x: the current residue. a: that of a second run, or of the
- * check. u: x at the last check. d: the Gerbicz product. State 0 has no error check, and 10 and 11 check by doing everything twice. With the Gerbicz
- * check, 22 follows a check, 23 is the normal work, 24 comes just before x is multiplied into d, and 25 to 27 run the check itself.
+ * The residues that the file contains in each state of Prime95's PRP test, in file order. x: the
+ * current residue. a: that of a second run, or of the check. u: x at the last check. d: the Gerbicz
+ * product. State 0 has no error check, and 10 and 11 check by doing everything twice. With the
+ * Gerbicz check, 22 follows a check, 23 is the normal work, 24 comes just before x is multiplied
+ * into d, and 25 to 27 run the check itself.
  */
 const RESIDUES_BY_STATE: Readonly<Record<number, string>> = {
 	0: "x",
@@ -38,13 +61,23 @@ const RESIDUES_BY_STATE: Readonly<Record<number, string>> = {
 };
 
 export interface Prime95Save extends Save {
-	/** Prime95 stores 2^proofPower residues for the test's proof in a separate file. 0 unless it plans a proof of version 2 in a single part. */
+	/**
+	 * Prime95 stores 2^proofPower residues for the test's proof in a separate file. 0 unless it plans
+	 * a proof of version 2 in a single part.
+	 */
 	readonly proofPower: number;
 }
 
-/** Returns the Mersenne exponent in the first bytes of a file of Prime95, or undefined if it is another file or number. */
+/**
+ * Returns the Mersenne exponent in the first bytes of a file of Prime95, or undefined if it is
+ * another file or number.
+ */
 export function exponentOfPrime95(file: Buffer): number | undefined {
-	const isMersenne = file.length >= BODY_OFFSET && file.readDoubleLE(8) === 1 && file.readUInt32LE(16) === 2 && file.readInt32LE(24) === -1;
+	const isMersenne =
+		file.length >= BODY_OFFSET &&
+		file.readDoubleLE(8) === 1 &&
+		file.readUInt32LE(16) === 2 &&
+		file.readInt32LE(24) === -1;
 	return isMersenne ? file.readUInt32LE(20) : undefined;
 }
 
@@ -56,7 +89,9 @@ export function decodePrime95Save(file: Buffer): Prime95Save {
 	const isLucasLehmer = file.readUInt32LE(0) === LL_MAGIC;
 	const body = new BodyReader(file, exponent);
 	const { errors, counter } = body.words("errors", "counter");
-	const test = isLucasLehmer ? readLucasLehmer(body, exponent, counter) : readPrp(body, exponent, counter, file.readUInt32LE(4));
+	const test = isLucasLehmer
+		? readLucasLehmer(body, exponent, counter)
+		: readPrp(body, exponent, counter, file.readUInt32LE(4));
 	body.verifyChecksum();
 	// `errors` packs several counters into one word.
 	const failedChecks = (errors >>> (isLucasLehmer ? 4 : 20)) & 0xf;
@@ -74,14 +109,17 @@ function readLucasLehmer(body: BodyReader, exponent: number, counter: number): O
 
 function readPrp(body: BodyReader, exponent: number, counter: number, version: number): Omit<Prime95Save, "history"> {
 	if (version < MIN_PRP_VERSION) throw new InvalidSaveError("Prime95 wrote it before version 30.3");
-	const { base, shift, onlySquares, type, state, altShift, block, lastCheckAt, nextCheckAt } = body.words(...PRP_FIELDS);
+	const { base, shift, onlySquares, type, state, altShift, block, lastCheckAt, nextCheckAt } = body.words(
+		...PRP_FIELDS,
+	);
 	if (base !== 3 || onlySquares !== 1 || (type !== 1 && type !== 5))
 		throw new InvalidSaveError("it is not a test with base 3 and residue type 1");
 	const { power, hasResult } = body.words("power", "", "", "hasResult");
 	if (hasResult !== 0) throw new InvalidSaveError("its test has ended");
 	body.skipBytes(RESULT_BYTES);
 	const { proofParts } = body.words("proofParts", "");
-	// Files without this field are for version 1 of proofs, which needs the residues of other iterations.
+	// Files without this field are for version 1 of proofs, which needs the residues of other
+	// iterations.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
 	const residues = Object.fromEntries(Array.from(RESIDUES_BY_STATE[state] ?? "", (name) => [name, body.residue()]));
 	const { x = new Uint8Array(), a = x, u, d } = residues;
@@ -91,7 +129,8 @@ function readPrp(body: BodyReader, exponent: number, counter: number, version: n
 	const iteration = isChecking ? nextCheckAt : counter + (state === 24 ? 1 : 0);
 	let current: Point = { iteration, shift, residue: x };
 	// In the states that do everything twice, the test resumes from the second run.
-	if (state === 10 || state === 11) current = { iteration: state === 10 ? lastCheckAt : counter, shift: altShift, residue: a };
+	if (state === 10 || state === 11)
+		current = { iteration: state === 10 ? lastCheckAt : counter, shift: altShift, residue: a };
 	assertOrdered(0, current.iteration, exponent);
 	assertOrdered(0, current.shift, exponent);
 	let verified = current;
@@ -106,7 +145,10 @@ function readPrp(body: BodyReader, exponent: number, counter: number, version: n
 	return { state: { kind: "PRP", exponent, current, verified, gerbicz }, iterations: exponent, proofPower };
 }
 
-/** Counters decide how long loops run, so they are checked before they are used, whatever the checksum says. */
+/**
+ * Counters decide how long loops run, so they are checked before they are used, whatever the
+ * checksum says.
+ */
 function assertOrdered(min: number, counter: number, max: number): void {
 	if (counter < min || counter > max) throw new InvalidSaveError("it is damaged: one of its counters is out of range");
 }
@@ -164,7 +206,10 @@ function productOf(a: Uint8Array, b: Uint8Array, exponent: number): Uint8Array {
 	return bigIntToBytes((bytesToBigInt(a) * bytesToBigInt(b)) % ((1n << BigInt(exponent)) - 1n), a.length);
 }
 
-/** Each squaring doubles the shift modulo the exponent. This undoes that for the given number of squarings. */
+/**
+ * Each squaring doubles the shift modulo the exponent. This undoes that for the given number of
+ * squarings.
+ */
 function shiftBefore(shift: number, squarings: number, exponent: number): number {
 	let before = shift;
 	for (let i = 0; i < squarings; i++) before = (before % 2 === 0 ? before : before + exponent) / 2;

@@ -1,5 +1,6 @@
-// Cleans up the folder of saves (checkpoint files). It removes the saves of finished tests, those of tests whose results are known from elsewhere
-// ("superseded"), and temporary files left by dead processes. The residues that a test stored for its proof are removed with its saves.
+// Cleans up the folder of saves (checkpoint files). It removes the saves of finished tests, those
+// of tests whose results are known from elsewhere ("superseded"), and temporary files left by dead
+// processes. The residues that a test stored for its proof are removed with its saves.
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { writerPidOf } from "../../platform/atomic-file.ts";
@@ -7,37 +8,62 @@ import { isSystemError } from "../../platform/file-error.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { namesIn, readSummary } from "./saved-tests.ts";
 
-/** The last save of a finished test answers repeated requests until the result is recorded elsewhere. If nobody removes it, it expires after this time. */
+/**
+ * The last save of a finished test answers repeated requests until the result is recorded
+ * elsewhere. If nobody removes it, it expires after this time.
+ */
 const MAX_RETENTION_MS = 30 * 24 * 3600 * 1000;
-/** A temporary file that has not changed for this long counts as abandoned, because a new process may have reused the id of its writer. */
+/**
+ * A temporary file that has not changed for this long counts as abandoned, because a new process
+ * may have reused the id of its writer.
+ */
 const MAX_WRITE_MS = 60_000;
 
-/** Removes the saves of tests that ended long ago, and abandoned temporary files. Saves of unfinished tests are kept. */
+/**
+ * Removes the saves of tests that ended long ago, and abandoned temporary files. Saves of
+ * unfinished tests are kept.
+ */
 export async function removeOldSaves(folder: string): Promise<void> {
 	const names = await namesIn(folder);
 	// The second run of a prime can take months, and the finished first run is needed until then.
-	const isBeingConfirmed = (name: string): boolean => names.some((other) => other.startsWith(`${name.split(".")[0]}-confirm`));
+	const isBeingConfirmed = (name: string): boolean =>
+		names.some((other) => other.startsWith(`${name.split(".")[0]}-confirm`));
 	for (const name of names) {
 		const path = join(folder, name);
 		const writer = writerPidOf(name);
-		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS)) await rm(path, { force: true });
-		if (name.endsWith(".save") && !isBeingConfirmed(name) && (await ageMs(path)) >= MAX_RETENTION_MS) await removeIfFinished(path);
+		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS))
+			await rm(path, { force: true });
+		if (name.endsWith(".save") && !isBeingConfirmed(name) && (await ageMs(path)) >= MAX_RETENTION_MS)
+			await removeIfFinished(path);
 	}
 }
 
-/** Removes the saves of this exponent's finished tests, and residues for a proof that are left without any save, as can happen on a full disk. */
+/**
+ * Removes the saves of this exponent's finished tests, and residues for a proof that are left
+ * without any save, as can happen on a full disk.
+ */
 export async function removeFinishedSaves(folder: string, exponent: number): Promise<void> {
-	const listSaves = async () => (await namesIn(folder)).filter((name) => name.startsWith(`M${exponent}-`) && name.endsWith(".save"));
+	const listSaves = async () =>
+		(await namesIn(folder)).filter((name) => name.startsWith(`M${exponent}-`) && name.endsWith(".save"));
 	for (const name of await listSaves()) await removeIfFinished(join(folder, name));
 	if ((await listSaves()).length === 0) await removeSaveFiles(join(folder, `M${exponent}-prp.save`));
 }
 
-/** A superseded save is kept this many times as long as it took to compute, up to MAX_RETENTION_MS, in case the result that replaced it is wrong. */
+/**
+ * A superseded save is kept this many times as long as it took to compute, up to MAX_RETENTION_MS,
+ * in case the result that replaced it is wrong.
+ */
 const RETENTION_PER_WORK = 100;
-/** A superseded save is kept at least this long, so that tests that were running before a restart can resume from their saves. */
+/**
+ * A superseded save is kept at least this long, so that tests that were running before a restart
+ * can resume from their saves.
+ */
 const MIN_RETENTION_MS = 60_000;
 
-/** Removes all files of superseded exponents, once they have been unchanged for a time that grows with the work in them, up to a month. */
+/**
+ * Removes all files of superseded exponents, once they have been unchanged for a time that grows
+ * with the work in them, up to a month.
+ */
 export async function removeSuperseded(folder: string, isSuperseded: (exponent: number) => boolean): Promise<void> {
 	const namesByExponent = Map.groupBy(await namesIn(folder), (name) => Number(/^M(\d+)-/.exec(name)?.[1]));
 	for (const [exponent, names] of namesByExponent) {

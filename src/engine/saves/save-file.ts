@@ -1,6 +1,7 @@
-// The format of a save, the checkpoint file from which a long sequence of squarings modulo 2^p - 1 can be resumed. It has a line with the format's
-// name, a line of JSON, some residues (values of the sequence) as raw bytes, and a SHA-256 of everything before it. A file that is truncated, changed
-// or of another version is rejected as a whole. docs/ENGINE.md has an example.
+// The format of a save, the checkpoint file from which a long sequence of squarings modulo 2^p - 1
+// can be resumed. It has a line with the format's name, a line of JSON, some residues (values of
+// the sequence) as raw bytes, and a SHA-256 of everything before it. A file that is truncated,
+// changed or of another version is rejected as a whole. docs/ENGINE.md has an example.
 import { createHash } from "node:crypto";
 import type { History, RunKind } from "../engine.ts";
 import { isResidue } from "../integers/residue-bytes.ts";
@@ -26,7 +27,10 @@ export interface SequenceState {
 	readonly verified: Point;
 	/** Only for the sequence of the probable-prime test (PRP). */
 	readonly gerbicz?: GerbiczState | undefined;
-	/** Only in saves that earlier versions wrote in the second stage of P-1 factoring. factoring/stage-two.ts derives `doneUpTo` from it. */
+	/**
+	 * Only in saves that earlier versions wrote in the second stage of P-1 factoring.
+	 * factoring/stage-two.ts derives `doneUpTo` from it.
+	 */
 	readonly pairing?: { readonly from: number; readonly step: number; readonly reach: number } | undefined;
 	/** Only for the second stage of P-1: all primes up to this bound are done. */
 	readonly doneUpTo?: number | undefined;
@@ -47,7 +51,10 @@ export interface GerbiczState {
 	readonly block: number;
 	/** The product of the verified point and the points at the ends of all later blocks. */
 	readonly product: Uint8Array;
-	/** Whether the current point ends a block and must be checked next. It is then not in the product. Earlier versions did not write this field. */
+	/**
+	 * Whether the current point ends a block and must be checked next. It is then not in the product.
+	 * Earlier versions did not write this field.
+	 */
 	readonly checkDue?: boolean | undefined;
 	/** The result, if the sequence has reached it and is only continuing to the next check. */
 	readonly final?: Point | undefined;
@@ -61,7 +68,8 @@ export class InvalidSaveError extends Error {
 /** The residues of the points follow the header, in the order current, verified, final. */
 type PointHeader = readonly [iteration: number, shift: number];
 
-interface Header extends Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo">, Pick<Save, "iterations" | "history"> {
+interface Header
+	extends Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo">, Pick<Save, "iterations" | "history"> {
 	readonly current: PointHeader;
 	readonly verified: PointHeader;
 	readonly final?: PointHeader | undefined;
@@ -112,15 +120,24 @@ export function decodeSave(file: Uint8Array): Save {
 	return { iterations, state: { kind, exponent, current, verified, gerbicz, pairing, doneUpTo }, history };
 }
 
-/** Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws InvalidSaveError. */
-export function summaryOf(firstBytes: Uint8Array): { readonly isFinished: boolean; readonly done: number; readonly seconds: number } {
+/**
+ * Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws
+ * InvalidSaveError.
+ */
+export function summaryOf(firstBytes: Uint8Array): {
+	readonly isFinished: boolean;
+	readonly done: number;
+	readonly seconds: number;
+} {
 	const { current, iterations, history } = decodeHeader(firstBytes).header;
 	const iteration = Array.isArray(current) ? (current[0] ?? 0) : 0;
 	const done = iteration > 0 && iterations > 0 ? Math.min(1, iteration / iterations) : 0;
 	return { isFinished: Array.isArray(current) && iteration >= iterations, done, seconds: history?.seconds ?? 0 };
 }
 
-/** Only the header's syntax is checked here. The checksum at the end of the file covers its content. */
+/**
+ * Only the header's syntax is checked here. The checksum at the end of the file covers its content.
+ */
 function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");
 	if (!beginning.startsWith(MAGIC)) throw new InvalidSaveError("it is not a save file of this version");

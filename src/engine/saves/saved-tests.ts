@@ -1,10 +1,13 @@
-// Looks into the folder of saves (checkpoint files) by their headers alone, since a save can have 60 MB.
+// Looks into the folder of saves (checkpoint files) by their headers alone, since a save can have
+// 60 MB.
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { open } from "../../platform/retrying-files.ts";
 import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 
-/** The exponents with a save of a whole test or of P-1, each with the completed share of the test. */
+/**
+ * The exponents with a save of a whole test or of P-1, each with the completed share of the test.
+ */
 export async function savedTests(folder: string): Promise<{ readonly exponent: number; readonly done: number }[]> {
 	const tests = [];
 	for (const name of await namesIn(folder)) {

@@ -1,8 +1,11 @@
-// The primality tests of several small numbers 2^p - 1, advanced in lockstep with one test in each SIMD lane. process/side-by-side.ts drives it.
+// The primality tests of several small numbers 2^p - 1, advanced in lockstep with one test in each
+// SIMD lane. process/side-by-side.ts drives it.
 //
-// A Lucas-Lehmer test (LL) repeats x := x^2 - 2 from 4, and a probable-prime test (PRP) repeats x := x^2 from 3. Each x is held rotated by a random
-// number of bits, its "shift". PRP has the Gerbicz error check, which prp.ts explains: after each block of squarings, x is multiplied into a running
-// product, which must satisfy an equation at the end. LL has no check here, because that would cost too much for small exponents.
+// A Lucas-Lehmer test (LL) repeats x := x^2 - 2 from 4, and a probable-prime test (PRP) repeats x
+// := x^2 from 3. Each x is held rotated by a random number of bits, its "shift". PRP has the
+// Gerbicz error check, which prp.ts explains: after each block of squarings, x is multiplied into a
+// running product, which must satisfy an equation at the end. LL has no check here, because that
+// would cost too much for small exponents.
 import type { TestKind } from "../engine.ts";
 import { isZero, rotateBytes, smallResidue } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
@@ -23,7 +26,10 @@ export class LaneSequences {
 	#shifts: readonly number[];
 	/** Infinite for LL, which has no blocks. */
 	readonly #blockLength: number;
-	/** Each test's running product at the end of the last block, and at the end of the block before it. */
+	/**
+	 * Each test's running product at the end of the last block, and at the end of the block before
+	 * it.
+	 */
 	#products: readonly Digits[];
 	#previousProducts: readonly Digits[];
 
@@ -33,22 +39,33 @@ export class LaneSequences {
 		this.#iterationCounts = squarer.exponents.map((exponent) => fullTestIterations(exponent, kind));
 		this.#starts = squarer.exponents.map((exponent) => {
 			const shift = Math.floor(Math.random() * exponent);
-			return { iteration: 0, shift, residue: rotateBytes(smallResidue(kind === "LL" ? 4 : 3, exponent), shift, exponent) };
+			return {
+				iteration: 0,
+				shift,
+				residue: rotateBytes(smallResidue(kind === "LL" ? 4 : 3, exponent), shift, exponent),
+			};
 		});
 		this.#shifts = this.#starts.map(({ shift }) => shift);
 		squarer.load(this.#starts.map(({ residue }) => residue));
-		this.#blockLength = kind === "LL" ? Number.POSITIVE_INFINITY : gerbiczBlockLength(Math.max(...this.#iterationCounts));
+		this.#blockLength =
+			kind === "LL" ? Number.POSITIVE_INFINITY : gerbiczBlockLength(Math.max(...this.#iterationCounts));
 		this.#products = squarer.readWords();
 		this.#previousProducts = this.#products;
 	}
 
-	/** The squarings left until a test with this many iterations is complete. For PRP that includes the rest of its last block, for the check. */
+	/**
+	 * The squarings left until a test with this many iterations is complete. For PRP that includes
+	 * the rest of its last block, for the check.
+	 */
 	squaringsTo(iterations: number): number {
 		const end = this.#kind === "LL" ? iterations : Math.ceil(iterations / this.#blockLength) * this.#blockLength;
 		return Math.max(0, end - this.iteration);
 	}
 
-	/** Does up to `count` squarings, or fewer if a test or a block ends earlier. Returns the number of squarings done. */
+	/**
+	 * Does up to `count` squarings, or fewer if a test or a block ends earlier. Returns the number of
+	 * squarings done.
+	 */
 	advance(count: number): number {
 		const nextEnd = Math.min(...this.#iterationCounts.filter((end) => end > this.iteration));
 		const blockEnd = (Math.floor(this.iteration / this.#blockLength) + 1) * this.#blockLength;
@@ -69,7 +86,10 @@ export class LaneSequences {
 		return squarings;
 	}
 
-	/** Checks that product = start * previousProduct^(2^blockLength) in every lane. That overwrites the squarer and so ends the tests. LL always passes. */
+	/**
+	 * Checks that product = start * previousProduct^(2^blockLength) in every lane. That overwrites
+	 * the squarer and so ends the tests. LL always passes.
+	 */
 	check(): boolean {
 		if (this.#kind === "LL") return true;
 		const squarer = this.#squarer;
@@ -79,7 +99,8 @@ export class LaneSequences {
 		squarer.loadWords(this.#previousProducts);
 		squarer.square(this.#blockLength);
 		squarer.multiplyByWords(starts);
-		// After an error that produces zero, all further residues are zero and satisfy the equation. A power of 3 is never zero.
+		// After an error that produces zero, all further residues are zero and satisfy the equation. A
+		// power of 3 is never zero.
 		return squarer.read().every((residue, i) => !isZero(residue) && Buffer.compare(residue, expected[i]!) === 0);
 	}
 
@@ -90,7 +111,11 @@ export class LaneSequences {
 			const common = { kind: this.#kind, exponent: this.#squarer.exponents[i]!, verified: this.#starts[i]! };
 			const final = this.finalPoints[i];
 			if (this.#kind === "LL") return { ...common, current: final ?? point };
-			return { ...common, current: point, gerbicz: { block: this.#blockLength, product: products[i]!, checkDue: false, final } };
+			return {
+				...common,
+				current: point,
+				gerbicz: { block: this.#blockLength, product: products[i]!, checkDue: false, final },
+			};
 		});
 	}
 

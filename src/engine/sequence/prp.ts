@@ -1,13 +1,17 @@
-// The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N. Starting from 3, the test squares p times modulo N, so
-// its i-th value, or "residue", is x(i) = 3^(2^i). The base class handles rollback and the random bit rotation ("shift").
+// The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N.
+// Starting from 3, the test squares p times modulo N, so its i-th value, or "residue", is x(i) =
+// 3^(2^i). The base class handles rollback and the random bit rotation ("shift").
 //
-// Every squaring is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017). Starting at the last verified iteration v, the squarings are
-// divided into blocks of length L, and the residue at the end of each block is multiplied into a running product:
+// Every squaring is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017). Starting at
+// the last verified iteration v, the squarings are divided into blocks of length L, and the residue
+// at the end of each block is multiplied into a running product:
 //     d(0) = x(v),  d(k) = d(k-1) * x(v + kL)
-// L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example, with v = 0 and L = 2:
+// L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example,
+// with v = 0 and L = 2:
 //     x(0) x(2) x(4) = x(0) * (x(0) x(2))^4
-// Practically every error breaks this equation, and checking it costs only L squarings and two multiplications, however many blocks it covers.
-// Shifted values are also a sequence of squarings, so the equation holds for them too.
+// Practically every error breaks this equation, and checking it costs only L squarings and two
+// multiplications, however many blocks it covers. Shifted values are also a sequence of squarings,
+// so the equation holds for them too.
 import { hash } from "node:crypto";
 import type { Pause } from "../host/thread-task.ts";
 import { isZero, smallResidue } from "../integers/residue-bytes.ts";
@@ -16,14 +20,20 @@ import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits, Squarer } from "../squaring/squarer.ts";
 import { Sequence, type SequenceOptions, type Unshifted, unshifted } from "./sequence.ts";
 
-/** The approximate maximum distance between two checks. It limits the work that an error can cost. */
+/**
+ * The approximate maximum distance between two checks. It limits the work that an error can cost.
+ */
 const MAX_UNCHECKED_SQUARINGS = 1_000_000;
 /**
- * For S squarings between two checks, the best block length is L = sqrt(S * BLOCK_COST_RATIO). That minimizes the overhead: S / L multiplications
- * that each take as long as 12 squarings, plus a check that takes as long as 1.5 L.
+ * For S squarings between two checks, the best block length is L = sqrt(S * BLOCK_COST_RATIO). That
+ * minimizes the overhead: S / L multiplications that each take as long as 12 squarings, plus a
+ * check that takes as long as 1.5 L.
  */
 const BLOCK_COST_RATIO = 12 / 1.5;
-/** A check pauses whenever it has squared this many bits in total, which typically takes less than a tenth of a second. */
+/**
+ * A check pauses whenever it has squared this many bits in total, which typically takes less than a
+ * tenth of a second.
+ */
 const CHECK_STEP_BITS = 2e8;
 
 interface ProbablePrimeOptions extends SequenceOptions {
@@ -39,9 +49,15 @@ export class ProbablePrime extends Sequence {
 	readonly #residues: ResidueStore | undefined;
 	#blockLength: number;
 	#product: Digits;
-	/** True at the end of a block that must be checked. Its residue is then not in #product, which is d(k-1) in the equation above. */
+	/**
+	 * True at the end of a block that must be checked. Its residue is then not in #product, which is
+	 * d(k-1) in the equation above.
+	 */
 	#isCheckDue: boolean;
-	/** The result, once the requested iteration has been reached. Squaring continues to the end of the block, so that it can be checked. */
+	/**
+	 * The result, once the requested iteration has been reached. Squaring continues to the end of the
+	 * block, so that it can be checked.
+	 */
 	#final: Point | undefined;
 	/** Holds the current point while a check uses the squarer for other values. */
 	#pointUnderCheck: Point | undefined;
@@ -53,7 +69,8 @@ export class ProbablePrime extends Sequence {
 		this.#residues = options.residues;
 		this.#blockLength = gerbicz?.block ?? gerbiczBlockLength(options.iterations);
 		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
-		// A test imported from Prime95 may have stopped exactly at its last iteration. Its current point is then the result.
+		// A test imported from Prime95 may have stopped exactly at its last iteration. Its current
+		// point is then the result.
 		this.#final = gerbicz?.final ?? (this.iteration === this.iterations ? options.resume?.current : undefined);
 		this.#isCheckDue = gerbicz?.checkDue ?? this.#isCheckDueInOldSave();
 	}
@@ -70,7 +87,10 @@ export class ProbablePrime extends Sequence {
 		let left = count;
 		while (left > 0 && !this.checkDue) {
 			const toBlockEnd = this.#blockLength - ((this.iteration - this.verified.iteration) % this.#blockLength);
-			const nextToStore = Math.min(this.iterations, this.#residues?.nextIteration(this.iteration) ?? Number.POSITIVE_INFINITY);
+			const nextToStore = Math.min(
+				this.iterations,
+				this.#residues?.nextIteration(this.iteration) ?? Number.POSITIVE_INFINITY,
+			);
 			const toNextToStore = nextToStore > this.iteration ? nextToStore - this.iteration : Number.POSITIVE_INFINITY;
 			const squarings = Math.min(left, toBlockEnd, toNextToStore);
 			this.squarer.square(squarings);
@@ -83,7 +103,10 @@ export class ProbablePrime extends Sequence {
 		return count - left;
 	}
 
-	/** Computes both sides of the equation above. Afterwards the sequence continues from exactly the bytes that were checked. */
+	/**
+	 * Computes both sides of the equation above. Afterwards the sequence continues from exactly the
+	 * bytes that were checked.
+	 */
 	async check(pause: Pause): Promise<boolean> {
 		const squarer = this.squarer;
 		const point = this.point();
@@ -99,7 +122,8 @@ export class ProbablePrime extends Sequence {
 				await pause();
 			}
 			this.#multiplyBy(this.verified.residue);
-			// After an error that produces zero, all further residues are zero and satisfy the equation. A power of 3 is never zero.
+			// After an error that produces zero, all further residues are zero and satisfy the equation.
+			// A power of 3 is never zero.
 			if (expected === undefined || this.#digest() !== expected) return false;
 		} finally {
 			squarer.load(point.residue);
@@ -135,7 +159,10 @@ export class ProbablePrime extends Sequence {
 		return unshifted(this.#final, this.exponent);
 	}
 
-	/** Stores the current residue for the proof, if there is one, and as the result if this is the requested iteration. */
+	/**
+	 * Stores the current residue for the proof, if there is one, and as the result if this is the
+	 * requested iteration.
+	 */
 	#storePoint(): void {
 		const point = this.point();
 		this.#residues?.add(this.iteration, unshifted(point, this.exponent).residue);
@@ -145,17 +172,27 @@ export class ProbablePrime extends Sequence {
 		this.squarer.load(point.residue);
 	}
 
-	/** A check is due after the test's last block, or after the number of squarings for which this block length is the best. */
+	/**
+	 * A check is due after the test's last block, or after the number of squarings for which this
+	 * block length is the best.
+	 */
 	#endBlock(): void {
 		const done = this.iteration - this.verified.iteration;
 		this.#isCheckDue = done >= this.#blockLength ** 2 / BLOCK_COST_RATIO || this.iteration >= this.iterations;
 		if (!this.#isCheckDue) this.#multiplyIntoProduct();
 	}
 
-	/** Saves of earlier versions do not say whether a check is due. Those versions checked after L blocks, and after the last block. */
+	/**
+	 * Saves of earlier versions do not say whether a check is due. Those versions checked after L
+	 * blocks, and after the last block.
+	 */
 	#isCheckDueInOldSave(): boolean {
 		const done = this.iteration - this.verified.iteration;
-		return done > 0 && done % this.#blockLength === 0 && (done === this.#blockLength ** 2 || this.iteration >= this.iterations);
+		return (
+			done > 0 &&
+			done % this.#blockLength === 0 &&
+			(done === this.#blockLength ** 2 || this.iteration >= this.iterations)
+		);
 	}
 
 	#multiplyIntoProduct(): void {
@@ -170,7 +207,10 @@ export class ProbablePrime extends Sequence {
 		this.squarer.multiply(this.squarer.digitsOf(residue));
 	}
 
-	/** Returns a hash of the current residue, because two whole residues would take too much memory. Returns undefined if the residue is zero. */
+	/**
+	 * Returns a hash of the current residue, because two whole residues would take too much memory.
+	 * Returns undefined if the residue is zero.
+	 */
 	#digest(): string | undefined {
 		const residue = this.squarer.readBytes();
 		return isZero(residue) ? undefined : hash("sha256", residue);

@@ -1,5 +1,6 @@
-// The loop that drives a long sequence of squarings (sequence.ts) to its end. It squares in short steps, so that the process can handle messages in
-// between. After each step it checks the rounding error of the floating-point arithmetic. After an error it rolls back and retries with a safer
+// The loop that drives a long sequence of squarings (sequence.ts) to its end. It squares in short
+// steps, so that the process can handle messages in between. After each step it checks the rounding
+// error of the floating-point arithmetic. After an error it rolls back and retries with a safer
 // squarer. It also reports progress, and saves the state regularly and when aborted.
 import { EngineError, type History, type StepProgress, type TestProgress, UNRELIABLE } from "../engine.ts";
 import { now } from "../host/machine.ts";
@@ -25,15 +26,26 @@ const DAY_MS = 86_400_000;
 /** After more errors than this in one test, the machine is considered unreliable. */
 const MAX_ERRORS = 20;
 
-/** The settings, collaborators and callbacks that every computation in a compute process receives. */
+/**
+ * The settings, collaborators and callbacks that every computation in a compute process receives.
+ */
 export interface WorkContext {
 	/** The data folder, or null if nothing is saved. */
 	readonly dataDir: string | null;
-	/** Time between two saves, or 0 to save after each step. If a save itself takes long, there is more time between them. */
+	/**
+	 * Time between two saves, or 0 to save after each step. If a save itself takes long, there is
+	 * more time between them.
+	 */
 	readonly saveIntervalMs: number;
-	/** If regular saves would write more than this, there is more time between them too. Default: no limit. */
+	/**
+	 * If regular saves would write more than this, there is more time between them too. Default: no
+	 * limit.
+	 */
 	readonly saveBytesPerDay?: number;
-	/** When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves its state first. */
+	/**
+	 * When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves
+	 * its state first.
+	 */
 	readonly signal: AbortSignal;
 	/** The Pick drops the private members, so that tests can pass a plain object. */
 	readonly squarers: Pick<SquarerSource, keyof SquarerSource>;
@@ -46,7 +58,10 @@ export interface WorkContext {
 	readonly onWarning: (line: string) => void;
 }
 
-/** Without `signal`, the run cannot be aborted. Without `saveIntervalMs`, it does not save regularly. */
+/**
+ * Without `signal`, the run cannot be aborted. Without `saveIntervalMs`, it does not save
+ * regularly.
+ */
 interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
 	readonly squarers: Pick<SquarerSource, "safer">;
 	/** Where to save the state, or undefined if nothing is saved. */
@@ -56,8 +71,9 @@ interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
 }
 
 /**
- * Runs the sequence to its end; its result() is then the final residue. Returns the time and errors, and a function that saves the final state
- * for a later process. Rejects with the signal's reason when aborted and saved, and with EngineError after too many errors. In both cases the
+ * Runs the sequence to its end; its result() is then the final residue. Returns the time and
+ * errors, and a function that saves the final state for a later process. Rejects with the signal's
+ * reason when aborted and saved, and with EngineError after too many errors. In both cases the
  * squarer is closed.
  */
 export async function runSequence(sequence: Sequence, context: RunContext) {
@@ -74,9 +90,17 @@ export async function runSequence(sequence: Sequence, context: RunContext) {
 	let errorsInARow = 0;
 	let msPerIteration = 0;
 
-	const history = (): History => ({ seconds: earlier.seconds + (now() - started) / 1000, errors, failedChecks, roundOff });
+	const history = (): History => ({
+		seconds: earlier.seconds + (now() - started) / 1000,
+		errors,
+		failedChecks,
+		roundOff,
+	});
 
-	/** If a save fails, for example because the disk is full, this is logged and the work continues. The next save may succeed. */
+	/**
+	 * If a save fails, for example because the disk is full, this is logged and the work continues.
+	 * The next save may succeed.
+	 */
 	const save = async (): Promise<void> => {
 		lastSaveAt = now();
 		const refusal = await explainIfRefused(store?.write({ iterations, state: sequence.state(), history: history() }));
@@ -98,12 +122,25 @@ export async function runSequence(sequence: Sequence, context: RunContext) {
 			// A PRP test continues after its end to complete the last block of the Gerbicz error check.
 			const iteration = Math.min(sequence.iteration, iterations);
 			const { transformLength } = sequence.squarer;
-			onProgress?.({ exponent, kind, iteration, iterations, msPerIteration, roundOff, transformLength, errors, resumedAt });
+			onProgress?.({
+				exponent,
+				kind,
+				iteration,
+				iterations,
+				msPerIteration,
+				roundOff,
+				transformLength,
+				errors,
+				resumedAt,
+			});
 		}
 		if (time - lastSaveAt >= currentSaveIntervalMs) await save();
 	};
 
-	/** Does up to `count` squarings. Returns the count for the next step: enough to take STEP_MS, but at most four times this one. */
+	/**
+	 * Does up to `count` squarings. Returns the count for the next step: enough to take STEP_MS, but
+	 * at most four times this one.
+	 */
 	const step = (count: number): number => {
 		const before = now();
 		const done = sequence.advance(count);
@@ -156,7 +193,10 @@ export async function runSequence(sequence: Sequence, context: RunContext) {
 	}
 }
 
-function saveIntervalFor(exponent: number, { saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: RunContext): number {
+function saveIntervalFor(
+	exponent: number,
+	{ saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: RunContext,
+): number {
 	const saveBytes = RESIDUES_PER_SAVE * Math.ceil(exponent / 8);
 	return Math.max(saveIntervalMs, (DAY_MS * saveBytes) / saveBytesPerDay);
 }

@@ -1,9 +1,11 @@
-// The base class of the engine's long computations modulo 2^p - 1: the Lucas-Lehmer test (LL), the probable-prime test (PRP) and P-1 factoring. Each
-// repeatedly squares or multiplies one value, the "residue", and checks it now and then. After an error it rolls back to the last verified
-// "point" (an iteration with its residue). The loop that drives a sequence is in sequence-run.ts.
+// The base class of the engine's long computations modulo 2^p - 1: the Lucas-Lehmer test (LL), the
+// probable-prime test (PRP) and P-1 factoring. Each repeatedly squares or multiplies one value, the
+// "residue", and checks it now and then. After an error it rolls back to the last verified "point"
+// (an iteration with its residue). The loop that drives a sequence is in sequence-run.ts.
 //
-// The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a random shift, two runs of a test compute with
-// different numbers, so the same bug is unlikely to give both the same wrong result.
+// The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a
+// random shift, two runs of a test compute with different numbers, so the same bug is unlikely to
+// give both the same wrong result.
 import type { History, ResidueResult, RunKind, TestKind } from "../engine.ts";
 import { toHex } from "../host/hexadecimal.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -25,7 +27,10 @@ export type Unshifted = Pick<Point, "residue" | "shift">;
 export abstract class Sequence {
 	abstract readonly kind: RunKind;
 	readonly exponent: number;
-	/** The squarings requested, and the squarings done. A sequence may run past its end in order to check the last ones. */
+	/**
+	 * The squarings requested, and the squarings done. A sequence may run past its end in order to
+	 * check the last ones.
+	 */
 	readonly iterations: number;
 	iteration: number;
 	squarer: Squarer;
@@ -34,7 +39,10 @@ export abstract class Sequence {
 	protected verified: Point;
 
 	/** start: the first residue, little-endian. */
-	constructor({ squarer, iterations, shift = Math.floor(Math.random() * squarer.exponent), resume }: SequenceOptions, start: Uint8Array) {
+	constructor(
+		{ squarer, iterations, shift = Math.floor(Math.random() * squarer.exponent), resume }: SequenceOptions,
+		start: Uint8Array,
+	) {
 		const { exponent } = squarer;
 		const first = { iteration: 0, shift, residue: rotateBytes(start, shift, exponent) };
 		const { current = first, verified = first } = resume ?? {};
@@ -54,9 +62,15 @@ export abstract class Sequence {
 
 	/** Whether a check must be made before the next advance(). */
 	abstract get checkDue(): boolean;
-	/** Does up to `count` squarings, or fewer if a check or the end comes first. Returns the number of squarings done. */
+	/**
+	 * Does up to `count` squarings, or fewer if a check or the end comes first. Returns the number of
+	 * squarings done.
+	 */
 	abstract advance(count: number): number;
-	/** Runs the check that is due. If it passes, the current point becomes the verified one. If it is aborted, it remains due. */
+	/**
+	 * Runs the check that is due. If it passes, the current point becomes the verified one. If it is
+	 * aborted, it remains due.
+	 */
 	abstract check(pause: Pause): Promise<boolean>;
 
 	/** The state from which a later process can resume the sequence. */
@@ -86,7 +100,9 @@ export function unshifted({ residue, shift }: Point, exponent: number): Unshifte
 	return { residue: rotateBytes(residue, (exponent - shift) % exponent, exponent), shift };
 }
 
-/** The low 64 bits as 16 upper-case hex digits, the form in which GIMPS programs compare results. */
+/**
+ * The low 64 bits as 16 upper-case hex digits, the form in which GIMPS programs compare results.
+ */
 export function res64(residue: Uint8Array): string {
 	return lowBits(residue, 64);
 }
@@ -97,7 +113,10 @@ function lowBits(residue: Uint8Array, bits: number): string {
 		.padStart(bits / 4, "0");
 }
 
-/** Turns the final residue of a test into its result. A full test reports a prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. */
+/**
+ * Turns the final residue of a test into its result. A full test reports a prime if LL ends with 0,
+ * or if PRP finds 3^(2^p - 2) = 1.
+ */
 export function residueResult(
 	{ residue: last, shift }: Unshifted,
 	details: History & Pick<ResidueResult, "kind" | "exponent" | "iterations" | "transformLength">,
@@ -106,7 +125,8 @@ export function residueResult(
 	const isFullTest = iterations === fullTestIterations(exponent, kind);
 	// The p squarings of PRP give 3^(2^p), which is 9 times the wanted power.
 	const residue = kind === "PRP" && isFullTest ? divideByNine(last, exponent) : last;
-	const indicatesPrime = kind === "LL" ? isZero(residue) : smallResidue(1, exponent).every((byte, i) => byte === residue[i]);
+	const indicatesPrime =
+		kind === "LL" ? isZero(residue) : smallResidue(1, exponent).every((byte, i) => byte === residue[i]);
 	return {
 		...details,
 		shift,

@@ -1,5 +1,6 @@
-// Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact and slow, and simple enough to be checked by
-// reading. It is used for small exponents, for moduli other than 2^p - 1, as the reference for the fast code, and as a last resort.
+// Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact
+// and slow, and simple enough to be checked by reading. It is used for small exponents, for moduli
+// other than 2^p - 1, as the reference for the fast code, and as a last resort.
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { Digits, Product, Residue, Squarer } from "./squarer.ts";
 
@@ -84,13 +85,18 @@ export class BigIntSquarer implements Squarer {
 		this.#residue = this.#reduce(this.#residue * (multiplier < 0n ? multiplier + this.#modulus : multiplier));
 	}
 
-	multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Iterable<number> {
+	multiplyPolynomials(
+		first: readonly number[],
+		second: readonly number[],
+		result: readonly number[],
+	): Iterable<number> {
 		const coefficient = (power: number): bigint =>
 			first.reduce((sum, a, i) => {
 				const b = second[(power - i + result.length) % result.length] ?? -1;
 				return a < 0 || b < 0 ? sum : sum + this.#slot(a) * this.#slot(b);
 			}, 0n);
-		// The result may overwrite slots of `first` and `second`, so all coefficients are computed before any is stored.
+		// The result may overwrite slots of `first` and `second`, so all coefficients are computed
+		// before any is stored.
 		const sums = result.map((slot, power) => (slot < 0 ? 0n : coefficient(power)));
 		for (const [power, slot] of result.entries()) if (slot >= 0) this.#slots[slot] = this.#reduce(sums[power] ?? 0n);
 		return [1];
@@ -107,7 +113,10 @@ export class BigIntSquarer implements Squarer {
 
 	close(): void {}
 
-	/** Reduces a non-negative value. Modulo 2^p - 1 that needs no division: 2^p = 1, so the bits from p upwards are added to the lower ones. */
+	/**
+	 * Reduces a non-negative value. Modulo 2^p - 1 that needs no division: 2^p = 1, so the bits from
+	 * p upwards are added to the lower ones.
+	 */
 	#reduce(value: bigint): bigint {
 		if (!this.#isMersenne) return value % this.#modulus;
 		let reduced = value;

@@ -1,20 +1,30 @@
-// Predicts the fastest "shape" for the Fourier transform with which the engine squares large numbers. It also lists the similar shapes that tune.ts times
-// against that prediction, and decides whether a transform is long enough for several threads. The numbers in this file come from measurements.
+// Predicts the fastest "shape" for the Fourier transform with which the engine squares large
+// numbers. It also lists the similar shapes that tune.ts times against that prediction, and decides
+// whether a transform is long enough for several threads. The numbers in this file come from
+// measurements.
 //
-// A transform of `length` words (pieces of the number) arranges them as a matrix, and runs in stages: first along the columns, then along the rows. A shape
-// (transform/shape.ts) says how many stages go in each direction, and how many columns are processed together as a "group". All shapes of one length compute
-// the same thing, but use the caches differently. The best one also depends on the "kernel", the build of the transform's code for a certain SIMD width.
+// A transform of `length` words (pieces of the number) arranges them as a matrix, and runs in
+// stages: first along the columns, then along the rows. A shape (transform/shape.ts) says how many
+// stages go in each direction, and how many columns are processed together as a "group". All shapes
+// of one length compute the same thing, but use the caches differently. The best one also depends
+// on the "kernel", the build of the transform's code for a certain SIMD width.
 import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { isSameShape, type Shape, shapesFor } from "../transform/shape.ts";
 
 /** Threads share the work by groups of columns. */
 const GROUPS_PER_THREAD = 4;
-/** Transforms above `cachedLength` do not fit the third-level cache. They are fastest with groups of `groupColumns` columns. */
+/**
+ * Transforms above `cachedLength` do not fit the third-level cache. They are fastest with groups of
+ * `groupColumns` columns.
+ */
 const AVX_512 = { cachedLength: 1.5 * 2 ** 20, groupColumns: NARROW_GROUP_COLUMNS };
 const OTHER_KERNELS = { cachedLength: 2 ** 20, groupColumns: 32 };
 
-/** Returns a shape that was within about 3 % of the fastest on the machines measured. The kernel may be one that squares several numbers at once. */
+/**
+ * Returns a shape that was within about 3 % of the fastest on the machines measured. The kernel may
+ * be one that squares several numbers at once.
+ */
 export function defaultShape(length: number, kernel: KernelName | LaneKernelName, threads = 1): Shape {
 	const { lanes: doublesPerVector, independentLanes: squaresSeveralNumbers } = variantOf(kernel);
 	const isAvx512 = isWide(doublesPerVector);
@@ -25,7 +35,8 @@ export function defaultShape(length: number, kernel: KernelName | LaneKernelName
 		const rowStagesError = Math.abs(shape.rowStages - bestRowStages(shape, isAvx512, fitsCache));
 		const bestGroupColumns = fitsCache ? shape.columns / groups : tuning.groupColumns;
 		const groupError = Math.abs(Math.log2(shape.groupColumns / bestGroupColumns));
-		// The weights rank the criteria: first avoid a slow start, then match the row stages, then the width of the groups.
+		// The weights rank the criteria: first avoid a slow start, then match the row stages, then the
+		// width of the groups.
 		return (!isAvx512 && startsSlowly(shape) ? 1_000 : 0) + 100 * rowStagesError + groupError;
 	};
 	const [best] = shapesFor(length, doublesPerVector, squaresSeveralNumbers).toSorted((a, b) => penalty(a) - penalty(b));
@@ -33,30 +44,47 @@ export function defaultShape(length: number, kernel: KernelName | LaneKernelName
 	return best;
 }
 
-/** How many of the shape's radix-4 stages should run along the rows. Each makes a row four times as long, and two rows should fit the second-level cache. */
+/**
+ * How many of the shape's radix-4 stages should run along the rows. Each makes a row four times as
+ * long, and two rows should fit the second-level cache.
+ */
 function bestRowStages({ columnStages, rowStages, oddRadix }: Shape, isAvx512: boolean, fitsCache: boolean): number {
 	const stages = columnStages + rowStages;
 	if (stages <= 4) return stages;
 	const max = isAvx512 && !fitsCache ? 5 : 6;
-	// With AVX-512, at least one stage is left for the columns. Otherwise at least two are, if the rows still get 4 (5 with a stage of odd radix).
+	// With AVX-512, at least one stage is left for the columns. Otherwise at least two are, if the
+	// rows still get 4 (5 with a stage of odd radix).
 	const wanted = isAvx512 ? stages - 1 : Math.max(stages - 2, oddRadix > 1 ? 5 : 4);
 	return Math.min(wanted, max);
 }
 
-/** Some lengths can start with a stage of radix 14, or with radix 8 and then 7. Without AVX-512, 14 is slower in long transforms, 8 and 7 in short ones. */
+/**
+ * Some lengths can start with a stage of radix 14, or with radix 8 and then 7. Without AVX-512, 14
+ * is slower in long transforms, 8 and 7 in short ones.
+ */
 function startsSlowly({ length, points: firstRadix, oddRadix }: Shape): boolean {
 	return length > 2 ** 16 ? firstRadix === 14 : firstRadix === 8 && oddRadix === 7;
 }
 
-/** The default shape, then those close to it: at most one column stage more or less, and at most four times as many or as few groups. */
+/**
+ * The default shape, then those close to it: at most one column stage more or less, and at most
+ * four times as many or as few groups.
+ */
 export function candidateShapes(length: number, kernel: KernelName, threads: number): Shape[] {
 	const standard = defaultShape(length, kernel, threads);
 	const isSimilar = (shape: Shape) =>
-		Math.abs(shape.columnStages - standard.columnStages) <= 1 && Math.abs(Math.log2(shape.groups / standard.groups)) <= 2;
-	return [standard, ...shapesFor(length, lanesOf(kernel)).filter((shape) => isSimilar(shape) && !isSameShape(shape, standard))];
+		Math.abs(shape.columnStages - standard.columnStages) <= 1 &&
+		Math.abs(Math.log2(shape.groups / standard.groups)) <= 2;
+	return [
+		standard,
+		...shapesFor(length, lanesOf(kernel)).filter((shape) => isSimilar(shape) && !isSameShape(shape, standard)),
+	];
 }
 
-/** In shorter transforms, threads lose more by waiting for each other on a busy machine than they gain on an idle one. */
+/**
+ * In shorter transforms, threads lose more by waiting for each other on a busy machine than they
+ * gain on an idle one.
+ */
 const MIN_THREADED_LENGTH = 98_304;
 
 export function usefulThreads(length: number, threads: number): number {

@@ -1,5 +1,6 @@
-// Chooses the length of the Fourier transform that squares modulo 2^p - 1. The p bits of a number are split into `length` words, each held in a
-// double. Fewer words are faster, but then each has more bits, and the rounding error grows until results round to the wrong integer. The limit
+// Chooses the length of the Fourier transform that squares modulo 2^p - 1. The p bits of a number
+// are split into `length` words, each held in a double. Fewer words are faster, but then each has
+// more bits, and the rounding error grows until results round to the wrong integer. The limit
 // depends a little on the kernel, the code that computes the transform.
 import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
@@ -15,34 +16,49 @@ export function supportedLength(length: number, kernel: KernelName): number {
 }
 
 /**
- * The maximum bits per word at 2^7, 2^8, ... 2^24 words; lengths in between are interpolated. Each is the size at which the largest rounding error of
- * a whole test is expected to be 0.37, minus a margin of 0.09 bits (0.12 below 2K words). The errors of all words were measured for a few thousand
- * iterations at 59 lengths, and extrapolated with the tail of the normal distribution. No length deviated from this curve by more than 0.1 bits, and
- * no radix of the transform's first stage by more than 0.03.
+ * The maximum bits per word at 2^7, 2^8, ... 2^24 words; lengths in between are interpolated. Each
+ * is the size at which the largest rounding error of a whole test is expected to be 0.37, minus a
+ * margin of 0.09 bits (0.12 below 2K words). The errors of all words were measured for a few
+ * thousand iterations at 59 lengths, and extrapolated with the tail of the normal distribution. No
+ * length deviated from this curve by more than 0.1 bits, and no radix of the transform's first
+ * stage by more than 0.03.
  */
 const BITS_PER_WORD = [
-	22.92, 22.58, 22.24, 21.92, 21.64, 21.33, 21.03, 20.74, 20.45, 20.17, 19.89, 19.61, 19.33, 19.05, 18.76, 18.48, 18.19, 17.9,
+	22.92, 22.58, 22.24, 21.92, 21.64, 21.33, 21.03, 20.74, 20.45, 20.17, 19.89, 19.61, 19.33, 19.05, 18.76, 18.48, 18.19,
+	17.9,
 ];
 const FIRST_LOG2_LENGTH = 7;
 
-/** Bits per word to subtract for lengths 9 * 2^n and 15 * 2^n. Their odd-radix stage reuses a few constants, whose rounding errors add up. */
+/**
+ * Bits per word to subtract for lengths 9 * 2^n and 15 * 2^n. Their odd-radix stage reuses a few
+ * constants, whose rounding errors add up.
+ */
 const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04 };
 
 /** Bits per word to subtract if the kernel has no fused multiply-add. */
 const NO_FMA_PENALTY = 0.06;
 
-/** Bits per word to add if the weights (factors applied to the words before the transform) come from a table, and so are correctly rounded. */
+/**
+ * Bits per word to add if the weights (factors applied to the words before the transform) come from
+ * a table, and so are correctly rounded.
+ */
 const TABLED_WEIGHTS_BONUS = 0.09;
 
-/** The largest p that this length can square reliably. The default kernel squares several numbers at once and has no table of weights. */
+/**
+ * The largest p that this length can square reliably. The default kernel squares several numbers at
+ * once and has no table of weights.
+ */
 export function largestExponent(length: number, kernel: KernelName | LaneKernelName = "wasm-lanes-fma-128"): number {
 	const position = Math.max(0, Math.log2(length) - FIRST_LOG2_LENGTH);
 	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);
 	const [low = 0, high = 0] = BITS_PER_WORD.slice(index);
 	const { fusedMultiplyAdd, lanes, independentLanes } = variantOf(kernel);
-	const isTabled = length <= maxLengthWithWeightTable({ lanes, independentLanes }) && shapesFor(length, lanes).length > 0;
+	const isTabled =
+		length <= maxLengthWithWeightTable({ lanes, independentLanes }) && shapesFor(length, lanes).length > 0;
 	const adjustment =
-		(isTabled ? TABLED_WEIGHTS_BONUS : 0) - (fusedMultiplyAdd ? 0 : NO_FMA_PENALTY) - (ODD_PART_PENALTY[oddPart(length)] ?? 0);
+		(isTabled ? TABLED_WEIGHTS_BONUS : 0) -
+		(fusedMultiplyAdd ? 0 : NO_FMA_PENALTY) -
+		(ODD_PART_PENALTY[oddPart(length)] ?? 0);
 	const bits = low + (high - low) * (position - index) + adjustment;
 	return Math.floor(bits * length);
 }
@@ -52,9 +68,14 @@ function oddPart(length: number): number {
 	return length % 2 === 0 ? oddPart(length / 2) : length;
 }
 
-/** The shortest length for an exponent. If results are sums of several `products`, each doubling of those costs a quarter of a bit per word. */
+/**
+ * The shortest length for an exponent. If results are sums of several `products`, each doubling of
+ * those costs a quarter of a bit per word.
+ */
 export function lengthFor(exponent: number, kernel?: KernelName, products = 1): number {
-	const length = LENGTHS.find((candidate) => largestExponent(candidate, kernel) - (candidate * Math.log2(products)) / 4 >= exponent);
+	const length = LENGTHS.find(
+		(candidate) => largestExponent(candidate, kernel) - (candidate * Math.log2(products)) / 4 >= exponent,
+	);
 	if (length === undefined) throw new RangeError(`2^${exponent} - 1 is too large for any transform here`);
 	return length;
 }

@@ -1,6 +1,7 @@
-// Stores the results of tune.ts in plans.json in the data folder, like FFTW's "wisdom". For each length of the Fourier transform, a plan says which
-// kernel (build of the code) and which shape (arrangement of the data) were the fastest on this machine. The file is only a cache: if it cannot be
-// read or written, the measurements are repeated.
+// Stores the results of tune.ts in plans.json in the data folder, like FFTW's "wisdom". For each
+// length of the Fourier transform, a plan says which kernel (build of the code) and which shape
+// (arrangement of the data) were the fastest on this machine. The file is only a cache: if it
+// cannot be read or written, the measurements are repeated.
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -21,7 +22,10 @@ export interface PlanEntry {
 	readonly msPerIteration: number;
 	/** Other programs disturbed the measurement: a later process may repeat it. */
 	readonly wasBusy?: true;
-	/** Two measurements in a row chose this shape, so it is not measured again. One is not enough: a wrong choice could slow tests by a quarter. */
+	/**
+	 * Two measurements in a row chose this shape, so it is not measured again. One is not enough: a
+	 * wrong choice could slow tests by a quarter.
+	 */
 	readonly isSettled?: true;
 }
 
@@ -32,8 +36,15 @@ export class PlanFile {
 	readonly #key: string;
 	#plan: Plan = [];
 
-	/** dataDir: null to store nothing. workers: how many processes square at the same time. kernel: the one expected to be the fastest. */
-	constructor(options: { readonly dataDir: string | null; readonly workers?: number; readonly kernel?: string | undefined }) {
+	/**
+	 * dataDir: null to store nothing. workers: how many processes square at the same time. kernel:
+	 * the one expected to be the fastest.
+	 */
+	constructor(options: {
+		readonly dataDir: string | null;
+		readonly workers?: number;
+		readonly kernel?: string | undefined;
+	}) {
 		this.#path = options.dataDir === null ? undefined : join(options.dataDir, "plans.json");
 		this.#key = planKey(options.workers ?? 1, options.kernel);
 	}
@@ -46,7 +57,10 @@ export class PlanFile {
 		this.#plan = (await this.#readAllPlans())[this.#key] ?? [];
 	}
 
-	/** Adds an entry and merges the plan into the file. If two processes write at the same time, an entry may be lost and measured again. */
+	/**
+	 * Adds an entry and merges the plan into the file. If two processes write at the same time, an
+	 * entry may be lost and measured again.
+	 */
 	async add(entry: PlanEntry): Promise<void> {
 		this.#plan = withEntry(this.#plan, entry);
 		if (this.#path === undefined) return;
@@ -62,18 +76,34 @@ export class PlanFile {
 	}
 }
 
-/** Returns the plan with this entry, which replaces any earlier one for the same length and number of threads. */
+/**
+ * Returns the plan with this entry, which replaces any earlier one for the same length and number
+ * of threads.
+ */
 function withEntry(plan: Plan, entry: PlanEntry): Plan {
 	return [...plan.filter(({ length, threads }) => length !== entry.length || threads !== entry.threads), entry];
 }
 
-/** Increased when a change to the kernels makes other shapes the fastest. Older measurements stay in the file, unused. */
+/**
+ * Increased when a change to the kernels makes other shapes the fastest. Older measurements stay in
+ * the file, unused.
+ */
 const KERNELS_VERSION = "kernels 5";
 
-/** The file has a separate plan for each combination of things that affect the speed, because a data folder may move to another machine. */
+/**
+ * The file has a separate plan for each combination of things that affect the speed, because a data
+ * folder may move to another machine.
+ */
 function planKey(workers: number, kernel: string | undefined): string {
 	const machine = cpus()[0]?.model.trim() ?? process.arch;
 	const flag = isRevectorizing() && REVECTORIZE_FLAG;
-	const parts = [machine, `node ${process.versions.node}`, flag, kernel, workers > 1 && `${workers} workers`, KERNELS_VERSION];
+	const parts = [
+		machine,
+		`node ${process.versions.node}`,
+		flag,
+		kernel,
+		workers > 1 && `${workers} workers`,
+		KERNELS_VERSION,
+	];
 	return parts.filter(Boolean).join(", ");
 }

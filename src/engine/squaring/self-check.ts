@@ -1,6 +1,8 @@
-// Decides which kernels can be trusted. A kernel is one build of the Fourier transform that squares large numbers, and the fast ones rely on
-// experimental features of V8 and Node. So before a compute process uses a kernel and a shape (arrangement of the data) for real work, it runs a small
-// computation with that kernel and a similar shape, and compares every bit of the result with BigInt's.
+// Decides which kernels can be trusted. A kernel is one build of the Fourier transform that squares
+// large numbers, and the fast ones rely on experimental features of V8 and Node. So before a
+// compute process uses a kernel and a shape (arrangement of the data) for real work, it runs a
+// small computation with that kernel and a similar shape, and compares every bit of the result with
+// BigInt's.
 import { EngineError } from "../engine.ts";
 import type { KernelChoice } from "../limits.ts";
 import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
@@ -13,14 +15,23 @@ import { LaneSquarer } from "./transform-squarer.ts";
 
 /** The length of a short transform that every kernel supports. */
 const SHORT_LENGTH = 256;
-/** Two squarings, because they take different code paths: a new squarer's first checks the rounding of all words, and its second only of a part. */
+/**
+ * Two squarings, because they take different code paths: a new squarer's first checks the rounding
+ * of all words, and its second only of a part.
+ */
 const CHECK_SQUARINGS = 2;
 /** The transform splits the test number into words of this size, about as in a real test. */
 const BITS_PER_WORD = 19;
-/** A test product of polynomials has 12 coefficients, so that it needs radix 3 and radix 4. Coefficient 1 is stored in slot 0, and -1 discards the others. */
+/**
+ * A test product of polynomials has 12 coefficients, so that it needs radix 3 and radix 4.
+ * Coefficient 1 is stored in slot 0, and -1 discards the others.
+ */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? 0 : -1));
 
-/** A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check usually takes a few milliseconds. */
+/**
+ * A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check
+ * usually takes a few milliseconds.
+ */
 export class TrustedKernels {
 	readonly #candidates: readonly KernelName[];
 	readonly #reasons: readonly string[];
@@ -54,8 +65,15 @@ export class TrustedKernels {
 		return [...this.#reasons, ...failed.map((kernel) => `${kernel}: its results in the self-test were wrong`)];
 	}
 
-	/** Checks the code that a kernel uses for this shape, unless that was done before. A kernel that fails one check is not used again for any shape. */
-	passesCheck(kernel: KernelName | LaneKernelName, shape = defaultShape(SHORT_LENGTH, kernel), multipliesPolynomials = false): boolean {
+	/**
+	 * Checks the code that a kernel uses for this shape, unless that was done before. A kernel that
+	 * fails one check is not used again for any shape.
+	 */
+	passesCheck(
+		kernel: KernelName | LaneKernelName,
+		shape = defaultShape(SHORT_LENGTH, kernel),
+		multipliesPolynomials = false,
+	): boolean {
 		const smallest = smallestEquivalent(shape);
 		const key = JSON.stringify([kernel, smallest, multipliesPolynomials]);
 		if (!this.#checked.has(key) && !agreesWithBigInt(kernel, smallest, multipliesPolynomials)) this.#failed.add(kernel);
@@ -64,48 +82,71 @@ export class TrustedKernels {
 	}
 }
 
-/** Moves the kernel that the user chose to the front of the list. The others remain as fallbacks. Throws EngineError if it is unusable. */
+/**
+ * Moves the kernel that the user chose to the front of the list. The others remain as fallbacks.
+ * Throws EngineError if it is unusable.
+ */
 export function chosenFirst(
 	choice: KernelChoice,
 	{ kernels, refused }: { readonly kernels: readonly KernelName[]; readonly refused: readonly string[] },
 ): TrustedKernels {
 	if (choice === "auto") return new TrustedKernels(kernels, refused);
 	const isChosen = (kernel: KernelName) => kernel === choice || (choice === "native" && isNative(kernel));
-	const trusted = new TrustedKernels([...kernels.filter(isChosen), ...kernels.filter((kernel) => !isChosen(kernel))], refused);
+	const trusted = new TrustedKernels(
+		[...kernels.filter(isChosen), ...kernels.filter((kernel) => !isChosen(kernel))],
+		refused,
+	);
 	const { first } = trusted;
 	if (first !== undefined && isChosen(first) && trusted.passesCheck(first)) return trusted;
 	const reasons = trusted.refused.filter((line) => line.startsWith(choice));
 	throw new EngineError([`--kernel ${choice} cannot be used here`, ...reasons].join("; "));
 }
 
-/** The smallest shape with the same codePathKey() as this one. Checking that instead is much faster. */
+/**
+ * The smallest shape with the same codePathKey() as this one. Checking that instead is much faster.
+ */
 function smallestEquivalent(shape: Shape): Shape {
 	const code = codePathKey(shape);
-	// Starts at the length that has the same first stages and a single stage of radix 4 (transform/shape.ts). Each further one multiplies it by 4.
+	// Starts at the length that has the same first stages and a single stage of radix 4
+	// (transform/shape.ts). Each further one multiplies it by 4.
 	for (let length = 8 * shape.chunks * shape.lanesPerResidue; ; length *= 4) {
-		const equivalent = shapesFor(length, shape.lanes, shape.independentLanes).find((other) => codePathKey(other) === code);
+		const equivalent = shapesFor(length, shape.lanes, shape.independentLanes).find(
+			(other) => codePathKey(other) === code,
+		);
 		if (equivalent !== undefined) return equivalent;
 	}
 }
 
-/** Rows with one or two stages can have separate code (short-rows.ts). The check treats all longer rows alike. */
+/**
+ * Rows with one or two stages can have separate code (short-rows.ts). The check treats all longer
+ * rows alike.
+ */
 const LONG_ROW_STAGES = 3;
 
-/** Two shapes with the same key run the same code, except for a branch that splits rows too long for the first-level cache (row-pass.ts). */
+/**
+ * Two shapes with the same key run the same code, except for a branch that splits rows too long for
+ * the first-level cache (row-pass.ts).
+ */
 function codePathKey(shape: Shape): string {
 	const { length, points, oddRadix, columnStages, rowStages } = shape;
 	const rows = Math.min(rowStages, LONG_ROW_STAGES);
-	return [points, oddRadix, rows, columnStages > 0, length <= maxLengthWithWeightTable(shape), shape.groups === 1].join(" ");
+	return [points, oddRadix, rows, columnStages > 0, length <= maxLengthWithWeightTable(shape), shape.groups === 1].join(
+		" ",
+	);
 }
 
-/** Runs the kernel's operations and BigInt's on the same numbers ("residues") and compares them. Some kernels hold one residue in each SIMD lane. */
+/**
+ * Runs the kernel's operations and BigInt's on the same numbers ("residues") and compares them.
+ * Some kernels hold one residue in each SIMD lane.
+ */
 function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, multipliesPolynomials: boolean): boolean {
 	const exponent = 2 * Math.floor((BITS_PER_WORD * shape.length) / 2) + 1;
 	const slots = 2;
 	const residueCount = shape.independentLanes ? shape.lanes : 1;
 	const references = Array.from({ length: residueCount }, () => new BigIntSquarer(exponent, slots));
-	// A Lucas-Lehmer step subtracts 2, rotated by a "shift". In lane 0, these shifts put it into an odd word of the number in the first squaring, and
-	// an even one in the second. Both are far from word 0, whose roots of unity are all 1.
+	// A Lucas-Lehmer step subtracts 2, rotated by a "shift". In lane 0, these shifts put it into an
+	// odd word of the number in the first squaring, and an even one in the second. Both are far from
+	// word 0, whose roots of unity are all 1.
 	const oddWord = 2 * Math.floor(shape.length / 5) + 1;
 	const shifts = references.map((_, lane) => Math.ceil((BITS_PER_WORD * oddWord) / 2) + lane);
 	// The start value is a power of 3 with almost as many bits as fit. Its bits have no pattern.
@@ -132,7 +173,9 @@ function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, mul
 			tested.multiplyByKept(0, 1);
 		}
 		const results = squarer.read();
-		const isSame = references.every((reference, lane) => Buffer.compare(reference.readBytes(), results[lane] ?? new Uint8Array()) === 0);
+		const isSame = references.every(
+			(reference, lane) => Buffer.compare(reference.readBytes(), results[lane] ?? new Uint8Array()) === 0,
+		);
 		return isSame && squarer.takeRoundOff() < ROUND_OFF_LIMIT;
 	} finally {
 		squarer.close();

@@ -1,8 +1,10 @@
-// The factory for squarers, the objects that do arithmetic modulo 2^p - 1 (squarer.ts). It creates the fastest one for normal work, a safer one after
-// an error, and a different one to confirm a prime.
+// The factory for squarers, the objects that do arithmetic modulo 2^p - 1 (squarer.ts). It creates
+// the fastest one for normal work, a safer one after an error, and a different one to confirm a
+// prime.
 //
-// A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and its shape (arrangement of the data). For long work,
-// the factory first measures which kernel and shape are the fastest. It falls back on BigInt for small exponents and if no kernel works.
+// A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and
+// its shape (arrangement of the data). For long work, the factory first measures which kernel and
+// shape are the fastest. It falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
@@ -29,7 +31,10 @@ export interface RunError {
 interface IntendedUse {
 	/** The number of squarings. Measurements are worthwhile only if it is large. Default: 0. */
 	readonly iterations?: number;
-	/** Called regularly while a measurement runs in another thread, as it does for large exponents. The measurement ends if this rejects. */
+	/**
+	 * Called regularly while a measurement runs in another thread, as it does for large exponents.
+	 * The measurement ends if this rejects.
+	 */
 	readonly pause: Pause;
 	/** The number of slots, which store other residues to multiply by. Default: 0. */
 	readonly slots?: number;
@@ -40,7 +45,10 @@ interface IntendedUse {
 /** With BigInt, the exponents are so small that the memory hardly matters. */
 const BIGINT_SLOTS = 500;
 
-/** A measurement costs about TUNING_SQUARINGS, but at least MIN_TUNING_MS. It may take up TUNING_SHARE of the work requested for a length. */
+/**
+ * A measurement costs about TUNING_SQUARINGS, but at least MIN_TUNING_MS. It may take up
+ * TUNING_SHARE of the work requested for a length.
+ */
 const TUNING_SQUARINGS = 700;
 const MIN_TUNING_MS = 100;
 const TUNING_SHARE = 0.01;
@@ -57,7 +65,10 @@ const MAX_BIGINT_FALLBACK_EXPONENT = 300_000;
 
 /** Reading and saving a residue takes as much additional memory as this many slots. */
 const SLOTS_FOR_READING = 4;
-/** WebAssembly kernels have addresses of 32 bits, and V8 allocates at most 16 GiB. There must be room for a longer transform after an error. */
+/**
+ * WebAssembly kernels have addresses of 32 bits, and V8 allocates at most 16 GiB. There must be
+ * room for a longer transform after an error.
+ */
 const MAX_MEMORY_BYTES = { webAssembly: 3 * 2 ** 30, native: 13 * 2 ** 30 } as const;
 /** More slots would save almost no time. */
 const MAX_SLOTS = 5_000;
@@ -73,7 +84,10 @@ interface SquarerSpec {
 interface SquarerSourceOptions {
 	readonly threads: number;
 	readonly kernels: TrustedKernels;
-	/** Whether the user chose the first kernel by its name. The others are then measured only for lengths that it does not support. */
+	/**
+	 * Whether the user chose the first kernel by its name. The others are then measured only for
+	 * lengths that it does not support.
+	 */
 	readonly isNamed?: boolean;
 	/** Memory for slots. Default: none. */
 	readonly memoryBytes?: number;
@@ -86,7 +100,10 @@ interface SquarerSourceOptions {
 
 export class SquarerSource {
 	readonly #options: SquarerSourceOptions;
-	/** For each transform length: how often this process has measured it, and how many squarings have been requested with it. */
+	/**
+	 * For each transform length: how often this process has measured it, and how many squarings have
+	 * been requested with it.
+	 */
 	readonly #measurementCounts = new Map<number, number>();
 	readonly #requestedSquarings = new Map<number, number>();
 
@@ -94,8 +111,14 @@ export class SquarerSource {
 		this.#options = options;
 	}
 
-	/** Returns the fastest squarer, after measurements if they are worthwhile. Rejects with EngineError if the exponent is too large. */
-	async fastest(exponent: number, { iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse): Promise<Squarer> {
+	/**
+	 * Returns the fastest squarer, after measurements if they are worthwhile. Rejects with
+	 * EngineError if the exponent is too large.
+	 */
+	async fastest(
+		exponent: number,
+		{ iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse,
+	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const length = this.#lengthFor(exponent, coefficients);
 		this.#requestedSquarings.set(length, (this.#requestedSquarings.get(length) ?? 0) + iterations);
@@ -103,7 +126,10 @@ export class SquarerSource {
 		return this.#create(exponent, { length, slots, coefficients });
 	}
 
-	/** Measures shapes a few times, until two measurements in a row agree, as long as this takes only a small share of the requested squarings. */
+	/**
+	 * Measures shapes a few times, until two measurements in a row agree, as long as this takes only
+	 * a small share of the requested squarings.
+	 */
 	async #tune(exponent: number, length: number, pause: Pause): Promise<void> {
 		for (;;) {
 			const known = this.#options.plans.find(length, this.#options.threads);
@@ -113,13 +139,16 @@ export class SquarerSource {
 			const options = { threads: this.#options.threads, kernels: this.#kernelsToMeasure(length), known };
 			const isLong = exponent > MAX_EXPONENT_TUNED_WITHOUT_THREAD;
 			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);
-			// On a busy machine, more measurements are pointless, and the result must not replace an earlier one.
+			// On a busy machine, more measurements are pointless, and the result must not replace an
+			// earlier one.
 			this.#measurementCounts.set(length, entry.wasBusy === true ? MAX_MEASUREMENTS : attemptNumber);
 			if (entry.wasBusy !== true || known === undefined) await this.#options.plans.add(entry);
 		}
 	}
 
-	/** The time of one squaring on this machine, from the saved measurements or from a short new one. */
+	/**
+	 * The time of one squaring on this machine, from the saved measurements or from a short new one.
+	 */
 	msPerIteration(exponent: number): number {
 		const length = this.#lengthFor(exponent);
 		const known = this.#options.plans.find(length, this.#options.threads);
@@ -130,7 +159,9 @@ export class SquarerSource {
 		return ms;
 	}
 
-	/** The number of slots, up to MAX_SLOTS, that fit into the allowed memory, found by binary search. */
+	/**
+	 * The number of slots, up to MAX_SLOTS, that fit into the allowed memory, found by binary search.
+	 */
 	slotsFor(exponent: number): number {
 		if (this.#usesBigInt(exponent)) return BIGINT_SLOTS;
 		let fitting = 0;
@@ -142,7 +173,10 @@ export class SquarerSource {
 		return Math.floor(fitting * (this.#options.slotShare ?? 1));
 	}
 
-	/** Whether the slots fit with every length that fastest() may choose. More slots allow longer polynomials, which need a longer transform. */
+	/**
+	 * Whether the slots fit with every length that fastest() may choose. More slots allow longer
+	 * polynomials, which need a longer transform.
+	 */
 	#fits(exponent: number, slots: number): boolean {
 		const coefficients = Math.ceil(slots / SLOTS_PER_COEFFICIENT);
 		const shortest = this.#lengthFor(exponent);
@@ -156,22 +190,32 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Returns a squarer with which to repeat the work after an error. A rounding error needs a longer transform. After a failed check it tries a fresh
-	 * copy first, then another kernel, then longer transforms. BigInt is the last resort for small exponents, and is never replaced.
+	 * Returns a squarer with which to repeat the work after an error. A rounding error needs a longer
+	 * transform. After a failed check it tries a fresh copy first, then another kernel, then longer
+	 * transforms. BigInt is the last resort for small exponents, and is never replaced.
 	 */
 	safer(failed: Squarer, { cause, errorsInARow }: RunError): Squarer {
 		const { exponent, transformLength: length, slots, coefficients } = failed;
 		if (length === 0) return failed;
-		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT) return new BigIntSquarer(exponent, slots);
+		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT)
+			return new BigIntSquarer(exponent, slots);
 		if (cause === "round-off") return this.#create(exponent, { length: nextLength(length), slots, coefficients });
 		if (errorsInARow === 1) return this.#create(exponent, { length, slots, coefficients });
 		// The second choice is a WebAssembly kernel, because each of these supports all lengths.
 		const other = this.#options.kernels.usable.find((kernel) => kernel !== failed.kernel && !isNative(kernel));
 		const isNextKernel = errorsInARow === 2 && other !== undefined;
-		return this.#create(exponent, { length: isNextKernel ? length : nextLength(length), slots, coefficients, kernel: other });
+		return this.#create(exponent, {
+			length: isNextKernel ? length : nextLength(length),
+			slots,
+			coefficients,
+			kernel: other,
+		});
 	}
 
-	/** Returns a squarer to confirm a result. Where possible it has the next longer transform, which is unlikely to make the same errors. */
+	/**
+	 * Returns a squarer to confirm a result. Where possible it has the next longer transform, which
+	 * is unlikely to make the same errors.
+	 */
 	different(exponent: number, transformLength: number, slots = 0): Squarer {
 		// The length is 0 if the first run ended with BigInt, for example after several errors.
 		return this.#create(exponent, { length: nextLength(transformLength || this.#lengthFor(exponent)), slots });
@@ -182,7 +226,8 @@ export class SquarerSource {
 	}
 
 	#lengthFor(exponent: number, coefficients = 0): number {
-		// A coefficient of a product is a sum of up to about this many products, because the shorter polynomial has at most about half the coefficients.
+		// A coefficient of a product is a sum of up to about this many products, because the shorter
+		// polynomial has at most about half the coefficients.
 		const products = Math.max(1, coefficients / 2);
 		try {
 			return lengthFor(exponent, this.#options.kernels.first, products);
@@ -191,21 +236,30 @@ export class SquarerSource {
 		}
 	}
 
-	/** The kernels to measure for this length. If the first kernel supports it and was chosen by name or is machine code, it is the only one. */
+	/**
+	 * The kernels to measure for this length. If the first kernel supports it and was chosen by name
+	 * or is machine code, it is the only one.
+	 */
 	#kernelsToMeasure(length: number): readonly KernelName[] {
 		const { kernels, isNamed = false } = this.#options;
 		const capable = kernels.usable.filter((kernel) => supportsLength(kernel, length));
 		return capable[0] === kernels.first && (isNamed || isNative(capable[0] ?? "")) ? capable.slice(0, 1) : capable;
 	}
 
-	/** Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so that their memory is known in advance. */
+	/**
+	 * Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so
+	 * that their memory is known in advance.
+	 */
 	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: SquarerSpec) {
 		const { kernels, plans } = this.#options;
 		const measured = coefficients > 0 ? undefined : plans.find(length, this.#options.threads);
 		const measuredKernel = kernels.usable.find((kernel) => kernel === measured?.kernel);
-		const kernel = requestedKernel ?? measuredKernel ?? kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
+		const kernel =
+			requestedKernel ?? measuredKernel ?? kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
 		const threads = usefulThreads(length, this.#options.threads);
-		const measuredShape = shapesFor(length, lanesOf(kernel)).find((shape) => measured?.kernel === kernel && isSameShape(shape, measured));
+		const measuredShape = shapesFor(length, lanesOf(kernel)).find(
+			(shape) => measured?.kernel === kernel && isSameShape(shape, measured),
+		);
 		return { shape: measuredShape ?? defaultShape(length, kernel, threads), kernel, threads, slots, coefficients };
 	}
 
@@ -229,7 +283,10 @@ export class SquarerSource {
 	}
 }
 
-/** The number of squarings from which a measurement pays off. It is large, because the default shape is almost as fast as the best one. */
+/**
+ * The number of squarings from which a measurement pays off. It is large, because the default shape
+ * is almost as fast as the best one.
+ */
 function minSquaringsForTuning(length: number): number {
 	return Math.max(TUNING_SQUARINGS, (MIN_TUNING_MS * 1e6) / (NS_PER_WORD * length)) / TUNING_SHARE;
 }

@@ -1,17 +1,24 @@
-// The interface for the engine's arithmetic modulo 2^p - 1. A squarer holds one current value x, the "residue", which its methods change in place. It
-// may also have numbered "slots" that store other residues to multiply by. BigIntSquarer is the simple implementation, and TransformSquarer the fast
-// one, based on a floating-point Fourier transform. Both must agree in every bit.
+// The interface for the engine's arithmetic modulo 2^p - 1. A squarer holds one current value x,
+// the "residue", which its methods change in place. It may also have numbered "slots" that store
+// other residues to multiply by. BigIntSquarer is the simple implementation, and TransformSquarer
+// the fast one, based on a floating-point Fourier transform. Both must agree in every bit.
 
 /** A residue in the internal format of a squarer. Another squarer may use another format. */
 export type Digits = Int32Array;
 
-/** A number with 0 <= residue < 2^p - 1. The form with ceil(p / 8) little-endian bytes takes less time and memory than the BigInt. */
+/**
+ * A number with 0 <= residue < 2^p - 1. The form with ceil(p / 8) little-endian bytes takes less
+ * time and memory than the BigInt.
+ */
 export type Residue = bigint | Uint8Array;
 
 /** A multiplication: slot `to` becomes slot `a` times slot `b`. */
 export type Product = readonly [to: number, a: number, b: number];
 
-/** If a result of the transform is farther than this from the nearest integer, it may have been rounded to the wrong one. */
+/**
+ * If a result of the transform is farther than this from the nearest integer, it may have been
+ * rounded to the wrong one.
+ */
 export const ROUND_OFF_LIMIT = 0.4;
 
 /** Slots that the second stage of P-1 uses for each coefficient of its longest polynomials. */
@@ -26,16 +33,25 @@ export interface Squarer {
 	load(residue: Residue): void;
 	read(): bigint;
 	readBytes(): Uint8Array;
-	/** Returns a copy of x; with a transform this is much faster than read(). It may overwrite `reusable`, an earlier copy, to avoid an allocation. */
+	/**
+	 * Returns a copy of x; with a transform this is much faster than read(). It may overwrite
+	 * `reusable`, an earlier copy, to avoid an allocation.
+	 */
 	save(reusable?: Digits): Digits;
 	restore(digits: Digits): void;
 	/** Converts another residue without changing x. This is fast for small numbers. */
 	digitsOf(residue: Residue): Digits;
 	bytesOf(digits: Digits): Uint8Array;
 	square(count: number): void;
-	/** For each bit, x := x^2, or x := 3 x^2 if the bit is 1. From x = 1, this computes 3^n, where n is the number with these bits. */
+	/**
+	 * For each bit, x := x^2, or x := 3 x^2 if the bit is 1. From x = 1, this computes 3^n, where n
+	 * is the number with these bits.
+	 */
 	raise(bits: Uint8Array): void;
-	/** Does `count` Lucas-Lehmer steps s := s^2 - 2, where x = s * 2^shift. Each step doubles the shift modulo p. Returns the new shift. */
+	/**
+	 * Does `count` Lucas-Lehmer steps s := s^2 - 2, where x = s * 2^shift. Each step doubles the
+	 * shift modulo p. Returns the new shift.
+	 */
 	squareMinusTwo(count: number, shift: number): number;
 	/** x := x * y. */
 	multiply(digits: Digits): void;
@@ -47,14 +63,18 @@ export interface Squarer {
 	/** The maximum number of coefficients in multiplyPolynomials(). */
 	readonly coefficients: number;
 	/**
-	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n = result.length must be a value of polynomialLength(). The
-	 * arrays list slot numbers; -1 stands for zero, or for a result that is not needed. The caller must iterate to the end, because a transform does
-	 * the work only then. Each step yields its share of the work.
+	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n =
+	 * result.length must be a value of polynomialLength(). The arrays list slot numbers; -1 stands
+	 * for zero, or for a result that is not needed. The caller must iterate to the end, because a
+	 * transform does the work only then. Each step yields its share of the work.
 	 */
 	multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Iterable<number>;
 	/** The products must not depend on each other. Iterate as for multiplyPolynomials(). */
 	multiplySlots(products: readonly Product[]): Iterable<number>;
-	/** Returns and resets the largest rounding error that was measured: the distance of a result from an integer, 0 to 0.5. It is 0 for BigInt. */
+	/**
+	 * Returns and resets the largest rounding error that was measured: the distance of a result from
+	 * an integer, 0 to 0.5. It is 0 for BigInt.
+	 */
 	takeRoundOff(): number;
 	/** Ends the helper threads, if any. It may be called more than once. */
 	close(): void;

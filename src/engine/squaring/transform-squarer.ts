@@ -1,6 +1,8 @@
-// The fast implementation of Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1. It splits a number into words and squares it with a
-// floating-point Fourier transform: the weighted transform of Crandall and Fagin (1994). The base class Transform does the arithmetic, and this file
-// converts between its words and bytes or BigInts. Callers must check that takeRoundOff() stays within ROUND_OFF_LIMIT. All methods block.
+// The fast implementation of Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1. It
+// splits a number into words and squares it with a floating-point Fourier transform: the weighted
+// transform of Crandall and Fagin (1994). The base class Transform does the arithmetic, and this
+// file converts between its words and bytes or BigInts. Callers must check that takeRoundOff()
+// stays within ROUND_OFF_LIMIT. All methods block.
 import { collectGarbage } from "../host/flags.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { KernelName } from "../kernel/variants.ts";
@@ -15,7 +17,10 @@ interface TransformOptions extends Omit<TransformSettings, "exponents"> {
 
 /** For smaller exponents, the garbage is small compared with the process itself. */
 const MIN_EXPONENT_FOR_GC = 5_000_000;
-/** Conversions to and from BigInt go through hexadecimal strings, so they are done in pieces of this size to save memory. */
+/**
+ * Conversions to and from BigInt go through hexadecimal strings, so they are done in pieces of this
+ * size to save memory.
+ */
 const PIECE_BYTES = 2 ** 22;
 
 export class TransformSquarer extends Transform implements Squarer {
@@ -81,7 +86,8 @@ export class TransformSquarer extends Transform implements Squarer {
 	}
 
 	#bigIntToBytes(residue: bigint): Uint8Array {
-		if (residue < 0n || residue >> BigInt(this.exponent) !== 0n) throw new RangeError(`not a residue modulo 2^${this.exponent} - 1`);
+		if (residue < 0n || residue >> BigInt(this.exponent) !== 0n)
+			throw new RangeError(`not a residue modulo 2^${this.exponent} - 1`);
 		const bytes = new Uint8Array(Math.ceil(this.exponent / 8));
 		for (let start = 0, rest = residue; rest > 0n; start += PIECE_BYTES, rest >>= BigInt(8 * PIECE_BYTES)) {
 			const piece = BigInt.asUintN(8 * PIECE_BYTES, rest);
@@ -90,17 +96,26 @@ export class TransformSquarer extends Transform implements Squarer {
 		return bytes;
 	}
 
-	/** Converting a residue leaves as much garbage as the transform has memory, so it is collected at once. */
+	/**
+	 * Converting a residue leaves as much garbage as the transform has memory, so it is collected at
+	 * once.
+	 */
 	#freeTemporaries(): void {
 		if (this.exponent >= MIN_EXPONENT_FOR_GC) collectGarbage();
 	}
 }
 
-/** Squares several residues at once, one in each SIMD lane, each modulo its own 2^p - 1. They share one transform length. The methods follow Squarer. */
+/**
+ * Squares several residues at once, one in each SIMD lane, each modulo its own 2^p - 1. They share
+ * one transform length. The methods follow Squarer.
+ */
 export class LaneSquarer extends Transform {
 	readonly exponents: readonly number[];
 
-	/** There must be one exponent for each lane if the shape has independent lanes, and otherwise just one. */
+	/**
+	 * There must be one exponent for each lane if the shape has independent lanes, and otherwise just
+	 * one.
+	 */
 	constructor(settings: Omit<TransformSettings, "threads">) {
 		const { exponents, shape } = settings;
 		const count = shape.lanes / shape.lanesPerResidue;
@@ -112,7 +127,9 @@ export class LaneSquarer extends Transform {
 	/** Each residue has ceil(p / 8) bytes, little-endian. */
 	load(residues: readonly Uint8Array[]): void {
 		const { exponents, transformLength } = this;
-		this.loadWords(exponents.map((exponent, i) => bytesToWords(residues[i] ?? new Uint8Array(), exponent, transformLength)));
+		this.loadWords(
+			exponents.map((exponent, i) => bytesToWords(residues[i] ?? new Uint8Array(), exponent, transformLength)),
+		);
 	}
 
 	read(): Uint8Array[] {

@@ -1,5 +1,6 @@
-// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing the candidates: each kernel (build of the Fourier transform) with each of
-// a few shapes (arrangements of its data). plan.ts stores the results.
+// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing the candidates: each
+// kernel (build of the Fourier transform) with each of a few shapes (arrangements of its data).
+// plan.ts stores the results.
 import { cpuSeconds } from "../host/machine.ts";
 import { isNative, type KernelName } from "../kernel/variants.ts";
 import { availableKernels } from "./kernels.ts";
@@ -16,20 +17,35 @@ export const TUNE_MODULE: string = import.meta.url;
 interface TuneOptions {
 	readonly threads?: number;
 	readonly kernels?: readonly KernelName[];
-	/** Milliseconds of measurement for each candidate, not including the warm-up. At least one squaring is timed. Default: 20. */
+	/**
+	 * Milliseconds of measurement for each candidate, not including the warm-up. At least one
+	 * squaring is timed. Default: 20.
+	 */
 	readonly msPerCandidate?: number;
 	/** The result of the previous measurement, if any. */
 	readonly known?: PlanEntry | undefined;
 }
 
-/** Once a shape of another kernel is this many times slower than the best so far, the rest of that kernel's shapes are skipped. */
+/**
+ * Once a shape of another kernel is this many times slower than the best so far, the rest of that
+ * kernel's shapes are skipped.
+ */
 const HOPELESS_RATIO = 1.15;
-/** If the measurement got a smaller share of the processor, other programs disturbed it. On an idle machine it gets at least 0.96. */
+/**
+ * If the measurement got a smaller share of the processor, other programs disturbed it. On an idle
+ * machine it gets at least 0.96.
+ */
 const MIN_CPU_SHARE = 0.88;
-/** A new result replaces the earlier one only if it takes less than this share of its time. Otherwise, equally fast shapes would alternate. */
+/**
+ * A new result replaces the earlier one only if it takes less than this share of its time.
+ * Otherwise, equally fast shapes would alternate.
+ */
 const IMPROVEMENT_RATIO = 0.97;
 
-/** This blocks the thread: for less than a second with small exponents, and for several seconds or more with the largest. */
+/**
+ * This blocks the thread: for less than a second with small exponents, and for several seconds or
+ * more with the largest.
+ */
 export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { threads = 1, kernels = availableKernels(), msPerCandidate = 20, known } = options;
 	let best: PlanEntry | undefined;
@@ -39,7 +55,8 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const firstLength = lengthFor(exponent, kernels[0]);
 	for (const kernel of kernels) {
 		const length = supportedLength(lengthFor(exponent, kernel), kernel);
-		// The result is stored for one length, so a kernel that needs another length for this exponent is left out.
+		// The result is stored for one length, so a kernel that needs another length for this exponent
+		// is left out.
 		if (length !== firstLength && kernels.length > 1) continue;
 		const usedThreads = usefulThreads(length, threads);
 		for (const shape of candidateShapes(length, kernel, usedThreads)) {
@@ -61,7 +78,10 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 /** WebAssembly needs a warm-up, during which V8 optimises the code. */
 const WARM_UP_MS = 30;
 
-/** Returns the best milliseconds per squaring of up to five runs, which take about `ms` and are added to `totals`. It overwrites the squarer's value. */
+/**
+ * Returns the best milliseconds per squaring of up to five runs, which take about `ms` and are
+ * added to `totals`. It overwrites the squarer's value.
+ */
 export function timeSquarer(squarer: Squarer, ms: number, totals = { wallMs: 0, cpuMs: 0 }): number {
 	squarer.load(3n ** 40n);
 	const timeRun = (count: number) => {

@@ -1,6 +1,8 @@
-// How a compute process tests one number 2^p - 1 on its own: it searches for a factor, runs the primality test from the start or from a save
-// (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). By default, an apparent
-// prime is confirmed by a second, independent LL run, normally with a longer Fourier transform.
+// How a compute process tests one number 2^p - 1 on its own: it searches for a factor, runs the
+// primality test from the start or from a save (checkpoint), and writes a proof if one was
+// requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). By default, an
+// apparent prime is confirmed by a second, independent LL run, normally with a longer Fourier
+// transform.
 import {
 	EngineError,
 	type FactoredResult,
@@ -35,23 +37,38 @@ export interface TestContext extends FactoringContext {
 	readonly onOverall?: (progress: OverallProgress) => void;
 }
 
-/** Smaller exponents are tested within seconds, so this class does not report their overall progress. */
+/**
+ * Smaller exponents are tested within seconds, so this class does not report their overall
+ * progress.
+ */
 const MIN_EXPONENT_FOR_ESTIMATE = 100_000;
-/** If none of this many further runs agrees with an earlier one, the machine is considered unreliable. */
+/**
+ * If none of this many further runs agrees with an earlier one, the machine is considered
+ * unreliable.
+ */
 const MAX_CONFIRMATIONS = 5;
 
 /** One run of a test: the first one, or another one that confirms a prime. */
 interface Run {
 	readonly kind: TestKind;
 	readonly iterations: number;
-	/** Called after the save has been read, because it may take long, and the progress should be known by then. */
+	/**
+	 * Called after the save has been read, because it may take long, and the progress should be known
+	 * by then.
+	 */
 	readonly createSquarer: () => Squarer | Promise<Squarer>;
-	/** Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a full test. */
+	/**
+	 * Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a
+	 * full test.
+	 */
 	readonly suffix: string;
 	readonly isConfirmation?: true;
 }
 
-/** The methods reject with the signal's reason when aborted and saved, and with EngineError if this machine cannot do the test. */
+/**
+ * The methods reject with the signal's reason when aborted and saved, and with EngineError if this
+ * machine cannot do the test.
+ */
 export class ExponentTest {
 	readonly #order: TestOrder;
 	readonly #context: TestContext;
@@ -71,18 +88,28 @@ export class ExponentTest {
 		const { exponent, factorFirst = true, triedElsewhere } = order;
 		const { factoring, squarers, onOverall } = context;
 		if (onOverall === undefined || !this.#isFullTest || exponent < MIN_EXPONENT_FOR_ESTIMATE) return;
-		const factoringStages = factorFirst ? factoring.estimateStages(exponent, squarers.slotsFor(exponent), triedElsewhere) : [];
-		this.#estimate = new ProgressEstimate(exponent, [...factoringStages, [this.#kind, factoring.costs.testSeconds(exponent)]], onOverall);
+		const factoringStages = factorFirst
+			? factoring.estimateStages(exponent, squarers.slotsFor(exponent), triedElsewhere)
+			: [];
+		this.#estimate = new ProgressEstimate(
+			exponent,
+			[...factoringStages, [this.#kind, factoring.costs.testSeconds(exponent)]],
+			onOverall,
+		);
 	}
 
-	/** Searches for a factor by trial factoring and P-1, as far as that is worthwhile. Returns undefined if none was found or requested. */
+	/**
+	 * Searches for a factor by trial factoring and P-1, as far as that is worthwhile. Returns
+	 * undefined if none was found or requested.
+	 */
 	async findFactor(): Promise<FactoredResult | undefined> {
 		const { exponent, factorFirst = true, triedElsewhere } = this.#order;
 		const { factoring, signal } = this.#context;
 		// Once the test itself has begun, a search for factors is no longer worthwhile.
 		if (!factorFirst || !this.#isFullTest || this.#storeFor("")?.exists === true) return undefined;
 		const started = now();
-		const found = (factor: bigint) => ({ exponent, prime: false, factor: `${factor}`, seconds: (now() - started) / 1_000 }) as const;
+		const found = (factor: bigint) =>
+			({ exponent, prime: false, factor: `${factor}`, seconds: (now() - started) / 1_000 }) as const;
 		if (triedElsewhere !== undefined) await factoring.recordElsewhere(exponent, triedElsewhere);
 		const toK = factoring.trialLimit(exponent);
 		const fromK = firstUntriedK(exponent, triedElsewhere);
@@ -93,7 +120,10 @@ export class ExponentTest {
 		if (bounds.b1 === 0) return undefined;
 		this.#estimate?.update("P-1", 0);
 		const { searchPMinusOne } = await import("../factoring/p-minus-1.ts");
-		const { factor, transformLength } = await searchPMinusOne(exponent, bounds, { ...this.#context, onProgress: this.#onProgress });
+		const { factor, transformLength } = await searchPMinusOne(exponent, bounds, {
+			...this.#context,
+			onProgress: this.#onProgress,
+		});
 		if (factor === undefined) await factoring.recordBounds(exponent, bounds);
 		else await factoring.removeProgress(exponent);
 		return factor === undefined ? undefined : { ...found(factor), transformLength, ...bounds };
@@ -101,10 +131,16 @@ export class ExponentTest {
 
 	/** Runs the primality test itself, including the confirmation of a prime and the proof. */
 	async test(): Promise<ResidueResult> {
-		const { exponent, iterations = fullTestIterations(exponent, this.#kind), confirm = true, factorFirst = true } = this.#order;
+		const {
+			exponent,
+			iterations = fullTestIterations(exponent, this.#kind),
+			confirm = true,
+			factorFirst = true,
+		} = this.#order;
 		const { dataDir, squarers, factoring } = this.#context;
 		this.#prover = await this.#createProver();
-		const createSquarer = () => squarers.fastest(exponent, { iterations, pause: reportingPause(exponent, "tuning", this.#context) });
+		const createSquarer = () =>
+			squarers.fastest(exponent, { iterations, pause: reportingPause(exponent, "tuning", this.#context) });
 		const suffix = this.#isFullTest ? "" : `-${iterations}`;
 		const { result: first, residue } = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
 		const result = first.prime && confirm ? await this.#confirmPrime(first) : first;
@@ -114,13 +150,17 @@ export class ExponentTest {
 		// An earlier request may have stored residues for a proof that is no longer wanted.
 		if (this.#prover === undefined && this.#isFullTest && this.#kind === "PRP" && dataDir !== null)
 			await rm(residueFolder(dataDir, exponent), { recursive: true, force: true });
-		// The final save of a long test or an unconfirmed prime stays on disk, so that its result survives a crash.
+		// The final save of a long test or an unconfirmed prime stays on disk, so that its result
+		// survives a crash.
 		if (result.seconds < SHORT_TEST_SECONDS && !isUnconfirmed) for (const store of this.#stores) await store.remove();
 		if (factorFirst && this.#isFullTest) await factoring.removeProgress(exponent);
 		return { ...result, ...(proof === undefined ? {} : { proof }), ...(isUnconfirmed ? { isUnconfirmed } : {}) };
 	}
 
-	/** Repeats the test of an apparent prime until two runs agree: either on "prime", or on the same final residue of a composite number. */
+	/**
+	 * Repeats the test of an apparent prime until two runs agree: either on "prime", or on the same
+	 * final residue of a composite number.
+	 */
 	async #confirmPrime(first: ResidueResult): Promise<ResidueResult> {
 		const { exponent } = this.#order;
 		const residues = new Set<string>();
@@ -146,8 +186,17 @@ export class ExponentTest {
 		throw new EngineError(`M${exponent}: no two of ${MAX_CONFIRMATIONS + 1} runs agree: ${UNRELIABLE}`);
 	}
 
-	/** Performs one run, resuming from its save if there is one. Also returns the complete final residue, for the proof. */
-	async #run({ kind, iterations, createSquarer, suffix, isConfirmation }: Run): Promise<{ result: ResidueResult; residue: Uint8Array }> {
+	/**
+	 * Performs one run, resuming from its save if there is one. Also returns the complete final
+	 * residue, for the proof.
+	 */
+	async #run({
+		kind,
+		iterations,
+		createSquarer,
+		suffix,
+		isConfirmation,
+	}: Run): Promise<{ result: ResidueResult; residue: Uint8Array }> {
 		const { exponent } = this.#order;
 		const store = this.#storeFor(suffix);
 		const saved = await store?.read({ exponent, kind, iterations });
@@ -174,7 +223,8 @@ export class ExponentTest {
 		const last = sequence.result();
 		const { transformLength } = sequence.squarer;
 		const result = residueResult(last, { exponent, kind, iterations, transformLength, ...history });
-		// Saves the final state if it would be expensive to lose: after a long test, or for an apparent prime.
+		// Saves the final state if it would be expensive to lose: after a long test, or for an apparent
+		// prime.
 		if (result.prime || result.seconds >= SHORT_TEST_SECONDS) await save();
 		sequence.squarer.close();
 		return { result, residue: last.residue };
@@ -200,9 +250,15 @@ export class ExponentTest {
 		this.#context.onProgress(progress);
 		const { exponent, kind, iteration, iterations, msPerIteration, isConfirmation } = progress;
 		const done = iteration / iterations;
-		if (kind !== "verify" && kind !== "cert") return this.#estimate?.update(isConfirmation ? "confirmation" : kind, done);
+		if (kind !== "verify" && kind !== "cert")
+			return this.#estimate?.update(isConfirmation ? "confirmation" : kind, done);
 		// The new proof is being verified.
-		this.#estimate?.updateStep({ exponent, kind: "proof", done, secondsToGo: ((iterations - iteration) * msPerIteration) / 1_000 });
+		this.#estimate?.updateStep({
+			exponent,
+			kind: "proof",
+			done,
+			secondsToGo: ((iterations - iteration) * msPerIteration) / 1_000,
+		});
 	};
 
 	#onStep(step: StepProgress, context: TestContext): void {

@@ -1,22 +1,36 @@
-// Combines the progress of a test's stages (factoring, the test itself, the run that confirms a prime) into one completed share and one remaining time.
+// Combines the progress of a test's stages (factoring, the test itself, the run that confirms a
+// prime) into one completed share and one remaining time.
 import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 
-/** The estimate shifts from the expected speed to the measured one over this share of a stage, or over this time if that is shorter. */
+/**
+ * The estimate shifts from the expected speed to the measured one over this share of a stage, or
+ * over this time if that is shorter.
+ */
 const MEASURED_SHARE = 1 / 50;
 const MEASURED_SECONDS = 600;
 
 export class ProgressEstimate {
 	readonly #exponent: number;
 	readonly #onOverall: (progress: OverallProgress) => void;
-	/** The expected duration of each stage, in order. It is not corrected by measurements, which could make the completed share jump back. */
+	/**
+	 * The expected duration of each stage, in order. It is not corrected by measurements, which could
+	 * make the completed share jump back.
+	 */
 	readonly #expectedSeconds: Map<Stage, number>;
-	/** The point from which the speed of the current stage is measured: its first update, or its start if it was resumed. */
+	/**
+	 * The point from which the speed of the current stage is measured: its first update, or its start
+	 * if it was resumed.
+	 */
 	#baseline: { readonly stage: Stage; readonly done: number; readonly at: number } | undefined;
 	/** The overall progress at the last update. */
 	#latest: Pick<OverallProgress, "stage" | "done" | "secondsToGo">;
 
-	constructor(exponent: number, expected: readonly (readonly [Stage, number])[], onOverall: (progress: OverallProgress) => void) {
+	constructor(
+		exponent: number,
+		expected: readonly (readonly [Stage, number])[],
+		onOverall: (progress: OverallProgress) => void,
+	) {
 		this.#exponent = exponent;
 		this.#expectedSeconds = new Map(expected);
 		this.#onOverall = onOverall;
@@ -31,11 +45,14 @@ export class ProgressEstimate {
 
 	/** Reports the overall progress, given the completed share of this stage (0 to 1). */
 	update(stage: Stage, done: number): void {
-		// The confirmation of a prime is not planned in advance. It is expected to take as long as the test before it.
-		if (!this.#expectedSeconds.has(stage)) this.#expectedSeconds.set(stage, [...this.#expectedSeconds.values()].at(-1) ?? 0);
+		// The confirmation of a prime is not planned in advance. It is expected to take as long as the
+		// test before it.
+		if (!this.#expectedSeconds.has(stage))
+			this.#expectedSeconds.set(stage, [...this.#expectedSeconds.values()].at(-1) ?? 0);
 		if (this.#baseline?.stage !== stage) this.#baseline = { stage, done, at: now() };
 		const stages = [...this.#expectedSeconds.keys()];
-		const sum = (names: readonly Stage[]): number => names.reduce((total, name) => total + this.#expectedSeconds.get(name)!, 0);
+		const sum = (names: readonly Stage[]): number =>
+			names.reduce((total, name) => total + this.#expectedSeconds.get(name)!, 0);
 		const before = sum(stages.slice(0, stages.indexOf(stage)));
 		const expected = this.#expectedSeconds.get(stage)!;
 		const after = sum(stages.slice(stages.indexOf(stage) + 1));
@@ -44,13 +61,23 @@ export class ProgressEstimate {
 		const weight = Math.min(1, Math.max(progressSeen / MEASURED_SHARE, secondsSeen / MEASURED_SECONDS));
 		const measured = secondsSeen / progressSeen;
 		const seconds = progressSeen > 0 ? weight * measured + (1 - weight) * expected : expected;
-		this.#latest = { stage, done: (before + done * expected) / (before + expected + after), secondsToGo: (1 - done) * seconds + after };
+		this.#latest = {
+			stage,
+			done: (before + done * expected) / (before + expected + after),
+			secondsToGo: (1 - done) * seconds + after,
+		};
 		this.#onOverall({ exponent: this.#exponent, stageDone: done, ...this.#latest });
 	}
 
-	/** Reports a step between two stages. Steps are short compared with the test, so the overall share stands still. */
+	/**
+	 * Reports a step between two stages. Steps are short compared with the test, so the overall share
+	 * stands still.
+	 */
 	updateStep({ kind, done, secondsToGo }: StepProgress): void {
-		const overall = kind === "proof" ? { done: 1, secondsToGo } : { ...this.#latest, secondsToGo: this.#latest.secondsToGo + secondsToGo };
+		const overall =
+			kind === "proof"
+				? { done: 1, secondsToGo }
+				: { ...this.#latest, secondsToGo: this.#latest.secondsToGo + secondsToGo };
 		this.#onOverall({ exponent: this.#exponent, stage: this.#latest.stage, step: kind, stageDone: done, ...overall });
 	}
 }

@@ -1,8 +1,24 @@
-// Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the matrices with the residues, the tables, and each
-// thread's work areas. All addresses are in bytes. Each part starts on a new cache line, so that threads do not disturb each other. Most names here are
-// those of the kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts describes.
-import { CONSTANTS_END, COUNTERS, MAX_RAISE_BITS, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES, SUBTRACTION } from "../kernel/kernel.ts";
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, flagTables, laneRootVectors, maxLengthWithWeightTable } from "../kernel/kernel.ts";
+// Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the
+// matrices with the residues, the tables, and each thread's work areas. All addresses are in bytes.
+// Each part starts on a new cache line, so that threads do not disturb each other. Most names here
+// are those of the kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts
+// describes.
+import {
+	CONSTANTS_END,
+	COUNTERS,
+	MAX_RAISE_BITS,
+	POLYNOMIAL,
+	POLYNOMIAL_CACHE_BYTES,
+	SUBTRACTION,
+} from "../kernel/kernel.ts";
+import {
+	columnWeightDoubles,
+	CONSTANTS,
+	FLAG_BYTES,
+	flagTables,
+	laneRootVectors,
+	maxLengthWithWeightTable,
+} from "../kernel/kernel.ts";
 import type { FieldValues } from "../kernel/kernel.ts";
 import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 
@@ -10,21 +26,32 @@ import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 const CACHE_LINE_BYTES = 128;
 const DOUBLE_BYTES = 8;
 
-/** Unused bytes after each row. Without them, the vectors of a column would all compete for the same few cache sets. */
+/**
+ * Unused bytes after each row. Without them, the vectors of a column would all compete for the same
+ * few cache sets.
+ */
 const ROW_PADDING_BYTES = 128;
 /** Matrices up to this size get no padding. */
 const MAX_UNPADDED_BYTES = 8192;
 
-/** Size of the record that describes a product of two slots: a product of polynomials with one coefficient. */
+/**
+ * Size of the record that describes a product of two slots: a product of polynomials with one
+ * coefficient.
+ */
 export const PRODUCT_BYTES = POLYNOMIAL.entries + POLYNOMIAL.entryBytes;
 
-/** Threads divide the columns into segments. With several segments for each thread, the others can take over work from one that is delayed. */
+/**
+ * Threads divide the columns into segments. With several segments for each thread, the others can
+ * take over work from one that is delayed.
+ */
 const SEGMENTS_PER_THREAD = 4;
 
 export interface LayoutOptions {
 	readonly shape: Shape;
 	readonly threads: number;
-	/** Number of slots, each of which can store a residue in addition to the current one. Default: 0. */
+	/**
+	 * Number of slots, each of which can store a residue in addition to the current one. Default: 0.
+	 */
 	readonly slots?: number;
 	/** Number of coefficients of the longest polynomials that are multiplied. Default: 0. */
 	readonly coefficients?: number;
@@ -47,11 +74,17 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const slotBytes = Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
 	/**
-	 * The kernel's convolve() needs at least 16 complex vectors for each coefficient. For the special rows, which it processes whole, it needs two rows for
-	 * each coefficient, and four more. Only thread 0 does this for long polynomials; the others do it for products of two slots, which have one coefficient.
+	 * The kernel's convolve() needs at least 16 complex vectors for each coefficient. For the special
+	 * rows, which it processes whole, it needs two rows for each coefficient, and four more. Only
+	 * thread 0 does this for long polynomials; the others do it for products of two slots, which have
+	 * one coefficient.
 	 */
 	const polynomialAreaBytes = (thread: number): number =>
-		Math.max(POLYNOMIAL_CACHE_BYTES, 16 * coefficients * complexBytes, (2 * (thread === 0 ? coefficients : 1) + 4) * rowBytes);
+		Math.max(
+			POLYNOMIAL_CACHE_BYTES,
+			16 * coefficients * complexBytes,
+			(2 * (thread === 0 ? coefficients : 1) + 4) * rowBytes,
+		);
 	// The parts are placed in this order.
 	return {
 		pitch,
@@ -73,17 +106,25 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 			roundOff: allocate(vectorBytes),
 			subtractions: allocate(shape.lanes * SUBTRACTION.bytes),
 			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(thread) : 0),
-			/** Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a single segment. */
+			/**
+			 * Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a
+			 * single segment.
+			 */
 			ownCarries: allocate(multipliesPolynomials ? 2 * shape.rows * vectorBytes : 0),
 		})),
 		bytes: end,
 	};
 }
 
-/** The fields of one thread's kernel, and the further addresses that the host needs in that thread. */
+/**
+ * The fields of one thread's kernel, and the further addresses that the host needs in that thread.
+ */
 export type ThreadFields = FieldValues & { readonly products: number; readonly ownCarries: number };
 
-/** Returns the fields for thread 0. Those of the other threads differ only in the addresses in `layout.threads`. */
+/**
+ * Returns the fields for thread 0. Those of the other threads differ only in the addresses in
+ * `layout.threads`.
+ */
 export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 	const [area] = layout.threads;
 	if (area === undefined) throw new RangeError("a transform needs a thread");
@@ -122,7 +163,10 @@ function mapTables<T>(shape: Shape, create: (size: number, table: Table) => T): 
 	return Object.fromEntries(entries);
 }
 
-/** The number of elements in each table; the layout reserves 8 bytes for each. A complex number has 2 elements, and the twiddles w, w^2, w^3 have 6. */
+/**
+ * The number of elements in each table; the layout reserves 8 bytes for each. A complex number has
+ * 2 elements, and the twiddles w, w^2, w^3 have 6.
+ */
 function tableSizes(shape: Shape) {
 	const { lanes, points, oddRadix, columnStages, rowStages, rows, columns } = shape;
 	return {

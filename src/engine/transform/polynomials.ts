@@ -1,30 +1,49 @@
-// The host's part in multiplying polynomials whose coefficients are residues modulo 2^p - 1, which stage 2 of P-1 factoring needs (docs/ARITHMETIC.md,
-// section 10). Each coefficient is stored in a slot of the kernel's memory, and the kernel multiplies the polynomials with an FFT over the coefficients.
-// This file computes the tables for that FFT, and runs the work items into which transform.ts divides a product for its threads.
-// The kernel takes its arguments from global variables ("fields"), most of them addresses. The field `polynomial` points to a descriptor of the product,
-// which has one entry for each coefficient, with the slots of both factors and of the result. POLYNOMIAL gives the offsets in it.
+// The host's part in multiplying polynomials whose coefficients are residues modulo 2^p - 1, which
+// stage 2 of P-1 factoring needs (docs/ARITHMETIC.md, section 10). Each coefficient is stored in a
+// slot of the kernel's memory, and the kernel multiplies the polynomials with an FFT over the
+// coefficients. This file computes the tables for that FFT, and runs the work items into which
+// transform.ts divides a product for its threads. The kernel takes its arguments from global
+// variables ("fields"), most of them addresses. The field `polynomial` points to a descriptor of
+// the product, which has one entry for each coefficient, with the slots of both factors and of the
+// result. POLYNOMIAL gives the offsets in it.
 import { CONVOLVE_PARTS, type Kernel, POLYNOMIAL } from "../kernel/kernel.ts";
 import { binOrder, ODD_RADICES } from "../kernel/points.ts";
 import { PRODUCT_BYTES, type ThreadFields } from "./layout.ts";
 import { root } from "./roots.ts";
 
 /**
- * The kinds of work items. `convolve` does one of CONVOLVE_PARTS shares of the FFT work, and `carry` then completes one coefficient of the result.
- * `multiplySlots` does both for a plain product of two residues. The numbers are negative, to differ from the kernel's OPERATION.
+ * The kinds of work items. `convolve` does one of CONVOLVE_PARTS shares of the FFT work, and
+ * `carry` then completes one coefficient of the result. `multiplySlots` does both for a plain
+ * product of two residues. The numbers are negative, to differ from the kernel's OPERATION.
  */
 export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3 } as const;
 
-/** A command for all threads. `count` is the number of iterations or, for polynomials, of coefficients. The two addresses serve multiplications (transform.ts). */
+/**
+ * A command for all threads. `count` is the number of iterations or, for polynomials, of
+ * coefficients. The two addresses serve multiplications (transform.ts).
+ */
 export type Command = readonly [operation: number, count: number, multiplier: number, subtrahend: number];
 
-/** Runs one work item with this thread's kernel. `fields` are this thread's initial values; all but `multiplier` are restored after a change. */
-export function runPolynomialItem(kernel: Kernel, fields: ThreadFields, buffer: SharedArrayBuffer, command: Command, item: number): void {
+/**
+ * Runs one work item with this thread's kernel. `fields` are this thread's initial values; all but
+ * `multiplier` are restored after a change.
+ */
+export function runPolynomialItem(
+	kernel: Kernel,
+	fields: ThreadFields,
+	buffer: SharedArrayBuffer,
+	command: Command,
+	item: number,
+): void {
 	const [operation, count] = command;
 	const resultSlot = (descriptor: number, entry: number): number =>
-		new Int32Array(buffer, descriptor + POLYNOMIAL.entries + entry * POLYNOMIAL.entryBytes + POLYNOMIAL.result, 1)[0] ?? -1;
+		new Int32Array(buffer, descriptor + POLYNOMIAL.entries + entry * POLYNOMIAL.entryBytes + POLYNOMIAL.result, 1)[0] ??
+		-1;
 	if (operation === POLYNOMIAL_OPERATION.convolve) return kernel.functions.convolve(count, oddRadixOf(count), item);
-	if (operation === POLYNOMIAL_OPERATION.carry) return finishProduct(kernel, fields, resultSlot(fields.polynomial, item));
-	// A product of two slots has its own descriptor, as a product of polynomials with one coefficient.
+	if (operation === POLYNOMIAL_OPERATION.carry)
+		return finishProduct(kernel, fields, resultSlot(fields.polynomial, item));
+	// A product of two slots has its own descriptor, as a product of polynomials with one
+	// coefficient.
 	const descriptor = fields.products + item * PRODUCT_BYTES;
 	kernel.setField("polynomial", descriptor);
 	for (let part = 0; part < CONVOLVE_PARTS; part++) kernel.functions.convolve(1, 1, part);
@@ -32,11 +51,15 @@ export function runPolynomialItem(kernel: Kernel, fields: ThreadFields, buffer: 
 	finishProduct(kernel, fields, resultSlot(descriptor, 0));
 }
 
-/** The slot (-1 for none) holds the FFT of a product. settle() transforms it back and carries, and prepareMultiplier() transforms it for the next product. */
+/**
+ * The slot (-1 for none) holds the FFT of a product. settle() transforms it back and carries, and
+ * prepareMultiplier() transforms it for the next product.
+ */
 function finishProduct(kernel: Kernel, fields: ThreadFields, slot: number): void {
 	if (slot < 0) return;
 	const address = fields.slots + slot * fields.slotBytes;
-	// settle() works on the residue at `main`. Threads normally share its carry propagation, one segment each; here this thread does it all, in its own buffer.
+	// settle() works on the residue at `main`. Threads normally share its carry propagation, one
+	// segment each; here this thread does it all, in its own buffer.
 	kernel.setField("carries", fields.ownCarries);
 	kernel.setField("segments", 1);
 	kernel.setField("main", address);
@@ -54,21 +77,29 @@ function oddRadixOf(length: number): number {
 export interface PolynomialTables {
 	/** The twiddles w, w^2 ... of each sub-FFT (node), stage by stage, as cosine and sine. */
 	readonly roots: Float64Array;
-	/** For each output of the FFT, the index of the output with the conjugate root. The kernel multiplies such outputs in pairs. */
+	/**
+	 * For each output of the FFT, the index of the output with the conjugate root. The kernel
+	 * multiplies such outputs in pairs.
+	 */
 	readonly mirrors: readonly number[];
 }
 
 export function polynomialTables(length: number): PolynomialTables {
 	const roots: number[] = [];
-	// The nodes of the current stage. Each is a polynomial in y modulo y^(length / nodes) - exp(2 pi i angle / nodes), and a stage splits it into `radix` new ones.
+	// The nodes of the current stage. Each is a polynomial in y modulo y^(length / nodes) - exp(2 pi
+	// i angle / nodes), and a stage splits it into `radix` new ones.
 	let angles = [0];
 	const oddRadix = oddRadixOf(length);
 	while (angles.length < length) {
 		const nodes = angles.length;
 		const radix = nodes < oddRadix ? oddRadix : 4;
-		for (const angle of angles) for (let power = 1; power < radix; power++) roots.push(...root(power * angle, nodes * radix));
+		for (const angle of angles)
+			for (let power = 1; power < radix; power++) roots.push(...root(power * angle, nodes * radix));
 		angles = angles.flatMap((angle) => binOrder(radix).map((bin) => angle + bin * nodes));
 	}
 	const indexOfAngle = new Map(angles.map((angle, index) => [angle, index]));
-	return { roots: Float64Array.from(roots), mirrors: angles.map((angle) => indexOfAngle.get((length - angle) % length) ?? 0) };
+	return {
+		roots: Float64Array.from(roots),
+		mirrors: angles.map((angle) => indexOfAngle.get((length - angle) % length) ?? 0),
+	};
 }

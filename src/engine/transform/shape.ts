@@ -1,13 +1,19 @@
-// Lists the ways in which an FFT of a given length can be divided into stages: its shapes. squaring/tune.ts measures which one is the fastest.
+// Lists the ways in which an FFT of a given length can be divided into stages: its shapes.
+// squaring/tune.ts measures which one is the fastest.
 //
-// The N words of a residue form N / 2 complex numbers, which are stored as a matrix of vectors with L lanes. The stages along its columns are a DFT of T
-// points, an optional stage of odd radix F, and `columnStages` stages of radix 4. The rows then have one stage across the lanes and `rowStages` stages of
-// radix 4. So N = 2 * rows * L * columns, with rows = T * F * 4^columnStages and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
+// The N words of a residue form N / 2 complex numbers, which are stored as a matrix of vectors with
+// L lanes. The stages along its columns are a DFT of T points, an optional stage of odd radix F,
+// and `columnStages` stages of radix 4. The rows then have one stage across the lanes and
+// `rowStages` stages of radix 4. So N = 2 * rows * L * columns, with rows = T * F * 4^columnStages
+// and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
 import { chunkOrder, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
 import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
 
 export interface Shape {
-	/** T and F, which is 1 without an odd stage. Their product is the number of chunks: the ranges of rows that these two stages produce. */
+	/**
+	 * T and F, which is 1 without an odd stage. Their product is the number of chunks: the ranges of
+	 * rows that these two stages produce.
+	 */
 	readonly points: number;
 	readonly oddRadix: number;
 	readonly chunks: number;
@@ -15,7 +21,10 @@ export interface Shape {
 	readonly rowStages: number;
 	readonly rows: number;
 	readonly columns: number;
-	/** The stages along the columns work on a group of this many columns at a time, which should fit the cache. */
+	/**
+	 * The stages along the columns work on a group of this many columns at a time, which should fit
+	 * the cache.
+	 */
 	readonly groupColumns: number;
 	readonly groups: number;
 	/** N, the number of words of the residue. */
@@ -24,11 +33,17 @@ export interface Shape {
 	readonly lanes: number;
 	/** Whether each lane holds a different residue. */
 	readonly independentLanes: boolean;
-	/** The number of lanes in a vector that belong to the same residue: 1 with independent lanes, otherwise L. */
+	/**
+	 * The number of lanes in a vector that belong to the same residue: 1 with independent lanes,
+	 * otherwise L.
+	 */
 	readonly lanesPerResidue: number;
 }
 
-/** The pairs of T and F for all kernels. Those that this file does not list were slower in measurements than these, or than the same length without F. */
+/**
+ * The pairs of T and F for all kernels. Those that this file does not list were slower in
+ * measurements than these, or than the same length without F.
+ */
 const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 	...POINT_COUNTS.map((points) => [points, 1] as const),
 	[3, 3],
@@ -41,7 +56,10 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 	[10, 5],
 ];
 
-/** A pair that is useful only with vectors of up to 4 lanes, whose 16 registers are too few for T = 14. */
+/**
+ * A pair that is useful only with vectors of up to 4 lanes, whose 16 registers are too few for T
+ * = 14.
+ */
 const NARROW_RADIX_PAIRS: typeof RADIX_PAIRS = [[8, 7]];
 
 /** Returns all shapes for this length that may be the fastest. */
@@ -61,7 +79,15 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 			const columns = 4 ** rowStages;
 			const matrix = { points, oddRadix, chunks, columnStages, rowStages, rows, columns };
 			for (let groupColumns = columns; groupColumns >= Math.min(columns, NARROW_GROUP_COLUMNS); groupColumns /= 2) {
-				shapes.push({ length, lanes, independentLanes, lanesPerResidue, ...matrix, groupColumns, groups: columns / groupColumns });
+				shapes.push({
+					length,
+					lanes,
+					independentLanes,
+					lanesPerResidue,
+					...matrix,
+					groupColumns,
+					groups: columns / groupColumns,
+				});
 			}
 		}
 	}
@@ -78,18 +104,26 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 /** The longest transform in words. */
 export const MAX_LENGTH = 2 ** 24;
 
-/** The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21 and 25. Shorter ones are no faster than the next longer length. */
+/**
+ * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21 and 25. Shorter ones
+ * are no faster than the next longer length.
+ */
 const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800];
 
-/** All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks four of the shortest. */
+/**
+ * All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks
+ * four of the shortest.
+ */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
 }).toSorted((a, b) => a - b);
 
 /**
- * Returns the pairs of rows whose points have conjugate roots; the kernel must square such a row and its "mirror" together. In chunk 0, each octave of
- * rows (2-3, 4-7, 8-15 ...) is its own mirror in reverse order. Every other chunk has a mirror chunk, possibly itself, with the mirror rows in reverse order.
+ * Returns the pairs of rows whose points have conjugate roots; the kernel must square such a row
+ * and its "mirror" together. In chunk 0, each octave of rows (2-3, 4-7, 8-15 ...) is its own mirror
+ * in reverse order. Every other chunk has a mirror chunk, possibly itself, with the mirror rows in
+ * reverse order.
  */
 export function rowPairs(shape: Shape): (readonly [row: number, mirror: number])[] {
 	const { chunks } = shape;
@@ -108,7 +142,10 @@ export function rowPairs(shape: Shape): (readonly [row: number, mirror: number])
 	return pairs;
 }
 
-/** Returns the special rows, which are their own mirrors: row 0, with the root 1, and if the number of rows is even, the row with the root -1. */
+/**
+ * Returns the special rows, which are their own mirrors: row 0, with the root 1, and if the number
+ * of rows is even, the row with the root -1.
+ */
 export function specialRowsOf(shape: Shape): readonly number[] {
 	if (shape.rows % 2 !== 0) return [0];
 	return [0, shape.columnStages > 0 ? 1 : chunkOrder(shape.points, shape.oddRadix).indexOf(shape.chunks / 2)];

@@ -1,6 +1,8 @@
-// A team, as in OpenMP, is the threads that work together on one squaring: the calling thread, which owns the Transform, and the helper threads that this
-// class starts (team-thread.ts). All of them have their own kernel for the same memory. The helpers sleep until the calling thread gives a command. Commands
-// are passed through shared memory and Atomics, so that nobody needs an event loop.
+// A team, as in OpenMP, is the threads that work together on one squaring: the calling thread,
+// which owns the Transform, and the helper threads that this class starts (team-thread.ts). All of
+// them have their own kernel for the same memory. The helpers sleep until the calling thread gives
+// a command. Commands are passed through shared memory and Atomics, so that nobody needs an event
+// loop.
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import type { KernelCode } from "./instance.ts";
@@ -8,8 +10,10 @@ import type { ThreadFields } from "./layout.ts";
 import type { Command } from "./polynomials.ts";
 
 /**
- * Indices in the shared Int32Array. serial: the number of commands so far; helpers wait for it to change. stop: 1 if they must end. ready: how many have
- * started. During share(): nextItem and endItem are the range of items that nobody has taken, and busy is the number of helpers still working.
+ * Indices in the shared Int32Array. serial: the number of commands so far; helpers wait for it to
+ * change. stop: 1 if they must end. ready: how many have started. During share(): nextItem and
+ * endItem are the range of items that nobody has taken, and busy is the number of helpers still
+ * working.
  */
 export const STATE = { serial: 0, stop: 1, ready: 2, nextItem: 3, endItem: 4, busy: 5, length: 6 } as const;
 const COMMAND_LENGTH = 4;
@@ -41,14 +45,20 @@ export class Team {
 		});
 	}
 
-	/** Starts an operation on the helper threads. The calling thread must then do the same operation itself. Throws if a thread does not start. */
+	/**
+	 * Starts an operation on the helper threads. The calling thread must then do the same operation
+	 * itself. Throws if a thread does not start.
+	 */
 	begin(command: Command): void {
 		this.#waitUntilReady();
 		this.#command.set(command);
 		this.#wake();
 	}
 
-	/** Divides the work items from `first` to before `end` among all threads, and returns when they are done. The calling thread uses runItem(). */
+	/**
+	 * Divides the work items from `first` to before `end` among all threads, and returns when they
+	 * are done. The calling thread uses runItem().
+	 */
 	share(command: Command, first: number, end: number, runItem: (item: number) => void): void {
 		const state = this.#state;
 		// Sets nextItem, endItem and busy. The first item is reserved for this thread.
@@ -67,8 +77,13 @@ export class Team {
 	}
 
 	#waitUntilReady(): void {
-		for (let ready = Atomics.load(this.#state, STATE.ready); ready < this.#workers.length; ready = Atomics.load(this.#state, STATE.ready)) {
-			if (Atomics.wait(this.#state, STATE.ready, ready, START_TIMEOUT_MS) === "timed-out") throw new Error("a helper thread did not start");
+		for (
+			let ready = Atomics.load(this.#state, STATE.ready);
+			ready < this.#workers.length;
+			ready = Atomics.load(this.#state, STATE.ready)
+		) {
+			if (Atomics.wait(this.#state, STATE.ready, ready, START_TIMEOUT_MS) === "timed-out")
+				throw new Error("a helper thread did not start");
 		}
 	}
 

@@ -1,15 +1,32 @@
-// The host side of the arithmetic modulo 2^p - 1. A Transform allocates the memory, fills the tables, and calls a kernel, the generated SIMD code that
-// squares by FFT (../kernel/kernel.ts), in one thread or several. The classes of ../squaring/transform-squarer.ts extend it.
+// The host side of the arithmetic modulo 2^p - 1. A Transform allocates the memory, fills the
+// tables, and calls a kernel, the generated SIMD code that squares by FFT (../kernel/kernel.ts), in
+// one thread or several. The classes of ../squaring/transform-squarer.ts extend it.
 //
-// It holds a current residue, which squarings and products replace. Callers read and write it as an array of words (words.ts). In memory it is a matrix whose
-// columns have gone through the FFT already, and whose rows have not. Slots store further residues as multipliers, with the FFT completed. Kernels with
-// independent lanes hold one residue in each lane of their vectors, each with its own exponent.
+// It holds a current residue, which squarings and products replace. Callers read and write it as an
+// array of words (words.ts). In memory it is a matrix whose columns have gone through the FFT
+// already, and whose rows have not. Slots store further residues as multipliers, with the FFT
+// completed. Kernels with independent lanes hold one residue in each lane of their vectors, each
+// with its own exponent.
 import { compileKernel, HAS_SHARED_MEMORY } from "../host/flags.ts";
 import { CONVOLVE_PARTS, type Kernel, MAX_RAISE_BITS, OPERATION, POLYNOMIAL, SUBTRACTION } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import { createKernel } from "./instance.ts";
-import { fieldValues, type Layout, layOut, type LayoutOptions, PRODUCT_BYTES, type ThreadFields, viewTables } from "./layout.ts";
-import { type Command, POLYNOMIAL_OPERATION, type PolynomialTables, polynomialTables, runPolynomialItem } from "./polynomials.ts";
+import {
+	fieldValues,
+	type Layout,
+	layOut,
+	type LayoutOptions,
+	PRODUCT_BYTES,
+	type ThreadFields,
+	viewTables,
+} from "./layout.ts";
+import {
+	type Command,
+	POLYNOMIAL_OPERATION,
+	type PolynomialTables,
+	polynomialTables,
+	runPolynomialItem,
+} from "./polynomials.ts";
 import { fillRootTables } from "./roots.ts";
 import { StackTuner } from "./stack-tuner.ts";
 import { Team } from "./team.ts";
@@ -57,7 +74,9 @@ export class Transform {
 	}
 
 	/** Returns the words of each residue, in the given arrays or in new ones. */
-	readWords(residues: Int32Array[] = this.#settings.exponents.map(() => new Int32Array(this.#settings.shape.length))): Int32Array[] {
+	readWords(
+		residues: Int32Array[] = this.#settings.exponents.map(() => new Int32Array(this.#settings.shape.length)),
+	): Int32Array[] {
 		const { shape } = this.#settings;
 		for (let group = 0; group < shape.groups; group++) {
 			this.#kernel.functions.readGroup(group);
@@ -86,7 +105,10 @@ export class Transform {
 		this.#iterate(count, OPERATION.square);
 	}
 
-	/** For powers of 3: for each bit, squares the residue, and multiplies it by 3 if the bit is 1. The carry does this multiplication at almost no cost. */
+	/**
+	 * For powers of 3: for each bit, squares the residue, and multiplies it by 3 if the bit is 1. The
+	 * carry does this multiplication at almost no cost.
+	 */
 	raise(bits: Uint8Array): void {
 		for (let start = 0; start < bits.length; start += MAX_RAISE_BITS) {
 			const batch = bits.subarray(start, start + MAX_RAISE_BITS);
@@ -95,10 +117,14 @@ export class Transform {
 		}
 	}
 
-	/** Does `count` Lucas-Lehmer steps, x := x^2 - 2, on residues that are rotated left by `shifts` bits. Returns the new shifts. */
+	/**
+	 * Does `count` Lucas-Lehmer steps, x := x^2 - 2, on residues that are rotated left by `shifts`
+	 * bits. Returns the new shifts.
+	 */
 	protected squareShifted(count: number, shifts: readonly number[]): number[] {
 		const { exponents } = this.#settings;
-		const recordOf = (address: number, i: number) => new Int32Array(this.#buffer, address + i * SUBTRACTION.bytes, SUBTRACTION.bytes / 4);
+		const recordOf = (address: number, i: number) =>
+			new Int32Array(this.#buffer, address + i * SUBTRACTION.bytes, SUBTRACTION.bytes / 4);
 		for (const { subtractions } of this.#layout.threads) {
 			for (const [i, exponent] of exponents.entries()) {
 				const record = recordOf(subtractions, i);
@@ -129,23 +155,35 @@ export class Transform {
 		else this.#iterate(1, OPERATION.multiplyDifference, this.#slotAddress(slot), this.#slotAddress(subtractedSlot));
 	}
 
-	/** The cyclic product of two polynomials. The arrays list the slots of the coefficients, or -1 for none. Yields the share of the work done in each step. */
-	*multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Generator<number> {
+	/**
+	 * The cyclic product of two polynomials. The arrays list the slots of the coefficients, or -1 for
+	 * none. Yields the share of the work done in each step.
+	 */
+	*multiplyPolynomials(
+		first: readonly number[],
+		second: readonly number[],
+		result: readonly number[],
+	): Generator<number> {
 		const { polynomial, polynomialRoots } = this.#layout;
 		const count = result.length;
 		const tables = this.#polynomials.get(count) ?? polynomialTables(count);
 		this.#polynomials.set(count, tables);
-		// Describes the task for the kernel, as POLYNOMIAL specifies: 1 and the inverse FFT's scale, then three slots and a mirror index for each coefficient.
+		// Describes the task for the kernel, as POLYNOMIAL specifies: 1 and the inverse FFT's scale,
+		// then three slots and a mirror index for each coefficient.
 		new Float64Array(this.#buffer, polynomial, 2).set([1, 1 / count]);
 		new Float64Array(this.#buffer, polynomialRoots, tables.roots.length).set(tables.roots);
 		const entries = new Int32Array(this.#buffer, polynomial + POLYNOMIAL.entries, 4 * count);
-		for (let i = 0; i < count; i++) entries.set([first[i] ?? -1, second[i] ?? -1, result[i] ?? -1, tables.mirrors[i] ?? 0], 4 * i);
+		for (let i = 0; i < count; i++)
+			entries.set([first[i] ?? -1, second[i] ?? -1, result[i] ?? -1, tables.mirrors[i] ?? 0], 4 * i);
 		// Both steps take about the same time.
 		for (const share of this.#runItems(POLYNOMIAL_OPERATION.convolve, count, CONVOLVE_PARTS)) yield share / 2;
 		for (const share of this.#runItems(POLYNOMIAL_OPERATION.carry, count, count)) yield share / 2;
 	}
 
-	/** For each product, slot `to` := slot a * slot b. Each is a product of polynomials with one coefficient. Yields the share of each step. */
+	/**
+	 * For each product, slot `to` := slot a * slot b. Each is a product of polynomials with one
+	 * coefficient. Yields the share of each step.
+	 */
 	*multiplySlots(products: readonly (readonly [to: number, a: number, b: number])[]): Generator<number> {
 		const { threads } = this.#settings;
 		for (let start = 0; start < products.length; start += threads) {
@@ -155,11 +193,15 @@ export class Transform {
 				new Float64Array(this.#buffer, record, 2).fill(1);
 				new Int32Array(this.#buffer, record + POLYNOMIAL.entries, 4).set([a, b, to, 0]);
 			}
-			for (const _ of this.#runItems(POLYNOMIAL_OPERATION.multiplySlots, 1, batch.length)) yield batch.length / products.length;
+			for (const _ of this.#runItems(POLYNOMIAL_OPERATION.multiplySlots, 1, batch.length))
+				yield batch.length / products.length;
 		}
 	}
 
-	/** Runs work items in rounds, with one item for each thread. After each round it yields that round's share of all items. */
+	/**
+	 * Runs work items in rounds, with one item for each thread. After each round it yields that
+	 * round's share of all items.
+	 */
 	*#runItems(operation: number, coefficients: number, items: number): Generator<number> {
 		const { threads } = this.#settings;
 		const command: Command = [operation, coefficients, 0, 0];
@@ -172,7 +214,10 @@ export class Transform {
 		}
 	}
 
-	/** Returns the largest round-off error (the distance of a result from an integer) that the kernel has measured since the last call, but at most 0.5. */
+	/**
+	 * Returns the largest round-off error (the distance of a result from an integer) that the kernel
+	 * has measured since the last call, but at most 0.5.
+	 */
 	takeRoundOff(): number {
 		let largest = 0;
 		for (const { roundOff } of this.#layout.threads) {
@@ -187,7 +232,9 @@ export class Transform {
 		this.#team?.close();
 	}
 
-	/** Completes the transform of the residue at this address, so that others can be multiplied by it. */
+	/**
+	 * Completes the transform of the residue at this address, so that others can be multiplied by it.
+	 */
 	#prepareMultiplier(address: number): void {
 		this.#kernel.setField("multiplier", address);
 		this.#kernel.functions.prepareMultiplier();
@@ -198,7 +245,10 @@ export class Transform {
 		return this.#layout.slots + slot * this.#layout.slotBytes;
 	}
 
-	/** Runs the operation in all threads. Nothing can interrupt it, so `count` should be small. `multiplier` and `subtrahend` are addresses. */
+	/**
+	 * Runs the operation in all threads. Nothing can interrupt it, so `count` should be small.
+	 * `multiplier` and `subtrahend` are addresses.
+	 */
 	#iterate(count: number, operation: number, multiplier = 0, subtrahend = 0): void {
 		if (count === 0) return;
 		const { functions } = this.#kernel;
@@ -214,7 +264,10 @@ export class Transform {
 		else functions.iterate(count, operation);
 	}
 
-	/** Copies the words of a group of columns into or out of the kernel's matrix. Pairs of words fill a residue's lanes one after another, row by row. */
+	/**
+	 * Copies the words of a group of columns into or out of the kernel's matrix. Pairs of words fill
+	 * a residue's lanes one after another, row by row.
+	 */
 	#copyGroup(address: number, group: number, residues: readonly Int32Array[], direction: "in" | "out"): void {
 		const { shape } = this.#settings;
 		const { lanes, groupColumns, columns, lanesPerResidue } = shape;
@@ -243,9 +296,18 @@ export class Transform {
 	}
 }
 
-/** Allocates the memory. Only machine code, with addresses of 64 bits, can use more than 4 GiB. Throws RangeError if there is not enough. */
+/**
+ * Allocates the memory. Only machine code, with addresses of 64 bits, can use more than 4 GiB.
+ * Throws RangeError if there is not enough.
+ */
 function allocateMemory(pages: number, kernel: TransformSettings["kernel"]): WebAssembly.Memory {
-	if (pages <= MAX_32_BIT_PAGES) return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: HAS_SHARED_MEMORY });
+	if (pages <= MAX_32_BIT_PAGES)
+		return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: HAS_SHARED_MEMORY });
 	if (!isNative(kernel)) throw new RangeError(`${kernel} has no addresses for more than 4 GiB of memory`);
-	return new WebAssembly.Memory({ initial: BigInt(pages), maximum: BigInt(pages), shared: HAS_SHARED_MEMORY, address: "i64" });
+	return new WebAssembly.Memory({
+		initial: BigInt(pages),
+		maximum: BigInt(pages),
+		shared: HAS_SHARED_MEMORY,
+		address: "i64",
+	});
 }

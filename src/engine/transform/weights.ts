@@ -1,12 +1,18 @@
-// Fills the tables that a kernel, the SIMD code that squares by FFT, needs to carry from word to word. FIELDS in ../kernel/kernel.ts describes each table.
+// Fills the tables that a kernel, the SIMD code that squares by FFT, needs to carry from word to
+// word. FIELDS in ../kernel/kernel.ts describes each table.
 //
-// In the weighted transform of Crandall and Fagin (1994; docs/ARITHMETIC.md, sections 1 and 3), a number of p bits is cut into N (`length`) words. Word j has
-// the weight 2^(s(j) / N), where s(j) = N ceil(p j / N) - p j is an integer from 0 to N - 1. It is "big", with one bit more than the others, if s(j) < p mod N.
+// In the weighted transform of Crandall and Fagin (1994; docs/ARITHMETIC.md, sections 1 and 3), a
+// number of p bits is cut into N (`length`) words. Word j has the weight 2^(s(j) / N), where s(j) =
+// N ceil(p j / N) - p j is an integer from 0 to N - 1. It is "big", with one bit more than the
+// others, if s(j) < p mod N.
 //
-// The words are stored in a matrix of vectors. They fill lane 0 of row 0, an even and an odd word in each column, then the residue's next lane or row. The rows
-// form bands (`shape.points` is their number), and the columns form groups. To keep the tables small, j is split into the first word of its lane and row, plus
-// an offset for its column. Then s(j) = s(first) + s(offset) modulo N, and the weight is the product of a row's and a column's weight. If that sum reaches N,
-// the weight "overflows": the product must be halved. So each word has two flags: whether its weight overflows, and whether it is big.
+// The words are stored in a matrix of vectors. They fill lane 0 of row 0, an even and an odd word
+// in each column, then the residue's next lane or row. The rows form bands (`shape.points` is their
+// number), and the columns form groups. To keep the tables small, j is split into the first word of
+// its lane and row, plus an offset for its column. Then s(j) = s(first) + s(offset) modulo N, and
+// the weight is the product of a row's and a column's weight. If that sum reaches N, the weight
+// "overflows": the product must be halved. So each word has two flags: whether its weight
+// overflows, and whether it is big.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables, isWide } from "../kernel/kernel.ts";
 import type { TableViews } from "./layout.ts";
 import type { Shape } from "./shape.ts";
@@ -34,27 +40,37 @@ function fillConstants(view: Float64Array, { rows, columns, lanesPerResidue, poi
 	view[CONSTANTS.magic] = ROUNDING;
 	// An AND with this mask clears the sign of a double.
 	integersOf(view)[CONSTANTS.absoluteMask] = (1n << 63n) - 1n;
-	// The FFT of a row and its inverse scale the data by this factor. When the host reads the words, the kernel skips both and multiplies instead.
+	// The FFT of a row and its inverse scale the data by this factor. When the host reads the words,
+	// the kernel skips both and multiplies instead.
 	const rowScale = columns * lanesPerResidue;
 	view[CONSTANTS.readScale] = rowScale;
 	// To compute a power of 3, the carry multiplies the words by 1 or by 3 after each squaring.
 	view.set([1, 3], CONSTANTS.oneAndThree);
-	// A Lucas-Lehmer step computes x^2 - 2. As x is stored rotated, the 2 can be any bit of any word. The kernel subtracts it while the data is still scaled by
-	// the FFTs within the rows and bands. Each bit has two complex numbers: a real one for an even word, and an imaginary one for an odd word.
+	// A Lucas-Lehmer step computes x^2 - 2. As x is stored rotated, the 2 can be any bit of any word.
+	// The kernel subtracts it while the data is still scaled by the FFTs within the rows and bands.
+	// Each bit has two complex numbers: a real one for an even word, and an imaginary one for an odd
+	// word.
 	const scale = (rowScale * rows) / bands;
-	for (let bit = 0; bit < MAX_WORD_BITS; bit++) view.set([-scale * 2 ** bit, 0, 0, -scale * 2 ** bit], CONSTANTS.negatedBits + 4 * bit);
+	for (let bit = 0; bit < MAX_WORD_BITS; bit++)
+		view.set([-scale * 2 ** bit, 0, 0, -scale * 2 ** bit], CONSTANTS.negatedBits + 4 * bit);
 }
 
-/** Sets the vectors with which the kernel selects a lane, and with which it does the FFT across the lanes (../kernel/generator/lane-mixing.ts). */
+/**
+ * Sets the vectors with which the kernel selects a lane, and with which it does the FFT across the
+ * lanes (../kernel/generator/lane-mixing.ts).
+ */
 function fillLaneConstants(view: Float64Array, lanes: number): void {
 	for (let lane = 0; lane < lanes; lane++) view[CONSTANTS.unitVectors + lane * lanes + lane] = 1;
-	const repeated = (pattern: readonly number[]) => Array.from({ length: lanes }, (_, lane) => pattern[lane % pattern.length] ?? 0);
-	// For lane l, the first vector of signs is (-1)^l. With 4 lanes, the real and imaginary parts of i^l follow; with 8 lanes, (-1)^floor(l / 2).
+	const repeated = (pattern: readonly number[]) =>
+		Array.from({ length: lanes }, (_, lane) => pattern[lane % pattern.length] ?? 0);
+	// For lane l, the first vector of signs is (-1)^l. With 4 lanes, the real and imaginary parts of
+	// i^l follow; with 8 lanes, (-1)^floor(l / 2).
 	view.set(repeated([1, -1]), CONSTANTS.signs);
 	if (lanes === 4) view.set([...repeated([1, 0, -1, 0]), ...repeated([0, 1, 0, -1])], CONSTANTS.signs + lanes);
 	if (!isWide(lanes)) return;
 	view.set(repeated([1, 1, -1, -1]), CONSTANTS.signs + lanes);
-	// Up to two rows of the FFT contain both a root and its conjugate. For each lane of such a row, these name the lane with the conjugate roots.
+	// Up to two rows of the FFT contain both a root and its conjugate. For each lane of such a row,
+	// these name the lane with the conjugate roots.
 	const mirrorLanes = { firstRow: [0, 1, 3, 2, 7, 6, 5, 4], secondRow: [7, 6, 5, 4, 3, 2, 1, 0] };
 	integersOf(view).set([...mirrorLanes.firstRow, ...mirrorLanes.secondRow].map(BigInt), CONSTANTS.mirrorLanes);
 }
@@ -64,8 +80,10 @@ function integersOf(view: Float64Array): BigInt64Array {
 }
 
 /**
- * A flag byte has a bit for each lane. For the patterns of bits that flagTables() lists, this stores a vector of integers that add 1 to the exponents of the
- * doubles in the flagged lanes (for overflows), and the vectors 2^-b and 2^b, for a big word of b bits in those lanes and a small one in the others.
+ * A flag byte has a bit for each lane. For the patterns of bits that flagTables() lists, this
+ * stores a vector of integers that add 1 to the exponents of the doubles in the flagged lanes (for
+ * overflows), and the vectors 2^-b and 2^b, for a big word of b bits in those lanes and a small one
+ * in the others.
  */
 function fillFlagTables(view: Float64Array, { lanes, length }: Shape, exponents: readonly number[]): void {
 	const { patterns, overflow, bases } = flagTables(lanes);
@@ -80,10 +98,14 @@ function fillFlagTables(view: Float64Array, { lanes, length }: Shape, exponents:
 	}
 }
 
-/** Sets a lane's bit in the two flags of each word: whether its weight overflows, and whether it is big. Also fills `wordWeights`, if the shape has it. */
+/**
+ * Sets a lane's bit in the two flags of each word: whether its weight overflows, and whether it is
+ * big. Also fills `wordWeights`, if the shape has it.
+ */
 function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: number, lane: number): void {
 	const { lanes, length, rows, columns } = shape;
-	// With 8 lanes the kernel uses a flag byte as a mask. Otherwise it is an index into a table, and is stored multiplied by FLAG_STEP.
+	// With 8 lanes the kernel uses a flag byte as a mask. Otherwise it is an index into a table, and
+	// is stored multiplied by FLAG_STEP.
 	const laneBit = 2 ** lane * (isWide(lanes) ? 1 : FLAG_STEP);
 	const columnNumerators = Array.from({ length: 2 * columns }, (_, word) => weightNumerator(exponent, length, word));
 	for (let row = 0; row < rows; row++) {
@@ -109,7 +131,10 @@ function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: n
 	}
 }
 
-/** Sets the rows' and the columns' weights with their inverses. The columns' inverses also undo the factor N / 2 that the FFT and its inverse leave. */
+/**
+ * Sets the rows' and the columns' weights with their inverses. The columns' inverses also undo the
+ * factor N / 2 that the FFT and its inverse leave.
+ */
 function fillWeightFactors(views: TableViews, shape: Shape, exponent: number, lane: number): void {
 	const { lanes, length, rows, columns, points: bands } = shape;
 	const bandRows = rows / bands;
@@ -140,9 +165,15 @@ function firstWord(shape: Shape, row: number, lane: number): number {
 	return 2 * (row * shape.lanesPerResidue + (shape.independentLanes ? 0 : lane)) * shape.columns;
 }
 
-/** The index of a complex vector in the order in which the carry visits them: by group, row within a band, column, and band. */
+/**
+ * The index of a complex vector in the order in which the carry visits them: by group, row within a
+ * band, column, and band.
+ */
 function carryIndex({ rows, points: bands, groupColumns }: Shape, row: number, column: number): number {
 	const bandRows = rows / bands;
 	const group = Math.floor(column / groupColumns);
-	return ((group * bandRows + (row % bandRows)) * groupColumns + (column % groupColumns)) * bands + Math.floor(row / bandRows);
+	return (
+		((group * bandRows + (row % bandRows)) * groupColumns + (column % groupColumns)) * bands +
+		Math.floor(row / bandRows)
+	);
 }

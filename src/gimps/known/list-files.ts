@@ -67,14 +67,18 @@ async function peek(source: Readable): Promise<{ readonly start: string; readonl
 	return { start: head.toString("hex", 0, SIGNATURE_BYTES), bytes: bytes() };
 }
 
-async function* decompressed(bytes: AsyncIterable<Uint8Array>, compression: string | undefined): AsyncGenerator<Uint8Array> {
+async function* decompressed(
+	bytes: AsyncIterable<Uint8Array>,
+	compression: string | undefined,
+): AsyncGenerator<Uint8Array> {
 	if (compression === "gzip") {
 		const gunzip = createGunzip();
 		yield* Readable.from(bytes)
 			.on("error", (error) => gunzip.destroy(error))
 			.pipe(gunzip);
 	} else if (compression === "xz") {
-		// Loaded only when needed, because its WebAssembly decoder takes time to start. It is a CommonJS module without named exports.
+		// Loaded only when needed, because its WebAssembly decoder takes time to start. It is a
+		// CommonJS module without named exports.
 		const { XzReadableStream } = createRequire(import.meta.url)("xz-decompress") as typeof import("xz-decompress");
 		yield* new XzReadableStream(ReadableStream.from(bytes));
 	} else yield* bytes;
@@ -85,7 +89,10 @@ async function* zipEntries(path: string, archiveName: string): AsyncGenerator<Li
 	const archive = await openPromise(path);
 	for await (const entry of archive.eachEntry()) {
 		if (SPREADSHEET_ENTRY.test(entry.fileName))
-			throw new StorageError("unusable", `${archiveName} is a spreadsheet: open it, save it as CSV, and import that file`);
+			throw new StorageError(
+				"unusable",
+				`${archiveName} is a spreadsheet: open it, save it as CSV, and import that file`,
+			);
 		if (IGNORED_ENTRY.test(entry.fileName)) continue;
 		const name = `${archiveName}: ${excerpt(entry.fileName)}`;
 		yield { name, lines: linesOf(name, await archive.openReadStreamPromise(entry)) };

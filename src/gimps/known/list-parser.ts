@@ -1,6 +1,7 @@
-// Parses the lists that GIMPS publishes, line by line, for `gimps-node known`: mersenne.ca's tables of factors and bounds, mersenne.org's reports of tests,
-// and the JSON result lines of GIMPS's programs. The kind of table is recognized by its header row. A table may have been saved by a spreadsheet, with other
-// delimiters, quotes and empty cells. Pure.
+// Parses the lists that GIMPS publishes, line by line, for `gimps-node known`: mersenne.ca's tables
+// of factors and bounds, mersenne.org's reports of tests, and the JSON result lines of GIMPS's
+// programs. The kind of table is recognized by its header row. A table may have been saved by a
+// spreadsheet, with other delimiters, quotes and empty cells. Pure.
 import { dividesMersenne, isPrime, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { isResidueOfPrime } from "../../search/record.ts";
 
@@ -9,18 +10,27 @@ export interface Fact {
 	readonly exponent: number;
 	/** A factor of 2^exponent - 1 in decimal. It was verified by division. */
 	readonly factor?: string;
-	/** Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0 means not done. */
+	/**
+	 * Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0
+	 * means not done.
+	 */
 	readonly bits?: number;
 	readonly b1?: number;
 	readonly b2?: number;
-	/** Set if a test found the number composite, or the list says that it has a factor without giving it. */
+	/**
+	 * Set if a test found the number composite, or the list says that it has a factor without giving
+	 * it.
+	 */
 	readonly isComposite?: true;
 	/** The test's residue in 16 upper-case hex digits, if the list has all 64 bits. */
 	readonly res64?: string;
 	readonly kind?: "LL" | "PRP";
 }
 
-/** A fact, or what is wrong with the line. Null for lines that are skipped, such as headings, unwanted exponents, and kinds of work that this program ignores. */
+/**
+ * A fact, or what is wrong with the line. Null for lines that are skipped, such as headings,
+ * unwanted exponents, and kinds of work that this program ignores.
+ */
 type ParsedLine = Fact | "false factor" | "not understood" | null;
 
 /** The index of each column by its name, reduced to lower-case letters and digits. */
@@ -62,7 +72,8 @@ export class ListParser {
 	#parseRow(text: string): ParsedLine {
 		const delimiter = this.#delimiter ?? delimiterOf(text);
 		const cells = splitCells(text, delimiter);
-		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test results" at its comma.
+		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test
+		// results" at its comma.
 		const heading = cells.find((cell) => /^\d+ .*(results|factored)$/i.test(cell));
 		if (heading !== undefined) {
 			this.#section = heading;
@@ -85,7 +96,10 @@ export class ListParser {
 		return ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
 	}
 
-	/** Exponents are ignored unless they are odd primes, in the constructor's range, and small enough for this program. */
+	/**
+	 * Exponents are ignored unless they are odd primes, in the constructor's range, and small enough
+	 * for this program.
+	 */
 	readonly #isWanted = (exponent: number): boolean =>
 		exponent >= Math.max(3, this.#from) && exponent <= Math.min(this.#to, LARGEST_EXPONENT) && isPrime(exponent);
 }
@@ -97,15 +111,20 @@ interface Row {
 	readonly section: string;
 }
 
-/** The parser for each kind of table, by the name of a column that identifies it. If a table has several of these columns, the first entry applies. */
+/**
+ * The parser for each kind of table, by the name of a column that identifies it. If a table has
+ * several of these columns, the first entry applies.
+ */
 const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
-	// mersenne.ca's tf_pm1_bounds. "tfnf" (trial factored, no factor) is the number of bits up to which there is no factor.
+	// mersenne.ca's tf_pm1_bounds. "tfnf" (trial factored, no factor) is the number of bits up to
+	// which there is no factor.
 	tfnf: ({ exponent, cell }) => {
 		const [bits, b1, b2] = ["tfnf", "b1", "b2"].map((name) => wholeNumber(cell(name) || "0"));
 		if (bits == null || b1 == null || b2 == null) return "not understood";
 		return { exponent, bits, b1, b2, ...(wholeNumber(cell("factored")) === 1 ? { isComposite: true } : {}) };
 	},
-	// mersenne.org's report_LL and report_PRP. User names may contain unquoted commas, so the residue is found by its form, not by its column.
+	// mersenne.org's report_LL and report_PRP. User names may contain unquoted commas, so the residue
+	// is found by its form, not by its column.
 	residue: ({ exponent, cell, cells, section }) => {
 		if (/\bbad\b/i.test(section)) return null;
 		const isPrp = cell("residuetype") !== "";
@@ -118,28 +137,41 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
 	k: ({ exponent, cell }) => factorFact(exponent, cell("k")),
 };
 
-/** A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form that all factors have. Division tells which. */
+/**
+ * A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form that all
+ * factors have. Division tells which.
+ */
 function factorFact(exponent: number, text: string): ParsedLine {
 	const digits = digitsOf(text);
 	if (!/^\d{1,100}$/.test(digits)) return "not understood";
 	const p = BigInt(exponent);
 	const number = BigInt(digits);
-	const factor = [2n * number * p + 1n, number].find((q) => q % (2n * p) === 1n && dividesMersenne(exponent, String(q)));
+	const factor = [2n * number * p + 1n, number].find(
+		(q) => q % (2n * p) === 1n && dividesMersenne(exponent, String(q)),
+	);
 	return factor === undefined ? "false factor" : { exponent, factor: String(factor) };
 }
 
-/** A result that reports a prime is ignored: the exponent stays in the search and is tested like any other. */
+/**
+ * A result that reports a prime is ignored: the exponent stays in the search and is tested like any
+ * other.
+ */
 function testFact(exponent: number, kind: "LL" | "PRP", res64: string | undefined): ParsedLine {
 	if (isResidueOfPrime(kind, res64 ?? null)) return null;
 	return { exponent, kind, isComposite: true, ...(res64 === undefined ? {} : { res64 }) };
 }
 
-/** Reads a line of results.json.txt. Old programs write numbers as strings, and some field names in upper case. */
+/**
+ * Reads a line of results.json.txt. Old programs write numbers as strings, and some field names in
+ * upper case.
+ */
 function parseResultLine(text: string, isWanted: (exponent: number) => boolean): ParsedLine {
 	let fields: ReadonlyMap<string, string>;
 	try {
 		const entries = Object.entries(JSON.parse(text) as object);
-		fields = new Map(entries.map(([name, value]) => [name.toLowerCase(), typeof value === "string" ? value : JSON.stringify(value)]));
+		fields = new Map(
+			entries.map(([name, value]) => [name.toLowerCase(), typeof value === "string" ? value : JSON.stringify(value)]),
+		);
 	} catch {
 		return "not understood";
 	}
@@ -172,9 +204,14 @@ function wholeNumber(text: string): number | null {
 	return /^\d{1,15}$/.test(digits) ? Number(digits) : null;
 }
 
-/** Removes thousands separators, and the ".0" that spreadsheets append. A rounded number such as 1.4E+08 stays as it is and is then refused. */
+/**
+ * Removes thousands separators, and the ".0" that spreadsheets append. A rounded number such as
+ * 1.4E+08 stays as it is and is then refused.
+ */
 function digitsOf(text: string): string {
-	return /^\d+$/.test(text) ? text : text.replace(/[.,]0$/, "").replaceAll(/(?<=\d)[ ,.'\u00a0\u202f](?=\d{3}(\D|$))/g, "");
+	return /^\d+$/.test(text)
+		? text
+		: text.replace(/[.,]0$/, "").replaceAll(/(?<=\d)[ ,.'\u00a0\u202f](?=\d{3}(\D|$))/g, "");
 }
 
 function delimiterOf(line: string): string {

@@ -1,6 +1,8 @@
-// The process supervisor behind `gimps-node cluster` and `gimps-node class`: starts the nodes, forwards their logs and writes each to a file, restarts
-// nodes that crash, and stops them all at the end. Its base class (conditions.ts) holds the list of nodes and the simulated network conditions.
-// Child processes end with this one, even after kill -9: our own daemons when their IPC channel closes, other programs (on Unix) through a watchdog.
+// The process supervisor behind `gimps-node cluster` and `gimps-node class`: starts the nodes,
+// forwards their logs and writes each to a file, restarts nodes that crash, and stops them all at
+// the end. Its base class (conditions.ts) holds the list of nodes and the simulated network
+// conditions. Child processes end with this one, even after kill -9: our own daemons when their IPC
+// channel closes, other programs (on Unix) through a watchdog.
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { join } from "node:path";
@@ -19,7 +21,10 @@ import { createSharedChecks } from "./shared-checks.ts";
 
 /** Long enough for a user to watch the other nodes evict the one that crashed. */
 const RESTART_DELAY_MS = 20_000;
-/** A listener (a node that does not search) starts when the nodes before it are up, or after this time on a busy machine. */
+/**
+ * A listener (a node that does not search) starts when the nodes before it are up, or after this
+ * time on a busy machine.
+ */
 const MAX_START_WAIT_MS = 2_000;
 /** A node that takes longer than this to stop is killed. */
 const STOP_TIMEOUT_MS = 8_000;
@@ -36,7 +41,9 @@ interface ClusterDependencies {
 	readonly onAllDone: () => void;
 }
 
-/** Shows the user what happens in a cluster: either the live view on the terminal, or plain lines. */
+/**
+ * Shows the user what happens in a cluster: either the live view on the terminal, or plain lines.
+ */
 export interface ClusterOutput {
 	readonly showLogLine: (line: string) => void;
 	/** Shows a message of the supervisor itself. */
@@ -72,7 +79,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		const member: Member = {
 			...this.#dependencies.slots[index]!,
 			peers,
-			// --listeners N and --ours N (run gimps-node, not the user's program) each apply to the last N initial nodes. Nodes added later are listeners.
+			// --listeners N and --ours N (run gimps-node, not the user's program) each apply to the last
+			// N initial nodes. Nodes added later are listeners.
 			isListener: index >= nodes - listeners,
 			isOurs: index >= nodes - ours && index < nodes,
 			process: null,
@@ -87,15 +95,18 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Resolves once the initial nodes accept connections, and rejects if one fails to start. The nodes that search start together. The listeners, which do
-	 * not search, follow one at a time, so that the user sees results early.
+	 * Resolves once the initial nodes accept connections, and rejects if one fails to start. The
+	 * nodes that search start together. The listeners, which do not search, follow one at a time, so
+	 * that the user sees results early.
 	 */
 	async run(output: ClusterOutput): Promise<void> {
 		this.#output = output;
 		this.#isRunning = true;
 		makeFolder(this.#config["data-dir"]);
 		const initial = this.members.slice(0, this.#config.nodes);
-		let started: Promise<unknown> = Promise.all(initial.filter(({ isListener }) => !isListener).map((member) => this.#spawn(member)));
+		let started: Promise<unknown> = Promise.all(
+			initial.filter(({ isListener }) => !isListener).map((member) => this.#spawn(member)),
+		);
 		for (const member of initial.filter(({ isListener }) => isListener)) {
 			await Promise.race([started, sleep(MAX_START_WAIT_MS)]);
 			if (!this.#isRunning) break;
@@ -104,7 +115,10 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		await started;
 	}
 
-	/** Asks every node to save its work and exit, and kills those that take too long. Can be called any number of times. */
+	/**
+	 * Asks every node to save its work and exit, and kills those that take too long. Can be called
+	 * any number of times.
+	 */
 	close(): Promise<void> {
 		this.#closing ??= this.#stopAll();
 		return this.#closing;
@@ -124,7 +138,10 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		for (const { process } of this.members) process?.kill();
 	}
 
-	/** Starts the process of a node. Resolves when it accepts connections, and rejects with a CommandError if it exits unexpectedly before that. */
+	/**
+	 * Starts the process of a node. Resolves when it accepts connections, and rejects with a
+	 * CommandError if it exits unexpectedly before that.
+	 */
 	async #spawn(member: Member): Promise<void> {
 		const { port } = member;
 		const isRestart = member.endedAt !== null;
@@ -137,13 +154,19 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			},
 			onStderr: log.write,
 			onHeld: (countDuringPause) => this.update(member, { heldMessages: countDuringPause }),
-			onCheck: (request) => void this.#checks.resultOf(request.exponent).then((result) => process.send({ ...request, result })),
+			onCheck: (request) =>
+				void this.#checks.resultOf(request.exponent).then((result) => process.send({ ...request, result })),
 		});
 		if (!isRestart) this.#output.report(`node ${port}: pid ${process.pid}, log in ${logPath}`);
 		this.update(member, { process, endedAt: null, restartsAt: null, heldMessages: null });
 		const ended = process.ended.then((exit) => {
 			log.close();
-			this.update(member, { process: null, endedAt: Date.now() / 1_000, stderrTail: exit.stderrTail, heldMessages: null });
+			this.update(member, {
+				process: null,
+				endedAt: Date.now() / 1_000,
+				stderrTail: exit.stderrTail,
+				heldMessages: null,
+			});
 			return exit;
 		});
 		if (await process.listening) {
@@ -160,12 +183,16 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		}
 	}
 
-	/** While the cluster runs: reports that a node has exited, and schedules its restart unless the exit was intended. */
+	/**
+	 * While the cluster runs: reports that a node has exited, and schedules its restart unless the
+	 * exit was intended.
+	 */
 	#onExit(member: Member, exit: ExitStatus): void {
 		const { port } = member;
 		if (!this.#isRunning) return;
 		if (exit.hasLeftClass === true) return this.#output.report(`node ${port} left the class`);
-		if (member.isKilled) return this.#output.report(`node ${port} was killed from the page; it stays down until it is started there`);
+		if (member.isKilled)
+			return this.#output.report(`node ${port} was killed from the page; it stays down until it is started there`);
 		const isFinished = this.#config["exit-when-done"] && exit.isSuccess;
 		if (!isFinished) return this.#scheduleRestart(member, `node ${port} ${exit.description}`, exit.stderrTail);
 		this.#output.report(`node ${port}: done`);
@@ -174,7 +201,10 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	#scheduleRestart(member: Member, reason: string, stderrTail = ""): void {
-		this.#output.report(`${reason}; starting it again in ${RESTART_DELAY_MS / 1_000} s\n${stderrTail.trim()}`.trimEnd(), "warn");
+		this.#output.report(
+			`${reason}; starting it again in ${RESTART_DELAY_MS / 1_000} s\n${stderrTail.trim()}`.trimEnd(),
+			"warn",
+		);
 		const restartsAt = (Date.now() + RESTART_DELAY_MS) / 1_000;
 		this.update(member, { restartsAt });
 		// If a user starts the node earlier, member.restartsAt changes, which cancels this restart.
@@ -189,7 +219,10 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		return member.process.kill();
 	}
 
-	/** Starts a node that is down. Returns false if it is unknown or already running, or if the cluster is not running. */
+	/**
+	 * Starts a node that is down. Returns false if it is unknown or already running, or if the
+	 * cluster is not running.
+	 */
 	start(port: number): boolean {
 		const member = this.members.find((candidate) => candidate.port === port);
 		if (member === undefined || !this.#isRunning) return false;
@@ -209,29 +242,40 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		return port !== null && this.start(port);
 	}
 
-	/** Adds a node without starting it. Returns its port, or null if the cluster is full or the next port belongs to the dashboard. */
+	/**
+	 * Adds a node without starting it. Returns its port, or null if the cluster is full or the next
+	 * port belongs to the dashboard.
+	 */
 	addStopped(): number | null {
 		const port = this.#dependencies.slots[this.members.length]?.port;
 		// In a class nothing has to listen on the port that is a node's id.
 		if (port === undefined || (port === this.#config.http && this.lesson === null)) return null;
 		const member = this.#createMember(this.#choosePeers());
-		// Nodes that are added before run() need no notification: the dashboard gets the whole list when it opens.
+		// Nodes that are added before run() need no notification: the dashboard gets the whole list
+		// when it opens.
 		if (this.#isRunning) this.#dependencies.onNodeAdded(addressOf(member));
 		return port;
 	}
 
 	/**
-	 * Chooses the peers of a new node among the running nodes (before run(): among all). Those with the fewest initial links come first, with ties broken
-	 * at random, so that no node becomes a hub. Users' programs may be broken, so if a candidate runs gimps-node (`isOurs`), one such node is included.
+	 * Chooses the peers of a new node among the running nodes (before run(): among all). Those with
+	 * the fewest initial links come first, with ties broken at random, so that no node becomes a hub.
+	 * Users' programs may be broken, so if a candidate runs gimps-node (`isOurs`), one such node is
+	 * included.
 	 */
 	#choosePeers(): number[] {
 		const linkEnds = this.members.flatMap(({ port, peers }) => peers.flatMap((peer) => [port, peer]));
 		const candidates = this.members
 			.filter(({ process }) => process !== null || !this.#isRunning)
-			.map(({ port, isOurs }) => ({ port, isOurs, links: linkEnds.filter((end) => end === port).length + Math.random() }))
+			.map(({ port, isOurs }) => ({
+				port,
+				isOurs,
+				links: linkEnds.filter((end) => end === port).length + Math.random(),
+			}))
 			.toSorted((a, b) => a.links - b.links);
 		const reliable = candidates.find(({ isOurs }) => isOurs);
-		const ranked = reliable === undefined ? candidates : [reliable, ...candidates.filter((candidate) => candidate !== reliable)];
+		const ranked =
+			reliable === undefined ? candidates : [reliable, ...candidates.filter((candidate) => candidate !== reliable)];
 		return ranked.slice(0, this.#config.links ?? 1).map(({ port }) => port);
 	}
 
@@ -244,7 +288,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			this.#output.report(`node ${port} runs without a log: ${(error as Error).message}`, "warn");
 			file = openSync(devNull, "a");
 		}
-		// When writing works again after a failure, the file gets the same warning that a standalone node would log.
+		// When writing works again after a failure, the file gets the same warning that a standalone
+		// node would log.
 		const reportLostLines = (lines: number): void =>
 			write(`${JSON.stringify({ level: "warn", time: new Date(), node: port, lines, msg: "lines lost" })}\n`);
 		const write = lineWriter(file, { onRecovered: reportLostLines });

@@ -1,6 +1,8 @@
-// The base class of Cluster (cluster.ts). It holds what the dashboard page shows and changes: the list of nodes, and the simulated network conditions.
-// Users can delay all messages, pause them and step through them, and cut and reconnect links. This class only passes the conditions on; each
-// node, or the relay for a user's program, applies them to the node's messages (daemon/link-conditioner.ts).
+// The base class of Cluster (cluster.ts). It holds what the dashboard page shows and changes: the
+// list of nodes, and the simulated network conditions. Users can delay all messages, pause them and
+// step through them, and cut and reconnect links. This class only passes the conditions on; each
+// node, or the relay for a user's program, applies them to the node's messages
+// (daemon/link-conditioner.ts).
 import type { ConditionerMessage } from "../../daemon/link-conditioner.ts";
 import { type ClusterState, MAX_DELAY_MS, type Lesson } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
@@ -9,7 +11,10 @@ import type { Member } from "./node-process.ts";
 export abstract class ClusterConditions {
 	protected readonly members: Member[] = [];
 	readonly #subscribers = new Set<() => void>();
-	/** Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the page shows of the class: how to join, and each student's progress. */
+	/**
+	 * Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the page shows
+	 * of the class: how to join, and each student's progress.
+	 */
 	lesson: (() => Lesson) | null = null;
 	/** `cut` lists the pairs of nodes whose link is cut. */
 	#conditions: Pick<ClusterState, "delay_ms" | "is_paused" | "cut"> = { delay_ms: 0, is_paused: false, cut: [] };
@@ -54,14 +59,21 @@ export abstract class ClusterConditions {
 		this.#setConditions({ is_paused: false });
 	}
 
-	/** During a pause: delivers the messages that are held back. If there are none, it sends "turn", on which nodes run the due timers that they suspended. */
+	/**
+	 * During a pause: delivers the messages that are held back. If there are none, it sends "turn",
+	 * on which nodes run the due timers that they suspended.
+	 */
 	step(): void {
 		if (!this.#conditions.is_paused) return;
-		const message: ConditionerMessage = this.#countHeldMessages() === 0 ? { type: "turn" } : { type: "step", before: Date.now() };
+		const message: ConditionerMessage =
+			this.#countHeldMessages() === 0 ? { type: "turn" } : { type: "step", before: Date.now() };
 		for (const { process } of this.members) process?.send(message);
 	}
 
-	/** Cuts the link between two nodes, at least one of which must belong to the cluster. Returns false if nothing changed. */
+	/**
+	 * Cuts the link between two nodes, at least one of which must belong to the cluster. Returns
+	 * false if nothing changed.
+	 */
 	cut(a: number, b: number): boolean {
 		if (a === b || !this.members.some(({ port }) => port === a || port === b) || this.#isCut(a, b)) return false;
 		this.#setConditions({ cut: [...this.#conditions.cut, [Math.min(a, b), Math.max(a, b)]] });
@@ -80,7 +92,9 @@ export abstract class ClusterConditions {
 		this.notify();
 	}
 
-	/** Sends the current conditions to a node. Called after every change, and whenever a node starts. */
+	/**
+	 * Sends the current conditions to a node. Called after every change, and whenever a node starts.
+	 */
 	protected sendConditions({ port, process }: Member): void {
 		const { delay_ms: delayMs, is_paused: isPaused, cut } = this.#conditions;
 		process?.send({ type: "conditions", conditions: { delayMs, isPaused, cut: nodesCutOffFrom(port, cut) } });

@@ -1,5 +1,6 @@
-// NodeProcess is the handle through which a cluster supervises one node. This file implements it for our own daemon, which runs as a child process.
-// ../programs/programs.ts implements it for users' programs, on this machine or on a student's.
+// NodeProcess is the handle through which a cluster supervises one node. This file implements it
+// for our own daemon, which runs as a child process. ../programs/programs.ts implements it for
+// users' programs, on this machine or on a student's.
 import { type ChildProcess, fork } from "node:child_process";
 import { createInterface } from "node:readline";
 import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../config/options.ts";
@@ -15,15 +16,26 @@ export interface Member {
 	readonly http: number;
 	/** The ports of the nodes that it connects to when it starts. */
 	readonly peers: readonly number[];
-	/** A listener does not search; it only verifies and forwards the primes of others. Has no effect on a user's program. */
+	/**
+	 * A listener does not search; it only verifies and forwards the primes of others. Has no effect
+	 * on a user's program.
+	 */
 	readonly isListener: boolean;
-	/** In a cluster that runs a node program written by the user: true if this node runs "our" program, gimps-node, instead (--ours). */
+	/**
+	 * In a cluster that runs a node program written by the user: true if this node runs "our"
+	 * program, gimps-node, instead (--ours).
+	 */
 	readonly isOurs: boolean;
 	/** Null while the node is down. */
 	process: NodeProcess | null;
-	/** True after a user has killed the node from the page. It is then not restarted automatically. */
+	/**
+	 * True after a user has killed the node from the page. It is then not restarted automatically.
+	 */
 	isKilled: boolean;
-	/** While the node is down: when it is going to be restarted (null if that is not planned) and when it exited, in Unix seconds. */
+	/**
+	 * While the node is down: when it is going to be restarted (null if that is not planned) and when
+	 * it exited, in Unix seconds.
+	 */
 	restartsAt: number | null;
 	endedAt: number | null;
 	/** The last text that it wrote to stderr before it exited. */
@@ -34,7 +46,9 @@ export interface Member {
 
 export interface NodeProcess {
 	readonly pid: number;
-	/** Resolves with true once the node accepts connections, or with false if it exits before that. */
+	/**
+	 * Resolves with true once the node accepts connections, or with false if it exits before that.
+	 */
 	readonly listening: Promise<boolean>;
 	/** Resolves once the node has exited and all its output has been read. Never rejects. */
 	readonly ended: Promise<ExitStatus>;
@@ -63,26 +77,42 @@ export interface NodeEvents {
 	readonly onStderr: (text: string) => void;
 	/** Receives the number of messages that the node holds back while the cluster is paused. */
 	readonly onHeld: (count: number) => void;
-	/** Called when the node asks the cluster to test an exponent. It expects the result through send(). */
+	/**
+	 * Called when the node asks the cluster to test an exponent. It expects the result through
+	 * send().
+	 */
 	readonly onCheck: (request: CheckRequest) => void;
 }
 
 const IS_WINDOWS = process.platform === "win32";
-/** Many nodes share one machine. Each needs a fifth less memory if V8 collects garbage more often and with fewer threads, and glibc uses a single heap. */
+/**
+ * Many nodes share one machine. Each needs a fifth less memory if V8 collects garbage more often
+ * and with fewer threads, and glibc uses a single heap.
+ */
 const LOW_MEMORY = { flags: ["--max-semi-space-size=1", "--v8-pool-size=1"], environment: { MALLOC_ARENA_MAX: "1" } };
 /** A throttled node does not need speed, and saves 3 MB without V8's optimising compilers. */
 const THROTTLED_FLAGS = ["--no-opt", "--no-maglev"];
 export const OUTPUT_TAIL_CHARACTERS = 4_096;
 
-/** Starts our own daemon, with the options that all nodes share. It exits when this process does, because their IPC channel closes. */
-export function startOwnNode(member: Member, config: ClusterConfig, shared: ReadonlyMap<string, string>, events: NodeEvents): NodeProcess {
+/**
+ * Starts our own daemon, with the options that all nodes share. It exits when this process does,
+ * because their IPC channel closes.
+ */
+export function startOwnNode(
+	member: Member,
+	config: ClusterConfig,
+	shared: ReadonlyMap<string, string>,
+	events: NodeEvents,
+): NodeProcess {
 	const { port, http, peers } = member;
 	const options = new Map([["port", String(port)], ["peers", peers.join()], ...shared, ["http", String(http)]]);
-	// With --links, a node maintains as many outgoing links as it has initial peers, so the network keeps its shape when a lost link is replaced.
+	// With --links, a node maintains as many outgoing links as it has initial peers, so the network
+	// keeps its shape when a lost link is replaced.
 	if (config.links !== null) options.set("links", String(peers.length));
 	if (member.isListener) options.set("workers", "0");
 	const args = [...options].flatMap(([name, value]) => (value === "" ? [] : [`--${name}=${value}`]));
-	// The GIMPS_NODE_* variables are meant for the cluster, so the child must not inherit them: GIMPS_NODE_HTTP, for example, is the dashboard's port.
+	// The GIMPS_NODE_* variables are meant for the cluster, so the child must not inherit them:
+	// GIMPS_NODE_HTTP, for example, is the dashboard's port.
 	const environment = Object.entries(process.env).filter(([name]) => !name.startsWith(environmentName("")));
 	const child = fork(process.argv[1]!, ["run", ...args], {
 		stdio: ["ignore", "pipe", "pipe", "ipc"],
@@ -105,13 +135,17 @@ export function startOwnNode(member: Member, config: ClusterConfig, shared: Read
 		listening: listening.promise,
 		ended,
 		send: (message) => void (child.connected && child.send(message, () => {})),
-		// On Windows every signal kills a process immediately. Closing the IPC channel lets the node save its work first.
+		// On Windows every signal kills a process immediately. Closing the IPC channel lets the node
+		// save its work first.
 		stop: () => void (IS_WINDOWS && child.connected ? child.disconnect() : child.kill("SIGTERM")),
 		kill: () => child.kill("SIGKILL"),
 	};
 }
 
-/** Collects the child's stderr. Resolves when the child has exited and all its output has been read, or when it has failed to start. */
+/**
+ * Collects the child's stderr. Resolves when the child has exited and all its output has been read,
+ * or when it has failed to start.
+ */
 export function waitForExit(child: ChildProcess, onStderr?: (text: string) => void): Promise<ExitStatus> {
 	let stderrTail = "";
 	const collect = (text: string): void => {

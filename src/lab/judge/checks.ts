@@ -1,7 +1,11 @@
-// The checks of levels 1 to 7 of the judge, the conformance test for nodes that users write in the course (docs/course). Each has a public id, a level,
-// the rule that it tests, and the section of docs/PROTOCOL.md that explains the rule. Their code is in levels/, and for "always" in judge.ts.
+// The checks of levels 1 to 7 of the judge, the conformance test for nodes that users write in the
+// course (docs/course). Each has a public id, a level, the rule that it tests, and the section of
+// docs/PROTOCOL.md that explains the rule. Their code is in levels/, and for "always" in judge.ts.
 
-/** The chapters of the course that these checks cover, in order. Each is one level, except that level 5 has two parts; --level 5 includes both. */
+/**
+ * The chapters of the course that these checks cover, in order. Each is one level, except that
+ * level 5 has two parts; --level 5 includes both.
+ */
 export const PARTS = ["1", "2", "3", "4", "5a", "5b", "6", "7"] as const;
 export type Part = (typeof PARTS)[number];
 
@@ -25,11 +29,17 @@ export interface Check {
 	readonly sentence: string;
 }
 
-/** The checks, grouped by trial: the function of the same name in levels/ runs them against one copy of the node. "always" applies to all trials. */
+/**
+ * The checks, grouped by trial: the function of the same name in levels/ runs them against one copy
+ * of the node. "always" applies to all trials.
+ */
 export const TRIALS = {
 	answering: checksOf("1", {
 		pong: [3, "A PING is answered with a PONG on the same link."],
-		"pong-fields": [2, "A PONG has ttl 0 and data null; its forwarder and its originator are the node's own id, its port."],
+		"pong-fields": [
+			2,
+			"A PONG has ttl 0 and data null; its forwarder and its originator are the node's own id, its port.",
+		],
 		"pong-each": [3, "Each new PING is answered, on every link."],
 		"closed-link": [4, "The node keeps running when a link closes without a message."],
 	}),
@@ -42,18 +52,27 @@ export const TRIALS = {
 		"two-in-one": [1, "Two lines that arrive in one packet are two messages."],
 		"half-line": [1, "A line may arrive in pieces, cut anywhere, even within a character."],
 		"carriage-return": [1, "A \\r before the \\n is accepted."],
-		"long-line": [1, "A line may be up to 4,096 bytes long at first, and 65,536 after the sender's first valid message."],
+		"long-line": [
+			1,
+			"A line may be up to 4,096 bytes long at first, and 65,536 after the sender's first valid message.",
+		],
 		nesting: [1, "JSON may be nested 16 levels deep."],
 		"last-field": [1, "If two fields have the same name, the last one counts."],
 		"unknown-fields": [2, "Unknown fields are ignored."],
-		"unknown-type": [2, "A message with an unknown msg_type is ignored, even if it has only a msg_forwarder, and the link stays open."],
+		"unknown-type": [
+			2,
+			"A message with an unknown msg_type is ignored, even if it has only a msg_forwarder, and the link stays open.",
+		],
 		"not-json": [9, "A line that is not JSON does not crash the node."],
 		"not-an-object": [9, "JSON that is not an object does not crash the node."],
 		"too-deep": [9, "JSON that is nested thousands of levels deep does not crash the node."],
 		"endless-line": [1, "A line longer than 65,536 bytes does not stop the node."],
 		"invalid-utf8": [1, "Invalid UTF-8 is rejected, not replaced."],
 		"missing-field": [2, "A line that lacks one of the six fields has no effect."],
-		"wrong-field": [2, "A line with a field of the wrong type or out of range has no effect, and does not crash the node."],
+		"wrong-field": [
+			2,
+			"A line with a field of the wrong type or out of range has no effect, and does not crash the node.",
+		],
 		"others-unharmed": [9, "One peer's violations do not affect the links of others."],
 	}),
 	pinging: checksOf("3", {
@@ -96,11 +115,17 @@ export const TRIALS = {
 		"hands-over": [6, "After the first message on a new link, the node sends the PRIME of its largest prime."],
 		"hand-over-original": [6, "That PRIME is the original message, with the node as msg_forwarder and ttl 0."],
 		credit: [3, "The originator, never the forwarder, is credited with the largest prime."],
-		"hand-over-originator": [6, "Even the originator receives its own prime, since it may have restarted and forgotten it."],
+		"hand-over-originator": [
+			6,
+			"Even the originator receives its own prime, since it may have restarted and forgotten it.",
+		],
 		"hand-over-known": [6, "The largest prime is not sent to a peer whose first message was that same PRIME."],
 	}),
 	learning: checksOf("5a", {
-		learns: [3, "The originator of a PRIME becomes a peer: the node connects to it on this machine, using its id as the port."],
+		learns: [
+			3,
+			"The originator of a PRIME becomes a peer: the node connects to it on this machine, using its id as the port.",
+		],
 		"learned-pinged": [4, "A peer learned from a PRIME is sent a PING at once, and then regularly."],
 		"learns-address": [8, "The node connects to an originator at its msg_originator_addr, if it has one."],
 	}),
@@ -117,18 +142,36 @@ export const TRIALS = {
 	},
 	meetingItself: checksOf("5b", {
 		"itself-configured": [4, "A node that has its own address among its peers keeps running."],
-		"itself-dialled": [4, "If the node dials a peer that has the node's own id, it closes the link and forgets the address."],
-		"itself-accepted": [4, "If a peer with the node's own id connects, the node answers with a PONG and closes the link."],
+		"itself-dialled": [
+			4,
+			"If the node dials a peer that has the node's own id, it closes the link and forgets the address.",
+		],
+		"itself-accepted": [
+			4,
+			"If a peer with the node's own id connects, the node answers with a PONG and closes the link.",
+		],
 	}),
 	linking: checksOf("5b", {
-		"simultaneous-lower": [4, "If two nodes dial each other, the lower id closes the peer's link after a message on its own link."],
-		"simultaneous-higher": [4, "If two nodes dial each other, the higher id closes neither link, and sends on the peer's link."],
+		"simultaneous-lower": [
+			4,
+			"If two nodes dial each other, the lower id closes the peer's link after a message on its own link.",
+		],
+		"simultaneous-higher": [
+			4,
+			"If two nodes dial each other, the higher id closes neither link, and sends on the peer's link.",
+		],
 		"dialled-twice": [4, "If a peer opens two links and the earlier one is silent, the node uses the later one."],
 		"third-link": [4, "If two nodes have three links, one of them is closed."],
-		"link-silent": [4, "A silent link is closed after 10 s, even if messages of that peer still arrive through others."],
+		"link-silent": [
+			4,
+			"A silent link is closed after 10 s, even if messages of that peer still arrive through others.",
+		],
 	}),
 	restarting: checksOf("5b", {
-		"own-restart": [5, "After a restart, the node begins each link with a message of its own, and connects to its peers."],
+		"own-restart": [
+			5,
+			"After a restart, the node begins each link with a message of its own, and connects to its peers.",
+		],
 	}),
 	catchingUp: checksOf("5a", {
 		"catch-up": [6, "Every 30 s, the node sends its largest prime to a peer that has not announced it."],
@@ -144,7 +187,10 @@ export const TRIALS = {
 		"false-dropped": [7, "A PRIME whose number has a small factor is dropped, and not forwarded."],
 		"true-claim": [7, "A claimed prime becomes the largest once the node's own test confirms it."],
 		"false-claim": [7, "A false claim that only a full test can refute never becomes the largest."],
-		"lowest-credited": [3, "If several nodes found the same prime, the lowest id is credited, whichever message arrived first."],
+		"lowest-credited": [
+			3,
+			"If several nodes found the same prime, the lowest id is credited, whichever message arrived first.",
+		],
 		unmoved: [7, "A false claim does not change where the node searches."],
 	}),
 	stayingResponsive: checksOf("7", {
@@ -165,15 +211,37 @@ export function checksUpTo(part: Part): CheckId[] {
 
 /** Some rules of the protocol that are not tested, with the reason. */
 export const UNTESTED_RULES: readonly (readonly [section: number, sentence: string, why: string])[] = [
-	[3, "Each routine starts after a random delay of up to 2 s.", "the judge does not see when a process started its timers"],
-	[3, "Peers that were silent for more than 10 s leave the peer list.", 'the list is not visible; the check "evicts" tests the effect'],
-	[4, "When a link closes, its node remains a peer.", "the list is not visible, and the node reconnects to a configured peer in any case"],
-	[5, "Ids after a restart are larger than all earlier ones.", "a choice of gimps-node; a counter from 0 works as well"],
+	[
+		3,
+		"Each routine starts after a random delay of up to 2 s.",
+		"the judge does not see when a process started its timers",
+	],
+	[
+		3,
+		"Peers that were silent for more than 10 s leave the peer list.",
+		'the list is not visible; the check "evicts" tests the effect',
+	],
+	[
+		4,
+		"When a link closes, its node remains a peer.",
+		"the list is not visible, and the node reconnects to a configured peer in any case",
+	],
+	[
+		5,
+		"Ids after a restart are larger than all earlier ones.",
+		"a choice of gimps-node; a counter from 0 works as well",
+	],
 	[6, "Each side introduces itself and its peers with PRIMEs for the exponent 2.", "a choice of gimps-node"],
 ];
 
-function checksOf<Id extends string>(part: Part, rows: Record<Id, [section: number, sentence: string]>): Readonly<Record<Id, Check>> {
+function checksOf<Id extends string>(
+	part: Part,
+	rows: Record<Id, [section: number, sentence: string]>,
+): Readonly<Record<Id, Check>> {
 	const level = Number.parseInt(part);
-	const checks = Object.entries<[number, string]>(rows).map(([id, [section, sentence]]) => [id, { level, part, section, sentence }]);
+	const checks = Object.entries<[number, string]>(rows).map(([id, [section, sentence]]) => [
+		id,
+		{ level, part, section, sentence },
+	]);
 	return Object.fromEntries(checks);
 }

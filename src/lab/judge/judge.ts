@@ -1,6 +1,7 @@
-// `gimps-node judge`: a black-box conformance test for a node that a user has written, in any language. The rules are listed in checks.ts. They are
-// grouped into trials: test scenarios (levels/) that run in parallel, each against its own copy of the node, over TCP.
-// Whatever the node does, each trial ends within a fixed time, and then stops its copy of the node.
+// `gimps-node judge`: a black-box conformance test for a node that a user has written, in any
+// language. The rules are listed in checks.ts. They are grouped into trials: test scenarios
+// (levels/) that run in parallel, each against its own copy of the node, over TCP. Whatever the
+// node does, each trial ends within a fixed time, and then stops its copy of the node.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +13,16 @@ import * as messages from "./levels/messages.ts";
 import * as peers from "./levels/peers.ts";
 import * as primes from "./levels/primes.ts";
 import { onThisMachine } from "./this-machine.ts";
-import { assert, CheckFailure, NotReached, type Outcome, PORT_RANGE, PORTS_PER_TRIAL, Trial, TRIAL_TIMEOUT_MS } from "./trial.ts";
+import {
+	assert,
+	CheckFailure,
+	NotReached,
+	type Outcome,
+	PORT_RANGE,
+	PORTS_PER_TRIAL,
+	Trial,
+	TRIAL_TIMEOUT_MS,
+} from "./trial.ts";
 import type { Scenario, TrialOptions } from "./trial.ts";
 
 type TrialName = Exclude<keyof typeof TRIALS, "always">;
@@ -20,15 +30,20 @@ type InvariantId = keyof typeof TRIALS.always;
 
 const SCENARIOS: Readonly<Record<TrialName, Scenario>> = { ...messages, ...peers, ...primes };
 
-/** The checks that have no trial of their own. They apply to the lines that the node has sent in each trial, and are evaluated at the end. */
+/**
+ * The checks that have no trial of their own. They apply to the lines that the node has sent in
+ * each trial, and are evaluated at the end.
+ */
 const INVARIANTS: Readonly<Record<InvariantId, (sent: readonly Entry[], nodeId: number) => void>> = {
 	lines: (sent) => {
 		for (const entry of sent) assert(entry.parsed?.kind !== "fault", explainInvalid(entry), entry);
 	},
 	"own-id": (sent, id) => {
-		for (const entry of sent) assert((messageOf(entry)?.msg_forwarder ?? id) === id, `msg_forwarder is not ${id}, its port`, entry);
+		for (const entry of sent)
+			assert((messageOf(entry)?.msg_forwarder ?? id) === id, `msg_forwarder is not ${id}, its port`, entry);
 	},
-	// Only PINGs and PONGs are compared, since a forwarded PRIME keeps its old msg_id. Their order is known only within one link.
+	// Only PINGs and PONGs are compared, since a forwarded PRIME keeps its old msg_id. Their order is
+	// known only within one link.
 	counter: (sent) => {
 		const pingsAndPongs = sent.filter((entry) => ["PING", "PONG"].includes(messageOf(entry)?.msg_type ?? ""));
 		for (const entries of Map.groupBy(pingsAndPongs, ({ link }) => link).values()) {
@@ -72,23 +87,32 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 		while (firstPorts.length < names.length) firstPorts.push(await ports.row());
 		const running = names.map(async (name, index) => {
 			const ids = wantedChecks(name);
-			// A trial ends early once its wanted checks have an outcome, unless the invariants need all its messages.
+			// A trial ends early once its wanted checks have an outcome, unless the invariants need all
+			// its messages.
 			const done = new AbortController();
 			const onOutcome = (id: CheckId, outcome: Outcome): void => {
 				setOutcome(id, outcome);
 				if (invariants.length === 0 && ids.every((wanted) => outcomes.has(wanted))) done.abort();
 			};
 			const trialOptions = { ...options, firstPort: firstPorts[index]!, onOutcome };
-			const { trial, reason } = await runTrial(SCENARIOS[name], trialOptions, mkdtempSync(join(folder, "node-")), done.signal);
+			const { trial, reason } = await runTrial(
+				SCENARIOS[name],
+				trialOptions,
+				mkdtempSync(join(folder, "node-")),
+				done.signal,
+			);
 			// This affects only the checks that have no outcome yet.
 			for (const id of ids) setOutcome(id, { is: "not reached", reason });
 			return trial;
 		});
-		// Even if one trial rejects, the others must have stopped their nodes before this function returns.
+		// Even if one trial rejects, the others must have stopped their nodes before this function
+		// returns.
 		await Promise.allSettled(running);
 		const trials = await Promise.all(running);
 		for (const id of invariants) setOutcome(id, checkInvariant(id, trials));
-		const failedTrials = trials.filter((_, index) => wantedChecks(names[index]!).some((id) => outcomes.get(id)!.is !== "passed"));
+		const failedTrials = trials.filter((_, index) =>
+			wantedChecks(names[index]!).some((id) => outcomes.get(id)!.is !== "passed"),
+		);
 		const checks = options.checks.map((id) => ({ id, ...CHECKS[id], outcome: outcomes.get(id)! }));
 		return { checks, failedNodes: failedTrials.flatMap(({ processes }) => processes) };
 	} finally {
@@ -104,7 +128,10 @@ function trialsNeededFor(checks: readonly CheckId[]): TrialName[] {
 	return needed.length > 0 ? needed : all;
 }
 
-/** Runs one trial and stops its node. The returned `reason` explains why any remaining checks were not reached. Rejects if the judge is interrupted. */
+/**
+ * Runs one trial and stops its node. The returned `reason` explains why any remaining checks were
+ * not reached. Rejects if the judge is interrupted.
+ */
 async function runTrial(scenario: Scenario, options: JudgeOptions & TrialOptions, folder: string, done: AbortSignal) {
 	const { command, signal } = options;
 	const timeoutMs = options.startWithinMs + TRIAL_TIMEOUT_MS;
@@ -127,8 +154,10 @@ async function runTrial(scenario: Scenario, options: JudgeOptions & TrialOptions
 }
 
 function checkInvariant(id: InvariantId, trials: readonly Trial[]): Outcome {
-	const sentIn = (trial: Trial): Entry[] => trial.conversation.entries.filter(({ by, what }) => by === "node" && what === "says");
-	if (trials.every((trial) => sentIn(trial).length === 0)) return { is: "not reached", reason: "the node never sent anything" };
+	const sentIn = (trial: Trial): Entry[] =>
+		trial.conversation.entries.filter(({ by, what }) => by === "node" && what === "says");
+	if (trials.every((trial) => sentIn(trial).length === 0))
+		return { is: "not reached", reason: "the node never sent anything" };
 	try {
 		for (const trial of trials) INVARIANTS[id](sentIn(trial), trial.id);
 		return { is: "passed" };

@@ -1,6 +1,8 @@
-// `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node as a network, and measures how well they gossip.
-// It injects test broadcasts (harmless PRIMEs, see ../programs/relay.ts), and records for each which nodes receive it, how soon, and how many messages
-// that takes. The first phase is undisturbed. In the second, links are cut and nodes are killed and restarted (churn).
+// `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node
+// as a network, and measures how well they gossip. It injects test broadcasts (harmless PRIMEs, see
+// ../programs/relay.ts), and records for each which nodes receive it, how soon, and how many
+// messages that takes. The first phase is undisturbed. In the second, links are cut and nodes are
+// killed and restarted (churn).
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,22 +20,36 @@ const INITIAL_LINKS = 3;
 const LINK_DELAY_MS = 100;
 /** The ttl of test broadcasts: high enough to reach every node. */
 const BROADCAST_HOPS = 12;
-/** Each phase sends one broadcast from each of these nodes, which are spread around the network. The numbers are indices, from 0. */
+/**
+ * Each phase sends one broadcast from each of these nodes, which are spread around the network. The
+ * numbers are indices, from 0.
+ */
 const ORIGINS = [3, 10, 17, 24, 6];
 /** With churn: the node that is down during each of those broadcasts. */
 const VICTIMS = [1, 6, 11, 16, 21];
-/** Before the measurements, each node in turn sends a broadcast, this far apart. Nodes thus learn of each other, as in a network that has run for a day. */
+/**
+ * Before the measurements, each node in turn sends a broadcast, this far apart. Nodes thus learn of
+ * each other, as in a network that has run for a day.
+ */
 const WARM_UP_INTERVAL_MS = 150;
 /** How long the nodes then get to connect to the peers that they have learned of. */
 const CONNECT_MS = 6_000;
-/** How long a broadcast may take. With churn, nodes that missed it get enough time to recover it after a later PING. */
+/**
+ * How long a broadcast may take. With churn, nodes that missed it get enough time to recover it
+ * after a later PING.
+ */
 const TIMEOUT_MS = { undisturbed: 3_000, churn: 12_000 } as const;
 /** A broadcast that has reached all nodes is over when it has caused no message for this long. */
 const QUIET_MS = 500;
 const POLL_INTERVAL_MS = 20;
-/** If this many nodes find the same prime within JITTER_MS, their searches have probably started at the same time. */
+/**
+ * If this many nodes find the same prime within JITTER_MS, their searches have probably started at
+ * the same time.
+ */
 const MIN_LOCKSTEP_NODES = 10;
-/** The report names up to this many nodes that missed a broadcast, and otherwise only counts them. */
+/**
+ * The report names up to this many nodes that missed a broadcast, and otherwise only counts them.
+ */
 const MAX_NAMED_NODES = 5;
 
 /** How one test broadcast spread. */
@@ -46,7 +62,10 @@ interface Measurement {
 	latencyMs: number;
 	/** All messages that were sent meanwhile, except PINGs, PONGs and unrelated PRIMEs. */
 	messages: number;
-	/** Other PRIMEs that were sent meanwhile. They are not part of the cost, but may have delayed the broadcast. */
+	/**
+	 * Other PRIMEs that were sent meanwhile. They are not part of the cost, but may have delayed the
+	 * broadcast.
+	 */
 	unrelatedPrimes: number;
 }
 
@@ -57,7 +76,10 @@ interface LevelResult {
 	readonly passed: boolean;
 	/** The figure that the user's node reached. */
 	readonly yours: string;
-	/** For comparison: the figures of gimps-node (--search alone), and of a plain flood over a full mesh (test/lab/judge/solutions/node.py). */
+	/**
+	 * For comparison: the figures of gimps-node (--search alone), and of a plain flood over a full
+	 * mesh (test/lab/judge/solutions/node.py).
+	 */
 	readonly ours: string;
 	readonly flood: string;
 }
@@ -82,13 +104,19 @@ interface NetworkOptions {
 	readonly report: (line: string) => void;
 }
 
-/** Returns the result of each level, and in `saw` one line for each broadcast, followed by any advice. Always kills the nodes that it started. */
+/**
+ * Returns the result of each level, and in `saw` one line for each broadcast, followed by any
+ * advice. Always kills the nodes that it started.
+ */
 export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
-	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 reserves its ports in the same way, so both can run at the same time.
+	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 reserves its
+	// ports in the same way, so both can run at the same time.
 	const ports = createPortAllocator(PORTS_PER_TRIAL, PORT_RANGE);
 	const network = new TestNetwork(options, await ports.row(), folder);
-	options.report(`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`);
+	options.report(
+		`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`,
+	);
 	try {
 		await network.start();
 		const undisturbed: Measurement[] = [];
@@ -100,7 +128,10 @@ export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: L
 			await network.churn(round);
 			withChurn.push(await network.measure(origin, TIMEOUT_MS.churn));
 		}
-		const saw = [...undisturbed.map((m) => `levels 8 to 10, ${describe(m)}`), ...withChurn.map((m) => `level 11, ${describe(m)}`)];
+		const saw = [
+			...undisturbed.map((m) => `levels 8 to 10, ${describe(m)}`),
+			...withChurn.map((m) => `level 11, ${describe(m)}`),
+		];
 		return { levels: grade(undisturbed, withChurn), saw: [...saw, ...network.lockstepAdvice()] };
 	} finally {
 		network.stop();
@@ -134,7 +165,8 @@ function summarise(measurements: readonly Measurement[]) {
 
 function describe({ origin, missing, lastNode, latencyMs, messages, unrelatedPrimes }: Measurement): string {
 	const who = missing.size > MAX_NAMED_NODES ? `${missing.size} nodes` : [...missing].join(", ");
-	const coverage = missing.size > 0 ? `${who} did not receive it` : `${lastNode} received it last, after ${latencyMs.toFixed()} ms`;
+	const coverage =
+		missing.size > 0 ? `${who} did not receive it` : `${lastNode} received it last, after ${latencyMs.toFixed()} ms`;
 	const meanwhile = unrelatedPrimes > 0 ? `; meanwhile ${unrelatedPrimes} messages about other primes` : "";
 	return `from node ${origin}: ${coverage}; ${(messages / NODE_COUNT).toFixed(1)} messages per node${meanwhile}`;
 }
@@ -217,7 +249,8 @@ class TestNetwork {
 				if (!received) result.unrelatedPrimes++;
 				return;
 			}
-			// What remains is the broadcast itself, and messages of the user's own types, which may help to spread it.
+			// What remains is the broadcast itself, and messages of the user's own types, which may help
+			// to spread it.
 			lastActivityAt = performance.now();
 			if (!received) result.messages++;
 			else if (isBroadcast && missing.delete(id)) {
@@ -225,17 +258,23 @@ class TestNetwork {
 				result.latencyMs = lastActivityAt - startedAt;
 			}
 		};
-		const isOver = (now: number): boolean => now - startedAt > timeoutMs || (missing.size === 0 && now - lastActivityAt > QUIET_MS);
+		const isOver = (now: number): boolean =>
+			now - startedAt > timeoutMs || (missing.size === 0 && now - lastActivityAt > QUIET_MS);
 		while (!isOver(performance.now())) await this.#wait(POLL_INTERVAL_MS);
 		this.#onMessage = () => {};
 		return result;
 	}
 
-	/** Returns a line of advice if many nodes found the same prime at the same time, since they then all flood the network with it. */
+	/**
+	 * Returns a line of advice if many nodes found the same prime at the same time, since they then
+	 * all flood the network with it.
+	 */
 	lockstepAdvice(): string[] {
 		for (const [exponent, timesByNode] of this.#findTimes) {
 			const times = [...timesByNode.values()];
-			const count = Math.max(...times.map((start) => times.filter((time) => time >= start && time <= start + JITTER_MS).length));
+			const count = Math.max(
+				...times.map((start) => times.filter((time) => time >= start && time <= start + JITTER_MS).length),
+			);
 			if (count < MIN_LOCKSTEP_NODES) continue;
 			const observation = `${count} nodes found 2^${exponent} - 1 within ${JITTER_MS / 1_000} s, and each announced it`;
 			return [`${observation}: let each node start its search after a random part of its 10 s`];

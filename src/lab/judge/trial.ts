@@ -1,5 +1,6 @@
-// The test harness of the judge, which tests a user's node against the protocol. A trial is one test scenario: it starts its own copy of the node,
-// surrounds it with fake peers, and runs several checks in a row. The scenarios are in levels/. A typical check looks like this:
+// The test harness of the judge, which tests a user's node against the protocol. A trial is one
+// test scenario: it starts its own copy of the node, surrounds it with fake peers, and runs several
+// checks in a row. The scenarios are in levels/. A typical check looks like this:
 //   await trial.check("pong", async () => {
 //     const ping = link.send("PING");
 //     await trial.eventually(() => link.messages("PONG")[0], RESPONSE_MS, "no PONG", ping);
@@ -15,28 +16,46 @@ type Periods = Readonly<Record<"ping-every" | "evict-every" | "stale-after" | "g
 
 /** A trial is aborted after this time, plus the time that the node may take to start. */
 export const TRIAL_TIMEOUT_MS = 110_000;
-/** Most nodes listen within this time. One that is compiled first may take longer, so the judge then prints a hint and keeps waiting. */
+/**
+ * Most nodes listen within this time. One that is compiled first may take longer, so the judge then
+ * prints a hint and keeps waiting.
+ */
 const SLOW_START_MS = 20_000;
 /** The usual timeout for what a node should do immediately: answer, forward, or close a link. */
 export const RESPONSE_MS = 3_000;
-/** Once a node has answered a PING, any reaction to earlier messages is expected within this time. */
+/**
+ * Once a node has answered a PING, any reaction to earlier messages is expected within this time.
+ */
 export const QUIET_MS = 300;
 /** How late a node's timers may fire on a busy machine. */
 export const SLACK_MS = 1_500;
-/** The protocol lets each periodic routine of a node start after a random delay of up to this time. */
+/**
+ * The protocol lets each periodic routine of a node start after a random delay of up to this time.
+ */
 export const JITTER_MS = 2_000;
-/** A measured period may differ from the configured one by these factors, in addition to SLACK_MS. */
+/**
+ * A measured period may differ from the configured one by these factors, in addition to SLACK_MS.
+ */
 export const PERIOD_FACTOR = { min: 0.6, max: 1.4 } as const;
 /** How long a restart waits for the killed program to release its port. */
 const PORT_RELEASE_MS = 5_000;
 
-/** The ports, and thus the ids, of the nodes under test and the fake peers. Each trial gets PORTS_PER_TRIAL consecutive ones. */
+/**
+ * The ports, and thus the ids, of the nodes under test and the fake peers. Each trial gets
+ * PORTS_PER_TRIAL consecutive ones.
+ */
 export const PORT_RANGE = { lowest: 16_000, highest: 32_000 } as const;
 export const PORTS_PER_TRIAL = 128;
-/** Some rules depend on which node has the lower id, so this many ports of a trial lie below the node's own. */
+/**
+ * Some rules depend on which node has the lower id, so this many ports of a trial lie below the
+ * node's own.
+ */
 const LOWER_PORTS = 16;
 
-/** What a failed check shows to the user: entries of the transcript, or a fake peer for all of its entries. Undefined values are skipped. */
+/**
+ * What a failed check shows to the user: entries of the transcript, or a fake peer for all of its
+ * entries. Undefined values are skipped.
+ */
 type Evidence = Entry | FakePeer | undefined;
 
 /** Thrown by assert(): the node has broken the rule of the current check. */
@@ -45,7 +64,9 @@ export class CheckFailure extends Error {
 
 	constructor(reason: string, evidence: readonly Evidence[]) {
 		super(reason);
-		this.evidence = evidence.flatMap((item) => (item instanceof FakePeer ? item.entries : (item ?? []))).sort((a, b) => a.at - b.at);
+		this.evidence = evidence
+			.flatMap((item) => (item instanceof FakePeer ? item.entries : (item ?? [])))
+			.sort((a, b) => a.at - b.at);
 	}
 }
 
@@ -91,7 +112,8 @@ export class Trial {
 		this.conversation = new Conversation(dependencies.now);
 		this.periods = options.periods;
 		this.pingWithinMs = this.periods["ping-every"] * PERIOD_FACTOR.max + JITTER_MS + SLACK_MS;
-		// No JITTER_MS here: the eviction routine has long been running by the time a peer becomes stale.
+		// No JITTER_MS here: the eviction routine has long been running by the time a peer becomes
+		// stale.
 		this.evictWithinMs = this.periods["stale-after"] + this.periods["evict-every"] + SLACK_MS;
 		this.id = options.firstPort + LOWER_PORTS;
 		this.#highestId = this.id;
@@ -115,19 +137,27 @@ export class Trial {
 		return peer;
 	}
 
-	/** Creates a fake peer and connects it to the node, without sending anything. Returns the link. */
+	/**
+	 * Creates a fake peer and connects it to the node, without sending anything. Returns the link.
+	 */
 	connect(): Promise<FakeLink> {
 		return this.createPeer().dial(this.id);
 	}
 
-	/** Creates a fake peer that joins the network: it connects to the node, sends a PING, and waits for the answer. */
+	/**
+	 * Creates a fake peer that joins the network: it connects to the node, sends a PING, and waits
+	 * for the answer.
+	 */
 	async join(id?: number): Promise<FakePeer> {
 		const peer = this.createPeer(id);
 		await this.sync(await peer.dial(this.id));
 		return peer;
 	}
 
-	/** Gives the node time to process what was sent on the link: sends a PING, waits briefly for the PONG, and then waits for QUIET_MS. */
+	/**
+	 * Gives the node time to process what was sent on the link: sends a PING, waits briefly for the
+	 * PONG, and then waits for QUIET_MS.
+	 */
 	async sync(link: FakeLink): Promise<void> {
 		const earlierPongs = link.messages("PONG").length;
 		link.send("PING");
@@ -135,7 +165,10 @@ export class Trial {
 		await this.wait(QUIET_MS);
 	}
 
-	/** Fails the current check if the node answers the message that has just been sent on the link. One PONG is expected, for the PING of sync(). */
+	/**
+	 * Fails the current check if the node answers the message that has just been sent on the link.
+	 * One PONG is expected, for the PING of sync().
+	 */
 	async assertUnanswered(link: FakeLink, reason: string, ...evidence: Evidence[]): Promise<void> {
 		const earlierPongs = link.messages("PONG").length;
 		await this.sync(link);
@@ -143,13 +176,18 @@ export class Trial {
 		assert(pongs.length <= 1, reason, ...evidence, pongs[0]);
 	}
 
-	/** Starts or restarts the node with these configured peers. Resolves once it accepts connections; rejects with NotReached if it does not. */
+	/**
+	 * Starts or restarts the node with these configured peers. Resolves once it accepts connections;
+	 * rejects with NotReached if it does not.
+	 */
 	async start(peers: readonly number[] = []): Promise<void> {
 		const { startWithinMs, onSlowStart } = this.#options;
 		const { now, canConnect, explainUnreachable } = this.#dependencies;
-		// A killed process may accept connections for another moment, and must not be mistaken for the new one.
+		// A killed process may accept connections for another moment, and must not be mistaken for the
+		// new one.
 		const releaseDeadline = now() + PORT_RELEASE_MS;
-		while (this.processes.length > 0 && now() < releaseDeadline && (await canConnect(this.id))) await this.wait(QUIET_MS);
+		while (this.processes.length > 0 && now() < releaseDeadline && (await canConnect(this.id)))
+			await this.wait(QUIET_MS);
 		this.processes.push(this.#dependencies.start(this.id, peers));
 		let isListening = await this.poll(() => canConnect(this.id), Math.min(startWithinMs, SLOW_START_MS));
 		if (!isListening && this.process.ending === null && startWithinMs > SLOW_START_MS) {
@@ -175,7 +213,13 @@ export class Trial {
 		this.#options.onOutcome(id, await this.#runCheck(body));
 	}
 
-	checkEventually(id: CheckId, condition: () => unknown, withinMs: number, reason: string, ...evidence: Evidence[]): Promise<void> {
+	checkEventually(
+		id: CheckId,
+		condition: () => unknown,
+		withinMs: number,
+		reason: string,
+		...evidence: Evidence[]
+	): Promise<void> {
 		return this.check(id, () => this.eventually(condition, withinMs, reason, ...evidence));
 	}
 
@@ -190,24 +234,41 @@ export class Trial {
 		} catch (error) {
 			if (error instanceof NotReached) return { is: "not reached", reason: error.message };
 			const evidence = error instanceof CheckFailure ? error.evidence : [];
-			const conversation = evidence.length > 0 ? this.#withHangUps(evidence) : this.conversation.entries.slice(firstEntry);
-			if (this.process.ending !== null) return { is: "failed", reason: `the node ${this.process.ending}`, conversation };
+			const conversation =
+				evidence.length > 0 ? this.#withHangUps(evidence) : this.conversation.entries.slice(firstEntry);
+			if (this.process.ending !== null)
+				return { is: "failed", reason: `the node ${this.process.ending}`, conversation };
 			if (!(error instanceof CheckFailure)) throw error;
 			// A beginner's mistake on any link, such as a missing newline, is the likely cause.
 			const [mistake] = this.peers.flatMap(({ links }) => links).flatMap((link) => link.mistake ?? []);
-			return { is: "failed", reason: mistake === undefined ? error.message : `${error.message}: ${mistake}`, conversation };
+			return {
+				is: "failed",
+				reason: mistake === undefined ? error.message : `${error.message}: ${mistake}`,
+				conversation,
+			};
 		}
 	}
 
-	/** Adds the entries in which the node closed one of these links, since that often explains a missing answer. */
+	/**
+	 * Adds the entries in which the node closed one of these links, since that often explains a
+	 * missing answer.
+	 */
 	#withHangUps(evidence: readonly Entry[]): Entry[] {
 		const links = new Set(evidence.map(({ link }) => link));
-		const hangUps = this.conversation.entries.filter(({ by, what, link }) => by === "node" && what === "hangs up" && links.has(link));
+		const hangUps = this.conversation.entries.filter(
+			({ by, what, link }) => by === "node" && what === "hangs up" && links.has(link),
+		);
 		return [...new Set([...evidence, ...hangUps])].toSorted((a, b) => a.at - b.at);
 	}
 
-	/** Polls the condition until it returns neither false nor undefined, and returns that value. Returns undefined on a timeout or if the node exits. */
-	async poll<T>(condition: () => T | false | undefined | Promise<T | false | undefined>, withinMs: number): Promise<T | undefined> {
+	/**
+	 * Polls the condition until it returns neither false nor undefined, and returns that value.
+	 * Returns undefined on a timeout or if the node exits.
+	 */
+	async poll<T>(
+		condition: () => T | false | undefined | Promise<T | false | undefined>,
+		withinMs: number,
+	): Promise<T | undefined> {
 		const { now, pollIntervalMs } = this.#dependencies;
 		const deadline = now() + withinMs;
 		for (;;) {
@@ -220,7 +281,12 @@ export class Trial {
 	}
 
 	/** Like poll(), but a timeout fails the current check with this reason. */
-	async eventually<T>(condition: () => T | false | undefined, withinMs: number, reason: string, ...evidence: Evidence[]): Promise<T> {
+	async eventually<T>(
+		condition: () => T | false | undefined,
+		withinMs: number,
+		reason: string,
+		...evidence: Evidence[]
+	): Promise<T> {
 		const result = await this.poll(condition, withinMs);
 		assert(result !== undefined, reason, ...evidence);
 		return result;

@@ -19,13 +19,17 @@ export class ClassFiles {
 	#timer: NodeJS.Timeout | undefined;
 	/** Saves run one at a time, since they use the same temporary files. Never rejects. */
 	#latestSave: Promise<void> = Promise.resolve();
-	/** The save that waits for the running one. It will see all changes until it starts, so one is enough. */
+	/**
+	 * The save that waits for the running one. It will see all changes until it starts, so one is
+	 * enough.
+	 */
 	#waitingSave: Promise<void> | null = null;
 
 	constructor(folder: string, data: () => ClassData) {
 		this.#folder = folder;
 		this.#data = data;
-		// Where numbers have a decimal comma, Excel expects semicolons, and puts each row of results.csv into one cell.
+		// Where numbers have a decimal comma, Excel expects semicolons, and puts each row of
+		// results.csv into one cell.
 		if ((0.5).toLocaleString().includes(",")) this.#tables.set("results-excel.csv", ";");
 	}
 
@@ -33,7 +37,10 @@ export class ClassFiles {
 		return [...this.#tables.keys()].map((name) => join(this.#folder, name));
 	}
 
-	/** Returns the students of an earlier run in the same folder. Rejects if the file is damaged, since the next save would erase its results. */
+	/**
+	 * Returns the students of an earlier run in the same folder. Rejects if the file is damaged,
+	 * since the next save would erase its results.
+	 */
 	async load(): Promise<StudentRecord[]> {
 		const file = join(this.#folder, "class.json");
 		// trim() also removes the byte-order mark that an editor may have added.
@@ -65,6 +72,7 @@ export class ClassFiles {
 
 	async #write(data: ClassData): Promise<void> {
 		await writeAtomically(join(this.#folder, "class.json"), [JSON.stringify({ students: data.records }, null, "\t")]);
-		for (const [name, separator] of this.#tables) await writeAtomically(join(this.#folder, name), [formatResults(data, separator)]);
+		for (const [name, separator] of this.#tables)
+			await writeAtomically(join(this.#folder, name), [formatResults(data, separator)]);
 	}
 }

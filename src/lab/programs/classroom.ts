@@ -1,6 +1,8 @@
-// The teacher's side of `gimps-node class` (student.ts is the other side). It accepts a connection for each student's program, makes the program a node of
-// the teacher's cluster, and records how far each student has got with the judge, the conformance test of the course.
-// A student normally keeps the same node id after a disconnection or a restart of either side, and can send messages only on the links of that node.
+// The teacher's side of `gimps-node class` (student.ts is the other side). It accepts a connection
+// for each student's program, makes the program a node of the teacher's cluster, and records how
+// far each student has got with the judge, the conformance test of the course. A student normally
+// keeps the same node id after a disconnection or a restart of either side, and can send messages
+// only on the links of that node.
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { Duplex } from "node:stream";
@@ -19,22 +21,36 @@ import type { Relay } from "./relay.ts";
 import { StudentConnection } from "./student-connection.ts";
 import { newRecord, type StudentRecord } from "./student-record.ts";
 
-/** Limits the connections that have not asked to join yet. A whole class connects at once after the teacher's program has restarted. */
+/**
+ * Limits the connections that have not asked to join yet. A whole class connects at once after the
+ * teacher's program has restarted.
+ */
 const MAX_PENDING_CONNECTIONS = 256;
 const MAX_NAME_CHARACTERS = 24;
 const MAX_KEY_CHARACTERS = 64;
 const MAX_JUDGE_LEVEL = 11;
 const MAX_RULES = 16;
-/** The longest line of a program. It may have grown a little when its ports were replaced by node ids. */
+/**
+ * The longest line of a program. It may have grown a little when its ports were replaced by node
+ * ids.
+ */
 const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
 /** Changes within this time are reported together. */
 const CHANGE_DELAY_MS = 100;
-const LEFT_CLASS: ExitStatus = { description: "was ended by the student", isSuccess: true, stderrTail: "", hasLeftClass: true };
+const LEFT_CLASS: ExitStatus = {
+	description: "was ended by the student",
+	isSuccess: true,
+	stderrTail: "",
+	hasLeftClass: true,
+};
 
 /** One node of a student. A student who runs several programs has one of these for each. */
 interface Student {
 	readonly record: StudentRecord;
-	/** The latest connection, open or closed; null if the student has not connected since this process started. */
+	/**
+	 * The latest connection, open or closed; null if the student has not connected since this process
+	 * started.
+	 */
 	connection: StudentConnection | null;
 	/** The status that the page shows, and when it began, in Unix seconds. */
 	condition: ShownStudent["condition"];
@@ -58,18 +74,27 @@ export class Classroom {
 	readonly #options: ClassroomOptions;
 	readonly #files: ClassFiles;
 	readonly #students: Student[] = [];
-	/** Students who wait for a restart connect at once. If the start then fails, they must not keep this process alive. */
+	/**
+	 * Students who wait for a restart connect at once. If the start then fails, they must not keep
+	 * this process alive.
+	 */
 	readonly #server = createServer((socket) => this.accept(socket.unref())).unref();
 	readonly #pending = new PendingConnections<StudentConnection>(MAX_PENDING_CONNECTIONS, Math.random);
 	readonly #clusterStarted = Promise.withResolvers<void>();
 	#finds: () => readonly Find[] = () => [];
-	/** Joins wait until the cluster has started. They run one at a time, or two programs of one student could get the same id. */
+	/**
+	 * Joins wait until the cluster has started. They run one at a time, or two programs of one
+	 * student could get the same id.
+	 */
 	#joinQueue: Promise<unknown> = this.#clusterStarted.promise;
 	#changeTimer: NodeJS.Timeout | undefined;
 
 	constructor(options: ClassroomOptions) {
 		this.#options = options;
-		this.#files = new ClassFiles(options.folder, () => ({ records: this.#students.map(({ record }) => record), finds: this.#finds() }));
+		this.#files = new ClassFiles(options.folder, () => ({
+			records: this.#students.map(({ record }) => record),
+			finds: this.#finds(),
+		}));
 	}
 
 	get resultFiles(): readonly string[] {
@@ -91,15 +116,23 @@ export class Classroom {
 		await once(this.#server.listen(port), "listening");
 	}
 
-	/** Called once the cluster is running; until then, students who connect have to wait. `finds` returns the primes that the network has found. */
+	/**
+	 * Called once the cluster is running; until then, students who connect have to wait. `finds`
+	 * returns the primes that the network has found.
+	 */
 	admitStudents(finds: () => readonly Find[]): void {
 		this.#finds = finds;
-		// After a restart of the class, the programs find the same primes again. The original finders must keep the credit.
-		for (const { exponent, finder, found } of finds()) this.#options.relay.creditFinder(exponent, finder, found * 1_000);
+		// After a restart of the class, the programs find the same primes again. The original finders
+		// must keep the credit.
+		for (const { exponent, finder, found } of finds())
+			this.#options.relay.creditFinder(exponent, finder, found * 1_000);
 		this.#clusterStarted.resolve();
 	}
 
-	/** Accepts a student's connection: a TCP socket, or a browser's WebSocket as a stream of lines. Its first message must be a request to join. */
+	/**
+	 * Accepts a student's connection: a TCP socket, or a browser's WebSocket as a stream of lines.
+	 * Its first message must be a request to join.
+	 */
 	accept(socket: Duplex): void {
 		let hasAskedToJoin = false;
 		let student: Student | null = null;
@@ -114,7 +147,8 @@ export class Classroom {
 			},
 			onFlood: () => student !== null && this.#setCondition(student, "flooding"),
 		});
-		// A whole class may share one IP address, so all connections count as one host (""). If too many are pending, the oldest is closed.
+		// A whole class may share one IP address, so all connections count as one host (""). If too
+		// many are pending, the oldest is closed.
 		this.#pending.enter(connection, "")?.close();
 		void connection.closed.then(() => this.#pending.leave(connection));
 	}
@@ -122,14 +156,18 @@ export class Classroom {
 	async #queueJoin(connection: StudentConnection, request: Partial<JoinRequest>): Promise<Student | null> {
 		connection.setVersion(numberOf(request.version) ?? 1);
 		const identity = identityOf(request);
-		// After a change of network the student's old connection still looks open, as that of a second program would.
+		// After a change of network the student's old connection still looks open, as that of a second
+		// program would.
 		await Promise.all(this.#studentsWith(identity).flatMap((student) => student.connection?.closeIfDead() ?? []));
 		const joined = this.#joinQueue.then(() => this.#join(connection, identity));
 		this.#joinQueue = joined;
 		return joined;
 	}
 
-	/** Starts a node for the student: the same node as before if the student is returning, otherwise a new one. Resolves with null if that fails. */
+	/**
+	 * Starts a node for the student: the same node as before if the student is returning, otherwise a
+	 * new one. Resolves with null if that fails.
+	 */
 	async #join(connection: StudentConnection, identity: Identity): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
 		if (!connection.isOpen) return null;
@@ -158,11 +196,17 @@ export class Classroom {
 		return known.length > 0 ? known : this.#students.filter(({ record }) => formerKeys.includes(record.key));
 	}
 
-	/** Among the student's nodes, returns the one that the program asks for, or else one that no other program is using. */
+	/**
+	 * Among the student's nodes, returns the one that the program asks for, or else one that no other
+	 * program is using.
+	 */
 	#findReturning(identity: Identity): Student | undefined {
 		const { key, formerKeys, requestedId } = identity;
-		const requested = this.#students.find(({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key));
-		// A connection that answers heartbeats has just proved to be alive. Of any other, that is unknown.
+		const requested = this.#students.find(
+			({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key),
+		);
+		// A connection that answers heartbeats has just proved to be alive. Of any other, that is
+		// unknown.
 		const isInUse = requested?.connection?.isOpen === true && requested.connection.answersHeartbeats;
 		if (requested !== undefined && !isInUse) return requested;
 		return this.#studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);
@@ -171,30 +215,48 @@ export class Classroom {
 	/** Two students called ben are shown as "ben" and "ben 2". */
 	#uniqueName(name: string): string {
 		let unique = name;
-		for (let count = 2; this.#students.some(({ record }) => record.name === unique); count++) unique = `${name} ${count}`;
+		for (let count = 2; this.#students.some(({ record }) => record.name === unique); count++)
+			unique = `${name} ${count}`;
 		return unique;
 	}
 
-	/** Asks the student who owns this node id to start the program, and returns the cluster's handle on it. Returns null if no student owns the id. */
+	/**
+	 * Asks the student who owns this node id to start the program, and returns the cluster's handle
+	 * on it. Returns null if no student owns the id.
+	 */
 	start(id: number, peers: readonly number[], { onHeld }: Partial<NodeEvents>): Program | null {
 		const student = this.#students.find(({ record }) => record.id === id);
 		if (student === undefined) return null;
 		const { relay, nodes } = this.#options;
 		const { connection } = student;
 		const node = relay.join(id, student.record.name, (event) => connection?.send(event), onHeld);
-		connection?.send({ type: "welcome", id, caller: relay.injectorId, peers, others: nodes().filter((other) => other !== id) });
+		connection?.send({
+			type: "welcome",
+			id,
+			caller: relay.injectorId,
+			peers,
+			others: nodes().filter((other) => other !== id),
+		});
 		for (const other of this.#students) if (other !== student) other.connection?.send({ type: "meet", id });
 		const kill = (): boolean => {
 			const wasOpen = connection?.isOpen === true;
 			connection?.close();
 			return wasOpen;
 		};
-		// The node lasts as long as the connection. Without one it ends immediately, since only the student can start the program.
+		// The node lasts as long as the connection. Without one it ends immediately, since only the
+		// student can start the program.
 		const ended = Promise.resolve(connection?.closed).then(() => {
 			relay.leave(id);
 			return LEFT_CLASS;
 		});
-		return { node, pid: process.pid, listening: connection?.listening.promise ?? Promise.resolve(false), ended, stop: kill, kill };
+		return {
+			node,
+			pid: process.pid,
+			listening: connection?.listening.promise ?? Promise.resolve(false),
+			ended,
+			stop: kill,
+			kill,
+		};
 	}
 
 	#handleMessage(student: Student, message: Partial<StudentMessage>): void {
@@ -253,9 +315,12 @@ export class Classroom {
 		const { nodes, links } = this.#options.relay;
 		const primes = nodes.map(({ largest }) => largest).filter(({ exponent }) => exponent > FIRST_EXPONENT);
 		const [record] = primes.toSorted((a, b) => b.exponent - a.exponent);
-		const nameOf = (id: number): string => this.#students.find((student) => student.record.id === id)?.record.name ?? String(id);
+		const nameOf = (id: number): string =>
+			this.#students.find((student) => student.record.id === id)?.record.name ?? String(id);
 		return {
-			nodes: nodes.map(({ id, name, largest }) => ({ id, name, largest: largest.exponent })).toSorted((a, b) => a.id - b.id),
+			nodes: nodes
+				.map(({ id, name, largest }) => ({ id, name, largest: largest.exponent }))
+				.toSorted((a, b) => a.id - b.id),
 			links,
 			record: record === undefined ? null : { exponent: record.exponent, finder: nameOf(record.finder) },
 		};
@@ -290,7 +355,11 @@ async function closePreviousConnection(student: Student | undefined): Promise<vo
 
 function isLinkEvent(message: Partial<StudentMessage>): message is LinkEvent {
 	if (message.type !== "dials" && message.type !== "says" && message.type !== "hangs up") return false;
-	return Number.isSafeInteger(message.link) && Number.isSafeInteger(message.to) && (message.type !== "says" || isLine(message.text));
+	return (
+		Number.isSafeInteger(message.link) &&
+		Number.isSafeInteger(message.to) &&
+		(message.type !== "says" || isLine(message.text))
+	);
 }
 
 function isLine(text: unknown): boolean {

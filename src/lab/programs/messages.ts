@@ -1,15 +1,24 @@
-// The control messages of a network of users' programs. All traffic between the programs passes through a relay (relay.ts) as LinkEvents. In a class the
-// relay runs on the teacher's machine, and each student exchanges these messages with it as newline-delimited JSON.
+// The control messages of a network of users' programs. All traffic between the programs passes
+// through a relay (relay.ts) as LinkEvents. In a class the relay runs on the teacher's machine, and
+// each student exchanges these messages with it as newline-delimited JSON.
 
 export const CLASS_VERSION = 2;
-/** Both ends show this often that they are alive: the teacher with the message "heartbeat", the student with an empty line. */
+/**
+ * Both ends show this often that they are alive: the teacher with the message "heartbeat", the
+ * student with an empty line.
+ */
 export const HEARTBEAT_INTERVAL_MS = 5_000;
-/** A student who receives nothing for this long takes the connection for dead, and opens a new one. */
+/**
+ * A student who receives nothing for this long takes the connection for dead, and opens a new one.
+ */
 export const TEACHER_SILENCE_MS = 3 * HEARTBEAT_INTERVAL_MS;
 /** A program's line has up to 64 KiB. Quoting it as JSON turns a byte into as many as six. */
 export const MAX_CLASS_LINE_BYTES = 512 * 1024;
 
-/** Node `from` opens a link to node `to` ("dials"), sends one line on it ("says"), or closes it ("hangs up"). */
+/**
+ * Node `from` opens a link to node `to` ("dials"), sends one line on it ("says"), or closes it
+ * ("hangs up").
+ */
 export type LinkEvent = LinkEnds &
 	({ readonly type: "dials" } | { readonly type: "hangs up" } | { readonly type: "says"; readonly text: string });
 
@@ -26,7 +35,10 @@ export interface JoinRequest {
 	readonly formerKey?: string;
 	/** The node id that this program had before it was disconnected. */
 	readonly id?: number;
-	/** The default is 1. From version 2 on, a student answers heartbeats and reads lines of up to MAX_CLASS_LINE_BYTES. */
+	/**
+	 * The default is 1. From version 2 on, a student answers heartbeats and reads lines of up to
+	 * MAX_CLASS_LINE_BYTES.
+	 */
 	readonly version?: number;
 }
 
@@ -34,7 +46,10 @@ export interface JoinRequest {
 export type StudentMessage =
 	| LinkEvent
 	| JoinRequest
-	/** The student's node now accepts connections. `isJudged` is true if the judge, the course's conformance test, now starts to test it. */
+	/**
+	 * The student's node now accepts connections. `isJudged` is true if the judge, the course's
+	 * conformance test, now starts to test it.
+	 */
 	| { readonly type: "listens"; readonly isJudged?: boolean }
 	| ({ readonly type: "passes" } & Progress)
 	/** The program sends too many messages, and is being slowed down. */
@@ -62,7 +77,10 @@ export type TeacherMessage =
 	| { readonly type: "heartbeat" }
 	| { readonly type: "refused"; readonly reason: string };
 
-/** Accepts a JoinRequest. The student starts the program as node `id` with these initial `peers`. `others` lists all nodes that it can dial. */
+/**
+ * Accepts a JoinRequest. The student starts the program as node `id` with these initial `peers`.
+ * `others` lists all nodes that it can dial.
+ */
 export interface Welcome {
 	readonly type: "welcome";
 	readonly id: number;
@@ -74,7 +92,10 @@ export interface Welcome {
 
 /** The network of a class, as students in a browser see it. */
 export interface ClassNetwork {
-	/** The nodes that are there now. `largest` is the exponent of the largest prime that has reached a node. */
+	/**
+	 * The nodes that are there now. `largest` is the exponent of the largest prime that has reached a
+	 * node.
+	 */
 	readonly nodes: readonly { readonly id: number; readonly name: string; readonly largest: number }[];
 	/** Pairs of node ids. */
 	readonly links: readonly (readonly [number, number])[];

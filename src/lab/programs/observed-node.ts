@@ -1,5 +1,7 @@
-// A user's program has no HTTP API, so the page cannot ask it for its state. This class infers the state (peers, largest prime, message log) from the
-// messages that the relay sees it send and receive, and presents it as a NodeView, the same interface through which the page reads our own nodes.
+// A user's program has no HTTP API, so the page cannot ask it for its state. This class infers the
+// state (peers, largest prime, message log) from the messages that the relay sees it send and
+// receive, and presents it as a NodeView, the same interface through which the page reads our own
+// nodes.
 import { increment, MessageLog } from "../../daemon/reports/message-log.ts";
 import { mersenneDigits } from "../../daemon/reports/node-state.ts";
 import { type LinkState, type MessageEntry, NO_SEARCH, type NodeState, type NodeView } from "../../http/contract.ts";
@@ -18,7 +20,10 @@ export const FIRST_EXPONENT = 2;
 
 interface Dependencies {
 	readonly links: () => readonly LinkState[];
-	/** Records that `originator` announced this prime, and returns the node that gets the credit for it. */
+	/**
+	 * Records that `originator` announced this prime, and returns the node that gets the credit for
+	 * it.
+	 */
 	readonly creditFinder: (exponent: number, originator: number) => number;
 }
 
@@ -31,7 +36,10 @@ export class ObservedNode implements NodeView {
 	readonly #dependencies: Dependencies;
 	readonly #seen = new SeenMessages();
 	readonly #started = Date.now() / 1_000;
-	/** The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type). A PRIME may carry the msg_id of another node. */
+	/**
+	 * The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type).
+	 * A PRIME may carry the msg_id of another node.
+	 */
 	#lastMessageId = 0;
 
 	constructor(id: number, name: string, dependencies: Dependencies) {
@@ -55,11 +63,15 @@ export class ObservedNode implements NodeView {
 		}
 		const message = summaryOf(parsed);
 		const { msg_originator, msg_id } = message;
-		const isDuplicate = parsed.kind === "message" && (msg_originator === this.id || !this.#seen.remember(msg_originator, msg_id));
+		const isDuplicate =
+			parsed.kind === "message" && (msg_originator === this.id || !this.#seen.remember(msg_originator, msg_id));
 		this.#record({ ...message, timestamp, received: true, peer, ...(isDuplicate && { duplicate: true }) });
 	}
 
-	/** Logs a message. If it names a real Mersenne prime, we assume that the node accepts it, since the node's own test is not visible from outside. */
+	/**
+	 * Logs a message. If it names a real Mersenne prime, we assume that the node accepts it, since
+	 * the node's own test is not visible from outside.
+	 */
 	#record(entry: MessageEntry): void {
 		this.log.add(entry);
 		const { data: exponent, msg_originator, timestamp } = entry;
@@ -78,7 +90,8 @@ export class ObservedNode implements NodeView {
 	state(): NodeState {
 		const now = Date.now() / 1_000;
 		const acquaintances = this.log.peers.list;
-		// A correct node lists as peers the nodes from which it has recently received a message. `heard` is the time of the last message.
+		// A correct node lists as peers the nodes from which it has recently received a message.
+		// `heard` is the time of the last message.
 		const peers = new Map<number, number>();
 		for (const { peer, heard } of acquaintances)
 			if (peer !== null && heard !== null && now - heard <= STALE_AFTER_MS / 1_000) peers.set(peer, heard);
@@ -116,7 +129,9 @@ export class ObservedNode implements NodeView {
 }
 
 /** A message of a type outside the base protocol is logged with just its type and its sender. */
-function summaryOf(parsed: Exclude<Received<Message>, { readonly kind: "fault" }>): Omit<MessageEntry, "timestamp" | "peer"> {
+function summaryOf(
+	parsed: Exclude<Received<Message>, { readonly kind: "fault" }>,
+): Omit<MessageEntry, "timestamp" | "peer"> {
 	if (parsed.kind === "message") return parsed.message;
 	const { type: msg_type, forwarder } = parsed;
 	return { msg_type, msg_id: 0, msg_forwarder: forwarder, msg_originator: forwarder, ttl: 0, data: null };

@@ -23,7 +23,10 @@ interface ConnectionEvents {
 
 export class StudentConnection {
 	readonly closed: Promise<unknown>;
-	/** Resolves with true when the student's node accepts connections, or with false if the student disconnects before that. */
+	/**
+	 * Resolves with true when the student's node accepts connections, or with false if the student
+	 * disconnects before that.
+	 */
 	readonly listening = Promise.withResolvers<boolean>();
 	/** The version in the student's request to join. */
 	#version = 1;
@@ -41,7 +44,8 @@ export class StudentConnection {
 			clearInterval(heartbeat);
 			return this.listening.resolve(false);
 		});
-		const onLine = (line: string): void => onMessage(attempt<Partial<StudentMessage> | null>(() => JSON.parse(line), null));
+		const onLine = (line: string): void =>
+			onMessage(attempt<Partial<StudentMessage> | null>(() => JSON.parse(line), null));
 		readLines(socket, MAX_CLASS_LINE_BYTES, onLine, { rate: STUDENT_RATE, onExceeded: onFlood });
 	}
 

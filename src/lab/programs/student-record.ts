@@ -7,9 +7,15 @@ import { parseLike } from "../../http/schema.ts";
 const RECORD = {
 	id: 0,
 	name: "",
-	/** An opaque string from the request to join, by which a returning student is recognised. Not a cryptographic key. */
+	/**
+	 * An opaque string from the request to join, by which a returning student is recognised. Not a
+	 * cryptographic key.
+	 */
 	key: "",
-	/** The latest result: the highest level of the judge that the node passes, and the first rule that it breaks. */
+	/**
+	 * The latest result: the highest level of the judge that the node passes, and the first rule that
+	 * it breaks.
+	 */
 	level: 0,
 	next: "",
 	/** For a student in a browser: whether each rule on the student's page holds. Otherwise empty. */

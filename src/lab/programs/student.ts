@@ -1,6 +1,8 @@
-// The student's side of `gimps-node class --join` (classroom.ts is the teacher's side). It runs the student's program, tunnels the program's connections
-// through one connection to the teacher, and tests the program with the judge, the conformance test of the course.
-// The program normally keeps running while the teacher restarts the class. This process exits when the program does, when the class is over, or on Ctrl-C.
+// The student's side of `gimps-node class --join` (classroom.ts is the teacher's side). It runs the
+// student's program, tunnels the program's connections through one connection to the teacher, and
+// tests the program with the judge, the conformance test of the course. The program normally keeps
+// running while the teacher restarts the class. This process exits when the program does, when the
+// class is over, or on Ctrl-C.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -29,14 +31,20 @@ import { startProgram, waitUntilListening } from "./program-process.ts";
 import { PORT_OFFSET } from "./programs.ts";
 import { studentKeys } from "./student-key.ts";
 
-/** The judge first runs only level 1, which is quick and gives the class an early result. If that passes, it runs all levels up to 7. */
+/**
+ * The judge first runs only level 1, which is quick and gives the class an early result. If that
+ * passes, it runs all levels up to 7.
+ */
 const JUDGED_LEVELS = [1, 7] as const;
 const RECONNECT_INTERVAL_MS = 1_000;
 /** The system would try for minutes, from an address that this machine may no longer have. */
 const CONNECT_TIMEOUT_MS = 5_000;
 /** Messages to the teacher are dropped while this much is waiting to be sent. */
 const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
-/** How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very long text, which is where the error is. */
+/**
+ * How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very
+ * long text, which is where the error is.
+ */
 const REPORTED_STDERR_CHARACTERS = 1_000;
 const CHECK_COMMAND = "check the command that the teacher's machine shows";
 const CLASS_ENDED = "the class has ended, or cannot be reached";
@@ -99,7 +107,8 @@ class Student {
 		readLines(socket, MAX_CLASS_LINE_BYTES, (line) => {
 			const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
 			hasHeartbeats ||= message?.type === "heartbeat";
-			// A teacher sends the first heartbeat before the welcome. One of an earlier release sends none, and may well be silent.
+			// A teacher sends the first heartbeat before the welcome. One of an earlier release sends
+			// none, and may well be silent.
 			if (message?.type === "welcome" && !hasHeartbeats) clearTimeout(silence);
 			this.#handleMessage(message);
 		});
@@ -109,13 +118,17 @@ class Student {
 		clearInterval(heartbeat);
 		clearTimeout(silence);
 		this.#translator?.disconnect();
-		// A class would have answered. A node's own port, for example, closes the connection without a word.
+		// A class would have answered. A node's own port, for example, closes the connection without a
+		// word.
 		if (this.#id === 0 && !hasHeartbeats) await this.#exitNotAClass();
 		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
 		if (this.#exiting.signal.aborted) await new Promise(() => {});
 	}
 
-	/** Kills the program and the judge, and exits the process. With an error message the exit code is 1. */
+	/**
+	 * Kills the program and the judge, and exits the process. With an error message the exit code
+	 * is 1.
+	 */
 	async exit(error?: string): Promise<void> {
 		if (this.#exiting.signal.aborted) return;
 		this.#exiting.abort();
@@ -140,13 +153,21 @@ class Student {
 		else this.#translator?.deliver(message);
 	}
 
-	/** Starts the program under the assigned id. After a reconnection with the same id, the program simply keeps running. */
+	/**
+	 * Starts the program under the assigned id. After a reconnection with the same id, the program
+	 * simply keeps running.
+	 */
 	async #onWelcome({ id, caller: injectorId, peers, others }: Welcome): Promise<void> {
 		const isSameId = id === this.#id;
 		if (!isSameId) {
 			this.#id = id;
 			const onFlood = (): void => this.#send({ type: "floods" });
-			this.#translator = new AddressTranslator({ injectorId, warn: print, onFlood, sendToRelay: (event) => this.#send(event) });
+			this.#translator = new AddressTranslator({
+				injectorId,
+				warn: print,
+				onFlood,
+				sendToRelay: (event) => this.#send(event),
+			});
 			this.#translator.addProgram(id, id + PORT_OFFSET);
 		}
 		const translator = this.#translator!;
@@ -155,7 +176,8 @@ class Student {
 			print(`you are back in the class, as node ${id}`);
 			return this.#reports.forEach((report) => this.#send(report));
 		}
-		// A new id means a new port, so a program that still runs under the old one has to be restarted.
+		// A new id means a new port, so a program that still runs under the old one has to be
+		// restarted.
 		this.#program?.kill("SIGKILL");
 		const port = id + PORT_OFFSET;
 		const peerPorts = peers.map((peer) => translator.proxyPortOf(peer));
@@ -174,11 +196,17 @@ class Student {
 	async #exitWith(program: ChildProcess): Promise<void> {
 		const { description, stderrTail } = await waitForExit(program, (text) => process.stderr.write(text));
 		if (this.#program !== program || this.#exiting.signal.aborted) return;
-		this.#send({ type: "ends", words: `your node ${description}\n${stderrTail.slice(-REPORTED_STDERR_CHARACTERS)}`.trim() });
+		this.#send({
+			type: "ends",
+			words: `your node ${description}\n${stderrTail.slice(-REPORTED_STDERR_CHARACTERS)}`.trim(),
+		});
 		await this.exit(`your node ${description}`);
 	}
 
-	/** Waits until the program listens, then runs the judge on separate copies of it. Rejects if the student leaves while the judge runs. */
+	/**
+	 * Waits until the program listens, then runs the judge on separate copies of it. Rejects if the
+	 * student leaves while the judge runs.
+	 */
 	async #judge(program: ChildProcess, port: number): Promise<void> {
 		const { command, isJudged } = this.#options;
 		if (!(await waitUntilListening(program, port))) return;
@@ -186,13 +214,21 @@ class Student {
 		if (!isJudged) return;
 		for (const maxLevel of JUDGED_LEVELS) {
 			const failed = await firstFailedCheck(command, maxLevel, this.#exiting.signal);
-			this.#report({ type: "passes", level: failed === undefined ? maxLevel : failed.level - 1, next: failed?.sentence ?? "" });
+			this.#report({
+				type: "passes",
+				level: failed === undefined ? maxLevel : failed.level - 1,
+				next: failed?.sentence ?? "",
+			});
 			if (failed === undefined) continue;
 			// PowerShell would read an unquoted {port} as a block of code.
 			const quoted = command.map((word) => (/[\s{}]/.test(word) ? `"${word}"` : word)).join(" ");
 			const verdict =
-				failed.level === 1 ? "your node does not pass level 1 yet" : `the judge passed your node up to level ${failed.level - 1}`;
-			return print(`${verdict}; node bin/gimps-node.js judge --level ${failed.level} -- ${quoted} shows what is missing`);
+				failed.level === 1
+					? "your node does not pass level 1 yet"
+					: `the judge passed your node up to level ${failed.level - 1}`;
+			return print(
+				`${verdict}; node bin/gimps-node.js judge --level ${failed.level} -- ${quoted} shows what is missing`,
+			);
 		}
 		print(`the judge passed your node up to level ${JUDGED_LEVELS.at(-1)}`);
 	}
@@ -203,27 +239,38 @@ class Student {
 	}
 
 	#send(message: StudentMessage): void {
-		if (this.#socket?.writable === true && this.#socket.writableLength < MAX_UNSENT_BYTES) sendMessage(this.#socket, message);
+		if (this.#socket?.writable === true && this.#socket.writableLength < MAX_UNSENT_BYTES)
+			sendMessage(this.#socket, message);
 	}
 }
 
 async function connectTo({ host, port }: Address): Promise<Socket> {
 	const socket = connect(port, host);
-	const timer = setTimeout(() => socket.destroy(new Error(`no answer in ${CONNECT_TIMEOUT_MS / 1_000} s`)), CONNECT_TIMEOUT_MS);
+	const timer = setTimeout(
+		() => socket.destroy(new Error(`no answer in ${CONNECT_TIMEOUT_MS / 1_000} s`)),
+		CONNECT_TIMEOUT_MS,
+	);
 	await once(socket, "connect").finally(() => clearTimeout(timer));
 	return socket;
 }
 
 /** Returns null if the teacher cannot be reached in time. */
 async function reconnect(teacher: Address, waitSeconds: number): Promise<Socket | null> {
-	for (const deadline = performance.now() + waitSeconds * 1_000; performance.now() < deadline; await sleep(RECONNECT_INTERVAL_MS)) {
+	for (
+		const deadline = performance.now() + waitSeconds * 1_000;
+		performance.now() < deadline;
+		await sleep(RECONNECT_INTERVAL_MS)
+	) {
 		const socket = await connectTo(teacher).catch(() => null);
 		if (socket !== null) return socket;
 	}
 	return null;
 }
 
-/** Runs `gimps-node judge` in a child process. Returns a check of the lowest level that the program does not pass, if there is one. */
+/**
+ * Runs `gimps-node judge` in a child process. Returns a check of the lowest level that the program
+ * does not pass, if there is one.
+ */
 async function firstFailedCheck(command: readonly string[], maxLevel: number, signal: AbortSignal) {
 	const args = [process.argv[1]!, "judge", `--level=${maxLevel}`, "--json", "--", ...command];
 	const judge = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });

@@ -1,5 +1,7 @@
-// The distributed hash table (DHT) in which nodes find each other over the internet; error messages call this "the swarm". loadDht() loads the optional
-// package hyperdht, for --join and for `gimps-node dht`. That command calls openDht(), which runs a private DHT for a lab without internet access.
+// The distributed hash table (DHT) in which nodes find each other over the internet; error messages
+// call this "the swarm". loadDht() loads the optional package hyperdht, for --join and for
+// `gimps-node dht`. That command calls openDht(), which runs a private DHT for a lab without
+// internet access.
 import { createSocket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
@@ -25,21 +27,33 @@ export async function loadDht(): Promise<DhtPackage> {
 	} catch (error) {
 		const { code = "", message } = error as NodeJS.ErrnoException;
 		if (/MODULE_NOT_FOUND/.test(code))
-			throw new MissingPackageError("the swarm needs the optional package hyperdht: install it with npm install --include=optional");
-		throw new MissingPackageError(`the swarm's package hyperdht does not run on this machine: ${message.split("\n", 1)[0]}`);
+			throw new MissingPackageError(
+				"the swarm needs the optional package hyperdht: install it with npm install --include=optional",
+			);
+		throw new MissingPackageError(
+			`the swarm's package hyperdht does not run on this machine: ${message.split("\n", 1)[0]}`,
+		);
 	}
 }
 
-/** hyperdht's UDP library crashes the process if it cannot list the network interfaces. This patches it to see an empty list. */
+/**
+ * hyperdht's UDP library crashes the process if it cannot list the network interfaces. This patches
+ * it to see an empty list.
+ */
 function stubNetworkInterfaces(): void {
 	const requireInHyperdht = createRequire(createRequire(import.meta.url).resolve("hyperdht"));
 	const Udx: { readonly prototype: object } = createRequire(requireInHyperdht.resolve("dht-rpc"))("udx-native");
 	const idleWatcher = Object.assign(new EventEmitter(), { interfaces: [], destroy: () => {} });
 	Object.assign(Udx.prototype, { networkInterfaces: () => [], watchNetworkInterfaces: () => idleWatcher });
-	process.stderr.write("this system does not allow listing its network addresses: nodes behind the same router may not reach each other\n");
+	process.stderr.write(
+		"this system does not allow listing its network addresses: nodes behind the same router may not reach each other\n",
+	);
 }
 
-/** The size of a private DHT. To learn how its router maps ports, a node needs at least three others to report which port they see. */
+/**
+ * The size of a private DHT. To learn how its router maps ports, a node needs at least three others
+ * to report which port they see.
+ */
 const NODE_COUNT = 4;
 const RELAY_ANNOUNCE_INTERVAL_MS = 600_000;
 
@@ -51,7 +65,9 @@ interface DhtOptions {
 	readonly port: number;
 }
 
-/** Resolves with a function that stops the DHT. Rejects with the system's error if a port is taken. */
+/**
+ * Resolves with a function that stops the DHT. Rejects with the system's error if a port is taken.
+ */
 export async function openDht({ package: Dht, host, port }: DhtOptions): Promise<() => Promise<void>> {
 	const bindAddress = isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
 	for (let index = 0; index < NODE_COUNT; index++) await assertPortIsFree(port + index, bindAddress);

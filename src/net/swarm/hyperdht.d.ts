@@ -1,4 +1,5 @@
-// Types of the parts of hyperdht and blind-relay that this program uses. The packages contain no types and are optional.
+// Types of the parts of hyperdht and blind-relay that this program uses. The packages contain no
+// types and are optional.
 declare module "hyperdht" {
 	import type { EventEmitter } from "node:events";
 
@@ -44,14 +45,21 @@ declare module "hyperdht" {
 
 	interface ServerOptions {
 		/**
-		 * Returns true to refuse a connection. clientAddress is where the other node seems to be. The same Buffer object later is the stream's remotePublicKey.
-		 * relayThrough: null if the other node does not use a relay.
+		 * Returns true to refuse a connection. clientAddress is where the other node seems to be. The
+		 * same Buffer object later is the stream's remotePublicKey. relayThrough: null if the other
+		 * node does not use a relay.
 		 */
-		readonly firewall: (remotePublicKey: Buffer, payload: { readonly relayThrough: object | null }, clientAddress: DhtAddress) => boolean;
+		readonly firewall: (
+			remotePublicKey: Buffer,
+			payload: { readonly relayThrough: object | null },
+			clientAddress: DhtAddress,
+		) => boolean;
 	}
 
 	interface ConnectOptions {
-		/** Called before hole punching, but not if both routers map each connection to a different port. */
+		/**
+		 * Called before hole punching, but not if both routers map each connection to a different port.
+		 */
 		readonly holepunch: () => boolean;
 		/** Keys of relays, of which it uses one. */
 		readonly relayThrough?: readonly Buffer[];
@@ -74,7 +82,10 @@ declare module "hyperdht" {
 		/** Default: the public ones. */
 		readonly bootstrap?: readonly DhtAddress[];
 		readonly nodes?: readonly DhtAddress[];
-		/** Milliseconds between two attempts at hole punching through a router that maps each connection to a different port. */
+		/**
+		 * Milliseconds between two attempts at hole punching through a router that maps each connection
+		 * to a different port.
+		 */
 		readonly randomPunchInterval?: number;
 		/** True: store nothing for others. */
 		readonly ephemeral?: boolean;
@@ -111,7 +122,10 @@ declare module "blind-relay" {
 
 	export class Server {
 		constructor(options: { readonly createStream: (options: object) => RawStream });
-		/** Emits "pair" (isInitiator, token, stream) when both ends of a pair have requested it. Each has its own stream at the relay. */
+		/**
+		 * Emits "pair" (isInitiator, token, stream) when both ends of a pair have requested it. Each
+		 * has its own stream at the relay.
+		 */
 		accept(stream: SecretStream, options: { readonly id: Buffer }): EventEmitter;
 	}
 }

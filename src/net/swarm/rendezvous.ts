@@ -1,7 +1,9 @@
-// Wraps the package hyperdht for swarm.ts: announces this node in the distributed hash table (DHT) under the topic of its network, looks up the other nodes
-// with that topic, and connects to them by their public keys.
-// Hole punching is hard behind a symmetric NAT, a router that maps each connection to a different port (hyperdht calls it "randomized"). If both nodes are
-// behind one, it is impossible, and they need a relay (relay.ts).
+// Wraps the package hyperdht for swarm.ts: announces this node in the distributed hash table (DHT)
+// under the topic of its network, looks up the other nodes with that topic, and connects to them by
+// their public keys.
+// Hole punching is hard behind a symmetric NAT, a router that maps each connection to a different
+// port (hyperdht calls it "randomized"). If both nodes are behind one, it is impossible, and they
+// need a relay (relay.ts).
 import { lookup } from "node:dns/promises";
 import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,11 +14,20 @@ import { reachableAddress } from "../../platform/own-addresses.ts";
 import type { NetworkKey } from "../network-key.ts";
 import { RELAY_TOPIC, type Relay } from "./relay.ts";
 
-/** Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out to leave room for other traffic. */
+/**
+ * Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out
+ * to leave room for other traffic.
+ */
 const HOLE_PUNCH_INTERVAL_MS = 10_000;
-/** Nodes of the DHT normally answer within two seconds. hyperdht gives up on a dead node after six, and a search may meet several in a row. */
+/**
+ * Nodes of the DHT normally answer within two seconds. hyperdht gives up on a dead node after six,
+ * and a search may meet several in a row.
+ */
 const SEARCH_TIMEOUT_MS = 20_000;
-/** A stopping node does not wait long for its announcement to be removed, because the announcement also expires. */
+/**
+ * A stopping node does not wait long for its announcement to be removed, because the announcement
+ * also expires.
+ */
 const UNANNOUNCE_TIMEOUT_MS = 500;
 /** DHT nodes that are remembered for a restart, in case the bootstrap nodes are gone. */
 const MAX_REMEMBERED_NODES = 64;
@@ -38,7 +49,10 @@ export interface RendezvousOptions {
 	readonly onAccepted: (stream: SecretStream, isRelayed: boolean) => void;
 }
 
-/** hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below it by default, and may be started here later. */
+/**
+ * hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below
+ * it by default, and may be started here later.
+ */
 const FIRST_PORT = 49_741;
 
 export class Rendezvous {
@@ -53,7 +67,10 @@ export class Rendezvous {
 		this.#options = options;
 	}
 
-	/** Joins the DHT with new sockets, at the start or because the machine may have changed networks. Closes all existing DHT connections. */
+	/**
+	 * Joins the DHT with new sockets, at the start or because the machine may have changed networks.
+	 * Closes all existing DHT connections.
+	 */
 	async restart(): Promise<void> {
 		const { package: Dht, seed, isDiscoverable, admits, onAccepted } = this.#options;
 		const bootstrap = this.#options.bootstrap && (await Promise.all(this.#options.bootstrap.map(asOthersReachIt)));
@@ -77,7 +94,8 @@ export class Rendezvous {
 		const relayed = new WeakSet<Buffer>();
 		const firewall: ServerOptions["firewall"] = (key, { relayThrough }, { host }) => {
 			if (relayThrough !== null) relayed.add(key);
-			// Returning true refuses the connection. Only a node behind a symmetric NAT accepts relayed ones.
+			// Returning true refuses the connection. Only a node behind a symmetric NAT accepts relayed
+			// ones.
 			return (relayThrough !== null && !dht.randomized) || !admits(host);
 		};
 		this.#server = dht.createServer({ firewall }, (stream) => onAccepted(stream, relayed.has(stream.remotePublicKey)));
@@ -85,17 +103,23 @@ export class Rendezvous {
 		await this.#server.listen().catch(() => {});
 	}
 
-	/** Renews the announcements, and returns the keys of other nodes with the same topic (a random sample if there are many). Null if the DHT did not answer. */
+	/**
+	 * Renews the announcements, and returns the keys of other nodes with the same topic (a random
+	 * sample if there are many). Null if the DHT did not answer.
+	 */
 	async search(): Promise<string[] | null> {
 		const dht = this.#dht;
 		if (dht === undefined) return null;
 		const { topic } = this.#options;
 		const keyPair = dht.defaultKeyPair;
 		this.#server?.refresh();
-		const query = this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
+		const query =
+			this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
 		const keys = await keysFoundBy(query);
 		if (dht.destroyed) return null;
-		this.#relays = dht.randomized ? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map((key) => Buffer.from(key, "base64url")) : [];
+		this.#relays = dht.randomized
+			? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map((key) => Buffer.from(key, "base64url"))
+			: [];
 		if (dht.remoteAddress() !== null) await this.#options.relay?.announce(dht);
 		return query.successes === 0 ? null : keys.filter((key) => key !== keyPair.publicKey.toString("base64url"));
 	}
@@ -104,9 +128,13 @@ export class Rendezvous {
 		return this.#relays.length > 0;
 	}
 
-	/** Connects to a node by its key. Returns undefined before the first restart(). onUnpunchable: the node exists, but seems to need a relay. */
+	/**
+	 * Connects to a node by its key. Returns undefined before the first restart(). onUnpunchable: the
+	 * node exists, but seems to need a relay.
+	 */
 	connect(key: string, isRelayed: boolean, onUnpunchable: () => void): SecretStream | undefined {
-		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the usual cause is a symmetric NAT at both ends.
+		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the
+		// usual cause is a symmetric NAT at both ends.
 		let isPunching = false;
 		const direct = { holepunch: () => (isPunching = true) };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };
@@ -147,7 +175,10 @@ async function keysFoundBy(query: Query): Promise<string[]> {
 /** The version of the protocol. Nodes with incompatible versions do not find each other. */
 const PROTOCOL_VERSION = 1;
 
-/** The DHT topic of a network, 32 bytes. The topic of a private network reveals nothing without its key. */
+/**
+ * The DHT topic of a network, 32 bytes. The topic of a private network reveals nothing without its
+ * key.
+ */
 export function topicOf(name: string, networkKey: NetworkKey | undefined): Buffer {
 	return createHmac("sha256", networkKey ?? "")
 		.update(`gimps-node topic ${PROTOCOL_VERSION}\n${name}`)

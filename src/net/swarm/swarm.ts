@@ -1,6 +1,8 @@
-// The internet side of the transport (--join), the "swarm". Nodes of one network find each other in a distributed hash table (DHT), and connect through their
-// routers by UDP hole punching. This class searches the DHT periodically, reports the addresses that it finds, dials them when asked to, and hands finished
-// connections to transport.ts, which makes them links. rendezvous.ts does the actual DHT calls.
+// The internet side of the transport (--join), the "swarm". Nodes of one network find each other in
+// a distributed hash table (DHT), and connect through their routers by UDP hole punching. This
+// class searches the DHT periodically, reports the addresses that it finds, dials them when asked
+// to, and hands finished connections to transport.ts, which makes them links. rendezvous.ts does
+// the actual DHT calls.
 import { Duplex } from "node:stream";
 import type { SecretStream } from "hyperdht";
 import { addressOfKey, formatAddress, keyOfAddress, parseHost } from "../../common/address.ts";
@@ -13,30 +15,54 @@ import { Relay } from "./relay.ts";
 import { Rendezvous, type RendezvousOptions, topicOf } from "./rendezvous.ts";
 import { pauseAfterSearch } from "./search-schedule.ts";
 
-/** Within this time, hole punching succeeds 19 times in 20 even through a router that maps each connection to a different port. */
+/**
+ * Within this time, hole punching succeeds 19 times in 20 even through a router that maps each
+ * connection to a different port.
+ */
 const DIAL_TIMEOUT_MS = 15_000;
-/** A node that is left with too few links searches again after a random part of this time, since many may lose theirs at the same moment. */
+/**
+ * A node that is left with too few links searches again after a random part of this time, since
+ * many may lose theirs at the same moment.
+ */
 const MAX_SEARCH_JITTER_MS = 2_000;
-/** The user is warned after this many searches without a result, about 20 s: nodes that start together have found each other by then. */
+/**
+ * The user is warned after this many searches without a result, about 20 s: nodes that start
+ * together have found each other by then.
+ */
 const SEARCHES_BEFORE_WARNING = 3;
 const MAX_UNPUNCHABLE_KEYS = 256;
-/** A node with its maximum of links accepts another only this often. The new link displaces an old one, and a flood must not displace them all. */
+/**
+ * A node with its maximum of links accepts another only this often. The new link displaces an old
+ * one, and a flood must not displace them all.
+ */
 const REPLACE_INTERVAL_MS = 2_000;
 
 export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed" | "bootstrap"> {
 	/** The name of the network. */
 	readonly name: string;
-	/** With fewer links than `min` the node searches often, and uses relays. With `max` it accepts few new ones. */
+	/**
+	 * With fewer links than `min` the node searches often, and uses relays. With `max` it accepts few
+	 * new ones.
+	 */
 	readonly links: { readonly min: number; readonly max: number };
 	/** For a metered connection: others cannot find this node. */
 	readonly isQuiet: boolean;
-	/** Called when the node relays data for others for the first time, which it does if it is publicly reachable. Null: never relay. */
+	/**
+	 * Called when the node relays data for others for the first time, which it does if it is publicly
+	 * reachable. Null: never relay.
+	 */
 	readonly onRelaying: (() => void) | null;
-	/** Called after each answered search with the addresses of other nodes, which dial() accepts. isBack: the node was offline before this search. */
+	/**
+	 * Called after each answered search with the addresses of other nodes, which dial() accepts.
+	 * isBack: the node was offline before this search.
+	 */
 	readonly onFound: (addresses: readonly string[], isBack: boolean) => void;
 	/** Called after the first search, and whenever the DHT starts or stops answering. */
 	readonly onDhtReachable: (isReachable: boolean) => void;
-	/** Called if the DHT answers but knows no other node of this network for a while, and nobody connects. */
+	/**
+	 * Called if the DHT answers but knows no other node of this network for a while, and nobody
+	 * connects.
+	 */
 	readonly onNobodyFound: () => void;
 }
 
@@ -54,13 +80,18 @@ export class Swarm {
 	#linkCount = 0;
 	/** When an accepted link last replaced another one. */
 	#replacedAtMs = -Infinity;
-	/** Searches that the DHT has answered since the start, or since the node lost links that it needs. */
+	/**
+	 * Searches that the DHT has answered since the start, or since the node lost links that it needs.
+	 */
 	#searches = 0;
 	#timer: NodeJS.Timeout | undefined;
 	#searching: Promise<void> | undefined;
 	/** When to search next; infinity during a search. */
 	#searchAtMs = Infinity;
-	/** True at the start, when all links are lost, and while the DHT does not answer: the machine may have moved to another network. */
+	/**
+	 * True at the start, when all links are lost, and while the DHT does not answer: the machine may
+	 * have moved to another network.
+	 */
 	#isOffline = true;
 	#doesDhtAnswer: boolean | undefined;
 	#isStopped = false;
@@ -118,8 +149,10 @@ export class Swarm {
 		this.#scheduleSearch(pauseAfterSearch(didAnswer, this.#needsLinks ? this.#searches : null, Math.random));
 		if (didAnswer) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
 		this.#isOffline = !didAnswer;
-		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such a link is not alone.
-		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) this.#options.onNobodyFound();
+		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such
+		// a link is not alone.
+		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING)
+			this.#options.onNobodyFound();
 	}
 
 	#scheduleSearch(ms: number): void {
@@ -135,7 +168,8 @@ export class Swarm {
 	/** Connects to an address that was found. Ends in a link or in dialFailed(). */
 	dial(address: string): void {
 		const key = keyOfAddress(address)!;
-		// Relays serve many nodes, so they are used only if a direct connection is impossible and links are missing.
+		// Relays serve many nodes, so they are used only if a direct connection is impossible and links
+		// are missing.
 		const isRelayed = this.#unpunchable.has(key) && this.#needsLinks && this.#rendezvous.canRelay;
 		// Forget the key now; the outcome of this dial adds it again if a relay is still the only way.
 		this.#unpunchable.delete(key);
@@ -144,7 +178,8 @@ export class Swarm {
 			dropOldest(this.#unpunchable, MAX_UNPUNCHABLE_KEYS);
 		};
 		const stream = this.#rendezvous.connect(key, isRelayed, rememberUnpunchable);
-		if (stream === undefined) return process.nextTick(() => this.#dependencies.dialFailed(address, "the DHT is being joined"));
+		if (stream === undefined)
+			return process.nextTick(() => this.#dependencies.dialFailed(address, "the DHT is being joined"));
 		let reason = "closed";
 		const timer = setTimeout(() => {
 			reason = "timeout";
@@ -222,7 +257,10 @@ function hostOf({ rawStream }: SecretStream): string {
 	return parseHost(rawStream.remoteHost) ?? "";
 }
 
-/** Wraps a hyperdht stream in a Node Duplex with backpressure in both directions, so that a link can use it like a socket. */
+/**
+ * Wraps a hyperdht stream in a Node Duplex with backpressure in both directions, so that a link can
+ * use it like a socket.
+ */
 function toDuplex(stream: SecretStream): Duplex {
 	const duplex = new Duplex({
 		allowHalfOpen: false,

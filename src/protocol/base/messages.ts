@@ -1,5 +1,6 @@
-// Parses messages of the base protocol: one JSON object per line, with six required fields. Copies only known fields, after checking their types and ranges.
-// Never throws: an invalid line is returned as a "fault", a protocol violation by the peer.
+// Parses messages of the base protocol: one JSON object per line, with six required fields. Copies
+// only known fields, after checking their types and ranges. Never throws: an invalid line is
+// returned as a "fault", a protocol violation by the peer.
 import { MAX_ADDRESS_LENGTH, MAX_VALID_TTL, MAX_LOGGED_TYPE_LENGTH } from "./limits.ts";
 
 /** The fields that every message has besides its type and data. */
@@ -30,7 +31,10 @@ export interface Prime extends Enveloped<"PRIME", number> {
 
 export type Message = Probe | Prime;
 
-/** A parsed JSON object. By the time a Reader gets it, the envelope has been checked, but no other field has. */
+/**
+ * A parsed JSON object. By the time a Reader gets it, the envelope has been checked, but no other
+ * field has.
+ */
 export type Wire = Readonly<Record<string, unknown>> & Envelope;
 
 /** The name of a field that is missing, of the wrong type or out of its range. */
@@ -39,14 +43,26 @@ export type BadField = string;
 /** Builds a message of one type, or returns the name of a bad field. */
 export type Reader<Parsed> = (wire: Wire) => Parsed | BadField;
 
-export type LineFault = { readonly code: "not-json" | "not-an-object" } | { readonly code: "bad-field"; readonly field: BadField };
+export type LineFault =
+	| { readonly code: "not-json" | "not-an-object" }
+	| { readonly code: "bad-field"; readonly field: BadField };
 
 export type Received<Parsed, Fault = LineFault> =
 	| { readonly kind: "message"; readonly message: Parsed }
-	/** A message of an unknown type, perhaps from a newer version. It shows that its sender is alive, and is otherwise ignored. */
+	/**
+	 * A message of an unknown type, perhaps from a newer version. It shows that its sender is alive,
+	 * and is otherwise ignored.
+	 */
 	| { readonly kind: "unknown"; readonly type: string; readonly forwarder: number }
-	/** unread: set if the type is known and the envelope is valid, but the reader for that type rejected the message. */
-	| { readonly kind: "fault"; readonly fault: Fault; readonly unread?: { readonly type: string; readonly forwarder: number } };
+	/**
+	 * unread: set if the type is known and the envelope is valid, but the reader for that type
+	 * rejected the message.
+	 */
+	| {
+			readonly kind: "fault";
+			readonly fault: Fault;
+			readonly unread?: { readonly type: string; readonly forwarder: number };
+	  };
 
 export const READERS: ReadonlyMap<string, Reader<Message>> = new Map<string, Reader<Message>>([
 	["PING", readProbe("PING")],
@@ -62,30 +78,45 @@ export function readLine<Parsed>(line: string, readers: ReadonlyMap<string, Read
 	} catch {
 		return { kind: "fault", fault: { code: "not-json" } };
 	}
-	if (typeof wire !== "object" || wire === null || Array.isArray(wire)) return { kind: "fault", fault: { code: "not-an-object" } };
+	if (typeof wire !== "object" || wire === null || Array.isArray(wire))
+		return { kind: "fault", fault: { code: "not-an-object" } };
 	const { msg_type: type, msg_forwarder: forwarder } = wire;
 	if (typeof type !== "string") return badField("msg_type");
 	const read = readers.get(type);
 	if (read === undefined)
-		return isCount(forwarder) ? { kind: "unknown", type: type.slice(0, MAX_LOGGED_TYPE_LENGTH), forwarder } : badField("msg_forwarder");
+		return isCount(forwarder)
+			? { kind: "unknown", type: type.slice(0, MAX_LOGGED_TYPE_LENGTH), forwarder }
+			: badField("msg_forwarder");
 	const badName = findBadEnvelopeField(wire);
 	if (badName !== undefined) return badField(badName);
 	const result = read(wire);
-	return typeof result === "string" ? { ...badField(result), unread: { type, forwarder } } : { kind: "message", message: result };
+	return typeof result === "string"
+		? { ...badField(result), unread: { type, forwarder } }
+		: { kind: "message", message: result };
 }
 
 export function readProbe<Type extends "PING" | "PONG">(msg_type: Type): Reader<Enveloped<Type, null>> {
 	return ({ msg_id, msg_forwarder, msg_originator, ttl, data }) => {
 		if (data !== null) return "data";
-		return msg_originator === msg_forwarder ? { msg_type, msg_id, msg_forwarder, msg_originator, ttl, data } : "msg_originator";
+		return msg_originator === msg_forwarder
+			? { msg_type, msg_id, msg_forwarder, msg_originator, ttl, data }
+			: "msg_originator";
 	};
 }
 
-export function readPrime({ msg_id, msg_forwarder, msg_originator, ttl, data, msg_originator_addr }: Wire): Prime | BadField {
+export function readPrime({
+	msg_id,
+	msg_forwarder,
+	msg_originator,
+	ttl,
+	data,
+	msg_originator_addr,
+}: Wire): Prime | BadField {
 	if (!isCount(data) || data < 2) return "data";
 	// The fields are listed rather than spread, which is faster on this hot path.
 	if (msg_originator_addr === undefined) return { msg_type: "PRIME", msg_id, msg_forwarder, msg_originator, ttl, data };
-	if (typeof msg_originator_addr !== "string" || msg_originator_addr.length > MAX_ADDRESS_LENGTH) return "msg_originator_addr";
+	if (typeof msg_originator_addr !== "string" || msg_originator_addr.length > MAX_ADDRESS_LENGTH)
+		return "msg_originator_addr";
 	return { msg_type: "PRIME", msg_id, msg_forwarder, msg_originator, ttl, data, msg_originator_addr };
 }
 

@@ -1,6 +1,8 @@
-// A node of the base protocol: it keeps a list of peers, forwards their announcements of Mersenne primes by flooding with a limited ttl, and searches for the
-// next prime itself. The protocol comes from a classic exercise in peer-to-peer programming; docs/PROTOCOL.md describes it.
-// Sans-I/O: handle(now, input) returns the outputs to perform. The node has no clock, socket or randomness of its own.
+// A node of the base protocol: it keeps a list of peers, forwards their announcements of Mersenne
+// primes by flooding with a limited ttl, and searches for the next prime itself. The protocol comes
+// from a classic exercise in peer-to-peer programming; docs/PROTOCOL.md describes it. Sans-I/O:
+// handle(now, input) returns the outputs to perform. The node has no clock, socket or randomness of
+// its own.
 import { type Dependencies, event, type Input, NO_OUTPUTS, type Options, type Output } from "./events.ts";
 import { SUSPENDED_MS } from "./limits.ts";
 import type { Enveloped, Message, Prime } from "./messages.ts";
@@ -77,7 +79,8 @@ export class BaseNode {
 		}
 	}
 
-	// The four routines of the protocol (generate, evict, ping, respond), and a fifth for nodes that the flood does not reach. Intervals are the defaults.
+	// The four routines of the protocol (generate, evict, ping, respond), and a fifth for nodes that
+	// the flood does not reach. Intervals are the defaults.
 
 	#run(now: number, routine: Routine, lateMs: number): void {
 		if (routine === "evict" && lateMs > SUSPENDED_MS) this.#extendDeadline(now, lateMs);
@@ -89,7 +92,10 @@ export class BaseNode {
 		else this.#catchUp();
 	}
 
-	/** Every 10 s: search for the next Mersenne prime above the largest one that this node tested. The result returns as the input "found". */
+	/**
+	 * Every 10 s: search for the next Mersenne prime above the largest one that this node tested. The
+	 * result returns as the input "found".
+	 */
 	#generate(): void {
 		if (this.#options.searches) this.primes.startSearch();
 	}
@@ -110,7 +116,10 @@ export class BaseNode {
 		for (const peer of this.peers.linked()) this.#send([peer], this.createMessage("PING", null));
 	}
 
-	/** On every message: mark its forwarder as seen. Unless the message is a duplicate, answer a PING or process a PRIME. */
+	/**
+	 * On every message: mark its forwarder as seen. Unless the message is a duplicate, answer a PING
+	 * or process a PRIME.
+	 */
 	#respond(now: number, message: Message): void {
 		this.#markSeen(now, message.msg_forwarder, true);
 		const isNew = this.remember(message);
@@ -121,7 +130,10 @@ export class BaseNode {
 		else if (message.msg_type === "PING") this.#send([message.msg_forwarder], this.createMessage("PONG", null));
 	}
 
-	/** On a new PRIME that passes the quick check: try to add its originator as a peer, and forward it to the other connected peers if its ttl allows. */
+	/**
+	 * On a new PRIME that passes the quick check: try to add its originator as a peer, and forward it
+	 * to the other connected peers if its ttl allows.
+	 */
 	#gossip(now: number, message: Prime): void {
 		if (!this.#checkClaim(now, message)) return;
 		this.#learnPeer(now, message);
@@ -130,13 +142,20 @@ export class BaseNode {
 		this.#send(others, { ...message, msg_forwarder: this.#options.id, ttl: message.ttl - 1 });
 	}
 
-	/** Notes a PRIME that is not below the largest prime, so that #catchUp() does not send its forwarder what it already has. */
+	/**
+	 * Notes a PRIME that is not below the largest prime, so that #catchUp() does not send its
+	 * forwarder what it already has.
+	 */
 	noteLargest(message: Message): void {
 		const peer = this.peers.get(message.msg_forwarder);
-		if (peer !== undefined && message.msg_type === "PRIME" && message.data >= this.primes.largest.exponent) peer.largestSent = message;
+		if (peer !== undefined && message.msg_type === "PRIME" && message.data >= this.primes.largest.exponent)
+			peer.largestSent = message;
 	}
 
-	/** Every 30 s: send the largest prime to one random peer that may not have it (anti-entropy), because the flood ends after three hops. */
+	/**
+	 * Every 30 s: send the largest prime to one random peer that may not have it (anti-entropy),
+	 * because the flood ends after three hops.
+	 */
 	#catchUp(): void {
 		const others = [...this.peers.values()].filter((peer) => peer.isLinked && !this.#hasLargest(peer));
 		const peer = others[Math.floor(this.#dependencies.random() * others.length)];
@@ -148,7 +167,10 @@ export class BaseNode {
 		return largestSent?.data === exponent && largestSent.msg_originator === finder;
 	}
 
-	/** Adds the peer to the list if it is new, and reports that; undefined if there is no room. isDirect: it is connected, not just named in a message. */
+	/**
+	 * Adds the peer to the list if it is new, and reports that; undefined if there is no room.
+	 * isDirect: it is connected, not just named in a message.
+	 */
 	#markSeen(now: number, id: number, isDirect: boolean): Peer | undefined {
 		const sizeBefore = this.peers.size;
 		const peer = this.peers.markSeen(now, id, isDirect);
@@ -156,7 +178,10 @@ export class BaseNode {
 		return peer;
 	}
 
-	/** The originator of a PRIME becomes a peer, unless it may be forged or the list is full. This is how the node learns of nodes beyond its neighbours. */
+	/**
+	 * The originator of a PRIME becomes a peer, unless it may be forged or the list is full. This is
+	 * how the node learns of nodes beyond its neighbours.
+	 */
 	#learnPeer(now: number, message: Prime): void {
 		if (!this.#dependencies.rules.mayBeFromOriginator(message)) return;
 		if (this.#markSeen(now, message.msg_originator, false) !== undefined) this.#emit({ type: "learned", message });
@@ -164,7 +189,10 @@ export class BaseNode {
 
 	/** Whether the message is a duplicate or this node's own. */
 	hasSeen(message: Message): boolean {
-		return message.msg_originator === this.#options.id || this.#seen.has(this.#dependencies.rules.originatorOf(message), message.msg_id);
+		return (
+			message.msg_originator === this.#options.id ||
+			this.#seen.has(this.#dependencies.rules.originatorOf(message), message.msg_id)
+		);
 	}
 
 	/** Remembers the message. False if it is a duplicate or this node's own. */
@@ -172,12 +200,16 @@ export class BaseNode {
 		const { msg_originator, msg_id } = message;
 		const originator = this.#dependencies.rules.originatorOf(message);
 		if (msg_originator === this.#options.id || !this.#seen.remember(originator, msg_id)) return false;
-		// A signed message is remembered by its key. Remember it by id as well, so that a copy without the signature is a duplicate too.
+		// A signed message is remembered by its key. Remember it by id as well, so that a copy without
+		// the signature is a duplicate too.
 		if (originator !== msg_originator) this.#seen.remember(msg_originator, msg_id);
 		return true;
 	}
 
-	/** Accepts a PRIME at once if its exponent is already verified, and otherwise asks for a check. Returns false if the quick check refutes it. */
+	/**
+	 * Accepts a PRIME at once if its exponent is already verified, and otherwise asks for a check.
+	 * Returns false if the quick check refutes it.
+	 */
 	#checkClaim(now: number, message: Prime): boolean {
 		if (this.primes.isVerified(message.data)) {
 			this.primes.accept(now, message);
@@ -207,7 +239,10 @@ export class BaseNode {
 		else this.#outputs.push(output);
 	}
 
-	/** Stores the prime and announces it to the connected peers, unless the find is outdated. If generateEveryMs is 0, the next search starts at once. */
+	/**
+	 * Stores the prime and announces it to the connected peers, unless the find is outdated. If
+	 * generateEveryMs is 0, the next search starts at once.
+	 */
 	#onFound(now: number, exponent: number): void {
 		if (this.primes.onFound(exponent)) {
 			const message = this.createPrime(this.#options.primeTtl, exponent);
@@ -217,14 +252,20 @@ export class BaseNode {
 		if (this.#options.timing.generateEveryMs === 0) this.#generate();
 	}
 
-	/** The peer may have restarted since its last link: it may reuse message ids, and may have forgotten the largest prime. */
+	/**
+	 * The peer may have restarted since its last link: it may reuse message ids, and may have
+	 * forgotten the largest prime.
+	 */
 	#onConnected(now: number, id: number): void {
 		this.#seen.forget(id);
 		const peer = this.#markSeen(now, id, true);
 		if (peer !== undefined) peer.largestSent = null;
 	}
 
-	/** On a new link the node sends its largest prime, unless the peer has it. A peer without a link remains listed until it is stale, since it may return. */
+	/**
+	 * On a new link the node sends its largest prime, unless the peer has it. A peer without a link
+	 * remains listed until it is stale, since it may return.
+	 */
 	#setLinked(id: number, isLinked: boolean): void {
 		const peer = this.peers.get(id);
 		if (peer === undefined) return;

@@ -1,6 +1,8 @@
-// The Mersenne primes that a node knows, by exponent: which are verified, who is credited with finding each, and which is the largest. node.ts reports finds
-// and verdicts here, and this class emits the resulting outputs: records to store, events for the log, and orders for the search.
-// A peer's claim alone never counts. This node verifies a prime by testing it (checking a proof counts as a test), or else by the list of known primes.
+// The Mersenne primes that a node knows, by exponent: which are verified, who is credited with
+// finding each, and which is the largest. node.ts reports finds and verdicts here, and this class
+// emits the resulting outputs: records to store, events for the log, and orders for the search. A
+// peer's claim alone never counts. This node verifies a prime by testing it (checking a proof
+// counts as a test), or else by the list of known primes.
 import { type AcceptedPrime, event, type Options, type Output, type Rules, type Verdict } from "./events.ts";
 import { FOUND_TOGETHER_MS } from "./limits.ts";
 import type { Prime } from "./messages.ts";
@@ -16,13 +18,22 @@ export class Primes {
 	readonly #searchesUpTo: number;
 	readonly #takesPrecedence: Rules["takesPrecedence"];
 	readonly #emit: (output: Output) => void;
-	/** The verified exponents. The value is true if this node tested the exponent, and false if it only looked it up. */
+	/**
+	 * The verified exponents. The value is true if this node tested the exponent, and false if it
+	 * only looked it up.
+	 */
 	readonly #verified = new Map([[2, true]]);
 	readonly #credits = new Map<number, Credit>();
-	/** The exponents that need no "prime-confirmed" event: 2, and those for which it or "prime-found" was emitted. */
+	/**
+	 * The exponents that need no "prime-confirmed" event: 2, and those for which it or "prime-found"
+	 * was emitted.
+	 */
 	readonly reported = new Set([2]);
 	largest: Omit<AcceptedPrime, "isTested">;
-	/** The largest accepted prime that this node tested itself. The search continues above it; primes that were only looked up do not move the search. */
+	/**
+	 * The largest accepted prime that this node tested itself. The search continues above it; primes
+	 * that were only looked up do not move the search.
+	 */
 	testedUpTo = 2;
 	isSearching = false;
 
@@ -48,7 +59,10 @@ export class Primes {
 		this.#emit({ type: "stop-search" });
 	}
 
-	/** Goes back to 2 as the largest prime. Verified exponents stay verified, so a claim for one of them needs no new test. */
+	/**
+	 * Goes back to 2 as the largest prime. Verified exponents stay verified, so a claim for one of
+	 * them needs no new test.
+	 */
 	reset(): void {
 		this.#credits.clear();
 		this.largest = { exponent: 2, finder: this.#ownId, message: null };
@@ -67,7 +81,10 @@ export class Primes {
 		return this.#credits.get(exponent)?.message;
 	}
 
-	/** The search found a prime. Returns false if the result is outdated, because the search was stopped or has moved past the exponent. */
+	/**
+	 * The search found a prime. Returns false if the result is outdated, because the search was
+	 * stopped or has moved past the exponent.
+	 */
 	onFound(exponent: number): boolean {
 		this.markVerified(exponent, /* isTested */ true);
 		if (!this.isSearching || exponent <= this.testedUpTo) return false;
@@ -97,7 +114,8 @@ export class Primes {
 	/** Accepts a PRIME, this node's own or a peer's, whose exponent is verified. */
 	accept(now: number, message: Prime): void {
 		const { data: exponent, msg_originator: finder } = message;
-		// Every node knows 2^2 - 1 from the start. PRIMEs for it only introduce nodes to each other, or are test broadcasts.
+		// Every node knows 2^2 - 1 from the start. PRIMEs for it only introduce nodes to each other, or
+		// are test broadcasts.
 		if (exponent === 2) return;
 		const previous = this.#credits.get(exponent);
 		const isLarger = exponent > this.largest.exponent;
@@ -123,10 +141,14 @@ export class Primes {
 			this.reported.add(exponent);
 			this.#emit(event("prime-found", { exponent, msg_id, ttl }));
 		} else if (isLarger) this.#emit(event("largest-prime", facts));
-		else if (previous !== undefined && previous.message.msg_originator !== originator) this.#emit(event("finder-settled", facts));
+		else if (previous !== undefined && previous.message.msg_originator !== originator)
+			this.#emit(event("finder-settled", facts));
 	}
 
-	/** The finder of the largest prime can change at any time, as when a split network rejoins. That of a smaller prime can change only soon after the find. */
+	/**
+	 * The finder of the largest prime can change at any time, as when a split network rejoins. That
+	 * of a smaller prime can change only soon after the find.
+	 */
 	#takesOverCredit(now: number, message: Prime, previous: Credit): boolean {
 		const mayChange = message.data === this.largest.exponent || now - previous.firstAcceptedAt < FOUND_TOGETHER_MS;
 		return mayChange && this.#takesPrecedence(message, previous.message);

@@ -1,4 +1,5 @@
-// The schedule of a node's periodic routines. It sets no timers: node.ts wakes up at nextAt, and asks due() which routines to run.
+// The schedule of a node's periodic routines. It sets no timers: node.ts wakes up at nextAt, and
+// asks due() which routines to run.
 import {
 	CATCH_UP_INTERVAL_MS,
 	EVICT_INTERVAL_MS,
@@ -40,14 +41,20 @@ export class Routines {
 		this.#random = random;
 	}
 
-	/** Each routine starts after its own random delay. With generateEveryMs 0 the search starts at once. */
+	/**
+	 * Each routine starts after its own random delay. With generateEveryMs 0 the search starts at
+	 * once.
+	 */
 	start(now: number): void {
 		for (const [routine, intervalMs] of Object.entries(this.#intervalMs) as [Routine, number][])
 			this.#dueAt.set(routine, now + this.#random() * Math.min(START_JITTER_MS, intervalMs));
 		this.nextAt = Math.min(...this.#dueAt.values());
 	}
 
-	/** Returns the routines that are due and how late each is, and schedules their next runs. Missed runs are skipped. */
+	/**
+	 * Returns the routines that are due and how late each is, and schedules their next runs. Missed
+	 * runs are skipped.
+	 */
 	due(now: number): { readonly routine: Routine; readonly lateMs: number }[] {
 		if (now < this.nextAt) return [];
 		const due = [];

@@ -1,24 +1,38 @@
-// The nodes that searches of the distributed hash table (DHT) have found, by their addresses dht:KEY, and when to dial each. address-book.ts reports the
-// searches, dials and links (connections), and asks takeDue() what to dial next.
-// As in HyParView, a node stays connected to a few random nodes (the active view), and remembers more as candidates (the passive view). Once it has enough
-// links, it still replaces one with a candidate every ten minutes or so ("rotation"), which keeps the network well mixed.
+// The nodes that searches of the distributed hash table (DHT) have found, by their addresses
+// dht:KEY, and when to dial each. address-book.ts reports the searches, dials and links
+// (connections), and asks takeDue() what to dial next.
+// As in HyParView, a node stays connected to a few random nodes (the active view), and remembers
+// more as candidates (the passive view). Once it has enough links, it still replaces one with a
+// candidate every ten minutes or so ("rotation"), which keeps the network well mixed.
 import type { NodeOptions } from "../events.ts";
 import { STABLE_LINK_MS } from "./tcp-addresses.ts";
 
 /** Enough to choose from, and to reconnect if the DHT stops answering. */
 export const MAX_DHT_CANDIDATES = 64;
-/** Connecting through routers (hole punching) is slow and fills their port tables, so only a few dials run at once. */
+/**
+ * Connecting through routers (hole punching) is slow and fills their port tables, so only a few
+ * dials run at once.
+ */
 export const MAX_PARALLEL_DHT_DIALS = 3;
 /** Rare enough to cost little, and frequent enough that no closed group of nodes lasts a day. */
 export const DHT_ROTATION_INTERVAL_MS = 600_000;
-/** The delay before a redial is random, from half of a cap up to the cap. The cap is the time that the node has been absent, within these bounds. */
+/**
+ * The delay before a redial is random, from half of a cap up to the cap. The cap is the time that
+ * the node has been absent, within these bounds.
+ */
 const REDIAL_CAP = { minMs: 5_000, maxMs: 600_000 };
 
 interface Entry {
 	readonly address: string;
-	/** The idle nodes are the candidates. "inbound": the node dialled this one, and "outbound" is the reverse. */
+	/**
+	 * The idle nodes are the candidates. "inbound": the node dialled this one, and "outbound" is the
+	 * reverse.
+	 */
 	state: "idle" | "dialling" | "inbound" | "outbound";
-	/** False if the node has connected to this one, but no search has found it. Then it cannot be dialled. */
+	/**
+	 * False if the node has connected to this one, but no search has found it. Then it cannot be
+	 * dialled.
+	 */
 	wasFound: boolean;
 	/** When an idle node may be dialled next. */
 	dueAt: number;
@@ -42,7 +56,10 @@ export class DhtAddresses {
 		this.#random = random;
 	}
 
-	/** Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was offline, so all candidates become due at once. */
+	/**
+	 * Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was
+	 * offline, so all candidates become due at once.
+	 */
 	onFound(now: number, addresses: readonly string[], wasOffline: boolean): void {
 		if (this.#rotationAt === Infinity) this.#scheduleRotation(now);
 		for (const address of addresses.slice(0, MAX_DHT_CANDIDATES)) {
@@ -56,11 +73,16 @@ export class DhtAddresses {
 		this.#updateNextDue();
 	}
 
-	/** Returns random candidates to dial now, and marks them as being dialled. Nodes that are connected in some other way are reconsidered at retryAt. */
+	/**
+	 * Returns random candidates to dial now, and marks them as being dialled. Nodes that are
+	 * connected in some other way are reconsidered at retryAt.
+	 */
 	takeDue(now: number, retryAt: number, isLinked: (address: string) => boolean): string[] {
 		if (now < this.nextDueAt) return [];
 		const due = this.#inState("idle").filter(({ dueAt }) => dueAt <= now);
-		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ address }) => (isLinked(address) ? "linked" : "unlinked"));
+		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ address }) =>
+			isLinked(address) ? "linked" : "unlinked",
+		);
 		for (const entry of linked) Object.assign(entry, { absentSince: now, dueAt: retryAt });
 		const addresses: string[] = [];
 		while (unlinked.length > 0 && now >= this.#mayDialAt()) {
@@ -73,7 +95,10 @@ export class DhtAddresses {
 		return addresses;
 	}
 
-	/** When another dial may start. While links are missing, a few may run at once. With enough links, one starts at each rotation. */
+	/**
+	 * When another dial may start. While links are missing, a few may run at once. With enough links,
+	 * one starts at each rotation.
+	 */
 	#mayDialAt(): number {
 		const missingLinks = this.#linkLimits.min - this.#inState("inbound", "outbound").length;
 		const dials = this.#inState("dialling").length;
@@ -81,13 +106,17 @@ export class DhtAddresses {
 		return dials === 0 ? this.#rotationAt : Infinity;
 	}
 
-	/** A link has opened, in either direction. In a rotation or at the maximum of links, returns the address of a random link to close, if one qualifies. */
+	/**
+	 * A link has opened, in either direction. In a rotation or at the maximum of links, returns the
+	 * address of a random link to close, if one qualifies.
+	 */
 	onLinked(now: number, address: string): string | null {
 		const entry = this.entries.get(address) ?? newEntry(now, address);
 		if (entry.state === "inbound" || entry.state === "outbound") return null;
 		const isInbound = entry.state === "idle";
 		const links = this.#inState("inbound", "outbound");
-		// An inbound link replaces only another inbound one, so that those who dial this node cannot take over all its links.
+		// An inbound link replaces only another inbound one, so that those who dial this node cannot
+		// take over all its links.
 		const replaceable = isInbound ? this.#inState("inbound") : links;
 		const isRotation = !isInbound && now >= this.#rotationAt && links.length >= this.#linkLimits.min;
 		if (isRotation) this.#scheduleRotation(now);
@@ -101,7 +130,8 @@ export class DhtAddresses {
 	onLost(now: number, address: string): void {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return;
-		const wasStable = (entry.state === "inbound" || entry.state === "outbound") && now - entry.openedAt >= STABLE_LINK_MS;
+		const wasStable =
+			(entry.state === "inbound" || entry.state === "outbound") && now - entry.openedAt >= STABLE_LINK_MS;
 		if (wasStable) entry.absentSince = now;
 		entry.state = "idle";
 		entry.hasFailed = !wasStable;
@@ -134,5 +164,13 @@ export class DhtAddresses {
 }
 
 function newEntry(now: number, address: string): Entry {
-	return { address, state: "idle", wasFound: false, dueAt: now, openedAt: -Infinity, absentSince: now, hasFailed: false };
+	return {
+		address,
+		state: "idle",
+		wasFound: false,
+		dueAt: now,
+		openedAt: -Infinity,
+		absentSince: now,
+		hasFailed: false,
+	};
 }

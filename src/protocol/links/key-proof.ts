@@ -1,6 +1,8 @@
-// Challenge-response authentication on one link, which ties the peer's id to its Ed25519 key. Each end sends a KEY message with its public key and a random
-// challenge, and answers the other's KEY with a PROOF, a signature over that challenge. The methods return the messages to send, and links.ts sends them.
-// A proof does not show who is entitled to an id: the first node that proves a key for an id holds the id for as long as that link is open.
+// Challenge-response authentication on one link, which ties the peer's id to its Ed25519 key. Each
+// end sends a KEY message with its public key and a random challenge, and answers the other's KEY
+// with a PROOF, a signature over that challenge. The methods return the messages to send, and
+// links.ts sends them. A proof does not show who is entitled to an id: the first node that proves a
+// key for an id holds the id for as long as that link is open.
 import type { LinkOpened, NodeDependencies } from "../events.ts";
 import type { IdentityPayload, MessageOf } from "../messages/kinds.ts";
 
@@ -25,7 +27,10 @@ export interface Signature {
 export class KeyProof {
 	readonly #prover: Prover;
 	readonly #binding: string;
-	/** Over the DHT, the connection itself proves the peer's key (`swarmKey`), and the peer must use the id derived from it. Null for other links. */
+	/**
+	 * Over the DHT, the connection itself proves the peer's key (`swarmKey`), and the peer must use
+	 * the id derived from it. Null for other links.
+	 */
 	readonly requiredId: number | null;
 	provedKey: string | null;
 	/** The id and key that the peer claims in its KEY. */
@@ -42,7 +47,10 @@ export class KeyProof {
 		this.requiredId = swarmKey === undefined ? null : idOfKey(swarmKey);
 	}
 
-	/** Returns this node's KEY message, which asks the peer for a proof. Returns nothing if it was already sent or is not needed. */
+	/**
+	 * Returns this node's KEY message, which asks the peer for a proof. Returns nothing if it was
+	 * already sent or is not needed.
+	 */
 	request(): IdentityPayload[] {
 		const { self, challenge } = this.#prover;
 		if (self === null || this.#challenge !== null || this.provedKey !== null) return [];
@@ -51,8 +59,10 @@ export class KeyProof {
 	}
 
 	/**
-	 * Handles the peer's first KEY message, and returns the replies. If another link has already proved the peer's id, the PROOF is withheld until the peer has
-	 * proved its key here. Otherwise an attacker could dial two connected nodes, have each sign the other's challenge, and take over both ends of their link.
+	 * Handles the peer's first KEY message, and returns the replies. If another link has already
+	 * proved the peer's id, the PROOF is withheld until the peer has proved its key here. Otherwise
+	 * an attacker could dial two connected nodes, have each sign the other's challenge, and take over
+	 * both ends of their link.
 	 */
 	onKey({ data, msg_forwarder: id }: MessageOf<"KEY">, isIdTaken: boolean): IdentityPayload[] {
 		const { self } = this.#prover;
@@ -71,7 +81,10 @@ export class KeyProof {
 		return [{ msg_type: "PROOF", data: { sig } }];
 	}
 
-	/** Returns what must be verified for the peer's PROOF; null if no proof was requested or none is needed. */
+	/**
+	 * Returns what must be verified for the peer's PROOF; null if no proof was requested or none is
+	 * needed.
+	 */
 	signatureToVerify({ data: { sig } }: MessageOf<"PROOF">): Signature | null {
 		const { self } = this.#prover;
 		if (self === null || this.claimed === null || this.#challenge === null || this.provedKey !== null) return null;
@@ -79,7 +92,10 @@ export class KeyProof {
 	}
 }
 
-/** The text to sign, in UTF-8. binding: a value that both ends derive from an encrypted connection; empty for any other. */
+/**
+ * The text to sign, in UTF-8. binding: a value that both ends derive from an encrypted connection;
+ * empty for any other.
+ */
 function linkText(signer: LinkEnd, other: LinkEnd, challenge: string, binding: string): string {
 	return JSON.stringify(["gimps-node link", signer.key, signer.id, other.key, other.id, challenge, binding]);
 }
@@ -88,9 +104,13 @@ function linkText(signer: LinkEnd, other: LinkEnd, challenge: string, binding: s
 const MIN_KEY_DERIVED_ID = 2 ** 52;
 const BASE64URL_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-/** The id of a key that is given in base64url: 2^52 plus its first 52 bits, plus 1 if its bits 1, 53 and 54 are all set. */
+/**
+ * The id of a key that is given in base64url: 2^52 plus its first 52 bits, plus 1 if its bits 1, 53
+ * and 54 are all set.
+ */
 export function idOfKey(key: string): number {
-	// Nine characters are 54 bits, which a double rounds to 53. That causes the extra 1. It must stay, because peers compute the same id.
+	// Nine characters are 54 bits, which a double rounds to 53. That causes the extra 1. It must
+	// stay, because peers compute the same id.
 	let bits = 0;
 	for (let index = 0; index < 9; index++) bits = bits * 64 + BASE64URL_ALPHABET.indexOf(key.charAt(index));
 	return MIN_KEY_DERIVED_ID + Math.floor(bits / 4);

@@ -1,16 +1,34 @@
-// The links (connections) of a node, as a Map by link number. node.ts passes it the events of the network, and each valid message before anything else
-// sees it. The life of a link, in the order of this file:
-// 1. This node dials an address that address-book.ts has chosen, or accepts a connection. The end that dialled sends a PING.
-// 2. The first valid message "binds" the link to the sender's id. Later messages must carry the same id.
-// 3. The peer may prove that it has a key (key-proof.ts). While that link is open, no other link can be bound to its id without proving the same key.
-// 4. The link is closed if it stays silent, collects too many penalty points (penalty-scores.ts), or is a second link to the same node (duplicate-links.ts).
+// The links (connections) of a node, as a Map by link number. node.ts passes it the events of the
+// network, and each valid message before anything else sees it. The life of a link, in the order of
+// this file:
+// 1. This node dials an address that address-book.ts has chosen, or accepts a connection. The end
+//    that dialled sends a PING.
+// 2. The first valid message "binds" the link to the sender's id. Later messages must carry the
+//    same id.
+// 3. The peer may prove that it has a key (key-proof.ts). While that link is open, no other link
+//    can be bound to its id without proving the same key.
+// 4. The link is closed if it stays silent, collects too many penalty points (penalty-scores.ts),
+//    or is a second link to the same node (duplicate-links.ts).
 import { formatAddress, isLoopback, keyOfAddress, parseAddress } from "../../common/address.ts";
 import type { Input as BaseInput } from "../base/events.ts";
 import type { BaseNode } from "../base/node.ts";
-import { event, type LinkOpened, type NodeDependencies, type NodeOptions, type NodeOutput, type RestoredNode } from "../events.ts";
+import {
+	event,
+	type LinkOpened,
+	type NodeDependencies,
+	type NodeOptions,
+	type NodeOutput,
+	type RestoredNode,
+} from "../events.ts";
 import type { Keys } from "../keys.ts";
 import { BAN_MS, MAX_HELD_MESSAGES } from "../limits.ts";
-import { type AnyMessage, type IdentityMessage, type IdentityPayload, KINDS, type MessageType } from "../messages/kinds.ts";
+import {
+	type AnyMessage,
+	type IdentityMessage,
+	type IdentityPayload,
+	KINDS,
+	type MessageType,
+} from "../messages/kinds.ts";
 import { AddressBook } from "./address-book.ts";
 import { DuplicateLinks } from "./duplicate-links.ts";
 import type { Prover } from "./key-proof.ts";
@@ -39,7 +57,10 @@ export class Links extends Map<number, PeerLink> {
 	readonly #emit: LinksDependencies["emit"];
 	readonly #duplicates: DuplicateLinks;
 	readonly #penalties = new PenaltyScores();
-	/** A configured peer on this machine starts out on the peer list with its port as a placeholder id. These are the placeholders that are still unconfirmed. */
+	/**
+	 * A configured peer on this machine starts out on the peer list with its port as a placeholder
+	 * id. These are the placeholders that are still unconfirmed.
+	 */
 	#placeholderIds = new Set<number>();
 
 	constructor(options: NodeOptions, dependencies: LinksDependencies) {
@@ -66,7 +87,8 @@ export class Links extends Map<number, PeerLink> {
 		const { tcp } = this.addressBook;
 		this.#emit(event("started", { peers: peers.join(" ") }));
 		this.#placeholderIds = new Set(peersAssumedAlive(this.#options));
-		for (const address of peers.flatMap((text) => parseAddress(text) ?? [])) tcp.addConfigured(now, formatAddress(address));
+		for (const address of peers.flatMap((text) => parseAddress(text) ?? []))
+			tcp.addConfigured(now, formatAddress(address));
 		for (const { address, id } of restoredPeers) tcp.addRestored(now, address, id);
 		this.dialDue(now);
 	}
@@ -84,7 +106,10 @@ export class Links extends Map<number, PeerLink> {
 			this.#emit({ type: "dial", address, learnedFrom: this.addressBook.learnedFrom(address) });
 	}
 
-	/** An address in the DHT (distributed hash table) names a key, so only a link that has proved this key counts. Any other address is matched by its id. */
+	/**
+	 * An address in the DHT (distributed hash table) names a key, so only a link that has proved this
+	 * key counts. Any other address is matched by its id.
+	 */
 	#isLinked(id: number | null, address: string): boolean {
 		const key = keyOfAddress(address);
 		if (key !== undefined) return [...this.values()].some(({ provedKey }) => provedKey === key);
@@ -106,22 +131,30 @@ export class Links extends Map<number, PeerLink> {
 
 	// 2. Received messages
 
-	/** Binds a new link to the sender, and marks the link as alive. Returns false if the message must be ignored. message is null if its type is unknown. */
+	/**
+	 * Binds a new link to the sender, and marks the link as alive. Returns false if the message must
+	 * be ignored. message is null if its type is unknown.
+	 */
 	acceptSender(now: number, link: PeerLink, sender: number, message: AnyMessage | null): boolean {
 		if (link.peer === null) this.#onFirstMessage(now, link, sender, message);
 		else if (sender !== link.peer) this.penalise(now, link, { code: "wrong-forwarder", forwarder: sender });
 		if (sender !== link.peer) return false;
 		link.markSeen(now);
 		this.#duplicates.onMessage(now, link);
-		// Only nodes that take part in the shared search send HAVE. They all have keys, so this is the moment to ask for a proof.
+		// Only nodes that take part in the shared search send HAVE. They all have keys, so this is the
+		// moment to ask for a proof.
 		if (message?.msg_type === "HAVE") this.#sendIdentity(link, link.keyProof.request());
-		// When there are too many links, the network layer prefers to keep those with a short round trip.
+		// When there are too many links, the network layer prefers to keep those with a short round
+		// trip.
 		if (message?.msg_type === "PONG" && link.onPong(now))
 			this.#emit({ type: "credit", link: link.opened.link, credit: { kind: "answers", afterMs: link.roundTripMs } });
 		return true;
 	}
 
-	/** Counts a message against the link's rate limit for its type. An excess is dropped without a penalty, because the peer may only be forwarding it. */
+	/**
+	 * Counts a message against the link's rate limit for its type. An excess is dropped without a
+	 * penalty, because the peer may only be forwarding it.
+	 */
 	withinRate(now: number, link: PeerLink, msg_type: MessageType): boolean {
 		const { rate } = KINDS[msg_type];
 		const isAllowed = rate === null || link.takeToken(now, msg_type, rate);
@@ -134,19 +167,23 @@ export class Links extends Map<number, PeerLink> {
 		const { address, direction } = link.opened;
 		const { requiredId } = link.keyProof;
 		if (requiredId !== null && id !== requiredId) {
-			// A connection over the DHT proves the peer's key, and the id must be the one that is derived from that key.
+			// A connection over the DHT proves the peer's key, and the id must be the one that is derived
+			// from that key.
 			this.penalise(now, link, { code: "wrong-forwarder", forwarder: id });
 			this.close(now, link, "not its id");
 		} else if (id === this.#options.id) {
-			// This node has dialled itself, or another node has the same id. The accepting end sends a PONG, so that the dialling end notices too.
+			// This node has dialled itself, or another node has the same id. The accepting end sends a
+			// PONG, so that the dialling end notices too.
 			if (direction === "accepted") this.#send(link, this.#base.createMessage("PONG", null));
 			this.#emit(event("own-id-met", { address, direction }));
 			this.close(now, link, "own id");
 			if (direction === "dialled") this.addressBook.tcp.onOwnIdMet(now, address);
 		} else if (this.#duplicates.isIdTaken(id, link)) {
-			// Another link has proved a key for this id. Until this link proves the same key, it stays unbound and only its KEY and PROOF are handled.
+			// Another link has proved a key for this id. Until this link proves the same key, it stays
+			// unbound and only its KEY and PROOF are handled.
 			this.#sendIdentity(link, link.keyProof.request());
-			// This link may time out without a proof. Note who is at the address, so that it is not redialled while the other link is open.
+			// This link may time out without a proof. Note who is at the address, so that it is not
+			// redialled while the other link is open.
 			if (direction === "dialled") this.addressBook.tcp.onIdTaken(address, id);
 			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") this.onIdentityMessage(now, link, message);
 			else if (message !== null && link.heldMessages.length < MAX_HELD_MESSAGES) link.heldMessages.push(message);
@@ -163,7 +200,8 @@ export class Links extends Map<number, PeerLink> {
 		if (link.provedKey !== null) this.#keys.peerKeys.set(id, link.provedKey);
 		this.#emit({ type: "trust", link: link.opened.link });
 
-		// A placeholder that equals the id was right. If the dialled port is still a placeholder after that, it was wrong, and leaves the peer list.
+		// A placeholder that equals the id was right. If the dialled port is still a placeholder after
+		// that, it was wrong, and leaves the peer list.
 		this.#placeholderIds.delete(id);
 		const port = direction === "dialled" ? parseAddress(address)?.port : undefined;
 		if (port !== undefined && this.#placeholderIds.delete(port)) this.#base.peers.delete(port);
@@ -184,16 +222,25 @@ export class Links extends Map<number, PeerLink> {
 
 	// 3. Keys
 
-	/** Handles a KEY, with which the peer names its key and asks for a proof of ours, or a PROOF, with which it answers our KEY. */
+	/**
+	 * Handles a KEY, with which the peer names its key and asks for a proof of ours, or a PROOF, with
+	 * which it answers our KEY.
+	 */
 	onIdentityMessage(now: number, link: PeerLink, message: IdentityMessage): void {
 		if (!this.withinRate(now, link, message.msg_type)) return;
 		if (message.msg_type === "KEY")
-			return this.#sendIdentity(link, link.keyProof.onKey(message, this.#duplicates.isIdTaken(message.msg_forwarder, link)));
+			return this.#sendIdentity(
+				link,
+				link.keyProof.onKey(message, this.#duplicates.isIdTaken(message.msg_forwarder, link)),
+			);
 		const signature = link.keyProof.signatureToVerify(message);
 		if (signature !== null) this.#keys.verify(link, signature);
 	}
 
-	/** The signature in the peer's PROOF is valid. If the link had to wait for this proof, it is now bound, or closed because the key is the wrong one. */
+	/**
+	 * The signature in the peer's PROOF is valid. If the link had to wait for this proof, it is now
+	 * bound, or closed because the key is the wrong one.
+	 */
 	onKeyProved(now: number, link: PeerLink): void {
 		const { keyProof } = link;
 		const { key, id } = keyProof.claimed!;
@@ -210,12 +257,16 @@ export class Links extends Map<number, PeerLink> {
 
 	// 4. Penalties and closing
 
-	/** Reports a protocol violation ("fault") and adds its penalty points. Too many points close the link, and ban the host if it is the offender. */
+	/**
+	 * Reports a protocol violation ("fault") and adds its penalty points. Too many points close the
+	 * link, and ban the host if it is the offender.
+	 */
 	penalise(now: number, link: PeerLink | undefined, fault: Fault): void {
 		if (link?.isOpen !== true) return;
 		const { address, direction, host } = link.opened;
 		this.#emit({ type: "fault", link: link.opened.link, peer: link.peer, fault });
-		// This node dialled something that is not a node, such as a web server. The host is not penalised for that.
+		// This node dialled something that is not a node, such as a web server. The host is not
+		// penalised for that.
 		if (link.peer === null && direction === "dialled" && link.path === "tcp")
 			return this.close(now, link, fault.hint === undefined ? "no node there" : `no node there: ${fault.hint}`);
 		if (link.faults++ === 0) this.#emit(event("first-fault", { peer: link.peer, address, ...fault }));
@@ -228,19 +279,24 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	/**
-	 * Penalty points normally go to the host. They go to the node if many nodes share the host (this machine, a relay, or the router of a room). They go
-	 * only to the link if its peer is unknown, or if a peer supplied the dialled address, since that peer could otherwise get an innocent host
+	 * Penalty points normally go to the host. They go to the node if many nodes share the host (this
+	 * machine, a relay, or the router of a room). They go only to the link if its peer is unknown, or
+	 * if a peer supplied the dialled address, since that peer could otherwise get an innocent host
 	 * banned.
 	 */
 	#offenderFor({ peer, opened }: PeerLink): string {
 		const isLearned = opened.direction === "dialled" && this.addressBook.learnedFrom(opened.address) !== null;
 		if (peer === null || isLearned) return `link ${opened.link}`;
 		const isRoomsRouter =
-			opened.isInRoom === true && [...this.values()].some((other) => other.opened.host === opened.host && other.peer !== peer);
+			opened.isInRoom === true &&
+			[...this.values()].some((other) => other.opened.host === opened.host && other.peer !== peer);
 		return opened.loopback || opened.isRelayed === true || isRoomsRouter ? `node ${peer}` : opened.host;
 	}
 
-	/** Closes silent links, and duplicate links whose time is up. Called each time the base protocol checks for silent peers. */
+	/**
+	 * Closes silent links, and duplicate links whose time is up. Called each time the base protocol
+	 * checks for silent peers.
+	 */
 	evict(now: number, isExempt: (link: PeerLink) => boolean): void {
 		this.#duplicates.closeExpired(now);
 		for (const link of this.values())
@@ -262,18 +318,29 @@ export class Links extends Map<number, PeerLink> {
 		link.isOpen = false;
 		const isFirstFailure = link.redialAddress !== null && this.#reportLost(now, link.redialAddress);
 		if (link.peer === null) {
-			// A configured peer that accepts the connection but sends no valid message is reported like one that cannot be reached.
+			// A configured peer that accepts the connection but sends no valid message is reported like
+			// one that cannot be reached.
 			if (isFirstFailure && !LOCAL_CLOSE_REASONS.has(reason)) this.#emit(event("peer-missed", { address, reason }));
 			return;
 		}
 		this.#emit({ type: "unlinked", link: linkNumber });
 		this.#duplicates.remove(link);
 		const isStillLinked = this.linkTo(link.peer) !== undefined;
-		this.#emit(event("link-closed", { peer: link.peer, reason, faults: link.faults, ...(isStillLinked && { still_linked: true }) }));
+		this.#emit(
+			event("link-closed", {
+				peer: link.peer,
+				reason,
+				faults: link.faults,
+				...(isStillLinked && { still_linked: true }),
+			}),
+		);
 		if (!isStillLinked) this.#toBase(now, { type: "unlinked", peer: link.peer });
 	}
 
-	/** Tells the address book that a dial or link has ended, unless a second DHT link to the node is open. True for a configured peer's first failure. */
+	/**
+	 * Tells the address book that a dial or link has ended, unless a second DHT link to the node is
+	 * open. True for a configured peer's first failure.
+	 */
 	#reportLost(now: number, address: string): boolean {
 		const isStillLinked = keyOfAddress(address) !== undefined && this.#linksAt(address).length > 0;
 		return !isStillLinked && this.addressBook.onLost(now, address);
@@ -284,7 +351,8 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	#sendIdentity(link: PeerLink, payloads: readonly IdentityPayload[]): void {
-		for (const { msg_type, data } of payloads) this.#send(link, this.#base.createMessage(msg_type, data) as IdentityMessage);
+		for (const { msg_type, data } of payloads)
+			this.#send(link, this.#base.createMessage(msg_type, data) as IdentityMessage);
 	}
 
 	#ping(now: number, link: PeerLink): void {

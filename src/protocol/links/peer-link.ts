@@ -1,5 +1,6 @@
-// What the protocol knows about one link (an open connection): the peer's id and key, when it was last seen, its rate limits and its protocol violations.
-// links.ts owns these objects and makes the decisions.
+// What the protocol knows about one link (an open connection): the peer's id and key, when it was
+// last seen, its rate limits and its protocol violations. links.ts owns these objects and makes the
+// decisions.
 import { addressOfKey, parseAddress } from "../../common/address.ts";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { Liveness } from "../base/peers.ts";
@@ -12,16 +13,30 @@ export class PeerLink extends Liveness {
 	readonly opened: LinkOpened;
 	readonly openedAt: number;
 	readonly keyProof: KeyProof;
-	/** The id of the node at the other end; null until links.ts accepts it, normally from the first valid message. */
+	/**
+	 * The id of the node at the other end; null until links.ts accepts it, normally from the first
+	 * valid message.
+	 */
 	peer: number | null = null;
 	isOpen = true;
-	/** The peer's version of the messages for sharing the search; null until its first HAVE message arrives. */
+	/**
+	 * The peer's version of the messages for sharing the search; null until its first HAVE message
+	 * arrives.
+	 */
 	version: number | null = null;
-	/** A second link to the same peer, which takes over if this one closes. See duplicate-links.ts. */
+	/**
+	 * A second link to the same peer, which takes over if this one closes. See duplicate-links.ts.
+	 */
 	standby: PeerLink | null = null;
-	/** True while this link claims the peer id of an earlier link without a proof, and a PING is testing whether the earlier link still works. */
+	/**
+	 * True while this link claims the peer id of an earlier link without a proof, and a PING is
+	 * testing whether the earlier link still works.
+	 */
 	isContender = false;
-	/** Messages that wait for the proof of the peer's key, because the link is not bound yet or because a signed copy may follow. */
+	/**
+	 * Messages that wait for the proof of the peer's key, because the link is not bound yet or
+	 * because a signed copy may follow.
+	 */
 	readonly heldMessages: AnyMessage[] = [];
 	/** The number of protocol violations so far. */
 	faults = 0;
@@ -56,26 +71,38 @@ export class PeerLink extends Liveness {
 		return true;
 	}
 
-	/** Returns false if the rate limit is exceeded. Received types are counted separately, and so are the messages that this node forwards. */
+	/**
+	 * Returns false if the rate limit is exceeded. Received types are counted separately, and so are
+	 * the messages that this node forwards.
+	 */
 	takeToken(now: number, type: MessageType | "forward", rate: Rate): boolean {
 		if (!this.#buckets.has(type)) this.#buckets.set(type, new TokenBucket(now, rate));
 		return this.#buckets.get(type)!.take(now);
 	}
 
-	/** The link as the recipient of a message. Until the peer has sent its id, the id derived from its key or the port of its address stands in. */
+	/**
+	 * The link as the recipient of a message. Until the peer has sent its id, the id derived from its
+	 * key or the port of its address stands in.
+	 */
 	get recipient(): Recipient {
 		const { link, address } = this.opened;
 		return { link, peer: this.peer ?? this.keyProof.requiredId ?? parseAddress(address)?.port ?? 0 };
 	}
 
-	/** Where the peer can be dialled again; null for an accepted TCP connection, since it does not come from the port on which the peer listens. */
+	/**
+	 * Where the peer can be dialled again; null for an accepted TCP connection, since it does not
+	 * come from the port on which the peer listens.
+	 */
 	get redialAddress(): string | null {
 		const { address, direction, swarmKey } = this.opened;
 		if (swarmKey !== undefined) return addressOfKey(swarmKey);
 		return direction === "dialled" ? address : null;
 	}
 
-	/** Only links over the DHT (distributed hash table) have a swarmKey, the peer's key. They go through a relay, or directly by UDP hole punching. */
+	/**
+	 * Only links over the DHT (distributed hash table) have a swarmKey, the peer's key. They go
+	 * through a relay, or directly by UDP hole punching.
+	 */
 	get path(): LinkPath {
 		if (this.opened.swarmKey === undefined) return "tcp";
 		return this.opened.isRelayed === true ? "relayed" : "punched";

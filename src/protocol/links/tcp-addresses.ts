@@ -1,23 +1,42 @@
-// The TCP addresses of other nodes, and when to dial each. address-book.ts adds addresses, reports how each dial and link (connection) went, and asks
-// takeDue() what to dial next. There are two kinds of address:
-// - Configured with --peers: dialled however many links there are, and redialled forever with a randomised backoff.
-// - Learned from peers: dialled only until there are enough links, and given up for a while if no node answers.
-// The first nodes that a node learns of are its neighbours' neighbours, among which messages do not spread far. So a node with enough links still replaces
-// its oldest learned link with a random new one from time to time. This is called "rotation".
+// The TCP addresses of other nodes, and when to dial each. address-book.ts adds addresses, reports
+// how each dial and link (connection) went, and asks takeDue() what to dial next. There are two
+// kinds of address:
+// - Configured with --peers: dialled however many links there are, and redialled forever with a
+//   randomised backoff.
+// - Learned from peers: dialled only until there are enough links, and given up for a while if no
+//   node answers.
+// The first nodes that a node learns of are its neighbours' neighbours, among which messages do not
+// spread far. So a node with enough links still replaces its oldest learned link with a random new
+// one from time to time. This is called "rotation".
 import { nearer, type Reach } from "../../common/address.ts";
 
 export const MAX_LEARNED_ADDRESSES = 256;
-/** Limits the dials to learned addresses at which no node has ever answered, so that peers cannot misuse this node as a port scanner. */
+/**
+ * Limits the dials to learned addresses at which no node has ever answered, so that peers cannot
+ * misuse this node as a port scanner.
+ */
 export const MAX_UNPROVEN_DIALS_PER_MINUTE = 20;
-/** The delay before a redial is random, up to a cap. The cap is this fraction of the time that the peer has been absent, within the two bounds. */
+/**
+ * The delay before a redial is random, up to a cap. The cap is this fraction of the time that the
+ * peer has been absent, within the two bounds.
+ */
 export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: 30_000 };
-/** When a link that lasted this long closes, the peer's absence is counted from 0 again. A shorter link does not reset the backoff. */
+/**
+ * When a link that lasted this long closes, the peer's absence is counted from 0 again. A shorter
+ * link does not reset the backoff.
+ */
 export const STABLE_LINK_MS = 15_000;
 /** A learned address is given up after this many failures, if its node was never connected. */
 export const MAX_FAILURES = 4;
-/** Any other learned address is given up once its node has been absent for this long. It is retried after a pause of the same length. */
+/**
+ * Any other learned address is given up once its node has been absent for this long. It is retried
+ * after a pause of the same length.
+ */
 export const GIVE_UP_MS = 600_000;
-/** The interval between rotations starts here and doubles each time, so most of them happen while a network forms. */
+/**
+ * The interval between rotations starts here and doubles each time, so most of them happen while a
+ * network forms.
+ */
 const FIRST_ROTATION_INTERVAL_MS = 2_000;
 
 class Entry {
@@ -25,13 +44,19 @@ class Entry {
 	readonly isConfigured: boolean;
 	/** The id of the node that has answered here, or is said to be here. */
 	id: number | null = null;
-	/** Where the nearest peer that supplied the address is: this machine, a private network or the internet. A host name must not resolve to anything nearer. */
+	/**
+	 * Where the nearest peer that supplied the address is: this machine, a private network or the
+	 * internet. A host name must not resolve to anything nearer.
+	 */
 	learnedFrom: Reach = "public";
 	/** Whether a node has answered a dial to this address since this node started. */
 	hasAnswered = false;
 	/** The same, but an answer before a restart counts too. */
 	hasEverAnswered = false;
-	/** Whether the node at this address was ever connected. Unlike the two flags above, this includes links that it dialled. */
+	/**
+	 * Whether the node at this address was ever connected. Unlike the two flags above, this includes
+	 * links that it dialled.
+	 */
 	wasLinked = false;
 	state: "idle" | "dialling" | "open" = "idle";
 	/** When an idle address may be dialled next. */
@@ -39,7 +64,10 @@ class Entry {
 	absentSince: number;
 	dialledAt = -Infinity;
 	openedAt = -Infinity;
-	/** Failed dials and closed links since a node last answered here, or since the address was last given up. */
+	/**
+	 * Failed dials and closed links since a node last answered here, or since the address was last
+	 * given up.
+	 */
 	failures = 0;
 	/** During a rotation: the address whose link is closed once a node answers here. */
 	replaces: string | null = null;
@@ -69,20 +97,27 @@ export class TcpAddresses {
 		this.#updateNextDue();
 	}
 
-	/** Adds an address at which a node answered before a restart. A host name may point elsewhere by now, so it must not resolve to this machine. */
+	/**
+	 * Adds an address at which a node answered before a restart. A host name may point elsewhere by
+	 * now, so it must not resolve to this machine.
+	 */
 	addRestored(now: number, address: string, id: number): void {
 		if (this.entries.size >= MAX_LEARNED_ADDRESSES) return;
 		this.addLearned(now, address, { id, wasLinked: true, learnedFrom: "private" });
 		this.entries.get(address)!.hasEverAnswered = true;
 	}
 
-	/** Adds an address that a peer supplied or that was guessed. If the address is known and was given up, it is tried again soon. */
+	/**
+	 * Adds an address that a peer supplied or that was guessed. If the address is known and was given
+	 * up, it is tried again soon.
+	 */
 	addLearned(now: number, address: string, learned: Pick<Entry, "id" | "wasLinked" | "learnedFrom">): void {
 		const entry = this.entries.get(address);
 		if (entry !== undefined) {
 			entry.learnedFrom = nearer(entry.learnedFrom, learned.learnedFrom);
 			entry.wasLinked ||= learned.wasLinked;
-			// A configured address is not dialled while its node is linked. So what peers say about that node counts only if its id is the port, as usual.
+			// A configured address is not dialled while its node is linked. So what peers say about that
+			// node counts only if its id is the port, as usual.
 			if (!entry.hasAnswered && (!entry.isConfigured || address.endsWith(`:${learned.id}`))) entry.id = learned.id;
 			const retryAt = Math.max(now, entry.dialledAt + REDIAL_CAP.maxMs);
 			if (entry.state !== "idle" || entry.dueAt <= retryAt) return;
@@ -91,7 +126,10 @@ export class TcpAddresses {
 		this.#updateNextDue();
 	}
 
-	/** If the list is full, drops an idle address: preferably one that has not answered, and then the one that is due last. False if none is idle. */
+	/**
+	 * If the list is full, drops an idle address: preferably one that has not answered, and then the
+	 * one that is due last. False if none is idle.
+	 */
 	#makeRoom(): boolean {
 		const learned = this.#where(({ isConfigured }) => !isConfigured);
 		if (learned.length < MAX_LEARNED_ADDRESSES) return true;
@@ -100,20 +138,30 @@ export class TcpAddresses {
 		return leastUseful !== undefined && this.entries.delete(leastUseful.address);
 	}
 
-	/** A node has advertised its address, so its other learned addresses (mostly guesses of address-book.ts) are dropped if they are idle and never answered. */
+	/**
+	 * A node has advertised its address, so its other learned addresses (mostly guesses of
+	 * address-book.ts) are dropped if they are idle and never answered.
+	 */
 	dropGuesses(id: number, advertised: string): void {
 		for (const entry of this.#where((other) => other.id === id && !other.isConfigured))
-			if (entry.address !== advertised && !entry.hasAnswered && entry.state === "idle") this.entries.delete(entry.address);
+			if (entry.address !== advertised && !entry.hasAnswered && entry.state === "idle")
+				this.entries.delete(entry.address);
 		this.#updateNextDue();
 	}
 
-	/** The node at a dialled address has sent an id that another link holds. The address is not dialled again while that link is open. */
+	/**
+	 * The node at a dialled address has sent an id that another link holds. The address is not
+	 * dialled again while that link is open.
+	 */
 	onIdTaken(address: string, id: number): void {
 		const entry = this.entries.get(address);
 		if (entry !== undefined && !entry.hasAnswered) entry.id = id;
 	}
 
-	/** The address leads to this node's own id. A configured one is tried again much later, and a learned one is dropped. */
+	/**
+	 * The address leads to this node's own id. A configured one is tried again much later, and a
+	 * learned one is dropped.
+	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);
 		if (entry?.isConfigured === true) entry.dueAt = now + GIVE_UP_MS;
@@ -121,7 +169,10 @@ export class TcpAddresses {
 		this.#updateNextDue();
 	}
 
-	/** Removes all addresses except configured ones that are being dialled, because the results of those dials are still to come. */
+	/**
+	 * Removes all addresses except configured ones that are being dialled, because the results of
+	 * those dials are still to come.
+	 */
 	clear(): void {
 		for (const { address, isConfigured, state } of this.entries.values())
 			if (!isConfigured || state !== "dialling") this.entries.delete(address);
@@ -131,10 +182,20 @@ export class TcpAddresses {
 
 	// Choosing what to dial
 
-	/** Returns the addresses to dial now, and marks them as being dialled. Those that are due but not chosen are reconsidered at retryAt. */
-	takeDue(now: number, retryAt: number, wantedLinks: number, isLinked: (id: number | null, address: string) => boolean): string[] {
+	/**
+	 * Returns the addresses to dial now, and marks them as being dialled. Those that are due but not
+	 * chosen are reconsidered at retryAt.
+	 */
+	takeDue(
+		now: number,
+		retryAt: number,
+		wantedLinks: number,
+		isLinked: (id: number | null, address: string) => boolean,
+	): string[] {
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
-		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) => (isLinked(id, address) ? "linked" : "unlinked"));
+		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) =>
+			isLinked(id, address) ? "linked" : "unlinked",
+		);
 		// These nodes are connected over another link, so they are not absent.
 		for (const entry of linked) entry.absentSince = now;
 		const addresses = this.#choose(now, unlinked, wantedLinks);
@@ -143,16 +204,23 @@ export class TcpAddresses {
 		return addresses;
 	}
 
-	/** Chooses all configured candidates, then learned ones until there are enough links. A known id is dialled at only one address at a time, but a learned address never holds up a configured one. */
+	/**
+	 * Chooses all configured candidates, then learned ones until there are enough links. A known id
+	 * is dialled at only one address at a time, but a learned address never holds up a configured
+	 * one.
+	 */
 	#choose(now: number, candidates: readonly Entry[], wantedLinks: number): string[] {
 		const addresses: string[] = [];
 		const active = this.#where(({ state }) => state !== "idle");
 		const activeIds = new Set(active.map(({ id }) => id));
 		const configuredIds = new Set(active.filter(({ isConfigured }) => isConfigured).map(({ id }) => id));
-		// A redial after a failure does not count as a link, so that a node whose own peers are unreachable looks for others.
+		// A redial after a failure does not count as a link, so that a node whose own peers are
+		// unreachable looks for others.
 		const linkCount = active.filter(({ failures }) => failures === 0).length;
 		const rotation = active.length === wantedLinks ? this.#planRotation(now, candidates, active) : null;
-		for (const entry of candidates.toSorted((a, b) => Number(b.isConfigured) - Number(a.isConfigured) || a.dueAt - b.dueAt)) {
+		for (const entry of candidates.toSorted(
+			(a, b) => Number(b.isConfigured) - Number(a.isConfigured) || a.dueAt - b.dueAt,
+		)) {
 			if (entry.id !== null && (entry.isConfigured ? configuredIds : activeIds).has(entry.id)) continue;
 			const isRotation = entry === rotation?.to;
 			if (!entry.isConfigured) {
@@ -170,8 +238,14 @@ export class TcpAddresses {
 	}
 
 	/** If a rotation is due, returns the link to replace and the address to dial in its place. */
-	#planRotation(now: number, candidates: readonly Entry[], active: readonly Entry[]): { readonly from: Entry; readonly to: Entry } | null {
-		const [oldest] = active.filter(({ isConfigured, state }) => !isConfigured && state === "open").sort((a, b) => a.openedAt - b.openedAt);
+	#planRotation(
+		now: number,
+		candidates: readonly Entry[],
+		active: readonly Entry[],
+	): { readonly from: Entry; readonly to: Entry } | null {
+		const [oldest] = active
+			.filter(({ isConfigured, state }) => !isConfigured && state === "open")
+			.sort((a, b) => a.openedAt - b.openedAt);
 		const learned = candidates.filter(({ isConfigured }) => !isConfigured);
 		const { nextAt, intervalMs } = this.#rotation;
 		if (now < nextAt || oldest === undefined || learned.length === 0) return null;
@@ -179,7 +253,10 @@ export class TcpAddresses {
 		return { from: oldest, to: learned[Math.floor(this.#random() * learned.length)]! };
 	}
 
-	/** Counts in fixed windows, because a token bucket would allow twice the limit in its first minute. */
+	/**
+	 * Counts in fixed windows, because a token bucket would allow twice the limit in its first
+	 * minute.
+	 */
 	#allowUnprovenDial(now: number): boolean {
 		if (now - this.#unprovenDials.windowStart >= 60_000) this.#unprovenDials = { windowStart: now, count: 0 };
 		return ++this.#unprovenDials.count <= MAX_UNPROVEN_DIALS_PER_MINUTE;
@@ -195,7 +272,10 @@ export class TcpAddresses {
 		this.#updateNextDue();
 	}
 
-	/** The node at a dialled address has sent its id. If this completes a rotation, returns the address whose link must be closed. */
+	/**
+	 * The node at a dialled address has sent its id. If this completes a rotation, returns the
+	 * address whose link must be closed.
+	 */
 	onAnswered(address: string, id: number): string | null {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return null;
@@ -207,7 +287,10 @@ export class TcpAddresses {
 		return entry.replaces;
 	}
 
-	/** A dial has failed or a link has closed: schedules the redial. Returns true if this is a configured peer's first failure since it last answered. */
+	/**
+	 * A dial has failed or a link has closed: schedules the redial. Returns true if this is a
+	 * configured peer's first failure since it last answered.
+	 */
 	onLost(now: number, address: string): boolean {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return false;
@@ -229,11 +312,15 @@ export class TcpAddresses {
 
 	#updateNextDue(): void {
 		this.nextDueAt = Infinity;
-		for (const { state, dueAt } of this.entries.values()) if (state === "idle") this.nextDueAt = Math.min(this.nextDueAt, dueAt);
+		for (const { state, dueAt } of this.entries.values())
+			if (state === "idle") this.nextDueAt = Math.min(this.nextDueAt, dueAt);
 	}
 }
 
-/** See REDIAL_CAP. The cap of a learned address whose node was never connected grows faster, fourfold with each failure. */
+/**
+ * See REDIAL_CAP. The cap of a learned address whose node was never connected grows faster,
+ * fourfold with each failure.
+ */
 function redialCapMs(now: number, { isConfigured, wasLinked, absentSince, failures }: Entry): number {
 	const { fractionOfAbsence, minMs, maxMs } = REDIAL_CAP;
 	const capMs = isConfigured || wasLinked ? (now - absentSince) * fractionOfAbsence : minMs * 4 ** failures;

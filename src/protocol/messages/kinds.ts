@@ -1,5 +1,7 @@
-// All message types: PING, PONG and PRIME of the base protocol, and this program's extensions (docs/EXTENSIONS.md). To add a type, add a member to
-// AnyMessage and a row to KINDS, and handle it in readers.ts and ../node.ts. A type of the shared search goes into SharedPayload and isSharedType().
+// All message types: PING, PONG and PRIME of the base protocol, and this program's extensions
+// (docs/EXTENSIONS.md). To add a type, add a member to AnyMessage and a row to KINDS, and handle it
+// in readers.ts and ../node.ts. A type of the shared search goes into SharedPayload and
+// isSharedType().
 import type { SharedPayload } from "../../search/payloads.ts";
 import type { Rate } from "../../common/token-bucket.ts";
 import type { Envelope, Prime, Probe } from "../base/messages.ts";
@@ -12,7 +14,10 @@ export type MessageOf<Type extends MessageType> = Extract<AnyMessage, { readonly
 interface Kind {
 	/** The rate that is accepted on one link; null if it is unlimited. */
 	readonly rate: Rate | null;
-	/** Write-ahead: whether such a message may refer to data that is still being stored, and so must wait until all earlier writes have finished. */
+	/**
+	 * Write-ahead: whether such a message may refer to data that is still being stored, and so must
+	 * wait until all earlier writes have finished.
+	 */
 	readonly waitsForRecords: boolean;
 }
 
@@ -26,30 +31,43 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
 	PIECE: { rate: PIECE_RATE, waitsForRecords: true },
-	// A RESULT need not wait: it carries batches of signed results from the database, or two batches that prove a fork.
+	// A RESULT need not wait: it carries batches of signed results from the database, or two batches
+	// that prove a fork.
 	RESULT: { rate: null, waitsForRecords: false },
 };
 
-// Signed PRIMEs. Nodes with keys send each other the signature. A node of the base protocol never receives it.
+// Signed PRIMEs. Nodes with keys send each other the signature. A node of the base protocol never
+// receives it.
 
 export interface PrimeMessage extends Prime {
 	readonly msg_originator_key?: string;
 	readonly msg_originator_sig?: string;
 }
 
-export type SignedPrimeMessage = PrimeMessage & Required<Pick<PrimeMessage, "msg_originator_key" | "msg_originator_sig">>;
+export type SignedPrimeMessage = PrimeMessage &
+	Required<Pick<PrimeMessage, "msg_originator_key" | "msg_originator_sig">>;
 
 export function isSigned(message: PrimeMessage): message is SignedPrimeMessage {
 	return message.msg_originator_sig !== undefined;
 }
 
 /** The message without its signature, for peers that have not proved a key. */
-export function unsigned({ msg_originator_key: _key, msg_originator_sig: _sig, ...message }: PrimeMessage): PrimeMessage {
+export function unsigned({
+	msg_originator_key: _key,
+	msg_originator_sig: _sig,
+	...message
+}: PrimeMessage): PrimeMessage {
 	return message;
 }
 
-/** The text that the originator signs, in UTF-8: all fields that do not change when the message is forwarded. */
-export function primeText({ msg_originator, msg_id, data, msg_originator_addr = "" }: PrimeMessage, key: string): string {
+/**
+ * The text that the originator signs, in UTF-8: all fields that do not change when the message is
+ * forwarded.
+ */
+export function primeText(
+	{ msg_originator, msg_id, data, msg_originator_addr = "" }: PrimeMessage,
+	key: string,
+): string {
 	return JSON.stringify(["gimps-node prime", key, msg_originator, msg_id, data, msg_originator_addr]);
 }
 
@@ -63,10 +81,14 @@ export type IdentityPayload =
 
 export type IdentityMessage = Envelope & IdentityPayload;
 
-// The messages by which nodes share the search; src/search reads their data. A LEASE says who tests which exponents, a HAVE lists the results that the sender
-// has, a WANT requests some, a RESULT delivers them, and a PIECE requests or carries a part of a proof file.
+// The messages by which nodes share the search; src/search reads their data. A LEASE says who tests
+// which exponents, a HAVE lists the results that the sender has, a WANT requests some, a RESULT
+// delivers them, and a PIECE requests or carries a part of a proof file.
 
-/** In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its only item without the list, as version 1 expects. */
+/**
+ * In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its
+ * only item without the list, as version 1 expects.
+ */
 export type SharedMessage = Envelope & SharedPayload & { readonly version?: 1 };
 
 export function isSharedType(msg_type: string): msg_type is SharedMessage["msg_type"] {
@@ -76,7 +98,10 @@ export function isSharedType(msg_type: string): msg_type is SharedMessage["msg_t
 /** The ttl that nodes of version 1 expect in a LEASE. */
 const VERSION_1_LEASE_TTL = 8;
 
-/** Splits a message for a peer that speaks version 1 of the shared search, which expects one item per message. */
+/**
+ * Splits a message for a peer that speaks version 1 of the shared search, which expects one item
+ * per message.
+ */
 export function splitForVersion1(message: SharedMessage): SharedMessage[] {
 	switch (message.msg_type) {
 		case "LEASE":
@@ -84,7 +109,8 @@ export function splitForVersion1(message: SharedMessage): SharedMessage[] {
 		case "WANT":
 			return message.data.map((want) => ({ ...message, data: [want], version: 1 }));
 		case "RESULT": {
-			// Two batches with the same key and number stay together, because the pair proves that the key signed conflicting batches.
+			// Two batches with the same key and number stay together, because the pair proves that the
+			// key signed conflicting batches.
 			const [a, b] = message.data;
 			if (a?.key === b?.key && a?.seq === b?.seq) return [message];
 			return message.data.map((batch) => ({ ...message, data: [batch] }));
@@ -94,7 +120,10 @@ export function splitForVersion1(message: SharedMessage): SharedMessage[] {
 	}
 }
 
-/** Returns the object to send as JSON. It differs from the message only for a LEASE or WANT in version 1. */
+/**
+ * Returns the object to send as JSON. It differs from the message only for a LEASE or WANT in
+ * version 1.
+ */
 export function wireForm(message: AnyMessage): object {
 	if (!("version" in message)) return message;
 	const { version: _version, ...rest } = message;

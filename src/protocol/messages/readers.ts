@@ -1,9 +1,18 @@
-// One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and ttl) is valid, and the reader validates the rest.
-// Only known fields are copied, so unknown fields are not forwarded.
+// One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and
+// ttl) is valid, and the reader validates the rest. Only known fields are copied, so unknown fields
+// are not forwarded.
 import { fieldsOf, isSignature, readBatches } from "../../search/batch.ts";
 import { isKey } from "../../search/record.ts";
 import { readHave, readLeases, readProofPiece, readWants } from "../../search/payloads.ts";
-import { type BadField, type Enveloped, envelopeOf, type Reader, readPrime, readProbe, type Wire } from "../base/messages.ts";
+import {
+	type BadField,
+	type Enveloped,
+	envelopeOf,
+	type Reader,
+	readPrime,
+	readProbe,
+	type Wire,
+} from "../base/messages.ts";
 import type { AnyMessage, MessageOf, MessageType, PrimeMessage } from "./kinds.ts";
 
 /** Each reader returns the message, or the name of an invalid field. */
@@ -23,7 +32,10 @@ const READER_OF: { readonly [Type in MessageType]: Reader<MessageOf<Type>> } = {
 export const READERS: ReadonlyMap<string, Reader<AnyMessage>> = new Map(Object.entries(READER_OF));
 
 /** Makes a reader for a type that is never forwarded, so the sender must also be the originator. */
-function readerOf<Type extends string, Data>(msg_type: Type, read: (data: unknown) => Data | undefined): Reader<Enveloped<Type, Data>> {
+function readerOf<Type extends string, Data>(
+	msg_type: Type,
+	read: (data: unknown) => Data | undefined,
+): Reader<Enveloped<Type, Data>> {
 	return (wire) => {
 		if (wire.msg_originator !== wire.msg_forwarder) return "msg_originator";
 		const data = read(wire["data"]);
@@ -36,7 +48,9 @@ function readPrimeMessage(wire: Wire): PrimeMessage | BadField {
 	const { msg_originator_key, msg_originator_sig } = wire;
 	if (typeof message === "string" || msg_originator_sig === undefined) return message;
 	if (!isKey(msg_originator_key)) return "msg_originator_key";
-	return isSignature(msg_originator_sig) ? { ...message, msg_originator_key, msg_originator_sig } : "msg_originator_sig";
+	return isSignature(msg_originator_sig)
+		? { ...message, msg_originator_key, msg_originator_sig }
+		: "msg_originator_sig";
 }
 
 /** A challenge has the same format as a key: 32 bytes in base64url. */
@@ -51,7 +65,8 @@ function readProof(data: unknown) {
 }
 
 function readLeaseMessage(wire: Wire): MessageOf<"LEASE"> | BadField {
-	// In version 1 of the shared search, a LEASE holds one lease and may be forwarded. Since then it holds a list, and is never forwarded as it is.
+	// In version 1 of the shared search, a LEASE holds one lease and may be forwarded. Since then it
+	// holds a list, and is never forwarded as it is.
 	if (Array.isArray(wire["data"]) && wire.msg_originator !== wire.msg_forwarder) return "msg_originator";
 	const data = readLeases(wire["data"]);
 	return data === undefined ? "data" : { msg_type: "LEASE", ...envelopeOf(wire), data };

@@ -1,7 +1,10 @@
-// Sends the HAVE messages that tell partners (peers in the shared search) how far each journal has grown here. A journal is the signed log of one key's
-// results, and its head is its last batch. Two methods from A. Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (1987) are combined:
+// Sends the HAVE messages that tell partners (peers in the shared search) how far each journal has
+// grown here. A journal is the signed log of one key's results, and its head is its last batch. Two
+// methods from A. Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (1987)
+// are combined:
 // - Gossip: new heads are announced to a few random partners soon after they change.
-// - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which reveals gaps that the gossip has left in them.
+// - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which
+//   reveals gaps that the gossip has left in them.
 import { MAX_HEADS_PER_MESSAGE } from "../limits.ts";
 import { type Have, type Head, headOf, SHARED_VERSION } from "../payloads.ts";
 import type { Journal } from "../shared/events.ts";
@@ -9,11 +12,17 @@ import { Throttle } from "../throttle.ts";
 import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
-/** Waiting lets one message announce many batches, and saves announcing a batch to partners that announce it themselves in the meantime. */
+/**
+ * Waiting lets one message announce many batches, and saves announcing a batch to partners that
+ * announce it themselves in the meantime.
+ */
 export const ANNOUNCE_TIMING = { delayMs: 500, minIntervalMs: 2_000 };
 export const ANNOUNCE_FANOUT = 4;
 export const ANTI_ENTROPY_INTERVAL_MS = 30_000;
-/** At the end of a search, a new checksum is sent without delay. The interval is for the partners' rate limit on HAVE. */
+/**
+ * At the end of a search, a new checksum is sent without delay. The interval is for the partners'
+ * rate limit on HAVE.
+ */
 const FINAL_CHECKSUM_TIMING = { delayMs: 0, minIntervalMs: 200 };
 
 type Dependencies = Pick<Common, "emit" | "forks" | "partners" | "random" | "table">;
@@ -60,21 +69,28 @@ export class Announcer {
 		this.#changed.delete(journal);
 	}
 
-	/** Announces new forks (keys that signed two versions of a batch) to all partners, and new heads to a few. */
+	/**
+	 * Announces new forks (keys that signed two versions of a batch) to all partners, and new heads
+	 * to a few.
+	 */
 	#announceChanges(now: number): void {
 		const { forks, partners, random } = this.#dependencies;
 		this.#announcements.onRun(now);
 		const changed = [...this.#changed];
 		this.#changed.clear();
 		const forkedKeys = changed.map(({ key }) => key).filter((key) => forks.has(key));
-		if (forkedKeys.length > 0) this.#send(partners.active(), { heads: [], forks: forkedKeys.slice(-MAX_HEADS_PER_MESSAGE) });
+		if (forkedKeys.length > 0)
+			this.#send(partners.active(), { heads: [], forks: forkedKeys.slice(-MAX_HEADS_PER_MESSAGE) });
 		for (const partner of partners.pickRandom(ANNOUNCE_FANOUT, random)) {
 			const missing = changed.filter(({ key, seq }) => !forks.has(key) && partner.heads.get(key) < seq);
 			this.#sendHeads(partner, missing);
 		}
 	}
 
-	/** Sends the first HAVE on a link. It shows that this node takes part in the search, and says how many leases it knows. */
+	/**
+	 * Sends the first HAVE on a link. It shows that this node takes part in the search, and says how
+	 * many leases it knows.
+	 */
 	greet(partner: PartnerState, leaseCount: number): void {
 		this.#sendChecksum([partner], { leases: leaseCount });
 	}
@@ -83,31 +99,46 @@ export class Announcer {
 		this.#sendChecksum(partners.filter(({ sentChecksum }) => sentChecksum !== this.#dependencies.table.checksum));
 	}
 
-	/** At the end of a search, partners wait for confirmation that their journals have arrived here. So they are sent the checksum when it changes. */
+	/**
+	 * At the end of a search, partners wait for confirmation that their journals have arrived here.
+	 * So they are sent the checksum when it changes.
+	 */
 	onRangeResolved(now: number): void {
 		const { partners, table } = this.#dependencies;
-		if (partners.active().some(({ sentChecksum }) => sentChecksum !== table.checksum)) this.#finalChecksums.request(now);
+		if (partners.active().some(({ sentChecksum }) => sentChecksum !== table.checksum))
+			this.#finalChecksums.request(now);
 	}
 
-	/** Answers with this node's heads of the journals that the partner listed, and of those in which the partner seems to be behind. */
+	/**
+	 * Answers with this node's heads of the journals that the partner listed, and of those in which
+	 * the partner seems to be behind.
+	 */
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
 		const { table, random } = this.#dependencies;
 		const listed = partnerHeads.flatMap(([key]) => table.find(key) ?? []).filter(({ seq }) => seq > 0);
-		// partner.heads is what the partner is believed to have; partner.announcedHeads is what this node has told it about.
+		// partner.heads is what the partner is believed to have; partner.announcedHeads is what this
+		// node has told it about.
 		const missing = table.all().filter(({ key, seq }) => partner.heads.get(key) < seq);
 		const wasAnnounced = ({ key, seq }: Journal): boolean => partner.announcedHeads.get(key) >= seq;
 		// The partner may have lost earlier announcements, so some are repeated.
 		const repeated = randomSlice(missing.filter(wasAnnounced), MAX_HEADS_PER_MESSAGE, random);
-		this.#sendHeads(partner, [...new Set([...listed, ...missing.filter((journal) => !wasAnnounced(journal)), ...repeated])]);
+		this.#sendHeads(partner, [
+			...new Set([...listed, ...missing.filter((journal) => !wasAnnounced(journal)), ...repeated]),
+		]);
 	}
 
-	/** The checksum does not cover untrusted journals. One of them may belong to the partner, which needs to know its head if it has lost its database. */
+	/**
+	 * The checksum does not cover untrusted journals. One of them may belong to the partner, which
+	 * needs to know its head if it has lost its database.
+	 */
 	announceUntrusted(partner: PartnerState): void {
 		const untrusted = this.#dependencies.table.all().filter(({ trust }) => trust !== "trusted");
 		this.#sendHeads(partner, untrusted);
 	}
 
-	/** Sends the checksum, together with the head of this node's journal and the latest known forks. */
+	/**
+	 * Sends the checksum, together with the head of this node's journal and the latest known forks.
+	 */
 	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "leases"> = {}): void {
 		const { own, checksum } = this.#dependencies.table;
 		for (const partner of to) partner.sentChecksum = checksum;

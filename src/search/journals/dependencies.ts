@@ -11,7 +11,10 @@ export interface JournalsDependencies extends Pick<SharedSearchDependencies, "ha
 	readonly ask: Ask;
 	/** Converts a time of this node to Unix milliseconds. */
 	readonly unixMs: (time: number) => number;
-	/** Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are deleted before confirmed ones. */
+	/**
+	 * Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed
+	 * journals are deleted before confirmed ones.
+	 */
 	readonly isConfirmed: (journal: Journal) => boolean;
 }
 
@@ -21,7 +24,10 @@ export interface Common extends JournalsDependencies {
 	/** The proof of each known fork, by key. */
 	readonly forks: Map<string, Fork>;
 	/** Verifies the signatures of batches, and makes room for them. */
-	readonly verify: (batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void) => void;
+	readonly verify: (
+		batches: readonly Batch[],
+		onVerified: (now: number, answers: readonly VerifiedBatch[]) => void,
+	) => void;
 	/** Has a journal announced, because it has grown or is forked. */
 	readonly onJournalChanged: (now: number, journal: Journal) => void;
 }

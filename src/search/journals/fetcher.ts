@@ -1,6 +1,8 @@
-// Downloads the batches that this node is missing. A journal is the signed log of one key's results, and consists of numbered batches. When a partner (a
-// peer in the shared search) announces that it has more of a journal, the key is queued. In each round of requests, queued journals are requested with
-// WANT, each from a single partner. A batch that arrives in a RESULT is appended only if its signature is valid and it has the hash of the previous one.
+// Downloads the batches that this node is missing. A journal is the signed log of one key's
+// results, and consists of numbered batches. When a partner (a peer in the shared search) announces
+// that it has more of a journal, the key is queued. In each round of requests, queued journals are
+// requested with WANT, each from a single partner. A batch that arrives in a RESULT is appended
+// only if its signature is valid and it has the hash of the previous one.
 import type { Batch, HashedBatch } from "../batch.ts";
 import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, MAX_JOURNALS, WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Want } from "../payloads.ts";
@@ -9,9 +11,15 @@ import { Throttle } from "../throttle.ts";
 import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
-/** Batches that are requested but have not arrived are "in flight". This many of the largest size fill three quarters of a link's send queue. */
+/**
+ * Batches that are requested but have not arrived are "in flight". This many of the largest size
+ * fill three quarters of a link's send queue.
+ */
 const MAX_IN_FLIGHT_PER_LINK = 24;
-/** Batches of untrusted keys are requested only while the link has fewer in flight, which leaves room for trusted journals during a flood. */
+/**
+ * Batches of untrusted keys are requested only while the link has fewer in flight, which leaves
+ * room for trusted journals during a flood.
+ */
 const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
 const MAX_IN_FLIGHT = 256;
 /** Waiting after an announcement lets one WANT request many batches. */
@@ -30,7 +38,9 @@ interface Request {
 	activeAt: number;
 	/** Whether a partner announced more batches of the journal while the request was open. */
 	isMoreAnnounced: boolean;
-	/** Batches that wait to be appended, by number. Their signature checks may finish out of order. */
+	/**
+	 * Batches that wait to be appended, by number. Their signature checks may finish out of order.
+	 */
 	readonly checked: Map<number, { readonly batch: Batch; readonly verified: VerifiedBatch }>;
 }
 
@@ -48,7 +58,9 @@ export class Fetcher {
 	readonly #requests = new Map<string, Request>();
 	/** The keys whose journals may have batches that are not requested yet. */
 	readonly #queue = new Set<string>();
-	/** Links on which a request timed out and no batch has arrived since. Other links are preferred. */
+	/**
+	 * Links on which a request timed out and no batch has arrived since. Other links are preferred.
+	 */
 	readonly #unresponsive = new Set<number>();
 	/** No request times out before this time. */
 	#timeoutAt = Number.POSITIVE_INFINITY;
@@ -63,7 +75,9 @@ export class Fetcher {
 	/** Whether a partner has further batches of a queued or requested journal. */
 	get isBehind(): boolean {
 		const { partners, table } = this.#dependencies;
-		return [...this.#queue, ...this.#requests.keys()].some((key) => partners.withBatch(key, (table.find(key)?.seq ?? 0) + 1).length > 0);
+		return [...this.#queue, ...this.#requests.keys()].some(
+			(key) => partners.withBatch(key, (table.find(key)?.seq ?? 0) + 1).length > 0,
+		);
 	}
 
 	get timerAt(): number {
@@ -89,18 +103,23 @@ export class Fetcher {
 
 	// Sending requests
 
-	/** Queues a journal of which a partner has more batches. Pass the partner's link if it has just announced them. */
+	/**
+	 * Queues a journal of which a partner has more batches. Pass the partner's link if it has just
+	 * announced them.
+	 */
 	enqueue(key: string, link?: number): void {
 		const request = this.#requests.get(key);
 		if (request !== undefined) {
 			request.isMoreAnnounced = true;
 			// Switch from an unresponsive partner to one that has just shown that it is alive.
-			if (link !== undefined && this.#unresponsive.has(request.link) && !this.#unresponsive.has(link)) this.#requeue(request);
+			if (link !== undefined && this.#unresponsive.has(request.link) && !this.#unresponsive.has(link))
+				this.#requeue(request);
 			return;
 		}
 		this.#queue.add(key);
 		if (this.#queue.size <= MAX_JOURNALS) return;
-		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a Set is slow to find its first entry after many deletions.
+		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a
+		// Set is slow to find its first entry after many deletions.
 		for (const oldest of [...this.#queue].slice(0, EVICTION_FRACTION * MAX_JOURNALS)) this.#queue.delete(oldest);
 	}
 
@@ -138,7 +157,15 @@ export class Fetcher {
 			}
 			const { link, heads } = partner;
 			const count = Math.min(heads.get(key) + 1 - nextSeq, MAX_BATCHES_PER_WANT, maxInFlight - inFlightOn(link));
-			const request = { key, link, nextSeq, lastSeq: nextSeq + count - 1, activeAt: now, isMoreAnnounced: false, checked: new Map() };
+			const request = {
+				key,
+				link,
+				nextSeq,
+				lastSeq: nextSeq + count - 1,
+				activeAt: now,
+				isMoreAnnounced: false,
+				checked: new Map(),
+			};
 			this.#requests.set(key, request);
 			countInFlight(request);
 			this.#timeoutAt = Math.min(this.#timeoutAt, now + WANT_TIMEOUT_MS);
@@ -154,7 +181,10 @@ export class Fetcher {
 		return candidates[Math.floor(this.#dependencies.random() * candidates.length)];
 	}
 
-	/** The partner did not deliver what it had announced. Forgets its announcement, so that another partner is asked. */
+	/**
+	 * The partner did not deliver what it had announced. Forgets its announcement, so that another
+	 * partner is asked.
+	 */
 	#fail(request: Request): void {
 		this.#dependencies.partners.get(request.link)?.heads.set(request.key, 0);
 		this.#requeue(request);
@@ -167,7 +197,10 @@ export class Fetcher {
 
 	// Receiving batches
 
-	/** Verifies and appends the batches that were requested on this link. Those that the fork detector requested go there; the rest are ignored. */
+	/**
+	 * Verifies and appends the batches that were requested on this link. Those that the fork detector
+	 * requested go there; the rest are ignored.
+	 */
 	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
 		const expected: { readonly batch: Batch; readonly request: Request }[] = [];
 		for (const batch of this.#dependencies.withoutForkAnswers(from, batches)) {
@@ -181,7 +214,8 @@ export class Fetcher {
 		this.#unresponsive.delete(from.link);
 		const toVerify = expected.map(({ batch }) => batch);
 		this.#dependencies.verify(toVerify, (later, answers) => {
-			for (const [index, { batch, request }] of expected.entries()) request.checked.set(batch.seq, { batch, verified: answers[index]! });
+			for (const [index, { batch, request }] of expected.entries())
+				request.checked.set(batch.seq, { batch, verified: answers[index]! });
 			this.#onVerified(later, from, new Set(expected.map(({ request }) => request)));
 		});
 	}
@@ -198,7 +232,10 @@ export class Fetcher {
 		if (batches.length > 0) emit({ type: "store", change: { batches }, isDurable: false });
 	}
 
-	/** Appends the checked batches of the request in order, and yields each. Closes the request after its last batch, or at one that cannot be appended. */
+	/**
+	 * Appends the checked batches of the request in order, and yields each. Closes the request after
+	 * its last batch, or at one that cannot be appended.
+	 */
 	*#appendChecked(now: number, request: Request): Generator<Appended, void> {
 		const { key, link, checked, lastSeq } = request;
 		const { partners, table } = this.#dependencies;
@@ -208,7 +245,8 @@ export class Fetcher {
 			checked.delete(seq);
 			if (verified === null) return this.#reject(request, seq, { isSignatureValid: false });
 			const journal = table.admit(now, key);
-			if (journal === undefined || batch.prev !== journal.hash) return this.#reject(request, seq, { isSignatureValid: true });
+			if (journal === undefined || batch.prev !== journal.hash)
+				return this.#reject(request, seq, { isSignatureValid: true });
 			if (!table.hasRoom(now, key)) return this.forget(key);
 			table.advance(now, journal, seq, verified.hash, verified.bytes);
 			yield { journal, batch, hash: verified.hash };
@@ -226,7 +264,8 @@ export class Fetcher {
 		// An honest node checks a batch before it forwards it, so the partner is to blame.
 		if (!isSignatureValid) emit({ type: "bad-signature", link });
 		emit(event("page-refused", { peer: partner?.peer ?? 0, key, seq }));
-		// A signed batch that does not continue the journal suggests a fork: the key may have signed a second version of the previous batch.
+		// A signed batch that does not continue the journal suggests a fork: the key may have signed a
+		// second version of the previous batch.
 		if (isSignatureValid && seq > 1 && partner !== undefined) investigateFork(partner, key, seq - 1);
 	}
 }

@@ -1,6 +1,8 @@
-// Detects forks (equivocation). Each key publishes its results in a journal, a log of numbered and signed batches. If it signs two different batches with
-// the same number, its journal has forked, and these two batches are the proof. This node investigates when a partner reports a fork, announces another
-// hash for the last batch, or delivers a batch that does not continue the journal. It accepts a fork only after verifying both signatures.
+// Detects forks (equivocation). Each key publishes its results in a journal, a log of numbered and
+// signed batches. If it signs two different batches with the same number, its journal has forked,
+// and these two batches are the proof. This node investigates when a partner reports a fork,
+// announces another hash for the last batch, or delivers a batch that does not continue the
+// journal. It accepts a fork only after verifying both signatures.
 import { type Batch, batchText, byteLength } from "../batch.ts";
 import type { Fork, Partner } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
@@ -9,7 +11,10 @@ import type { PartnerState } from "./partners.ts";
 /** Without a limit, false reports of forks could make a node read its whole database. */
 const MAX_REQUESTS_PER_LINK = 64;
 
-interface Dependencies extends Pick<Common, "ask" | "emit" | "forks" | "onJournalChanged" | "partners" | "table" | "verify"> {
+interface Dependencies extends Pick<
+	Common,
+	"ask" | "emit" | "forks" | "onJournalChanged" | "partners" | "table" | "verify"
+> {
 	readonly stopFetching: (key: string) => void;
 }
 
@@ -20,20 +25,28 @@ export class ForkDetector {
 		this.#dependencies = dependencies;
 	}
 
-	/** Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A link carries each request at most once. */
+	/**
+	 * Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A link
+	 * carries each request at most once.
+	 */
 	investigate(partner: PartnerState, key: string, seq: number): void {
 		const request = `${key} ${seq}`;
 		const { forkRequests } = partner;
-		if (this.#dependencies.forks.has(key) || forkRequests.has(request) || forkRequests.size >= MAX_REQUESTS_PER_LINK) return;
+		if (this.#dependencies.forks.has(key) || forkRequests.has(request) || forkRequests.size >= MAX_REQUESTS_PER_LINK)
+			return;
 		forkRequests.set(request, true);
 		this.#dependencies.emit({ type: "send", to: [partner], payload: { msg_type: "WANT", data: [[key, seq, 1]] } });
 	}
 
-	/** Handles the batches of a RESULT that answer investigate(). Returns the remaining ones, which are for the fetcher. */
+	/**
+	 * Handles the batches of a RESULT that answer investigate(). Returns the remaining ones, which
+	 * are for the fetcher.
+	 */
 	onResult(from: Partner, batches: readonly Batch[]): readonly Batch[] {
 		const [first, second] = batches;
 		if (first !== undefined && first.key === second?.key && first.seq === second.seq) {
-			// Two batches with the same key and number are taken as the answer to the request for a proof, which has the number 0.
+			// Two batches with the same key and number are taken as the answer to the request for a
+			// proof, which has the number 0.
 			if (this.#markAnswered(from, first.key, 0)) this.#verifyFork(first, second);
 			return [];
 		}
@@ -54,16 +67,24 @@ export class ForkDetector {
 	}
 
 	#compareWithStored(batch: Batch): void {
-		this.#dependencies.ask({ type: "read-batches", wants: [[batch.key, batch.seq, 1]] }, (_now, { batches: [stored] }) => {
-			if (stored !== undefined) this.#verifyFork(stored, batch);
-		});
+		this.#dependencies.ask(
+			{ type: "read-batches", wants: [[batch.key, batch.seq, 1]] },
+			(_now, { batches: [stored] }) => {
+				if (stored !== undefined) this.#verifyFork(stored, batch);
+			},
+		);
 	}
 
-	/** Verifies both signatures, even that of a batch from the database, because a disk can corrupt it. */
+	/**
+	 * Verifies both signatures, even that of a batch from the database, because a disk can corrupt
+	 * it.
+	 */
 	#verifyFork(a: Batch, b: Batch): void {
-		if (a.key !== b.key || a.seq !== b.seq || this.#dependencies.forks.has(a.key) || batchText(a) === batchText(b)) return;
+		if (a.key !== b.key || a.seq !== b.seq || this.#dependencies.forks.has(a.key) || batchText(a) === batchText(b))
+			return;
 		this.#dependencies.verify([a, b], (now, answers) => {
-			if (!answers.includes(null) && !this.#dependencies.forks.has(a.key)) this.#addFork(now, { key: a.key, batches: [a, b] });
+			if (!answers.includes(null) && !this.#dependencies.forks.has(a.key))
+				this.#addFork(now, { key: a.key, batches: [a, b] });
 		});
 	}
 

@@ -1,7 +1,10 @@
-// Replicates the journals of all keys. A journal is the signed append-only log in which a node publishes its results. It consists of numbered batches of
-// records, each with the hash of the previous batch. Partners (peers in the shared search) announce batches with HAVE, request them with WANT, and deliver
-// them with RESULT. A key that signs two different batches with the same number has forked its journal, and the two batches prove it.
-// This class connects the parts that do all this. It does not evaluate records: SharedSearch does, and reports back which keys it trusts.
+// Replicates the journals of all keys. A journal is the signed append-only log in which a node
+// publishes its results. It consists of numbered batches of records, each with the hash of the
+// previous batch. Partners (peers in the shared search) announce batches with HAVE, request them
+// with WANT, and deliver them with RESULT. A key that signs two different batches with the same
+// number has forked its journal, and the two batches prove it. This class connects the parts that
+// do all this. It does not evaluate records: SharedSearch does, and reports back which keys it
+// trusts.
 import { type Batch, MAX_BATCH_BYTES } from "../batch.ts";
 import type { Have } from "../payloads.ts";
 import type { Fork, Journal, Partner, RestoredSearch, VerifiedBatch } from "../shared/events.ts";
@@ -52,20 +55,29 @@ export class Journals {
 		this.recovery = new Recovery({ ...common, onRecovered: (now) => this.writer.write(now) });
 	}
 
-	/** Whether this node can no longer use its key, because its journal has forked, has a wrong result, or was lost and no peer could be asked for it. */
+	/**
+	 * Whether this node can no longer use its key, because its journal has forked, has a wrong
+	 * result, or was lost and no peer could be asked for it.
+	 */
 	get isKeyUnusable(): boolean {
 		return this.recovery.isGivenUp || this.writer.isRetired || this.forks.has(this.table.own.key);
 	}
 
-	/** Whether every partner has, or was sent, all batches of this node's journal. An equal checksum of all trusted journals implies that. */
+	/**
+	 * Whether every partner has, or was sent, all batches of this node's journal. An equal checksum
+	 * of all trusted journals implies that.
+	 */
 	get isReplicated(): boolean {
 		const { own, checksum } = this.table;
-		return this.partners.active().every((partner) => partner.checksum === checksum || partner.heads.get(own.key) >= own.seq);
+		return this.partners
+			.active()
+			.every((partner) => partner.checksum === checksum || partner.heads.get(own.key) >= own.seq);
 	}
 
 	/** Loads what the database holds. Call this before start(). */
 	restore(now: number, stored: Pick<RestoredSearch, "journals" | "forks" | "needsRecovery" | "unwritten">): void {
-		// What was stored in earlier runs does not count towards the limit on how fast a journal may grow.
+		// What was stored in earlier runs does not count towards the limit on how fast a journal may
+		// grow.
 		const longAgo = Number.NEGATIVE_INFINITY;
 		for (const { key, seq, hash, bytes } of stored.journals) {
 			const journal = this.table.admit(0, key);
@@ -87,7 +99,13 @@ export class Journals {
 	}
 
 	get timerAt(): number {
-		return Math.min(this.announcer.timerAt, this.fetcher.timerAt, this.server.timerAt, this.recovery.timerAt, this.writer.timerAt);
+		return Math.min(
+			this.announcer.timerAt,
+			this.fetcher.timerAt,
+			this.server.timerAt,
+			this.recovery.timerAt,
+			this.writer.timerAt,
+		);
 	}
 
 	onTimer(now: number): void {
@@ -112,13 +130,19 @@ export class Journals {
 		if (level === "trusted" && this.partners.withBatch(key, seq + 1).length > 0) this.fetcher.enqueue(key);
 	}
 
-	/** Returns the journal of a key that has signed a lease. Creates an empty one if necessary; undefined if there is no room for it. */
+	/**
+	 * Returns the journal of a key that has signed a lease. Creates an empty one if necessary;
+	 * undefined if there is no room for it.
+	 */
 	admit(now: number, key: string): Journal | undefined {
 		this.#makeRoom(1, 0);
 		return this.table.admit(now, key);
 	}
 
-	/** Requests the batches that this node is missing, follows up signs of forks, and announces the batches that the partner is missing. */
+	/**
+	 * Requests the batches that this node is missing, follows up signs of forks, and announces the
+	 * batches that the partner is missing.
+	 */
 	onHave(now: number, from: Partner, have: Have): void {
 		const { announcer, fetcher, forkDetector, table } = this;
 		const partner = this.partners.get(from.link);
@@ -143,12 +167,17 @@ export class Journals {
 		this.recovery.onHave(now);
 	}
 
-	/** Verifies signatures, and makes room for the batches. An oversized batch counts as invalid, because the two batches of a fork must fit on one line. */
+	/**
+	 * Verifies signatures, and makes room for the batches. An oversized batch counts as invalid,
+	 * because the two batches of a fork must fit on one line.
+	 */
 	#verify(batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void): void {
 		this.#dependencies.ask({ type: "verify-batches", batches }, (now, { answers }) => {
 			const bytes = answers.reduce((sum, answer) => sum + (answer?.bytes ?? 0), 0);
 			this.#makeRoom(answers.length, bytes);
-			const withoutOversized = answers.map((answer) => (answer !== null && answer.bytes > MAX_BATCH_BYTES ? null : answer));
+			const withoutOversized = answers.map((answer) =>
+				answer !== null && answer.bytes > MAX_BATCH_BYTES ? null : answer,
+			);
 			onVerified(now, withoutOversized);
 		});
 	}

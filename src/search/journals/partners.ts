@@ -1,23 +1,36 @@
-// The partners of this node, which are the peers that take part in the shared search, and how much each of them has of every journal. A journal is the
-// signed log of one key's results, and consists of numbered batches. Partners report the last batch that they have, its head, in HAVE messages.
+// The partners of this node, which are the peers that take part in the shared search, and how much
+// each of them has of every journal. A journal is the signed log of one key's results, and consists
+// of numbered batches. Partners report the last batch that they have, its head, in HAVE messages.
 import type { Have } from "../payloads.ts";
 import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 
-/** For each partner, only this many heads of journals that this node does not have are remembered. The partner repeats the others over time. */
+/**
+ * For each partner, only this many heads of journals that this node does not have are remembered.
+ * The partner repeats the others over time.
+ */
 const MAX_UNKNOWN_KEYS = 2_048;
 
 export interface PartnerState extends Partner {
 	/** Whether the peer has sent a HAVE, which shows that it takes part in the search. */
 	isActive: boolean;
-	/** The latest checksum of all trusted journals that the partner sent, and the latest that it was sent. */
+	/**
+	 * The latest checksum of all trusted journals that the partner sent, and the latest that it was
+	 * sent.
+	 */
 	checksum?: number | undefined;
 	sentChecksum?: number;
-	/** What the partner has of each journal, judging by its HAVE messages and by the batches that it was sent. */
+	/**
+	 * What the partner has of each journal, judging by its HAVE messages and by the batches that it
+	 * was sent.
+	 */
 	readonly heads: Heads;
 	/** What this node has announced to the partner. */
 	readonly announcedHeads: Heads;
-	/** The requests that fork-detector.ts has sent to the partner, each with whether its answer is still pending. */
+	/**
+	 * The requests that fork-detector.ts has sent to the partner, each with whether its answer is
+	 * still pending.
+	 */
 	readonly forkRequests: Map<string, boolean>;
 }
 
@@ -33,7 +46,14 @@ export class Partners {
 
 	add({ link, peer }: Partner): PartnerState {
 		const table = this.#table;
-		const partner = { link, peer, isActive: false, heads: new Heads(table), announcedHeads: new Heads(table), forkRequests: new Map() };
+		const partner = {
+			link,
+			peer,
+			isActive: false,
+			heads: new Heads(table),
+			announcedHeads: new Heads(table),
+			forkRequests: new Map(),
+		};
 		this.#byLink.set(link, partner);
 		return partner;
 	}
@@ -68,7 +88,10 @@ export class Partners {
 	/** Up to `count` different active partners, in random order. */
 	pickRandom(count: number, random: () => number): PartnerState[] {
 		const pool = [...this.active()];
-		return Array.from({ length: Math.min(count, pool.length) }, () => pool.splice(Math.floor(random() * pool.length), 1)[0]!);
+		return Array.from(
+			{ length: Math.min(count, pool.length) },
+			() => pool.splice(Math.floor(random() * pool.length), 1)[0]!,
+		);
 	}
 
 	/** The active partners that have this batch of the key's journal. */
@@ -80,7 +103,10 @@ export class Partners {
 /** Maps each key to the number of the last batch of its journal, 0 by default. */
 class Heads {
 	readonly #table: Pick<JournalTable, "find">;
-	/** There may be thousands of journals for each of dozens of partners. To save memory, set() stores the text of a key only if this node lacks its journal. */
+	/**
+	 * There may be thousands of journals for each of dozens of partners. To save memory, set() stores
+	 * the text of a key only if this node lacks its journal.
+	 */
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();
 
@@ -98,10 +124,14 @@ class Heads {
 		if (journal !== undefined) {
 			this.#byUnknownKey.delete(key);
 			this.#byJournal.set(journal, seq);
-		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < MAX_UNKNOWN_KEYS) this.#byUnknownKey.set(key, seq);
+		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < MAX_UNKNOWN_KEYS)
+			this.#byUnknownKey.set(key, seq);
 	}
 
-	/** If this many unknown keys would not fit, frees the places of those whose journals have arrived in the meantime. */
+	/**
+	 * If this many unknown keys would not fit, frees the places of those whose journals have arrived
+	 * in the meantime.
+	 */
 	makeRoom(count: number): void {
 		if (this.#byUnknownKey.size + count <= MAX_UNKNOWN_KEYS) return;
 		for (const key of this.#byUnknownKey.keys()) this.set(key, this.get(key));

@@ -1,15 +1,26 @@
-// Recovers this node's journal (the signed log of its results) after its database was lost or damaged. Peers may hold batches of the journal that the node
-// no longer has. If it signed another batch with one of their numbers, that would count as a fork, and nobody would trust its key again. So the node
-// signs no batch until it has fetched its journal back and no peer has delivered more of it for a while. If it finds no peer, it gives up its key.
+// Recovers this node's journal (the signed log of its results) after its database was lost or
+// damaged. Peers may hold batches of the journal that the node no longer has. If it signed another
+// batch with one of their numbers, that would count as a fork, and nobody would trust its key
+// again. So the node signs no batch until it has fetched its journal back and no peer has delivered
+// more of it for a while. If it finds no peer, it gives up its key.
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 
-/** The journal counts as complete after this long without a new batch. Waiting for an announced batch restarts the period. */
+/**
+ * The journal counts as complete after this long without a new batch. Waiting for an announced
+ * batch restarts the period.
+ */
 const QUIET_PERIOD_MS = 15_000;
-/** How long to wait for batches that a partner announces but does not deliver. Even a slow connection needs less time for a batch. */
+/**
+ * How long to wait for batches that a partner announces but does not deliver. Even a slow
+ * connection needs less time for a batch.
+ */
 const DELIVERY_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 1_000;
-/** How long to wait for the first peer. A peer that is still redialling this node over TCP waits up to about 30 s between dials. */
+/**
+ * How long to wait for the first peer. A peer that is still redialling this node over TCP waits up
+ * to about 30 s between dials.
+ */
 const FIRST_PEER_TIMEOUT_MS = 40_000;
 
 interface Dependencies extends Pick<Common, "emit" | "partners" | "table"> {

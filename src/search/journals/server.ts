@@ -1,15 +1,23 @@
-// Answers the requests of partners (peers in the shared search): for batches of signed results, for the two batches that prove a fork of a journal, and for
-// pieces of the proof files of PRP tests. Partners are served round-robin, one message at a time, and a link gets its next message only after it has sent
-// the previous one. A rate limit for all partners together keeps endless requests from slowing down this node's own work.
+// Answers the requests of partners (peers in the shared search): for batches of signed results, for
+// the two batches that prove a fork of a journal, and for pieces of the proof files of PRP tests.
+// Partners are served round-robin, one message at a time, and a link gets its next message only
+// after it has sent the previous one. A rate limit for all partners together keeps endless requests
+// from slowing down this node's own work.
 import { MAX_CONCURRENT_PROOFS, MAX_WANTS_PER_MESSAGE } from "../limits.ts";
 import type { JournalsPayload, ProofPiece, Want } from "../payloads.ts";
 import type { BatchesRead, Partner } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 import { forkBytes } from "./fork-detector.ts";
 
-/** The sustained rate for all partners together. Sending at this rate takes an eighth of one processor core. */
+/**
+ * The sustained rate for all partners together. Sending at this rate takes an eighth of one
+ * processor core.
+ */
 const BYTES_PER_MS = 2_000;
-/** A burst may be as large as what that rate allows in this time: enough for a new node that is missing a million records. */
+/**
+ * A burst may be as large as what that rate allows in this time: enough for a new node that is
+ * missing a million records.
+ */
 const BURST_MS = 32_000;
 
 interface Requests {
@@ -37,21 +45,30 @@ export class Server {
 		this.#dependencies = dependencies;
 	}
 
-	/** Queues the requests that this node can answer. If the link has too many, the new ones are dropped: the partner will ask again, or ask another node. */
+	/**
+	 * Queues the requests that this node can answer. If the link has too many, the new ones are
+	 * dropped: the partner will ask again, or ask another node.
+	 */
 	onWant(now: number, from: Partner, newWants: readonly Want[]): void {
 		const { table, forks } = this.#dependencies;
 		const requests = this.#requestsOf(from);
 		// Batch number 0 stands for the proof of a fork.
-		const available = newWants.filter(([key, seq]) => (seq === 0 ? forks.has(key) : seq <= (table.find(key)?.seq ?? 0)));
+		const available = newWants.filter(([key, seq]) =>
+			seq === 0 ? forks.has(key) : seq <= (table.find(key)?.seq ?? 0),
+		);
 		const wants = [...requests.wants, ...available];
 		if (wants.length <= MAX_WANTS_PER_MESSAGE) this.#enqueue({ ...requests, wants });
 		this.serve(now);
 	}
 
-	/** Queues at most MAX_CONCURRENT_PROOFS requests per link, since a partner requests one piece at a time of each file that it is fetching. */
+	/**
+	 * Queues at most MAX_CONCURRENT_PROOFS requests per link, since a partner requests one piece at a
+	 * time of each file that it is fetching.
+	 */
 	onPieceRequest(now: number, from: Partner, piece: ProofPiece): void {
 		const requests = this.#requestsOf(from);
-		if (requests.pieces.length < MAX_CONCURRENT_PROOFS) this.#enqueue({ ...requests, pieces: [...requests.pieces, piece] });
+		if (requests.pieces.length < MAX_CONCURRENT_PROOFS)
+			this.#enqueue({ ...requests, pieces: [...requests.pieces, piece] });
 		this.serve(now);
 	}
 
@@ -87,7 +104,10 @@ export class Server {
 		if (requests.wants.length + requests.pieces.length > 0) this.#queue.set(requests.to.link, requests);
 	}
 
-	/** Answers with at most one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of a file. Queues the rest again. */
+	/**
+	 * Answers with at most one message: the proof of a fork if one was requested, otherwise batches,
+	 * otherwise a piece of a file. Queues the rest again.
+	 */
 	#answer(now: number, { to, wants, pieces }: Requests): void {
 		const { ask, forks } = this.#dependencies;
 		const forkWant = wants.find(([, seq]) => seq === 0);
@@ -122,7 +142,8 @@ export class Server {
 
 	#onPieceRead(now: number, to: Partner, piece: Required<ProofPiece>): void {
 		this.#isReading = false;
-		if (this.#dependencies.partners.get(to.link) !== undefined) this.#send(now, to, { msg_type: "PIECE", data: piece }, piece.bytes.length);
+		if (this.#dependencies.partners.get(to.link) !== undefined)
+			this.#send(now, to, { msg_type: "PIECE", data: piece }, piece.bytes.length);
 		this.serve(now);
 	}
 

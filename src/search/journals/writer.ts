@@ -1,18 +1,26 @@
-// Writes this node's journal, the signed append-only log of its results. Records are collected for up to a few seconds and then signed as one batch,
-// which contains the hash of the previous batch. A batch is stored durably before it is announced, so that a crash cannot make the node sign two different
-// batches with the same number. Other nodes would take that for a fork and reject the key.
+// Writes this node's journal, the signed append-only log of its results. Records are collected for
+// up to a few seconds and then signed as one batch, which contains the hash of the previous batch.
+// A batch is stored durably before it is announced, so that a crash cannot make the node sign two
+// different batches with the same number. Other nodes would take that for a fork and reject the
+// key.
 import { batchText, byteLength, MAX_BATCH_BYTES, MAX_RECORDS_PER_BATCH } from "../batch.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
 import type { WireRecord } from "../record.ts";
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 
-/** The first batch is written sooner, because other nodes cannot begin to trust the key until they have results to check. */
+/**
+ * The first batch is written sooner, because other nodes cannot begin to trust the key until they
+ * have results to check.
+ */
 const FIRST_BATCH_DELAY_MS = 1_000;
 /** An upper bound for the size of a batch without its records. */
 const BATCH_OVERHEAD_BYTES = 400;
 
-interface Dependencies extends Pick<Common, "emit" | "forks" | "hash" | "onJournalChanged" | "sign" | "table" | "unixMs"> {
+interface Dependencies extends Pick<
+	Common,
+	"emit" | "forks" | "hash" | "onJournalChanged" | "sign" | "table" | "unixMs"
+> {
 	readonly isRecovering: () => boolean;
 }
 
@@ -42,7 +50,10 @@ export class Writer {
 		if (records.length > 0) this.timerAt = now;
 	}
 
-	/** If no other result is expected while the record would wait, the batch is due at once: waiting would only risk losing the record. */
+	/**
+	 * If no other result is expected while the record would wait, the batch is due at once: waiting
+	 * would only risk losing the record.
+	 */
 	add(now: number, record: WireRecord, nextResultInMs = 0): void {
 		this.#pending.push(record);
 		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : BATCH_INTERVAL_MS;
@@ -50,20 +61,29 @@ export class Writer {
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
 	}
 
-	/** Signs nothing more with this key. The pending records that pass the filter are saved for the next one. */
+	/**
+	 * Signs nothing more with this key. The pending records that pass the filter are saved for the
+	 * next one.
+	 */
 	retire(now: number, isKept: (record: WireRecord) => boolean): void {
 		this.isRetired = true;
 		this.#pending = this.#pending.filter(isKept);
 		this.write(now);
 	}
 
-	/** No batch may be signed while the journal is being recovered from peers, or after it has forked or been retired. */
+	/**
+	 * No batch may be signed while the journal is being recovered from peers, or after it has forked
+	 * or been retired.
+	 */
 	get #isBlocked(): boolean {
 		const { isRecovering, forks, table } = this.#dependencies;
 		return isRecovering() || this.isRetired || forks.has(table.own.key);
 	}
 
-	/** Writes one batch of the pending records, if there are any. While that is blocked, saves them instead. */
+	/**
+	 * Writes one batch of the pending records, if there are any. While that is blocked, saves them
+	 * instead.
+	 */
 	write(now: number): void {
 		if (this.#pending.length === 0) return;
 		if (this.#isBlocked) return this.#savePending();
@@ -75,7 +95,8 @@ export class Writer {
 		const hashed = { batch: { ...unsigned, sig: sign(text) }, hash: hash(text) };
 		this.timerAt = this.#pending.length > 0 ? now + BATCH_INTERVAL_MS : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
-		// If the database has a list of unwritten records, the same transaction removes the written ones from it.
+		// If the database has a list of unwritten records, the same transaction removes the written
+		// ones from it.
 		const unwritten = this.#savedCount > 0 ? { unwritten: [...this.#pending] } : {};
 		this.#savedCount = Math.min(this.#savedCount, this.#pending.length);
 		emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
@@ -83,7 +104,10 @@ export class Writer {
 		onJournalChanged(now, own);
 	}
 
-	/** Stores the pending records unsigned, so that they survive a restart. The node may then write them under a new key. */
+	/**
+	 * Stores the pending records unsigned, so that they survive a restart. The node may then write
+	 * them under a new key.
+	 */
 	#savePending(): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
 		if (this.#savedCount === this.#pending.length) return;

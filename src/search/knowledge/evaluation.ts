@@ -1,17 +1,25 @@
-// Decides the state of one exponent from the results that nodes have published for it. A result is a factor or the residue (final value) of a Lucas-Lehmer
-// or PRP test, and is signed with the key of its node. All correct tests of one kind give the same residue. The first rule that applies decides:
-// 1. A factor, or a proof of a PRP test that this node has checked, is certain. Every key that contradicts it is wrong.
-// 2. The residue with the most trusted keys, if these are at least two, is the "majority" and counts. But anybody can create keys, so a majority never
-//    overrules this node's own test, and shows the minority to be wrong only if this node's own test agrees with it.
+// Decides the state of one exponent from the results that nodes have published for it. A result is
+// a factor or the residue (final value) of a Lucas-Lehmer or PRP test, and is signed with the key
+// of its node. All correct tests of one kind give the same residue. The first rule that applies
+// decides:
+// 1. A factor, or a proof of a PRP test that this node has checked, is certain. Every key that
+//    contradicts it is wrong.
+// 2. The residue with the most trusted keys, if these are at least two, is the "majority" and
+//    counts. But anybody can create keys, so a majority never overrules this node's own test, and
+//    shows the minority to be wrong only if this node's own test agrees with it.
 // 3. Without a majority, the exponent is disputed if any trusted results contradict each other.
-// knowledge.ts calls evaluate() for these rules, and effectOf() to report how a new result compares with the earlier ones.
+// knowledge.ts calls evaluate() for these rules, and effectOf() to report how a new result compares
+// with the earlier ones.
 import { FACTOR, LL, PRP } from "../record.ts";
 import { DISPUTED, DOUBLE_CHECKED, FACTORED, OPEN, PRIME, TESTED } from "./exponent-states.ts";
 import { type Entry, isByProof } from "./table.ts";
 
 /** What the evaluation needs to know about this node. Keys are identified by small numbers. */
 export interface Evaluator {
-	/** Whether the result counts: a residue if its key is trusted, a factor unless its key is rejected. */
+	/**
+	 * Whether the result counts: a residue if its key is trusted, a factor unless its key is
+	 * rejected.
+	 */
 	readonly isTrusted: (entry: Pick<Entry, "key" | "kind">) => boolean;
 	readonly ownKey: number;
 	/** Whether a test of the exponent is short enough for this node to repeat it when in doubt. */
@@ -25,12 +33,18 @@ interface Evaluation {
 	readonly wrongKeys: readonly number[];
 }
 
-/** Whether the residue, whose two halves are `high` and `low`, is that of a prime: 0 for a Lucas-Lehmer test, 1 for a PRP test. */
+/**
+ * Whether the residue, whose two halves are `high` and `low`, is that of a prime: 0 for a
+ * Lucas-Lehmer test, 1 for a PRP test.
+ */
 function isPrimeEntry({ kind, high, low }: Entry): boolean {
 	return kind !== FACTOR && high === 0 && low === (kind === LL ? 0 : 1);
 }
 
-/** Whether two results contradict each other. Residues of different kinds can only be compared in whether they indicate a prime. */
+/**
+ * Whether two results contradict each other. Residues of different kinds can only be compared in
+ * whether they indicate a prime.
+ */
 function differ(a: Entry, b: Entry): boolean {
 	if (a.kind === b.kind) return a.high !== b.high || a.low !== b.low;
 	return isPrimeEntry(a) !== isPrimeEntry(b);
@@ -63,29 +77,45 @@ export function evaluate(exponent: number, entries: readonly Entry[], evaluator:
 	return { state: hasConflict(trusted) ? DISPUTED : stateOf(trusted[0]!), wrongKeys: [] };
 }
 
-/** The residue that at least two keys have published, and more keys than any other residue; undefined if there is none. */
+/**
+ * The residue that at least two keys have published, and more keys than any other residue;
+ * undefined if there is none.
+ */
 function majorityOf(residues: readonly Entry[]): Entry | undefined {
 	if (residues.length < 2) return undefined;
 	// A key has each residue at most once, so the size of a group is its number of keys.
-	const [largest, second] = [...Map.groupBy(residues, ({ high, low }) => `${high} ${low}`).values()].sort((a, b) => b.length - a.length);
+	const [largest, second] = [...Map.groupBy(residues, ({ high, low }) => `${high} ${low}`).values()].sort(
+		(a, b) => b.length - a.length,
+	);
 	return largest!.length === second?.length ? undefined : largest![0];
 }
 
 /** Rule 2. `majorities` holds the residue of the majority for one kind of test, or for both. */
-function evaluateMajorities(exponent: number, majorities: readonly Entry[], entries: readonly Entry[], evaluator: Evaluator): Evaluation {
+function evaluateMajorities(
+	exponent: number,
+	majorities: readonly Entry[],
+	entries: readonly Entry[],
+	evaluator: Evaluator,
+): Evaluation {
 	if (hasConflict(majorities)) return { state: DISPUTED, wrongKeys: [] };
 	const winner = majorities[0]!;
 	const contradictsMajority = (entry: Entry): boolean => majorities.some((majority) => differ(majority, entry));
-	const isInMajority = (entry: Entry): boolean => majorities.some((majority) => majority.kind === entry.kind && !differ(majority, entry));
+	const isInMajority = (entry: Entry): boolean =>
+		majorities.some((majority) => majority.kind === entry.kind && !differ(majority, entry));
 
 	const ownTests = entries.filter(({ key, kind }) => key === evaluator.ownKey && kind !== FACTOR);
-	if (ownTests.some(isInMajority)) return { state: confirmedStateOf(winner), wrongKeys: contradicting(majorities, entries) };
+	if (ownTests.some(isInMajority))
+		return { state: confirmedStateOf(winner), wrongKeys: contradicting(majorities, entries) };
 	if (ownTests.some(contradictsMajority)) return { state: DISPUTED, wrongKeys: [] };
 
-	// Keys may have copied the residue from each other. For a long test they therefore count as a double check only if a trusted key has checked a proof.
+	// Keys may have copied the residue from each other. For a long test they therefore count as a
+	// double check only if a trusted key has checked a proof.
 	const proofs = entries.filter((entry) => isByProof(entry) && evaluator.isTrusted(entry));
 	const isProved = proofs.some((proof) => majorities.some((majority) => !differ(majority, proof)));
-	return { state: isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner), wrongKeys: [] };
+	return {
+		state: isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner),
+		wrongKeys: [],
+	};
 }
 
 function hasConflict(entries: readonly Entry[]): boolean {
@@ -101,13 +131,17 @@ function keysOf(entries: readonly Entry[]): number[] {
 	return [...new Set(entries.map(({ key }) => key))].sort((a, b) => a - b);
 }
 
-/** How a new result relates to the earlier ones for its exponent. All lists of keys are ascending, and include untrusted keys. */
+/**
+ * How a new result relates to the earlier ones for its exponent. All lists of keys are ascending,
+ * and include untrusted keys.
+ */
 export interface Effect {
 	/**
 	 * first: there is no other result to compare it with.
 	 * compared: it agrees with or contradicts the result of another key.
-	 * duplicate: it was not stored, because the key has already published this residue or two smaller ones; or it is the key's second factor.
-	 * irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is too small to share and this node has tested it.
+	 * duplicate: it was not stored, because the key has already published this residue or two smaller
+	 * ones; or it is the key's second factor. irrelevant: the exponent needs no test anyway: it is
+	 * not prime, a factor is known, or it is too small to share and this node has tested it.
 	 */
 	readonly type: "first" | "compared" | "duplicate" | "irrelevant";
 	/** The other keys with the same residue. */
@@ -131,5 +165,7 @@ export function effectOf(entry: Entry, before: readonly Entry[], wrongKeys: read
 /** The other keys with the same residue of the same kind, ascending. */
 export function agreeing(entry: Entry, entries: readonly Entry[]): number[] {
 	if (entry.kind === FACTOR) return [];
-	return keysOf(entries.filter((other) => other.key !== entry.key && other.kind === entry.kind && !differ(entry, other)));
+	return keysOf(
+		entries.filter((other) => other.key !== entry.key && other.kind === entry.kind && !differ(entry, other)),
+	);
 }

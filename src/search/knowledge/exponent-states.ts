@@ -1,10 +1,13 @@
-// Stores the state of each exponent (open, tested, factored ...) for knowledge.ts: one byte for each odd number, in chunks of 8,192 exponents.
-// A chunk is created, and sieved for prime exponents, when a result or the search first reaches it. The slower search for small factors mostly waits until
-// the search is about to test the chunk. Each chunk counts its states, so that finished chunks can be skipped and summaries are fast.
+// Stores the state of each exponent (open, tested, factored ...) for knowledge.ts: one byte for
+// each odd number, in chunks of 8,192 exponents. A chunk is created, and sieved for prime
+// exponents, when a result or the search first reaches it. The slower search for small factors
+// mostly waits until the search is about to test the chunk. Each chunk counts its states, so that
+// finished chunks can be skipped and summaries are fast.
 import { hasSmallFactor, isPrime, LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
 
-// The states. Their order matters: those from FACTORED to PRIME come from a result, and those from UNCHECKED up may need a test.
+// The states. Their order matters: those from FACTORED to PRIME come from a result, and those from
+// UNCHECKED up may need a test.
 
 /** Not an odd prime, so that no test is needed. */
 const NOT_PRIME = 0;
@@ -23,10 +26,23 @@ export const OPEN = 7;
 export const DISPUTED = 8;
 
 /** Indexed by state. UNCHECKED is reported as "open" if the exponent has no small factor. */
-const STATE_NAMES = ["none", "refuted", "factored", "tested", "double-checked", "prime", "open", "open", "disputed"] as const;
+const STATE_NAMES = [
+	"none",
+	"refuted",
+	"factored",
+	"tested",
+	"double-checked",
+	"prime",
+	"open",
+	"open",
+	"disputed",
+] as const;
 export type State = (typeof STATE_NAMES)[number];
 
-/** A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime exponents take about 10 MB. */
+/**
+ * A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime
+ * exponents take about 10 MB.
+ */
 export const CHUNK_WIDTH = 8_192;
 
 function chunkStart(exponent: number): number {
@@ -61,7 +77,10 @@ export class Chunk {
 		this.states[index] = state;
 	}
 
-	/** Tries all UNCHECKED exponents for small factors, which takes about 2 us each. Returns how many there were. */
+	/**
+	 * Tries all UNCHECKED exponents for small factors, which takes about 2 us each. Returns how many
+	 * there were.
+	 */
 	trySmallFactors(): number {
 		const count = this.counts[UNCHECKED]!;
 		if (count === 0) return 0;
@@ -80,7 +99,10 @@ export class Chunk {
 	}
 }
 
-/** One column of the progress bar: how many exponents of an interval are in each state. NOT_PRIME and SMALL_FACTOR are left out. */
+/**
+ * One column of the progress bar: how many exponents of an interval are in each state. NOT_PRIME
+ * and SMALL_FACTOR are left out.
+ */
 export interface Column {
 	/** An estimate where the exponents have not been tried for small factors yet. */
 	readonly open: number;
@@ -106,25 +128,35 @@ export class ExponentStates {
 		return chunk?.states[chunk.index(exponent)];
 	}
 
-	/** The state in readable form. Unlike state(), this tries the exponent for small factors if that has not been done yet. */
+	/**
+	 * The state in readable form. Unlike state(), this tries the exponent for small factors if that
+	 * has not been done yet.
+	 */
 	nameOf(exponent: number): State {
 		const state = this.state(exponent) ?? (isPrime(exponent) ? UNCHECKED : NOT_PRIME);
 		return state === UNCHECKED && hasSmallFactor(exponent) ? "refuted" : STATE_NAMES[state]!;
 	}
 
-	/** Whether a published factor or a trusted residue has made further tests of the exponent unnecessary. */
+	/**
+	 * Whether a published factor or a trusted residue has made further tests of the exponent
+	 * unnecessary.
+	 */
 	hasResult(exponent: number): boolean {
 		return isResolvedByResult(this.state(exponent) ?? NOT_PRIME);
 	}
 
-	/** Sets the state that follows from the exponent's results. Returns the state that is stored, which may be NOT_PRIME, SMALL_FACTOR or UNCHECKED instead. */
+	/**
+	 * Sets the state that follows from the exponent's results. Returns the state that is stored,
+	 * which may be NOT_PRIME, SMALL_FACTOR or UNCHECKED instead.
+	 */
 	set(exponent: number, evaluated: number): number {
 		if (exponent % 2 === 0) return NOT_PRIME;
 		const chunk = this.chunkOf(exponent);
 		const index = chunk.index(exponent);
 		const before = chunk.states[index]!;
 		if (before === NOT_PRIME || before === evaluated) return before;
-		const after = evaluated === OPEN || evaluated === DISPUTED ? unresolvedState(exponent, before, evaluated) : evaluated;
+		const after =
+			evaluated === OPEN || evaluated === DISPUTED ? unresolvedState(exponent, before, evaluated) : evaluated;
 		chunk.set(index, after);
 		return after;
 	}
@@ -135,9 +167,13 @@ export class ExponentStates {
 		return this.#chunks.get(start) ?? this.#chunks.set(start, new Chunk(start)).get(start)!;
 	}
 
-	// Summaries for display. They use the counts of whole chunks, so that millions of exponents take little time.
+	// Summaries for display. They use the counts of whole chunks, so that millions of exponents take
+	// little time.
 
-	/** Returns the "strip", the progress bar of the live view: one column for each interval between ascending bounds. An interval excludes its upper bound. */
+	/**
+	 * Returns the "strip", the progress bar of the live view: one column for each interval between
+	 * ascending bounds. An interval excludes its upper bound.
+	 */
 	strip(bounds: readonly number[]): Column[] {
 		return bounds.slice(1).map((to, index) => this.#column(Math.max(0, Math.ceil(bounds[index]!)), Math.ceil(to)));
 	}
@@ -163,7 +199,10 @@ export class ExponentStates {
 		};
 	}
 
-	/** The lowest gaps: sequences of blocks (blocks.ts) that may need tests, from the lowest open exponent (`frontier`) up to the highest result. */
+	/**
+	 * The lowest gaps: sequences of blocks (blocks.ts) that may need tests, from the lowest open
+	 * exponent (`frontier`) up to the highest result.
+	 */
 	gaps(frontier: number, to: number, limit: number): Block[] {
 		const highest = this.highestResolved(to);
 		if (highest === null) return [];
@@ -199,11 +238,15 @@ function isResolvedByResult(state: number): boolean {
 	return state >= FACTORED && state <= PRIME;
 }
 
-/** The new state of an exponent whose results leave it OPEN or DISPUTED. Neither applies if it has a small factor. */
+/**
+ * The new state of an exponent whose results leave it OPEN or DISPUTED. Neither applies if it has a
+ * small factor.
+ */
 function unresolvedState(exponent: number, before: number, evaluated: number): number {
 	if (before === SMALL_FACTOR) return SMALL_FACTOR;
 	if (before === OPEN || before === DISPUTED) return evaluated;
-	// It is not known whether there is a small factor. Finding out is put off for open exponents, because very many may be reopened at once.
+	// It is not known whether there is a small factor. Finding out is put off for open exponents,
+	// because very many may be reopened at once.
 	if (evaluated === OPEN) return UNCHECKED;
 	return hasSmallFactor(exponent) ? SMALL_FACTOR : DISPUTED;
 }
@@ -214,26 +257,36 @@ function expectedCandidates(from: number, to: number): number {
 	return ((to - from) / Math.log(middle)) * shareWithoutFactor(middle);
 }
 
-/** The share of prime exponents without a small factor. Measured: 0.75 at 3,000, 0.80 at a million, 0.84 at 100 million. */
+/**
+ * The share of prime exponents without a small factor. Measured: 0.75 at 3,000, 0.80 at a million,
+ * 0.84 at 100 million.
+ */
 function shareWithoutFactor(exponent: number): number {
 	return 0.68 + 0.0085 * Math.log(Math.max(3, exponent));
 }
 
-/** The blocks of a chunk, except those in which no exponent ever needed a test. A chunk that is missing or finished is returned as a single block. */
+/**
+ * The blocks of a chunk, except those in which no exponent ever needed a test. A chunk that is
+ * missing or finished is returned as a single block.
+ */
 function blocksOf(chunk: Chunk | undefined, start: number): (Block & { readonly isOpen: boolean })[] {
 	const end = start + CHUNK_WIDTH;
 	if (chunk === undefined) return [{ start, end, isOpen: true }];
 	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
 	const blocks = [];
 	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {
-		// By the order of the states, the highest one shows whether the block has any result or open exponent, and whether it is still open.
+		// By the order of the states, the highest one shows whether the block has any result or open
+		// exponent, and whether it is still open.
 		const maxState = Math.max(...chunk.states.subarray(chunk.index(block.start), chunk.index(block.end)));
 		if (maxState >= FACTORED) blocks.push({ ...block, isOpen: maxState >= UNCHECKED });
 	}
 	return blocks;
 }
 
-/** The initial states of a chunk, by the sieve of Eratosthenes: UNCHECKED for primes, otherwise NOT_PRIME. */
+/**
+ * The initial states of a chunk, by the sieve of Eratosthenes: UNCHECKED for primes, otherwise
+ * NOT_PRIME.
+ */
 function sieve(start: number): Uint8Array {
 	const states = new Uint8Array(CHUNK_WIDTH / 2).fill(UNCHECKED);
 	if (start === 0) states[0] = NOT_PRIME;

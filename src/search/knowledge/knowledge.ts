@@ -1,11 +1,33 @@
-// Everything that this node knows about the exponents: the results that all keys have published (table.ts), and the state of each exponent
-// (exponent-states.ts), which evaluation.ts derives from them. A state is derived again when a result arrives or the trust in a key changes.
-// A key signs the results of one node, and is identified by a small number. The caller must verify factors before it adds them.
+// Everything that this node knows about the exponents: the results that all keys have published
+// (table.ts), and the state of each exponent (exponent-states.ts), which evaluation.ts derives from
+// them. A state is derived again when a result arrives or the trust in a key changes. A key signs
+// the results of one node, and is identified by a small number. The caller must verify factors
+// before it adds them.
 import { LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
 import { FACTOR, packRecord, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
-import { agreeing, DUPLICATE, type Effect, effectOf, evaluate, type Evaluator, FIRST, IRRELEVANT, stateOf } from "./evaluation.ts";
-import { type Chunk, CHUNK_WIDTH, ExponentStates, FACTORED, OPEN, PRIME, type State, TESTED, UNCHECKED } from "./exponent-states.ts";
+import {
+	agreeing,
+	DUPLICATE,
+	type Effect,
+	effectOf,
+	evaluate,
+	type Evaluator,
+	FIRST,
+	IRRELEVANT,
+	stateOf,
+} from "./evaluation.ts";
+import {
+	type Chunk,
+	CHUNK_WIDTH,
+	ExponentStates,
+	FACTORED,
+	OPEN,
+	PRIME,
+	type State,
+	TESTED,
+	UNCHECKED,
+} from "./exponent-states.ts";
 import { type KnownRecord, NOBODY, type PackedRecords, RecordTable, type Entry, unpacked } from "./table.ts";
 
 /** A block is a fixed group of neighbouring exponents (blocks.ts). */
@@ -14,7 +36,10 @@ export interface OpenBlock extends Block {
 	readonly open: readonly number[];
 }
 
-/** Once openBlocks() has tried this many exponents for small factors, about 2 us each, it starts no further chunk, so that it does not delay messages. */
+/**
+ * Once openBlocks() has tried this many exponents for small factors, about 2 us each, it starts no
+ * further chunk, so that it does not delay messages.
+ */
 const MAX_QUICK_CHECKS_PER_CALL = 2_000;
 
 /** Says whether to skip an exponent, or a block, which is given by its first exponent. */
@@ -36,10 +61,16 @@ export class Knowledge {
 	#resolvedBelow: number;
 	readonly table = new RecordTable();
 	readonly #trusted = new Set<number>();
-	/** Keys that were caught lying. Even their factors do not count, because factors are not verified again when they are loaded from the database. */
+	/**
+	 * Keys that were caught lying. Even their factors do not count, because factors are not verified
+	 * again when they are loaded from the database.
+	 */
 	readonly #rejected = new Set<number>();
 	readonly #evaluator: Evaluator;
-	/** The small exponents, which this node tests without publishing the results, each with its state: PRIME or TESTED. */
+	/**
+	 * The small exponents, which this node tests without publishing the results, each with its state:
+	 * PRIME or TESTED.
+	 */
 	readonly #smallResults = new Map<number, number>();
 
 	constructor({ from = 2, to = null, evaluator }: KnowledgeOptions) {
@@ -54,7 +85,10 @@ export class Knowledge {
 		return { records: this.table.size, bytes: this.table.bytes + this.states.bytes };
 	}
 
-	/** Stores a result, updates the state of its exponent, and returns how the result compares with the earlier ones. */
+	/**
+	 * Stores a result, updates the state of its exponent, and returns how the result compares with
+	 * the earlier ones.
+	 */
 	add(key: number, record: ResultRecord): Effect {
 		const { exponent } = record;
 		const entry = { key, ...packRecord(record) };
@@ -75,14 +109,23 @@ export class Knowledge {
 
 	/** Deletes all records of these keys, which must not be trusted. */
 	forget(keys: readonly number[]): void {
-		const factored = keys.flatMap((key) => [...this.table.exponentsOf(key)].filter((exponent) => this.states.state(exponent) === FACTORED));
+		const factored = keys.flatMap((key) =>
+			[...this.table.exponentsOf(key)].filter((exponent) => this.states.state(exponent) === FACTORED),
+		);
 		this.table.forget(keys);
 		for (const key of keys) this.#rejected.delete(key);
 		for (const exponent of factored) this.#update(exponent);
 	}
 
-	/** Adds stored results. `keyNumbers` maps their journal indexes to key numbers, or to NOBODY to skip them. Reports each pair of equal residues. */
-	addPacked({ rows }: PackedRecords, keyNumbers: Uint32Array, onAgreement?: (a: number, b: number, exponent: number) => void): void {
+	/**
+	 * Adds stored results. `keyNumbers` maps their journal indexes to key numbers, or to NOBODY to
+	 * skip them. Reports each pair of equal residues.
+	 */
+	addPacked(
+		{ rows }: PackedRecords,
+		keyNumbers: Uint32Array,
+		onAgreement?: (a: number, b: number, exponent: number) => void,
+	): void {
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
 			if (key === NOBODY) continue;
@@ -94,23 +137,34 @@ export class Knowledge {
 		}
 	}
 
-	/** Sets whether the key is trusted, and updates its exponents. Returns the keys that are now known to be wrong about one of them, ascending. */
+	/**
+	 * Sets whether the key is trusted, and updates its exponents. Returns the keys that are now known
+	 * to be wrong about one of them, ascending.
+	 */
 	setTrusted(key: number, isTrusted: boolean): number[] {
 		if (isTrusted === this.#trusted.has(key)) return [];
 		if (isTrusted) this.#trusted.add(key);
 		else this.#trusted.delete(key);
 		const wrongKeys = new Set<number>();
-		for (const exponent of this.table.exponentsOf(key)) for (const wrongKey of this.#update(exponent)) wrongKeys.add(wrongKey);
+		for (const exponent of this.table.exponentsOf(key))
+			for (const wrongKey of this.#update(exponent)) wrongKeys.add(wrongKey);
 		return [...wrongKeys].sort((a, b) => a - b);
 	}
 
-	/** From now on the key's factors do not count. If the key is trusted, call setTrusted(key, false) first. */
+	/**
+	 * From now on the key's factors do not count. If the key is trusted, call setTrusted(key, false)
+	 * first.
+	 */
 	reject(key: number): void {
 		this.#rejected.add(key);
-		for (const exponent of this.table.exponentsOf(key)) if (this.states.state(exponent) === FACTORED) this.#update(exponent);
+		for (const exponent of this.table.exponentsOf(key))
+			if (this.states.state(exponent) === FACTORED) this.#update(exponent);
 	}
 
-	/** Sets this node's result for an exponent that is too small to share. It overrides the results of all keys. */
+	/**
+	 * Sets this node's result for an exponent that is too small to share. It overrides the results of
+	 * all keys.
+	 */
 	setSmallResult(exponent: number, givesPrime: boolean): void {
 		this.#smallResults.set(exponent, givesPrime ? PRIME : TESTED);
 		this.#update(exponent);
@@ -130,12 +184,17 @@ export class Knowledge {
 		return frontier === null ? [] : this.states.gaps(frontier, this.#to, limit);
 	}
 
-	/** The highest exponent up to the end of the range that is resolved by a result; null if there is none. */
+	/**
+	 * The highest exponent up to the end of the range that is resolved by a result; null if there is
+	 * none.
+	 */
 	get highest(): number | null {
 		return this.states.highestResolved(this.#to);
 	}
 
-	/** `count` is the number of results that the exponent has now. The first one needs no evaluation. */
+	/**
+	 * `count` is the number of results that the exponent has now. The first one needs no evaluation.
+	 */
 	#onTrustedResult(exponent: number, entry: Entry, count: number): void {
 		if (count === 1) this.#setState(exponent, stateOf(entry));
 		else this.#update(exponent);
@@ -154,9 +213,13 @@ export class Knowledge {
 		if (state >= UNCHECKED && exponent >= this.#from) this.#resolvedBelow = Math.min(this.#resolvedBelow, exponent);
 	}
 
-	// The exponents that need a test. They are those with a state from OPEN up, once their chunk has been tried for small factors.
+	// The exponents that need a test. They are those with a state from OPEN up, once their chunk has
+	// been tried for small factors.
 
-	/** The lowest exponent of the search that needs a test; null if there is none. After a start with a million results, the first call takes 0.2 s. */
+	/**
+	 * The lowest exponent of the search that needs a test; null if there is none. After a start with
+	 * a million results, the first call takes 0.2 s.
+	 */
 	get frontier(): number | null {
 		while (this.#resolvedBelow <= this.#to) {
 			const chunk = this.states.chunkOf(this.#resolvedBelow);
@@ -167,7 +230,10 @@ export class Knowledge {
 		return null;
 	}
 
-	/** The lowest blocks that need tests, without the blocks and exponents that are to be skipped. May return fewer than `limit` to save time. */
+	/**
+	 * The lowest blocks that need tests, without the blocks and exponents that are to be skipped. May
+	 * return fewer than `limit` to save time.
+	 */
 	openBlocks(limit: number, skipBlock: Filter, skipExponent: Filter = () => false): OpenBlock[] {
 		const blocks: OpenBlock[] = [];
 		const { frontier } = this;
@@ -177,7 +243,8 @@ export class Knowledge {
 			if (blocks.length === limit || quickChecks >= MAX_QUICK_CHECKS_PER_CALL) break;
 			const chunk = this.states.chunkOf(start);
 			quickChecks += chunk.trySmallFactors();
-			// There may be very many finished chunks above the frontier. Reading all their states would block the node for a long time.
+			// There may be very many finished chunks above the frontier. Reading all their states would
+			// block the node for a long time.
 			if (chunk.openCount === 0) continue;
 			for (const block of this.#openBlocksIn(chunk, skipBlock, skipExponent)) {
 				blocks.push(block);
@@ -196,7 +263,8 @@ export class Knowledge {
 			const blockEnd = Math.min(endIndex, chunk.index(block.end));
 			if (!skipBlock(block.start)) {
 				const open: number[] = [];
-				for (let i = index; i < blockEnd; i++) if (states[i]! >= OPEN && !skipExponent(chunk.exponent(i))) open.push(chunk.exponent(i));
+				for (let i = index; i < blockEnd; i++)
+					if (states[i]! >= OPEN && !skipExponent(chunk.exponent(i))) open.push(chunk.exponent(i));
 				if (open.length > 0) yield { ...block, open };
 			}
 			index = blockEnd - 1;

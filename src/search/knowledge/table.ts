@@ -1,6 +1,8 @@
-// Holds all results of all keys in memory, for knowledge.ts. There may be millions, so they are rows of 32 bytes in one typed array, chained into a linked
-// list for each exponent and one for each key. Of the residues that a key publishes for one exponent and kind of test, only the two smallest are stored.
-// Two already show that the key contradicts itself, no key can flood an exponent, and what is stored does not depend on the order of arrival.
+// Holds all results of all keys in memory, for knowledge.ts. There may be millions, so they are
+// rows of 32 bytes in one typed array, chained into a linked list for each exponent and one for
+// each key. Of the residues that a key publishes for one exponent and kind of test, only the two
+// smallest are stored. Two already show that the key contradicts itself, no key can flood an
+// exponent, and what is stored does not depend on the order of arrival.
 import type { Notice } from "../notices.ts";
 import { FACTOR, type FinderRecord, LL, type PackedRecord, PRP, type ResultRecord } from "../record.ts";
 
@@ -14,7 +16,8 @@ const INITIAL_ROWS = 64;
 /** A key number that stands for no key. */
 export const NOBODY = 0xffff_ffff;
 
-// The fields of a row, 32 bits each. The last two link to the next row of the same exponent and of the same key.
+// The fields of a row, 32 bits each. The last two link to the next row of the same exponent and of
+// the same key.
 const EXPONENT = 0;
 const KEY = 1;
 const KIND = 2;
@@ -26,7 +29,10 @@ const NEXT_OF_KEY = 7;
 const FIELDS = 8;
 
 export class RecordTable {
-	/** A row is identified by the index of its first field. Row 0 is not used, so that 0 can end a list. */
+	/**
+	 * A row is identified by the index of its first field. Row 0 is not used, so that 0 can end a
+	 * list.
+	 */
 	#rows = new Uint32Array(FIELDS * INITIAL_ROWS);
 	/** The index after the last row that was ever used. */
 	#end = FIELDS;
@@ -44,7 +50,10 @@ export class RecordTable {
 		return this.#rows.byteLength;
 	}
 
-	/** Adds a record. Returns how many records the exponent has now, or 0 if the key already has this residue or two smaller ones. */
+	/**
+	 * Adds a record. Returns how many records the exponent has now, or 0 if the key already has this
+	 * residue or two smaller ones.
+	 */
 	insert(exponent: number, { key, kind, high, low, shift }: Entry): number {
 		const rows = this.#rowsOf(exponent);
 		const ofKey = rows.filter((row) => this.#rows[row + KEY] === key && this.#rows[row + KIND] === kind);
@@ -59,7 +68,9 @@ export class RecordTable {
 			this.#rows.set([kind, high, low, shift], row + KIND);
 			return rows.length + 1;
 		}
-		const larger = ofKey.reduce((a, b) => (this.#isResidueAbove(a, this.#rows[b + HIGH]!, this.#rows[b + LOW]!) ? a : b));
+		const larger = ofKey.reduce((a, b) =>
+			this.#isResidueAbove(a, this.#rows[b + HIGH]!, this.#rows[b + LOW]!) ? a : b,
+		);
 		if (!this.#isResidueAbove(larger, high, low)) return 0;
 		this.#rows.set([kind, high, low, shift], larger + KIND);
 		return rows.length;
@@ -82,7 +93,8 @@ export class RecordTable {
 
 	/** The exponents of the key's records. An exponent may occur more than once. */
 	*exponentsOf(key: number): Generator<number> {
-		for (let row = this.#headByKey.get(key) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_KEY]!) yield this.#rows[row + EXPONENT]!;
+		for (let row = this.#headByKey.get(key) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_KEY]!)
+			yield this.#rows[row + EXPONENT]!;
 	}
 
 	/** Deletes all records of these keys, and rebuilds the lists of their exponents without them. */
@@ -108,7 +120,8 @@ export class RecordTable {
 
 	#rowsOf(exponent: number): number[] {
 		const rows: number[] = [];
-		for (let row = this.#headByExponent.get(exponent) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_EXPONENT]!) rows.push(row);
+		for (let row = this.#headByExponent.get(exponent) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_EXPONENT]!)
+			rows.push(row);
 		return rows;
 	}
 
@@ -138,7 +151,10 @@ export class RecordTable {
 
 /** Records in the form in which the database returns them at start-up. */
 export interface PackedRecords {
-	/** PACKED_NUMBERS numbers for each result: the index of its journal, the exponent, and the kind, high, low and shift of its PackedRecord. */
+	/**
+	 * PACKED_NUMBERS numbers for each result: the index of its journal, the exponent, and the kind,
+	 * high, low and shift of its PackedRecord.
+	 */
 	readonly rows: Uint32Array;
 	/** The statements about who found a prime, each with the index of its journal. */
 	readonly finders: readonly (FinderRecord & { readonly key: number })[];

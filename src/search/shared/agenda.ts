@@ -16,7 +16,9 @@ interface Dependencies extends Pick<PartDependencies, "emit"> {
 }
 
 const EMPTY: StoredAgenda = { tests: [], lostShare: 0, checks: [], disputes: [], mistakes: [] };
-/** Of checks, and of disputes. Only liars can cause more, and each change rewrites the whole agenda. */
+/**
+ * Of checks, and of disputes. Only liars can cause more, and each change rewrites the whole agenda.
+ */
 const MAX_STORED = 256;
 
 export class Agenda {
@@ -37,7 +39,10 @@ export class Agenda {
 		mistakes.recent = stored.mistakes;
 	}
 
-	/** Stores the agenda if it has changed. isUrgent: with the exact progress of the tests, and durably. */
+	/**
+	 * Stores the agenda if it has changed. isUrgent: with the exact progress of the tests, and
+	 * durably.
+	 */
 	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
 		const { begun, emit, evidence, mistakes, proofs } = this.#dependencies;
 		const agenda: StoredAgenda = {

@@ -18,7 +18,10 @@ import type { RunningTests } from "./running-tests.ts";
 import type { BegunTest, Test } from "./stored-agenda.ts";
 import { OWN } from "./trust.ts";
 
-interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options" | "secondsPerTest" | "shareDone" | "unixMs"> {
+interface Dependencies extends Pick<
+	PartDependencies,
+	"emit" | "journals" | "options" | "secondsPerTest" | "shareDone" | "unixMs"
+> {
 	readonly evidence: Evidence;
 	readonly own: Pick<OwnBlocks, "leave" | "resume">;
 	readonly reservations: Reservations;
@@ -33,13 +36,25 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
 	retryAt?: number;
 };
 
-/** A test that is not long is remembered once it has run for this time. Shorter ones would only keep the disk busy. */
+/**
+ * A test that is not long is remembered once it has run for this time. Shorter ones would only keep
+ * the disk busy.
+ */
 const REMEMBER_AFTER_MS = 3_000;
-/** If the engine fails in a test with much work in it, the test is tried again when a worker is free, but not before this time. */
+/**
+ * If the engine fails in a test with much work in it, the test is tried again when a worker is
+ * free, but not before this time.
+ */
 const RETRY_AFTER_MS = 3_600_000;
-/** Less work counts as none. So a node that chose an exponent before it had met its peers leaves it to whoever reserved it earlier. */
+/**
+ * Less work counts as none. So a node that chose an exponent before it had met its peers leaves it
+ * to whoever reserved it earlier.
+ */
 const MIN_COUNTED_WORK_SECONDS = 30;
-/** A reservation is repeated when the progress has doubled or grown by `step`, within these intervals. Prime95 too reports at least weekly. */
+/**
+ * A reservation is repeated when the progress has doubled or grown by `step`, within these
+ * intervals. Prime95 too reports at least weekly.
+ */
 const REPEAT = { step: 1 / 20, minMs: 3_600_000, maxMs: 7 * DAY_MS };
 /**
  * Anybody can claim to be further. So between two results a node stops giving way once it has left
@@ -60,10 +75,14 @@ export class BegunTests {
 	}
 
 	restore(tests: readonly BegunTest[]): void {
-		for (const test of tests) this.#entries.set(test.exponent, { ...test, startedAt: Number.NEGATIVE_INFINITY, isRunning: false });
+		for (const test of tests)
+			this.#entries.set(test.exponent, { ...test, startedAt: Number.NEGATIVE_INFINITY, isRunning: false });
 	}
 
-	/** Adds the saves on the disk. One that the agenda does not list, as after an upgrade, continues unless another key has taken its exponent. */
+	/**
+	 * Adds the saves on the disk. One that the agenda does not list, as after an upgrade, continues
+	 * unless another key has taken its exponent.
+	 */
 	addSaves(saves: readonly SavedTest[]): void {
 		for (const { exponent, done } of saves) {
 			const entry = this.#entries.get(exponent);
@@ -72,7 +91,10 @@ export class BegunTests {
 		}
 	}
 
-	/** The tests to continue after a restart. Unless `isExact`, progress is rounded down to one digit, so that the list rarely changes. */
+	/**
+	 * The tests to continue after a restart. Unless `isExact`, progress is rounded down to one digit,
+	 * so that the list rarely changes.
+	 */
 	toStore(now: number, isExact: boolean): BegunTest[] {
 		const entries = [...this.#entries.values()].filter((entry) => this.#isWorthRemembering(now, entry));
 		return entries.map(({ exponent, reason, kind, done, isLeft, hasAnswered, isRunning }) => {
@@ -94,7 +116,10 @@ export class BegunTests {
 		return [...this.#entries.values()].some(({ reason }) => reason === "confirmation");
 	}
 
-	/** The begun test to continue now, the most advanced first. Unless `isSearching`, only checks continue. */
+	/**
+	 * The begun test to continue now, the most advanced first. Unless `isSearching`, only checks
+	 * continue.
+	 */
 	next(now: number, isSearching: boolean): Test | undefined {
 		const { emit, own, tests } = this.#dependencies;
 		let best: Entry | undefined;
@@ -122,7 +147,10 @@ export class BegunTests {
 		this.#entries.delete(exponent);
 	}
 
-	/** A check or a second run is tried again, since nothing else would bring the node back to it. So is a test with much work in it. */
+	/**
+	 * A check or a second run is tried again, since nothing else would bring the node back to it. So
+	 * is a test with much work in it.
+	 */
 	onFailed(now: number, exponent: number): void {
 		const entry = this.#entries.get(exponent);
 		if (entry === undefined) return;
@@ -132,7 +160,10 @@ export class BegunTests {
 		else this.#entries.delete(exponent);
 	}
 
-	/** Call this before all running tests are cancelled. Checks and tests that are worth it continue later. */
+	/**
+	 * Call this before all running tests are cancelled. Checks and tests that are worth it continue
+	 * later.
+	 */
 	suspend(now: number): void {
 		this.#refresh();
 		for (const entry of this.#entries.values()) {
@@ -151,16 +182,21 @@ export class BegunTests {
 			const { exponent } = entry;
 			if (entry.isLeft === true || !reservations.isReservable(OWN, exponent)) continue;
 			if (entry.reason === "own-block" && this.#isOutdone(now, entry)) this.#giveWay(now, entry);
-			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry)) this.#reserve(now, entry);
+			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry))
+				this.#reserve(now, entry);
 		}
 		for (const { exponent } of reservations.own) {
 			const entry = this.#entries.get(exponent);
-			if ((entry === undefined || entry.isLeft === true) && reservations.isReservable(OWN, exponent)) this.#write(now, exponent, null);
+			if ((entry === undefined || entry.isLeft === true) && reservations.isReservable(OWN, exponent))
+				this.#write(now, exponent, null);
 		}
 		if (journals.writer.pendingCount > pendingBefore) journals.writer.write(now);
 	}
 
-	/** Notes the progress of the running tests, and forgets those that have ended or are no longer needed. */
+	/**
+	 * Notes the progress of the running tests, and forgets those that have ended or are no longer
+	 * needed.
+	 */
 	#refresh(): void {
 		for (const entry of this.#entries.values()) {
 			const { exponent, isRunning } = entry;
@@ -206,7 +242,10 @@ export class BegunTests {
 		return age >= (hasAdvanced ? REPEAT.minMs : REPEAT.maxMs);
 	}
 
-	/** Whether this node has to give way. Publishes its progress first, if that could change the outcome. */
+	/**
+	 * Whether this node has to give way. Publishes its progress first, if that could change the
+	 * outcome.
+	 */
 	#isOutdone(now: number, entry: Entry): boolean {
 		const { evidence, journals, reservations, unixMs } = this.#dependencies;
 		const { exponent } = entry;
@@ -220,7 +259,9 @@ export class BegunTests {
 		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, exponent);
 		const isAhead = ({ key, done, since }: Reservation): boolean =>
 			(done - own.done || own.since - since || weightOf(key) - weightOf(OWN)) > 0;
-		return rivals.some((rival) => isAhead(rival) && (entry.done < MAX_LOST_SHARE || evidence.trust.isTrusted(rival.key)));
+		return rivals.some(
+			(rival) => isAhead(rival) && (entry.done < MAX_LOST_SHARE || evidence.trust.isTrusted(rival.key)),
+		);
 	}
 
 	#giveWay(now: number, entry: Entry): void {

@@ -1,11 +1,20 @@
-// Decides which results of other nodes this node tests again. Such a repeated test is called a check. There are four reasons for one, most urgent first:
-// - prime: a key (a node's signing key, identified here by a small number) claims that the exponent gives a prime, and the test is short.
+// Decides which results of other nodes this node tests again. Such a repeated test is called a
+// check. There are four reasons for one, most urgent first:
+// - prime: a key (a node's signing key, identified here by a small number) claims that the exponent
+//   gives a prime, and the test is short.
 // - dispute: keys have published different results for the exponent (disputes.ts).
 // - untrusted: a new key becomes trusted once a few of its results are confirmed.
 // - double-check: a small share of the results of trusted keys is repeated.
-// The last two kinds are chosen at random, so that a liar cannot know which false results would go unnoticed. Anybody can create keys, so the work that
-// untrusted keys can cause is rate-limited. evidence.ts reports results to this class, and shared-search.ts runs the checks.
-import { BATCH_INTERVAL_MS, CONFIRMATIONS_FOR_TRUST, EVICTION_FRACTION, MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
+// The last two kinds are chosen at random, so that a liar cannot know which false results would go
+// unnoticed. Anybody can create keys, so the work that untrusted keys can cause is rate-limited.
+// evidence.ts reports results to this class, and shared-search.ts runs the checks.
+import {
+	BATCH_INTERVAL_MS,
+	CONFIRMATIONS_FOR_TRUST,
+	EVICTION_FRACTION,
+	MAX_CHECK_FRONTIER_RATIO,
+	MAX_TRUST_CHECK_MS,
+} from "../limits.ts";
 import { type ResultRecord, claimsPrime } from "../record.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { CheckReason, QueuedCheck } from "./stored-agenda.ts";
@@ -30,11 +39,20 @@ const MAX_CLAIMED_PRIMES_PER_KEY = 64;
 const PAUSE_FACTOR = 7;
 /** How many random results of each untrusted key are held ready for checking. */
 const SAMPLE_SIZE = 2 * CONFIRMATIONS_FOR_TRUST;
-/** Untrusted keys are checked in rounds, one key per round. In between, this node receives the checks of other nodes, which may save it its own. */
+/**
+ * Untrusted keys are checked in rounds, one key per round. In between, this node receives the
+ * checks of other nodes, which may save it its own.
+ */
 const MIN_ROUND_INTERVAL_MS = 2 * BATCH_INTERVAL_MS;
-/** How many of the nodes that trust each other take part in a round, on average. A check by one of them convinces all. */
+/**
+ * How many of the nodes that trust each other take part in a round, on average. A check by one of
+ * them convinces all.
+ */
 const NODES_PER_ROUND = 2;
-/** Even in a large network each node takes part in some rounds, because many new keys may arrive at once. */
+/**
+ * Even in a large network each node takes part in some rounds, because many new keys may arrive at
+ * once.
+ */
 const MIN_ROUND_PROBABILITY = 1 / 50;
 
 export class Checks {
@@ -47,12 +65,18 @@ export class Checks {
 	readonly #pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
 	/** For each untrusted key, a random sample of its exponents, and how many it was drawn from. */
 	readonly #samples = new Map<number, { readonly exponents: number[]; seen: number }>();
-	/** When the next round of checks of an untrusted key is due; null until the first result is sampled. */
+	/**
+	 * When the next round of checks of an untrusted key is due; null until the first result is
+	 * sampled.
+	 */
 	#nextRoundAt: number | null = null;
 	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
 	/** The key whose results are in the queue "untrusted". */
 	#keyUnderCheck: number | null = null;
-	/** Each check of an untrusted key replaces a later double check, so that it counts towards the share of repeated tests. */
+	/**
+	 * Each check of an untrusted key replaces a later double check, so that it counts towards the
+	 * share of repeated tests.
+	 */
 	#doubleChecksToSkip = 0;
 
 	constructor(dependencies: Dependencies) {
@@ -76,7 +100,10 @@ export class Checks {
 		return undefined;
 	}
 
-	/** The checks that a restart would lose. Those of disputes and of untrusted keys are queued again from what caused them. */
+	/**
+	 * The checks that a restart would lose. Those of disputes and of untrusted keys are queued again
+	 * from what caused them.
+	 */
 	get queued(): QueuedCheck[] {
 		const claimed = [...this.#claimedPrimes.values()].flatMap((primes) => [...primes]);
 		const primes = [...new Set([...this.#queues.get("prime")!, ...claimed])].slice(0, MAX_CLAIMED_PRIMES_PER_KEY);
@@ -97,7 +124,8 @@ export class Checks {
 			if (primes.size < MAX_CLAIMED_PRIMES_PER_KEY) this.#claimedPrimes.set(key, primes.add(exponent));
 		}
 		if (trust.isUntrusted(key)) return this.sample(now, key, exponent);
-		// A result that comes from a proof is a double check itself. For other results every node draws independently, so the nodes share the probability.
+		// A result that comes from a proof is a double check itself. For other results every node draws
+		// independently, so the nodes share the probability.
 		if (record.isByProof === true || random() >= doubleCheck / Math.max(1, activeTrustedCount())) return;
 		if (this.#doubleChecksToSkip > 0) this.#doubleChecksToSkip--;
 		else this.add(exponent, "double-check");
@@ -123,14 +151,20 @@ export class Checks {
 		return this.#isLong(exponent) && exponent > MAX_CHECK_FRONTIER_RATIO * this.#dependencies.frontier();
 	}
 
-	/** The rate limit. Returns whether the check may be queued now, and if so, blocks further ones for its duration and a pause. */
+	/**
+	 * The rate limit. Returns whether the check may be queued now, and if so, blocks further ones for
+	 * its duration and a pause.
+	 */
 	passRateLimit(now: number, reason: "prime" | "dispute", exponent: number): boolean {
 		if (now < this.#pausedUntil[reason]) return false;
 		this.#pausedUntil[reason] = now + (1 + PAUSE_FACTOR) * this.#dependencies.secondsPerTest(exponent) * 1_000;
 		return true;
 	}
 
-	/** Queues at most one claimed prime. The keys are served round-robin, and the untrusted ones are rate-limited. */
+	/**
+	 * Queues at most one claimed prime. The keys are served round-robin, and the untrusted ones are
+	 * rate-limited.
+	 */
 	#queueClaimedPrime(now: number): void {
 		for (const [key, primes] of this.#claimedPrimes) {
 			const exponent = primes.values().next().value!;
@@ -145,12 +179,16 @@ export class Checks {
 
 	// Untrusted keys
 
-	/** If the key is untrusted and the test is not too long, offers the exponent to the key's sample (reservoir sampling, Algorithm R). */
+	/**
+	 * If the key is untrusted and the test is not too long, offers the exponent to the key's sample
+	 * (reservoir sampling, Algorithm R).
+	 */
 	sample(now: number, key: number, exponent: number): void {
 		const { random, secondsPerTest, trust } = this.#dependencies;
 		if (!trust.isUntrusted(key) || this.#isLong(exponent)) return;
 		const seconds = secondsPerTest(exponent);
-		// The delay of the first round grows with this node's time for a test. So fast nodes check first, and slow ones often need not check at all.
+		// The delay of the first round grows with this node's time for a test. So fast nodes check
+		// first, and slow ones often need not check at all.
 		this.#nextRoundAt ??= now + (CONFIRMATIONS_FOR_TRUST + 1) * seconds * 1_000;
 		this.#roundIntervalMs = MIN_ROUND_INTERVAL_MS + CONFIRMATIONS_FOR_TRUST * seconds * 1_000;
 		const sample = this.#samples.get(key) ?? { exponents: [], seen: 0 };
@@ -160,7 +198,10 @@ export class Checks {
 		if (index < SAMPLE_SIZE) sample.exponents[index] = exponent;
 	}
 
-	/** Queues the checks that one untrusted key still needs. The more nodes there are, the more rounds each skips, so a new key costs only a few tests. */
+	/**
+	 * Queues the checks that one untrusted key still needs. The more nodes there are, the more rounds
+	 * each skips, so a new key costs only a few tests.
+	 */
 	#startRound(now: number): void {
 		const { random, activeTrustedCount, trust } = this.#dependencies;
 		this.#nextRoundAt = now + this.#roundIntervalMs;
@@ -172,18 +213,23 @@ export class Checks {
 		}
 		this.#keyUnderCheck = key;
 		const { exponents } = this.#samples.get(key)!;
-		for (const exponent of exponents.splice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key))) this.add(exponent, "untrusted");
+		for (const exponent of exponents.splice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key)))
+			this.add(exponent, "untrusted");
 		if (exponents.length === 0) this.#samples.delete(key);
 	}
 
-	/** The key with the most confirmed results, among those whose sample is large enough to make them trusted. Ties are broken at random. */
+	/**
+	 * The key with the most confirmed results, among those whose sample is large enough to make them
+	 * trusted. Ties are broken at random.
+	 */
 	#keyClosestToTrust(): number | undefined {
 		const { random, trust } = this.#dependencies;
 		let best: { readonly key: number; readonly score: number } | undefined;
 		for (const [key, { exponents }] of this.#samples) {
 			const confirmed = trust.confirmed(key);
 			const score = confirmed + random();
-			if (confirmed + exponents.length >= CONFIRMATIONS_FOR_TRUST && (best === undefined || score > best.score)) best = { key, score };
+			if (confirmed + exponents.length >= CONFIRMATIONS_FOR_TRUST && (best === undefined || score > best.score))
+				best = { key, score };
 		}
 		return best?.key;
 	}
@@ -201,7 +247,12 @@ export class Checks {
 	}
 }
 
-/** If the collection is too large, returns its highest exponents, because the search reaches them last. */
+/**
+ * If the collection is too large, returns its highest exponents, because the search reaches them
+ * last.
+ */
 export function exponentsToEvict(exponents: ReadonlySet<number> | ReadonlyMap<number, unknown>): number[] {
-	return exponents.size <= MAX_QUEUED ? [] : [...exponents.keys()].sort((a, b) => b - a).slice(0, MAX_QUEUED * EVICTION_FRACTION);
+	return exponents.size <= MAX_QUEUED
+		? []
+		: [...exponents.keys()].sort((a, b) => b - a).slice(0, MAX_QUEUED * EVICTION_FRACTION);
 }

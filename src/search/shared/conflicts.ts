@@ -1,7 +1,9 @@
-// Resolves conflicts between leases. A node reserves blocks of exponents by announcing a lease that is signed with its key. Announcements take time to
-// spread, so two nodes may lease the same block. Then both compute a pseudo-random weight from each key and the block (rendezvous hashing), and the node
-// with the lower weight normally yields the block; tryToYield() has the exceptions. A block is identified by its first exponent. Used by scheduler.ts.
-// A key is represented by its Journal, the entry for its log of results, whose `number` stands for the key in memory.
+// Resolves conflicts between leases. A node reserves blocks of exponents by announcing a lease that
+// is signed with its key. Announcements take time to spread, so two nodes may lease the same block.
+// Then both compute a pseudo-random weight from each key and the block (rendezvous hashing), and
+// the node with the lower weight normally yields the block; tryToYield() has the exceptions. A
+// block is identified by its first exponent. Used by scheduler.ts. A key is represented by its
+// Journal, the entry for its log of results, whose `number` stands for the key in memory.
 import { weight } from "../blocks.ts";
 import type { Journal } from "./events.ts";
 import type { FreeBlocks } from "./free-blocks.ts";
@@ -15,29 +17,51 @@ export interface ConflictDependencies extends Pick<PartDependencies, "journals" 
 	readonly own: OwnBlocks;
 }
 
-/** A test with this much work done is not yielded. Nodes that start together do about as much before they receive each other's leases. */
+/**
+ * A test with this much work done is not yielded. Nodes that start together do about as much before
+ * they receive each other's leases.
+ */
 const MAX_YIELDED_WORK_SECONDS = 10;
 
-/** Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains. `oldBlocks`: the other's previous lease. */
-export function resolveConflicts(now: number, other: Journal, parts: ConflictDependencies, oldBlocks: readonly number[] = []): boolean {
+/**
+ * Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains.
+ * `oldBlocks`: the other's previous lease.
+ */
+export function resolveConflicts(
+	now: number,
+	other: Journal,
+	parts: ConflictDependencies,
+	oldBlocks: readonly number[] = [],
+): boolean {
 	const { journals, leases, own } = parts;
 	let keepsAny = false;
 	for (const block of leases.blocksOf(other.number)) {
 		if (!own.has(block) || !leases.reserves(now, other.number, block)) continue;
-		// A key that leases a doubly reserved block a second time has refused to yield, presumably because it has done much work there.
+		// A key that leases a doubly reserved block a second time has refused to yield, presumably
+		// because it has done much work there.
 		const otherWins = outranks(other, journals.table.own, block) || oldBlocks.includes(block);
 		if (!otherWins || !tryToYield(now, block, parts)) keepsAny = true;
 	}
 	return keepsAny;
 }
 
-/** Returns false if this node keeps the block after all, for example because others have held it too long without finishing it. */
-function tryToYield(now: number, block: number, { free, own, secondsPerTest, shareDone }: ConflictDependencies): boolean {
+/**
+ * Returns false if this node keeps the block after all, for example because others have held it too
+ * long without finishing it.
+ */
+function tryToYield(
+	now: number,
+	block: number,
+	{ free, own, secondsPerTest, shareDone }: ConflictDependencies,
+): boolean {
 	const running = own.runningIn(block);
-	const hasDoneMuchWork = running.some((exponent) => shareDone(exponent) * secondsPerTest(exponent) >= MAX_YIELDED_WORK_SECONDS);
+	const hasDoneMuchWork = running.some(
+		(exponent) => shareDone(exponent) * secondsPerTest(exponent) >= MAX_YIELDED_WORK_SECONDS,
+	);
 	if (hasDoneMuchWork || free.hasTimedOut(now, block)) return false;
 	if (running.length > 0) {
-		// Running tests are yielded only once between two results. Otherwise an attacker with a better key for every block could stop all tests.
+		// Running tests are yielded only once between two results. Otherwise an attacker with a better
+		// key for every block could stop all tests.
 		if (own.yieldedBlock !== undefined) return false;
 		own.yieldedBlock = block;
 	}

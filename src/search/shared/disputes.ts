@@ -1,6 +1,8 @@
-// Tracks disputes: exponents for which different keys (the signing keys of nodes) have published contradicting results. A node decides a dispute by a
-// check: it tests the exponent itself, or checks a proof. So that usually only one node does this work, all nodes compute which of them is responsible.
-// evidence.ts reports each new result to this class, and checks.ts queues the checks. Keys are identified by small numbers.
+// Tracks disputes: exponents for which different keys (the signing keys of nodes) have published
+// contradicting results. A node decides a dispute by a check: it tests the exponent itself, or
+// checks a proof. So that usually only one node does this work, all nodes compute which of them is
+// responsible. evidence.ts reports each new result to this class, and checks.ts queues the checks.
+// Keys are identified by small numbers.
 import { weight } from "../blocks.ts";
 import type { Effect } from "../knowledge/evaluation.ts";
 import type { Knowledge } from "../knowledge/knowledge.ts";
@@ -24,7 +26,10 @@ type DisputeKind = Dispute["kind"];
 
 /** If the responsible node has not decided a dispute within this time, every node tries. */
 const TIMEOUT_MS = 120_000;
-/** For a long test it also gets the time of this many tests, because it may be slower than this node, or switched off at night. */
+/**
+ * For a long test it also gets the time of this many tests, because it may be slower than this
+ * node, or switched off at night.
+ */
 const TIMEOUT_LONG_TESTS = 4;
 
 export class Disputes {
@@ -35,7 +40,10 @@ export class Disputes {
 		this.#dependencies = dependencies;
 	}
 
-	/** The kind of dispute that a new result of the key causes; null if it contradicts nobody, or if one side is already known to be wrong. */
+	/**
+	 * The kind of dispute that a new result of the key causes; null if it contradicts nobody, or if
+	 * one side is already known to be wrong.
+	 */
 	kindCausedBy(key: number, { agrees, contradicts, wrongKeys }: Effect): DisputeKind | null {
 		const { trust } = this.#dependencies;
 		const opponents = contradicts.filter((other) => !trust.isRejected(other));
@@ -46,7 +54,10 @@ export class Disputes {
 		return trustedCount > 2 ? "many-trusted" : "two-trusted";
 	}
 
-	/** Records the dispute, if there is room. Returns true if that added it, or changed its kind from "untrusted" to another. */
+	/**
+	 * Records the dispute, if there is room. Returns true if that added it, or changed its kind from
+	 * "untrusted" to another.
+	 */
 	add(now: number, exponent: number, kind: DisputeKind): boolean {
 		const previousKind = this.#byExponent.get(exponent)?.kind;
 		const isNew = previousKind === undefined || (previousKind === "untrusted" && kind !== "untrusted");
@@ -68,11 +79,16 @@ export class Disputes {
 		this.#dependencies.checks.cancel(exponent, "dispute");
 	}
 
-	/** After some keys were rejected or forgotten, ends the disputes in which the remaining residues do not contradict each other. */
+	/**
+	 * After some keys were rejected or forgotten, ends the disputes in which the remaining residues
+	 * do not contradict each other.
+	 */
 	endObsolete(): void {
 		const { knowledge, trust } = this.#dependencies;
 		for (const exponent of this.#byExponent.keys()) {
-			const residues = knowledge.records(exponent).filter(({ key, kind }) => kind !== "factor" && !trust.isRejected(key));
+			const residues = knowledge
+				.records(exponent)
+				.filter(({ key, kind }) => kind !== "factor" && !trust.isRejected(key));
 			const hasConflict = residues.some((a) => residues.some((b) => a.kind === b.kind && a.res64 !== b.res64));
 			// Residues of different kinds of test can be compared only in whether they indicate a prime.
 			const primeCount = residues.filter(({ kind, res64 }) => isResidueOfPrime(kind, res64)).length;
@@ -86,19 +102,26 @@ export class Disputes {
 		for (const [exponent, { kind, since }] of this.#byExponent) {
 			const seconds = secondsPerTest(exponent);
 			const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
-			// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among many trusted keys by its own check.
+			// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute
+			// among many trusted keys by its own check.
 			const isDue = kind === "many-trusted" || now - since >= timeoutMs || this.#isResponsible(exponent);
 			if (!isDue || checks.isTooFarAhead(exponent)) continue;
-			// The other two kinds are rate-limited, because they are cheap to provoke or cost every node a test.
+			// The other two kinds are rate-limited, because they are cheap to provoke or cost every node
+			// a test.
 			if (kind === "two-trusted" || checks.passRateLimit(now, "dispute", exponent)) checks.add(exponent, "dispute");
 		}
 	}
 
-	/** The trusted, working key that has no result for the exponent and the highest pseudo-random weight is responsible (rendezvous hashing). */
+	/**
+	 * The trusted, working key that has no result for the exponent and the highest pseudo-random
+	 * weight is responsible (rendezvous hashing).
+	 */
 	#isResponsible(exponent: number): boolean {
 		const { activeKeys, keyHashOf, knowledge, trust } = this.#dependencies;
 		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
 		const others = [...activeKeys()].filter((key) => !involved.has(key) && trust.isTrusted(key));
-		return !involved.has(OWN) && others.every((key) => weight(keyHashOf(key), exponent) < weight(keyHashOf(OWN), exponent));
+		return (
+			!involved.has(OWN) && others.every((key) => weight(keyHashOf(key), exponent) < weight(keyHashOf(OWN), exponent))
+		);
 	}
 }

@@ -1,6 +1,8 @@
-// The interface of the shared search (shared-search.ts), a state machine without I/O: its options, dependencies, inputs, outputs and events.
-// Terms: every node has a signing key. It reserves blocks of neighbouring exponents by announcing a lease, and publishes its results in its journal, a signed
-// append-only log that consists of numbered batches. Some stored or logged names use older words: "cell" for block and "page" for batch.
+// The interface of the shared search (shared-search.ts), a state machine without I/O: its options,
+// dependencies, inputs, outputs and events. Terms: every node has a signing key. It reserves blocks
+// of neighbouring exponents by announcing a lease, and publishes its results in its journal, a
+// signed append-only log that consists of numbered batches. Some stored or logged names use older
+// words: "cell" for block and "page" for batch.
 import type { KeyFault } from "../../common/penalties.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
@@ -32,18 +34,29 @@ export interface SharedSearchDependencies {
 	readonly shareDone: (exponent: number) => number;
 	/** Whether the decimal number is a proper divisor of 2^exponent - 1. */
 	readonly isFactor: (exponent: number, factor: string) => boolean;
-	/** Whether an outside source, such as GIMPS, lists the exponent as composite. The search then skips it, except at the end of a finite range. */
+	/**
+	 * Whether an outside source, such as GIMPS, lists the exponent as composite. The search then
+	 * skips it, except at the end of a finite range.
+	 */
 	readonly isListedComposite?: (exponent: number) => boolean;
-	/** How far Unix time is ahead of the `now` of the inputs, which stands still while the machine is suspended. Default: 0. */
+	/**
+	 * How far Unix time is ahead of the `now` of the inputs, which stands still while the machine is
+	 * suspended. Default: 0.
+	 */
 	readonly clockLagMs?: () => number;
 }
 
 // Journals and partners
 
-/** What this node knows about the journal of one key. The batches themselves are in the database. */
+/**
+ * What this node knows about the journal of one key. The batches themselves are in the database.
+ */
 export interface Journal {
 	readonly key: string;
-	/** A small number that stands for the key in memory; 0 for this node's own key. It is reused after the journal is deleted. */
+	/**
+	 * A small number that stands for the key in memory; 0 for this node's own key. It is reused after
+	 * the journal is deleted.
+	 */
 	readonly number: number;
 	/** For rendezvous hashing (blocks.ts). */
 	readonly keyHash: number;
@@ -58,7 +71,10 @@ export interface Journal {
 	readonly lastSeenAt: number;
 }
 
-/** A key starts out untrusted. It becomes trusted when its results are confirmed, and rejected when it is caught lying. */
+/**
+ * A key starts out untrusted. It becomes trusted when its results are confirmed, and rejected when
+ * it is caught lying.
+ */
 export type TrustLevel = "rejected" | "untrusted" | "trusted";
 
 /** A peer that takes part in the shared search, and the link to it. */
@@ -67,7 +83,10 @@ export interface Partner {
 	readonly peer: number;
 }
 
-/** Two different batches that a key signed with the same number: the proof that it wrote two versions of its journal. */
+/**
+ * Two different batches that a key signed with the same number: the proof that it wrote two
+ * versions of its journal.
+ */
 export interface Fork {
 	readonly key: string;
 	readonly batches: readonly [Batch, Batch];
@@ -79,15 +98,25 @@ export interface Fork {
 export type TestOutcome = Pick<FactorRecord, "kind" | "factor" | "b1"> | ResidueOutcome;
 export interface ResidueOutcome extends Pick<ResidueRecord, "kind" | "res64" | "shift"> {
 	readonly proof?: Proof;
-	/** Set for a prime that has a proof, but no second run yet. The search publishes it at once, and requests that run afterwards. */
+	/**
+	 * Set for a prime that has a proof, but no second run yet. The search publishes it at once, and
+	 * requests that run afterwards.
+	 */
 	readonly isUnconfirmed?: true;
 }
 export type TestKind = ResidueRecord["kind"];
 
-/** holds: the file proves this residue. false: the proof is invalid. wrong-file: its hash is not the expected one. failed: it could not be checked. */
-export type ProofVerdict = { readonly type: "holds"; readonly res64: string } | { readonly type: "false" | "wrong-file" | "failed" };
+/**
+ * holds: the file proves this residue. false: the proof is invalid. wrong-file: its hash is not the
+ * expected one. failed: it could not be checked.
+ */
+export type ProofVerdict =
+	| { readonly type: "holds"; readonly res64: string }
+	| { readonly type: "false" | "wrong-file" | "failed" };
 
-/** A test that the engine can continue from its save. `done` is the completed share, from 0 to 1. */
+/**
+ * A test that the engine can continue from its save. `done` is the completed share, from 0 to 1.
+ */
 export interface SavedTest {
 	readonly exponent: number;
 	readonly done: number;
@@ -108,7 +137,10 @@ type Question =
 	/** Reads the piece of a proof file that starts at byte `at`. */
 	| { readonly type: "read-piece"; readonly hash: string; readonly at: number };
 
-/** The answer to each type of question. Signature checks are answered in the order of the batches or leases. */
+/**
+ * The answer to each type of question. Signature checks are answered in the order of the batches or
+ * leases.
+ */
 interface Answers {
 	readonly "verify-batches": { readonly type: "batches-verified"; readonly answers: readonly VerifiedBatch[] };
 	readonly "verify-leases": { readonly type: "leases-verified"; readonly answers: readonly boolean[] };
@@ -118,12 +150,18 @@ interface Answers {
 }
 
 /** Outputs the question, and calls back when the answer arrives. */
-export type Ask = <Asked extends Question>(question: Asked, onAnswer: (now: number, answer: Answers[Asked["type"]]) => void) => void;
+export type Ask = <Asked extends Question>(
+	question: Asked,
+	onAnswer: (now: number, answer: Answers[Asked["type"]]) => void,
+) => void;
 
 /** The hash and length of a batch's text; null if its signature is invalid. */
 export type VerifiedBatch = { readonly hash: string; readonly bytes: number } | null;
 
-/** The batches that fit into one RESULT message, the length of their texts, and the requests that remain. */
+/**
+ * The batches that fit into one RESULT message, the length of their texts, and the requests that
+ * remain.
+ */
 export interface BatchesRead {
 	readonly batches: readonly Batch[];
 	readonly bytes: number;
@@ -136,20 +174,33 @@ export type SharedInput =
 	| (Answers[keyof Answers] & { readonly id: number })
 	/** The first input, exactly once. */
 	| { readonly type: "start"; readonly restored: RestoredSearch }
-	/** Stored records, in any number of parts before "loaded". Each refers to its journal by its index in RestoredSearch.journals. */
+	/**
+	 * Stored records, in any number of parts before "loaded". Each refers to its journal by its index
+	 * in RestoredSearch.journals.
+	 */
 	| { readonly type: "restored-records"; readonly records: PackedRecords }
 	/** What earlier runs have left on the disk. At most once, before "loaded". */
-	| { readonly type: "files-found"; readonly saves: readonly SavedTest[]; readonly downloads: readonly PartialDownload[] }
+	| {
+			readonly type: "files-found";
+			readonly saves: readonly SavedTest[];
+			readonly downloads: readonly PartialDownload[];
+	  }
 	/** All stored records have been passed in, so the search may begin. */
 	| { readonly type: "loaded" }
 	| { readonly type: "timer" }
 	/** Starts or resumes the search. */
 	| { readonly type: "search" }
-	/** This node has found a prime. Until the next "search", it starts no tests except checks of other nodes' results. */
+	/**
+	 * This node has found a prime. Until the next "search", it starts no tests except checks of other
+	 * nodes' results.
+	 */
 	| { readonly type: "pause" }
 	/** Cancels all tests. None is started until the next "search". */
 	| { readonly type: "stop-search" }
-	/** The node is shutting down. Tests are cancelled, and pending results are written in a last batch. */
+	/**
+	 * The node is shutting down. Tests are cancelled, and pending results are written in a last
+	 * batch.
+	 */
 	| { readonly type: "stop" }
 	| { readonly type: "linked"; readonly partner: Partner }
 	| { readonly type: "unlinked"; readonly link: number }
@@ -160,19 +211,28 @@ export type SharedInput =
 	| { readonly type: "storage"; readonly works: boolean }
 	| { readonly type: "tested"; readonly exponent: number; readonly outcome: TestOutcome }
 	| { readonly type: "test-failed"; readonly exponent: number }
-	/** The protocol is testing a prime that a peer claims. Meanwhile the search starts no test of that exponent, unless it is too small to share. */
+	/**
+	 * The protocol is testing a prime that a peer claims. Meanwhile the search starts no test of that
+	 * exponent, unless it is too small to share.
+	 */
 	| { readonly type: "claim-test-started"; readonly exponent: number }
 	/** The outcome is null if there is no new result of the engine that the search could use. */
 	| { readonly type: "claim-tested"; readonly exponent: number; readonly outcome: TestOutcome | null }
 	| { readonly type: "proof-checked"; readonly exponent: number; readonly verdict: ProofVerdict }
-	/** Factors from an imported list, already verified by division; one for each exponent, in ascending order. */
+	/**
+	 * Factors from an imported list, already verified by division; one for each exponent, in
+	 * ascending order.
+	 */
 	| { readonly type: "factors-listed"; readonly factors: readonly ListedFactor[] };
 
 /** What the database returns after a restart. */
 export interface RestoredSearch {
 	readonly journals: readonly Pick<Journal, "key" | "seq" | "hash" | "bytes">[];
 	readonly forks: readonly Fork[];
-	/** Whether the last batches of this node's journal may be lost. It must then fetch them from its peers before it writes a new one. */
+	/**
+	 * Whether the last batches of this node's journal may be lost. It must then fetch them from its
+	 * peers before it writes a new one.
+	 */
 	readonly needsRecovery: boolean;
 	/** Results of this node that are not in its journal yet. */
 	readonly unwritten: readonly WireRecord[];
@@ -190,7 +250,10 @@ export interface StoredLease {
 	readonly cells: readonly number[];
 	/** Unix milliseconds. */
 	readonly until: number;
-	/** Where the search range began. It shows that the small, unshared exponents from there up were done. Missing in leases of earlier versions. */
+	/**
+	 * Where the search range began. It shows that the small, unshared exponents from there up were
+	 * done. Missing in leases of earlier versions.
+	 */
 	readonly from?: number;
 }
 
@@ -198,25 +261,46 @@ export interface StoredLease {
 
 export type SharedOutput =
 	| (Question & { readonly id: number })
-	/** Starts a test. Answered by "tested" or "test-failed", unless it is cancelled. The kind is set if the residue is to be compared with another key's. */
+	/**
+	 * Starts a test. Answered by "tested" or "test-failed", unless it is cancelled. The kind is set
+	 * if the residue is to be compared with another key's.
+	 */
 	| { readonly type: "test"; readonly exponent: number; readonly kind?: TestKind; readonly isConfirmation?: true }
 	| { readonly type: "cancel"; readonly exponent: number }
-	/** The search has found that 2^exponent - 1 is prime. The protocol decides whether a peer had announced it before. */
+	/**
+	 * The search has found that 2^exponent - 1 is prime. The protocol decides whether a peer had
+	 * announced it before.
+	 */
 	| { readonly type: "found"; readonly exponent: number }
-	/** Another node had claimed the prime, and this node has confirmed it by a test or by checking a proof. */
+	/**
+	 * Another node had claimed the prime, and this node has confirmed it by a test or by checking a
+	 * proof.
+	 */
 	| { readonly type: "confirmed"; readonly exponent: number }
-	/** Write-ahead: the change is stored before any later message that depends on it is sent. isDurable: by then it must even survive a power failure. */
+	/**
+	 * Write-ahead: the change is stored before any later message that depends on it is sent.
+	 * isDurable: by then it must even survive a power failure.
+	 */
 	| { readonly type: "store"; readonly change: SearchChange; readonly isDurable: boolean }
 	| { readonly type: "send"; readonly to: readonly Partner[]; readonly payload: SharedPayload }
-	/** Answered by "drained" once the link has sent everything that is queued for it, unless it closes first. */
+	/**
+	 * Answered by "drained" once the link has sent everything that is queued for it, unless it closes
+	 * first.
+	 */
 	| { readonly type: "await-drain"; readonly link: number }
 	/** The peer on this link sent something with an invalid signature, or an oversized batch. */
 	| { readonly type: "bad-signature"; readonly link: number }
-	/** The peer on this link delivered a batch of a trusted key, which is a reason to keep the link open. */
+	/**
+	 * The peer on this link delivered a batch of a trusted key, which is a reason to keep the link
+	 * open.
+	 */
 	| { readonly type: "credit"; readonly link: number; readonly credit: { readonly kind: "useful" } }
 	/** Stores the next piece of a proof file. Position 0 starts the file afresh. */
 	| { readonly type: "store-piece"; readonly hash: string; readonly at: number; readonly bytes: string }
-	/** Checks a complete proof file. Answered by "proof-checked". A valid file stays on the disk, to be served to others. */
+	/**
+	 * Checks a complete proof file. Answered by "proof-checked". A valid file stays on the disk, to
+	 * be served to others.
+	 */
 	| { readonly type: "check-proof"; readonly exponent: number; readonly hash: string }
 	/** Deletes a proof file that is incomplete, invalid or no longer needed. */
 	| { readonly type: "drop-proof"; readonly hash: string }
@@ -232,7 +316,10 @@ export interface SearchChange {
 	readonly unwritten?: readonly WireRecord[];
 	/** Clears RestoredSearch.needsRecovery for the next start. */
 	readonly isJournalRecovered?: true;
-	/** This node's own key, if its journal could not be recovered because no peer answered. The next start creates a new key. */
+	/**
+	 * This node's own key, if its journal could not be recovered because no peer answered. The next
+	 * start creates a new key.
+	 */
 	readonly givenUpKey?: string;
 	readonly lease?: StoredLease;
 	readonly agenda?: StoredAgenda | undefined;
@@ -247,7 +334,10 @@ export interface SearchChange {
 interface SharedEvents {
 	/** This node took new blocks to work on. */
 	readonly "run-taken": { readonly from: number; readonly to: number; readonly exponents: number };
-	/** A test was cancelled, because its block was given up ("leased") or its exponent is resolved ("settled"). done: the completed share, from 0 to 1. */
+	/**
+	 * A test was cancelled, because its block was given up ("leased") or its exponent is resolved
+	 * ("settled"). done: the completed share, from 0 to 1.
+	 */
 	readonly "test-given-up": { readonly exponent: number; readonly done: number; readonly why: "leased" | "settled" };
 	readonly "page-written": { readonly seq: number; readonly records: number };
 	/** A batch was fetched and appended to its journal. */
@@ -260,7 +350,10 @@ interface SharedEvents {
 		/** The approximate number of squarings in its tests. */
 		readonly squarings: number;
 	};
-	/** A batch was rejected: for example, its signature is invalid, or it does not continue the journal. */
+	/**
+	 * A batch was rejected: for example, its signature is invalid, or it does not continue the
+	 * journal.
+	 */
 	readonly "page-refused": { readonly peer: number; readonly key: string; readonly seq: number };
 	/** This node has fetched its lost journal back from its peers, up to this batch. */
 	readonly "journal-recovered": { readonly seq: number };
@@ -275,7 +368,10 @@ interface SharedEvents {
 	readonly disputed: { readonly exponent: number };
 	/** All exponents of the range are resolved. */
 	readonly "range-settled": { readonly from: number; readonly to: number };
-	/** This node's journal has forked, for example because another node uses the same key. This node signs no more batches with it. */
+	/**
+	 * This node's journal has forked, for example because another node uses the same key. This node
+	 * signs no more batches with it.
+	 */
 	readonly "own-journal-forked": { readonly seq: number };
 	/** A test that was begun before a restart or Sleep continues. */
 	readonly "test-continued": { readonly exponent: number; readonly done: number };
@@ -292,7 +388,11 @@ interface SharedEvents {
 export type SharedEventName = keyof SharedEvents;
 /** A union with one member for each event. */
 export type SharedEventOutput = {
-	readonly [Name in SharedEventName]: { readonly type: "event"; readonly event: Name; readonly facts: SharedEvents[Name] };
+	readonly [Name in SharedEventName]: {
+		readonly type: "event";
+		readonly event: Name;
+		readonly facts: SharedEvents[Name];
+	};
 }[SharedEventName];
 
 export function event<Name extends SharedEventName>(name: Name, facts: SharedEvents[Name]): SharedEventOutput {

@@ -1,10 +1,16 @@
-// Draws the conclusions from each new test result: a factor, or the residue (final value) of a primality test. A result comes from this node itself,
-// or from the journal (signed log) of another node's key. It is added to the Knowledge, which compares it with the other results for its exponent. Then:
-// - A factor, or the residue of a trusted key, resolves the exponent: it needs no further test, unless trusted keys disagree.
-// - The residue of an untrusted key resolves nothing. It may postpone this node's test (postponed.ts), and may be tested again (checks.ts).
+// Draws the conclusions from each new test result: a factor, or the residue (final value) of a
+// primality test. A result comes from this node itself, or from the journal (signed log) of another
+// node's key. It is added to the Knowledge, which compares it with the other results for its
+// exponent. Then:
+// - A factor, or the residue of a trusted key, resolves the exponent: it needs no further test,
+//   unless trusted keys disagree.
+// - The residue of an untrusted key resolves nothing. It may postpone this node's test
+//   (postponed.ts), and may be tested again (checks.ts).
 // - Equal residues confirm each other, which can make a key trusted (trust.ts).
-// - Different residues start a dispute (disputes.ts). A key that is shown to be wrong is rejected, and its results no longer count.
-// shared-search.ts calls this class and acts on the Consequences that it returns. Keys are identified by small numbers; this node's is OWN.
+// - Different residues start a dispute (disputes.ts). A key that is shown to be wrong is rejected,
+//   and its results no longer count.
+// shared-search.ts calls this class and acts on the Consequences that it returns. Keys are
+// identified by small numbers; this node's is OWN.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
@@ -34,9 +40,14 @@ export class Consequences {
 	/** Keys that have become trusted, and keys that were rejected. */
 	readonly trusted: number[] = [];
 	readonly rejected: number[] = [];
-	/** Primes that this node has verified. isFound: the test was not the check of another key's claim. */
+	/**
+	 * Primes that this node has verified. isFound: the test was not the check of another key's claim.
+	 */
 	readonly primes: { readonly exponent: number; readonly isFound: boolean }[] = [];
-	/** How many of the results were new to this node. A fetched result counts only if there was no other to compare it with. */
+	/**
+	 * How many of the results were new to this node. A fetched result counts only if there was no
+	 * other to compare it with.
+	 */
 	newResults = 0;
 	/** An exponent for which one of this node's own residues is certainly wrong. */
 	ownMistake: number | null = null;
@@ -48,19 +59,28 @@ export class Evidence {
 	readonly postponed: Postponed;
 	readonly checks: Checks;
 	readonly disputes: Disputes;
-	/** An exponent for which the stored journal of this node has a wrong residue. Earlier releases kept their key after such a mistake. */
+	/**
+	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases
+	 * kept their key after such a mistake.
+	 */
 	restoredMistake: number | null = null;
 	/** The exponents for which this node has computed the same result twice. */
 	readonly #repeatedTests = new Set<number>();
 	readonly #dependencies: Dependencies;
-	/** The private methods add to this, and the public method that called them returns it with #takeConsequences(). */
+	/**
+	 * The private methods add to this, and the public method that called them returns it with
+	 * #takeConsequences().
+	 */
 	#consequences = new Consequences();
 
 	constructor(dependencies: Dependencies) {
 		const { activeKeys, options, secondsPerTest } = dependencies;
 		const { from, to, doubleCheck } = options;
 		this.#dependencies = dependencies;
-		const evaluator = { ownKey: OWN, isShortTest: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS };
+		const evaluator = {
+			ownKey: OWN,
+			isShortTest: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS,
+		};
 		this.knowledge = new Knowledge({ from, to, evaluator });
 		this.knowledge.setTrusted(OWN, true);
 		this.postponed = new Postponed(secondsPerTest);
@@ -99,37 +119,58 @@ export class Evidence {
 		return key === undefined ? undefined : this.#journalOf(key).key;
 	}
 
-	/** The kind of test that gives a residue comparable with those of other keys, preferably one whose residues differ; undefined if they have none. */
+	/**
+	 * The kind of test that gives a residue comparable with those of other keys, preferably one whose
+	 * residues differ; undefined if they have none.
+	 */
 	kindToCheck(exponent: number): TestKind | undefined {
 		const records = this.knowledge.records(exponent).filter(({ key }) => !this.trust.isRejected(key));
-		const kinds = (["LL", "PRP"] as const).filter((kind) => records.some((record) => record.kind === kind && record.key !== OWN));
+		const kinds = (["LL", "PRP"] as const).filter((kind) =>
+			records.some((record) => record.kind === kind && record.key !== OWN),
+		);
 		const differsAmong = (some: readonly KnownRecord[]) => (kind: TestKind) =>
 			new Set(some.filter((record) => record.kind === kind).map(({ res64 }) => res64)).size > 1;
 		const trusted = records.filter(({ key }) => this.trust.isTrusted(key));
 		return kinds.find(differsAmong(trusted)) ?? kinds.find(differsAmong(records)) ?? kinds[0];
 	}
 
-	/** Adds the results in a batch, a signed part of a journal, that was fetched from a peer. The log calls a batch a page. */
+	/**
+	 * Adds the results in a batch, a signed part of a journal, that was fetched from a peer. The log
+	 * calls a batch a page.
+	 */
 	addBatch(now: number, { key, number }: Journal, batch: Batch): Consequences {
 		const records = recordsOf(batch);
 		const tests = records.filter((record) => record.kind !== "factor" && record.isByProof !== true);
 		const squarings = tests.reduce((sum, { exponent }) => sum + exponent, 0);
-		this.#dependencies.emit(event("page-taken", { key, seq: batch.seq, written: batch.time, records: records.length, squarings }));
+		this.#dependencies.emit(
+			event("page-taken", { key, seq: batch.seq, written: batch.time, records: records.length, squarings }),
+		);
 		for (const record of records) if (!this.trust.isRejected(number)) this.#addFetchedResult(now, number, record);
 		return this.#takeConsequences();
 	}
 
-	/** Adds results of this node that do not come from a new test, such as imported factors. Does not write them to the journal. */
+	/**
+	 * Adds results of this node that do not come from a new test, such as imported factors. Does not
+	 * write them to the journal.
+	 */
 	addOwnResults(now: number, records: readonly ResultRecord[]): Consequences {
 		for (const record of records) this.#addOwnResult(now, record);
 		return this.#takeConsequences();
 	}
 
-	/** Adds the result of a test of this node, and publishes it if it is new. `reason` is why the test was run. */
-	onTested(now: number, result: ResultRecord & { readonly proof?: Proof }, reason: CheckReason | "own-block"): Consequences {
+	/**
+	 * Adds the result of a test of this node, and publishes it if it is new. `reason` is why the test
+	 * was run.
+	 */
+	onTested(
+		now: number,
+		result: ResultRecord & { readonly proof?: Proof },
+		reason: CheckReason | "own-block",
+	): Consequences {
 		const { journals, options, secondsPerTest } = this.#dependencies;
 		const { exponent, proof } = result;
-		// Anybody can write the residue of a prime into a journal, so that takes nothing from a node that came to the exponent in its own search.
+		// Anybody can write the residue of a prime into a journal, so that takes nothing from a node
+		// that came to the exponent in its own search.
 		const isFound = reason === "own-block" || (reason !== "prime" && this.claimantOf(exponent) === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
 		if (isRepeated) {
@@ -145,9 +186,20 @@ export class Evidence {
 		return this.#takeConsequences();
 	}
 
-	/** This node has checked the proof of a PRP test. `claimed` is the residue in the journal; `proved` the real one, or null if the proof is invalid. */
-	onProofChecked(now: number, journal: Journal, exponent: number, claimed: string, proved: string | null): Consequences {
-		this.#dependencies.emit(event(proved === claimed ? "proof-verified" : "proof-refused", { key: journal.key, exponent }));
+	/**
+	 * This node has checked the proof of a PRP test. `claimed` is the residue in the journal;
+	 * `proved` the real one, or null if the proof is invalid.
+	 */
+	onProofChecked(
+		now: number,
+		journal: Journal,
+		exponent: number,
+		claimed: string,
+		proved: string | null,
+	): Consequences {
+		this.#dependencies.emit(
+			event(proved === claimed ? "proof-verified" : "proof-refused", { key: journal.key, exponent }),
+		);
 		if (proved !== claimed) this.#reject(journal.number, "false-proof", exponent);
 		if (proved === null) return this.#takeConsequences();
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
@@ -157,7 +209,10 @@ export class Evidence {
 		return this.#takeConsequences();
 	}
 
-	/** The key has signed two different batches with the same number: a fork, which the log calls "two-histories". */
+	/**
+	 * The key has signed two different batches with the same number: a fork, which the log calls
+	 * "two-histories".
+	 */
 	onFork({ key, number, seq }: Journal): Consequences {
 		this.#dependencies.emit(number === OWN ? event("own-journal-forked", { seq }) : event("key-forked", { key }));
 		this.#reject(number, "two-histories", null);
@@ -175,7 +230,8 @@ export class Evidence {
 	/** Returns false if this node has obtained the same result before. */
 	#addOwnResult(now: number, record: ResultRecord): boolean {
 		const effect = this.knowledge.add(OWN, record);
-		if (record.kind !== "factor" && this.#contradictsItself(record.exponent)) this.#consequences.ownMistake = record.exponent;
+		if (record.kind !== "factor" && this.#contradictsItself(record.exponent))
+			this.#consequences.ownMistake = record.exponent;
 		this.#applyEffect(now, OWN, record.exponent, effect);
 		if (effect.type === "duplicate") return false;
 		this.#consequences.newResults++;
@@ -212,7 +268,10 @@ export class Evidence {
 		if (this.postponed.has(now, exponent)) this.#consequences.postponed.push(exponent);
 	}
 
-	/** Updates trust and disputes according to how a new result of the key compares with the earlier ones. */
+	/**
+	 * Updates trust and disputes according to how a new result of the key compares with the earlier
+	 * ones.
+	 */
 	#applyEffect(now: number, key: number, exponent: number, effect: Effect): void {
 		const newlyTrusted = effect.agrees.flatMap((other) => this.trust.addAgreement(key, other, exponent));
 		for (const trustedKey of newlyTrusted) this.#onKeyTrusted(trustedKey, exponent);
@@ -220,14 +279,19 @@ export class Evidence {
 		const causedKind = effect.type === "irrelevant" ? null : this.disputes.kindCausedBy(key, effect);
 		// Otherwise each new key could make this node repeat the test once more.
 		const disputeKind = causedKind === "untrusted" && this.#repeatedTests.has(exponent) ? null : causedKind;
-		// Other results, such as a repeated one, must not end a dispute: a liar could use them to cancel the check.
+		// Other results, such as a repeated one, must not end a dispute: a liar could use them to
+		// cancel the check.
 		const isDecisive = key === OWN || effect.wrongKeys.length > 0 || this.knowledge.state(exponent) === "factored";
 		if (disputeKind === null && isDecisive) this.disputes.end(exponent);
-		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind)) this.#dependencies.emit(event("disputed", { exponent }));
+		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind))
+			this.#dependencies.emit(event("disputed", { exponent }));
 		if (effect.type === "irrelevant" || this.knowledge.states.hasResult(exponent)) this.#onResolved(exponent);
 	}
 
-	/** False if the exponent is not prime or a factor is known, so that a test of it would be pointless. */
+	/**
+	 * False if the exponent is not prime or a factor is known, so that a test of it would be
+	 * pointless.
+	 */
 	#needsResidue(exponent: number): boolean {
 		const state = this.knowledge.state(exponent);
 		return state !== "none" && state !== "refuted" && state !== "factored";
@@ -238,19 +302,26 @@ export class Evidence {
 		this.#consequences.resolved.push(exponent);
 	}
 
-	/** Call this when this node is certain of its residue, from a proof or from two equal tests. Rejects every key with another residue of that kind. */
+	/**
+	 * Call this when this node is certain of its residue, from a proof or from two equal tests.
+	 * Rejects every key with another residue of that kind.
+	 */
 	#rejectContradictingKeys(exponent: number, kind: ResultRecord["kind"]): void {
 		const records = this.knowledge.records(exponent).filter((record) => record.kind === kind);
 		const ownRecords = records.filter(({ key }) => key === OWN);
 		for (const { key, res64 } of records) {
-			if (ownRecords.length > 0 && ownRecords.every((record) => record.res64 !== res64)) this.#reject(key, "false-residue", exponent);
+			if (ownRecords.length > 0 && ownRecords.every((record) => record.res64 !== res64))
+				this.#reject(key, "false-residue", exponent);
 		}
 		this.disputes.end(exponent);
 	}
 
 	// Keys
 
-	/** Makes the key's results count, which may show other keys to be wrong. `exponent` is the confirmed one that earned the trust; null during a restart. */
+	/**
+	 * Makes the key's results count, which may show other keys to be wrong. `exponent` is the
+	 * confirmed one that earned the trust; null during a restart.
+	 */
 	#onKeyTrusted(key: number, exponent: number | null): void {
 		// Another key that became trusted in the same step may already have shown this one to be wrong.
 		if (!this.trust.isTrusted(key)) return;
@@ -265,7 +336,10 @@ export class Evidence {
 		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
 	}
 
-	/** Rejects the key, unless it is this node's. Keys that were trusted only because of its confirmations become untrusted again. */
+	/**
+	 * Rejects the key, unless it is this node's. Keys that were trusted only because of its
+	 * confirmations become untrusted again.
+	 */
 	#reject(key: number, violation: KeyFault, exponent: number | null): void {
 		if (key === OWN && violation === "false-residue") this.#consequences.ownMistake = exponent;
 		if (key === OWN || this.trust.isRejected(key)) return;
@@ -273,7 +347,8 @@ export class Evidence {
 		for (const other of noLongerTrusted) this.knowledge.setTrusted(other, false);
 		this.knowledge.reject(key);
 		this.#copyTrustToJournals([key, ...noLongerTrusted]);
-		// Stored factors are not verified again, so the rejection must be stored before the batch with the false one.
+		// Stored factors are not verified again, so the rejection must be stored before the batch with
+		// the false one.
 		this.#dependencies.emit({ type: "store", change: { rejectedKey: this.#journalOf(key).key }, isDurable: false });
 		if (noLongerTrusted.length > 1 && this.#dependencies.options.workers > 0) this.storeTrust();
 		this.checks.forget(key);
@@ -330,17 +405,24 @@ export class Evidence {
 		this.trust.isDirty = false;
 	}
 
-	/** Trusts keys without checking their results, as a node does with all keys if it runs no tests. */
+	/**
+	 * Trusts keys without checking their results, as a node does with all keys if it runs no tests.
+	 */
 	trustUnchecked(keys: readonly number[]): void {
 		for (const key of keys) if (this.trust.trustUnchecked(key)) this.knowledge.setTrusted(key, true);
 		this.#copyTrustToJournals(keys);
 	}
 
-	/** Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal indexes in the records to key numbers. */
+	/**
+	 * Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal
+	 * indexes in the records to key numbers.
+	 */
 	restoreRecords(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
 		const records = { ...stored, rows: sharedRows(stored.rows) };
 		const newlyTrusted: number[] = [];
-		this.knowledge.addPacked(records, keyNumbers, (a, b, exponent) => newlyTrusted.push(...this.trust.addAgreement(a, b, exponent)));
+		this.knowledge.addPacked(records, keyNumbers, (a, b, exponent) =>
+			newlyTrusted.push(...this.trust.addAgreement(a, b, exponent)),
+		);
 		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
 		const { rows } = records;
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
@@ -357,7 +439,10 @@ export class Evidence {
 	}
 }
 
-/** Each node tests the small exponents itself, so it ignores the residues that others publish for them. Imported lists may contain their factors. */
+/**
+ * Each node tests the small exponents itself, so it ignores the residues that others publish for
+ * them. Imported lists may contain their factors.
+ */
 function isSharedResult(exponent: number, isFactor: boolean): boolean {
 	return isFactor || exponent >= MIN_SHARED_EXPONENT;
 }

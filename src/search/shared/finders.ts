@@ -1,7 +1,9 @@
-// Decides which key is credited with finding a prime. Once a prime is announced, anybody can claim to have found it, so claims alone prove little. But a
-// node leases (publicly reserves) an exponent before testing it. So every node that is online is a witness: it knows which keys held the lease when the
-// prime was first announced. Witnesses publish these keys as a statement in their journals (signed logs), for the nodes that join later.
-// The protocol asks scoreOf() for each key that claims the prime, and credits the one with the highest score.
+// Decides which key is credited with finding a prime. Once a prime is announced, anybody can claim
+// to have found it, so claims alone prove little. But a node leases (publicly reserves) an exponent
+// before testing it. So every node that is online is a witness: it knows which keys held the lease
+// when the prime was first announced. Witnesses publish these keys as a statement in their journals
+// (signed logs), for the nodes that join later. The protocol asks scoreOf() for each key that
+// claims the prime, and credits the one with the highest score.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
@@ -19,16 +21,25 @@ interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journal
 
 /** A limit is needed because anybody can claim false primes. */
 const MAX_OBSERVATIONS = 4_096;
-/** Only a key's statements about the highest primes are remembered, because the protocol revises the credit only for the largest prime. */
+/**
+ * Only a key's statements about the highest primes are remembered, because the protocol revises the
+ * credit only for the largest prime.
+ */
 const MAX_STATEMENTS_PER_KEY = 4;
-/** The points for a statement in which a key names itself first. They are less than any witness gives, so they only break ties. */
+/**
+ * The points for a statement in which a key names itself first. They are less than any witness
+ * gives, so they only break ties.
+ */
 const SELF_CLAIM_POINTS = { trusted: 1 / 2, untrusted: 1 / 4 };
 
 /** What this node saw when a prime was first announced to it. */
 interface Observation {
 	/** The keys that held a lease on the exponent, the most likely finder first. */
 	readonly keys: readonly string[];
-	/** Whether this node had been online long enough to know all leases. If not, the observation counts only while there is no other witness. */
+	/**
+	 * Whether this node had been online long enough to know all leases. If not, the observation
+	 * counts only while there is no other witness.
+	 */
 	readonly isReliable: boolean;
 }
 
@@ -43,7 +54,10 @@ export class Finders {
 		this.#dependencies = dependencies;
 	}
 
-	/** Somebody claims that the exponent gives a prime. At the first claim, notes who holds a lease on it: a key that leases it later did not find it. */
+	/**
+	 * Somebody claims that the exponent gives a prime. At the first claim, notes who holds a lease on
+	 * it: a key that leases it later did not find it.
+	 */
 	onPrimeClaimed(now: number, exponent: number): void {
 		if (exponent < MIN_SHARED_EXPONENT || this.#observations.has(exponent)) return;
 		const { journals, hasBeenOnline } = this.#dependencies;
@@ -52,24 +66,34 @@ export class Finders {
 		this.#addObservation(exponent, { keys, isReliable: hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) });
 	}
 
-	/** The evidence that this key found the prime. A witness gives a trusted key 12 points for first place in its statement, 11 for second, and so on. */
+	/**
+	 * The evidence that this key found the prime. A witness gives a trusted key 12 points for first
+	 * place in its statement, 11 for second, and so on.
+	 */
 	scoreOf(exponent: number, key: string): number {
 		const { journals, trust } = this.#dependencies;
 		const number = journals.table.find(key)?.number;
 		const isTrusted = number !== undefined && trust.isTrusted(number);
-		// Anybody can lease exponents without testing them. So a witness gives an untrusted key 6 points less, and thus fewer than any trusted one.
+		// Anybody can lease exponents without testing them. So a witness gives an untrusted key 6
+		// points less, and thus fewer than any trusted one.
 		const firstPlacePoints = isTrusted ? 2 * MAX_FINDERS : MAX_FINDERS;
 		const namesItself = number !== undefined && this.#keysNamedBy(number, exponent)[0] === key;
 		let score = namesItself ? SELF_CLAIM_POINTS[isTrusted ? "trusted" : "untrusted"] : 0;
-		for (const keys of this.#testimonies(exponent, number)) if (keys.includes(key)) score += firstPlacePoints - keys.indexOf(key);
+		for (const keys of this.#testimonies(exponent, number))
+			if (keys.includes(key)) score += firstPlacePoints - keys.indexOf(key);
 		return score;
 	}
 
-	/** The keys that each witness names. The witnesses are this node and the keys that it trusts, except the claimant itself. */
+	/**
+	 * The keys that each witness names. The witnesses are this node and the keys that it trusts,
+	 * except the claimant itself.
+	 */
 	#testimonies(exponent: number, claimant: number | undefined): (readonly string[])[] {
 		const { journals, trust } = this.#dependencies;
 		const witnesses = trust.trustedKeys.filter((witness) => witness !== claimant);
-		const testimonies = witnesses.map((witness) => this.#keysNamedBy(witness, exponent)).filter((keys) => keys.length > 0);
+		const testimonies = witnesses
+			.map((witness) => this.#keysNamedBy(witness, exponent))
+			.filter((keys) => keys.length > 0);
 		if (claimant === OWN || journals.isKeyUnusable) return testimonies;
 		const seen = this.#observations.get(exponent);
 		const isUsable = seen !== undefined && seen.keys.length > 0 && (seen.isReliable || testimonies.length === 0);
@@ -80,7 +104,8 @@ export class Finders {
 	/** Reads the claims of primes and the statements about finders in a batch of a journal. */
 	onBatch(now: number, journal: Journal, batch: Batch): void {
 		for (const { exponent } of recordsOf(batch).filter(claimsPrime)) this.onPrimeClaimed(now, exponent);
-		for (const statement of batch.records.map(findersIn)) if (statement !== null) this.addStatement(journal.number, statement);
+		for (const statement of batch.records.map(findersIn))
+			if (statement !== null) this.addStatement(journal.number, statement);
 	}
 
 	addStatement(number: number, statement: FinderRecord): void {
@@ -89,10 +114,14 @@ export class Finders {
 		this.#statements.set(number, highestFirst.slice(0, MAX_STATEMENTS_PER_KEY));
 	}
 
-	/** This node has verified a prime, or found it itself. Returns the statement to write to its journal; null if it saw no finder, or not reliably. */
+	/**
+	 * This node has verified a prime, or found it itself. Returns the statement to write to its
+	 * journal; null if it saw no finder, or not reliably.
+	 */
 	onPrimeProved(exponent: number, isFoundHere: boolean): WireRecord | null {
 		const ownKey = this.#dependencies.journals.table.own.key;
-		if (isFoundHere && !this.#observations.has(exponent)) this.#addObservation(exponent, { keys: [ownKey], isReliable: true });
+		if (isFoundHere && !this.#observations.has(exponent))
+			this.#addObservation(exponent, { keys: [ownKey], isReliable: true });
 		const seen = this.#observations.get(exponent);
 		if (seen === undefined || !seen.isReliable || seen.keys.length === 0) return null;
 		const statement = { exponent, keys: seen.keys };
@@ -109,7 +138,10 @@ export class Finders {
 		dropOldest(this.#observations, MAX_OBSERVATIONS);
 	}
 
-	/** The other keys that lease the exponent: first those whose lease this node respects, then the rest, each earliest first. */
+	/**
+	 * The other keys that lease the exponent: first those whose lease this node respects, then the
+	 * rest, each earliest first.
+	 */
 	#leaseHolders(now: number, exponent: number): string[] {
 		const { journals, leases, trust } = this.#dependencies;
 		const block = blockOf(exponent).start;
@@ -120,7 +152,10 @@ export class Finders {
 		return holders.filter((key) => selected.includes(key)).map((key) => journals.table.get(key).key);
 	}
 
-	/** The keys in a journal's statement about the exponent. If this node can no longer use its key, it ignores its own statements. */
+	/**
+	 * The keys in a journal's statement about the exponent. If this node can no longer use its key,
+	 * it ignores its own statements.
+	 */
 	#keysNamedBy(number: number, exponent: number): readonly string[] {
 		if (number === OWN && this.#dependencies.journals.isKeyUnusable) return [];
 		return this.#statements.get(number)?.find((statement) => statement.exponent === exponent)?.keys ?? [];

@@ -1,7 +1,10 @@
-// Helps the scheduler choose work. Exponents are tested in blocks, each identified by its first exponent. A node reserves blocks by announcing a lease that
-// is signed with its key. FreeBlocks finds the window: the lowest blocks that need tests and that nobody has reserved. chooseBlocks() picks some of them.
-// Keys and leases cost nothing, so they must not be able to stall the search. Untrusted keys, whose results are not confirmed yet, can together reserve only
-// a limited number of blocks, and every reservation times out. It times out sooner in the endgame, when no other block of a finite range is left.
+// Helps the scheduler choose work. Exponents are tested in blocks, each identified by its first
+// exponent. A node reserves blocks by announcing a lease that is signed with its key. FreeBlocks
+// finds the window: the lowest blocks that need tests and that nobody has reserved. chooseBlocks()
+// picks some of them. Keys and leases cost nothing, so they must not be able to stall the search.
+// Untrusted keys, whose results are not confirmed yet, can together reserve only a limited number
+// of blocks, and every reservation times out. It times out sooner in the endgame, when no other
+// block of a finite range is left.
 import { weight } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { MIN_LEASE_SECONDS } from "../limits.ts";
@@ -19,10 +22,16 @@ interface Dependencies extends Pick<PartDependencies, "isListedComposite" | "opt
 	readonly reservations: Pick<Reservations, "blocksOfOthers">;
 }
 
-/** A window of n blocks skips up to this fraction of n, rounded up, for leases of untrusted keys. Their other blocks are "contested", and may be taken. */
+/**
+ * A window of n blocks skips up to this fraction of n, rounded up, for leases of untrusted keys.
+ * Their other blocks are "contested", and may be taken.
+ */
 const MAX_UNTRUSTED_FRACTION = 1 / 2;
 
-/** How long other keys can reserve a block without finishing it: a fixed time plus the time of a number of tests on this node. */
+/**
+ * How long other keys can reserve a block without finishing it: a fixed time plus the time of a
+ * number of tests on this node.
+ */
 const TIMEOUTS = {
 	normal: { ms: 10 * MIN_LEASE_SECONDS * 1_000, tests: 100 },
 	/** Still enough for a node with a twentieth of this node's speed. */
@@ -33,7 +42,9 @@ const TIMEOUTS = {
 type Timeout = keyof typeof TIMEOUTS;
 
 export interface FreeBlock extends OpenBlock {
-	/** How long the block has been free, in multiples of MIN_LEASE_SECONDS; null if it is contested. */
+	/**
+	 * How long the block has been free, in multiples of MIN_LEASE_SECONDS; null if it is contested.
+	 */
 	readonly age: number | null;
 }
 
@@ -41,7 +52,10 @@ export class FreeBlocks {
 	readonly #dependencies: Dependencies;
 	/** When find() first saw each block free. */
 	#freeSince = new Map<number, number>();
-	/** When find() first saw each block reserved. Releasing the block or passing it to another key does not reset the time. */
+	/**
+	 * When find() first saw each block reserved. Releasing the block or passing it to another key
+	 * does not reset the time.
+	 */
 	readonly #reservedSince = new Map<number, number>();
 
 	constructor(dependencies: Dependencies) {
@@ -56,7 +70,8 @@ export class FreeBlocks {
 		const visited = new Set<number>();
 		let untrustedCount = 0;
 		const contested = new Set<number>();
-		// openBlocks() calls this for each block that needs tests, in ascending order, until it has found enough.
+		// openBlocks() calls this for each block that needs tests, in ascending order, until it has
+		// found enough.
 		const isTaken = (block: number): boolean => {
 			visited.add(block);
 			const keys = this.#holders(now, block, "normal");
@@ -67,8 +82,13 @@ export class FreeBlocks {
 			else contested.add(block);
 			return isWithinShare;
 		};
-		// Exponents that an untrusted key has tested, or that an imported list calls composite, are left for later.
-		let blocks = knowledge.openBlocks(limit, isTaken, (exponent) => isListedComposite?.(exponent) === true || postponed.has(now, exponent));
+		// Exponents that an untrusted key has tested, or that an imported list calls composite, are
+		// left for later.
+		let blocks = knowledge.openBlocks(
+			limit,
+			isTaken,
+			(exponent) => isListedComposite?.(exponent) === true || postponed.has(now, exponent),
+		);
 		if (blocks.length === 0 && options.to !== null) {
 			const isTakenInEndgame = (block: number): boolean =>
 				own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
@@ -84,7 +104,10 @@ export class FreeBlocks {
 		});
 	}
 
-	/** The other keys that reserve the block; none if its reservation has timed out. Starts the timeout if the reservation is new. */
+	/**
+	 * The other keys that reserve the block; none if its reservation has timed out. Starts the
+	 * timeout if the reservation is new.
+	 */
 	#holders(now: number, block: number, timeout: Timeout): readonly number[] {
 		const keys = this.#dependencies.leases.reservedBy(now, block);
 		if (keys.length > 0 && !this.#reservedSince.has(block)) this.#reservedSince.set(block, now);
@@ -94,13 +117,18 @@ export class FreeBlocks {
 	#isReservedInEndgame(now: number, block: number): boolean {
 		const { evidence, own } = this.#dependencies;
 		if (this.#holders(now, block, "endgameUntrusted").length > 0) return true;
-		// The longer timeout applies to trusted keys, and to any key for which this node has just cancelled its own test in the block.
-		return this.#holders(now, block, "endgame").some((key) => block === own.yieldedBlock || evidence.trust.isTrusted(key));
+		// The longer timeout applies to trusted keys, and to any key for which this node has just
+		// cancelled its own test in the block.
+		return this.#holders(now, block, "endgame").some(
+			(key) => block === own.yieldedBlock || evidence.trust.isTrusted(key),
+		);
 	}
 
 	hasTimedOut(now: number, block: number, timeout: Timeout = "normal"): boolean {
 		const { ms, tests } = TIMEOUTS[timeout];
-		return now - (this.#reservedSince.get(block) ?? now) > ms + tests * this.#dependencies.secondsPerTest(block) * 1_000;
+		return (
+			now - (this.#reservedSince.get(block) ?? now) > ms + tests * this.#dependencies.secondsPerTest(block) * 1_000
+		);
 	}
 }
 
@@ -112,18 +140,27 @@ interface Choice {
 	readonly secondsPerTest: (exponent: number) => number;
 }
 
-// The score of a block is a pseudo-random weight from 0 to 1, plus the bonuses below. The weights differ from key to key (rendezvous hashing), so nodes
-// that choose at the same time rarely choose the same blocks.
+// The score of a block is a pseudo-random weight from 0 to 1, plus the bonuses below. The weights
+// differ from key to key (rendezvous hashing), so nodes that choose at the same time rarely choose
+// the same blocks.
 
-/** For the lowest block; it falls to 0 across the window. If it were as large as the weight, all nodes would choose the same few blocks. */
+/**
+ * For the lowest block; it falls to 0 across the window. If it were as large as the weight, all
+ * nodes would choose the same few blocks.
+ */
 const POSITION_BONUS = 1 / 4;
 /** Per unit of age. A lead of 1/3 in age outweighs everything else, so no block is left behind. */
 const AGE_BONUS = 4;
 /** Replaces the age bonus of a contested block, which then ranks below all free ones. */
 const CONTESTED_BONUS = -2;
 
-/** Chooses the blocks with the highest scores, at least one, and returns them in ascending order. */
-export function chooseBlocks(window: readonly FreeBlock[], { keyHash, seconds, maxBlocks, secondsPerTest }: Choice): OpenBlock[] {
+/**
+ * Chooses the blocks with the highest scores, at least one, and returns them in ascending order.
+ */
+export function chooseBlocks(
+	window: readonly FreeBlock[],
+	{ keyHash, seconds, maxBlocks, secondsPerTest }: Choice,
+): OpenBlock[] {
 	const scored = window.map((block, index) => {
 		const ageBonus = block.age === null ? CONTESTED_BONUS : AGE_BONUS * block.age;
 		return { block, score: weight(keyHash, block.start) + POSITION_BONUS * (1 - index / window.length) + ageBonus };
@@ -138,7 +175,10 @@ export function chooseBlocks(window: readonly FreeBlock[], { keyHash, seconds, m
 	return chosen.sort((a, b) => a.start - b.start);
 }
 
-/** For tests of hours or more. Any preference for low or long-free blocks would lead nodes that have not met yet to the same ones. */
+/**
+ * For tests of hours or more. Any preference for low or long-free blocks would lead nodes that have
+ * not met yet to the same ones.
+ */
 export function chooseAtRandom(window: readonly FreeBlock[], random: () => number): OpenBlock {
 	const uncontested = window.filter(({ age }) => age !== null);
 	const candidates = uncontested.length > 0 ? uncontested : window;

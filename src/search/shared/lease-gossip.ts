@@ -1,6 +1,8 @@
-// Spreads leases, the signed announcements of which exponents a node is working on, by gossip among partners (peers in the shared search). This node sends
-// its own lease to a few random partners without delay. Within rate limits, it verifies the signature of each new lease of another key, and forwards the lease
-// once, in a message with others. A new partner that knows few leases is sent all current ones.
+// Spreads leases, the signed announcements of which exponents a node is working on, by gossip among
+// partners (peers in the shared search). This node sends its own lease to a few random partners
+// without delay. Within rate limits, it verifies the signature of each new lease of another key,
+// and forwards the lease once, in a message with others. A new partner that knows few leases is
+// sent all current ones.
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { MAX_LEASES_PER_MESSAGE } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
@@ -12,24 +14,39 @@ import type { PartDependencies } from "./part-dependencies.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "ask" | "emit" | "hasBeenOnline" | "journals" | "random"> {
-	/** Applies a lease with a valid signature. Returns the journal of its key; undefined if the lease was ignored. */
+	/**
+	 * Applies a lease with a valid signature. Returns the journal of its key; undefined if the lease
+	 * was ignored.
+	 */
 	readonly accept: (now: number, lease: SignedLease) => Journal | undefined;
 	readonly leases: Pick<Leases, "active" | "latestOf">;
 	readonly own: Pick<OwnBlocks, "lease">;
 }
 
-/** Each node forwards a lease to up to this many random partners. About 2 of 1,000 nodes miss it, and wait for its renewal. */
+/**
+ * Each node forwards a lease to up to this many random partners. About 2 of 1,000 nodes miss it,
+ * and wait for its renewal.
+ */
 export const LEASE_FANOUT = 6;
 /** Waiting lets one message carry many leases in a large network. */
 export const FORWARD_TIMING = { delayMs: 400, minIntervalMs: 1_000 };
 /** The rate limit of signature checks for each link. The burst lets a new node learn all leases. */
 const VERIFY_RATE_PER_LINK: Rate = { burst: 1_024, perSecond: 30 };
-/** The rate limit for all untrusted keys together. A check takes a third of a millisecond, so this is a twentieth of a processor core. */
+/**
+ * The rate limit for all untrusted keys together. A check takes a third of a millisecond, so this
+ * is a twentieth of a processor core.
+ */
 const VERIFY_RATE_UNTRUSTED: Rate = { burst: 2_048, perSecond: 150 };
 const MAX_PENDING_VERIFICATIONS = 1_000;
-/** A new partner that knows this fraction of the leases is not sent them, unless they fit into one message. It receives them when they are renewed. */
+/**
+ * A new partner that knows this fraction of the leases is not sent them, unless they fit into one
+ * message. It receives them when they are renewed.
+ */
 const ENOUGH_KNOWN_FRACTION = 3 / 4;
-/** Until a node has been online this long, it reports that it knows no leases, so that each new partner sends it all of them. */
+/**
+ * Until a node has been online this long, it reports that it knows no leases, so that each new
+ * partner sends it all of them.
+ */
 const WARM_UP_MS = 10_000;
 
 export class LeaseGossip {
@@ -37,7 +54,10 @@ export class LeaseGossip {
 	#pendingVerifications = 0;
 	readonly #linkBuckets = new Map<number, TokenBucket>();
 	readonly #untrustedBucket = new TokenBucket(0, VERIFY_RATE_UNTRUSTED);
-	/** By the number of the lease's key. The senders are the peers that are known to have the lease already. */
+	/**
+	 * By the number of the lease's key. The senders are the peers that are known to have the lease
+	 * already.
+	 */
 	readonly #toForward = new Map<number, { readonly lease: SignedLease; readonly senders: Set<number> }>();
 	readonly forwarding = new Throttle(FORWARD_TIMING);
 
@@ -65,10 +85,14 @@ export class LeaseGossip {
 		this.#send(this.#randomPartners(), [lease]);
 	}
 
-	/** Sends this node's lease to a new partner, and all others too if they fit into one message or the partner knows too few. */
+	/**
+	 * Sends this node's lease to a new partner, and all others too if they fit into one message or
+	 * the partner knows too few.
+	 */
 	welcome(partner: Partner, partnerLeaseCount: number): void {
 		const { own, leases } = this.#dependencies;
-		const needsAll = this.#leaseCount <= MAX_LEASES_PER_MESSAGE || partnerLeaseCount < ENOUGH_KNOWN_FRACTION * this.#leaseCount;
+		const needsAll =
+			this.#leaseCount <= MAX_LEASES_PER_MESSAGE || partnerLeaseCount < ENOUGH_KNOWN_FRACTION * this.#leaseCount;
 		const others = needsAll ? [...leases.active].flatMap((key) => leases.latestOf(key) ?? []) : [];
 		this.#send([partner], own.lease === null ? others : [own.lease, ...others]);
 	}
@@ -81,7 +105,10 @@ export class LeaseGossip {
 		this.#linkBuckets.delete(link);
 	}
 
-	/** Verifies the signatures of the leases that are new, as far as the rate limits allow. Drops the rest. */
+	/**
+	 * Verifies the signatures of the leases that are new, as far as the rate limits allow. Drops the
+	 * rest.
+	 */
 	onLeases(now: number, from: Partner, leases: readonly SignedLease[]): void {
 		const toVerify: SignedLease[] = [];
 		for (const lease of leases) {
@@ -91,7 +118,11 @@ export class LeaseGossip {
 				if (waiting?.lease.number === lease.number) waiting.senders.add(from.peer);
 				continue;
 			}
-			if (this.#pendingVerifications + toVerify.length >= MAX_PENDING_VERIFICATIONS || !this.#bucketOf(now, from.link).take(now)) break;
+			if (
+				this.#pendingVerifications + toVerify.length >= MAX_PENDING_VERIFICATIONS ||
+				!this.#bucketOf(now, from.link).take(now)
+			)
+				break;
 			if (journal?.trust === "trusted" || this.#untrustedBucket.take(now)) toVerify.push(lease);
 		}
 		if (toVerify.length === 0) return;
@@ -114,9 +145,16 @@ export class LeaseGossip {
 		if (this.#toForward.size > 0) this.forwarding.request(now);
 	}
 
-	/** Whether the lease is newer than the known one of its key. Leases of this node's own key and of rejected keys are ignored. */
+	/**
+	 * Whether the lease is newer than the known one of its key. Leases of this node's own key and of
+	 * rejected keys are ignored.
+	 */
 	#isWanted({ number, trust }: Journal, lease: SignedLease): boolean {
-		return number !== OWN && trust !== "rejected" && lease.number > (this.#dependencies.leases.latestOf(number)?.number ?? -1);
+		return (
+			number !== OWN &&
+			trust !== "rejected" &&
+			lease.number > (this.#dependencies.leases.latestOf(number)?.number ?? -1)
+		);
 	}
 
 	#bucketOf(now: number, link: number): TokenBucket {

@@ -1,18 +1,35 @@
-// The leases of other nodes. With a lease, a key announces that it is testing certain blocks of neighbouring exponents, so that others choose different ones.
-// Leases cost nothing, so a key could lease many blocks and never test them. Therefore this node respects only the lowest blocks of each lease, up to a
-// quota: a base quota, plus two blocks for each new result that the key has delivered recently. A key "holds" all blocks in its lease, but "reserves" only
-// those within its quota. Keys are given by the numbers of their journals, and blocks by their first exponents.
-import { BATCH_INTERVAL_MS, EVICTION_FRACTION, MAX_BLOCKS_PER_LEASE, MIN_LEASE_SECONDS, WORK_PER_LEASE_MS } from "../limits.ts";
+// The leases of other nodes. With a lease, a key announces that it is testing certain blocks of
+// neighbouring exponents, so that others choose different ones. Leases cost nothing, so a key could
+// lease many blocks and never test them. Therefore this node respects only the lowest blocks of
+// each lease, up to a quota: a base quota, plus two blocks for each new result that the key has
+// delivered recently. A key "holds" all blocks in its lease, but "reserves" only those within its
+// quota. Keys are given by the numbers of their journals, and blocks by their first exponents.
+import {
+	BATCH_INTERVAL_MS,
+	EVICTION_FRACTION,
+	MAX_BLOCKS_PER_LEASE,
+	MIN_LEASE_SECONDS,
+	WORK_PER_LEASE_MS,
+} from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
 
 const MAX_KEYS = 4_096;
-/** A key is "new", and a result "recent", for MIN_LEASE_SECONDS plus the time of this many tests: enough for a node 20 times as slow as this one. */
+/**
+ * A key is "new", and a result "recent", for MIN_LEASE_SECONDS plus the time of this many tests:
+ * enough for a node 20 times as slow as this one.
+ */
 const RECENT_TESTS = 25;
 /** The base quota of a key that is no longer new, and so has had time to deliver results. */
 const ESTABLISHED_QUOTA = 2;
-/** The base quota of a new key if a single test takes longer than WORK_PER_LEASE_MS: one block for each worker of a large machine. */
+/**
+ * The base quota of a new key if a single test takes longer than WORK_PER_LEASE_MS: one block for
+ * each worker of a large machine.
+ */
 const LONG_TEST_QUOTA = 16;
-/** With shorter tests, a new key gets one block for each test that fits into WORK_PER_LEASE_MS, but at least this many until its first results are due. */
+/**
+ * With shorter tests, a new key gets one block for each test that fits into WORK_PER_LEASE_MS, but
+ * at least this many until its first results are due.
+ */
 const MIN_INITIAL_QUOTA = 8;
 /** This many results earn the quota for a full lease. */
 const MAX_COUNTED_RESULTS = MAX_BLOCKS_PER_LEASE / 2;
@@ -44,12 +61,23 @@ export class Leases {
 		this.#secondsPerTest = secondsPerTest;
 	}
 
-	/** Replaces the key's lease. Returns false, and changes nothing, if the known lease is at least as new. */
+	/**
+	 * Replaces the key's lease. Returns false, and changes nothing, if the known lease is at least as
+	 * new.
+	 */
 	add(now: number, key: number, lease: SignedLease): boolean {
 		let holder = this.#byKey.get(key);
 		if (holder === undefined) {
 			if (this.#byKey.size >= MAX_KEYS) this.#evictEarliestToExpire();
-			holder = { key, lease, blocks: [], until: now, activeSince: now, renewedAt: Number.NEGATIVE_INFINITY, resultTimes: [] };
+			holder = {
+				key,
+				lease,
+				blocks: [],
+				until: now,
+				activeSince: now,
+				renewedAt: Number.NEGATIVE_INFINITY,
+				resultTimes: [],
+			};
 			this.#byKey.set(key, holder);
 		} else if (lease.number <= holder.lease.number) return false;
 		holder.lease = lease;
@@ -65,10 +93,14 @@ export class Leases {
 	/** The key has published this many results that were new to this node. */
 	onResults(now: number, key: number, count: number): void {
 		const holder = this.#byKey.get(key);
-		if (holder !== undefined) holder.resultTimes = [...holder.resultTimes, ...Array<number>(count).fill(now)].slice(-MAX_COUNTED_RESULTS);
+		if (holder !== undefined)
+			holder.resultTimes = [...holder.resultTimes, ...Array<number>(count).fill(now)].slice(-MAX_COUNTED_RESULTS);
 	}
 
-	/** Releases the blocks of expired leases. The leases themselves are remembered, so that a replayed copy is not taken for a new one. */
+	/**
+	 * Releases the blocks of expired leases. The leases themselves are remembered, so that a replayed
+	 * copy is not taken for a new one.
+	 */
 	expire(now: number): void {
 		for (const holder of this.#byKey.values()) if (now >= holder.until) this.#setBlocks(holder, []);
 	}
@@ -111,7 +143,10 @@ export class Leases {
 		return [...this.#byKey.values()].filter(({ blocks }) => blocks.length > 0);
 	}
 
-	/** How many of its blocks the key reserves. That depends on how long a test near this exponent takes on this node. */
+	/**
+	 * How many of its blocks the key reserves. That depends on how long a test near this exponent
+	 * takes on this node.
+	 */
 	#quota(now: number, { activeSince, resultTimes }: Holder, exponent: number): number {
 		const recentSince = this.#recentSince(now, exponent);
 		const earned = 2 * resultTimes.filter((time) => time >= recentSince).length;
@@ -128,7 +163,10 @@ export class Leases {
 		return now - 1_000 * (MIN_LEASE_SECONDS + RECENT_TESTS * this.#secondsPerTest(exponent));
 	}
 
-	/** Updates both indexes too. For a block that the key continues to hold, it keeps its position among the holders. */
+	/**
+	 * Updates both indexes too. For a block that the key continues to hold, it keeps its position
+	 * among the holders.
+	 */
 	#setBlocks(holder: Holder, blocks: readonly number[]): void {
 		const { key } = holder;
 		for (const block of holder.blocks) {
@@ -137,7 +175,8 @@ export class Leases {
 			if (others.length > 0) this.#keysByBlock.set(block, others);
 			else this.#keysByBlock.delete(block);
 		}
-		for (const block of blocks) if (!holder.blocks.includes(block)) this.#keysByBlock.set(block, [...this.holders(block), key]);
+		for (const block of blocks)
+			if (!holder.blocks.includes(block)) this.#keysByBlock.set(block, [...this.holders(block), key]);
 		holder.blocks = blocks;
 		if (blocks.length > 0) this.active.add(key);
 		else this.active.delete(key);

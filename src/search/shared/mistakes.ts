@@ -1,7 +1,7 @@
 // What this node does when it finds that it has published a wrong residue. Its peers reject a key
 // for a single one, so all further work under that key would be in vain. The node therefore retires
-// the key, and is restarted with a new one (daemon/running-node.ts). A machine that keeps making mistakes stops
-// searching instead, until its user starts it again.
+// the key, and is restarted with a new one (daemon/running-node.ts). A machine that keeps making
+// mistakes stops searching instead, until its user starts it again.
 //
 // Other keys cannot provoke this: evidence.ts reports a mistake only if two of this node's own
 // computations contradict each other, or if a number that it called prime has a factor.
@@ -43,7 +43,8 @@ export class Mistakes {
 		this.isFound = true;
 		this.hasGivenUp = this.recent.length === TOO_MANY.count && at - this.recent[0]!.at < periodMs;
 		emit(event("own-mistake", { exponent, key, hint: HINT }));
-		if (this.hasGivenUp) emit(event("search-abandoned", { mistakes: TOO_MANY.count, hint: `${HINT}; then start the node again` }));
+		if (this.hasGivenUp)
+			emit(event("search-abandoned", { mistakes: TOO_MANY.count, hint: `${HINT}; then start the node again` }));
 		// The new key will publish the results that are still waiting, but not a doubtful one.
 		journals.writer.retire(now, (record) => record[0] !== exponent || this.#isConfirmed(record));
 	}
@@ -51,6 +52,8 @@ export class Mistakes {
 	#isConfirmed(record: WireRecord): boolean {
 		const known = this.#dependencies.evidence.knowledge.records(record[0]);
 		const isShared = (res64: string): boolean => known.some((other) => other.key !== OWN && other.res64 === res64);
-		return resultsIn(record).every((result) => result.kind === "factor" || result.isByProof === true || isShared(result.res64));
+		return resultsIn(record).every(
+			(result) => result.kind === "factor" || result.isByProof === true || isShared(result.res64),
+		);
 	}
 }

@@ -1,5 +1,7 @@
-// The blocks of neighbouring exponents that this node is working on, and its lease: the signed announcement that reserves them for a limited time. A finished
-// block stays in the lease, if there is room, until other nodes have had time to receive its results. A block is identified by its first exponent.
+// The blocks of neighbouring exponents that this node is working on, and its lease: the signed
+// announcement that reserves them for a limited time. A finished block stays in the lease, if there
+// is room, until other nodes have had time to receive its results. A block is identified by its
+// first exponent.
 import { blockOf } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { BATCH_INTERVAL_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from "../limits.ts";
@@ -13,7 +15,10 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "seco
 	readonly announce: (lease: SignedLease) => void;
 }
 
-/** If tests are long, a lease lasts for this fraction of the longest one, up to MAX_LEASE_SECONDS, so that it need not be renewed every minute. */
+/**
+ * If tests are long, a lease lasts for this fraction of the longest one, up to MAX_LEASE_SECONDS,
+ * so that it need not be renewed every minute.
+ */
 const LEASE_FRACTION_OF_TEST = 1 / 3;
 /** Other nodes normally receive the results of a finished block within this time. */
 const RESULT_PROPAGATION_MS = BATCH_INTERVAL_MS + 10_000;
@@ -23,7 +28,10 @@ export class OwnBlocks {
 	/** The exponents that still need a test, by block. */
 	readonly #open = new Map<number, Set<number>>();
 	readonly #finishedAt = new Map<number, number>();
-	/** The block in which a running test was cancelled to leave it to another node (conflicts.ts). Reset when a test of the search ends with a result. */
+	/**
+	 * The block in which a running test was cancelled to leave it to another node (conflicts.ts).
+	 * Reset when a test of the search ends with a result.
+	 */
 	yieldedBlock: number | undefined;
 	/** The latest lease; null before the first one, and after the search has stopped. */
 	lease: SignedLease | null = null;
@@ -52,7 +60,9 @@ export class OwnBlocks {
 
 	/** The exponents whose tests have not started yet, ascending. */
 	get waiting(): number[] {
-		return this.blocks.flatMap((block) => [...this.#open.get(block)!].filter((exponent) => !this.#dependencies.tests.has(exponent)));
+		return this.blocks.flatMap((block) =>
+			[...this.#open.get(block)!].filter((exponent) => !this.#dependencies.tests.has(exponent)),
+		);
 	}
 
 	runningIn(block: number): number[] {
@@ -93,7 +103,10 @@ export class OwnBlocks {
 		if (this.removeExponent(exponent)) this.#finishedAt.set(blockOf(exponent).start, now);
 	}
 
-	/** Removes the exponent, and its block if nothing else is left in it. Returns true if it removed the block. */
+	/**
+	 * Removes the exponent, and its block if nothing else is left in it. Returns true if it removed
+	 * the block.
+	 */
 	removeExponent(exponent: number): boolean {
 		const { start } = blockOf(exponent);
 		const open = this.#open.get(start);
@@ -121,12 +134,17 @@ export class OwnBlocks {
 		if (!this.isEmpty && now >= (this.renewedAt + this.until) / 2) this.renew(now);
 	}
 
-	/** Signs, stores and announces a new lease. Its number is at least the time in milliseconds, so it exceeds the numbers used before a restart. */
+	/**
+	 * Signs, stores and announces a new lease. Its number is at least the time in milliseconds, so it
+	 * exceeds the numbers used before a restart.
+	 */
 	renew(now: number): void {
 		const { announce, emit, options, secondsPerTest, sign } = this.#dependencies;
 		this.leaseNumber = Math.max(this.leaseNumber + 1, Math.floor(now));
 		const longestTestSeconds = Math.max(0, ...this.blocks.map(secondsPerTest));
-		const seconds = Math.round(Math.min(MAX_LEASE_SECONDS, Math.max(MIN_LEASE_SECONDS, longestTestSeconds * LEASE_FRACTION_OF_TEST)));
+		const seconds = Math.round(
+			Math.min(MAX_LEASE_SECONDS, Math.max(MIN_LEASE_SECONDS, longestTestSeconds * LEASE_FRACTION_OF_TEST)),
+		);
 		const lease = { key: options.key, number: this.leaseNumber, cells: this.blocksToLease(now), seconds };
 		this.lease = { ...lease, sig: sign(leaseText(lease)) };
 		this.renewedAt = now;
@@ -136,7 +154,10 @@ export class OwnBlocks {
 		announce(this.lease);
 	}
 
-	/** If this node has no work left, announces a smaller lease whenever possible, so that nobody has to wait for the old one to expire. */
+	/**
+	 * If this node has no work left, announces a smaller lease whenever possible, so that nobody has
+	 * to wait for the old one to expire.
+	 */
 	shrinkLeaseIfIdle(now: number): void {
 		if (this.isEmpty && (this.lease?.cells.length ?? 0) > this.blocksToLease(now).length) this.renew(now);
 	}

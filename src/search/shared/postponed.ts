@@ -1,7 +1,12 @@
-// The open exponents for which an untrusted key has published a residue. This node postpones its own tests of them, because the key may become trusted in the
-// meantime, which would make the tests unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay its test forever.
+// The open exponents for which an untrusted key has published a residue. This node postpones its
+// own tests of them, because the key may become trusted in the meantime, which would make the tests
+// unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay
+// its test forever.
 
-/** A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough to find out whether the key can be trusted. */
+/**
+ * A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough
+ * to find out whether the key can be trusted.
+ */
 const POSTPONE_MS = 300_000;
 const POSTPONE_TESTS = 15;
 /** Replaces POSTPONE_MS in the endgame, when nothing else is left to test. */
@@ -19,8 +24,12 @@ export class Postponed {
 	}
 
 	add(now: number, exponent: number, key: number, recordsOfKey: number): void {
-		if (this.#byExponent.size >= MAX_POSTPONED || recordsOfKey > MAX_RECORDS_PER_KEY || this.#byExponent.has(exponent)) return;
-		this.#byExponent.set(exponent, { key, until: now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * this.#secondsPerTest(exponent) });
+		if (this.#byExponent.size >= MAX_POSTPONED || recordsOfKey > MAX_RECORDS_PER_KEY || this.#byExponent.has(exponent))
+			return;
+		this.#byExponent.set(exponent, {
+			key,
+			until: now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * this.#secondsPerTest(exponent),
+		});
 	}
 
 	has(now: number, exponent: number): boolean {
@@ -35,7 +44,10 @@ export class Postponed {
 		this.#byExponent.delete(exponent);
 	}
 
-	/** Ends the postponements that this key caused. The entries remain, so that no other key can postpone the exponents again. */
+	/**
+	 * Ends the postponements that this key caused. The entries remain, so that no other key can
+	 * postpone the exponents again.
+	 */
 	cancel(key: number, exponents: Iterable<number>): void {
 		for (const exponent of exponents) {
 			const postponed = this.#byExponent.get(exponent);

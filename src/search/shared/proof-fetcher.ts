@@ -9,7 +9,10 @@ import { base64Length, type ProofPiece, type PublishedProof } from "../payloads.
 import type { PartialDownload, Partner } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 
-/** A partner that sends more slowly is replaced. A connection this slow is not good enough for taking part in the search. */
+/**
+ * A partner that sends more slowly is replaced. A connection this slow is not good enough for
+ * taking part in the search.
+ */
 const MIN_BYTES_PER_MS = 16;
 /**
  * A node drops the PIECEs on a link beyond a burst of 100 and 50 a second (protocol/limits.ts).
@@ -33,7 +36,10 @@ interface Download {
 	receivedBytes: number;
 	/** Whether any piece is on the disk. */
 	hasPieces: boolean;
-	/** Set once the file has had a wrong hash. Each source must then send all of it, so that one liar cannot spoil the pieces of the others. */
+	/**
+	 * Set once the file has had a wrong hash. Each source must then send all of it, so that one liar
+	 * cannot spoil the pieces of the others.
+	 */
 	isFromOneSource: boolean;
 	/** When the source was first asked, and for which byte. */
 	startedAt: number;
@@ -55,7 +61,10 @@ export class ProofFetcher {
 	readonly #bucketEmptyAt = new Map<number, number>();
 	/** When the partner on each link last requested a piece. */
 	readonly #askedAt = new Map<number, number>();
-	/** The exponents whose files are being checked, even if their downloads were aborted since. proofs.ts removes each when its verdict arrives. */
+	/**
+	 * The exponents whose files are being checked, even if their downloads were aborted since.
+	 * proofs.ts removes each when its verdict arrives.
+	 */
 	readonly awaitingVerdict = new Set<number>();
 	/** When the rate limit allows a request that is waiting for it. */
 	timerAt = Number.POSITIVE_INFINITY;
@@ -66,7 +75,10 @@ export class ProofFetcher {
 		this.#onFailure = onFailure;
 	}
 
-	/** Takes over the incomplete files of an earlier run. Deletes those whose proofs are no longer wanted. */
+	/**
+	 * Takes over the incomplete files of an earlier run. Deletes those whose proofs are no longer
+	 * wanted.
+	 */
 	restore(downloads: readonly PartialDownload[], isWanted: (hash: string) => boolean): void {
 		for (const { hash, bytes } of downloads) this.#keep(hash, bytes);
 		for (const { hash } of downloads) if (!isWanted(hash)) this.discard(hash);
@@ -98,7 +110,10 @@ export class ProofFetcher {
 		return download !== undefined && download.receivedBytes > download.firstByte;
 	}
 
-	/** The complete file had a wrong hash. If several partners sent parts of it, any of them may still have the right one. */
+	/**
+	 * The complete file had a wrong hash. If several partners sent parts of it, any of them may still
+	 * have the right one.
+	 */
 	onWrongFile(now: number, exponent: number): void {
 		const download = this.#downloads.get(exponent);
 		if (download === undefined) return;
@@ -107,11 +122,15 @@ export class ProofFetcher {
 		this.#tryNextPartner(now, download);
 	}
 
-	/** Stores a piece if it was requested. A piece of the wrong length, such as an empty one, means that the partner does not have the file. */
+	/**
+	 * Stores a piece if it was requested. A piece of the wrong length, such as an empty one, means
+	 * that the partner does not have the file.
+	 */
 	onPiece(now: number, from: Partner, { hash, at, bytes = "" }: ProofPiece): void {
 		for (const download of this.#downloads.values()) {
 			const { proof, source } = download;
-			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes) continue;
+			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes)
+				continue;
 			const expectedBytes = Math.min(PROOF_PIECE_BYTES, proof.bytes - at);
 			if (bytes.length !== base64Length(expectedBytes)) return this.#tryNextPartner(now, download);
 			this.#dependencies.emit({ type: "store-piece", hash, at, bytes });
@@ -133,7 +152,10 @@ export class ProofFetcher {
 		this.#askedAt.delete(link);
 	}
 
-	/** Sends the requests that waited for the rate limit, repeats lost ones, and replaces the sources that have disconnected or are too slow. */
+	/**
+	 * Sends the requests that waited for the rate limit, repeats lost ones, and replaces the sources
+	 * that have disconnected or are too slow.
+	 */
 	onTimer(now: number): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
 		for (const download of this.#downloads.values()) {
@@ -144,7 +166,8 @@ export class ProofFetcher {
 			if (source === undefined || !this.#isConnected(source) || isSlow || (isOverdue && !download.isDelivering)) {
 				this.#tryNextPartner(now, download);
 			} else if (requestedAt === null || isOverdue) {
-				// A node of an earlier release ignores the rate when it downloads from this one, so a piece can still be dropped.
+				// A node of an earlier release ignores the rate when it downloads from this one, so a piece
+				// can still be dropped.
 				if (isOverdue) download.isDelivering = false;
 				this.#requestPiece(now, download, source);
 			}

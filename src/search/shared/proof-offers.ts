@@ -15,13 +15,19 @@ interface Dependencies extends Pick<PartDependencies, "journals" | "secondsPerTe
 }
 
 export interface Offer extends OfferedProof {
-	/** When it is this node's turn to check the proof. unscheduled: it has to meet its peers first. never: the check has become unnecessary. */
+	/**
+	 * When it is this node's turn to check the proof. unscheduled: it has to meet its peers first.
+	 * never: the check has become unnecessary.
+	 */
 	turnAt: number | "unscheduled" | "never";
 	failedDownloads: number;
 }
 
 export const MAX_OFFERS = 1_024;
-/** If checking a proof takes longer than MAX_TRUST_CHECK_MS, it may take at most this fraction of the time of the test. */
+/**
+ * If checking a proof takes longer than MAX_TRUST_CHECK_MS, it may take at most this fraction of
+ * the time of the test.
+ */
 const MAX_LONG_CHECK_FRACTION = 1 / 32;
 
 export class ProofOffers {
@@ -33,12 +39,16 @@ export class ProofOffers {
 		this.#dependencies = dependencies;
 	}
 
-	/** The offer that a notice makes; undefined if it makes none, or the proof is not worth checking. */
+	/**
+	 * The offer that a notice makes; undefined if it makes none, or the proof is not worth checking.
+	 */
 	read(now: number, { key, time, record }: Notice): Offer | undefined {
 		const { evidence, journals, unixMs } = this.#dependencies;
 		const proof = proofIn(record);
 		if (proof === undefined || key === OWN || evidence.trust.isRejected(key)) return undefined;
-		const res64 = evidence.knowledge.records(proof.exponent).find((result) => result.key === key && result.kind === "PRP")?.res64 ?? null;
+		const res64 =
+			evidence.knowledge.records(proof.exponent).find((result) => result.key === key && result.kind === "PRP")?.res64 ??
+			null;
 		if (res64 === null || !this.#isWorthChecking(proof)) return undefined;
 		const offeredAt = Math.min(1_000 * time, unixMs(now));
 		return { ...proof, journal: journals.table.get(key), res64, offeredAt, turnAt: "unscheduled", failedDownloads: 0 };
@@ -50,8 +60,8 @@ export class ProofOffers {
 	}
 
 	/**
-	 * That of a trusted key, or else any. Among them, the oldest whose download has failed least often:
-	 * anybody can offer a file that does not exist.
+	 * That of a trusted key, or else any. Among them, the oldest whose download has failed least
+	 * often: anybody can offer a file that does not exist.
 	 */
 	best(exponent: number): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
@@ -60,20 +70,28 @@ export class ProofOffers {
 		return offers.find(({ journal }) => trust.isTrusted(journal.number)) ?? offers[0];
 	}
 
-	/** False if the prover is rejected, this node has a result of its own, a factor is known, or a trusted key has confirmed that the number is composite. */
+	/**
+	 * False if the prover is rejected, this node has a result of its own, a factor is known, or a
+	 * trusted key has confirmed that the number is composite.
+	 */
 	needsCheck({ exponent, journal, res64 }: Offer): boolean {
 		const { evidence } = this.#dependencies;
 		const state = evidence.knowledge.state(exponent);
-		if (evidence.trust.isRejected(journal.number) || evidence.isTestedHere(exponent) || state === "factored") return false;
+		if (evidence.trust.isRejected(journal.number) || evidence.isTestedHere(exponent) || state === "factored")
+			return false;
 		return state !== "double-checked" || isResidueOfPrime("PRP", res64);
 	}
 
-	/** An offer that needs no check, or else the oldest offer of the key that has the most. Untrusted keys lose theirs first. */
+	/**
+	 * An offer that needs no check, or else the oldest offer of the key that has the most. Untrusted
+	 * keys lose theirs first.
+	 */
 	toEvict(): Offer {
 		const { trust } = this.#dependencies.evidence;
 		for (const offer of this.all) if (offer.turnAt === "never") return offer;
 		const offersByKey = [...Map.groupBy(this.all, ({ journal }) => journal).values()];
-		const rankOf = (offers: Offer[]): number => offers.length + (trust.isTrusted(offers[0]!.journal.number) ? 0 : MAX_OFFERS);
+		const rankOf = (offers: Offer[]): number =>
+			offers.length + (trust.isTrusted(offers[0]!.journal.number) ? 0 : MAX_OFFERS);
 		return offersByKey.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a))[0]!;
 	}
 
@@ -81,7 +99,10 @@ export class ProofOffers {
 		return [...this.all].filter((offer) => offer.exponent === exponent);
 	}
 
-	/** A long check is worthwhile only near the lowest open exponent, and only if it saves nearly the whole test. */
+	/**
+	 * A long check is worthwhile only near the lowest open exponent, and only if it saves nearly the
+	 * whole test.
+	 */
 	#isWorthChecking({ exponent, power }: PublishedProof): boolean {
 		const { knowledge } = this.#dependencies.evidence;
 		if (knowledge.state(exponent) === "factored") return false;

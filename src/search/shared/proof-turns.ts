@@ -3,8 +3,9 @@
 // proof. A turn grows with the time that a check takes.
 //
 // That is enough for quick checks. A slow one takes hours, during which machines are switched on
-// and off, so the nodes do not agree on the order. A node that has begun a slow check therefore says
-// so in its journal (notices.ts), and the others wait. Keys are given by their journals' numbers.
+// and off, so the nodes do not agree on the order. A node that has begun a slow check therefore
+// says so in its journal (notices.ts), and the others wait. Keys are given by their journals'
+// numbers.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { fnv1a, weight } from "../blocks.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
@@ -37,13 +38,21 @@ interface Turn {
 
 /** The time from one node's turn to the next node's, if a check is quick. */
 export const QUICK_TURN_MS = 30_000;
-/** A turn for a slow check lasts this share of the check: enough to begin the download and say so. */
+/**
+ * A turn for a slow check lasts this share of the check: enough to begin the download and say so.
+ */
 const SLOW_TURN_SHARE = 1 / 4;
-/** However large the network, all nodes have had their turn at a slow check after this many turns. Only the prover's peers can get the file. */
+/**
+ * However large the network, all nodes have had their turn at a slow check after this many turns.
+ * Only the prover's peers can get the file.
+ */
 const MAX_SLOW_TURNS = 10;
 /** About the rate at which a link carries a proof. */
 const DOWNLOAD_BYTES_PER_MS = 1_000;
-/** What other keys say delays a check until the offer is at most as old as this many tests take. They may be the prover's accomplices. */
+/**
+ * What other keys say delays a check until the offer is at most as old as this many tests take.
+ * They may be the prover's accomplices.
+ */
 const MAX_DELAY_TESTS = 3;
 const MAX_EXPONENTS = 4_096;
 const MAX_TURNS_PER_EXPONENT = 8;
@@ -62,24 +71,33 @@ export class ProofTurns {
 		return 2 * this.#checkMs(proof) > QUICK_TURN_MS;
 	}
 
-	/** How long this node lets others go first. All nodes check the proof of a prime, so there it waits for nobody. */
+	/**
+	 * How long this node lets others go first. All nodes check the proof of a prime, so there it
+	 * waits for nobody.
+	 */
 	waitMs(offer: OfferedProof): number {
 		const { activeKeys, evidence, journals } = this.#dependencies;
 		const { exponent, journal: prover } = offer;
 		if (isResidueOfPrime("PRP", offer.res64)) return BATCH_INTERVAL_MS;
 		const isSlow = this.isSlow(offer);
-		// The prover cannot simply put an accomplice first, because the weights depend on the hash of its latest batch, and new keys are not trusted.
-		// Slow checks of a newcomer's proofs all go to the same node. Three of them make both trust each other, and each other's trusted keys.
+		// The prover cannot simply put an accomplice first, because the weights depend on the hash of
+		// its latest batch, and new keys are not trusted. Slow checks of a newcomer's proofs all go to
+		// the same node. Three of them make both trust each other, and each other's trusted keys.
 		const [salt, place] = isSlow && !evidence.trust.isTrusted(prover.number) ? [0, 0] : [fnv1a(prover.hash), exponent];
 		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash ^ salt, place);
-		const others = [...activeKeys()].filter((key) => key !== prover.number && (isSlow || evidence.trust.isTrusted(key)));
+		const others = [...activeKeys()].filter(
+			(key) => key !== prover.number && (isSlow || evidence.trust.isTrusted(key)),
+		);
 		const earlierTurns = others.filter((key) => weightOf(key) > weightOf(OWN)).length;
 		if (!isSlow) return BATCH_INTERVAL_MS + QUICK_TURN_MS * earlierTurns;
 		const turnMs = Math.max(QUICK_TURN_MS, SLOW_TURN_SHARE * this.#checkMs(offer));
 		return BATCH_INTERVAL_MS + turnMs * earlierTurns * Math.min(1, MAX_SLOW_TURNS / (1 + others.length));
 	}
 
-	/** How much longer this node leaves a slow check to others, because one of them began it first or has finished it; 0 or less if it does not. */
+	/**
+	 * How much longer this node leaves a slow check to others, because one of them began it first or
+	 * has finished it; 0 or less if it does not.
+	 */
 	leftToOthersMs(now: number, offer: OfferedProof): number {
 		const { evidence, journals, secondsPerTest, unixMs } = this.#dependencies;
 		const { exponent, offeredAt } = offer;
@@ -87,7 +105,8 @@ export class ProofTurns {
 		const testMs = 1_000 * secondsPerTest(exponent);
 		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, exponent);
 		const ownSince = this.#liveTurn(now, OWN, exponent)?.since ?? Number.POSITIVE_INFINITY;
-		// A check by an untrusted key is repeated in the end, which is how a node that trusts nobody begins to. Each node waits for a different time.
+		// A check by an untrusted key is repeated in the end, which is how a node that trusts nobody
+		// begins to. Each node waits for a different time.
 		let until = this.isCheckedByOthers(offer) ? offeredAt + testMs * (1 + (MAX_DELAY_TESTS - 1) * weightOf(OWN)) : 0;
 		for (const [key, turn] of this.#turns.get(exponent) ?? []) {
 			if (key === OWN || key === offer.journal.number || evidence.trust.isRejected(key)) continue;
@@ -104,7 +123,10 @@ export class ProofTurns {
 			.some((record) => record.key !== journal.number && record.res64 === res64 && !trust.isRejected(record.key));
 	}
 
-	/** Tells the others that this node is checking the proof, unless it has said so recently. `checks` is how many it has to do, this one included. */
+	/**
+	 * Tells the others that this node is checking the proof, unless it has said so recently. `checks`
+	 * is how many it has to do, this one included.
+	 */
 	announce(now: number, offer: OfferedProof, checks: number): void {
 		const { journals, unixMs } = this.#dependencies;
 		const { exponent } = offer;

@@ -3,9 +3,9 @@
 // by describing the file in its journal (proof-offers.ts).
 //
 // A job handles one proof: it waits for a free slot, downloads the file (proof-fetcher.ts), and has
-// the engine check it. It starts in one of two ways. Either it is this node's turn (proof-turns.ts),
-// or checks.ts wants the exponent tested again, and checking a proof is cheaper. evidence.ts draws
-// the conclusions from the verdict.
+// the engine check it. It starts in one of two ways. Either it is this node's turn
+// (proof-turns.ts), or checks.ts wants the exponent tested again, and checking a proof is cheaper.
+// evidence.ts draws the conclusions from the verdict.
 import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import type { Proof } from "../payloads.ts";
@@ -24,11 +24,20 @@ interface Dependencies extends Omit<
 	readonly evidence: Evidence;
 }
 
-/** At the end of a search, a node stays up to this long after making a proof, so that others can download it. */
+/**
+ * At the end of a search, a node stays up to this long after making a proof, so that others can
+ * download it.
+ */
 const LINGER_MS = 60_000;
-/** A failed download is repeated after a delay that doubles each time, or when a partner connects. The prover may just be switched off. */
+/**
+ * A failed download is repeated after a delay that doubles each time, or when a partner connects.
+ * The prover may just be switched off.
+ */
 const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
-/** A proof counts as lost after this many failed downloads, once its offer is as old as a fixed time plus that of some tests. */
+/**
+ * A proof counts as lost after this many failed downloads, once its offer is as old as a fixed time
+ * plus that of some tests.
+ */
 const LOST = { downloads: 3, ms: 600_000, tests: 8 };
 
 interface Job {
@@ -55,7 +64,10 @@ export class Proofs {
 		this.#turns = new ProofTurns(dependencies);
 	}
 
-	/** Whether this node should not exit yet: it is about to check a proof, or peers are likely to ask for one of its own. */
+	/**
+	 * Whether this node should not exit yet: it is about to check a proof, or peers are likely to ask
+	 * for one of its own.
+	 */
 	isBusy(now: number): boolean {
 		const isSoon = ({ turnAt, failedDownloads }: Offer): boolean =>
 			typeof turnAt === "number" && turnAt <= now + QUICK_TURN_MS && failedDownloads < LOST.downloads;
@@ -68,10 +80,15 @@ export class Proofs {
 		return [...this.#jobs].flatMap(([exponent, { reason }]) => (reason === "turn" ? [] : { exponent, reason }));
 	}
 
-	/** After a restart, takes up the stored offers that still need a check, and the downloads that were interrupted. */
+	/**
+	 * After a restart, takes up the stored offers that still need a check, and the downloads that
+	 * were interrupted.
+	 */
 	restore(now: number, notices: readonly Notice[], downloads: readonly PartialDownload[]): void {
 		for (const notice of notices) this.#turns.onNotice(notice);
-		const offers = notices.flatMap((notice) => this.#offers.read(now, notice) ?? []).filter((offer) => this.#offers.needsCheck(offer));
+		const offers = notices
+			.flatMap((notice) => this.#offers.read(now, notice) ?? [])
+			.filter((offer) => this.#offers.needsCheck(offer));
 		for (const offer of offers.slice(-MAX_OFFERS)) this.#add(offer);
 		this.fetcher.restore(downloads, (hash) => [...this.#offers.all].some((offer) => offer.hash === hash));
 	}
@@ -90,7 +107,10 @@ export class Proofs {
 				offer.turnAt = Math.min(offer.turnAt, now + this.#turns.waitMs(offer));
 	}
 
-	/** Forgets the offers of deleted journals. Other keys will get their numbers, and must not be blamed for these proofs. */
+	/**
+	 * Forgets the offers of deleted journals. Other keys will get their numbers, and must not be
+	 * blamed for these proofs.
+	 */
 	forget(journals: readonly Journal[]): void {
 		for (const offer of this.#offers.all) if (journals.includes(offer.journal)) this.#drop(offer);
 		for (const { number } of journals) this.#turns.forget(number);
@@ -100,19 +120,26 @@ export class Proofs {
 		if (this.#ownProofs.size < MAX_OFFERS) this.#ownProofs.set(exponent, { hash, madeAt: now });
 	}
 
-	/** Tries to replace a repeated test by the check of a proof. Returns false if the caller has to run the test, as it does for a claimed prime. */
+	/**
+	 * Tries to replace a repeated test by the check of a proof. Returns false if the caller has to
+	 * run the test, as it does for a claimed prime.
+	 */
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		if (reason === "prime" || this.#offers.best(exponent) === undefined || this.#isResolvedHere(exponent)) return false;
 		this.#jobs.set(exponent, { reason, started: this.#jobs.get(exponent)?.started ?? null });
 		return true;
 	}
 
-	/** Called about once a second. Creates a job for each offer whose turn has come, and moves the jobs on. */
+	/**
+	 * Called about once a second. Creates a job for each offer whose turn has come, and moves the
+	 * jobs on.
+	 */
 	onTick(now: number): void {
 		const knowsPeers = this.#hasPartners && this.#dependencies.hasBeenOnline(now, LEASE_PROPAGATION_MS);
 		for (const offer of this.#offers.all) {
 			if (offer.turnAt === "unscheduled" && knowsPeers) offer.turnAt = now + this.#turns.waitMs(offer);
-			if (typeof offer.turnAt === "number" && now >= offer.turnAt && !this.#jobs.has(offer.exponent)) this.#takeTurn(now, offer);
+			if (typeof offer.turnAt === "number" && now >= offer.turnAt && !this.#jobs.has(offer.exponent))
+				this.#takeTurn(now, offer);
 		}
 		this.#forgetOwnProofs();
 		this.fetcher.onTimer(now);
@@ -121,7 +148,10 @@ export class Proofs {
 		this.#announceTurns(now);
 	}
 
-	/** The engine has checked a downloaded file. Returns the consequences if the verdict decides the job's proof. */
+	/**
+	 * The engine has checked a downloaded file. Returns the consequences if the verdict decides the
+	 * job's proof.
+	 */
 	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
 		this.fetcher.awaitingVerdict.delete(exponent);
 		const job = this.#jobs.get(exponent);
@@ -129,12 +159,14 @@ export class Proofs {
 		const { started: offer, reason } = job;
 		if (verdict.type === "wrong-file") return this.fetcher.onWrongFile(now, exponent);
 		if (verdict.type === "failed") {
-			// The cause, such as a full disk, may pass. A quick proof is not worth waiting for, since its test is cheap too.
+			// The cause, such as a full disk, may pass. A quick proof is not worth waiting for, since its
+			// test is cheap too.
 			if (!this.#turns.isSlow(offer)) return this.#fallBack(offer, reason === "turn" ? "double-check" : reason);
 			this.fetcher.abort(exponent);
 			return this.#onDownloadFailed(now, exponent);
 		}
-		// The residue that the file proves, which need not be the claimed one; null if the proof is invalid.
+		// The residue that the file proves, which need not be the claimed one; null if the proof is
+		// invalid.
 		const proved = verdict.type === "holds" ? verdict.res64 : null;
 		if (proved !== null) this.fetcher.finish(exponent);
 		this.#endJob(exponent);
@@ -162,9 +194,11 @@ export class Proofs {
 			offer.turnAt = now + leftMs + this.#turns.waitMs(offer);
 			return;
 		}
-		// A busy node lets its turn at a slow check pass. It repeats those of untrusted keys one by one, because after three it trusts them.
+		// A busy node lets its turn at a slow check pass. It repeats those of untrusted keys one by
+		// one, because after three it trusts them.
 		const turnJobs = [...this.#jobs.values()].filter(({ reason }) => reason === "turn").length;
-		if (this.#turns.isSlow(offer) && turnJobs >= (this.#turns.isCheckedByOthers(offer) ? 1 : MAX_CONCURRENT_PROOFS)) return;
+		if (this.#turns.isSlow(offer) && turnJobs >= (this.#turns.isCheckedByOthers(offer) ? 1 : MAX_CONCURRENT_PROOFS))
+			return;
 		this.#jobs.set(offer.exponent, { reason: "turn", started: null });
 	}
 
@@ -189,8 +223,10 @@ export class Proofs {
 		waiting.sort(([, a], [, b]) => Number(a.reason === "turn") - Number(b.reason === "turn"));
 		for (const [exponent, { reason }] of waiting) {
 			const offer = this.#offers.best(exponent);
-			// The file of an ended job may still be under check. Its verdict must not be taken for that of another key's proof.
-			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent) || !this.#hasFreeSlot(offer, reason)) continue;
+			// The file of an ended job may still be under check. Its verdict must not be taken for that
+			// of another key's proof.
+			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent) || !this.#hasFreeSlot(offer, reason))
+				continue;
 			const isRetryDue = offer.failedDownloads === 0 || typeof offer.turnAt !== "number" || now >= offer.turnAt;
 			if (!isRetryDue && (reason === "turn" || this.#turns.isSlow(offer))) continue;
 			this.#jobs.set(exponent, { reason, started: offer });
@@ -198,7 +234,10 @@ export class Proofs {
 		}
 	}
 
-	/** Only one proof of each key is handled at a time. A proof of an untrusted key waits while half of the slots are in use, unless it replaces a test. */
+	/**
+	 * Only one proof of each key is handled at a time. A proof of an untrusted key waits while half
+	 * of the slots are in use, unless it replaces a test.
+	 */
 	#hasFreeSlot({ journal, hash }: Offer, reason: Job["reason"]): boolean {
 		const running = [...this.#jobs.values()].flatMap((job) => job.started ?? []);
 		if (running.some((other) => other.journal === journal || other.hash === hash)) return false;
@@ -206,10 +245,15 @@ export class Proofs {
 		return running.length < (isLowPriority ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
 	}
 
-	/** Announces a job only once a file of its prover is arriving, so that a node that cannot get the file does not hold up those that can. */
+	/**
+	 * Announces a job only once a file of its prover is arriving, so that a node that cannot get the
+	 * file does not hold up those that can.
+	 */
 	#announceTurns(now: number): void {
 		const offers = [...this.#jobs].flatMap(([exponent, { started }]) => started ?? this.#offers.best(exponent) ?? []);
-		const reachable = new Set(offers.filter(({ exponent }) => this.fetcher.hasSource(exponent)).map(({ journal }) => journal));
+		const reachable = new Set(
+			offers.filter(({ exponent }) => this.fetcher.hasSource(exponent)).map(({ journal }) => journal),
+		);
 		for (const [index, offer] of offers.filter(({ journal }) => reachable.has(journal)).entries())
 			this.#turns.announce(now, offer, index + 1);
 	}
@@ -228,10 +272,13 @@ export class Proofs {
 		this.#jobs.set(exponent, { reason, started: null });
 	}
 
-	/** The proof cannot be checked. Falls back on another proof of the exponent, or else on a test. */
+	/**
+	 * The proof cannot be checked. Falls back on another proof of the exponent, or else on a test.
+	 */
 	#fallBack(offer: Offer, reason: CheckReason): void {
 		this.#drop(offer);
-		if (!this.checkInsteadOfTest(offer.exponent, reason)) this.#dependencies.evidence.checks.add(offer.exponent, reason);
+		if (!this.checkInsteadOfTest(offer.exponent, reason))
+			this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 
 	/** Whether this node has a result of its own, and the exponent is not disputed. */
@@ -251,7 +298,10 @@ export class Proofs {
 		this.fetcher.abort(exponent);
 	}
 
-	/** After a double check, this node need not wait for downloads of its proof. Once a factor is known, the file is useless and is deleted. */
+	/**
+	 * After a double check, this node need not wait for downloads of its proof. Once a factor is
+	 * known, the file is useless and is deleted.
+	 */
 	#forgetOwnProofs(): void {
 		for (const [exponent, { hash }] of this.#ownProofs) {
 			const state = this.#dependencies.evidence.knowledge.state(exponent);

@@ -28,7 +28,9 @@ export interface Reservation {
 	readonly writtenAt: number;
 }
 
-/** A reservation that is not repeated expires after this time, as an assignment of PrimeNet does. */
+/**
+ * A reservation that is not repeated expires after this time, as an assignment of PrimeNet does.
+ */
 const EXPIRES_AFTER_MS = 60 * DAY_MS;
 /**
  * However often it is repeated or passed to another key, a reservation times out after a fixed time
@@ -37,7 +39,10 @@ const EXPIRES_AFTER_MS = 60 * DAY_MS;
  * even if this node is much faster, or has not measured its speed since its start.
  */
 const TIMEOUT = { ms: 300_000, untrustedTests: 8, trustedTests: 25, minTestMs: 60_000 };
-/** Untrusted keys together keep at most this many blocks from being chosen: those of 64 large machines. */
+/**
+ * Untrusted keys together keep at most this many blocks from being chosen: those of 64 large
+ * machines.
+ */
 const MAX_UNTRUSTED_BLOCKS = 1_024;
 const MAX_PER_KEY = 2 * MAX_BLOCKS_PER_LEASE;
 const MAX_UNTRUSTED_RESERVATIONS = 16_384;
@@ -52,7 +57,9 @@ export class Reservations {
 	readonly #byKey = new Map<number, Map<number, Reservation>>();
 	/** By exponent and key. */
 	readonly #byExponent = new Map<number, Map<number, Reservation>>();
-	/** When any key first reserved each exponent: Unix milliseconds. The timeout counts from there. */
+	/**
+	 * When any key first reserved each exponent: Unix milliseconds. The timeout counts from there.
+	 */
 	readonly #firstReservedAt = new Map<number, number>();
 	#count = 0;
 	#pruneAt = Number.NEGATIVE_INFINITY;
@@ -78,7 +85,10 @@ export class Reservations {
 		dropOldest(this.#firstReservedAt, MAX_REMEMBERED_EXPONENTS);
 	}
 
-	/** Whether the exponent is in this node's range and is not resolved, and the key has no result for it. */
+	/**
+	 * Whether the exponent is in this node's range and is not resolved, and the key has no result for
+	 * it.
+	 */
 	isReservable(key: number, exponent: number): boolean {
 		const { evidence, options } = this.#dependencies;
 		if (exponent < options.from || exponent > (options.to ?? exponent)) return false;
@@ -100,7 +110,10 @@ export class Reservations {
 		return all.filter((each) => this.#isWorthWaitingFor(each.key, exponent) && this.#isLive(now, each));
 	}
 
-	/** The blocks that this node must not choose, because another key has reserved an exponent in them. */
+	/**
+	 * The blocks that this node must not choose, because another key has reserved an exponent in
+	 * them.
+	 */
 	blocksOfOthers(now: number): Set<number> {
 		const { trust } = this.#dependencies.evidence;
 		const trusted: number[] = [];
@@ -113,7 +126,10 @@ export class Reservations {
 		return new Set([...trusted, ...untrusted]);
 	}
 
-	/** For display: all live reservations by ascending exponent, each with the last sign of its holder in Unix milliseconds. */
+	/**
+	 * For display: all live reservations by ascending exponent, each with the last sign of its holder
+	 * in Unix milliseconds.
+	 */
 	list(now: number): (Pick<Reservation, "key" | "exponent" | "done"> & { readonly lastSeenAt: number })[] {
 		const { journals, unixMs } = this.#dependencies;
 		return this.#live(now).map(({ key, exponent, done, writtenAt }) => {
@@ -139,13 +155,18 @@ export class Reservations {
 	}
 
 	/**
-	 * An untrusted key cannot reserve a small exponent that this node tests quickly. A block has up to
-	 * a hundred of those, each with its own timeout, so one after another would hold it up for a day.
+	 * An untrusted key cannot reserve a small exponent that this node tests quickly. A block has up
+	 * to a hundred of those, each with its own timeout, so one after another would hold it up for a
+	 * day.
 	 */
 	#isWorthWaitingFor(key: number, exponent: number): boolean {
 		const { evidence, secondsPerTest } = this.#dependencies;
 		if (key === OWN) return false;
-		return evidence.trust.isTrusted(key) || exponent >= MIN_ORDINARY_LONG_EXPONENT || isLongTest(exponent, secondsPerTest(exponent));
+		return (
+			evidence.trust.isTrusted(key) ||
+			exponent >= MIN_ORDINARY_LONG_EXPONENT ||
+			isLongTest(exponent, secondsPerTest(exponent))
+		);
 	}
 
 	#live(now: number): Reservation[] {
@@ -158,7 +179,9 @@ export class Reservations {
 		const { key, exponent, since } = reservation;
 		const tests = evidence.trust.isTrusted(key) ? TIMEOUT.trustedTests : TIMEOUT.untrustedTests;
 		const timesOutAt =
-			(this.#firstReservedAt.get(exponent) ?? since) + TIMEOUT.ms + tests * Math.max(TIMEOUT.minTestMs, 1_000 * secondsPerTest(exponent));
+			(this.#firstReservedAt.get(exponent) ?? since) +
+			TIMEOUT.ms +
+			tests * Math.max(TIMEOUT.minTestMs, 1_000 * secondsPerTest(exponent));
 		return (key === OWN || unixMs(now) < timesOutAt) && !this.#hasEnded(now, reservation);
 	}
 
@@ -170,7 +193,10 @@ export class Reservations {
 		const { key, exponent } = reservation;
 		const ofKey = this.#byKey.get(key) ?? new Map<number, Reservation>();
 		this.#byKey.set(key, ofKey.set(exponent, reservation));
-		this.#byExponent.set(exponent, (this.#byExponent.get(exponent) ?? new Map<number, Reservation>()).set(key, reservation));
+		this.#byExponent.set(
+			exponent,
+			(this.#byExponent.get(exponent) ?? new Map<number, Reservation>()).set(key, reservation),
+		);
 		this.#count++;
 		if (ofKey.size > MAX_PER_KEY) this.#delete(key, ofKey.keys().next().value!);
 	}

@@ -1,14 +1,22 @@
-// The tests of shared exponents that the search has handed to the engine, and the reason for each. Short tests are requested in advance, to keep it busy.
-// While a long test is among them, a test is added only for an idle worker, because an urgent check of another node's result would wait behind queued ones.
+// The tests of shared exponents that the search has handed to the engine, and the reason for each.
+// Short tests are requested in advance, to keep it busy. While a long test is among them, a test is
+// added only for an idle worker, because an urgent check of another node's result would wait behind
+// queued ones.
 import { event } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { Test } from "./stored-agenda.ts";
 
 type Dependencies = Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "shareDone">;
 
-/** A test counts as short up to this duration. That is meant to include the tests that the engine runs side by side in the lanes of vector instructions. */
+/**
+ * A test counts as short up to this duration. That is meant to include the tests that the engine
+ * runs side by side in the lanes of vector instructions.
+ */
 const MAX_SHORT_TEST_SECONDS = 7;
-/** Enough to fill a worker's vector lanes. More are requested only while each worker has less than a second of work. */
+/**
+ * Enough to fill a worker's vector lanes. More are requested only while each worker has less than a
+ * second of work.
+ */
 const TESTS_PER_WORKER = 12;
 /** Cancelling a test is logged only if at least this much work is lost. */
 const MIN_LOGGED_LOSS_SECONDS = 1;
@@ -16,9 +24,15 @@ const MIN_LOGGED_LOSS_SECONDS = 1;
 export class RunningTests {
 	readonly #dependencies: Dependencies;
 	readonly #tests = new Map<number, Test>();
-	/** Claim tests: the protocol layer is testing these exponents outside of the search, because a peer has announced them as primes. */
+	/**
+	 * Claim tests: the protocol layer is testing these exponents outside of the search, because a
+	 * peer has announced them as primes.
+	 */
 	readonly #claimTests = new Set<number>();
-	/** The exponents in #tests that are held back from the engine, because the protocol's test may make them unnecessary. */
+	/**
+	 * The exponents in #tests that are held back from the engine, because the protocol's test may
+	 * make them unnecessary.
+	 */
 	readonly #heldBack = new Set<number>();
 	/** How many checks have ended with a result. */
 	checksDone = 0;
@@ -44,7 +58,10 @@ export class RunningTests {
 		return reason !== undefined && reason !== "own-block" && reason !== "confirmation";
 	}
 
-	/** Starts tests while the engine has capacity. `next` returns a test that is not running yet, or undefined if there is nothing to test. */
+	/**
+	 * Starts tests while the engine has capacity. `next` returns a test that is not running yet, or
+	 * undefined if there is nothing to test.
+	 */
 	fill(next: () => Test | undefined): void {
 		while (this.#hasCapacity()) {
 			const test = next();
@@ -63,13 +80,17 @@ export class RunningTests {
 		return reason;
 	}
 
-	/** Cancels a test because its block was given up ("leased") or it is no longer needed ("settled"). A check is not cancelled. */
+	/**
+	 * Cancels a test because its block was given up ("leased") or it is no longer needed ("settled").
+	 * A check is not cancelled.
+	 */
 	cancel(exponent: number, why: "leased" | "settled"): void {
 		if (this.reasonOf(exponent) !== "own-block") return;
 		const { emit, secondsPerTest, shareDone } = this.#dependencies;
 		const done = shareDone(exponent);
 		const lostSeconds = done * secondsPerTest(exponent);
-		if (lostSeconds >= MIN_LOGGED_LOSS_SECONDS) emit(event("test-given-up", { exponent, done: Number(done.toFixed(3)), why }));
+		if (lostSeconds >= MIN_LOGGED_LOSS_SECONDS)
+			emit(event("test-given-up", { exponent, done: Number(done.toFixed(3)), why }));
 		this.#remove(exponent);
 	}
 
@@ -91,7 +112,12 @@ export class RunningTests {
 	}
 
 	#start({ exponent, kind, reason }: Test): void {
-		this.#dependencies.emit({ type: "test", exponent, ...(kind && { kind }), ...(reason === "confirmation" && { isConfirmation: true }) });
+		this.#dependencies.emit({
+			type: "test",
+			exponent,
+			...(kind && { kind }),
+			...(reason === "confirmation" && { isConfirmation: true }),
+		});
 	}
 
 	#remove(exponent: number): void {
@@ -108,6 +134,8 @@ export class RunningTests {
 		if (requested.length >= testsAtOnce) return false;
 		const durations = requested.map(secondsPerTest);
 		if (durations.some((seconds) => seconds > MAX_SHORT_TEST_SECONDS)) return false;
-		return requested.length < TESTS_PER_WORKER * workers || durations.reduce((sum, seconds) => sum + seconds, 0) < workers;
+		return (
+			requested.length < TESTS_PER_WORKER * workers || durations.reduce((sum, seconds) => sum + seconds, 0) < workers
+		);
 	}
 }

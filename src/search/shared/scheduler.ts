@@ -1,11 +1,22 @@
-// Decides which exponents this node tests next, without any coordinator. shared-search.ts calls next() when it needs new work for the engine.
-// Exponents are grouped into fixed blocks, each identified by its first exponent.
-// 1. When little work is left, the node lists the lowest blocks that nobody works on, the "window", and takes about 20 s of work from it (free-blocks.ts).
-// 2. It announces these blocks in a signed lease (own-blocks.ts, lease-gossip.ts), so that other nodes avoid them, as it avoids theirs (leases.ts).
+// Decides which exponents this node tests next, without any coordinator. shared-search.ts calls
+// next() when it needs new work for the engine. Exponents are grouped into fixed blocks, each
+// identified by its first exponent.
+// 1. When little work is left, the node lists the lowest blocks that nobody works on, the "window",
+//    and takes about 20 s of work from it (free-blocks.ts).
+// 2. It announces these blocks in a signed lease (own-blocks.ts, lease-gossip.ts), so that other
+//    nodes avoid them, as it avoids theirs (leases.ts).
 // 3. If two nodes have leased the same block, one of them normally yields (conflicts.ts).
-// 4. A test that has begun continues after any interruption (begun-tests.ts), and a long one stays reserved meanwhile (reservations.ts).
-// Nodes are known by their signing keys. A key is trusted once some of its results have been confirmed.
-import { LEASE_PROPAGATION_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS, WORK_PER_LEASE_MS } from "../limits.ts";
+// 4. A test that has begun continues after any interruption (begun-tests.ts), and a long one stays
+//    reserved meanwhile (reservations.ts).
+// Nodes are known by their signing keys. A key is trusted once some of its results have been
+// confirmed.
+import {
+	LEASE_PROPAGATION_MS,
+	MAX_BLOCKS_PER_LEASE,
+	MAX_LEASE_SECONDS,
+	MIN_LEASE_SECONDS,
+	WORK_PER_LEASE_MS,
+} from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
 import { BegunTests } from "./begun-tests.ts";
 import { type ConflictDependencies, resolveConflicts } from "./conflicts.ts";
@@ -26,20 +37,38 @@ interface Dependencies extends PartDependencies {
 
 /** A node takes more blocks as soon as less work than this is waiting, to keep its engine busy. */
 const REFILL_BELOW_MS = 5_000;
-/** The first lease is smaller: the node may know no other leases yet, and nodes that start at the same time may take the same blocks. */
+/**
+ * The first lease is smaller: the node may know no other leases yet, and nodes that start at the
+ * same time may take the same blocks.
+ */
 const FIRST_LEASE_WORK_MS = 7_000;
-/** For the same reason the first window is this many times as large, if the node needs several blocks. */
+/**
+ * For the same reason the first window is this many times as large, if the node needs several
+ * blocks.
+ */
 const FIRST_WINDOW_FACTOR = 4;
-/** Near the end of a range a node takes only this fraction of its fair share of the remaining work, so that the nodes finish at about the same time. */
+/**
+ * Near the end of a range a node takes only this fraction of its fair share of the remaining work,
+ * so that the nodes finish at about the same time.
+ */
 const ENDGAME_FRACTION = 1 / 4;
 /** How long a node waits after it has found no free block, or has handed blocks over. */
 const RETRY_DELAY_MS = 500;
 const MIN_WINDOW_BLOCKS = 8;
-/** The window for tests that take longer than any lease. Nodes that do not learn of each other for days then rarely choose the same exponent. */
+/**
+ * The window for tests that take longer than any lease. Nodes that do not learn of each other for
+ * days then rarely choose the same exponent.
+ */
 const WIDE_WINDOW_BLOCKS = 4_096;
-/** The leases of others widen the window by at most this many blocks per node (more if this node itself takes more), so huge leases cannot inflate it. */
+/**
+ * The leases of others widen the window by at most this many blocks per node (more if this node
+ * itself takes more), so huge leases cannot inflate it.
+ */
 const WINDOW_BLOCKS_PER_NODE = 8;
-/** Untrusted keys count as working nodes, because nodes that start together do not trust each other yet. But keys cost nothing, hence the limit. */
+/**
+ * Untrusted keys count as working nodes, because nodes that start together do not trust each other
+ * yet. But keys cost nothing, hence the limit.
+ */
 const MAX_COUNTED_UNTRUSTED_KEYS = 1_024;
 
 export class Scheduler {
@@ -54,7 +83,10 @@ export class Scheduler {
 	/** No blocks are taken before this time. */
 	#retryAt = Number.NEGATIVE_INFINITY;
 	#isFirstLease = true;
-	/** The average work in a block. The low initial value makes the first window wide, so that nodes that start together choose different blocks. */
+	/**
+	 * The average work in a block. The low initial value makes the first window wide, so that nodes
+	 * that start together choose different blocks.
+	 */
 	#secondsPerBlock = 1;
 	/** The estimated number of working nodes, including this one. */
 	#nodeCount = 1;
@@ -70,7 +102,11 @@ export class Scheduler {
 		this.begun = new BegunTests(common);
 		this.gossip = new LeaseGossip({ ...common, accept: (now, lease) => this.#acceptLease(now, lease) });
 		this.#free = new FreeBlocks(common);
-		this.#conflictDependencies = { ...common, free: this.#free, shareDone: (exponent) => this.begun.shareDone(exponent) };
+		this.#conflictDependencies = {
+			...common,
+			free: this.#free,
+			shareDone: (exponent) => this.begun.shareDone(exponent),
+		};
 	}
 
 	/** After a restart, continues with the blocks of the last lease, unless it has expired. */
@@ -85,14 +121,20 @@ export class Scheduler {
 		if (!this.own.isEmpty) this.own.renew(now);
 	}
 
-	/** Called about once a second. Counts the working nodes, which are those that hold leases, and renews this node's lease in time. */
+	/**
+	 * Called about once a second. Counts the working nodes, which are those that hold leases, and
+	 * renews this node's lease in time.
+	 */
 	onTick(now: number): void {
 		const { evidence, hasBeenOnline } = this.#dependencies;
 		this.leases.expire(now);
 		const trustedCount = [...this.leases.active].filter((key) => evidence.trust.isTrusted(key)).length;
 		// Until all leases have had time to arrive, every trusted key is assumed to be working.
-		this.activeTrustedCount = hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) ? trustedCount : evidence.trust.trustedKeys.length;
-		this.#nodeCount = 1 + this.activeTrustedCount + Math.min(this.leases.active.size - trustedCount, MAX_COUNTED_UNTRUSTED_KEYS);
+		this.activeTrustedCount = hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000)
+			? trustedCount
+			: evidence.trust.trustedKeys.length;
+		this.#nodeCount =
+			1 + this.activeTrustedCount + Math.min(this.leases.active.size - trustedCount, MAX_COUNTED_UNTRUSTED_KEYS);
 		this.own.renewIfHalfExpired(now);
 		this.reservations.onTick(now);
 		this.begun.update(now);
@@ -142,17 +184,27 @@ export class Scheduler {
 		this.own.renew(now);
 	}
 
-	/** How much work to take. If there were too few free blocks to fill the window, they are assumed to be all the work that is left in the range. */
+	/**
+	 * How much work to take. If there were too few free blocks to fill the window, they are assumed
+	 * to be all the work that is left in the range.
+	 */
 	#secondsToTake(freeBlocks: number, windowSize: number): number {
 		const usualSeconds = this.#workSecondsIn(this.#isFirstLease ? FIRST_LEASE_WORK_MS : WORK_PER_LEASE_MS);
 		if (freeBlocks >= windowSize) return usualSeconds;
 		return Math.min(usualSeconds, (freeBlocks * this.#secondsPerBlock * ENDGAME_FRACTION) / this.#nodeCount);
 	}
 
-	/** About as many blocks as all nodes hold together. In a wider window low blocks would be left behind; in a narrower one, nodes would often collide. */
+	/**
+	 * About as many blocks as all nodes hold together. In a wider window low blocks would be left
+	 * behind; in a narrower one, nodes would often collide.
+	 */
 	#windowSize(ownBlocks: number): number {
-		const leasedByOthers = Math.min(this.leases.blockCount, this.#nodeCount * Math.max(ownBlocks, WINDOW_BLOCKS_PER_NODE));
-		// A node that has just started does not know all leases, so it assumes at least one block for each peer in the search.
+		const leasedByOthers = Math.min(
+			this.leases.blockCount,
+			this.#nodeCount * Math.max(ownBlocks, WINDOW_BLOCKS_PER_NODE),
+		);
+		// A node that has just started does not know all leases, so it assumes at least one block for
+		// each peer in the search.
 		const partnerCount = this.#dependencies.journals.partners.active().length;
 		return Math.max(MIN_WINDOW_BLOCKS, ownBlocks + Math.max(partnerCount, leasedByOthers));
 	}
@@ -160,13 +212,17 @@ export class Scheduler {
 	#findWindow(now: number, size: number): readonly FreeBlock[] {
 		if (!this.#isFirstLease) return this.#free.find(now, size);
 		const window = this.#free.find(now, FIRST_WINDOW_FACTOR * size);
-		const needsSeveralBlocks = secondsPerBlock(window, this.#dependencies.secondsPerTest) < this.#workSecondsIn(FIRST_LEASE_WORK_MS);
+		const needsSeveralBlocks =
+			secondsPerBlock(window, this.#dependencies.secondsPerTest) < this.#workSecondsIn(FIRST_LEASE_WORK_MS);
 		return needsSeveralBlocks ? window : window.slice(0, size);
 	}
 
 	// The leases of other keys
 
-	/** Applies a lease with a valid signature. Returns its key's entry in the table of journals; undefined if the lease is ignored. */
+	/**
+	 * Applies a lease with a valid signature. Returns its key's entry in the table of journals;
+	 * undefined if the lease is ignored.
+	 */
 	#acceptLease(now: number, lease: SignedLease): Journal | undefined {
 		const { evidence, journals, options } = this.#dependencies;
 		const journal = journals.admit(now, lease.key);
@@ -175,19 +231,28 @@ export class Scheduler {
 		const previousBlocks = this.leases.blocksOf(key);
 		if (!this.leases.add(now, key, lease)) return undefined;
 		const isConflictLeft = resolveConflicts(now, journal, this.#conflictDependencies, previousBlocks);
-		// If this node's lease has had time to spread, the other node has probably missed it. So it is announced again.
+		// If this node's lease has had time to spread, the other node has probably missed it. So it is
+		// announced again.
 		if (isConflictLeft && now - this.own.renewedAt >= LEASE_PROPAGATION_MS) this.own.renew(now);
-		// An empty lease means that the other node has run out of work, so this node hands over some of its blocks.
+		// An empty lease means that the other node has run out of work, so this node hands over some of
+		// its blocks.
 		if (options.to !== null && lease.cells.length === 0 && evidence.trust.isTrusted(key)) this.#giveUpHalf(now);
 		return journal;
 	}
 
-	/** Until now the key's lease was only partly respected, so blocks may overlap. Left alone, that costs four new nodes 4 % of a one-minute search. */
+	/**
+	 * Until now the key's lease was only partly respected, so blocks may overlap. Left alone, that
+	 * costs four new nodes 4 % of a one-minute search.
+	 */
 	onKeyTrusted(now: number, key: number): void {
-		if (resolveConflicts(now, this.#dependencies.journals.table.get(key), this.#conflictDependencies)) this.own.renew(now);
+		if (resolveConflicts(now, this.#dependencies.journals.table.get(key), this.#conflictDependencies))
+			this.own.renew(now);
 	}
 
-	/** Frees half of the blocks that have not been started. With this, four nodes finish a one-minute search three times as fast as one instead of twice. */
+	/**
+	 * Frees half of the blocks that have not been started. With this, four nodes finish a one-minute
+	 * search three times as fast as one instead of twice.
+	 */
 	#giveUpHalf(now: number): void {
 		const unstarted = this.own.blocks.filter((block) => this.own.runningIn(block).length === 0);
 		const upperHalf = unstarted.slice(Math.ceil(unstarted.length / 2));

@@ -1,10 +1,14 @@
-// The search that many nodes share, as one state machine without I/O. node/core.ts feeds it inputs and passes on its outputs; events.ts describes both.
-// This class mainly routes each input to the part concerned, and passes results between the parts:
-// - Scheduler reserves blocks of exponents by announcing leases, and RunningTests hands the tests to the engine.
+// The search that many nodes share, as one state machine without I/O. node/core.ts feeds it inputs
+// and passes on its outputs; events.ts describes both. This class mainly routes each input to the
+// part concerned, and passes results between the parts:
+// - Scheduler reserves blocks of exponents by announcing leases, and RunningTests hands the tests
+//   to the engine.
 // - Journals publishes this node's results in a signed log, and replicates the logs of other keys.
-// - Evidence decides which results and keys to trust, and which results to check by testing them again. Proofs checks proof files instead where it can.
+// - Evidence decides which results and keys to trust, and which results to check by testing them
+//   again. Proofs checks proof files instead where it can.
 // - Finders decides who is credited with a prime, and Termination when the node may exit.
-// - Agenda stores the work that a restart must continue, and Mistakes retires the key of a node that has computed a wrong residue.
+// - Agenda stores the work that a restart must continue, and Mistakes retires the key of a node
+//   that has computed a wrong residue.
 import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
@@ -43,7 +47,10 @@ import { Termination } from "./termination.ts";
 
 /** How often leases, proofs and disputes are updated. */
 const TICK_INTERVAL_MS = 1_000;
-/** If no timer fires for longer than this, the node was probably suspended or asleep, and has missed messages. */
+/**
+ * If no timer fires for longer than this, the node was probably suspended or asleep, and has missed
+ * messages.
+ */
 const MAX_TIMER_GAP_MS = 10_000;
 /** Lets deadlines that are close together share one timer. */
 const MIN_TIMER_INTERVAL_MS = 250;
@@ -59,14 +66,20 @@ export class SharedSearch {
 	readonly mistakes: Mistakes;
 	readonly #agenda: Agenda;
 	readonly #secondsPerTest: (exponent: number) => number;
-	/** The search of the exponents below MIN_SHARED_EXPONENT, which comes first. A node with workers tests them itself, and publishes no results. */
+	/**
+	 * The search of the exponents below MIN_SHARED_EXPONENT, which comes first. A node with workers
+	 * tests them itself, and publishes no results.
+	 */
 	readonly small: SoloSearch;
 	#smallDoneUpTo: number;
 	readonly #termination: Termination;
 	/** What earlier runs have left. Set from the input "start" until "loaded". */
-	#restored: (RestoredSearch & { readonly notices: RestoredNotices; downloads: readonly PartialDownload[] }) | null = null;
+	#restored: (RestoredSearch & { readonly notices: RestoredNotices; downloads: readonly PartialDownload[] }) | null =
+		null;
 	#isLoaded = false;
-	/** paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all. */
+	/**
+	 * paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all.
+	 */
 	#mode: "searching" | "paused" | "stopped" = "stopped";
 	/** The time of the current input. */
 	#now = 0;
@@ -80,8 +93,10 @@ export class SharedSearch {
 	#outputs: SharedOutput[] = [];
 
 	constructor(configured: SharedSearchOptions, dependencies: SharedSearchDependencies) {
-		// A node without workers could never learn the results for the small exponents, so it skips them.
-		const options = configured.workers > 0 ? configured : { ...configured, from: Math.max(configured.from, MIN_SHARED_EXPONENT) };
+		// A node without workers could never learn the results for the small exponents, so it skips
+		// them.
+		const options =
+			configured.workers > 0 ? configured : { ...configured, from: Math.max(configured.from, MIN_SHARED_EXPONENT) };
 		const { from, to, testsAtOnce } = options;
 		this.options = options;
 		this.#secondsPerTest = dependencies.secondsPerTest;
@@ -151,7 +166,12 @@ export class SharedSearch {
 	/** When the next "timer" input is due. */
 	timerAt(): number {
 		if (!this.#isLoaded) return Number.POSITIVE_INFINITY;
-		const dueAt = Math.min(this.#nextTickAt, this.journals.timerAt, this.proofs.fetcher.timerAt, this.scheduler.gossip.forwarding.dueAt);
+		const dueAt = Math.min(
+			this.#nextTickAt,
+			this.journals.timerAt,
+			this.proofs.fetcher.timerAt,
+			this.scheduler.gossip.forwarding.dueAt,
+		);
 		return Math.max(dueAt, this.#lastTimerAt + MIN_TIMER_INTERVAL_MS);
 	}
 
@@ -159,12 +179,17 @@ export class SharedSearch {
 		return this.#mode === "searching";
 	}
 
-	/** Whether no exponent of the range needs a test, and all results of this node are in its journal. */
+	/**
+	 * Whether no exponent of the range needs a test, and all results of this node are in its journal.
+	 */
 	get isFinished(): boolean {
 		return this.#isLoaded && this.#termination.isFinished;
 	}
 
-	/** Whether this node has to be restarted with a new key. One that has given up gets its new key when its user starts it again. */
+	/**
+	 * Whether this node has to be restarted with a new key. One that has given up gets its new key
+	 * when its user starts it again.
+	 */
 	get needsNewKey(): boolean {
 		return this.journals.isKeyUnusable && !this.mistakes.hasGivenUp;
 	}
@@ -206,7 +231,8 @@ export class SharedSearch {
 			case "test-failed":
 				this.#feedSmallSearch(input);
 				if (tests.has(input.exponent)) scheduler.begun.onFailed(now, input.exponent);
-				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block") scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
+				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block")
+					scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
 				return;
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);
@@ -232,7 +258,8 @@ export class SharedSearch {
 			case "drained":
 				return journals.server.onDrained(now, input.link);
 			default: {
-				// All other inputs answer a question of #ask(). The id guarantees that the answer has the type that the callback expects.
+				// All other inputs answer a question of #ask(). The id guarantees that the answer has the
+				// type that the callback expects.
 				const onAnswer = this.#callbacks.get(input.id);
 				this.#callbacks.delete(input.id);
 				onAnswer?.(now, input as never);
@@ -286,7 +313,8 @@ export class SharedSearch {
 		const { evidence, journals, options, small } = this;
 		this.#restored = { ...restored, notices: new RestoredNotices(), downloads: [] };
 		this.#agenda.restore(restored.agenda);
-		// A node takes new blocks only after testing the small exponents. So if the stored lease's range included them, the list of known primes decides them.
+		// A node takes new blocks only after testing the small exponents. So if the stored lease's
+		// range included them, the list of known primes decides them.
 		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
 			small.isDone = true;
 			for (const exponent of candidatesAbove(this.#smallDoneUpTo)) {
@@ -295,8 +323,10 @@ export class SharedSearch {
 			}
 		}
 		journals.restore(now, restored);
-		const numbersOf = (keys: readonly string[]): number[] => keys.flatMap((key) => journals.table.find(key)?.number ?? []);
-		// A node without workers cannot check anybody, so it trusts every key until that key is shown to be wrong.
+		const numbersOf = (keys: readonly string[]): number[] =>
+			keys.flatMap((key) => journals.table.find(key)?.number ?? []);
+		// A node without workers cannot check anybody, so it trusts every key until that key is shown
+		// to be wrong.
 		const trusted = options.workers > 0 ? restored.known : restored.journals.map(({ key }) => key);
 		const retired = this.mistakes.recent.map(({ key }) => key).filter((key) => key !== options.key);
 		for (const key of retired)
@@ -305,10 +335,15 @@ export class SharedSearch {
 	}
 
 	#restoreRecords(now: number, records: PackedRecords): void {
-		// The records refer to journals by their index in the restored list. A journal may have been evicted since.
-		const numbers = Uint32Array.from(this.#restored!.journals, ({ key }) => this.journals.table.find(key)?.number ?? NOBODY);
+		// The records refer to journals by their index in the restored list. A journal may have been
+		// evicted since.
+		const numbers = Uint32Array.from(
+			this.#restored!.journals,
+			({ key }) => this.journals.table.find(key)?.number ?? NOBODY,
+		);
 		this.evidence.restoreRecords(now, records, numbers);
-		for (const { key, ...statement } of records.finders) if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
+		for (const { key, ...statement } of records.finders)
+			if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
 		for (const notice of records.notices ?? []) {
 			const { key } = this.#restored!.journals[notice.key]!;
 			this.#restored!.notices.add(key, notice);
@@ -341,10 +376,14 @@ export class SharedSearch {
 
 	#startTests(now: number): void {
 		if (this.small.isDone) this.#startSharedTests(now);
-		else if (this.isSearching && this.small.above === null) this.#feedSmallSearch({ type: "search", above: this.#smallDoneUpTo });
+		else if (this.isSearching && this.small.above === null)
+			this.#feedSmallSearch({ type: "search", above: this.#smallDoneUpTo });
 	}
 
-	/** A long test is reserved and stored at once. Others wait for the next tick, by which most have ended. */
+	/**
+	 * A long test is reserved and stored at once. Others wait for the next tick, by which most have
+	 * ended.
+	 */
 	#startSharedTests(now: number): void {
 		const { begun } = this.scheduler;
 		let hasLongTest = false;
@@ -371,8 +410,10 @@ export class SharedSearch {
 		if (begun !== undefined) return begun;
 		for (let check = evidence.checks.next(now); check !== undefined; check = evidence.checks.next(now)) {
 			const { exponent, reason } = check;
-			// A double check waits for a free worker. If tests are long, somebody has usually checked the proof by then.
-			const isDone = reason === "double-check" && this.#isLong(exponent) && evidence.knowledge.state(exponent) === "double-checked";
+			// A double check waits for a free worker. If tests are long, somebody has usually checked the
+			// proof by then.
+			const isDone =
+				reason === "double-check" && this.#isLong(exponent) && evidence.knowledge.state(exponent) === "double-checked";
 			if (isDone || tests.has(exponent) || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}
@@ -395,10 +436,14 @@ export class SharedSearch {
 		if (this.#isLoaded || this.mistakes.isFound) this.#agenda.store(now, { isUrgent: true });
 	}
 
-	/** Outputs that report the end of the small search are dropped, because the search as a whole continues. */
+	/**
+	 * Outputs that report the end of the small search are dropped, because the search as a whole
+	 * continues.
+	 */
 	#feedSmallSearch(input: SoloInput): void {
 		for (const output of this.small.handle(input)) {
-			// The protocol would ignore a further find during its pause, so the search waits for the next input "search".
+			// The protocol would ignore a further find during its pause, so the search waits for the next
+			// input "search".
 			if (output.type === "found") this.#mode = "paused";
 			if (output.type !== "search-ended" && output.type !== "event") this.#emit(output);
 		}
@@ -416,7 +461,8 @@ export class SharedSearch {
 		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason);
 		this.#apply(now, consequences);
 		if (outcome.kind === "factor") return;
-		if (outcome.proof !== undefined && consequences.newResults > 0) this.proofs.addOwnProof(now, exponent, outcome.proof);
+		if (outcome.proof !== undefined && consequences.newResults > 0)
+			this.proofs.addOwnProof(now, exponent, outcome.proof);
 		if (outcome.isUnconfirmed !== true) return;
 		this.#emit(event("prime-proved", { exponent }));
 		this.journals.writer.write(now);
@@ -432,11 +478,15 @@ export class SharedSearch {
 		this.#onMistake(now, exponent);
 	}
 
-	/** The protocol has tested a prime that a peer announced. If it can, the search uses that result like one of its own checks of a claimed prime. */
+	/**
+	 * The protocol has tested a prime that a peer announced. If it can, the search uses that result
+	 * like one of its own checks of a claimed prime.
+	 */
 	#onClaimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
 		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= MIN_SHARED_EXPONENT;
 		this.tests.onClaimTestEnded(exponent, isUsed);
-		if (isUsed && !this.evidence.isTestedHere(exponent)) this.#apply(now, this.evidence.onTested(now, { ...outcome, exponent }, "prime"));
+		if (isUsed && !this.evidence.isTestedHere(exponent))
+			this.#apply(now, this.evidence.onTested(now, { ...outcome, exponent }, "prime"));
 	}
 
 	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */

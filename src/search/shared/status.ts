@@ -17,7 +17,12 @@ export interface SharedStatus {
 	/** This node's lease first, if it has one, then the others by their lowest block. */
 	readonly leases: readonly { readonly key: string; readonly blocks: readonly number[]; readonly until: number }[];
 	/** The long tests that keys have begun, by ascending exponent. `done` is from 0 to 1. */
-	readonly reservations: readonly { readonly exponent: number; readonly key: string; readonly done: number; readonly lastSeenAt: number }[];
+	readonly reservations: readonly {
+		readonly exponent: number;
+		readonly key: string;
+		readonly done: number;
+		readonly lastSeenAt: number;
+	}[];
 	/** This node's key, and those that have a journal here, were rejected, or hold a lease. */
 	readonly keys: readonly KeyStatus[];
 }

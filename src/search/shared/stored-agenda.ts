@@ -1,4 +1,5 @@
-// The stored form of the agenda (agenda.ts). Later versions may add fields, but must still read these.
+// The stored form of the agenda (agenda.ts). Later versions may add fields, but must still read
+// these.
 import type { ResidueRecord } from "../record.ts";
 
 export interface StoredAgenda {
@@ -20,7 +21,10 @@ export interface QueuedCheck {
 
 export interface Test {
 	readonly exponent: number;
-	/** own-block: the exponent is part of this node's own work. confirmation: the second run of its own prime. */
+	/**
+	 * own-block: the exponent is part of this node's own work. confirmation: the second run of its
+	 * own prime.
+	 */
 	readonly reason: "own-block" | "confirmation" | CheckReason;
 	/** Set if the residue must be comparable with an earlier one. */
 	readonly kind?: ResidueRecord["kind"] | undefined;
@@ -29,7 +33,10 @@ export interface Test {
 export interface BegunTest extends Test {
 	/** The completed share, from 0 to 1. */
 	readonly done: number;
-	/** Set if the test was left to another key. It continues if that key's reservation ends without a result. */
+	/**
+	 * Set if the test was left to another key. It continues if that key's reservation ends without a
+	 * result.
+	 */
 	readonly isLeft?: boolean | undefined;
 	/** Set once this node has answered another key's reservation with its own progress. */
 	readonly hasAnswered?: boolean | undefined;
@@ -37,7 +44,10 @@ export interface BegunTest extends Test {
 
 export interface Dispute {
 	readonly exponent: number;
-	/** untrusted: the key of the new result is not trusted, or none of its opponents is. The other kinds say how many trusted keys are involved. */
+	/**
+	 * untrusted: the key of the new result is not trusted, or none of its opponents is. The other
+	 * kinds say how many trusted keys are involved.
+	 */
 	readonly kind: "untrusted" | "two-trusted" | "many-trusted";
 	readonly since: number;
 }

@@ -1,6 +1,8 @@
-// Detects the end of a shared search with an upper bound, and decides when this node may exit. If it left too early, its last results could be lost. So for
-// up to a minute it waits until it is idle, no other node holds a lease (a reservation of exponents), and each peer in the search has been sent, or already has,
-// this node's whole journal (the signed log of its results). So that the others can exit too, it gives up its lease and confirms what it has received.
+// Detects the end of a shared search with an upper bound, and decides when this node may exit. If
+// it left too early, its last results could be lost. So for up to a minute it waits until it is
+// idle, no other node holds a lease (a reservation of exponents), and each peer in the search has
+// been sent, or already has, this node's whole journal (the signed log of its results). So that the
+// others can exit too, it gives up its lease and confirms what it has received.
 import { event, type SharedEventOutput } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 
@@ -30,9 +32,13 @@ export class Termination {
 		return this.#dependencies.isRangeResolved() && this.#dependencies.journals.writer.pendingCount === 0;
 	}
 
-	/** Called after each input, once the search is loaded. Returns the event that reports the end of the range, but only once. */
+	/**
+	 * Called after each input, once the search is loaded. Returns the event that reports the end of
+	 * the range, but only once.
+	 */
 	update(now: number): SharedEventOutput[] {
-		// The timeout starts even while results are unwritten. Otherwise a liar could keep this node here forever, by provoking one check after another.
+		// The timeout starts even while results are unwritten. Otherwise a liar could keep this node
+		// here forever, by provoking one check after another.
 		this.#resolvedSince = this.#dependencies.isRangeResolved() ? (this.#resolvedSince ?? now) : null;
 		const { journals, options, releaseFinishedBlocks } = this.#dependencies;
 		const { from, to } = options;
@@ -44,7 +50,10 @@ export class Termination {
 		return [event("range-settled", { from, to })];
 	}
 
-	/** A node that can no longer use its key does not exit, because it first has to continue under a new one. Nor does one that is confirming its prime. */
+	/**
+	 * A node that can no longer use its key does not exit, because it first has to continue under a
+	 * new one. Nor does one that is confirming its prime.
+	 */
 	mayExit(now: number): boolean {
 		const { journals, isConfirmingPrime, isAnybodyBusy } = this.#dependencies;
 		if (this.#resolvedSince === null || journals.isKeyUnusable) return false;

@@ -1,6 +1,8 @@
-// Decides which keys this node trusts: a web of trust rooted in its own key. A trusted key confirms a result of another key by publishing the same residue
-// for the exponent, and a key with CONFIRMATIONS_FOR_TRUST confirmed results becomes trusted. A key that is caught lying is rejected, and its confirmations
-// no longer count. evidence.ts reports agreements and lies. Keys are given by the numbers of their journals (journals/journal-table.ts).
+// Decides which keys this node trusts: a web of trust rooted in its own key. A trusted key confirms
+// a result of another key by publishing the same residue for the exponent, and a key with
+// CONFIRMATIONS_FOR_TRUST confirmed results becomes trusted. A key that is caught lying is
+// rejected, and its confirmations no longer count. evidence.ts reports agreements and lies. Keys
+// are given by the numbers of their journals (journals/journal-table.ts).
 import { CONFIRMATIONS_FOR_TRUST } from "../limits.ts";
 import type { TrustLevel } from "./events.ts";
 
@@ -8,8 +10,10 @@ import type { TrustLevel } from "./events.ts";
 export const OWN = 0;
 
 /**
- * Keys and agreements among them cost nothing, and published residues can be copied. Only a result that this node checks afterwards shows real work. So a
- * node trusts this many keys, and KEYS_PER_CHECK more for each such check. A newcomer to a network of 4,000 nodes thus needs 125 checks.
+ * Keys and agreements among them cost nothing, and published residues can be copied. Only a result
+ * that this node checks afterwards shows real work. So a node trusts this many keys, and
+ * KEYS_PER_CHECK more for each such check. A newcomer to a network of 4,000 nodes thus needs 125
+ * checks.
  */
 const KEYS_WITHOUT_CHECK = 16;
 const KEYS_PER_CHECK = 32;
@@ -21,9 +25,15 @@ export class Trust {
 	readonly #waiting = new Set<number>();
 	/** The exponents for which a test of this node has confirmed an earlier result of another key. */
 	readonly #checkedExponents = new Set<number>();
-	/** The keys that are trusted without confirmations: this node's own, and those passed to trustUnchecked(). */
+	/**
+	 * The keys that are trusted without confirmations: this node's own, and those passed to
+	 * trustUnchecked().
+	 */
 	readonly #roots = new Set([OWN]);
-	/** For each pair of keys, up to CONFIRMATIONS_FOR_TRUST exponents for which both published the same residue. */
+	/**
+	 * For each pair of keys, up to CONFIRMATIONS_FOR_TRUST exponents for which both published the
+	 * same residue.
+	 */
 	readonly #agreements = new Map<number, Map<number, number[]>>();
 	/** Whether the lists of trusted and rejected keys have to be stored again. */
 	isDirty = false;
@@ -54,7 +64,10 @@ export class Trust {
 		return [...this.#rejected];
 	}
 
-	/** For how many different exponents trusted keys have confirmed the key's result. A key that waits for room always needs one more check. */
+	/**
+	 * For how many different exponents trusted keys have confirmed the key's result. A key that waits
+	 * for room always needs one more check.
+	 */
 	confirmed(key: number): number {
 		return this.#waiting.has(key) ? CONFIRMATIONS_FOR_TRUST - 1 : this.#countConfirmations(key);
 	}
@@ -69,7 +82,10 @@ export class Trust {
 		return confirmed.size;
 	}
 
-	/** Records that the key `later` has repeated the residue of the key `earlier` for the exponent. Returns the keys that become trusted as a result. */
+	/**
+	 * Records that the key `later` has repeated the residue of the key `earlier` for the exponent.
+	 * Returns the keys that become trusted as a result.
+	 */
 	addAgreement(later: number, earlier: number, exponent: number): number[] {
 		const exponents = this.#agreementsOf(later).get(earlier) ?? [];
 		if (exponents.length < CONFIRMATIONS_FOR_TRUST && !exponents.includes(exponent)) exponents.push(exponent);
@@ -85,7 +101,10 @@ export class Trust {
 		return this.#agreements.get(key)!;
 	}
 
-	/** Trusts those of the keys that have enough confirmations, and then, breadth first, the keys that agree with them. Returns all newly trusted keys. */
+	/**
+	 * Trusts those of the keys that have enough confirmations, and then, breadth first, the keys that
+	 * agree with them. Returns all newly trusted keys.
+	 */
 	#trustConfirmed(keys: readonly number[], hasRoomFor: (key: number) => boolean = () => this.#hasRoom): number[] {
 		const trusted: number[] = [];
 		const queue = [...keys];
@@ -108,19 +127,28 @@ export class Trust {
 		return this.#trusted.size - this.#roots.size < KEYS_WITHOUT_CHECK + KEYS_PER_CHECK * this.#checkedExponents.size;
 	}
 
-	/** Trusts a key without confirmations, until it is rejected itself. Returns false if it is rejected already. */
+	/**
+	 * Trusts a key without confirmations, until it is rejected itself. Returns false if it is
+	 * rejected already.
+	 */
 	trustUnchecked(key: number): boolean {
 		if (this.restore(key)) this.#roots.add(key);
 		return this.isTrusted(key);
 	}
 
-	/** Trusts a key that was trusted before a restart. As before, that depends on the keys that confirmed it. Returns false if it is rejected. */
+	/**
+	 * Trusts a key that was trusted before a restart. As before, that depends on the keys that
+	 * confirmed it. Returns false if it is rejected.
+	 */
 	restore(key: number): boolean {
 		if (!this.isRejected(key)) this.#trusted.add(key);
 		return this.isTrusted(key);
 	}
 
-	/** Rejects the key. If it was trusted, rebuilds the web of trust from its roots. Returns the keys that were trusted before and no longer are. */
+	/**
+	 * Rejects the key. If it was trusted, rebuilds the web of trust from its roots. Returns the keys
+	 * that were trusted before and no longer are.
+	 */
 	reject(key: number): number[] {
 		if (key === OWN || this.isRejected(key)) return [];
 		this.#rejected.add(key);

@@ -20,7 +20,10 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 	return (
 		<section class="progress" aria-label="Progress">
 			<Summary students={students} stuck={stuck} />
-			<ul class="students" style={{ "--columns": columns, "--rows": Math.max(1, Math.ceil(students.length / columns)) }}>
+			<ul
+				class="students"
+				style={{ "--columns": columns, "--rows": Math.max(1, Math.ceil(students.length / columns)) }}
+			>
 				{byName.map((student) => (
 					<StudentRow key={student.id} student={student} isStuck={stuck.includes(student)} />
 				))}
@@ -41,18 +44,28 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 	);
 }
 
-/** Returns the largest group of students who are working on the same rule. Those who have left do not count. */
+/**
+ * Returns the largest group of students who are working on the same rule. Those who have left do
+ * not count.
+ */
 function mostStuck(students: readonly ShownStudent[]): readonly ShownStudent[] {
 	const working = students.filter(({ condition, next }) => condition === "judged" && next !== "");
 	const groups = [...Map.groupBy(working, ({ next }) => next).values()];
 	return groups.toSorted((a, b) => b.length - a.length)[0] ?? [];
 }
 
-function Summary({ students, stuck }: { readonly students: readonly ShownStudent[]; readonly stuck: readonly ShownStudent[] }) {
+function Summary({
+	students,
+	stuck,
+}: {
+	readonly students: readonly ShownStudent[];
+	readonly stuck: readonly ShownStudent[];
+}) {
 	const finished = students.filter((student) => ticksOf(student).every(Boolean)).length;
 	const [example] = stuck;
 	if (example === undefined) {
-		const text = finished === 0 ? "Nobody has a result yet." : `${finished} of ${plural(students.length, "student")} finished.`;
+		const text =
+			finished === 0 ? "Nobody has a result yet." : `${finished} of ${plural(students.length, "student")} finished.`;
 		return <h2 class="stuck">{students.length === 0 ? "Waiting for the first student." : text}</h2>;
 	}
 	const step = `${example.rules.length > 0 ? "rule" : "level"} ${ticksOf(example).indexOf(false) + 1}`;
@@ -90,7 +103,10 @@ function StudentRow({ student, isStuck }: { readonly student: ShownStudent; read
 	);
 }
 
-/** Says what the student's node is doing or which rule it has to pass next, and since when. `since` is 0 if that time is unknown. */
+/**
+ * Says what the student's node is doing or which rule it has to pass next, and since when. `since`
+ * is 0 if that time is unknown.
+ */
 function describeProgress({ condition, since, next, last_words: lastOutput }: ShownStudent): string {
 	const elapsed = timeSince(since);
 	switch (condition) {

@@ -1,5 +1,6 @@
 // The page that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it
-// has the network, how to join, the rule at which most students are stuck, and everybody's progress.
+// has the network, how to join, the rule at which most students are stuck, and everybody's
+// progress.
 import { useEffect, useRef } from "preact/hooks";
 import { findKey } from "../../http/finds.ts";
 import { nowSeconds } from "../common/format.ts";
@@ -12,7 +13,10 @@ import "./class.css";
 
 /** Until more students than this have joined, the invitation gets more room. */
 const FEW_STUDENTS = 16;
-/** After a rumour the teacher is probably still talking about it, so no prime replaces it for this long. */
+/**
+ * After a rumour the teacher is probably still talking about it, so no prime replaces it for this
+ * long.
+ */
 const RUMOUR_SHOWN_SECONDS = 30;
 
 interface ClassViewProps {
@@ -50,7 +54,10 @@ export function ClassView({ url, invitation, students }: ClassViewProps) {
 	);
 }
 
-/** Replays each new prime, so that the picture stays current while nobody clicks. A prime that the teacher has chosen stays. */
+/**
+ * Replays each new prime, so that the picture stays current while nobody clicks. A prime that the
+ * teacher has chosen stays.
+ */
 function useLatestPrime(): void {
 	const latest = network.finds.at(-1);
 	const key = latest === undefined ? null : findKey(latest);

@@ -1,5 +1,6 @@
-// Mersenne primes from the history of the search, with their stories. The projector (room.tsx) and the phones (join/phone.tsx) show them as a timeline,
-// on which an audience sees which year its network has caught up with.
+// Mersenne primes from the history of the search, with their stories. The projector (room.tsx) and
+// the phones (join/phone.tsx) show them as a timeline, on which an audience sees which year its
+// network has caught up with.
 import { formatInt } from "../common/format.ts";
 import "./records.css";
 
@@ -24,7 +25,12 @@ export const HISTORY: readonly HistoricPrime[] = [
 	{ exponent: TIMED_EXPONENT, year: 1952, by: "SWAC", story: "The computer SWAC worked on it for 59 minutes." },
 	{ exponent: 2_281, year: 1952, by: "SWAC", story: "SWAC found it two days after the previous one." },
 	{ exponent: 3_217, year: 1957, by: "BESK", story: "Hans Riesel found it with BESK, a computer in Sweden." },
-	{ exponent: 4_253, year: 1961, by: "IBM 7090", story: "An IBM 7090 found it overnight, and the same printout had a larger one." },
+	{
+		exponent: 4_253,
+		year: 1961,
+		by: "IBM 7090",
+		story: "An IBM 7090 found it overnight, and the same printout had a larger one.",
+	},
 	{ exponent: 4_423, year: 1961, by: "IBM 7090", story: "An IBM 7090 found it overnight." },
 	{ exponent: 9_689, year: 1963, by: "ILLIAC II", story: "It was the first of three that ILLIAC II found." },
 	{ exponent: 9_941, year: 1963, by: "ILLIAC II", story: "It was the second of three that ILLIAC II found." },
@@ -43,7 +49,10 @@ export function latestRecordReached(exponent: number): HistoricPrime | undefined
 	return HISTORY.findLast((record) => record.exponent <= exponent);
 }
 
-/** The timeline: the first prime of each year. `largest` is the exponent of the network's largest prime. */
+/**
+ * The timeline: the first prime of each year. `largest` is the exponent of the network's largest
+ * prime.
+ */
 export function Records({ largest }: { readonly largest: number }) {
 	const years = HISTORY.filter(({ year }, index) => HISTORY[index - 1]?.year !== year);
 	return (

@@ -1,5 +1,6 @@
-// The parts of the live page that invite an audience to join with their phones (--visitors): a dialog with a QR code, and a panel for the projector.
-// The panel compares the network's largest prime with the record primes of history: "This room has reached 1961".
+// The parts of the live page that invite an audience to join with their phones (--visitors): a
+// dialog with a QR code, and a panel for the projector. The panel compares the network's largest
+// prime with the record primes of history: "This room has reached 1961".
 import { useEffect, useState } from "preact/hooks";
 import type { Host } from "../../http/visitors.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -11,8 +12,9 @@ import { latestRecordReached, Records } from "./records.tsx";
 const URL_CHECK_INTERVAL_MS = 5_000;
 
 /**
- * Follows the URL of the visitors' page, and stores the visitors' names in the model.
- * Returns null if that page is switched off, and undefined if the server has not answered yet or does not support visitors.
+ * Follows the URL of the visitors' page, and stores the visitors' names in the model. Returns null
+ * if that page is switched off, and undefined if the server has not answered yet or does not
+ * support visitors.
  */
 export function useVisitorsUrl(): string | null | undefined {
 	const [url, setUrl] = useState<string | null>();
@@ -62,7 +64,9 @@ export function Room({ url }: { readonly url: string }) {
 		<section class="room" aria-labelledby="room-title">
 			<QrCode text={url} />
 			<div>
-				<h2 id="room-title">{reached === undefined ? "How far will this room get?" : `This room has reached ${reached.year}`}</h2>
+				<h2 id="room-title">
+					{reached === undefined ? "How far will this room get?" : `This room has reached ${reached.year}`}
+				</h2>
 				{reached !== undefined && (
 					<p class="caption">
 						{`${network.nameOf(leader!.biggest_prime_sender)} found `}

@@ -1,4 +1,5 @@
-// Formats numbers, times and names for display. Also has a few related helpers: the current time, a sum, and the colour of a node.
+// Formats numbers, times and names for display. Also has a few related helpers: the current time, a
+// sum, and the colour of a node.
 
 /** Created once, since toLocaleString() would create one at each call. */
 const INTEGER_FORMAT = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
@@ -82,7 +83,8 @@ export function sum(values: readonly (number | null)[]): number {
 
 /** "Cole", "Cole and Robinson", "Cole, Robinson and 3 more". */
 export function joinNames(names: readonly string[], maxNames = 3): string {
-	const shown = names.length > maxNames ? [...names.slice(0, maxNames - 1), `${names.length - maxNames + 1} more`] : names;
+	const shown =
+		names.length > maxNames ? [...names.slice(0, maxNames - 1), `${names.length - maxNames + 1} more`] : names;
 	return shown.length < 2 ? (shown[0] ?? "") : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }
 
@@ -92,7 +94,10 @@ export function truncate(name: string, maxLength: number): string {
 
 const COLOUR_COUNT = 12;
 
-/** The colour of the node with this index in charts and tables. Nodes that do not report to the page have the index -1 and are grey. */
+/**
+ * The colour of the node with this index in charts and tables. Nodes that do not report to the page
+ * have the index -1 and are grey.
+ */
 export function nodeColour(index: number): string {
 	return index < 0 ? "var(--ink-soft)" : `var(--node-${index % COLOUR_COUNT})`;
 }

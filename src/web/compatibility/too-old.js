@@ -2,7 +2,8 @@
 // the page's own script, so this one is separate, runs first, and uses only the syntax of 2009.
 (function () {
 	// These arrived last in Firefox, in Safari and in Chrome.
-	var isNewEnough = "toSorted" in Array.prototype && "DecompressionStream" in window && CSS.supports("color", "oklch(0 0 0)");
+	var isNewEnough =
+		"toSorted" in Array.prototype && "DecompressionStream" in window && CSS.supports("color", "oklch(0 0 0)");
 	if (isNewEnough) return;
 	var notice = document.createElement("main");
 	notice.setAttribute("role", "alert");

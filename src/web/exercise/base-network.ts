@@ -1,6 +1,7 @@
-// Simulates the network that the exercise draws: twelve nodes in virtual time, which handle every message with the visitor's function `respond`.
-// They run only the base protocol (src/protocol/base). After the start, only the function adds peers to a node's list or keeps them there,
-// so its omissions become visible. The result is a Trace, which the page plays back.
+// Simulates the network that the exercise draws: twelve nodes in virtual time, which handle every
+// message with the visitor's function `respond`. They run only the base protocol
+// (src/protocol/base). After the start, only the function adds peers to a node's list or keeps them
+// there, so its omissions become visible. The result is a Trace, which the page plays back.
 import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.ts";
 import type { Message } from "../../protocol/base/messages.ts";
 import { BaseNode } from "../../protocol/base/node.ts";
@@ -12,15 +13,24 @@ import { SeededRandom } from "../../simulation/random.ts";
 import type { Program } from "./program.ts";
 import { emptyTrace, FIRST_ID, NODE_COUNT, type Trace } from "./trace.ts";
 
-/** Long enough for several primes to spread, and for nodes to evict the peers that the function neglects. */
+/**
+ * Long enough for several primes to spread, and for nodes to evict the peers that the function
+ * neglects.
+ */
 const DURATION_MS = 45_000;
 /** Slow enough for the visitor to see a message travel. */
 const DELAY_RANGE_MS = [250, 900] as const;
 /** A simulated search waits this long, and then "finds" the next known Mersenne prime. */
 const SEARCH_RANGE_MS = [2_000, 28_000] as const;
-/** After this many messages the network counts as flooded, and the run ends. A correct function sends far fewer. */
+/**
+ * After this many messages the network counts as flooded, and the run ends. A correct function
+ * sends far fewer.
+ */
 const MAX_MESSAGES = 10_000;
-/** Nodes do not periodically repeat their largest prime here. That would hide a function's failure to forward it. */
+/**
+ * Nodes do not periodically repeat their largest prime here. That would hide a function's failure
+ * to forward it.
+ */
 const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };
 
 /** At the start the nodes form a line: each is configured with the previous one as its peer. */
@@ -33,13 +43,21 @@ export function simulateNetwork(program: Program): Trace {
 	const { messages, peerChanges, largestPrimes } = trace;
 	const respond = program.recordedIn(trace);
 	const isFlooded = (): boolean => messages.length >= MAX_MESSAGES;
-	// Real nodes first try to refute a claimed prime by trial division. Here that is not needed, since perform() answers every check at once.
+	// Real nodes first try to refute a claimed prime by trial division. Here that is not needed,
+	// since perform() answers every check at once.
 	const refutes = (): boolean => false;
 
 	const nodes = Array.from({ length: NODE_COUNT }, (_, node) => {
 		const id = FIRST_ID + node;
 		const assumedAlive = node === 0 ? [] : [id - 1];
-		const options = { id, firstMessageId: 1, primeTtl: 2, timing: TIMING_WITHOUT_REPEATS, searches: true, assumedAlive };
+		const options = {
+			id,
+			firstMessageId: 1,
+			primeTtl: 2,
+			timing: TIMING_WITHOUT_REPEATS,
+			searches: true,
+			assumedAlive,
+		};
 		const base = new BaseNode(options, {
 			random: random.next,
 			refutes,
@@ -48,7 +66,10 @@ export function simulateNetwork(program: Program): Trace {
 		});
 		const timer = new Timer(clock);
 		const memory = {};
-		/** Only the search with this id may report a prime, so incrementing it cancels the running search. */
+		/**
+		 * Only the search with this id may report a prime, so incrementing it cancels the running
+		 * search.
+		 */
 		let currentSearchId = 0;
 
 		/** Passes an input to the node's state machine, and performs its outputs. */
@@ -63,7 +84,11 @@ export function simulateNetwork(program: Program): Trace {
 		const perform = (output: Output): void => {
 			if (output.type === "send") for (const to of output.to) send(to, output.message);
 			else if (output.type === "check")
-				feed({ type: "verdict", claim: output.claim, verdict: isKnownMersenne(output.claim.data) ? "prime" : "composite" });
+				feed({
+					type: "verdict",
+					claim: output.claim,
+					verdict: isKnownMersenne(output.claim.data) ? "prime" : "composite",
+				});
 			else if (output.type === "runs") runCustomRoutine(respond, output.routine, dependencies());
 			else if (output.type === "search") search(output.above);
 			else if (output.type === "stop-search") currentSearchId++;
@@ -75,7 +100,8 @@ export function simulateNetwork(program: Program): Trace {
 			const finish = () => searchId === currentSearchId && feed({ type: "found", exponent: nextKnownPrime(above) });
 			clock.after(random.between(...SEARCH_RANGE_MS), finish);
 		};
-		const recordPeerChange = (peer: number, isAdded: boolean) => peerChanges.push({ at: clock.now, node, peer: peer - FIRST_ID, isAdded });
+		const recordPeerChange = (peer: number, isAdded: boolean) =>
+			peerChanges.push({ at: clock.now, node, peer: peer - FIRST_ID, isAdded });
 		/** There are no connections to open here, so a new peer can be reached at once. */
 		const addPeer = (peer: number): void => {
 			base.peers.get(peer)!.isLinked = true;

@@ -10,7 +10,9 @@ import { nameOf, namesOf } from "./words.ts";
 
 export type Case = (bench: Bench) => void;
 
-/** What a case works with. `situation` is a sentence that tells the student what led to the call. */
+/**
+ * What a case works with. `situation` is a sentence that tells the student what led to the call.
+ */
 export interface Bench {
 	readonly node: ModelNode;
 	readonly receive: (message: Message, situation?: string) => Outcome;
@@ -59,14 +61,19 @@ const prime = (fields: Partial<Omit<Message, "msg_type" | "data"> & { data: numb
 	...fields,
 });
 
-const reaches = ({ recipients }: Outcome, ...peers: number[]): boolean => peers.every((peer) => recipients.includes(peer));
+const reaches = ({ recipients }: Outcome, ...peers: number[]): boolean =>
+	peers.every((peer) => recipients.includes(peer));
 
 const marksSender =
 	(message: Message, cause: string): Case =>
 	({ receive, expect }) => {
 		const { alive } = receive(message);
 		const should = `mark ${nameOf(message.msg_forwarder)} as alive`;
-		expect(alive.includes(message.msg_forwarder) || alive.length === 0, should, "The sender is msg_forwarder, not msg_originator.");
+		expect(
+			alive.includes(message.msg_forwarder) || alive.length === 0,
+			should,
+			"The sender is msg_forwarder, not msg_originator.",
+		);
 		expect(alive.length > 0, should, cause);
 	};
 
@@ -106,12 +113,20 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 				should,
 				"The msg_type of the answer must be PONG.",
 			);
-			bench.expect(recipients.join() === String(A), `${should}, and to nobody else`, "The node that asked is msg_forwarder.");
+			bench.expect(
+				recipients.join() === String(A),
+				`${should}, and to nobody else`,
+				"The node that asked is msg_forwarder.",
+			);
 			expectOwnProbe(bench, sent[0]!);
 		},
 		({ receive, expect }) => {
 			const { sent } = receive(probe("PONG", A));
-			expect(sent.length === 0, "send nothing", "Only a PING is answered. Otherwise two nodes would answer each other forever.");
+			expect(
+				sent.length === 0,
+				"send nothing",
+				"Only a PING is answered. Otherwise two nodes would answer each other forever.",
+			);
 		},
 	],
 
@@ -121,12 +136,20 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 			const should = `accept 31 as found by ${stranger}`;
 			expect(node.largest.exponent !== 2, should, isRemembered ? REMEMBERS_FIRST : "");
 			expect(node.largest.exponent === 31, should, "The largest prime is stored as its exponent, which is in data.");
-			expect(node.largest.finder !== A, should, `It credits the forwarder. ${a} only passed the prime on: the finder is msg_originator.`);
+			expect(
+				node.largest.finder !== A,
+				should,
+				`It credits the forwarder. ${a} only passed the prime on: the finder is msg_originator.`,
+			);
 			expect(node.largest.finder === STRANGER, should, "The finder is msg_originator. Store it with the prime.");
 		},
 		({ node, receive, expect }) => {
 			receive(prime({ ttl: 0 }), "Its largest prime is 2");
-			expect(node.largest.exponent === 31, `accept 31 as found by ${stranger}`, "The ttl only decides whether a PRIME is forwarded.");
+			expect(
+				node.largest.exponent === 31,
+				`accept 31 as found by ${stranger}`,
+				"The ttl only decides whether a PRIME is forwarded.",
+			);
 		},
 		...[61, 31].map((exponent): Case => ({ node, receive, expect }) => {
 			node.largest = { exponent, finder: B };
@@ -135,7 +158,11 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 				js: "Accept a prime only if message.data > state.biggest_prime.",
 				py: 'Accept a prime only if data > STATE["biggest_prime"].',
 			};
-			expect(node.largest.exponent === exponent && node.largest.finder === B, `keep ${exponent}, and the credit for ${b}`, cause);
+			expect(
+				node.largest.exponent === exponent && node.largest.finder === B,
+				`keep ${exponent}, and the credit for ${b}`,
+				cause,
+			);
 		}),
 	],
 
@@ -160,12 +187,20 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 				FORWARD,
 				"The msg_type of a copy is PRIME.",
 			);
-			expect(new Set(outcome.recipients).size === outcome.recipients.length, `${FORWARD}, once`, "One copy for each peer is enough.");
+			expect(
+				new Set(outcome.recipients).size === outcome.recipients.length,
+				`${FORWARD}, once`,
+				"One copy for each peer is enough.",
+			);
 		},
 		({ node, receive, expect }) => {
 			node.largest = { exponent: 61, finder: B };
 			const outcome = receive(prime(), "Its largest prime is 61");
-			expect(reaches(outcome, B, C), FORWARD, "Forward every new PRIME, not only a larger one: others may not have it yet.");
+			expect(
+				reaches(outcome, B, C),
+				FORWARD,
+				"Forward every new PRIME, not only a larger one: others may not have it yet.",
+			);
 		},
 	],
 
@@ -173,7 +208,11 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 		...[2, 1].map((ttl): Case => ({ receive, expect }) => {
 			const outcome = receive(prime({ ttl }));
 			const should = `${FORWARD} with ttl ${ttl - 1}`;
-			expect(reaches(outcome, B, C), should, "Forward whenever the ttl that came in is above 0, even if the copy then has ttl 0.");
+			expect(
+				reaches(outcome, B, C),
+				should,
+				"Forward whenever the ttl that came in is above 0, even if the copy then has ttl 0.",
+			);
 			expect(
 				!outcome.sent.some((copy) => copy.ttl === ttl),
 				should,
@@ -200,8 +239,16 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 					py: `${takesCredit} Put msg_originator into the copy, and make the last argument of send_message_to True.`,
 				});
 				expect(data === 31, "keep data 31", `The copy has data ${data}. Forward the prime that came in.`);
-				expect(msg_id === 7, "keep msg_id 7", `The copy has msg_id ${msg_id}, so other nodes cannot recognise it as a duplicate.`);
-				expect(msg_forwarder === YOU, `name ${you} as msg_forwarder`, `The copy names ${nameOf(msg_forwarder)}. Set it to state.id.`);
+				expect(
+					msg_id === 7,
+					"keep msg_id 7",
+					`The copy has msg_id ${msg_id}, so other nodes cannot recognise it as a duplicate.`,
+				);
+				expect(
+					msg_forwarder === YOU,
+					`name ${you} as msg_forwarder`,
+					`The copy names ${nameOf(msg_forwarder)}. Set it to state.id.`,
+				);
 			}
 		},
 	],
@@ -212,19 +259,35 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 			const { sent, alive } = receive(prime(), "It is the same message for the second time");
 			const should = `mark ${a} as alive, and send nothing`;
 			const forgets = "It does not notice duplicates. Remember each message, and stop if you have seen it before.";
-			const ignoresMemory = "It remembers the message, but does not notice the duplicate. Check for exactly what you stored, and return.";
+			const ignoresMemory =
+				"It remembers the message, but does not notice the duplicate. Check for exactly what you stored, and return.";
 			expect(sent.length === 0, should, isRemembered ? ignoresMemory : forgets);
-			expect(alive.includes(A), should, "It marks the sender as alive only after the check for duplicates. Mark it before that check.");
+			expect(
+				alive.includes(A),
+				should,
+				"It marks the sender as alive only after the check for duplicates. Mark it before that check.",
+			);
 		},
 		({ receive, expect }) => {
 			receive(prime());
-			const { sent } = receive(prime({ msg_forwarder: B, ttl: 1 }), `It gets this message for the second time: ${a} sent it first`);
-			expect(sent.length === 0, `mark ${b} as alive, and send nothing`, byBoth("Copies differ in msg_forwarder and ttl."));
+			const { sent } = receive(
+				prime({ msg_forwarder: B, ttl: 1 }),
+				`It gets this message for the second time: ${a} sent it first`,
+			);
+			expect(
+				sent.length === 0,
+				`mark ${b} as alive, and send nothing`,
+				byBoth("Copies differ in msg_forwarder and ttl."),
+			);
 		},
 		({ receive, expect }) => {
 			receive(probe("PING", A));
 			const { sent } = receive(probe("PING", A), "It is the same message for the second time");
-			expect(sent.length === 0, `mark ${a} as alive, and send nothing`, "Check for duplicates with every type of message.");
+			expect(
+				sent.length === 0,
+				`mark ${a} as alive, and send nothing`,
+				"Check for duplicates with every type of message.",
+			);
 		},
 		({ receive, expect }) => {
 			receive(probe("PING", A));
@@ -238,12 +301,20 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 		({ receive, expect }) => {
 			receive(probe("PING", A));
 			const outcome = receive(probe("PING", A, 8), `The PING before it was from ${a} too, with msg_id 7`);
-			expect(reaches(outcome, A), `send a PONG to ${a}`, byBoth("It takes a new message of the same node for a duplicate."));
+			expect(
+				reaches(outcome, A),
+				`send a PONG to ${a}`,
+				byBoth("It takes a new message of the same node for a duplicate."),
+			);
 		},
 		({ receive, expect }) => {
 			receive(prime({ msg_id: 8, data: 61 }));
 			const outcome = receive(prime(), `A later PRIME of ${stranger}, with msg_id 8, arrived before it`);
-			expect(reaches(outcome, B, C), FORWARD, "Messages can overtake each other, so remember all that you have seen, not only the latest.");
+			expect(
+				reaches(outcome, B, C),
+				FORWARD,
+				"Messages can overtake each other, so remember all that you have seen, not only the latest.",
+			);
 		},
 		({ receive, expect, switchTo }) => {
 			receive(prime());
@@ -260,16 +331,27 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 		({ receive, expect }) => {
 			const { recipients } = receive(prime({ msg_originator: B }), `Its peers are ${namesOf(PEERS)}`);
 			const should = `forward it to ${c} only`;
-			expect(!recipients.includes(A), should, `${a} sent it and ${b} found it. Skip the peers msg_forwarder and msg_originator.`);
+			expect(
+				!recipients.includes(A),
+				should,
+				`${a} sent it and ${b} found it. Skip the peers msg_forwarder and msg_originator.`,
+			);
 			expect(!recipients.includes(B), should, `${b} found it. Skip the peer msg_originator too.`);
 		},
 		({ receive, expect }) => {
 			const { recipients } = receive(prime(), `Its peers are ${namesOf(PEERS)}`);
-			expect(!recipients.includes(STRANGER), `${FORWARD} only`, `${stranger} found it. Skip the peer msg_originator too.`);
+			expect(
+				!recipients.includes(STRANGER),
+				`${FORWARD} only`,
+				`${stranger} found it. Skip the peer msg_originator too.`,
+			);
 		},
 		({ node, receive, expect }) => {
 			node.largest = { exponent: 31, finder: YOU };
-			const { sent } = receive(prime({ msg_originator: YOU, ttl: 1 }), `${you} found this prime, and has told all its peers`);
+			const { sent } = receive(
+				prime({ msg_originator: YOU, ttl: 1 }),
+				`${you} found this prime, and has told all its peers`,
+			);
 			expect(sent.length === 0, "send nothing", {
 				js: "Treat a message as a duplicate if its msg_originator is state.id.",
 				py: "Treat a message as a duplicate if its msg_originator is MY_PORT.",
@@ -285,7 +367,11 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 				js: 'Create a message "ping" with all six fields, and return [{ do: "send", to: state.peers, message: ping }].',
 				py: 'For each peer in STATE["peers"], call send_message_to(peer, {"msg_type": PING, "ttl": 0, "data": None}, False).',
 			});
-			bench.expect(recipients.toSorted((x, y) => x - y).join() === PEERS.join(), should, "Each peer needs exactly one.");
+			bench.expect(
+				recipients.toSorted((x, y) => x - y).join() === PEERS.join(),
+				should,
+				"Each peer needs exactly one.",
+			);
 			for (const message of sent) {
 				bench.expect(message.msg_type === "PING", should, "The msg_type must be PING.");
 				expectOwnProbe(bench, message);
@@ -300,20 +386,36 @@ export const CASES: Readonly<Record<RuleId, readonly Case[]>> = {
 				js: 'Return { do: "evict", peer } for each peer with state.now - state.last_heard[peer] > 10. The times are in seconds.',
 				py: 'Delete each peer with time.time() - STATE["peers"][peer] > 10 from STATE["peers"]. The times are in seconds.',
 			});
-			bench.expect(evicted.includes(B) && evicted.includes(C), `evict ${b} and ${c}`, "Several peers can be stale at once.");
+			bench.expect(
+				evicted.includes(B) && evicted.includes(C),
+				`evict ${b} and ${c}`,
+				"Several peers can be stale at once.",
+			);
 		},
-		(bench) => bench.expect(evictAfterSilence(bench, [3, 10.5, 1]).evicted.includes(B), `evict ${b}`, "The limit is 10 seconds."),
+		(bench) =>
+			bench.expect(
+				evictAfterSilence(bench, [3, 10.5, 1]).evicted.includes(B),
+				`evict ${b}`,
+				"The limit is 10 seconds.",
+			),
 	],
 
 	keep: [
 		(bench) => {
 			const { evicted } = evictAfterSilence(bench, [3, 60, 9.5]);
-			bench.expect(!evicted.includes(A) && !evicted.includes(C), `evict only ${b}`, "A peer may be silent for up to 10 seconds.");
+			bench.expect(
+				!evicted.includes(A) && !evicted.includes(C),
+				`evict only ${b}`,
+				"A peer may be silent for up to 10 seconds.",
+			);
 		},
 	],
 };
 
 function evictAfterSilence({ node, run }: Bench, seconds: readonly number[]): Outcome {
 	for (const [index, peer] of PEERS.entries()) node.lastHeard[peer]! -= seconds[index]!;
-	return run("evict_stale_peers", `${a} has been silent for ${seconds[0]!} s, ${b} for ${seconds[1]!} s and ${c} for ${seconds[2]!} s`);
+	return run(
+		"evict_stale_peers",
+		`${a} has been silent for ${seconds[0]!} s, ${b} for ${seconds[1]!} s and ${c} for ${seconds[2]!} s`,
+	);
 }

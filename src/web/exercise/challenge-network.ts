@@ -45,7 +45,8 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	/** The primes that each node has found or received. It cannot pass on or accept any other. */
 	const known = nodes.map(() => new Set<number | null>([null, 2]));
 	const isFlooded = (): boolean => trace.messages.length >= MAX_MESSAGES;
-	const isOffline = (node: number): boolean => trace.outages.some((outage) => outage.node === node && clock.now < outage.until);
+	const isOffline = (node: number): boolean =>
+		trace.outages.some((outage) => outage.node === node && clock.now < outage.until);
 
 	const send = (from: number, to: number, sent: Message): void => {
 		if (isFlooded() || nodes[to] === undefined) return;
@@ -60,7 +61,8 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	/** Returns the number of messages. */
 	const sendAll = (node: number, actions: readonly (Action | RoutineAction)[]): number => {
 		const before = trace.messages.length;
-		for (const action of actions) if (action.do === "send") for (const to of action.to) send(node, to - FIRST_ID, action.message);
+		for (const action of actions)
+			if (action.do === "send") for (const to of action.to) send(node, to - FIRST_ID, action.message);
 		return trace.messages.length - before;
 	};
 	const noteLargest = (node: number): void => {
@@ -71,7 +73,9 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		const model = nodes[node]!;
 		const [before, drawsBefore, now] = [model.largest, counts.draws, clock.now / 1_000];
 		known[node]!.add(message.data);
-		const actions = respond(model.state(now), message).filter((action) => action.do !== "believe" || known[node]!.has(action.exponent));
+		const actions = respond(model.state(now), message).filter(
+			(action) => action.do !== "believe" || known[node]!.has(action.exponent),
+		);
 		model.perform(actions, message, now);
 		const sent = sendAll(node, actions);
 		if (model.largest.exponent === before.exponent) return;
@@ -91,7 +95,14 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		nodes[node]!.largest = { exponent, finder: id };
 		known[node]!.add(exponent);
 		noteLargest(node);
-		const message = { msg_type: "PRIME", msg_id, msg_forwarder: id, msg_originator: id, ttl: TTL, data: exponent } as const;
+		const message = {
+			msg_type: "PRIME",
+			msg_id,
+			msg_forwarder: id,
+			msg_originator: id,
+			ttl: TTL,
+			data: exponent,
+		} as const;
 		for (const peer of links[node]!.keys()) send(node, peer, message);
 	};
 
@@ -117,7 +128,10 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 /** A random graph in which each node has about CHALLENGE.peers peers, listed in ascending order. */
 function randomLinks(random: SeededRandom): Map<number, Link>[] {
 	const links = Array.from({ length: CHALLENGE.nodes }, () => new Map<number, Link>());
-	const newLink = (): Link => ({ delayMs: random.between(...DELAY_RANGE_MS), losses: new SeededRandom(random.integer(0, 2 ** 32 - 1)) });
+	const newLink = (): Link => ({
+		delayMs: random.between(...DELAY_RANGE_MS),
+		losses: new SeededRandom(random.integer(0, 2 ** 32 - 1)),
+	});
 	for (const a of links.keys())
 		for (let b = 0; b < a; b++) {
 			if (!random.happens(CHALLENGE.peers / (CHALLENGE.nodes - 1))) continue;

@@ -41,7 +41,8 @@ const BUDGET = 1_000;
 const TIGHT_BUDGET = 500;
 const TICKS_PER_PRIME = (CHALLENGE.nodes * CHALLENGE.roundMs) / CHALLENGE.tickMs;
 
-export const averageReach = ({ reached }: Score): number => Math.floor(reached.reduce((sum, count) => sum + count) / reached.length);
+export const averageReach = ({ reached }: Score): number =>
+	Math.floor(reached.reduce((sum, count) => sum + count) / reached.length);
 export const reachesAll = (score: Score): boolean => averageReach(score) === CHALLENGE.nodes;
 
 export const TARGETS: readonly Target[] = [
@@ -49,7 +50,8 @@ export const TARGETS: readonly Target[] = [
 		text: `Reach ${MOST_NODES} nodes, with at most ${formatInt(BUDGET)} messages per prime.`,
 		isMet: (score) => averageReach(score) >= MOST_NODES && score.messagesPerPrime <= BUDGET,
 		hint: ({ messagesPerPrime, fanOut, busyTicks }) => {
-			if (messagesPerPrime <= BUDGET) return "The prime dies out too early. Let each node tell a few more peers, chosen at random.";
+			if (messagesPerPrime <= BUDGET)
+				return "The prime dies out too early. Let each node tell a few more peers, chosen at random.";
 			if (busyTicks > 0 && fanOut < CHALLENGE.peers / 2)
 				return `Each message in tick costs ${TICKS_PER_PRIME} per prime. Send at most one there, and tell fewer peers in respond.`;
 			return "Most messages tell a node what it knows already. What if it told only a few peers? The last function of the file picks some.";
@@ -81,7 +83,9 @@ export function techniquesOf(score: Score): string[] {
 				? "Telling a few random peers is called gossip with a random fan-out."
 				: "Telling only a few peers is called limiting the fan-out. Gossip protocols pick them at random.",
 		);
-	if (isComplete === true && score.busyTicks > 0) techniques.push("Repairing gaps by a periodic exchange is called anti-entropy.");
-	if (isFrugal === true && score.busyTicks > 0) techniques.push("Asking only for what is overdue is called a negative acknowledgement.");
+	if (isComplete === true && score.busyTicks > 0)
+		techniques.push("Repairing gaps by a periodic exchange is called anti-entropy.");
+	if (isFrugal === true && score.busyTicks > 0)
+		techniques.push("Asking only for what is overdue is called a negative acknowledgement.");
 	return techniques;
 }

@@ -44,7 +44,10 @@ export async function checkRules(program: Program, language: Language, restart: 
 		}
 	}
 	const next = firstFailing(statuses)?.id;
-	return { statuses, evidence: failures.find(({ call }) => call.error !== null) ?? failures.find(({ rule }) => rule === next) ?? null };
+	return {
+		statuses,
+		evidence: failures.find(({ call }) => call.error !== null) ?? failures.find(({ rule }) => rule === next) ?? null,
+	};
 }
 
 /** Returns the first thing that went wrong; null if nothing did. */
@@ -74,7 +77,12 @@ function runCase(testCase: Case, program: Program, language: Language): Omit<Evi
 			expect: (condition, should, cause) => {
 				if (condition) return;
 				if (failure === null || failure.call === program.last)
-					failure = { call: program.last!, situation, should, cause: typeof cause === "string" ? cause : cause[language] };
+					failure = {
+						call: program.last!,
+						situation,
+						should,
+						cause: typeof cause === "string" ? cause : cause[language],
+					};
 				throw new CaseEnded();
 			},
 		});

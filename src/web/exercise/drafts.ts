@@ -95,7 +95,9 @@ export class Drafts {
 
 	/** The drafts that were set aside, the latest first. */
 	earlier(task: Task): EarlierDraft[] {
-		return (this.#stored.earlier ?? []).filter(({ slot, code }) => slot === this.#slot(task) && code !== this.#draft(task));
+		return (this.#stored.earlier ?? []).filter(
+			({ slot, code }) => slot === this.#slot(task) && code !== this.#draft(task),
+		);
 	}
 
 	#slot(task: Task): Slot {

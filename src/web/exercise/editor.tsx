@@ -2,10 +2,21 @@
 // highlighted code and the line numbers. An editor library would double the size of the page. All
 // changes go through applyEdit(), so that the browser's undo works for them.
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import { backspace, difference, type Edit, indent, newLine, outdent, type Selection, toggleComment } from "./editing.ts";
+import {
+	backspace,
+	difference,
+	type Edit,
+	indent,
+	newLine,
+	outdent,
+	type Selection,
+	toggleComment,
+} from "./editing.ts";
 import type { Language } from "./languages.ts";
 
-/** What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword. */
+/**
+ * What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword.
+ */
 const TOKENS: Readonly<Record<Language, RegExp>> = {
 	js: /(\/\/.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\\n])*`)|\b(___)\b|\b(?:export|default|function|const|let|var|return|if|else|for|of|in|while|new|true|false|null|typeof|throw)\b/g,
 	py: /(#.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|\b(___)\b|\b(?:def|return|if|elif|else|for|in|while|not|and|or|is|None|True|False|pass|import|from|global|continue|break|try|except|lambda)\b/g,
@@ -98,7 +109,11 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 	);
 }
 
-function editForKey({ key, shiftKey, ctrlKey, metaKey, altKey }: KeyboardEvent, selection: Selection, language: Language): Edit | null {
+function editForKey(
+	{ key, shiftKey, ctrlKey, metaKey, altKey }: KeyboardEvent,
+	selection: Selection,
+	language: Language,
+): Edit | null {
 	if (ctrlKey || metaKey) return key === "/" ? toggleComment(selection, language) : null;
 	if (altKey) return null;
 	if (key === "Tab") return (shiftKey ? outdent : indent)(selection, language);

@@ -1,5 +1,6 @@
-// Runs one version of the student's file: through the rules and in the exercise's network, or in the
-// challenge. This is all that the worker (worker.ts) does for the exercise, and it needs no browser.
+// Runs one version of the student's file: through the rules and in the exercise's network, or in
+// the challenge. This is all that the worker (worker.ts) does for the exercise, and it needs no
+// browser.
 import { simulateNetwork } from "./base-network.ts";
 import { runChallenge } from "./challenge-network.ts";
 import type { Score } from "./challenge.ts";
@@ -33,7 +34,12 @@ export interface ChallengeResult extends Run {
 export type Failure =
 	| ({ readonly type: "load-error" } & CodeError)
 	/** `call` is null if the file hangs while it is loaded. */
-	| { readonly type: "hang"; readonly call: CallInput | null; readonly line: number | null; readonly printed: readonly string[] }
+	| {
+			readonly type: "hang";
+			readonly call: CallInput | null;
+			readonly line: number | null;
+			readonly printed: readonly string[];
+	  }
 	/** The page has failed, not the student's code. */
 	| { readonly type: "page-error"; readonly reason: string };
 
@@ -58,14 +64,22 @@ export async function evaluate({ task, language, load, observer }: Evaluation): 
 	const printedAtLoad = loaded.takePrinted();
 	const program = new Program(loaded, observer);
 	let result: Result | ChallengeResult;
-	if (task === "challenge") result = { type: "score", ...runChallenge(program), failed: program.firstFailed, printedAtLoad };
+	if (task === "challenge")
+		result = { type: "score", ...runChallenge(program), failed: program.firstFailed, printedAtLoad };
 	else {
 		// In Python each simulated node has variables of its own, so a new node is a fresh start.
 		const restart = async (): Promise<void> => (language === "js" ? program.restart(load) : undefined);
 		const verdict = await checkRules(program, language, restart);
 		await restart();
 		const trace = simulateNetwork(program);
-		result = { type: "result", ...verdict, grade: gradeOf(verdict.statuses), trace, failed: program.firstFailed, printedAtLoad };
+		result = {
+			type: "result",
+			...verdict,
+			grade: gradeOf(verdict.statuses),
+			trace,
+			failed: program.firstFailed,
+			printedAtLoad,
+		};
 	}
 	const { timedOut: call } = program;
 	return call === null ? result : { type: "hang", call, line: call.error!.line, printed: call.printed };

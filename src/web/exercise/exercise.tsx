@@ -1,7 +1,7 @@
-// The exercise, in which a visitor writes `respond`, the function that decides what a node does with
-// each message; then the routines of hard mode; then a function for the challenge. The page has an
-// editor, a panel of feedback, a simulated network that runs the code, and a checklist. After each
-// edit a worker runs the code again (runner.ts). This needs no server.
+// The exercise, in which a visitor writes `respond`, the function that decides what a node does
+// with each message; then the routines of hard mode; then a function for the challenge. The page
+// has an editor, a panel of feedback, a simulated network that runs the code, and a checklist.
+// After each edit a worker runs the code again (runner.ts). This needs no server.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { classes, useRedraw } from "../common/ui.tsx";
@@ -45,12 +45,19 @@ interface ExerciseProps {
 }
 
 export function Exercise(props: ExerciseProps) {
-	const { task = "exercise", intro = <Navigation task={task} />, nextStep = DEFAULT_NEXT_STEP, isClass = false } = props;
+	const {
+		task = "exercise",
+		intro = <Navigation task={task} />,
+		nextStep = DEFAULT_NEXT_STEP,
+		isClass = false,
+	} = props;
 	const redraw = useRedraw();
 	const [goTo, setGoTo] = useState<{ readonly line: number } | null>(null);
 	const { language } = drafts;
 	const code = drafts.code(task);
-	const { shown, isBusy, retry } = useRun({ task, code, language }, (outcome, attempt) => report(outcome, attempt, props));
+	const { shown, isBusy, retry } = useRun({ task, code, language }, (outcome, attempt) =>
+		report(outcome, attempt, props),
+	);
 	const edit = (text: string): void => {
 		drafts.edit(task, text);
 		redraw();
@@ -141,7 +148,15 @@ function Navigation({ task }: { readonly task: Task }) {
 }
 
 /** Chooses what the editor shows: the language, an example, or an earlier draft. */
-function Toolbar({ task, isClass, onChange }: { readonly task: Task; readonly isClass: boolean; readonly onChange: () => void }) {
+function Toolbar({
+	task,
+	isClass,
+	onChange,
+}: {
+	readonly task: Task;
+	readonly isClass: boolean;
+	readonly onChange: () => void;
+}) {
 	const examples = [
 		...examplesOf(task, drafts.language).filter(({ id }) => !isClass || id === "start"),
 		...drafts.earlier(task).map(({ code, at }, index) => ({
@@ -188,7 +203,13 @@ function Toolbar({ task, isClass, onChange }: { readonly task: Task; readonly is
 }
 
 /** Shows the simulation, or in a class optionally the class's real network. */
-function Networks({ classNetwork, children }: { readonly classNetwork: ComponentChild; readonly children: ComponentChild }) {
+function Networks({
+	classNetwork,
+	children,
+}: {
+	readonly classNetwork: ComponentChild;
+	readonly children: ComponentChild;
+}) {
 	const [showsClass, setShowsClass] = useState(false);
 	// A link to #class scrolls here, and chooses that picture.
 	useEffect(() => {

@@ -49,19 +49,29 @@ interface Code {
 const SAMPLE_LINES = 5;
 
 export function feedbackOn(outcome: Outcome, source: Code): Feedback {
-	if (outcome.type === "page-error") return { tone: "error", title: describeFailure(outcome), offer: { type: "retry" } };
+	if (outcome.type === "page-error")
+		return { tone: "error", title: describeFailure(outcome), offer: { type: "retry" } };
 	if (outcome.type === "load-error") return onLoadError(outcome, source);
 	if (outcome.type === "hang") {
 		const { call, line, printed } = outcome;
 		const advice = "Look for a loop whose condition never becomes false.";
-		return { tone: "error", title: describeFailure(outcome), line, rows: call === null ? [] : [inputRow(call)], printed, advice };
+		return {
+			tone: "error",
+			title: describeFailure(outcome),
+			line,
+			rows: call === null ? [] : [inputRow(call)],
+			printed,
+			advice,
+		};
 	}
 	const evidence = outcome.type === "result" ? outcome.evidence : null;
 	if (evidence?.call.error != null) return onError(evidence.call, evidence, source);
 	if (outcome.failed !== null) return onError(outcome.failed, null, source);
 	const feedback = evidence === null ? onSuccess(outcome, source) : onRule(evidence, source);
 	// A line that this call did not reach may print in others.
-	const others = outcome.trace.printed.slice(0, SAMPLE_LINES).map(({ node, text }) => `${nameOf(FIRST_ID + node)}: ${text}`);
+	const others = outcome.trace.printed
+		.slice(0, SAMPLE_LINES)
+		.map(({ node, text }) => `${nameOf(FIRST_ID + node)}: ${text}`);
 	if (evidence !== null && evidence.call.printed.length > 0) return feedback;
 	const elsewhere = [...outcome.printedAtLoad, ...others];
 	return elsewhere.length === 0
@@ -105,16 +115,33 @@ function onError(call: CallRecord, evidence: Evidence | null, source: Code): Fee
 	const error = call.error!;
 	const rows = [inputRow(call, evidence?.situation)];
 	if (evidence !== null && evidence.should !== "") rows.push({ label: "It should", text: `${evidence.should}.` });
-	const title = withLine(error.line, `${error.reason} (${call.message === null ? `in ${call.name}` : `on a ${call.message.msg_type}`})`);
+	const title = withLine(
+		error.line,
+		`${error.reason} (${call.message === null ? `in ${call.name}` : `on a ${call.message.msg_type}`})`,
+	);
 	const step = evidence && stepOfRule(evidence, source);
 	const offer = step === null ? undefined : ({ type: "step", code: step.code } as const);
-	return { tone: "error", title, line: error.line, rows, printed: call.printed, offer, ...adviceOnError(error, source) };
+	return {
+		tone: "error",
+		title,
+		line: error.line,
+		rows,
+		printed: call.printed,
+		offer,
+		...adviceOnError(error, source),
+	};
 }
 
 const ADVICE_ON_ERRORS: readonly (readonly [reason: RegExp, advice: string])[] = [
 	[/^TabError/, "Indent either with tabs or with spaces, not with both."],
-	[/^IndentationError/, "The lines of a block must start in the same column. Tab and Shift+Tab move the selected lines."],
-	[/changed size during iteration/, 'Loop over a copy, such as list(STATE["peers"]), if the loop adds or deletes entries.'],
+	[
+		/^IndentationError/,
+		"The lines of a block must start in the same column. Tab and Shift+Tab move the selected lines.",
+	],
+	[
+		/changed size during iteration/,
+		'Loop over a copy, such as list(STATE["peers"]), if the loop adds or deletes entries.',
+	],
 	[/returns undefined/, 'Every way out of the function must return a list: "return actions", not just "return".'],
 	[/"ttl":-1\b/, "A message with ttl 0 is not forwarded. Forward only if the ttl is above 0."],
 	[/^UnboundLocalError/, 'To assign to a variable outside the function, declare it with "global" first.'],
@@ -124,10 +151,12 @@ function adviceOnError({ reason, line }: CodeError, source: Code): Pick<Feedback
 	for (const number of RULES.keys()) {
 		const lines = stepFor(source.code, source.language, number + 1)?.lines ?? [];
 		const closed = commentedLines(lines, source);
-		if (closed.length > 0 && closed.length < lines.length) return { advice: uncommentHint(closed, source), hintLines: closed };
+		if (closed.length > 0 && closed.length < lines.length)
+			return { advice: uncommentHint(closed, source), hintLines: closed };
 	}
 	const text = source.code.split("\n")[(line ?? 0) - 1] ?? "";
-	if (text.includes(BLANK)) return { advice: `Replace ${BLANK} in line ${line!} with the right value. ${VALUES[source.language]}` };
+	if (text.includes(BLANK))
+		return { advice: `Replace ${BLANK} in line ${line!} with the right value. ${VALUES[source.language]}` };
 	return { advice: ADVICE_ON_ERRORS.find(([pattern]) => pattern.test(reason))?.[1] ?? "" };
 }
 
@@ -143,7 +172,10 @@ function stepOfRule({ rule }: Evidence, { code, language }: Code) {
 
 /** How to begin with a rule, for code that does not have the lines of the starting version. */
 const FIRST_STEPS: { readonly [Id in RuleId]?: Readonly<Record<Language, string>> } = {
-	alive: { js: 'Return the action { do: "hear", peer: message.msg_forwarder }.', py: "Call update_last_heard_from(msg_forwarder)." },
+	alive: {
+		js: 'Return the action { do: "hear", peer: message.msg_forwarder }.',
+		py: "Call update_last_heard_from(msg_forwarder).",
+	},
 	pong: {
 		js: 'Return an action { do: "send", to, message }. The PONG has state.id as msg_forwarder and msg_originator.',
 		py: 'For a PING, call send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False).',
@@ -174,14 +206,17 @@ function onRule(evidence: Evidence, source: Code): Feedback {
 		],
 		printed: call.printed,
 		advice:
-			`${cause} ${closed.length > 0 ? uncommentHint(closed, source) : ""}`.trim() || (FIRST_STEPS[evidence.rule]?.[source.language] ?? ""),
+			`${cause} ${closed.length > 0 ? uncommentHint(closed, source) : ""}`.trim() ||
+			(FIRST_STEPS[evidence.rule]?.[source.language] ?? ""),
 		hintLines: step?.lines ?? linesOfRoutine(routine, source),
 		offer: step === null ? undefined : { type: "step", code: step.code },
 	};
 }
 
 function linesOfRoutine(routine: string | undefined, { code }: Code): number[] {
-	const index = code.split("\n").findIndex((line) => routine !== undefined && new RegExp(`(def|function) ${routine}\\b`).test(line));
+	const index = code
+		.split("\n")
+		.findIndex((line) => routine !== undefined && new RegExp(`(def|function) ${routine}\\b`).test(line));
 	return index < 0 ? [] : [index + 1];
 }
 
@@ -202,11 +237,19 @@ function uncommentHint(lines: readonly number[], { code, language }: Code): stri
 
 function onSuccess(result: Result | ChallengeResult, { code, language }: Code): Feedback {
 	if (result.type === "score") return onScore(result);
-	const missing = [...new Set(HARD_RULES.flatMap(({ id, routine }) => (result.statuses[id] === "absent" ? routine! : [])))];
-	if (missing.length === 0) return { tone: "done", title: "All rules hold, those of hard mode too.", offer: { type: "challenge" } };
-	const unexported = language === "js" ? missing.find((name) => new RegExp(`^(function|const) ${name}\\b`, "m").test(code)) : undefined;
+	const missing = [
+		...new Set(HARD_RULES.flatMap(({ id, routine }) => (result.statuses[id] === "absent" ? routine! : []))),
+	];
+	if (missing.length === 0)
+		return { tone: "done", title: "All rules hold, those of hard mode too.", offer: { type: "challenge" } };
+	const unexported =
+		language === "js" ? missing.find((name) => new RegExp(`^(function|const) ${name}\\b`, "m").test(code)) : undefined;
 	if (unexported !== undefined)
-		return { tone: "open", title: `Hard mode: ${unexported} does not run.`, advice: 'Write "export" at the start of its first line.' };
+		return {
+			tone: "open",
+			title: `Hard mode: ${unexported} does not run.`,
+			advice: 'Write "export" at the start of its first line.',
+		};
 	const advice = `So far the page has done the rest of a node's work. In hard mode you write ${listOf(missing)} yourself.`;
 	return { tone: "done", title: "All rules for respond hold.", advice, offer: { type: "hard mode" } };
 }
@@ -228,6 +271,8 @@ function onScore({ score, trace }: ChallengeResult): Feedback {
 			? `Score: all ${CHALLENGE.nodes} nodes with ${cost}.`
 			: `${averageReach(score)} of ${CHALLENGE.nodes} nodes with ${cost}.`,
 		rows,
-		advice: next?.hint(score) ?? `You have met all targets. No score can be below ${CHALLENGE.nodes - 1}: how close can you get?`,
+		advice:
+			next?.hint(score) ??
+			`You have met all targets. No score can be below ${CHALLENGE.nodes - 1}: how close can you get?`,
 	};
 }

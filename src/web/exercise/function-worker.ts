@@ -1,5 +1,6 @@
-// The page's handle on the worker that runs the visitor's function (worker.ts). The page survives an infinite loop in that function: a busy worker sends
-// heartbeats, and if they stop, the function is stuck and the worker is terminated.
+// The page's handle on the worker that runs the visitor's function (worker.ts). The page survives
+// an infinite loop in that function: a busy worker sends heartbeats, and if they stop, the function
+// is stuck and the worker is terminated.
 import { Watchdog } from "./watchdog.ts";
 import type { Command, Report } from "./worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
@@ -26,7 +27,10 @@ export class FunctionWorker {
 		this.#callbacks.onSilence();
 	});
 
-	/** A busy worker sends a heartbeat about every 0.1 s. It is ended after `maxSilenceMs` without one. */
+	/**
+	 * A busy worker sends a heartbeat about every 0.1 s. It is ended after `maxSilenceMs` without
+	 * one.
+	 */
 	constructor(maxSilenceMs: number, callbacks: Callbacks) {
 		this.#maxSilenceMs = maxSilenceMs;
 		this.#callbacks = callbacks;

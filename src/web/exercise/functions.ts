@@ -169,7 +169,10 @@ export const FUNCTIONS = {
 		["never ends", ["if (message.ttl > 0)", "while (message.ttl > 0)"]],
 	]),
 	py: parseTemplate(PYTHON, [
-		["credits the forwarder", ['["biggest_prime_sender"] = msg_originator', '["biggest_prime_sender"] = msg_forwarder']],
+		[
+			"credits the forwarder",
+			['["biggest_prime_sender"] = msg_originator', '["biggest_prime_sender"] = msg_forwarder'],
+		],
 		["does not lower the ttl", ['"ttl": ttl - 1', '"ttl": ttl']],
 		["does not notice duplicates", [IF_DUPLICATE, "if False:"]],
 		["makes both of these mistakes", ['"ttl": ttl - 1', '"ttl": ttl'], [IF_DUPLICATE, "if False:"]],
@@ -190,7 +193,8 @@ export interface Step {
 export function stepFor(code: string, language: Language, rule: number): Step | null {
 	// Lines still match after their comment marks are removed. Drafts of the first release have
 	// "..." for a blank.
-	const essence = (line: string): string => line.replace(COMMENT[language], "").replaceAll(BLANK, "...").replaceAll(/\s/g, "");
+	const essence = (line: string): string =>
+		line.replace(COMMENT[language], "").replaceAll(BLANK, "...").replaceAll(/\s/g, "");
 	const written = code.split("\n");
 	const changed = written.map((line) => `${line}\n`);
 	const lines: number[] = [];
@@ -198,7 +202,9 @@ export function stepFor(code: string, language: Language, rule: number): Step | 
 		const index = versions.findIndex((version) => version.rule === String(rule));
 		if (index < 1) continue;
 		const sought = versions[index - 1]!.text.trimEnd().split("\n").map(essence);
-		const start = written.findIndex((_, at) => sought.every((line, offset) => essence(written[at + offset] ?? "") === line));
+		const start = written.findIndex((_, at) =>
+			sought.every((line, offset) => essence(written[at + offset] ?? "") === line),
+		);
 		if (start < 0) return null;
 		// A whole node.py, for example, may be indented differently.
 		if (written[start]!.search(/\S/) !== versions[index - 1]!.text.search(/\S/) && language === "py") return null;
@@ -216,7 +222,9 @@ export function startOf(task: Task, language: Language): string {
 
 /** Appends the empty routines of hard mode that the code does not have yet. */
 export function withRoutines(code: string, language: Language): string {
-	const missing = Object.entries(ROUTINES[language]).filter(([name]) => !new RegExp(`(def|function|const) ${name}\\b`).test(code));
+	const missing = Object.entries(ROUTINES[language]).filter(
+		([name]) => !new RegExp(`(def|function|const) ${name}\\b`).test(code),
+	);
 	return [`${code.trimEnd()}\n`, ...missing.map(([, { start }]) => start)].join("\n");
 }
 
@@ -232,7 +240,11 @@ export function examplesOf(task: Task, language: Language): Example[] {
 	if (task === "challenge") return [{ id: "start", name: "floods (start over)", code: startOf(task, language) }];
 	const routines = Object.values(ROUTINES[language]).map(({ solution }) => solution);
 	return [
-		...FUNCTIONS[language].mistakes.map(([name], index) => ({ id: String(index), name, code: withMistake(language, index) })),
+		...FUNCTIONS[language].mistakes.map(([name], index) => ({
+			id: String(index),
+			name,
+			code: withMistake(language, index),
+		})),
 		{ id: "solved", name: "is correct", code: solutionOf(language) },
 		{ id: "hard", name: "solves hard mode", code: [solutionOf(language), ...routines].join("\n") },
 		{ id: "start", name: "has gaps (start over)", code: startOf(task, language) },

@@ -8,7 +8,10 @@ import { connectedCount, NODE_COUNT, type PrimeSpread, spreadOfPrimes } from "./
 
 type Headline = readonly [title: string, caption: string];
 
-/** Primes that were found less than this long before the end are left out, because they had no time to spread. */
+/**
+ * Primes that were found less than this long before the end are left out, because they had no time
+ * to spread.
+ */
 const MIN_SPREAD_MS = 4_000;
 
 /** `outcome` is null until the first run has ended. */
@@ -20,7 +23,8 @@ export function headlineOf(outcome: Outcome | null, task: Task): Headline {
 			`Each has about ${peers} peers. Every ${roundMs / 1_000} s one finds a prime, while ${offlineNodes} are offline for ${offlineMs / 1_000} s. One message in ${1 / lossRate} is lost.`,
 		];
 	if (outcome?.type === "result") return describeNetwork(outcome);
-	if (outcome?.type === "load-error" || outcome?.type === "hang") return ["Your code does not run.", "The picture is not of this version."];
+	if (outcome?.type === "load-error" || outcome?.type === "hang")
+		return ["Your code does not run.", "The picture is not of this version."];
 	return ["Twelve nodes, one function", ""];
 }
 
@@ -29,7 +33,10 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	if (failed !== null) return ["Your function fails.", "The message then stays unanswered, and the node carries on."];
 	if (trace.floodedAt !== null) {
 		const traffic = `${formatInt(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s`;
-		return ["They drown in copies.", `${traffic}, and only ${sum(primes.map(({ reached }) => reached))} of them brought news.`];
+		return [
+			"They drown in copies.",
+			`${traffic}, and only ${sum(primes.map(({ reached }) => reached))} of them brought news.`,
+		];
 	}
 	if (connectedCount(trace) < NODE_COUNT / 2) {
 		const cause = statuses.alive === "holds" ? "" : ", and your function records no contact";
@@ -41,11 +48,17 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	const others = NODE_COUNT - 1;
 	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
 	if (reached < others - 1)
-		return ["They stay in touch, but news does not travel.", `A new prime reaches ${reached} of ${others} other nodes.`];
+		return [
+			"They stay in touch, but news does not travel.",
+			`A new prime reaches ${reached} of ${others} other nodes.`,
+		];
 	return ["They gossip, but not by all rules.", cost];
 }
 
-/** Returns the prime with the median number of messages among the last five. Earlier ones are not typical, since the nodes did not know each other yet. */
+/**
+ * Returns the prime with the median number of messages among the last five. Earlier ones are not
+ * typical, since the nodes did not know each other yet.
+ */
 function typicalSpread(primes: readonly PrimeSpread[]): PrimeSpread | undefined {
 	const sorted = primes.slice(-5).toSorted((a, b) => a.messages - b.messages);
 	return sorted[Math.floor(sorted.length / 2)];

@@ -24,12 +24,18 @@ let sendHeartbeat = (): void => {};
  * with an InterpreterError if Python cannot be started. Calls `onHeartbeat` just before it runs the
  * code, and whenever Python is busy within its time limit.
  */
-export async function loadFunction({ code, python: files }: Source, onHeartbeat = (): void => {}): Promise<LoadedFunction> {
+export async function loadFunction(
+	{ code, python: files }: Source,
+	onHeartbeat = (): void => {},
+): Promise<LoadedFunction> {
 	const interpreter = files && (await usablePython(files));
 	sendHeartbeat = onHeartbeat;
 	onHeartbeat();
 	takePrinted();
-	return { respond: interpreter === null ? await loadJavaScript(code) : interpreter.load(code, PYTHON_FILE), takePrinted };
+	return {
+		respond: interpreter === null ? await loadJavaScript(code) : interpreter.load(code, PYTHON_FILE),
+		takePrinted,
+	};
 }
 
 async function usablePython(files: PythonFiles): Promise<Python> {

@@ -18,18 +18,26 @@ const MAX_LINE_LENGTH = 1_000;
 const printed: string[] = [];
 export const takePrinted = (): string[] => printed.splice(0);
 
-/** Whether the code was stopped because it did not end. Only Python can do that without ending the worker. */
+/**
+ * Whether the code was stopped because it did not end. Only Python can do that without ending the
+ * worker.
+ */
 export function isTimeout(error: unknown): boolean {
 	return error instanceof Error && error.name === "TimeoutError";
 }
 
-/** Returns the first line number in this file that the stack trace mentions; null if there is none. */
+/**
+ * Returns the first line number in this file that the stack trace mentions; null if there is none.
+ */
 function lineInStack(stack: string, file: string): number | null {
 	const line = stack.split(`${file}:`)[1]?.match(/^\d+/)?.[0];
 	return line === undefined ? null : Number(line);
 }
 
-/** The line of the visitor's code at which loading or a call failed; null if the browser does not tell. */
+/**
+ * The line of the visitor's code at which loading or a call failed; null if the browser does not
+ * tell.
+ */
 export function lineOfError(error: unknown): number | null {
 	if (!(error instanceof Error)) return null;
 	const { stack = "", lineNumber, line } = error as Error & { readonly lineNumber?: number; readonly line?: number };

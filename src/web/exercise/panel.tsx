@@ -3,7 +3,12 @@ import { classes } from "../common/ui.tsx";
 import type { Feedback, Offer } from "./feedback.ts";
 import { LANGUAGES } from "./languages.ts";
 
-const OFFERS = { step: "Do this step for me", "hard mode": "Start hard mode", challenge: "Go on to the challenge", retry: "Try again" };
+const OFFERS = {
+	step: "Do this step for me",
+	"hard mode": "Start hard mode",
+	challenge: "Go on to the challenge",
+	retry: "Try again",
+};
 
 interface PanelProps {
 	readonly feedback: Feedback;
@@ -27,7 +32,8 @@ export function Panel({ feedback, isOutdated, onOffer, onGoTo }: PanelProps) {
 					<div key={label}>
 						<dt>{label}</dt>
 						<dd>
-							{text} {fields.length > 0 && <code>{fields.map((field) => field.replaceAll(" ", "\u00a0")).join(", ")}</code>}
+							{text}{" "}
+							{fields.length > 0 && <code>{fields.map((field) => field.replaceAll(" ", "\u00a0")).join(", ")}</code>}
 						</dd>
 					</div>
 				))}

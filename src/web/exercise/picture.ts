@@ -33,7 +33,10 @@ export function layoutOf(nodeCount: number, width: number, height: number): Layo
 		return { points, radius: (0.42 * Math.min(width, height)) / side };
 	}
 	const ring = Math.max(0, Math.min(width / 2 - MARGIN.x, height / 2 - MARGIN.y));
-	const points = nodes.map((node) => ({ x: width / 2 + ring * Math.cos(angleOf(node)), y: height / 2 + ring * Math.sin(angleOf(node)) }));
+	const points = nodes.map((node) => ({
+		x: width / 2 + ring * Math.cos(angleOf(node)),
+		y: height / 2 + ring * Math.sin(angleOf(node)),
+	}));
 	return { points, radius: Math.max(12, Math.min(19, ring / 7.5)) };
 }
 
@@ -49,14 +52,24 @@ export function drawNetwork(element: HTMLCanvasElement, trace: Trace, time: numb
 		canvas.text("flooded", { x: canvas.width / 2, y: canvas.height / 2 }, "bad", "700 22px");
 }
 
-/** Draws half a line from each node towards each peer on its list, so a full line means that both list each other. */
+/**
+ * Draws half a line from each node towards each peer on its list, so a full line means that both
+ * list each other.
+ */
 function drawPeers(canvas: Canvas, { peerChanges }: Trace, time: number, { points }: Layout): void {
-	const latest = new Map(peerChanges.filter(({ at }) => at <= time).map((change) => [`${change.node} ${change.peer}`, change]));
+	const latest = new Map(
+		peerChanges.filter(({ at }) => at <= time).map((change) => [`${change.node} ${change.peer}`, change]),
+	);
 	for (const { node, peer, isAdded, at } of latest.values()) {
 		// A faulty function can make up a peer.
 		if (points[peer] === undefined) continue;
 		canvas.context.globalAlpha = isAdded ? 1 : Math.max(0, 1 - (time - at) / EVICTION_FADE_MS);
-		canvas.line(points[node]!, interpolate(points[node]!, points[peer], 0.5), isAdded ? "line-strong" : "bad", isAdded ? 1.5 : 2.5);
+		canvas.line(
+			points[node]!,
+			interpolate(points[node]!, points[peer], 0.5),
+			isAdded ? "line-strong" : "bad",
+			isAdded ? 1.5 : 2.5,
+		);
 	}
 	canvas.context.globalAlpha = 1;
 }
@@ -68,7 +81,8 @@ function drawMessages(canvas: Canvas, { messages }: Trace, time: number, { point
 		if (progress < 0 || progress > (isLost ? 0.5 : 1)) continue;
 		const point = interpolate(points[from]!, points[to]!, progress);
 		if (isLost) canvas.disc(point, 2.2, "bad");
-		else if (message.msg_type === "PRIME") canvas.disc(point, radius / 3.3, colourOf(message.msg_originator - FIRST_ID), "ground", 1);
+		else if (message.msg_type === "PRIME")
+			canvas.disc(point, radius / 3.3, colourOf(message.msg_originator - FIRST_ID), "ground", 1);
 		else canvas.disc(point, 2.2, "muted");
 	}
 }
@@ -101,7 +115,10 @@ function drawNames(canvas: Canvas, { points, radius }: Layout): void {
 	}
 }
 
-/** Clears a canvas, scales it for the screen's pixel density, and draws on it. A colour is the name of one of the page's CSS variables, such as "bad". */
+/**
+ * Clears a canvas, scales it for the screen's pixel density, and draws on it. A colour is the name
+ * of one of the page's CSS variables, such as "bad".
+ */
 class Canvas {
 	readonly context: CanvasRenderingContext2D;
 	readonly width: number;
@@ -133,7 +150,11 @@ class Canvas {
 	}
 
 	disc({ x, y }: Point, radius: number, colour: string, borderColour = colour, lineWidth = 0): void {
-		const context = Object.assign(this.context, { fillStyle: this.colour(colour), strokeStyle: this.colour(borderColour), lineWidth });
+		const context = Object.assign(this.context, {
+			fillStyle: this.colour(colour),
+			strokeStyle: this.colour(borderColour),
+			lineWidth,
+		});
 		context.beginPath();
 		context.arc(x, y, radius, 0, FULL_CIRCLE);
 		context.fill();
@@ -141,7 +162,11 @@ class Canvas {
 	}
 
 	text(text: string, { x, y }: Point, colour: string, font: string, textAlign: CanvasTextAlign = "center"): void {
-		const context = Object.assign(this.context, { fillStyle: this.colour(colour), font: `${font} system-ui, sans-serif`, textAlign });
+		const context = Object.assign(this.context, {
+			fillStyle: this.colour(colour),
+			font: `${font} system-ui, sans-serif`,
+			textAlign,
+		});
 		context.fillText(text, x, y);
 	}
 }

@@ -7,7 +7,10 @@ import { nameOf } from "./words.ts";
 
 /** Virtual time passes this many times faster than real time. */
 const PLAYBACK_SPEED = 4;
-/** The moment that is shown first to users who prefer reduced motion. By then the function has had an effect. */
+/**
+ * The moment that is shown first to users who prefer reduced motion. By then the function has had
+ * an effect.
+ */
 const STILL_TIME_MS = 12_000;
 const MAX_LOG_ENTRIES = 60;
 
@@ -44,7 +47,11 @@ export function Player({ trace, label }: { readonly trace: Trace | null; readonl
 		select(next);
 		box.current!.querySelectorAll("button")[next]!.focus();
 	};
-	const { points, radius } = layoutOf(trace?.nodeCount ?? 0, box.current?.clientWidth ?? 0, box.current?.clientHeight ?? 0);
+	const { points, radius } = layoutOf(
+		trace?.nodeCount ?? 0,
+		box.current?.clientWidth ?? 0,
+		box.current?.clientHeight ?? 0,
+	);
 	return (
 		<>
 			<div ref={box} class="nodes" onKeyDown={onArrowKey}>

@@ -1,5 +1,5 @@
-// The student's loaded file, as the simulations call it. A call never throws: its actions, its error
-// and what it printed are recorded, and after an error it counts as having done nothing.
+// The student's loaded file, as the simulations call it. A call never throws: its actions, its
+// error and what it printed are recorded, and after an error it counts as having done nothing.
 import type { UserRespond } from "../../protocol/custom-respond.ts";
 import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
 import { type Call, wrapCalls } from "../../protocol/valid-actions.ts";
@@ -65,7 +65,8 @@ export class Program {
 		return this.#wrap((record, { state }) => {
 			const event = { at: state.now * 1_000, node: state.id - FIRST_ID };
 			if (printed.length < MAX_PRINTED_LINES) for (const text of record.printed) printed.push({ ...event, text });
-			for (const action of record.actions) if (action.do === "hear") contacts.push({ ...event, peer: action.peer - FIRST_ID });
+			for (const action of record.actions)
+				if (action.do === "hear") contacts.push({ ...event, peer: action.peer - FIRST_ID });
 		});
 	}
 

@@ -38,6 +38,9 @@ async function loadFiles(): Promise<PythonFiles> {
 	// The global is also missing if the file is somebody else's, or was cut off.
 	const { GIMPS_NODE_PYTHON: loaded } = globalThis as { readonly GIMPS_NODE_PYTHON?: PythonFiles };
 	if (loaded !== undefined) return loaded;
-	const remedy = location.protocol === "file:" ? "`gimps-node page` writes it next to the page" : "Check the connection, and try again";
+	const remedy =
+		location.protocol === "file:"
+			? "`gimps-node page` writes it next to the page"
+			: "Check the connection, and try again";
 	throw new InterpreterError(`Python needs the file ${FILE}, which could not be loaded. ${remedy}`);
 }

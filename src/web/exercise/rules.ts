@@ -27,9 +27,19 @@ export type RuleId = (typeof ORIGINAL_IDS)[number] | "not-back" | "ping" | "evic
 export const RULES: readonly Rule[] = [
 	{ id: "alive", text: "The sender of any message is marked as alive.", level: 3, checks: ["not-too-soon"] },
 	{ id: "pong", text: "A PING is answered with a PONG.", level: 1, checks: ["pong", "pong-fields", "pong-each"] },
-	{ id: "accept", text: "A larger prime is accepted, and its finder is credited.", level: 4, checks: ["hands-over", "credit"] },
+	{
+		id: "accept",
+		text: "A larger prime is accepted, and its finder is credited.",
+		level: 4,
+		checks: ["hands-over", "credit"],
+	},
 	{ id: "learn", text: "The finder of a prime becomes a peer.", level: 5, checks: ["learns"] },
-	{ id: "forward", text: "A PRIME is forwarded to the other peers.", level: 4, checks: ["forwards", "forward-smaller"] },
+	{
+		id: "forward",
+		text: "A PRIME is forwarded to the other peers.",
+		level: 4,
+		checks: ["forwards", "forward-smaller"],
+	},
 	{
 		id: "ttl",
 		text: "The copy has ttl \u2212 1. With ttl 0 there is no copy.",
@@ -62,9 +72,28 @@ export const RULES: readonly Rule[] = [
 ];
 
 export const HARD_RULES: readonly Rule[] = [
-	{ id: "ping", text: "Each peer gets a PING.", level: 3, checks: ["pings-in-time"], routine: "send_pings_to_everyone" },
-	{ id: "evict", text: "A peer that is silent for over 10 s is evicted.", level: 3, checks: ["evicts"], routine: "evict_stale_peers" },
-	{ id: "keep", text: "All other peers stay.", level: 3, checks: ["not-too-soon"], needs: ["evict"], routine: "evict_stale_peers" },
+	{
+		id: "ping",
+		text: "Each peer gets a PING.",
+		level: 3,
+		checks: ["pings-in-time"],
+		routine: "send_pings_to_everyone",
+	},
+	{
+		id: "evict",
+		text: "A peer that is silent for over 10 s is evicted.",
+		level: 3,
+		checks: ["evicts"],
+		routine: "evict_stale_peers",
+	},
+	{
+		id: "keep",
+		text: "All other peers stay.",
+		level: 3,
+		checks: ["not-too-soon"],
+		needs: ["evict"],
+		routine: "evict_stale_peers",
+	},
 ];
 
 export const ALL_RULES = [...RULES, ...HARD_RULES];
@@ -73,7 +102,9 @@ export const ALL_RULES = [...RULES, ...HARD_RULES];
 export type Status = "holds" | "fails" | "waits" | "absent";
 export type Statuses = Readonly<Record<RuleId, Status>>;
 
-/** The rule to work on next. Ours comes last, so that it never stands in the way of the original's. */
+/**
+ * The rule to work on next. Ours comes last, so that it never stands in the way of the original's.
+ */
 export function firstFailing(statuses: Statuses): Rule | undefined {
 	const failing = ALL_RULES.filter(({ id }) => statuses[id] === "fails");
 	return failing.find(({ isOurs }) => isOurs !== true) ?? failing[0];

@@ -30,7 +30,9 @@ interface Run {
 }
 
 const MAX_SILENCE_MS = 2_000;
-/** A run of outdated code is abandoned after this time. Python must then start again, which is slow. */
+/**
+ * A run of outdated code is abandoned after this time. Python must then start again, which is slow.
+ */
 const MAX_OUTDATED_RUN_MS: Readonly<Record<Language, number>> = { js: 3_000, py: 15_000 };
 
 type OutcomeListener = (outcome: Outcome, attempt: Attempt) => void;
@@ -66,7 +68,8 @@ export class Runner {
 		this.#waiting = null;
 		try {
 			const python = await loadInterpreter(attempt.language);
-			if (this.#current === run) this.#worker.send({ type: "try", task: attempt.task, source: { code: attempt.code, python }, traceFrom });
+			if (this.#current === run)
+				this.#worker.send({ type: "try", task: attempt.task, source: { code: attempt.code, python }, traceFrom });
 		} catch (error) {
 			this.#finish({ type: "page-error", reason: (error as Error).message });
 		}
@@ -79,7 +82,8 @@ export class Runner {
 		else if (report.type === "calling") run.openCall = report;
 		else if (report.type === "returned") run.openCall = null;
 		// Python stops a long call itself. That too may be due to a busy device.
-		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) void this.#start(run.attempt, run.calls);
+		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null)
+			void this.#start(run.attempt, run.calls);
 		else if (report.type === "load-error" && report.line === null && run.attempt.language === "js")
 			this.#finish({ ...report, line: await findSyntaxErrorLine(run.attempt.code) });
 		else {
@@ -113,8 +117,8 @@ export class Runner {
 }
 
 /**
- * Chromium does not report the line of a syntax error in a module, so this loads the code once more,
- * as a classic script in a temporary worker. Returns null if that finds no syntax error.
+ * Chromium does not report the line of a syntax error in a module, so this loads the code once
+ * more, as a classic script in a temporary worker. Returns null if that finds no syntax error.
  */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
 	// Without a syntax error the first statement throws. So there is always an "error" event, and the

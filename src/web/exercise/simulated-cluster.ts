@@ -1,5 +1,7 @@
-// Stands in for the server on the page that has none (standalone.tsx). It feeds the page's model events like those of a real cluster's server, and
-// accepts the commands to start a rumour (a test broadcast) and to cut or restore a link. The nodes themselves are simulated in a worker (rumour-network.ts).
+// Stands in for the server on the page that has none (standalone.tsx). It feeds the page's model
+// events like those of a real cluster's server, and accepts the commands to start a rumour (a test
+// broadcast) and to cut or restore a link. The nodes themselves are simulated in a worker
+// (rumour-network.ts).
 import { fieldsOf } from "../../http/schema.ts";
 import { linkKey, network } from "../model/network.ts";
 import { drafts } from "./drafts.ts";
@@ -15,9 +17,15 @@ export interface ClusterSettings extends Settings {
 	readonly usesVisitorsFunction: boolean;
 }
 
-/** The page keeps showing the previous network until this one is connected, but at most this long. That avoids flicker. */
+/**
+ * The page keeps showing the previous network until this one is connected, but at most this long.
+ * That avoids flicker.
+ */
 const MAX_STALE_VIEW_MS = 1_000;
-/** By the function that the nodes run. Generous, since this network is not run a second time to make sure. */
+/**
+ * By the function that the nodes run. Generous, since this network is not run a second time to make
+ * sure.
+ */
 const MAX_SILENCE_MS = { visitors: 8_000, builtIn: 60_000 } as const;
 
 export class SimulatedCluster {
@@ -36,13 +44,19 @@ export class SimulatedCluster {
 		const { usesVisitorsFunction: isOwn } = settings;
 		this.#worker = new FunctionWorker(isOwn ? MAX_SILENCE_MS.visitors : MAX_SILENCE_MS.builtIn, {
 			onReport: (report) => this.#handleReport(report),
-			onSilence: () => this.#fail(`The nodes have stopped: ${isOwn ? "your function does not return, or " : ""}this device is too busy.`),
+			onSilence: () =>
+				this.#fail(
+					`The nodes have stopped: ${isOwn ? "your function does not return, or " : ""}this device is too busy.`,
+				),
 			onCrash: (reason) => this.#fail(describeFailure({ type: "page-error", reason })),
 		});
 		this.#start().catch((error: Error) => this.#fail(describeFailure({ type: "page-error", reason: error.message })));
 	}
 
-	/** Handles NODE/rumour, cluster/cut/A/B and cluster/mend/A/B (which restores the link), like a POST to a real cluster. */
+	/**
+	 * Handles NODE/rumour, cluster/cut/A/B and cluster/mend/A/B (which restores the link), like a
+	 * POST to a real cluster.
+	 */
 	async post(path: string): Promise<Response> {
 		const [target, action, a, b] = path.split("/");
 		if (target === "cluster") {
@@ -74,7 +88,8 @@ export class SimulatedCluster {
 	}
 
 	#handleReport(report: Report): void {
-		if (report.type === "load-error" || report.type === "hang" || report.type === "page-error") this.#fail(describeFailure(report));
+		if (report.type === "load-error" || report.type === "hang" || report.type === "page-error")
+			this.#fail(describeFailure(report));
 		if (report.type !== "events") return;
 		clearTimeout(this.#clearViewTimer);
 		const { failed } = report;

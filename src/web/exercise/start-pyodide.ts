@@ -1,5 +1,6 @@
 // Starts Pyodide in a worker, from the files that the page has passed to it (python-files.ts).
-// Nothing is fetched. That needs two things that Pyodide does not document, so its version is pinned.
+// Nothing is fetched. That needs two things that Pyodide does not document, so its version is
+// pinned.
 import { type Pyodide, PYODIDE_OPTIONS } from "../../python/python-respond.ts";
 import { importText } from "./import-text.ts";
 import type { PythonFiles } from "./python-files.ts";
@@ -15,7 +16,12 @@ export async function startPyodide({ files, lock }: PythonFiles): Promise<Pyodid
 	try {
 		const loadPyodide = (await importFile("pyodide.mjs"))["loadPyodide"] as (options: object) => Promise<Pyodide>;
 		const createPyodideModule = (await importFile("pyodide.asm.mjs"))["default"];
-		return await loadPyodide({ ...PYODIDE_OPTIONS, indexURL: "file:///pyodide/", createPyodideModule, lockFileContents: lock });
+		return await loadPyodide({
+			...PYODIDE_OPTIONS,
+			indexURL: "file:///pyodide/",
+			createPyodideModule,
+			lockFileContents: lock,
+		});
 	} finally {
 		Object.assign(globalThis, { fetch });
 	}

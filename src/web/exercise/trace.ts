@@ -85,11 +85,13 @@ export interface PrimeSpread {
 /** In the order in which the primes were found. */
 export function spreadOfPrimes({ messages }: Trace): PrimeSpread[] {
 	const primes = messages.filter(({ message }) => message.msg_type === "PRIME");
-	return [...Map.groupBy(primes, ({ message }) => `${message.msg_originator} ${message.data}`).values()].map((copies) => {
-		const reached = new Set(copies.map(({ to }) => to));
-		reached.delete(copies[0]!.message.msg_originator - FIRST_ID);
-		return { at: copies[0]!.sentAt, reached: reached.size, messages: copies.length };
-	});
+	return [...Map.groupBy(primes, ({ message }) => `${message.msg_originator} ${message.data}`).values()].map(
+		(copies) => {
+			const reached = new Set(copies.map(({ to }) => to));
+			reached.delete(copies[0]!.message.msg_originator - FIRST_ID);
+			return { at: copies[0]!.sentAt, reached: reached.size, messages: copies.length };
+		},
+	);
 }
 
 /** How many nodes have at least one peer at the end. */
@@ -109,16 +111,23 @@ export interface NodeView {
 
 export type LogEntry =
 	| { readonly at: number; readonly kind: "printed"; readonly text: string }
-	| { readonly at: number; readonly kind: "sent" | "lost" | "received" | "duplicate"; readonly peer: number; readonly message: Message };
+	| {
+			readonly at: number;
+			readonly kind: "sent" | "lost" | "received" | "duplicate";
+			readonly peer: number;
+			readonly message: Message;
+	  };
 
 /** The inside of a node at this time. */
 export function viewOfNode(trace: Trace, node: number, time: number): NodeView {
-	const own = <Event extends NodeEvent>(events: readonly Event[]) => events.filter((event) => event.node === node && event.at <= time);
+	const own = <Event extends NodeEvent>(events: readonly Event[]) =>
+		events.filter((event) => event.node === node && event.at <= time);
 	const lastHeard = new Map<number, number>();
 	for (const { peer, at, isAdded } of own(trace.peerChanges))
 		if (isAdded) lastHeard.set(peer, at);
 		else lastHeard.delete(peer);
-	for (const { peer, at } of own(trace.contacts)) if (lastHeard.has(peer)) lastHeard.set(peer, Math.max(at, lastHeard.get(peer)!));
+	for (const { peer, at } of own(trace.contacts))
+		if (lastHeard.has(peer)) lastHeard.set(peer, Math.max(at, lastHeard.get(peer)!));
 
 	const seen = new Set<string>();
 	const arrived = trace.messages.filter(({ to, arrivesAt, isLost }) => to === node && arrivesAt <= time && !isLost);
@@ -133,7 +142,12 @@ export function viewOfNode(trace: Trace, node: number, time: number): NodeView {
 	const printed = own(trace.printed).map(({ at, text }): LogEntry => ({ at, kind: "printed", text }));
 	const sent = trace.messages
 		.filter(({ from, sentAt }) => from === node && sentAt <= time)
-		.map(({ sentAt: at, to: peer, message, isLost }): LogEntry => ({ at, kind: isLost ? "lost" : "sent", peer, message }));
+		.map(({ sentAt: at, to: peer, message, isLost }): LogEntry => ({
+			at,
+			kind: isLost ? "lost" : "sent",
+			peer,
+			message,
+		}));
 	return {
 		peers: [...lastHeard].map(([peer, at]) => ({ peer, silentMs: time - at })),
 		largest: own(trace.largestPrimes).at(-1) ?? { exponent: 2, finder: node },

@@ -6,7 +6,9 @@ import type { Trace } from "./trace.ts";
 
 /** The code is run this long after the last keystroke. */
 const DEBOUNCE_MS = 150;
-/** An error in loading is shown only after this delay, since code is often invalid during typing. */
+/**
+ * An error in loading is shown only after this delay, since code is often invalid during typing.
+ */
 const LOAD_ERROR_DELAY_MS = 700;
 
 interface Shown {
@@ -47,5 +49,9 @@ export function useRun(attempt: Attempt, onOutcome: (outcome: Outcome, attempt: 
 		setShown(null);
 		runner.run(attempt);
 	};
-	return { shown: shown?.attempt.task === attempt.task ? shown : null, isBusy: shown === null || !isSame(shown.attempt, attempt), retry };
+	return {
+		shown: shown?.attempt.task === attempt.task ? shown : null,
+		isBusy: shown === null || !isSame(shown.attempt, attempt),
+		retry,
+	};
 }

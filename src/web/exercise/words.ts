@@ -30,7 +30,11 @@ export function describeInput({ name, node, message }: CallInput): string {
 /** The fields of a message as the function sees them. Ids are followed by their names. */
 export function fieldsOf({ msg_id, msg_forwarder, msg_originator, ttl, data }: Message): string[] {
 	const withName = (id: number): string => `${id} (${nameOf(id)})`;
-	const fields = [`msg_id ${msg_id}`, `msg_forwarder ${withName(msg_forwarder)}`, `msg_originator ${withName(msg_originator)}`];
+	const fields = [
+		`msg_id ${msg_id}`,
+		`msg_forwarder ${withName(msg_forwarder)}`,
+		`msg_originator ${withName(msg_originator)}`,
+	];
 	return [...fields, `ttl ${ttl}`, ...(data === null ? [] : [`data ${data}`])];
 }
 

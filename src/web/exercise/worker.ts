@@ -30,7 +30,10 @@ export type Report =
 	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly failed: CallRecord | null };
 
 const HEARTBEAT_INTERVAL_MS = 100;
-/** More calls than this for one command, per node and link, mean that the function floods the network. */
+/**
+ * More calls than this for one command, per node and link, mean that the function floods the
+ * network.
+ */
 const MAX_CALLS_PER_LINK = 100;
 
 const report = (message: Report): void => postMessage(message);
@@ -44,7 +47,9 @@ let rumourNetwork: RumourNetwork | undefined;
 // Commands run one after another.
 let queue = Promise.resolve();
 addEventListener("message", ({ data }: MessageEvent<Command>) => {
-	queue = queue.then(() => execute(data)).catch((error: unknown) => report({ type: "page-error", reason: String(error) }));
+	queue = queue
+		.then(() => execute(data))
+		.catch((error: unknown) => report({ type: "page-error", reason: String(error) }));
 });
 
 async function execute(command: Command): Promise<void> {
@@ -54,12 +59,15 @@ async function execute(command: Command): Promise<void> {
 	if (command.type === "cut") return rumourNetwork?.cut(command.links);
 	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
 	const observer = observeCalls(command.type === "try" ? command.traceFrom : null);
-	// The first heartbeat starts the page's short timeout, so it waits until the Python interpreter is
-	// loaded, which takes seconds.
-	const load = (source: Source) => loadFunction(source, () => (calls === 0 ? observer.onCall(null) : sendHeartbeatIfDue()));
+	// The first heartbeat starts the page's short timeout, so it waits until the Python interpreter
+	// is loaded, which takes seconds.
+	const load = (source: Source) =>
+		loadFunction(source, () => (calls === 0 ? observer.onCall(null) : sendHeartbeatIfDue()));
 	if (command.type === "try") {
 		const { task, source } = command;
-		return report(await evaluate({ task, language: source.python === null ? "js" : "py", load: () => load(source), observer }));
+		return report(
+			await evaluate({ task, language: source.python === null ? "js" : "py", load: () => load(source), observer }),
+		);
 	}
 	let loaded: LoadedFunction | null;
 	try {

@@ -1,6 +1,8 @@
-// Reconstructs how a message spread, from the times at which the nodes logged sending and receiving it (a Find, from the server). It works out which copy
-// reached each node first, which copies were duplicates, and which were lost. The gossip view replays the result; a "position" in that replay runs from 0
-// to 1. Announcements of primes and rumours (test broadcasts) are treated alike. Pure functions.
+// Reconstructs how a message spread, from the times at which the nodes logged sending and receiving
+// it (a Find, from the server). It works out which copy reached each node first, which copies were
+// duplicates, and which were lost. The gossip view replays the result; a "position" in that replay
+// runs from 0 to 1. Announcements of primes and rumours (test broadcasts) are treated alike. Pure
+// functions.
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import type { Find, Hop } from "../../http/merge-finds.ts";
 import { linkKey, type Network } from "../model/network.ts";
@@ -11,7 +13,10 @@ export interface Transmission {
 	readonly link: string;
 	readonly from: number;
 	readonly to: number;
-	/** Milliseconds from the start of the broadcast until this copy arrived; if it did not, until just after it was sent. */
+	/**
+	 * Milliseconds from the start of the broadcast until this copy arrived; if it did not, until just
+	 * after it was sent.
+	 */
 	readonly arrivedMs: number;
 	/** The positions of the replay at which it is sent and at which it arrives. */
 	readonly start: number;
@@ -28,11 +33,17 @@ export type Broadcast = ReturnType<typeof broadcastOf>;
 export interface ShownNode {
 	readonly id: number;
 	readonly name: string;
-	/** The label after its name: "starting", "asleep", "stopped", "gone", or "reset since" if it has forgotten this prime; "" if the node runs normally. */
+	/**
+	 * The label after its name: "starting", "asleep", "stopped", "gone", or "reset since" if it has
+	 * forgotten this prime; "" if the node runs normally.
+	 */
 	readonly absence: string;
 	/** Whether it has accepted the prime; null if it does not report to this page. */
 	readonly hasConfirmed: boolean | null;
-	/** Whether it was part of the network when the message was sent. A node that joined later cannot have missed it. */
+	/**
+	 * Whether it was part of the network when the message was sent. A node that joined later cannot
+	 * have missed it.
+	 */
 	readonly wasPresent: boolean;
 }
 
@@ -46,19 +57,29 @@ export interface BroadcastProps {
 	readonly fallback: Transmission | null;
 }
 
-/** A copy counts as lost if its receiver has not reported it within this time. The time starts again when a paused cluster resumes. */
+/**
+ * A copy counts as lost if its receiver has not reported it within this time. The time starts again
+ * when a paused cluster resumes.
+ */
 const LOST_AFTER_SECONDS = 1.5;
 /** In the replay, a gap between two events is at most this many times as long as the median gap. */
 const MAX_GAP_FACTOR = 25;
 
-/** `find.finder` started the broadcast at the time `find.found`, and each of `find.hops` is one copy. All times in it, and `now`, are Unix seconds. */
+/**
+ * `find.finder` started the broadcast at the time `find.found`, and each of `find.hops` is one
+ * copy. All times in it, and `now`, are Unix seconds.
+ */
 export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
 	const { watchedIds, pausedUntil } = network;
 	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - find.found));
 	const hops = find.hops.map((hop) => {
 		const sentMs = msSinceStart(hop.sent ?? hop.received ?? find.found);
 		// The clocks of two machines may differ, but a copy must not arrive before it was sent.
-		return { ...hop, sentMs, arrivedMs: hop.received === null ? sentMs + 1 : Math.max(sentMs, msSinceStart(hop.received)) };
+		return {
+			...hop,
+			sentMs,
+			arrivedMs: hop.received === null ? sentMs + 1 : Math.max(sentMs, msSinceStart(hop.received)),
+		};
 	});
 	hops.sort((a, b) => a.arrivedMs - b.arrivedMs);
 	const positionOf = createReplayScale(hops.flatMap(({ sentMs, arrivedMs }) => [sentMs, arrivedMs]));
@@ -73,7 +94,14 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 	const transmissions = hops.map((hop) => {
 		const { from, to, ttl, sentMs, arrivedMs } = hop;
 		const timing = { arrivedMs, start: positionOf(sentMs), end: positionOf(arrivedMs) };
-		const transmission: Transmission = { link: linkKey(from, to), from, to, ...timing, outcome: outcomeOf(hop), canBeForwarded: ttl > 0 };
+		const transmission: Transmission = {
+			link: linkKey(from, to),
+			from,
+			to,
+			...timing,
+			outcome: outcomeOf(hop),
+			canBeForwarded: ttl > 0,
+		};
 		if (transmission.outcome === "first copy") firstCopies.set(to, transmission);
 		return transmission;
 	});
@@ -82,7 +110,10 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 		isRumour: find.exponent === TEST_BROADCAST_EXPONENT,
 		/** In the order of arrival. */
 		transmissions,
-		/** For each node that has the message, its first copy, in the order of arrival. The originator's entry is null. */
+		/**
+		 * For each node that has the message, its first copy, in the order of arrival. The originator's
+		 * entry is null.
+		 */
 		firstCopies,
 		/** Milliseconds until the last copy arrived. */
 		durationMs: Math.max(0, ...transmissions.filter(hasArrived).map(({ arrivedMs }) => arrivedMs)),
@@ -96,7 +127,10 @@ export function hasArrived({ outcome }: Transmission): boolean {
 	return outcome === "first copy" || outcome === "duplicate";
 }
 
-/** Returns a function that maps each of these times to a position of the replay. Long gaps are shortened, or one late copy would squeeze all others. */
+/**
+ * Returns a function that maps each of these times to a position of the replay. Long gaps are
+ * shortened, or one late copy would squeeze all others.
+ */
 function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 	const times = [...new Set([0, ...timesMs])].toSorted((a, b) => a - b);
 	const gaps = times.slice(1).map((time, index) => time - times[index]!);
@@ -108,18 +142,28 @@ function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 	return (ms) => positions.get(ms)!;
 }
 
-/** Returns the fraction of its link that a copy has travelled at this position. Copies that did not arrive stop halfway. */
+/**
+ * Returns the fraction of its link that a copy has travelled at this position. Copies that did not
+ * arrive stop halfway.
+ */
 export function progressOf(transmission: Transmission, position: number): number {
 	const { start, end } = transmission;
 	return Math.min(hasArrived(transmission) ? 1 : 0.5, (position - start) / (end - start || 1));
 }
 
-/** Returns the nodes that have the message at this position, in the order in which they received it. */
+/**
+ * Returns the nodes that have the message at this position, in the order in which they received it.
+ */
 export function informedNodes({ firstCopies }: Broadcast, position: number): number[] {
 	return [...firstCopies].flatMap(([node, copy]) => (copy === null || copy.end <= position ? node : []));
 }
 
-/** Whether the broadcast has ended without reaching this node, although the node runs normally and was part of the network. */
+/**
+ * Whether the broadcast has ended without reaching this node, although the node runs normally and
+ * was part of the network.
+ */
 export function hasMissed({ broadcast, position }: BroadcastProps, { id, absence, wasPresent }: ShownNode): boolean {
-	return broadcast?.isComplete === true && position >= 1 && absence === "" && wasPresent && !broadcast.firstCopies.has(id);
+	return (
+		broadcast?.isComplete === true && position >= 1 && absence === "" && wasPresent && !broadcast.firstCopies.has(id)
+	);
 }

@@ -1,5 +1,6 @@
-// The text of the gossip view (gossip.tsx): a headline and an explanation of the broadcast that is being replayed, and a notice about silent or lying peers.
-// A broadcast is either the announcement of a prime or a rumour, a test broadcast that the user tries to stop by cutting links.
+// The text of the gossip view (gossip.tsx): a headline and an explanation of the broadcast that is
+// being replayed, and a notice about silent or lying peers. A broadcast is either the announcement
+// of a prime or a rumour, a test broadcast that the user tries to stop by cutting links.
 import type { ComponentChild } from "preact";
 import { formatElapsed, formatInt, nowSeconds, plural } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -12,7 +13,10 @@ import { firstCopyOver, type RumourContext } from "./rumour-context.ts";
 const SILENCE_THRESHOLD = 0.7;
 const FALSE_CLAIM_SHOWN_SECONDS = 15;
 const EVICTION_SHOWN_SECONDS = 6;
-/** If a test would take too long, a node looks a prime up in its list of known primes. The caption mentions that only from this exponent on. */
+/**
+ * If a test would take too long, a node looks a prime up in its list of known primes. The caption
+ * mentions that only from this exponent on.
+ */
 const MIN_LOOKUP_EXPONENT = 100_000;
 /** Beyond these limits it would take too long to try every combination of cuts. */
 const MAX_COUNTED_LINKS = 24;
@@ -40,17 +44,27 @@ export function captionOf(props: CaptionProps): Caption {
 	if (broadcast === null) return describeStart(nodes);
 	if (!broadcast.isRumour) return describePrime(broadcast, nodes);
 	const informed = new Set(informedNodes(broadcast, position));
-	const missed = nodes.filter((node) => isRunning(node) && node.wasPresent && !informed.has(node.id)).map(({ id }) => id);
+	const missed = nodes
+		.filter((node) => isRunning(node) && node.wasPresent && !informed.has(node.id))
+		.map(({ id }) => id);
 	const headline = `Reached ${formatInt(informed.size)} of ${formatInt(informed.size + missed.length)} nodes`;
 	if (position < 1) return { headline, ...explainDuringReplay(context, nodes) };
 	const inTransit = broadcast.transmissions.filter(({ outcome }) => outcome === "in transit").length;
 	if (inTransit > 0) return { headline, emphasis: `${plural(inTransit, "message")} still in transit.` };
 	if (broadcast.transmissions.length === 0)
-		return { headline: `${network.nameOf(broadcast.find.finder)} has nobody to tell`, detail: "It has no connections." };
-	return missed.length > 0 ? { headline, ...explainMiss(broadcast, context.links, missed) } : describeSuccess(broadcast, props);
+		return {
+			headline: `${network.nameOf(broadcast.find.finder)} has nobody to tell`,
+			detail: "It has no connections.",
+		};
+	return missed.length > 0
+		? { headline, ...explainMiss(broadcast, context.links, missed) }
+		: describeSuccess(broadcast, props);
 }
 
-/** A node that was reset after it confirmed the displayed prime is marked "reset since", but still runs. */
+/**
+ * A node that was reset after it confirmed the displayed prime is marked "reset since", but still
+ * runs.
+ */
 function isRunning({ absence }: ShownNode): boolean {
 	return absence === "" || absence === "reset since";
 }
@@ -64,21 +78,30 @@ function describeStart(nodes: readonly ShownNode[]): Caption {
 		return { headline, detail: "Once all are connected, one of them sends a message to the others." };
 	}
 	if (nodes.length === 1) {
-		const detail = "It searches alone. Start another node with --peers and the port of this one, and they share their work and results.";
+		const detail =
+			"It searches alone. Start another node with --peers and the port of this one, and they share their work and results.";
 		return { headline: "One node, and nobody to tell", detail };
 	}
-	if (running < 2) return { headline: `${running === 0 ? "No" : "Only one"} node is running`, detail: "Click a node to start it." };
-	return { headline: network.cluster === null ? "Click a node to start a rumour" : "A rumour is starting", detail: HOW_GOSSIP_WORKS };
+	if (running < 2)
+		return { headline: `${running === 0 ? "No" : "Only one"} node is running`, detail: "Click a node to start it." };
+	return {
+		headline: network.cluster === null ? "Click a node to start a rumour" : "A rumour is starting",
+		detail: HOW_GOSSIP_WORKS,
+	};
 }
 
 function explainDuringReplay({ kind, link, links }: RumourContext, nodes: readonly ShownNode[]): ExplanationProps {
 	if (kind === "click") {
 		const maxDegree = Math.max(...nodes.map(({ id }) => links.filter(({ a, b }) => a === id || b === id).length));
-		return { emphasis: HOW_GOSSIP_WORKS, detail: maxDegree < nodes.length - 1 && "No node is connected to all the others." };
+		return {
+			emphasis: HOW_GOSSIP_WORKS,
+			detail: maxDegree < nodes.length - 1 && "No node is connected to all the others.",
+		};
 	}
 	if (kind === "new link") return { emphasis: describeNewLink(link) };
 	const ends = network.namesOf([link.a, link.b]);
-	if (kind === "cut") return { emphasis: `You cut the link between ${ends}.`, detail: "Does the rumour still reach every node?" };
+	if (kind === "cut")
+		return { emphasis: `You cut the link between ${ends}.`, detail: "Does the rumour still reach every node?" };
 	return { emphasis: `${ends} are connected again.` };
 }
 
@@ -92,9 +115,16 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 	const { transmissions, firstCopies } = broadcast;
 	const reachedAll = `reached all ${formatInt(firstCopies.size)} nodes`;
 	if (context.kind === "new link")
-		return { headline: `It ${reachedAll} again`, emphasis: describeNewLink(context.link), detail: "No server told it to." };
+		return {
+			headline: `It ${reachedAll} again`,
+			emphasis: describeNewLink(context.link),
+			detail: "No server told it to.",
+		};
 	if (context.kind === "cut" && context.previous !== null)
-		return { headline: `It still ${reachedAll}`, ...explainCut(broadcast, firstCopyOver(context.previous, context.link), fallback) };
+		return {
+			headline: `It still ${reachedAll}`,
+			...explainCut(broadcast, firstCopyOver(context.previous, context.link), fallback),
+		};
 	const duplicates = transmissions.filter(({ outcome }) => outcome === "duplicate").length;
 	const lastMs = Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0));
 	const cost = transmissions.every(({ outcome }) => outcome === "first copy")
@@ -107,23 +137,39 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 	return { headline: "Can you stop it?", emphasis, detail: [cost, challenge] };
 }
 
-/** Explains why a cut did not stop the rumour. `overCutLink` is the first copy that the cut link delivered last time, if any. */
-function explainCut({ firstCopies }: Broadcast, overCutLink: Transmission | null, fallback: Transmission | null): ExplanationProps {
+/**
+ * Explains why a cut did not stop the rumour. `overCutLink` is the first copy that the cut link
+ * delivered last time, if any.
+ */
+function explainCut(
+	{ firstCopies }: Broadcast,
+	overCutLink: Transmission | null,
+	fallback: Transmission | null,
+): ExplanationProps {
 	const replacement = overCutLink && firstCopies.get(overCutLink.to);
 	if (replacement == null)
-		return { emphasis: "The network did not need that link.", detail: "It carried only duplicates. The thick links deliver the rumour." };
+		return {
+			emphasis: "The network did not need that link.",
+			detail: "It carried only duplicates. The thick links deliver the rumour.",
+		};
 	const emphasis = `This time ${network.nameOf(replacement.to)} got it from ${network.nameOf(replacement.from)}.`;
 	if (fallback === null) return { emphasis, detail: "A rumour takes every available path." };
-	return { emphasis, detail: "Last time that link carried only duplicates. This is how duplicates make the network robust." };
+	return {
+		emphasis,
+		detail: "Last time that link carried only duplicates. This is how duplicates make the network robust.",
+	};
 }
 
-/** Explains why some nodes missed the rumour. Returns a headline as well if all of them are cut off. */
+/**
+ * Explains why some nodes missed the rumour. Returns a headline as well if all of them are cut off.
+ */
 function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: readonly number[]): Partial<Caption> {
 	const { firstCopies, transmissions, maxHops } = broadcast;
 	const intactLinks = links.filter(({ isCut }) => !isCut);
 	const reachable = reachableNodes(intactLinks, broadcast.find.finder);
 	const cuts = links.length - intactLinks.length;
-	if (cuts > 0 && missed.every((id) => !reachable.has(id))) return describePartition(links, cuts, [...firstCopies.keys()], missed);
+	if (cuts > 0 && missed.every((id) => !reachable.has(id)))
+		return describePartition(links, cuts, [...firstCopies.keys()], missed);
 
 	const emphasis = `${network.namesOf(missed, 4)} missed it:`;
 	const them = missed.length === 1 ? "it" : "them";
@@ -136,16 +182,26 @@ function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: 
 		intactLinks.some(({ a, b }) => (a === id && missed.includes(b)) || (b === id && missed.includes(a)));
 	const hasExpired = [...firstCopies].some(([id, copy]) => copy?.canBeForwarded === false && hasMissedNeighbour(id));
 	if (hasExpired)
-		return { emphasis, detail: [`after ${plural(maxHops, "hop")} the rumour's `, <dfn>TTL</dfn>, " (time to live) ran out."] };
+		return {
+			emphasis,
+			detail: [`after ${plural(maxHops, "hop")} the rumour's `, <dfn>TTL</dfn>, " (time to live) ran out."],
+		};
 	return { emphasis, detail: `no node passed it on to ${them}.` };
 }
 
 /** The caption for cuts that have split the network. The smaller part counts as cut off. */
-function describePartition(links: readonly ShownLink[], cuts: number, informed: readonly number[], missed: readonly number[]): Caption {
+function describePartition(
+	links: readonly ShownLink[],
+	cuts: number,
+	informed: readonly number[],
+	missed: readonly number[],
+): Caption {
 	const cutOff = informed.length < missed.length ? informed : missed;
 	const names = cutOff.length > 3 ? plural(cutOff.length, "node") : network.namesOf(cutOff);
 	const canReconnect = missed.some((a) => informed.some((b) => !network.isCut(a, b)));
-	const outlook = canReconnect ? "But an isolated node looks for new neighbours \u2026" : "No link is left that could reconnect them.";
+	const outlook = canReconnect
+		? "But an isolated node looks for new neighbours \u2026"
+		: "No link is left that could reconnect them.";
 	return {
 		// The cuts may come from a shared URL, or from another user of the cluster.
 		headline: network.hasUserCut ? `You cut off ${names}` : `${names} ${cutOff.length === 1 ? "is" : "are"} cut off`,
@@ -173,7 +229,11 @@ function describePrime({ find }: Broadcast, nodes: readonly ShownNode[]): Captio
 	const headline = [`${network.nameOf(find.finder)} found `, <Mersenne exponent={find.exponent} />];
 	// Whether a student's node tests a prime cannot be seen from outside.
 	if (network.isClass)
-		return { headline, emphasis: total > 0 && `The news has reached ${count} nodes.`, detail: "Click one to start a rumour." };
+		return {
+			headline,
+			emphasis: total > 0 && `The news has reached ${count} nodes.`,
+			detail: "Click one to start a rumour.",
+		};
 	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
 	let detail = `${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
@@ -188,7 +248,10 @@ function describePrime({ find }: Broadcast, nodes: readonly ShownNode[]): Captio
 	};
 }
 
-/** Returns a notice about a peer that is silent, was evicted, or claimed a false prime; null if there is none. */
+/**
+ * Returns a notice about a peer that is silent, was evicted, or claimed a false prime; null if
+ * there is none.
+ */
 export function peerNotice(): ComponentChild {
 	// While the cluster holds all messages, every peer is silent.
 	if (network.cluster?.is_paused === true) return falseClaimNotice();
@@ -200,7 +263,9 @@ function silenceNotice(): ComponentChild {
 	/** For each peer, the seconds since any node last received a message from it. */
 	const ages = new Map<number, number>();
 	for (const { peers, awake } of network.states)
-		if (awake) for (const [peer, lastSeen] of peers) ages.set(peer, Math.min(ages.get(peer) ?? Infinity, nowSeconds() - lastSeen));
+		if (awake)
+			for (const [peer, lastSeen] of peers)
+				ages.set(peer, Math.min(ages.get(peer) ?? Infinity, nowSeconds() - lastSeen));
 	const silent = [...ages.keys()].filter((peer) => ages.get(peer)! >= timeout * SILENCE_THRESHOLD);
 	if (silent.length === 0) return null;
 	const [is, them] = silent.length === 1 ? ["is", "it"] : ["are", "them"];
@@ -233,6 +298,15 @@ function falseClaimNotice(): ComponentChild {
 	if (first?.peer == null) return null;
 	const count = claims.filter(({ peer, error }) => peer === first.peer && error === first.error).length;
 	const exponent = Number(first.error.split(" ")[1]);
-	const emphasis = [`${network.nameOf(first.peer)} claims that `, <Mersenne exponent={exponent} />, " is prime. No node believes it:"];
-	return <Explanation emphasis={emphasis} detail={`${plural(count, "node")} checked the claim, and the number is not prime.`} />;
+	const emphasis = [
+		`${network.nameOf(first.peer)} claims that `,
+		<Mersenne exponent={exponent} />,
+		" is prime. No node believes it:",
+	];
+	return (
+		<Explanation
+			emphasis={emphasis}
+			detail={`${plural(count, "node")} checked the claim, and the number is not prime.`}
+		/>
+	);
 }

@@ -1,5 +1,6 @@
-// The buttons below the pictures of the gossip view (gossip.tsx), which replays how a broadcast spread: a prime, or a test broadcast (a "rumour").
-// They move within the replay, choose the broadcast, and control the cluster of nodes.
+// The buttons below the pictures of the gossip view (gossip.tsx), which replays how a broadcast
+// spread: a prime, or a test broadcast (a "rumour"). They move within the replay, choose the
+// broadcast, and control the cluster of nodes.
 import { findKey } from "../../http/finds.ts";
 import { formatDate } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -12,7 +13,8 @@ const SLIDER_STEPS = 1_000;
 
 export function ReplayControls({ replay, isDisabled }: { readonly replay: Replay; readonly isDisabled: boolean }) {
 	const step = Math.round(SLIDER_STEPS * replay.position);
-	const onSlide = (event: { currentTarget: HTMLInputElement }) => replay.moveTo(event.currentTarget.valueAsNumber / SLIDER_STEPS);
+	const onSlide = (event: { currentTarget: HTMLInputElement }) =>
+		replay.moveTo(event.currentTarget.valueAsNumber / SLIDER_STEPS);
 	const button = (text: string, onClick: () => void, label?: string) => (
 		<button disabled={isDisabled} onClick={onClick} aria-label={label}>
 			{text}
@@ -21,7 +23,15 @@ export function ReplayControls({ replay, isDisabled }: { readonly replay: Replay
 	return (
 		<>
 			{button("Replay", replay.restart)}
-			<input type="range" class="time" aria-label="Time" max={SLIDER_STEPS} disabled={isDisabled} value={step} onInput={onSlide} />
+			<input
+				type="range"
+				class="time"
+				aria-label="Time"
+				max={SLIDER_STEPS}
+				disabled={isDisabled}
+				value={step}
+				onInput={onSlide}
+			/>
 			{button("\u2190", replay.stepBack, "Back to the previous node that received it")}
 			{button("\u2192", replay.stepForward, "On to the next node that receives it")}
 		</>
@@ -35,11 +45,15 @@ interface PrimeControlsProps {
 	readonly onSelect: (key: string | null) => void;
 }
 
-/** While a rumour is shown, a button that switches to a recent prime. While a prime is shown, buttons to browse the others. */
+/**
+ * While a rumour is shown, a button that switches to a recent prime. While a prime is shown,
+ * buttons to browse the others.
+ */
 export function PrimeControls({ broadcast, running, onSelect }: PrimeControlsProps) {
 	const { finds: primes } = network;
 	if (broadcast === null || broadcast.isRumour) {
-		// Prefers a prime that all running nodes have confirmed. `agreed` has the id of each node that did as a key.
+		// Prefers a prime that all running nodes have confirmed. `agreed` has the id of each node that
+		// did as a key.
 		const prime = primes.findLast(({ agreed }) => running.every(({ id }) => id in agreed)) ?? primes.at(-1);
 		if (prime === undefined) return null;
 		return (
@@ -64,7 +78,10 @@ export function PrimeControls({ broadcast, running, onSelect }: PrimeControlsPro
 }
 
 interface ClusterControlsProps {
-	/** Whether a click on a node stops it (or, outside a cluster, puts it to sleep), instead of starting a rumour there. */
+	/**
+	 * Whether a click on a node stops it (or, outside a cluster, puts it to sleep), instead of
+	 * starting a rumour there.
+	 */
 	readonly isStopMode: boolean;
 	readonly setStopMode: (isStopMode: boolean) => void;
 	readonly send: SendCommand;
@@ -87,7 +104,10 @@ export function ClusterControls({ isStopMode, setStopMode, send }: ClusterContro
 			{cluster !== null && (
 				<>
 					<div class="wrap" role="group" aria-label="Message delivery">
-						<button aria-pressed={cluster.is_paused} onClick={() => void send(`cluster/${cluster.is_paused ? "resume" : "pause"}`)}>
+						<button
+							aria-pressed={cluster.is_paused}
+							onClick={() => void send(`cluster/${cluster.is_paused ? "resume" : "pause"}`)}
+						>
 							{cluster.is_paused ? "Resume" : "Hold all messages"}
 						</button>
 						{cluster.is_paused && <button onClick={() => void send("cluster/step")}>Deliver held messages</button>}

@@ -1,8 +1,10 @@
-// The gossip view. It replays in slow motion how one broadcast spread through the network: the announcement of a prime, or a rumour (a test broadcast).
-// The server reports each broadcast as a Find, the list of copies that the nodes sent and received. broadcast.ts turns that into a timeline, ring.tsx and
-// space-time.tsx draw it, and captions.tsx describes it.
+// The gossip view. It replays in slow motion how one broadcast spread through the network: the
+// announcement of a prime, or a rumour (a test broadcast). The server reports each broadcast as a
+// Find, the list of copies that the nodes sent and received. broadcast.ts turns that into a
+// timeline, ring.tsx and space-time.tsx draw it, and captions.tsx describes it.
 //
-// Rumours are also a game, in which the user tries to stop them by cutting links; see useRumourGame().
+// Rumours are also a game, in which the user tries to stop them by cutting links; see
+// useRumourGame().
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { findKey, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
@@ -24,7 +26,10 @@ const CUT_DELAY_MS = 150;
 
 const isTakingPart = ({ absence }: ShownNode): boolean => absence === "";
 
-/** The page without a server passes its own controls as children. They replace those for a real cluster. */
+/**
+ * The page without a server passes its own controls as children. They replace those for a real
+ * cluster.
+ */
 export function Gossip({ children }: { readonly children?: ComponentChildren }) {
 	const [isStopMode, setStopMode] = useState(false);
 	const redraw = useRedraw();
@@ -46,11 +51,16 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const actionOf = ({ id, name, absence }: ShownNode): NodeAction => {
 		const command = (label: string, path: string): NodeAction => ({ label, run: () => void send(path) });
 		if (network.foreignNodes.some((foreign) => foreign.id === id))
-			return { label: "not controlled by this page", run: () => setError(`${name} is someone else's node: this page cannot control it.`) };
+			return {
+				label: "not controlled by this page",
+				run: () => setError(`${name} is someone else's node: this page cannot control it.`),
+			};
 		if (absence === "stopped") return command("start it again", `cluster/start/${id}`);
 		if (absence === "asleep") return command("wake it up", `${id}/wake_up`);
-		if (isStopMode) return cluster === null ? command("put it to sleep", `${id}/sleep`) : command("stop it", `cluster/kill/${id}`);
-		const run = () => (absence === "starting" ? setError("This node has not joined yet.") : void game.startRumour(id, CLICK));
+		if (isStopMode)
+			return cluster === null ? command("put it to sleep", `${id}/sleep`) : command("stop it", `cluster/kill/${id}`);
+		const run = () =>
+			absence === "starting" ? setError("This node has not joined yet.") : void game.startRumour(id, CLICK);
 		return { label: "start a rumour here", run };
 	};
 
@@ -60,8 +70,9 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	return (
 		<section class={`gossip ${broadcast?.isRumour === false ? "prime" : "rumour"}`} aria-labelledby="headline">
 			<p class="intro">
-				{nodes.length > 1 ? `${nodes.length} computers` : "Computers"} search together for Mersenne primes, the largest known primes. No
-				server is in charge: a node that finds one tells a few neighbours, and they tell theirs. This is called <dfn>gossip</dfn>.
+				{nodes.length > 1 ? `${nodes.length} computers` : "Computers"} search together for Mersenne primes, the largest
+				known primes. No server is in charge: a node that finds one tells a few neighbours, and they tell theirs. This
+				is called <dfn>gossip</dfn>.
 			</p>
 			<div class="summary-bar">
 				<h1 id="headline">{headline}</h1>
@@ -73,7 +84,12 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 				</p>
 			</div>
 			<div class="stage">
-				<Ring {...props} links={links} actionOf={actionOf} onLinkClick={cluster === null ? null : (link) => void game.toggleLink(link)} />
+				<Ring
+					{...props}
+					links={links}
+					actionOf={actionOf}
+					onLinkClick={cluster === null ? null : (link) => void game.toggleLink(link)}
+				/>
 				{!network.isClass && <SpaceTimeDiagram {...props} />}
 			</div>
 			<div class="player wrap soft">
@@ -86,7 +102,9 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 				<span class="gap" />
 				<PrimeControls broadcast={broadcast} running={nodes.filter(isTakingPart)} onSelect={select} />
 			</div>
-			<div class="tools wrap soft">{children ?? <ClusterControls isStopMode={isStopMode} setStopMode={setStopMode} send={send} />}</div>
+			<div class="tools wrap soft">
+				{children ?? <ClusterControls isStopMode={isStopMode} setStopMode={setStopMode} send={send} />}
+			</div>
 			<p class="aside small" role="status">
 				{error ?? peerNotice()}
 			</p>
@@ -95,10 +113,18 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 }
 
 /**
- * Runs the game. In a cluster the first rumour starts as soon as all nodes are connected. Another follows when the user cuts or restores a link in the ring,
- * and when nodes that were cut off have opened a new link. The returned `context` says why the displayed rumour was started, for the captions.
+ * Runs the game. In a cluster the first rumour starts as soon as all nodes are connected. Another
+ * follows when the user cuts or restores a link in the ring, and when nodes that were cut off have
+ * opened a new link. The returned `context` says why the displayed rumour was started, for the
+ * captions.
  */
-function useRumourGame(broadcast: Broadcast | null, hasEnded: boolean, nodes: ShownNode[], links: ShownLink[], send: SendCommand) {
+function useRumourGame(
+	broadcast: Broadcast | null,
+	hasEnded: boolean,
+	nodes: ShownNode[],
+	links: ShownLink[],
+	send: SendCommand,
+) {
 	const redraw = useRedraw();
 	const running = nodes.filter(isTakingPart);
 	const isConnected = !nodes.some(({ absence }) => absence === "starting") && areConnected(running, links);
@@ -113,10 +139,16 @@ function useRumourGame(broadcast: Broadcast | null, hasEnded: boolean, nodes: Sh
 		redraw();
 		const response = await send(`${node}/rumour`);
 		if (!hasNumbers(response, "msg_originator", "msg_id")) return;
-		causes.set(findKey({ exponent: TEST_BROADCAST_EXPONENT, finder: response.msg_originator, msg_id: response.msg_id }), cause);
+		causes.set(
+			findKey({ exponent: TEST_BROADCAST_EXPONENT, finder: response.msg_originator, msg_id: response.msg_id }),
+			cause,
+		);
 		redraw();
 	};
-	/** Starts a rumour at the same node as the last one, if that is still running, so that the two can be compared. */
+	/**
+	 * Starts a rumour at the same node as the last one, if that is still running, so that the two can
+	 * be compared.
+	 */
 	const repeatRumour = (cause: Cause): void => {
 		const node = running.find(({ id }) => id === (network.starter ?? network.rumours.at(-1)?.finder)) ?? running[0];
 		if (node !== undefined) void startRumour(node.id, cause);
@@ -125,7 +157,8 @@ function useRumourGame(broadcast: Broadcast | null, hasEnded: boolean, nodes: Sh
 		const { a, b, isCut } = link;
 		network.hasUserCut ||= !isCut;
 		const response = await send(`cluster/${isCut ? "mend" : "cut"}/${a}/${b}`);
-		if (response !== null) setTimeout(() => repeatRumour({ kind: isCut ? "restored link" : "cut", link }), CUT_DELAY_MS);
+		if (response !== null)
+			setTimeout(() => repeatRumour({ kind: isCut ? "restored link" : "cut", link }), CUT_DELAY_MS);
 	};
 	useWhenTrue(network.cluster !== null && broadcast === null && isConnected, () => repeatRumour(CLICK));
 	/** A new link to the nodes that the displayed rumour could not reach. */
@@ -134,7 +167,10 @@ function useRumourGame(broadcast: Broadcast | null, hasEnded: boolean, nodes: Sh
 	return { context, newLinkCount: newLinks.length, startRumour, toggleLink };
 }
 
-/** Lists the nodes that report to this page ("watched"), and then those known only from their reports ("foreign"), with their part in this broadcast. */
+/**
+ * Lists the nodes that report to this page ("watched"), and then those known only from their
+ * reports ("foreign"), with their part in this broadcast.
+ */
 function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 	const { agreed: confirmedBy = {}, exponent = 0, found: sentAt = Infinity } = broadcast?.find ?? {};
 	const watched = network.nodes.map((node): ShownNode => {
@@ -146,7 +182,13 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 		let absence: string = network.conditionOf(node);
 		if (absence === "unknown") absence = "starting";
 		if (absence === "awake") absence = wasReset ? "reset since" : "";
-		return { id, name, absence, hasConfirmed: id in confirmedBy && !wasReset, wasPresent: (state?.started ?? 0) <= sentAt };
+		return {
+			id,
+			name,
+			absence,
+			hasConfirmed: id in confirmedBy && !wasReset,
+			wasPresent: (state?.started ?? 0) <= sentAt,
+		};
 	});
 	const foreign = network.foreignNodes.map(({ id, linked, joinedAt }): ShownNode => {
 		const absence = linked.length === 0 ? "gone" : "";

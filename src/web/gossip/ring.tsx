@@ -1,10 +1,19 @@
-// The left picture of the gossip view, which replays how a broadcast spread. It is an SVG with the nodes in a ring, their links, and a dot for each copy of
-// the message that is in transit at `position`, the progress of the replay from 0 to 1. Nodes and links get their colours from CSS classes
-// (gossip.css). Only the dots move in every frame, so nodes and links are wrapped in <Memo>, which redraws them only when its `stamp` changes.
+// The left picture of the gossip view, which replays how a broadcast spread. It is an SVG with the
+// nodes in a ring, their links, and a dot for each copy of the message that is in transit at
+// `position`, the progress of the replay from 0 to 1. Nodes and links get their colours from CSS
+// classes (gossip.css). Only the dots move in every frame, so nodes and links are wrapped in
+// <Memo>, which redraws them only when its `stamp` changes.
 import { truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, type Point, useDrawingSize } from "../common/ui.tsx";
 import { network, type ShownLink } from "../model/network.ts";
-import { type BroadcastProps, hasMissed, informedNodes, progressOf, type ShownNode, type Transmission } from "./broadcast.ts";
+import {
+	type BroadcastProps,
+	hasMissed,
+	informedNodes,
+	progressOf,
+	type ShownNode,
+	type Transmission,
+} from "./broadcast.ts";
 
 /** With more nodes than this, up to MAX_NODES_WITH_NAMES, the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
@@ -39,7 +48,9 @@ export function Ring(props: RingProps) {
 	const openKeys = new Set(links.map(({ key }) => key));
 	/** Links that carried a copy and have been closed since. */
 	const closedLinks = [...linkClasses].filter(([key]) => !openKeys.has(key));
-	const inTransit = transmissions.filter(({ start, end, outcome }) => start < position && (end > position || outcome === "in transit"));
+	const inTransit = transmissions.filter(
+		({ start, end, outcome }) => start < position && (end > position || outcome === "in transit"),
+	);
 	const informed = new Set(broadcast === null ? [] : informedNodes(broadcast, position));
 
 	const drawLink = (link: ShownLink, index: number) => {
@@ -50,8 +61,14 @@ export function Ring(props: RingProps) {
 		const line = { x1: start.x, y1: start.y, x2: end.x, y2: end.y };
 		const label = `${isCut ? "Restore" : "Cut"} the link between ${network.namesOf([a, b])}`;
 		const tabindex = index === 0 ? 0 : -1;
-		const buttonProps = onLinkClick && { role: "button" as const, tabindex, "aria-label": label, onClick: () => onLinkClick(link) };
-		// A CSS animation of PINGs runs along each link. An arbitrary offset of up to 5 s keeps them from all starting together.
+		const buttonProps = onLinkClick && {
+			role: "button" as const,
+			tabindex,
+			"aria-label": label,
+			onClick: () => onLinkClick(link),
+		};
+		// A CSS animation of PINGs runs along each link. An arbitrary offset of up to 5 s keeps them
+		// from all starting together.
 		const animationDelay = `${-((a * 7 + b * 13) % 50) / 10}s`;
 		return (
 			<g key={key} class={classes("link", isCut ? "cut" : linkClasses.get(key))} data-link={key} {...buttonProps}>
@@ -78,12 +95,26 @@ export function Ring(props: RingProps) {
 		);
 		const status = (isOriginator && "sent it") || (isInformed && "received it") || (isMissed && "missed it") || "";
 		const nodeProps = { node, className, status, isOriginator, isTabStop: index === 0, action: actionOf(node) };
-		return <Memo key={node.id} stamp={layout.stamp + JSON.stringify(nodeProps)} draw={() => <RingNode {...nodeProps} layout={layout} />} />;
+		return (
+			<Memo
+				key={node.id}
+				stamp={layout.stamp + JSON.stringify(nodeProps)}
+				draw={() => <RingNode {...nodeProps} layout={layout} />}
+			/>
+		);
 	};
 	const linkStamp = links.map(({ key, isCut }) => `${key} ${isCut} ${linkClasses.get(key)}`).join();
 	return (
-		<div ref={box} class={classes("picture ring", (layout.isNarrow || layout.hasSpokes) && "compact", layout.isCrowded && "crowded")}>
-			<svg {...svgSize(height)} role="group" aria-label="The nodes and their links; use the arrow keys to move" onKeyDown={onKeyDown}>
+		<div
+			ref={box}
+			class={classes("picture ring", (layout.isNarrow || layout.hasSpokes) && "compact", layout.isCrowded && "crowded")}
+		>
+			<svg
+				{...svgSize(height)}
+				role="group"
+				aria-label="The nodes and their links; use the arrow keys to move"
+				onKeyDown={onKeyDown}
+			>
 				<g transform={`translate(0 ${height / 2})`}>
 					<Memo stamp={`${layout.stamp} ${linkStamp} ${onLinkClick === null}`} draw={() => links.map(drawLink)} />
 					{closedLinks.map(([key, className]) => {
@@ -95,7 +126,11 @@ export function Ring(props: RingProps) {
 						);
 					})}
 					{inTransit.map((transmission) => {
-						const { x, y } = interpolate(points.get(transmission.from)!, points.get(transmission.to)!, progressOf(transmission, position));
+						const { x, y } = interpolate(
+							points.get(transmission.from)!,
+							points.get(transmission.to)!,
+							progressOf(transmission, position),
+						);
 						return <circle class="message" cx={x} cy={y} r={nodeRadius / 3 + 0.5} />;
 					})}
 					{nodes.map(drawNode)}
@@ -106,19 +141,27 @@ export function Ring(props: RingProps) {
 }
 
 /**
- * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node its first copy, otherwise "duplicate". The link of the
- * `fallback`, the copy that made up for a cut, is highlighted.
+ * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node
+ * its first copy, otherwise "duplicate". The link of the `fallback`, the copy that made up for a
+ * cut, is highlighted.
  */
-function classifyLinks(transmissions: readonly Transmission[], { position, fallback }: BroadcastProps): ReadonlyMap<string, string> {
+function classifyLinks(
+	transmissions: readonly Transmission[],
+	{ position, fallback }: BroadcastProps,
+): ReadonlyMap<string, string> {
 	const linkClasses = new Map<string, string>();
 	for (const copy of transmissions.filter(({ end }) => end <= position)) {
-		if (copy.outcome === "first copy") linkClasses.set(copy.link, classes("delivered", copy === fallback && "fallback"));
+		if (copy.outcome === "first copy")
+			linkClasses.set(copy.link, classes("delivered", copy === fallback && "fallback"));
 		else if (copy.outcome === "duplicate" && !linkClasses.has(copy.link)) linkClasses.set(copy.link, "duplicate");
 	}
 	return linkClasses;
 }
 
-/** Places the nodes clockwise from the top, on a circle that leaves room for their names. The centre is at (width / 2, 0). */
+/**
+ * Places the nodes clockwise from the top, on a circle that leaves room for their names. The centre
+ * is at (width / 2, 0).
+ */
 function layOut(nodes: readonly ShownNode[], width: number) {
 	const count = Math.max(1, nodes.length);
 	const isNarrow = width < NARROW_WIDTH;
@@ -127,7 +170,8 @@ function layOut(nodes: readonly ShownNode[], width: number) {
 	const hasSpokes = count > (limits?.nodesWithHorizontalNames ?? MAX_NODES_WITH_HORIZONTAL_NAMES) && !isCrowded;
 	const maxNameLength = limits?.nameLength ?? (isNarrow ? 11 : 16);
 	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.map(({ name }) => Math.min(maxNameLength, name.length)));
-	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for each letter.
+	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for
+	// each letter.
 	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 10.2 * longestName;
 	const nameWidth = hasSpokes ? 20 + 7.2 * longestName : horizontalNameWidth;
 	const radius = Math.max(50, Math.min(width / 2 - nameWidth, PICTURE_HEIGHT / 2 - (hasSpokes ? nameWidth : 50)));
@@ -144,7 +188,10 @@ function layOut(nodes: readonly ShownNode[], width: number) {
 	return { points: new Map(points), nodeRadius, height, stamp, maxNameLength, isNarrow, hasSpokes, isCrowded };
 }
 
-/** All nodes together are one Tab stop, and all links another. Arrow keys move within each group; Enter and Space click. */
+/**
+ * All nodes together are one Tab stop, and all links another. Arrow keys move within each group;
+ * Enter and Space click.
+ */
 function onKeyDown(event: KeyboardEvent & { readonly currentTarget: SVGElement }): void {
 	const focused = event.target as SVGElement;
 	const selector = ["[data-node]", "[data-link]"].find((candidate) => focused.matches(candidate));
@@ -172,7 +219,8 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 	const { isNarrow, hasSpokes, nodeRadius } = layout;
 	const { x, y, dx, dy, angle } = layout.points.get(node.id)!;
 	const name = truncate(node.name, layout.maxNameLength);
-	// The name goes on the outer side of the node, or below a single node. Spokes on the left are turned round so that they are not upside down.
+	// The name goes on the outer side of the node, or below a single node. Spokes on the left are
+	// turned round so that they are not upside down.
 	const gap = nodeRadius + (isNarrow ? 7 : 11);
 	const isLeft = dx < -0.01;
 	const isCentred = !hasSpokes && Math.abs(dx) < 0.2;
@@ -182,11 +230,19 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 	const namePosition = hasSpokes
 		? { transform: `translate(${x + gap * dx} ${y + gap * dy}) rotate(${spokeDegrees})`, x: 0, y: 4 }
 		: { x: x + gap * dx, y: y + 5 + (gap + 4) * (isOnlyNode ? 1.4 : dy) };
-	// The reason why a node is absent, such as "asleep", follows its name. At the sides it goes on a second line, so that the ring need not shrink.
+	// The reason why a node is absent, such as "asleep", follows its name. At the sides it goes on a
+	// second line, so that the ring need not shrink.
 	const absencePosition = isCentred ? {} : { x: namePosition.x, dy: "1.1em" };
 	const label = `${[name, node.absence, status].filter(Boolean).join(", ")}: ${action.label}`;
 	return (
-		<g class={className} data-node={node.id} role="button" tabindex={isTabStop ? 0 : -1} aria-label={label} onClick={action.run}>
+		<g
+			class={className}
+			data-node={node.id}
+			role="button"
+			tabindex={isTabStop ? 0 : -1}
+			aria-label={label}
+			onClick={action.run}
+		>
 			<title>{`${node.name}: ${action.label}`}</title>
 			{isOriginator && <circle class="halo" cx={x} cy={y} r={nodeRadius + 5} />}
 			<circle class="body" cx={x} cy={y} r={nodeRadius} />

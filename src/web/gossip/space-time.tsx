@@ -1,5 +1,7 @@
-// The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time runs to the right. Each node is a row, which is coloured
-// from the moment when the node has the message, and each copy is a line from the sender's row to the receiver's. It is drawn up to `position` (0 to 1).
+// The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time
+// runs to the right. Each node is a row, which is coloured from the moment when the node has the
+// message, and each copy is a line from the sender's row to the receiver's. It is drawn up to
+// `position` (0 to 1).
 import { formatElapsed, truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
 import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
@@ -12,7 +14,12 @@ const MIN_NORMAL_ROW_HEIGHT = 20;
 /** Rows with less height than this get no labels. */
 const MIN_LABELLED_ROW_HEIGHT = 11;
 /** The CSS class of a copy's line, by the copy's outcome. */
-const LINE_CLASSES = { "first copy": "delivered", duplicate: "duplicate", lost: "lost", "in transit": "duplicate" } as const;
+const LINE_CLASSES = {
+	"first copy": "delivered",
+	duplicate: "duplicate",
+	lost: "lost",
+	"in transit": "duplicate",
+} as const;
 
 export function SpaceTimeDiagram(props: BroadcastProps) {
 	const { broadcast, position, nodes, fallback } = props;
@@ -20,7 +27,8 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const isNarrow = width < NARROW_WIDTH;
 	const names = new Map(nodes.map(({ id, name }) => [id, truncate(name, isNarrow ? 12 : 16)]));
 	const missed = new Set(nodes.filter((node) => hasMissed(props, node)).map(({ id }) => id));
-	// The rows: first the nodes that received the message, in that order, then the others that could have.
+	// The rows: first the nodes that received the message, in that order, then the others that could
+	// have.
 	const present = nodes.filter(({ absence, wasPresent }) => absence === "" && wasPresent).map(({ id }) => id);
 	const ids = [...new Set([...(broadcast?.firstCopies.keys() ?? []), ...present])];
 	const rows = new Map(ids.map((id, row) => [id, row]));
@@ -34,7 +42,10 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const x = (at: number): number => left + (right - left) * at;
 	const y = (id: number): number => TITLE_HEIGHT + rowHeight * (rows.get(id)! + 0.5);
 
-	/** The copies that have been sent so far, as one SVG path for each CSS class. Later paths are drawn on top. */
+	/**
+	 * The copies that have been sent so far, as one SVG path for each CSS class. Later paths are
+	 * drawn on top.
+	 */
 	const paths = { duplicate: "", lost: "", delivered: "", fallback: "" };
 	for (const transmission of broadcast?.transmissions ?? []) {
 		const { from, to, start, end, outcome } = transmission;
@@ -75,7 +86,9 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 			</g>
 		);
 	};
-	const drawRowLines = () => <path class="row-lines" d={ids.map((id) => `M${left} ${y(id).toFixed(1)}H${right}`).join("")} />;
+	const drawRowLines = () => (
+		<path class="row-lines" d={ids.map((id) => `M${left} ${y(id).toFixed(1)}H${right}`).join("")} />
+	);
 	const boldWidth = Math.max(0.7, Math.min(2.2, rowHeight / 8));
 	return (
 		<div ref={box} class={classes("picture space-time", isCompact && "compact")} aria-hidden="true">
@@ -87,7 +100,12 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 						</text>
 						<Memo stamp={`${width} ${ids.length} ${left}`} draw={drawRowLines} />
 						{Object.entries(paths).map(([name, d]) => (
-							<path key={name} class={name} stroke-width={name === "duplicate" || name === "lost" ? 1 : boldWidth} d={d} />
+							<path
+								key={name}
+								class={name}
+								stroke-width={name === "duplicate" || name === "lost" ? 1 : boldWidth}
+								d={d}
+							/>
 						))}
 						{ids.map(drawRow)}
 					</>

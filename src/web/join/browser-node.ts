@@ -9,11 +9,17 @@ import type { ToNode } from "./node-worker.ts";
 /** How many nodes this one connects to. With several, it stays in the network if a link fails. */
 const LINK_COUNT = 3;
 const MIN_BATTERY_LEVEL = 0.2;
-/** The server is asked at most this often: for the names of new visitors, and whether it is still there. */
+/**
+ * The server is asked at most this often: for the names of new visitors, and whether it is still
+ * there.
+ */
 const REQUEST_INTERVAL_MS = 2_000;
 /** Without a limit, a phone that has left the Wi-Fi would wait for minutes. */
 const REQUEST_TIMEOUT_MS = 10_000;
-/** A node that has no neighbours for this long, although the server answers, is probably being refused. */
+/**
+ * A node that has no neighbours for this long, although the server answers, is probably being
+ * refused.
+ */
 const REFUSED_AFTER_MS = 20_000;
 
 export async function fetchNetworkInfo(): Promise<NetworkInfo> {
@@ -84,7 +90,8 @@ export class BrowserNode {
 		if (id === this.status.id) return "you";
 		const known = [...this.#network.nodes, ...this.#network.visitors].find((host) => host.id === id);
 		if (known !== undefined) return known.name;
-		if (Date.now() - this.#namesRequestedAt > REQUEST_INTERVAL_MS) void this.#refreshNetwork().then(() => this.onChange());
+		if (Date.now() - this.#namesRequestedAt > REQUEST_INTERVAL_MS)
+			void this.#refreshNetwork().then(() => this.onChange());
 		return "somebody";
 	}
 
@@ -96,7 +103,10 @@ export class BrowserNode {
 		return network !== null;
 	}
 
-	/** A browser does not say why a WebSocket has failed, so the server is asked while the node has no neighbours. */
+	/**
+	 * A browser does not say why a WebSocket has failed, so the server is asked while the node has no
+	 * neighbours.
+	 */
 	async #watchServer(dialled: readonly number[]): Promise<void> {
 		let unexplainedMs = 0;
 		while (this.crash === null && this.status.hasMoved !== true) {

@@ -21,7 +21,10 @@ export class Database {
 	readonly #token = String(crypto.getRandomValues(new Uint32Array(4)));
 	readonly #writeEverything: Requests;
 	#connection: Promise<IDBDatabase> | undefined;
-	/** Settles when all transactions so far have ended. They run one by one, so that a repeated write cannot overtake a later one. */
+	/**
+	 * Settles when all transactions so far have ended. They run one by one, so that a repeated write
+	 * cannot overtake a later one.
+	 */
 	#queue: Promise<unknown> = Promise.resolve();
 
 	/** writeEverything fills a database that has been deleted. */
@@ -29,12 +32,17 @@ export class Database {
 		this.#writeEverything = writeEverything;
 	}
 
-	/** Takes the database over from any other tab. Rejects if the browser has no IndexedDB or forbids its use. */
+	/**
+	 * Takes the database over from any other tab. Rejects if the browser has no IndexedDB or forbids
+	 * its use.
+	 */
 	takeOver(): Promise<void> {
 		return this.#transact("readwrite", "strict", ({ values }) => void values.put(this.#token, OWNER));
 	}
 
-	/** Whether another tab has taken the database over. Resolves after all earlier writes have ended. */
+	/**
+	 * Whether another tab has taken the database over. Resolves after all earlier writes have ended.
+	 */
 	async isTakenOver(): Promise<boolean> {
 		const [owner] = await this.read(({ values }) => [values.get(OWNER)]);
 		return owner !== undefined && owner !== this.#token;
@@ -45,7 +53,10 @@ export class Database {
 		return (await this.#transact("readonly", "default", requests)).map(({ result }) => result);
 	}
 
-	/** Resolves when the writes are committed; if isDurable, when they would survive an empty battery. Rejects after a takeover. */
+	/**
+	 * Resolves when the writes are committed; if isDurable, when they would survive an empty battery.
+	 * Rejects after a takeover.
+	 */
 	write(isDurable: boolean, requests: Requests): Promise<void> {
 		return this.#transact("readwrite", isDurable ? "strict" : "relaxed", (stores) => {
 			const { values } = stores;
@@ -60,7 +71,11 @@ export class Database {
 		});
 	}
 
-	#transact<Result>(mode: IDBTransactionMode, durability: IDBTransactionDurability, requests: Requests<Result>): Promise<Result> {
+	#transact<Result>(
+		mode: IDBTransactionMode,
+		durability: IDBTransactionDurability,
+		requests: Requests<Result>,
+	): Promise<Result> {
 		const attempt = async (): Promise<Result> => {
 			const connection = (this.#connection ??= connect());
 			try {

@@ -1,5 +1,6 @@
-// The entry point of the visitors' page, which turns a browser into a node of the network. It asks for a name, unless the URL has ?name=NAME. It then
-// shows the phone view (phone.tsx) or, in a class, the exercise in which students write their node's behaviour (student.tsx).
+// The entry point of the visitors' page, which turns a browser into a node of the network. It asks
+// for a name, unless the URL has ?name=NAME. It then shows the phone view (phone.tsx) or, in a
+// class, the exercise in which students write their node's behaviour (student.tsx).
 import { type ComponentChild, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { BrowserNode, fetchNetworkInfo } from "./browser-node.ts";
@@ -9,7 +10,8 @@ import "./join.css";
 
 const MAX_NAME_LENGTH = 24;
 const HAS_WEBASSEMBLY = "WebAssembly" in globalThis;
-const NO_WEBASSEMBLY = "A node needs WebAssembly, which this browser has turned off. On an iPhone, Lockdown Mode does that.";
+const NO_WEBASSEMBLY =
+	"A node needs WebAssembly, which this browser has turned off. On an iPhone, Lockdown Mode does that.";
 const nameFromUrl = new URLSearchParams(location.search).get("name")?.trim().slice(0, MAX_NAME_LENGTH) ?? "";
 
 function App() {
@@ -20,7 +22,10 @@ function App() {
 		setError("");
 		setJoining(true);
 		try {
-			const [network, kernel] = await Promise.all([fetchNetworkInfo(), fetch("kernel.wasm").then((response) => response.arrayBuffer())]);
+			const [network, kernel] = await Promise.all([
+				fetchNetworkInfo(),
+				fetch("kernel.wasm").then((response) => response.arrayBuffer()),
+			]);
 			if (network.is_class) {
 				const { Student } = await import("./student.tsx");
 				setJoinedView(<Student name={name} kernel={kernel} />);
@@ -59,7 +64,14 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 			<form onSubmit={submit}>
 				<label>
 					Your name, as others will see it
-					<input name="name" required maxLength={MAX_NAME_LENGTH} autocomplete="given-name" value={name} onInput={onInput} />
+					<input
+						name="name"
+						required
+						maxLength={MAX_NAME_LENGTH}
+						autocomplete="given-name"
+						value={name}
+						onInput={onInput}
+					/>
 				</label>
 				<button class="main" disabled={!HAS_WEBASSEMBLY || isJoining}>
 					{isJoining ? "Joining ..." : "Join"}

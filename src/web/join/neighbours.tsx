@@ -1,4 +1,5 @@
-// The picture on a visitor's phone: their own node in the centre, its neighbours around it, and further out some nodes that it reaches only indirectly.
+// The picture on a visitor's phone: their own node in the centre, its neighbours around it, and
+// further out some nodes that it reaches only indirectly.
 import { truncate } from "../common/format.ts";
 import type { BrowserNode } from "./browser-node.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
@@ -12,7 +13,10 @@ const OWN_RADIUS = 42;
 const MAX_DISTANT_NODES = 12;
 const MAX_NAME_LENGTH = 12;
 
-/** Spaces the nodes evenly on an ellipse, clockwise from the top. `offset` rotates them by this fraction of the space between two. */
+/**
+ * Spaces the nodes evenly on an ellipse, clockwise from the top. `offset` rotates them by this
+ * fraction of the space between two.
+ */
 function placeOnEllipse(ids: readonly number[], radiusX: number, radiusY: number, offset: number) {
 	return ids.map((id, index) => {
 		const angle = (2 * Math.PI * (index + offset)) / ids.length - Math.PI / 2;
@@ -32,8 +36,12 @@ export function Neighbours({ node, broadcast }: NeighboursProps) {
 	const distant = node.distantNodes.slice(0, MAX_DISTANT_NODES);
 	// The offset keeps the spot at the bottom free for a neighbour's name.
 	const outerPoints = placeOnEllipse(distant, 152, 112, distant.length % 2 === 0 ? 0.5 : 0);
-	const isInformed = (id: number): boolean => broadcast !== null && (broadcast.from === id || broadcast.sentTo.includes(id));
-	const label = innerPoints.length === 0 ? "no neighbours yet" : `connected to ${innerPoints.map(({ id }) => node.nameOf(id)).join(", ")}`;
+	const isInformed = (id: number): boolean =>
+		broadcast !== null && (broadcast.from === id || broadcast.sentTo.includes(id));
+	const label =
+		innerPoints.length === 0
+			? "no neighbours yet"
+			: `connected to ${innerPoints.map(({ id }) => node.nameOf(id)).join(", ")}`;
 	// The name goes above or below the node, whichever faces away from the centre.
 	const drawNode = ({ id, x, y }: (typeof innerPoints)[number], radius: number, className: string) => (
 		<g key={id} class={className}>

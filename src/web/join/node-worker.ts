@@ -1,6 +1,8 @@
-// The node that runs in a visitor's browser, in a Web Worker so that the page stays responsive (browser-node.ts is the page's side). It is the same state
-// machine as in the daemon (src/node/). This file supplies its I/O: WebSockets for connections, IndexedDB for storage, a second worker for primality
-// tests, and signatures in JavaScript. It posts a NodeStatus to the page after each change.
+// The node that runs in a visitor's browser, in a Web Worker so that the page stays responsive
+// (browser-node.ts is the page's side). It is the same state machine as in the daemon (src/node/).
+// This file supplies its I/O: WebSockets for connections, IndexedDB for storage, a second worker
+// for primality tests, and signatures in JavaScript. It posts a NodeStatus to the page after each
+// change.
 import type { NetworkInfo } from "../../http/visitors.ts";
 import type { Handlers } from "../../node/driver.ts";
 import type { ConnectionOutput, Output, ProofOutput, SignatureOutput } from "../../node/events.ts";
@@ -38,7 +40,10 @@ export type ToNode =
 	/** Starts a test broadcast. */
 	| { readonly type: "rumour" };
 
-/** Claims for smaller exponents are tested in this thread: that takes only a few milliseconds, and the other worker may be busy with a long test. */
+/**
+ * Claims for smaller exponents are tested in this thread: that takes only a few milliseconds, and
+ * the other worker may be busy with a long test.
+ */
 const MIN_ENGINE_EXPONENT = 1_300;
 /** A claim whose test would take longer is only looked up in the list of known primes. */
 const MAX_CHECK_SECONDS = 20;
@@ -70,7 +75,10 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 	const { publicKey, sign } = identityOf(storage.seed);
 	const restored = storage.restoreState();
 	const id = idOfKey(publicKey);
-	updateStatus({ id, primes: restored.node.primes.map(({ exponent, finder }) => ({ exponent, isOwnFind: finder === id, seconds: null })) });
+	updateStatus({
+		id,
+		primes: restored.node.primes.map(({ exponent, finder }) => ({ exponent, isOwnFind: finder === id, seconds: null })),
+	});
 	sendToEngine({ type: "kernel", bytes: kernel });
 	benchmark(benchmarkExponent, (benchmarkSeconds) => updateStatus({ benchmarkSeconds }));
 
@@ -80,13 +88,28 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 		const outcome = await tester.test(exponent, "search");
 		feed(outcome === null ? { type: "test-failed", exponent } : { type: "tested", exponent, outcome });
 	};
-	/** Verifies a peer's claim. The outcome of a test in the other worker is passed on, since it also counts as a result of this node. */
+	/**
+	 * Verifies a peer's claim. The outcome of a test in the other worker is passed on, since it also
+	 * counts as a result of this node.
+	 */
 	const check = async (exponent: number): Promise<void> => {
 		if (exponent < MIN_ENGINE_EXPONENT)
-			return feedLater({ type: "verdict", exponent, verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null });
+			return feedLater({
+				type: "verdict",
+				exponent,
+				verdict: passesLucasLehmer(exponent) ? "prime" : "composite",
+				outcome: null,
+			});
 		const outcome = isCheckable(exponent) ? await tester.test(exponent, "claim") : null;
-		if (outcome === null) feedLater({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome });
-		else feedLater({ type: "verdict", exponent, verdict: outcome.res64 === PRIME_RESIDUE ? "prime" : "composite", outcome });
+		if (outcome === null)
+			feedLater({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome });
+		else
+			feedLater({
+				type: "verdict",
+				exponent,
+				verdict: outcome.res64 === PRIME_RESIDUE ? "prime" : "composite",
+				outcome,
+			});
 	};
 	const core = startBrowserNode(
 		{
@@ -99,7 +122,14 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			firstMessageId: Date.now(),
 			searches: true,
 			search: "shared",
-			searchOptions: { key: publicKey, from: network.from, to: network.to, workers: 1, testsAtOnce: 1, doubleCheck: network.double_check },
+			searchOptions: {
+				key: publicKey,
+				from: network.from,
+				to: network.to,
+				workers: 1,
+				testsAtOnce: 1,
+				doubleCheck: network.double_check,
+			},
 		},
 		{
 			random: Math.random,
@@ -114,11 +144,14 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			clock,
 			connections: createConnections(url, name, id),
 			storage: {
-				write: (records, isDurable, onWritten) => void storage.store(records, isDurable).then(() => onWritten(null), onWritten),
+				write: (records, isDurable, onWritten) =>
+					void storage.store(records, isDurable).then(() => onWritten(null), onWritten),
 				"read-batches": (request) => {
 					const read = storage.readBatches(request.wants);
 					// After a takeover, memory may hold a batch whose write was refused. No peer must get it.
-					void storage.isTakenOver().then((hasMoved) => hasMoved || feed({ type: "batches-read", id: request.id, ...read }));
+					void storage
+						.isTakenOver()
+						.then((hasMoved) => hasMoved || feed({ type: "batches-read", id: request.id, ...read }));
 				},
 			},
 			engine: {
@@ -152,7 +185,11 @@ const SIGNATURE_HANDLERS: Handlers<SignatureOutput> = {
 		feedLater({ type: "batches-verified", id, answers });
 	},
 	"verify-leases": ({ id, leases }) => {
-		feedLater({ type: "leases-verified", id, answers: leases.map((lease) => verifyText(lease.key, leaseText(lease), lease.sig)) });
+		feedLater({
+			type: "leases-verified",
+			id,
+			answers: leases.map((lease) => verifyText(lease.key, leaseText(lease), lease.sig)),
+		});
 	},
 };
 
@@ -164,7 +201,10 @@ const PROOF_HANDLERS: Handlers<ProofOutput> = {
 	"drop-proof": () => {},
 };
 
-/** Each link is a WebSocket to the page's server, which connects it to a node by id. So peers have made-up addresses here: node-ID:1. */
+/**
+ * Each link is a WebSocket to the page's server, which connects it to a node by id. So peers have
+ * made-up addresses here: node-ID:1.
+ */
 function createConnections(url: string, name: string, ownId: number): Handlers<ConnectionOutput> {
 	const sockets = new Map<number, WebSocket>();
 	let lastLink = 0;
@@ -177,26 +217,39 @@ function createConnections(url: string, name: string, ownId: number): Handlers<C
 		"close-link": ({ link }) => sockets.get(link)?.close(),
 		dial: ({ address }) => {
 			const peer = /^node-(\d+):1$/.exec(address)?.[1];
-			if (peer === undefined) return feedLater({ type: "dial-failed", address, reason: "a browser cannot open such a connection" });
+			if (peer === undefined)
+				return feedLater({ type: "dial-failed", address, reason: "a browser cannot open such a connection" });
 			const link = ++lastLink;
-			const socket = new WebSocket(`${url.replace(/^http/, "ws")}connect/${peer}?name=${encodeURIComponent(name)}&id=${ownId}`);
+			const socket = new WebSocket(
+				`${url.replace(/^http/, "ws")}connect/${peer}?name=${encodeURIComponent(name)}&id=${ownId}`,
+			);
 			const timeout = setTimeout(() => socket.close(), DIAL_TIMEOUT_MS);
 			socket.addEventListener("open", () => {
 				clearTimeout(timeout);
 				sockets.set(link, socket);
-				feed({ type: "opened", opened: { link, direction: "dialled", address, host: new URL(url).hostname, loopback: false } });
+				feed({
+					type: "opened",
+					opened: { link, direction: "dialled", address, host: new URL(url).hostname, loopback: false },
+				});
 			});
-			socket.addEventListener("message", ({ data }) => feed({ type: "received", link, received: parseMessage(String(data)) }));
+			socket.addEventListener("message", ({ data }) =>
+				feed({ type: "received", link, received: parseMessage(String(data)) }),
+			);
 			socket.addEventListener("close", () => {
 				clearTimeout(timeout);
 				const wasOpen = sockets.delete(link);
-				feed(wasOpen ? { type: "closed", link, reason: "closed" } : { type: "dial-failed", address, reason: "refused" });
+				feed(
+					wasOpen ? { type: "closed", link, reason: "closed" } : { type: "dial-failed", address, reason: "refused" },
+				);
 			});
 		},
 	};
 }
 
-/** Updates the status with the primes that the node accepts, and the broadcasts that pass through it. */
+/**
+ * Updates the status with the primes that the node accepts, and the broadcasts that pass through
+ * it.
+ */
 function observe(output: Output, tester: Tester): void {
 	if (output.type === "record") {
 		const { exponent, finder } = output;

@@ -1,8 +1,12 @@
-// Tracks the latest broadcast that has passed through a visitor's node, so that their phone can show it. node-worker.ts calls the tracker for each message.
-// A broadcast is a PRIME message that announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent TEST_BROADCAST_EXPONENT (2).
+// Tracks the latest broadcast that has passed through a visitor's node, so that their phone can
+// show it. node-worker.ts calls the tracker for each message. A broadcast is a PRIME message that
+// announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent
+// TEST_BROADCAST_EXPONENT (2).
 //
-// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but so does a real broadcast whose
-// ttl has run out, and no field tells them apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that onReceived() lists.
+// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show.
+// Those have ttl 0, but so does a real broadcast whose ttl has run out, and no field tells them
+// apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that
+// onReceived() lists.
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 
@@ -21,17 +25,24 @@ export interface PassingBroadcast {
 const NEW_NEIGHBOUR_MS = 2_000;
 
 export class BroadcastTracker {
-	/** Replaced by a new object at each change, so that the caller can detect changes by comparing references. */
+	/**
+	 * Replaced by a new object at each change, so that the caller can detect changes by comparing
+	 * references.
+	 */
 	latest: PassingBroadcast | null = null;
 	/** When each neighbour's first message arrived. */
 	readonly #connectedAt = new Map<number, number>();
 	readonly #seenOriginators = new Set<number>();
 
-	/** Records that the latest broadcast was forwarded to this peer, or that this node has started a new one. */
+	/**
+	 * Records that the latest broadcast was forwarded to this peer, or that this node has started a
+	 * new one.
+	 */
 	onSent(message: AnyMessage, peer: number, ownId: number | null): void {
 		if (message.msg_type !== "PRIME") return;
 		const broadcast = toBroadcast(message, null);
-		if (this.latest?.key === broadcast.key) this.latest = { ...this.latest, sentTo: [...new Set([...this.latest.sentTo, peer])] };
+		if (this.latest?.key === broadcast.key)
+			this.latest = { ...this.latest, sentTo: [...new Set([...this.latest.sentTo, peer])] };
 		else if (message.msg_originator === ownId && message.ttl > 0) this.latest = { ...broadcast, sentTo: [peer] };
 	}
 
@@ -41,9 +52,11 @@ export class BroadcastTracker {
 		if (message.msg_type !== "PRIME") return;
 		// 1. A new neighbour sends the largest prime that it knows.
 		const isFromNewNeighbour = nowMs - this.#connectedAt.get(peer)! < NEW_NEIGHBOUR_MS;
-		// 2. A neighbour repeats a prime that this node has already accepted, for example to introduce its finder.
+		// 2. A neighbour repeats a prime that this node has already accepted, for example to introduce
+		//    its finder.
 		const isOldPrime = message.data !== TEST_BROADCAST_EXPONENT && acceptedExponents.includes(message.data);
-		// 3. A neighbour introduces another node by repeating a PRIME with the dummy exponent that the other node sent earlier.
+		// 3. A neighbour introduces another node by repeating a PRIME with the dummy exponent that the
+		//    other node sent earlier.
 		const isNewOriginator = message.data === TEST_BROADCAST_EXPONENT && !this.#seenOriginators.has(msg_originator);
 		this.#seenOriginators.add(msg_originator);
 		const isHousekeeping = ttl === 0 && (isFromNewNeighbour || isOldPrime || isNewOriginator);
@@ -51,7 +64,10 @@ export class BroadcastTracker {
 	}
 }
 
-function toBroadcast(message: Extract<AnyMessage, { readonly msg_type: "PRIME" }>, from: number | null): PassingBroadcast {
+function toBroadcast(
+	message: Extract<AnyMessage, { readonly msg_type: "PRIME" }>,
+	from: number | null,
+): PassingBroadcast {
 	const { msg_originator: originator, msg_id, data: exponent } = message;
 	return { key: `${originator}:${msg_id}`, exponent, originator, from, sentTo: [] };
 }

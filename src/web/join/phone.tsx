@@ -1,5 +1,7 @@
-// What a visitor sees after joining: their node among its neighbours, its work, and how the network's primes compare with the records of history.
-// The whole screen changes colour when a broadcast (a new prime or a test "rumour") passes through, so a room full of phones shows how it spreads.
+// What a visitor sees after joining: their node among its neighbours, its work, and how the
+// network's primes compare with the records of history. The whole screen changes colour when a
+// broadcast (a new prime or a test "rumour") passes through, so a room full of phones shows how it
+// spreads.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
@@ -35,7 +37,8 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 			</Stopped>
 		);
 	const colourClass = broadcast?.exponent === TEST_BROADCAST_EXPONENT ? "rumour" : "prime";
-	const [title, caption] = broadcast !== null && isRecent && peers.length > 0 ? headlineOf(broadcast, node) : greetingOf(node);
+	const [title, caption] =
+		broadcast !== null && isRecent && peers.length > 0 ? headlineOf(broadcast, node) : greetingOf(node);
 	return (
 		<main class={isFlashing ? `phone ${colourClass}` : "phone"}>
 			<div class="headline" role="status">
@@ -55,7 +58,8 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 				</Invitation>
 			</div>
 			<p class="soft small">
-				Keep the screen on and this page open, or your node stops.{node.knowsBattery && " Its tests pause when the battery is low."}
+				Keep the screen on and this page open, or your node stops.
+				{node.knowsBattery && " Its tests pause when the battery is low."}
 			</p>
 			<Work node={node} />
 			<Comparison node={node} />
@@ -63,7 +67,15 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	);
 }
 
-function Stopped({ title, button, children }: { readonly title: string; readonly button: string; readonly children: string }) {
+function Stopped({
+	title,
+	button,
+	children,
+}: {
+	readonly title: string;
+	readonly button: string;
+	readonly children: string;
+}) {
 	return (
 		<main class="welcome">
 			<h1>{title}</h1>
@@ -90,11 +102,17 @@ function useIsRecent(key: string | undefined, durationMs: number): boolean {
 function greetingOf(node: BrowserNode): readonly [title: string, caption: string] {
 	const { peers, isStorageFailing } = node.status;
 	if (peers.length === 0 && node.isolation === "server gone")
-		return ["The server is gone", "It has stopped, or this device has left its network. Your node rejoins as soon as it can."];
+		return [
+			"The server is gone",
+			"It has stopped, or this device has left its network. Your node rejoins as soon as it can.",
+		];
 	if (peers.length === 0 && node.isolation === "refused")
 		return ["The server does not let you in", "It may have no room for another device. Your node keeps trying."];
 	if (isStorageFailing)
-		return ["Your results cannot be saved", "Reload this page. If that does not help, free some storage on this device."];
+		return [
+			"Your results cannot be saved",
+			"Reload this page. If that does not help, free some storage on this device.",
+		];
 	const neighbours = joinNames(peers.map((id) => node.nameOf(id)));
 	const caption = `This device is a node of a peer-to-peer network. Its neighbours: ${neighbours}.`;
 	return [`Hello, ${node.name}`, peers.length === 0 ? "Your node is looking for its neighbours." : caption];
@@ -103,11 +121,13 @@ function greetingOf(node: BrowserNode): readonly [title: string, caption: string
 function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [title: string, caption: ComponentChild] {
 	const { exponent, originator, from, sentTo } = broadcast;
 	const receivers = joinNames(sentTo.map((id) => node.nameOf(id)));
-	const passedOn = sentTo.length === 0 ? "You had nobody left to tell." : `You told ${receivers}, and they tell their neighbours.`;
+	const passedOn =
+		sentTo.length === 0 ? "You had nobody left to tell." : `You told ${receivers}, and they tell their neighbours.`;
 	if (exponent === TEST_BROADCAST_EXPONENT)
 		return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
 	const prime = <Mersenne exponent={exponent} />;
-	if (from === null) return ["You found a prime", [prime, " is prime. The others do not take your word for it: each one checks it."]];
+	if (from === null)
+		return ["You found a prime", [prime, " is prime. The others do not take your word for it: each one checks it."]];
 	return [`${node.nameOf(originator)} found a prime`, [prime, `. ${node.nameOf(from)} told you. ${passedOn}`]];
 }
 
@@ -115,10 +135,15 @@ function wasFoundDuringVisit({ isOwnFind, seconds }: NodeStatus["primes"][number
 	return isOwnFind && seconds !== null;
 }
 
-/** Shows a historic prime, and how long this device took to test it: the latest such prime that it found during this visit, or else the benchmark's. */
+/**
+ * Shows a historic prime, and how long this device took to test it: the latest such prime that it
+ * found during this visit, or else the benchmark's.
+ */
 function Comparison({ node }: { readonly node: BrowserNode }) {
 	const { primes, benchmarkSeconds } = node.status;
-	const ownFind = primes.findLast((prime) => wasFoundDuringVisit(prime) && HISTORY.some(({ exponent }) => exponent === prime.exponent));
+	const ownFind = primes.findLast(
+		(prime) => wasFoundDuringVisit(prime) && HISTORY.some(({ exponent }) => exponent === prime.exponent),
+	);
 	const record = HISTORY.find(({ exponent }) => exponent === (ownFind?.exponent ?? TIMED_EXPONENT));
 	const seconds = ownFind === undefined ? benchmarkSeconds : ownFind.seconds;
 	const reached = latestRecordReached(node.largest);

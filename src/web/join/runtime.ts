@@ -1,5 +1,6 @@
-// What the two kinds of node in a browser (node-worker.ts and student-worker.ts) have in common: a clock, a second worker with the engine that runs the
-// primality tests, and the functions that pass inputs to the node. Each worker runs one node, so this module holds that node's driver.
+// What the two kinds of node in a browser (node-worker.ts and student-worker.ts) have in common: a
+// clock, a second worker with the engine that runs the primality tests, and the functions that pass
+// inputs to the node. Each worker runs one node, so this module holds that node's driver.
 import type { ToEngine } from "../../engine/browser-messages.ts";
 import { startNode } from "../../node/create-core.ts";
 import type { Clock, Driver } from "../../node/driver.ts";
@@ -21,7 +22,9 @@ export const clock: Clock = {
 };
 
 export const engine = new Worker(new URL("../../engine/browser/worker.ts", import.meta.url), { type: "module" });
-engine.addEventListener("error", ({ message }) => reportError(new Error(message || "the script of the tests could not be loaded")));
+engine.addEventListener("error", ({ message }) =>
+	reportError(new Error(message || "the script of the tests could not be loaded")),
+);
 
 export function sendToEngine(message: ToEngine): void {
 	engine.postMessage(message, []);
@@ -38,12 +41,18 @@ export function feed(input: Input): void {
 	driver?.feed(input);
 }
 
-/** For handlers of the node's outputs: lets the node finish the current input before it gets this one. */
+/**
+ * For handlers of the node's outputs: lets the node finish the current input before it gets this
+ * one.
+ */
 export function feedLater(input: Input): void {
 	setTimeout(() => feed(input));
 }
 
-/** The connections of a node in a browser have no back-pressure, line limits, ranking or bans, so these outputs need no real handling. */
+/**
+ * The connections of a node in a browser have no back-pressure, line limits, ranking or bans, so
+ * these outputs need no real handling.
+ */
 export const UNUSED_LINK_HANDLERS = {
 	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),
 	trust: () => {},

@@ -1,5 +1,6 @@
-// Ed25519 signatures and SHA-256 hashes for a node in a browser. They are computed in JavaScript, because browsers do not offer crypto.subtle over plain
-// HTTP, as on a school's network. Keys, hashes and signatures are in base64url, like the daemon's (src/storage/signatures.ts).
+// Ed25519 signatures and SHA-256 hashes for a node in a browser. They are computed in JavaScript,
+// because browsers do not offer crypto.subtle over plain HTTP, as on a school's network. Keys,
+// hashes and signatures are in base64url, like the daemon's (src/storage/signatures.ts).
 import { getPublicKey, hashes, sign, verify } from "@noble/ed25519";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
 
@@ -13,7 +14,10 @@ export function newSeed(): Uint8Array {
 }
 
 export function identityOf(seed: Uint8Array) {
-	return { publicKey: toBase64Url(getPublicKey(seed)), sign: (text: string) => toBase64Url(sign(utf8.encode(text), seed)) };
+	return {
+		publicKey: toBase64Url(getPublicKey(seed)),
+		sign: (text: string) => toBase64Url(sign(utf8.encode(text), seed)),
+	};
 }
 
 export function hashText(text: string): string {

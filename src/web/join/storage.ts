@@ -1,8 +1,8 @@
-// What a visitor's node remembers: its key, its unfinished test, the primes that it accepted, and the
-// journals. A journal is the signed append-only log in which one key publishes its results, as a
-// numbered series of batches. Everything is held in memory while the page is open, and written to the
-// browser's database (database.ts) for the next visit. Without a database, as in some private windows,
-// each visit starts empty.
+// What a visitor's node remembers: its key, its unfinished test, the primes that it accepted, and
+// the journals. A journal is the signed append-only log in which one key publishes its results, as
+// a numbered series of batches. Everything is held in memory while the page is open, and written to
+// the browser's database (database.ts) for the next visit. Without a database, as in some private
+// windows, each visit starts empty.
 import type { SequenceState } from "../../engine/browser-messages.ts";
 import type { Records as StateChange } from "../../node/driver.ts";
 import type { RestoredCore } from "../../node/events.ts";
@@ -15,7 +15,15 @@ import { findersIn, packRecord } from "../../search/record.ts";
 import type { BatchesRead } from "../../search/shared/events.ts";
 import { Database, type Requests } from "./database.ts";
 import { identityOf, newSeed } from "./signatures.ts";
-import { decodeBatch, decodeNotes, decodeTest, encodeBatch, encodeNotes, encodeTest, type Notes } from "./stored-format.ts";
+import {
+	decodeBatch,
+	decodeNotes,
+	decodeTest,
+	encodeBatch,
+	encodeNotes,
+	encodeTest,
+	type Notes,
+} from "./stored-format.ts";
 
 const TAKEOVER_POLL_INTERVAL_MS = 500;
 
@@ -38,7 +46,14 @@ export class BrowserStorage {
 		// The takeover comes first, so that the previous owner cannot add anything to what is read.
 		const stored = await database
 			.takeOver()
-			.then(() => database.read(({ pages, values }) => [pages.getAll(), values.get("seed"), values.get("notes"), values.get("test")]))
+			.then(() =>
+				database.read(({ pages, values }) => [
+					pages.getAll(),
+					values.get("seed"),
+					values.get("notes"),
+					values.get("test"),
+				]),
+			)
 			.catch(() => null);
 		if (stored === null) return storage;
 		const [batches, seed, notes, test] = stored;
@@ -48,14 +63,18 @@ export class BrowserStorage {
 		storage.#notes = decodeNotes(notes);
 		storage.unfinishedTest = decodeTest(test);
 		// Peers reject a key that has signed a wrong result, so it is replaced.
-		const isRetired = (): boolean => storage.#notes.agenda?.mistakes.some(({ key }) => key === identityOf(seed).publicKey) === true;
+		const isRetired = (): boolean =>
+			storage.#notes.agenda?.mistakes.some(({ key }) => key === identityOf(seed).publicKey) === true;
 		if (seed !== undefined && !isRetired()) storage.seed = seed;
 		// If this fails, the next visit merely has another key.
 		else await database.write(/* isDurable */ true, storage.#writeEverything).catch(() => {});
 		return storage;
 	}
 
-	/** Whether another tab has opened the database since this one did. Waits for all earlier writes, and for as long as the database fails. */
+	/**
+	 * Whether another tab has opened the database since this one did. Waits for all earlier writes,
+	 * and for as long as the database fails.
+	 */
 	async isTakenOver(): Promise<boolean> {
 		for (;;) {
 			try {
@@ -76,7 +95,10 @@ export class BrowserStorage {
 		this.#database?.write(/* isDurable */ false, ({ values }) => values.put(encodeTest(state), "test")).catch(() => {});
 	}
 
-	/** Returns the state with which the node starts. Each journal is described by its last batch and its total size. */
+	/**
+	 * Returns the state with which the node starts. Each journal is described by its last batch and
+	 * its total size.
+	 */
 	restoreState(): RestoredCore {
 		const { primes, ...search } = this.#notes;
 		const journals = [...this.#journals].map(([key, batches]) => {
@@ -86,15 +108,20 @@ export class BrowserStorage {
 		return { node: { primes, peers: [] }, search: { ...search, journals, needsRecovery: false } };
 	}
 
-	/** Returns the results in all journals as rows of six numbers, and who found each prime. Both name a key by its journal's index in restoreState(). */
+	/**
+	 * Returns the results in all journals as rows of six numbers, and who found each prime. Both name
+	 * a key by its journal's index in restoreState().
+	 */
 	restoreRecords(): PackedRecords {
 		const rows: number[] = [];
 		const finders: PackedRecords["finders"][number][] = [];
 		const notices: Notice[] = [];
 		for (const [journalIndex, batches] of [...this.#journals.values()].entries())
 			for (const { batch } of batches) {
-				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? [])) finders.push({ ...finder, key: journalIndex });
-				for (const record of batch.records.filter(isNotice)) notices.push({ key: journalIndex, time: batch.time, record });
+				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? []))
+					finders.push({ ...finder, key: journalIndex });
+				for (const record of batch.records.filter(isNotice))
+					notices.push({ key: journalIndex, time: batch.time, record });
 				for (const record of recordsOf(batch)) {
 					const { kind, high: residueHigh, low: residueLow, shift: testShift } = packRecord(record);
 					rows.push(journalIndex, record.exponent, kind, residueHigh, residueLow, testShift);
@@ -103,18 +130,25 @@ export class BrowserStorage {
 		return { rows: Uint32Array.from(rows), finders, notices };
 	}
 
-	/** Applies a change of the node's state in one transaction. Resolves when it is committed. If that fails, the node calls again with the same object. */
+	/**
+	 * Applies a change of the node's state in one transaction. Resolves when it is committed. If that
+	 * fails, the node calls again with the same object.
+	 */
 	async store(change: StateChange, isDurable: boolean): Promise<void> {
 		const added = this.#applied.get(change) ?? this.#applyInMemory(change);
 		const notes = encodeNotes(this.#notes);
 		await this.#database?.write(isDurable, ({ pages, values }) => {
-			for (const key of change.dropKeys ?? []) pages.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
+			for (const key of change.dropKeys ?? [])
+				pages.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
 			putBatches(pages, added);
 			values.put(notes, "notes");
 		});
 	}
 
-	/** Returns the batches that a peer wants, until they fill one message, and the rest of its request. Batches that are not stored here are skipped. */
+	/**
+	 * Returns the batches that a peer wants, until they fill one message, and the rest of its
+	 * request. Batches that are not stored here are skipped.
+	 */
 	readBatches(wants: readonly Want[]): BatchesRead {
 		const batches: Batch[] = [];
 		let bytes = 0;

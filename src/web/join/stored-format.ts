@@ -1,6 +1,7 @@
 // The format in which a browser stores a visitor's node, and the conversions from and to the node's
-// own types. Every later release must open it (test/old-data/browser.test.ts). An optional field can
-// be added at any time; any other change needs a new FORMAT_VERSION, and a migration in database.ts.
+// own types. Every later release must open it (test/old-data/browser.test.ts). An optional field
+// can be added at any time; any other change needs a new FORMAT_VERSION, and a migration in
+// database.ts.
 //
 //	store	key		value
 //	pages	[key, seq]	StoredBatch
@@ -70,10 +71,18 @@ export interface StoredNotes {
 	/** Pairs of conflicting batches that one key has signed. */
 	readonly forks: readonly { readonly key: string; readonly pages: readonly [Page, Page] }[];
 	/** The node's blocks of exponents (`cells`), reserved until a time in Unix milliseconds. */
-	readonly lease: { readonly number: number; readonly cells: readonly number[]; readonly until: number; readonly from?: number } | null;
+	readonly lease: {
+		readonly number: number;
+		readonly cells: readonly number[];
+		readonly until: number;
+		readonly from?: number;
+	} | null;
 	/** Results of this node that are in no batch yet. */
 	readonly unwritten: readonly StoredRecord[];
-	/** The begun tests, queued checks and own mistakes, as the same JSON text as in a daemon's ledger. Missing in earlier versions. */
+	/**
+	 * The begun tests, queued checks and own mistakes, as the same JSON text as in a daemon's ledger.
+	 * Missing in earlier versions.
+	 */
 	readonly agenda?: string | undefined;
 }
 
@@ -83,7 +92,12 @@ export function encodeNotes({ primes, known, wrong, forks, lease, unwritten, age
 		known,
 		wrong,
 		forks: forks.map(({ key, batches: [first, second] }) => ({ key, pages: [pageOf(first), pageOf(second)] })),
-		lease: lease && { number: lease.number, cells: lease.cells, until: lease.until, ...(lease.from !== undefined && { from: lease.from }) },
+		lease: lease && {
+			number: lease.number,
+			cells: lease.cells,
+			until: lease.until,
+			...(lease.from !== undefined && { from: lease.from }),
+		},
 		unwritten,
 		agenda: agenda && JSON.stringify(agenda),
 	};
@@ -109,7 +123,10 @@ export function decodeNotes(stored: Partial<StoredNotes> = {}): Notes {
 
 // The unfinished test
 
-/** The value of the Lucas-Lehmer sequence at an iteration: ceil(exponent / 8) bytes, little-endian, rotated left by `shift` bits. */
+/**
+ * The value of the Lucas-Lehmer sequence at an iteration: ceil(exponent / 8) bytes, little-endian,
+ * rotated left by `shift` bits.
+ */
 interface StoredPoint {
 	readonly iteration: number;
 	readonly shift: number;
@@ -119,7 +136,12 @@ interface StoredPoint {
 export interface StoredTest {
 	readonly exponent: number;
 	/** `verified` is the last point that passed an error check. */
-	readonly state: { readonly kind: "LL"; readonly exponent: number; readonly current: StoredPoint; readonly verified: StoredPoint };
+	readonly state: {
+		readonly kind: "LL";
+		readonly exponent: number;
+		readonly current: StoredPoint;
+		readonly verified: StoredPoint;
+	};
 }
 
 function pointOf({ iteration, shift, residue }: Point): StoredPoint {
@@ -130,7 +152,10 @@ export function encodeTest({ exponent, current, verified }: SequenceState): Stor
 	return { exponent, state: { kind: "LL", exponent, current: pointOf(current), verified: pointOf(verified) } };
 }
 
-/** Returns null if there is no test, or it is damaged: that test then starts again, instead of failing at each visit. */
+/**
+ * Returns null if there is no test, or it is damaged: that test then starts again, instead of
+ * failing at each visit.
+ */
 export function decodeTest(stored: Partial<StoredTest> = {}): SequenceState | null {
 	const { exponent = 0, state } = stored;
 	const isSound = (point: StoredPoint | undefined): boolean => point?.residue?.length === Math.ceil(exponent / 8);

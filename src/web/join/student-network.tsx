@@ -38,7 +38,9 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 	const linkedIds = new Set(links.filter(isOwn).flat());
 	const neighbours = nodes.filter((node) => node.id !== id && linkedIds.has(node.id));
 	const ownIndex = nodes.findIndex((node) => node.id === id);
-	const angles = new Map(nodes.map((node, index) => [node.id, (2 * Math.PI * (index - Math.max(0, ownIndex))) / nodes.length]));
+	const angles = new Map(
+		nodes.map((node, index) => [node.id, (2 * Math.PI * (index - Math.max(0, ownIndex))) / nodes.length]),
+	);
 	const pointOf = (node: number, radius = RADIUS) => ({
 		x: radius * Math.sin(angles.get(node)!),
 		y: -radius * Math.cos(angles.get(node)!),
@@ -69,14 +71,20 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 	};
 	return (
 		<figure class={classes("class-network", !hasNames && "large")}>
-			<svg viewBox={`${-WIDTH / 2} ${-HEIGHT / 2} ${WIDTH} ${HEIGHT}`} role="img" aria-label="The nodes of the class and their links">
+			<svg
+				viewBox={`${-WIDTH / 2} ${-HEIGHT / 2} ${WIDTH} ${HEIGHT}`}
+				role="img"
+				aria-label="The nodes of the class and their links"
+			>
 				<path d={pathOf(links.filter((link) => !isOwn(link)))} />
 				<path class="own" d={pathOf(links.filter(isOwn))} />
 				{nodes.map(drawNode)}
 			</svg>
 			<figcaption class="small">
 				{`The class has ${plural(nodes.length, "node")}. `}
-				{neighbours.length === 0 ? "Yours has no links yet." : `Yours is linked to ${joinNames(neighbours.map(({ name }) => name))}.`}
+				{neighbours.length === 0
+					? "Yours has no links yet."
+					: `Yours is linked to ${joinNames(neighbours.map(({ name }) => name))}.`}
 				{record !== null && (
 					<>
 						{` ${record.finder} found `}

@@ -1,6 +1,8 @@
-// The page's side of a student's node in a class. It starts the node's worker (student-worker.ts) once the class has admitted the student and there is a
-// function to run. It relays the node's link events over one WebSocket to the teacher's program, and reports the student's progress there (see
-// src/lab/programs/messages.ts). After an interruption it reconnects, and asks for the same node id again.
+// The page's side of a student's node in a class. It starts the node's worker (student-worker.ts)
+// once the class has admitted the student and there is a function to run. It relays the node's link
+// events over one WebSocket to the teacher's program, and reports the student's progress there (see
+// src/lab/programs/messages.ts). After an interruption it reconnects, and asks for the same node id
+// again.
 import {
 	CLASS_VERSION,
 	HEARTBEAT_INTERVAL_MS,
@@ -35,7 +37,10 @@ export class StudentNode {
 	readonly #name: string;
 	readonly #kernel: ArrayBuffer;
 	readonly #browserKey = loadBrowserKey();
-	/** For each open link, the node at its other end. Needed to close the links of a worker that is terminated. */
+	/**
+	 * For each open link, the node at its other end. Needed to close the links of a worker that is
+	 * terminated.
+	 */
 	readonly #links = new Map<number, number>();
 	#isRefused = false;
 	#socket: WebSocket | null = null;
@@ -65,7 +70,10 @@ export class StudentNode {
 		this.#sendToClass({ type: "passes", ...latest.grade });
 	}
 
-	/** The student's code cannot be run. The node continues with the previous function; if there is none, the class is sent the reason. */
+	/**
+	 * The student's code cannot be run. The node continues with the previous function; if there is
+	 * none, the class is sent the reason.
+	 */
 	reportFailure(reason: string): void {
 		this.#failureReason = reason;
 		if (this.#function === null) this.#startWorker();
@@ -88,7 +96,12 @@ export class StudentNode {
 		};
 		let silence = setTimeout(giveUp, TEACHER_SILENCE_MS);
 		const onOpen = (): void => {
-			const joins = { type: "joins", name: this.#name, key: `${this.#browserKey} ${this.#name}`, version: CLASS_VERSION } as const;
+			const joins = {
+				type: "joins",
+				name: this.#name,
+				key: `${this.#browserKey} ${this.#name}`,
+				version: CLASS_VERSION,
+			} as const;
 			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
 		};
 		const onMessage = ({ data }: MessageEvent): void => {
@@ -122,7 +135,10 @@ export class StudentNode {
 		}
 	}
 
-	/** Starts the node if the student has been admitted and has a function. Without a function, reports why. */
+	/**
+	 * Starts the node if the student has been admitted and has a function. Without a function,
+	 * reports why.
+	 */
 	#startWorker(): void {
 		if (this.#welcome === null || !this.isConnected) return;
 		if (this.#function === null) {
@@ -145,7 +161,8 @@ export class StudentNode {
 			}
 		});
 		this.#worker.addEventListener("error", ({ message, filename }) => {
-			// The student's code has no file on the server. An error in a timer of theirs does not stop the node.
+			// The student's code has no file on the server. An error in a timer of theirs does not stop
+			// the node.
 			if (filename && !filename.startsWith("http")) return;
 			this.#stopWorker();
 			const reason = message || "its script could not be loaded";
@@ -185,7 +202,10 @@ export class StudentNode {
 	}
 }
 
-/** Identifies this browser, so that a student who comes back under the same name gets the same id. Without localStorage each visit has a new key. */
+/**
+ * Identifies this browser, so that a student who comes back under the same name gets the same id.
+ * Without localStorage each visit has a new key.
+ */
 function loadBrowserKey(): string {
 	const newKey = [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("");
 	try {

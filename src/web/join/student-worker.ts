@@ -1,6 +1,7 @@
-// The node of a student in a class: a complete node that handles messages with the student's function `respond`. It runs in a Web Worker, so that the page
-// (student-node.ts) can terminate it if the function hangs. It has no sockets: what happens on its links travels as LinkEvents through the page to the
-// teacher's relay (src/lab/programs/relay.ts), and back.
+// The node of a student in a class: a complete node that handles messages with the student's
+// function `respond`. It runs in a Web Worker, so that the page (student-node.ts) can terminate it
+// if the function hangs. It has no sockets: what happens on its links travels as LinkEvents through
+// the page to the teacher's relay (src/lab/programs/relay.ts), and back.
 import { attempt } from "../../common/attempt.ts";
 import type { FromEngine } from "../../engine/browser-messages.ts";
 import type { LinkEvent } from "../../lab/programs/messages.ts";
@@ -19,7 +20,9 @@ import { clock, engine, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_
 interface Start {
 	readonly type: "start";
 	readonly id: number;
-	/** The id of a stand-in node through which the teacher's page starts test broadcasts at this node. */
+	/**
+	 * The id of a stand-in node through which the teacher's page starts test broadcasts at this node.
+	 */
 	readonly caller: number;
 	readonly peers: readonly number[];
 	/** The WebAssembly code for the tests. */
@@ -38,7 +41,10 @@ export type FromStudentNode =
 /** A node's address is HOST:ID here. No socket is ever opened to it. */
 const HOST = "127.0.0.1";
 const HEARTBEAT_INTERVAL_MS = 1_000;
-/** Link numbers must be unique in the whole class, so each node has a range of this size, starting at id times the size. */
+/**
+ * Link numbers must be unique in the whole class, so each node has a range of this size, starting
+ * at id times the size.
+ */
 const LINK_RANGE_SIZE = 2 ** 32;
 
 const sendToPage = (message: FromStudentNode): void => postMessage(message);
@@ -60,10 +66,14 @@ async function handle(data: ToStudentNode): Promise<void> {
 	else if (data.type === "function") await load(data);
 	else if (data.type === "dials") onLinkOpened(data.link, data.from, "accepted");
 	else if (data.type === "hangs up") onLinkClosed(data.link);
-	else if (openLinks.has(data.link)) feedLater({ type: "received", link: data.link, received: parseMessage(data.text) });
+	else if (openLinks.has(data.link))
+		feedLater({ type: "received", link: data.link, received: parseMessage(data.text) });
 }
 
-/** A call that throws has no effect. The student usually sees the error in the exercise, which runs the same code. */
+/**
+ * A call that throws has no effect. The student usually sees the error in the exercise, which runs
+ * the same code.
+ */
 async function load(source: Source): Promise<void> {
 	isLoading = true;
 	sendToPage({ type: "loading" });
@@ -94,9 +104,11 @@ function start({ id, caller, peers, kernel }: Start): void {
 			respond: studentsFunctions.respond,
 			random: Math.random,
 			refutes: failsQuickCheck,
-			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known primes.
+			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known
+			// primes.
 			secondsPerCheck: () => 0,
-			// The next six are unused, since this node has no key and does not take part in a shared search.
+			// The next six are unused, since this node has no key and does not take part in a shared
+			// search.
 			challenge: () => "",
 			sign: () => "",
 			hash: () => "",
@@ -109,14 +121,20 @@ function start({ id, caller, peers, kernel }: Start): void {
 				test: ({ exponent }) => sendToEngine({ type: "test", exponent, resume: null }),
 				cancel: ({ exponent }) => sendToEngine({ type: "cancel", exponent }),
 				check: ({ exponent }) =>
-					feedLater({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "composite", outcome: null }),
+					feedLater({
+						type: "verdict",
+						exponent,
+						verdict: isKnownMersenne(exponent) ? "known" : "composite",
+						outcome: null,
+					}),
 			},
 			observer: { performed: () => {}, write: () => {} },
 		},
 	);
 	engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => {
 		const { exponent } = data;
-		if (data.type === "tested") feed({ type: "tested", exponent, outcome: { kind: "LL", res64: data.res64, shift: data.shift } });
+		if (data.type === "tested")
+			feed({ type: "tested", exponent, outcome: { kind: "LL", res64: data.res64, shift: data.shift } });
 		else if (data.type === "failed") feed({ type: "test-failed", exponent });
 	});
 	setInterval(() => isLoading || sendHeartbeat(), HEARTBEAT_INTERVAL_MS);
@@ -129,8 +147,11 @@ function createConnections(id: number, caller: number): Handlers<ConnectionOutpu
 		...UNUSED_LINK_HANDLERS,
 		send: ({ to, message }) => {
 			// A test broadcast from the teacher's page is sent on in this node's own name.
-			const text = JSON.stringify(wireForm(message.msg_originator === caller ? { ...message, msg_originator: id } : message));
-			for (const { link } of to) if (openLinks.has(link)) sendToPage({ type: "says", link, from: id, to: openLinks.get(link)!, text });
+			const text = JSON.stringify(
+				wireForm(message.msg_originator === caller ? { ...message, msg_originator: id } : message),
+			);
+			for (const { link } of to)
+				if (openLinks.has(link)) sendToPage({ type: "says", link, from: id, to: openLinks.get(link)!, text });
 		},
 		"close-link": ({ link }) => {
 			if (openLinks.has(link)) sendToPage({ type: "hangs up", link, from: id, to: openLinks.get(link)! });

@@ -1,5 +1,5 @@
-// The page of a student in a class: the exercise, in which they write the function `respond`. Each version that can be run is also given to their real
-// node in the class's network.
+// The page of a student in a class: the exercise, in which they write the function `respond`. Each
+// version that can be run is also given to their real node in the class's network.
 import { useMemo } from "preact/hooks";
 import { useRedraw } from "../common/ui.tsx";
 import { Exercise } from "../exercise/exercise.tsx";
@@ -34,7 +34,8 @@ function Status({ name, node }: { readonly name: string; readonly node: StudentN
 		<p class="student-status soft">
 			<span role="status">
 				<b>{name}</b>
-				{node.id === null ? " is joining the class." : `: your function runs node ${node.id}.`} <span class="bad">{problem}</span>
+				{node.id === null ? " is joining the class." : `: your function runs node ${node.id}.`}{" "}
+				<span class="bad">{problem}</span>
 			</span>
 			<a href="#class">See the class</a>
 		</p>

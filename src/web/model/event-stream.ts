@@ -1,12 +1,17 @@
-// Subscribes the live page to the server-sent events of GET /nodes/events. If possible, all tabs of a browser share one stream, which a SharedWorker holds
-// (event-stream-worker.ts): a browser opens only six HTTP/1.1 connections to a host, so with one stream per tab the seventh tab would not load.
-/* oxlint-disable unicorn/require-post-message-target-origin -- the port of a worker takes no origin */
+// Subscribes the live page to the server-sent events of GET /nodes/events. If possible, all tabs of
+// a browser share one stream, which a SharedWorker holds (event-stream-worker.ts): a browser opens
+// only six HTTP/1.1 connections to a host, so with one stream per tab the seventh tab would not
+// load.
+/* oxlint-disable unicorn/require-post-message-target-origin -- a port takes no origin */
 
 /** An event with its JSON text, or whether the connection to the server is lost. */
 type StreamUpdate = { readonly event: string; readonly data: string } | { readonly isLost: boolean };
 
 const EVENTS = ["nodes", "cluster", "find", "rumour", "pace", "reach", "state", "message"];
-/** EventSource reconnects automatically, but gives up after a response that is not a stream. It is then replaced after this delay. */
+/**
+ * EventSource reconnects automatically, but gives up after a response that is not a stream. It is
+ * then replaced after this delay.
+ */
 const RETRY_DELAY_MS = 2_000;
 
 /** Opens the stream, and reopens it whenever it ends. Returns the function that closes it. */
@@ -20,7 +25,8 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
 			onUpdate({ isLost: true });
 			if (source.readyState === EventSource.CLOSED) timer = setTimeout(open, RETRY_DELAY_MS);
 		});
-		for (const event of EVENTS) source.addEventListener(event, ({ data }: MessageEvent<string>) => onUpdate({ event, data }));
+		for (const event of EVENTS)
+			source.addEventListener(event, ({ data }: MessageEvent<string>) => onUpdate({ event, data }));
 	};
 	open();
 	return () => {
@@ -29,7 +35,10 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
 	};
 }
 
-/** Calls back with each event, and when the connection is lost or restored. The tabs share a stream if the browser has SharedWorker. */
+/**
+ * Calls back with each event, and when the connection is lost or restored. The tabs share a stream
+ * if the browser has SharedWorker.
+ */
 export function followServer(onUpdate: (update: StreamUpdate) => void): void {
 	const url = new URL("nodes/events", location.href).href;
 	if (typeof SharedWorker === "undefined") return void openStream(url, onUpdate);

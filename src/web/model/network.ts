@@ -1,8 +1,10 @@
-// The page's model of the network. The server's events update it through apply(), and all views are drawn from it. It also holds the little UI state
-// that several views share. Its lists of primes, test broadcasts and speeds have a maximum length, since a page may stay open for weeks.
+// The page's model of the network. The server's events update it through apply(), and all views are
+// drawn from it. It also holds the little UI state that several views share. Its lists of primes,
+// test broadcasts and speeds have a maximum length, since a page may stay open for weeks.
 //
-// There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A foreign node, such as a student's program or a phone,
-// has no HTTP interface that the server follows, so the page knows only what the watched nodes report about it (ForeignNode).
+// There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A
+// foreign node, such as a student's program or a phone, has no HTTP interface that the server
+// follows, so the page knows only what the watched nodes report about it (ForeignNode).
 import type { ClusterState } from "../../http/contract.ts";
 import { findKey, readFind } from "../../http/finds.ts";
 import type { PaceSample } from "../../http/history.ts";
@@ -18,14 +20,20 @@ const MAX_FOREIGN_NODES = 24;
 /** A foreign node without a link stays visible for this long after its last message. */
 const GONE_SHOWN_SECONDS = 600;
 
-/** The schema of the event "cluster", written as an example: parseLike() takes the type and the default of each field from it. */
+/**
+ * The schema of the event "cluster", written as an example: parseLike() takes the type and the
+ * default of each field from it.
+ */
 const CLUSTER = {
 	nodes: [{ id: 0, pid: NUMBER, starts_at: NUMBER, ended_at: NUMBER, last_words: "" }],
 	is_paused: false,
 	/** The cut links, as pairs of node ids. */
 	cut: [[0]],
 	/** Filled in only if the cluster runs a class of students. */
-	lesson: { invitation: "", students: [{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", rules: [false], last_words: "" }] },
+	lesson: {
+		invitation: "",
+		students: [{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", rules: [false], last_words: "" }],
+	},
 } satisfies Partial<Record<keyof ClusterState, unknown>>;
 
 export type ShownStudent = (typeof CLUSTER)["lesson"]["students"][number];
@@ -55,19 +63,28 @@ export class Network {
 	speeds: readonly PaceSample[] = [];
 	/** When the cluster's last pause ended, in Unix seconds; Infinity during a pause. */
 	pausedUntil = 0;
-	/** Names of people whose browsers are nodes, by node id. A name stays after its node has left, so that its primes are still credited. */
+	/**
+	 * Names of people whose browsers are nodes, by node id. A name stays after its node has left, so
+	 * that its primes are still credited.
+	 */
 	readonly visitorNames = new Map<number, string>();
 
 	/** The node whose details are shown; null for the first one. */
 	selectedId: number | null = null;
 	/** The findKey() of the prime that the gossip view replays; null for the latest rumour. */
 	replayedKey: string | null = null;
-	/** The node at which the gossip view repeats a rumour, for example after a cut; null for the one that started the latest. */
+	/**
+	 * The node at which the gossip view repeats a rumour, for example after a cut; null for the one
+	 * that started the latest.
+	 */
 	starter: number | null = null;
 	/** Whether the user has cut a link in the gossip view since the page was opened. */
 	hasUserCut = false;
 
-	/** Called after changes that should be visible at once. The frequent events "state" and "message" wait for the page's periodic redraw. */
+	/**
+	 * Called after changes that should be visible at once. The frequent events "state" and "message"
+	 * wait for the page's periodic redraw.
+	 */
 	onChange: () => void = () => {};
 	/** Sends a command, such as 5001/rumour. The page without a server replaces this function. */
 	post = (path: string): Promise<Response> => fetch(path, { method: "POST" });
@@ -78,7 +95,10 @@ export class Network {
 		this.onChange();
 	}
 
-	/** Applies an event of the stream GET /nodes/events. "pace" has speed samples; "reach" says whether a node responds. */
+	/**
+	 * Applies an event of the stream GET /nodes/events. "pace" has speed samples; "reach" says
+	 * whether a node responds.
+	 */
 	apply(event: string, data: unknown): void {
 		const fields = fieldsOf(data);
 		const node = this.nodes[numberOf(fields["node"]) ?? -1];
@@ -94,7 +114,11 @@ export class Network {
 			node.setState(fields["state"], numberOf(fields["behind"]) ?? undefined);
 			node.pid = this.processOf(node)?.pid ?? null;
 		} else if (event === "message" && node !== undefined) {
-			const added = node.addEntries(String(fields["boot"]), numberOf(fields["sequence"]) ?? 0, listOf(fields["entries"]));
+			const added = node.addEntries(
+				String(fields["boot"]),
+				numberOf(fields["sequence"]) ?? 0,
+				listOf(fields["entries"]),
+			);
 			for (const line of added) this.#copyToForeignLog(line);
 		}
 		if (event === "reach" || event === "state") this.#updateForeignNodes();
@@ -130,7 +154,8 @@ export class Network {
 		return this.cluster?.nodes.find((process) => process.id === id);
 	}
 
-	readonly isCut = (a: number, b: number): boolean => this.cluster?.cut.some((pair) => pair.includes(a) && pair.includes(b)) === true;
+	readonly isCut = (a: number, b: number): boolean =>
+		this.cluster?.cut.some((pair) => pair.includes(a) && pair.includes(b)) === true;
 
 	conditionOf(node: NodeRecord): Condition {
 		const { isReachable, state } = node;
@@ -160,10 +185,14 @@ export class Network {
 		return [...links.values()];
 	}
 
-	/** The server sends the list at the start of each stream and when it adds a node. If the old nodes are not on it, this is another network. */
+	/**
+	 * The server sends the list at the start of each stream and when it adds a node. If the old nodes
+	 * are not on it, this is another network.
+	 */
 	#setNodes(list: readonly unknown[]): void {
 		const urls = list.map((item) => String(fieldsOf(item)["url"]));
-		if (this.nodes.some((node, index) => node.url !== urls[index])) Object.assign(this, { nodes: [], finds: [], rumours: [], speeds: [] });
+		if (this.nodes.some((node, index) => node.url !== urls[index]))
+			Object.assign(this, { nodes: [], finds: [], rumours: [], speeds: [] });
 		this.nodes = list.map((item, index) => {
 			const { id, name } = fieldsOf(item);
 			return this.nodes[index] ?? new NodeRecord(index, urls[index]!, numberOf(id), textOf(name, 1_000));
@@ -177,7 +206,10 @@ export class Network {
 		this.speeds = [...this.speeds, ...samples.filter(({ at }) => at > latest)].slice(-MAX_SPEED_SAMPLES);
 	}
 
-	/** If a watched node's log line involves a foreign node, adds it to that node's log. The direction of a message is reversed. */
+	/**
+	 * If a watched node's log line involves a foreign node, adds it to that node's log. The direction
+	 * of a message is reversed.
+	 */
 	#copyToForeignLog(line: LogLine): void {
 		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
 		if (line.kind === "fault") logOf(line.peer)?.append([line]);
@@ -186,7 +218,8 @@ export class Network {
 
 	#updateForeignNodes(): void {
 		const { watchedIds, states } = this;
-		// A node's `acquaintances` are its present and former peers, and its `ways` describe its open links, by peer.
+		// A node's `acquaintances` are its present and former peers, and its `ways` describe its open
+		// links, by peer.
 		const peers = new Set(states.flatMap(({ acquaintances }) => acquaintances.flatMap(({ peer }) => peer ?? [])));
 		for (const { ways } of states) for (const [id, { name }] of ways) if (name) this.visitorNames.set(id, name);
 		const previous = new Map(this.foreignNodes.map((foreign) => [foreign.id, foreign]));
@@ -215,14 +248,19 @@ export function linkKey(a: number, b: number): string {
 export type ForeignNode = ReturnType<typeof describeForeignNode>;
 type CarriedOver = { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number };
 
-/** Combines what the watched nodes report about a foreign node. Its log and the time at which it joined carry over from the previous description. */
+/**
+ * Combines what the watched nodes report about a foreign node. Its log and the time at which it
+ * joined carry over from the previous description.
+ */
 function describeForeignNode(id: number, states: readonly ShownState[], previous?: CarriedOver) {
 	const reports = states.flatMap(({ id: reporter, acquaintances }) =>
 		acquaintances.filter(({ peer }) => peer === id).map((report) => ({ ...report, reporter })),
 	);
 	const linkedSince = states.flatMap(({ ways }) => ways.get(id)?.since ?? []);
 	if (linkedSince.length > 0 && previous?.linked.length) linkedSince.push(previous.joinedAt);
-	const found = states.flatMap(({ discoveries }) => discoveries.flatMap(({ exponent, finder }) => (finder === id ? exponent : [])));
+	const found = states.flatMap(({ discoveries }) =>
+		discoveries.flatMap(({ exponent, finder }) => (finder === id ? exponent : [])),
+	);
 	const violations = reports.flatMap(({ reporter, faults }) => faults.map((violation) => ({ ...violation, reporter })));
 	return {
 		id,

@@ -1,6 +1,14 @@
-// What the page knows about one node: its last state, its latest messages, and whether it responds. Network (network.ts) updates it from the server's
-// events. The lists of messages and violations have a maximum length, whatever the node sends.
-import { type Violation, type LogLine, type Message, readLine, readState, type ShownState } from "../../http/reading.ts";
+// What the page knows about one node: its last state, its latest messages, and whether it responds.
+// Network (network.ts) updates it from the server's events. The lists of messages and violations
+// have a maximum length, whatever the node sends.
+import {
+	type Violation,
+	type LogLine,
+	type Message,
+	readLine,
+	readState,
+	type ShownState,
+} from "../../http/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { isRoutine } from "./routine-messages.ts";
 
@@ -13,7 +21,9 @@ const MAX_EVICTED_PEERS = 16;
 const EVICTED_SHOWN_SECONDS = 120;
 
 export class NodeRecord {
-	/** Its index in the server's list; -1 for a node that is known only from the reports of others. */
+	/**
+	 * Its index in the server's list; -1 for a node that is known only from the reports of others.
+	 */
 	readonly index: number;
 	readonly url: string;
 	id: number | null;
@@ -22,14 +32,20 @@ export class NodeRecord {
 	isReachable: boolean | null = null;
 	/** Why it does not respond. */
 	reason = "";
-	/** When it stopped responding, in Unix seconds; null if it responds, or if the page did not see it stop. */
+	/**
+	 * When it stopped responding, in Unix seconds; null if it responds, or if the page did not see it
+	 * stop.
+	 */
 	silentSince: number | null = null;
 	state: ShownState | null = null;
 	/** The process that sent the state; null if the node does not belong to a cluster. */
 	pid: number | null = null;
 	/** Newest first, like the next two lists. */
 	messages: readonly Message[] = [];
-	/** The messages that are not routine, stored a second time so that routine traffic cannot push them out. */
+	/**
+	 * The messages that are not routine, stored a second time so that routine traffic cannot push
+	 * them out.
+	 */
 	notable: readonly Message[] = [];
 	/** Protocol violations by its peers. */
 	violations: readonly Violation[] = [];
@@ -50,8 +66,12 @@ export class NodeRecord {
 
 	/** Peers that it evicted recently and that have not come back. */
 	get evictedPeers(): readonly number[] {
-		const recent = this.state?.acquaintances.filter(({ evicted }) => evicted !== null && nowSeconds() - evicted < EVICTED_SHOWN_SECONDS);
-		return (recent ?? []).flatMap(({ peer }) => (peer === null || this.state!.peers.has(peer) ? [] : peer)).slice(-MAX_EVICTED_PEERS);
+		const recent = this.state?.acquaintances.filter(
+			({ evicted }) => evicted !== null && nowSeconds() - evicted < EVICTED_SHOWN_SECONDS,
+		);
+		return (recent ?? [])
+			.flatMap(({ peer }) => (peer === null || this.state!.peers.has(peer) ? [] : peer))
+			.slice(-MAX_EVICTED_PEERS);
 	}
 
 	setReachable(isReachable: boolean | null, reason: string): void {
@@ -70,8 +90,9 @@ export class NodeRecord {
 	}
 
 	/**
-	 * Adds the latest entries of the node's log and returns those that are new; the server repeats entries after a reconnection.
-	 * `boot` changes with each start of the node's process, and `sequence` counts the entries that it has written since.
+	 * Adds the latest entries of the node's log and returns those that are new; the server repeats
+	 * entries after a reconnection. `boot` changes with each start of the node's process, and
+	 * `sequence` counts the entries that it has written since.
 	 */
 	addEntries(boot: string, sequence: number, entries: readonly unknown[]): LogLine[] {
 		const newCount = boot === this.#boot ? Math.max(0, sequence - this.#sequence) : entries.length;

@@ -1,5 +1,6 @@
-// Shortens a node's message log for display (log.tsx). Healthy nodes exchange PINGs and similar routine messages all the time, which would bury the
-// interesting ones, so a run of routine messages is collapsed into one summary row.
+// Shortens a node's message log for display (log.tsx). Healthy nodes exchange PINGs and similar
+// routine messages all the time, which would bury the interesting ones, so a run of routine
+// messages is collapsed into one summary row.
 import type { Message } from "../../http/reading.ts";
 
 const ROUTINE_TYPES = new Set(["PING", "PONG", "KEY", "PROOF", "LEASE", "HAVE", "WANT", "RESULT"]);
@@ -14,7 +15,10 @@ export interface Summary {
 	readonly timestamp: number;
 }
 
-/** Nodes introduce themselves and each other with a PRIME for 2^2 - 1 and ttl 0. A test broadcast whose ttl has run out looks the same. */
+/**
+ * Nodes introduce themselves and each other with a PRIME for 2^2 - 1 and ttl 0. A test broadcast
+ * whose ttl has run out looks the same.
+ */
 export function isIntroduction({ type, data, ttl }: Message): boolean {
 	return type === "PRIME" && data === 2 && ttl === 0;
 }
@@ -23,7 +27,10 @@ export function isRoutine(message: Message): boolean {
 	return ROUTINE_TYPES.has(message.type) || isIntroduction(message);
 }
 
-/** Returns the rows of the shortened log, newest first. `notable` lists the messages that are not routine, and reaches further back than `messages`. */
+/**
+ * Returns the rows of the shortened log, newest first. `notable` lists the messages that are not
+ * routine, and reaches further back than `messages`.
+ */
 export function summarise(
 	{ messages, notable }: Readonly<Record<"messages" | "notable", readonly Message[]>>,
 	maxRows: number,
@@ -41,7 +48,9 @@ export function summarise(
 		// A summary pays off only for two or more messages.
 		const next = messages[index + 1];
 		const startsSummary = routineRows > MAX_ROUTINE_ROWS && isRoutine(message) && next !== undefined && isRoutine(next);
-		rows.push(startsSummary ? { kind: "summary", counts: new Map([[message.type, 1]]), timestamp: message.timestamp } : message);
+		rows.push(
+			startsSummary ? { kind: "summary", counts: new Map([[message.type, 1]]), timestamp: message.timestamp } : message,
+		);
 	}
 	const olderNotable = notable.filter((message) => !messages.includes(message));
 	return [...rows, ...olderNotable].slice(0, maxRows);

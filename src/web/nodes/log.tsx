@@ -1,5 +1,7 @@
-// The message log on a node's card (nodes.tsx), newest first. It shows either all messages with the routine ones summarised, or those of one type, or the
-// protocol violations of peers. The list is one Tab stop, and arrow keys move within it. It is frozen while the user is reading it; see useFreezing().
+// The message log on a node's card (nodes.tsx), newest first. It shows either all messages with the
+// routine ones summarised, or those of one type, or the protocol violations of peers. The list is
+// one Tab stop, and arrow keys move within it. It is frozen while the user is reading it; see
+// useFreezing().
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { LogLine, Message } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
@@ -9,12 +11,21 @@ import { network } from "../model/network.ts";
 import { MAX_MESSAGES, type NodeRecord } from "../model/node-record.ts";
 import { isIntroduction, summarise, type Summary } from "../model/routine-messages.ts";
 
-/** A live list renders only the rows that are visible without scrolling. A frozen one renders more. */
+/**
+ * A live list renders only the rows that are visible without scrolling. A frozen one renders more.
+ */
 const MAX_LIVE_ROWS = 13;
 const MAX_FROZEN_ROWS = 200;
 const MIN_SCROLL_PX = 4;
 /** How many rows each key moves the selection. */
-const KEY_STEPS: Record<string, number> = { ArrowDown: 1, ArrowUp: -1, PageDown: 10, PageUp: -10, Home: -MAX_MESSAGES, End: MAX_MESSAGES };
+const KEY_STEPS: Record<string, number> = {
+	ArrowDown: 1,
+	ArrowUp: -1,
+	PageDown: 10,
+	PageUp: -10,
+	Home: -MAX_MESSAGES,
+	End: MAX_MESSAGES,
+};
 /** A filter is a message type or one of these two values. */
 const ALL = "";
 const VIOLATIONS = "protocol violations";
@@ -48,7 +59,10 @@ const VIOLATION_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	"invalid-utf8": "bytes that are not UTF-8",
 };
 
-/** A node reports a protocol violation as a code and details, such as "bad-field ttl". Replaces the code by its description, if there is one. */
+/**
+ * A node reports a protocol violation as a code and details, such as "bad-field ttl". Replaces the
+ * code by its description, if there is one.
+ */
 export function describeViolation(error: string): string {
 	return error.replace(/^\S+/, (code) => VIOLATION_DESCRIPTIONS[code] ?? code);
 }
@@ -91,7 +105,9 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 					{[...node.messageTypes].sort().map((type) => (
 						<option key={type}>{type}</option>
 					))}
-					{node.violationCount > 0 && <option value={VIOLATIONS}>{plural(node.violationCount, "protocol violation")}</option>}
+					{node.violationCount > 0 && (
+						<option value={VIOLATIONS}>{plural(node.violationCount, "protocol violation")}</option>
+					)}
 				</select>
 				<button onClick={copyLines} aria-label={`${isCopied ? "Copied" : "Copy"} the log of ${node.name}`}>
 					<span aria-live="polite">{isCopied ? "Copied" : "Copy"}</span>
@@ -121,7 +137,10 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 	);
 }
 
-/** Scrolling down, or entering the list with the pointer or the focus, freezes it. `list` is the ref for its element, and `handlers` are its event handlers. */
+/**
+ * Scrolling down, or entering the list with the pointer or the focus, freezes it. `list` is the ref
+ * for its element, and `handlers` are its event handlers.
+ */
 function useFreezing() {
 	const list = useRef<HTMLDivElement>(null);
 	const [isInside, setInside] = useState(false);
@@ -138,7 +157,9 @@ function rowsOf(node: NodeRecord, filter: string, maxRows: number): readonly Row
 }
 
 function linesOf(node: NodeRecord, filter: string): readonly LogLine[] {
-	return filter === VIOLATIONS ? node.violations : node.messages.filter(({ type }) => filter === ALL || type === filter);
+	return filter === VIOLATIONS
+		? node.violations
+		: node.messages.filter(({ type }) => filter === ALL || type === filter);
 }
 
 /** PRIMEs for the exponent 2 are introductions or test broadcasts. */
@@ -146,7 +167,10 @@ function announcesPrime(row: Row | undefined): row is Message {
 	return row?.kind === "message" && row.type === "PRIME" && (row.data ?? 0) > 2;
 }
 
-/** If the row announces a prime, switches to the gossip view, which shows how that prime spread if the page has a record of it. */
+/**
+ * If the row announces a prime, switches to the gossip view, which shows how that prime spread if
+ * the page has a record of it.
+ */
 function replayPrime(row: Row | undefined): void {
 	if (!announcesPrime(row)) return;
 	network.replayedKey = String(row.data);
@@ -160,7 +184,13 @@ function explainRow(row: Row | undefined): string {
 
 function LogRow({ id, row, isActive }: { readonly id: string; readonly row: Row; readonly isActive: boolean }) {
 	const isDuplicate = row.kind === "message" && row.duplicate;
-	const className = classes("row", row.kind, isActive && "active", announcesPrime(row) && "find", isDuplicate && "duplicate");
+	const className = classes(
+		"row",
+		row.kind,
+		isActive && "active",
+		announcesPrime(row) && "find",
+		isDuplicate && "duplicate",
+	);
 	const { peer, text, tooltip } = describeRow(row);
 	return (
 		<div id={id} role="option" aria-selected={isActive} class={className} onClick={() => replayPrime(row)}>
@@ -189,7 +219,11 @@ function describeRow(row: Row): { readonly peer?: string; readonly text: string;
 	}
 	if (row.kind === "fault") {
 		const error = row.error.slice(0, 300);
-		return { peer: row.peer === null ? "" : `\u2190 ${network.nameOf(row.peer)}`, text: describeViolation(error), tooltip: error };
+		return {
+			peer: row.peer === null ? "" : `\u2190 ${network.nameOf(row.peer)}`,
+			text: describeViolation(error),
+			tooltip: error,
+		};
 	}
 	const peer = row.received ? `\u2190 ${network.nameOf(row.from)}` : `\u2192 ${network.nameOf(row.to)}`;
 	return { peer, text: describeMessage(row), tooltip: row.about };

@@ -1,4 +1,5 @@
-// The buttons on a node's card (nodes.tsx). Sleep, Wake up and Reset are commands to the node itself; Kill, Start and cutting a link go to its cluster.
+// The buttons on a node's card (nodes.tsx). Sleep, Wake up and Reset are commands to the node
+// itself; Kill, Start and cutting a link go to its cluster.
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -27,7 +28,8 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 		<div class="buttons wrap">
 			{button(isAwake ? "Sleep" : "Wake up", () => sendToNode(isAwake ? "sleep" : "wake_up"), isReachable !== true)}
 			{button("Reset", () => sendToNode("reset"), isReachable !== true)}
-			{process !== undefined && button(isRunning ? "Kill" : "Start", () => send(`cluster/${isRunning ? "kill" : "start"}/${id}`))}
+			{process !== undefined &&
+				button(isRunning ? "Kill" : "Start", () => send(`cluster/${isRunning ? "kill" : "start"}/${id}`))}
 			{network.cluster !== null && <CutMenu id={id} name={name} send={send} />}
 			{error !== null && (
 				<p role="alert" class="bad">
@@ -38,7 +40,10 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	);
 }
 
-/** Cuts or restores the link to another node of the cluster. A cut also prevents two nodes from connecting later. The value of each option is its command. */
+/**
+ * Cuts or restores the link to another node of the cluster. A cut also prevents two nodes from
+ * connecting later. The value of each option is its command.
+ */
 function CutMenu({ id, name, send }: { readonly id: number; readonly name: string; readonly send: SendCommand }) {
 	const others = network.nodes.filter((other) => other.id !== null && other.id !== id);
 	const onChoose = ({ currentTarget: menu }: { currentTarget: HTMLSelectElement }): void => {

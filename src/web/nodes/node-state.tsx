@@ -1,8 +1,18 @@
-// The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary at the top, and further fields at the bottom.
+// The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary
+// at the top, and further fields at the bottom.
 import type { Standing } from "../../http/contract.ts";
 import { describeStage, longTests, type ShownState } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
-import { formatClock, formatDuration, formatInt, nowSeconds, plural, secondsUntil, timeSince, truncate } from "../common/format.ts";
+import {
+	formatClock,
+	formatDuration,
+	formatInt,
+	nowSeconds,
+	plural,
+	secondsUntil,
+	timeSince,
+	truncate,
+} from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -26,7 +36,9 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 	const maxTests = Math.max(1, state.search.workers);
 	// Short tests change too fast to be read.
 	const tests = longTests(state).length === 0 ? [] : state.search.testing.slice(0, maxTests);
-	const claims = state.unverified.map(({ exponent, originator }) => `${formatInt(exponent)} (by ${network.nameOf(originator)})`);
+	const claims = state.unverified.map(
+		({ exponent, originator }) => `${formatInt(exponent)} (by ${network.nameOf(originator)})`,
+	);
 	return (
 		<dl class="facts">
 			<dt>Largest</dt>
@@ -52,7 +64,9 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 	);
 }
 
-/** Lists each peer with the age of its last message, and then the peers that were evicted recently. */
+/**
+ * Lists each peer with the age of its last message, and then the peers that were evicted recently.
+ */
 function peerList({ name, evictedPeers }: NodeRecord, { peers, ways: links, stale_after: timeout }: ShownState) {
 	const current = [...peers.keys()].toSorted((a, b) => a - b);
 	const evicted = evictedPeers.toSorted((a, b) => a - b);
@@ -78,10 +92,14 @@ function peerList({ name, evictedPeers }: NodeRecord, { peers, ways: links, stal
 	);
 }
 
-/** Says what a node is doing while it runs no long test. `next_look` is when its pause ends, and it searches above the exponent `above`. */
+/**
+ * Says what a node is doing while it runs no long test. `next_look` is when its pause ends, and it
+ * searches above the exponent `above`.
+ */
 export function idleReason({ awake, key, search }: ShownState): string {
 	if (!awake) return "sleeping";
-	// A node that reports no key is taken for another implementation, which does not report its tests either.
+	// A node that reports no key is taken for another implementation, which does not report its tests
+	// either.
 	if (key === "") return "not reported";
 	if (search.workers === 0) return "not searching";
 	if (search.next_look !== null) return `paused for another ${secondsUntil(search.next_look)} s`;
@@ -89,7 +107,10 @@ export function idleReason({ awake, key, search }: ShownState): string {
 	return search.isShared ? "short tests" : `small exponents above ${formatInt(search.above)}`;
 }
 
-/** A collapsed section: the node's key, its trust in other keys, some counters, and the fields of its state that the page has no view for. */
+/**
+ * A collapsed section: the node's key, its trust in other keys, some counters, and the fields of
+ * its state that the page has no view for.
+ */
 export function MoreFields({ state }: { readonly state: ShownState }) {
 	const { isCopied, copy } = useClipboard();
 	const { standing, isShared, tests_done, checks_done, squarings_done, workers } = state.search;
@@ -120,7 +141,9 @@ export function MoreFields({ state }: { readonly state: ShownState }) {
 					))}
 				</ul>
 			)}
-			{isShared && <p>{`${checkPercent.toFixed(checkPercent < 10 ? 1 : 0)} % of its tests checked other nodes' results.`}</p>}
+			{isShared && (
+				<p>{`${checkPercent.toFixed(checkPercent < 10 ? 1 : 0)} % of its tests checked other nodes' results.`}</p>
+			)}
 			<dl>
 				{fields.map(([name, value]) => (
 					<div key={name}>

@@ -1,5 +1,6 @@
-// The view "Nodes and logs": a table of all nodes, and a card with the details of the selected one: its state, its buttons and its message log.
-// A "foreign" node does not report to this page (a student's program, for example), so its card shows what the other nodes report about it.
+// The view "Nodes and logs": a table of all nodes, and a card with the details of the selected one:
+// its state, its buttons and its message log. A "foreign" node does not report to this page (a
+// student's program, for example), so its card shows what the other nodes report about it.
 import type { ComponentChild, ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { formatClock, formatDate, formatInt, nodeColour, secondsUntil, sum, timeSince } from "../common/format.ts";
@@ -65,7 +66,10 @@ export function Nodes() {
 	);
 }
 
-/** The last lines that the node's process wrote to stderr before it exited; "" if the cluster reports nothing. */
+/**
+ * The last lines that the node's process wrote to stderr before it exited; "" if the cluster
+ * reports nothing.
+ */
 function lastOutputOf(node: NodeRecord): string {
 	return network.processOf(node)?.last_words.trim() ?? "";
 }
@@ -109,7 +113,13 @@ function NodeCard({ node }: { readonly node: NodeRecord }) {
 	const lastOutput = lastOutputOf(node);
 	const subtitle = id === null || String(id) === name ? "" : String(id);
 	return (
-		<Card id={`node-${index}`} title={name} colour={nodeColour(index)} status={describeCondition(node)} {...{ subtitle, isStopped }}>
+		<Card
+			id={`node-${index}`}
+			title={name}
+			colour={nodeColour(index)}
+			status={describeCondition(node)}
+			{...{ subtitle, isStopped }}
+		>
 			<p class="absence small" role="status">
 				{(isStopped || network.conditionOf(node) === "starting") && explainAbsence(node)}
 			</p>
@@ -131,7 +141,8 @@ function explainAbsence(node: NodeRecord): string {
 	const { reason } = node;
 	const process = network.processOf(node);
 	// The internal address of the node is of no use to the reader.
-	if (process === undefined) return `Not responding${reason === "" ? "" : `: ${reason.replaceAll(/ ?\b127\.0\.0\.1:\d+/g, "")}`}.`;
+	if (process === undefined)
+		return `Not responding${reason === "" ? "" : `: ${reason.replaceAll(/ ?\b127\.0\.0\.1:\d+/g, "")}`}.`;
 	// node.pid is the process that responded last.
 	if (process.pid !== null) return process.pid === node.pid ? `Hanging: ${reason}.` : "Starting.";
 	if (process.ended_at === null) return "Not started yet.";
@@ -146,14 +157,24 @@ function ForeignCard({ foreign }: { readonly foreign: ForeignNode }) {
 		"Last message": lastSeen === 0 ? "none yet" : `${timeSince(lastSeen)} ago`,
 		"Connected to": evictedBy.length === 0 ? links : `${links}; evicted by ${network.namesOf(evictedBy, 9)}`,
 		Messages: `${formatInt(received)} from it, ${formatInt(sent)} to it`,
-		Found: found.length === 0 ? "nothing yet" : found.map((exponent) => <Mersenne key={exponent} exponent={exponent} />),
+		Found:
+			found.length === 0 ? "nothing yet" : found.map((exponent) => <Mersenne key={exponent} exponent={exponent} />),
 		Violations: violations.length === 0 ? "none" : formatInt(sum(violations.map(({ count }) => count))),
 	};
 	return (
-		<Card id={`foreign-${id}`} title={String(id)} subtitle="as other nodes report it" status={linked.length > 0 ? "alive" : "gone"}>
+		<Card
+			id={`foreign-${id}`}
+			title={String(id)}
+			subtitle="as other nodes report it"
+			status={linked.length > 0 ? "alive" : "gone"}
+		>
 			<dl class="facts">{Object.entries(facts).map(([name, fact]) => [<dt>{name}</dt>, <dd>{fact}</dd>])}</dl>
 			{violations.length > 0 && (
-				<ul class="violations" aria-label={`Protocol violations by ${id}`} tabIndex={violations.length > 3 ? 0 : undefined}>
+				<ul
+					class="violations"
+					aria-label={`Protocol violations by ${id}`}
+					tabIndex={violations.length > 3 ? 0 : undefined}
+				>
 					{violations.map(({ error, count, last, reportedBy }) => (
 						<li key={error} title={`${error}; reported by ${network.namesOf(reportedBy, 9)}`}>
 							{describeViolation(error)}{" "}

@@ -1,5 +1,6 @@
-// The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx, and the shapes of the "strip" (strip.tsx), a stacked
-// column chart that shows how much of each part of the search range is done.
+// The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx,
+// and the shapes of the "strip" (strip.tsx), a stacked column chart that shows how much of each
+// part of the search range is done.
 import type { StripState } from "../../http/contract.ts";
 import { formatClock, formatCompact, formatInt, formatMinute, sum } from "../common/format.ts";
 
@@ -18,7 +19,10 @@ const MIN_TICK_DISTANCE = 90;
 const DATE_FORMAT = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 const MONTH_FORMAT = new Intl.DateTimeFormat("en-GB", { month: "short", year: "numeric" });
 
-/** Chooses the ticks of a time axis, which is extended to at least a minute. All times are Unix seconds. */
+/**
+ * Chooses the ticks of a time axis, which is extended to at least a minute. All times are Unix
+ * seconds.
+ */
 export function timeAxis(start: number, to: number, width: number) {
 	const from = Math.min(start, to - MINUTE);
 	const minInterval = (to - from) / Math.max(2, Math.floor(width / MIN_TICK_DISTANCE));
@@ -32,7 +36,8 @@ export function timeAxis(start: number, to: number, width: number) {
 		return interval >= DAY || isMidnight ? DATE_FORMAT.format(at * 1_000) : formatMinute(at);
 	};
 	const ticks: { at: number; text: string }[] = [];
-	for (let at = Math.ceil((from - offset) / interval) * interval + offset; at <= to; at += interval) ticks.push({ at, text: labelOf(at) });
+	for (let at = Math.ceil((from - offset) / interval) * interval + offset; at <= to; at += interval)
+		ticks.push({ at, text: labelOf(at) });
 	return { from, to, ticks };
 }
 
@@ -55,7 +60,10 @@ type ExponentState = keyof typeof STATE_LABELS;
 /** Disputed exponents stay visible, however small their share of a column is. */
 const MIN_DISPUTED_HEIGHT = 3;
 
-/** Returns an SVG path for each state, which consists of one rectangle for each column that has exponents in that state. */
+/**
+ * Returns an SVG path for each state, which consists of one rectangle for each column that has
+ * exponents in that state.
+ */
 export function stripPaths(strip: StripState, width: number, height: number): Readonly<Record<ExponentState, string>> {
 	const paths: Record<ExponentState, string> = { double_checked: "", tested: "", factored: "", open: "", disputed: "" };
 	const states = Object.keys(STATE_LABELS) as ExponentState[];
@@ -64,8 +72,11 @@ export function stripPaths(strip: StripState, width: number, height: number): Re
 	let shares: number[] = [];
 	for (let column = 0; column < columnCount; column++) {
 		// Primes count as tested.
-		const counts = states.map((state) => (strip[state][column] ?? 0) + (state === "tested" ? (strip.primes[column] ?? 0) : 0));
-		// A narrow column may contain no prime exponent at all. That is not a gap in the search, so it repeats the previous column.
+		const counts = states.map(
+			(state) => (strip[state][column] ?? 0) + (state === "tested" ? (strip.primes[column] ?? 0) : 0),
+		);
+		// A narrow column may contain no prime exponent at all. That is not a gap in the search, so it
+		// repeats the previous column.
 		if (sum(counts) > 0) shares = counts.map((count) => count / sum(counts));
 		let top = height;
 		for (const [index, share] of shares.entries()) {
@@ -73,7 +84,9 @@ export function stripPaths(strip: StripState, width: number, height: number): Re
 			const state = states[index]!;
 			top -= share * height;
 			const barHeight = Math.max(share * height, state === "disputed" ? MIN_DISPUTED_HEIGHT : 0);
-			const [x, y, w, h] = [column * columnWidth, Math.max(0, top), columnWidth, barHeight].map((value) => value.toFixed(2));
+			const [x, y, w, h] = [column * columnWidth, Math.max(0, top), columnWidth, barHeight].map((value) =>
+				value.toFixed(2),
+			);
 			paths[state] += `M${x} ${y}h${w}v${h}h-${w}z`;
 		}
 	}
@@ -88,7 +101,10 @@ export function stripPosition({ bounds }: StripState, exponent: number, width: n
 	return ((column + fraction) * width) / (bounds.length - 1);
 }
 
-/** The distance between two labels of the strip. One with all its digits, such as 160,000,100, needs more. */
+/**
+ * The distance between two labels of the strip. One with all its digits, such as 160,000,100, needs
+ * more.
+ */
 const LABEL_DISTANCE = { short: 80, long: 112 } as const;
 
 /** Chooses the labels under the strip, each with enough digits to differ from its neighbours. */

@@ -1,5 +1,6 @@
-// The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is working on, and charts of the progress.
-// The "frontier" of a search is its lowest exponent that has no accepted result yet.
+// The view "Search": how much of the range is left and when it will be done, the latest prime, what
+// each node is working on, and charts of the progress. The "frontier" of a search is its lowest
+// exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
 import { longTests, type ShownSearch } from "../../http/reading.ts";
 import { parseLike } from "../../http/schema.ts";
@@ -15,15 +16,21 @@ const RECENT_PRIME_SECONDS = 600;
 const CHART_INTERVAL_SECONDS = 10;
 /** The time of a squaring grows approximately with this power of the exponent. */
 const SQUARING_TIME_POWER = 1.1;
-/** Keys of localStorage: the latest visit, and the visit that an open "Since you last looked" refers to. */
+/**
+ * Keys of localStorage: the latest visit, and the visit that an open "Since you last looked" refers
+ * to.
+ */
 const LATEST_VISIT_KEY = "gimps-node looked";
 const SUMMARISED_VISIT_KEY = "gimps-node since";
 /** A shorter absence is not worth a summary. */
 const MIN_ABSENCE_SECONDS = 120;
 
 export function Search() {
-	// Progress is shown as the best-informed node of the shared search reports it: the one that stores the most results.
-	const [reporter] = network.states.filter(({ search }) => search.isShared).toSorted((a, b) => b.search.records - a.search.records);
+	// Progress is shown as the best-informed node of the shared search reports it: the one that
+	// stores the most results.
+	const [reporter] = network.states
+		.filter(({ search }) => search.isShared)
+		.toSorted((a, b) => b.search.records - a.search.records);
 	const search = reporter?.search;
 	const remaining = search === undefined ? null : describeRemaining(search);
 	const hasSearchers = network.nodes.some(({ state }) => state?.search.workers !== 0);
@@ -50,8 +57,9 @@ export function Search() {
 }
 
 /**
- * Summarises what has happened since the user last saw this view, if that was a while ago. The summary stays until the user closes it, even after a reload.
- * `resolvedCount` is the number of exponents in the range that have an accepted result; null if no node reports it.
+ * Summarises what has happened since the user last saw this view, if that was a while ago. The
+ * summary stays until the user closes it, even after a reload. `resolvedCount` is the number of
+ * exponents in the range that have an accepted result; null if no node reports it.
  */
 function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | null }) {
 	/** The time of the summarised visit in Unix seconds, and the resolvedCount at that time. */
@@ -61,8 +69,10 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 		const read = (key: string) => parseLike({ at: 0, settled: 0 }, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
 		const summarised = read(SUMMARISED_VISIT_KEY);
-		// Written at each rendering. A hidden page is not rendered, so the stored time is when the user last saw it.
-		if (resolvedCount !== null) localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount }));
+		// Written at each rendering. A hidden page is not rendered, so the stored time is when the user
+		// last saw it.
+		if (resolvedCount !== null)
+			localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount }));
 		if (summarised.at > 0) visit.current = summarised;
 		else if (latest.at > 0 && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
 			visit.current = latest;
@@ -83,19 +93,24 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 	const restarts = restarted.map(({ name, state }) => `${name} at ${formatDate(state!.started)}`);
 	return (
 		<p class="since">
-			<b>{`Since you last looked (${formatDate(at)}):`}</b> {plural(Math.max(0, (resolvedCount ?? 0) - settled), "exponent")} done,{" "}
+			<b>{`Since you last looked (${formatDate(at)}):`}</b>{" "}
+			{plural(Math.max(0, (resolvedCount ?? 0) - settled), "exponent")} done,{" "}
 			{finds.length === 0 ? "no prime found" : `${plural(finds.length, "prime")} found, most recently `}
-			{finds.length > 0 && <Mersenne exponent={finds.at(-1)!.exponent} />}.{restarts.length > 0 && ` Restarted: ${joinNames(restarts, 4)}.`}{" "}
-			<button onClick={close}>Close</button>
+			{finds.length > 0 && <Mersenne exponent={finds.at(-1)!.exponent} />}.
+			{restarts.length > 0 && ` Restarted: ${joinNames(restarts, 4)}.`} <button onClick={close}>Close</button>
 		</p>
 	);
 }
 
-/** Says how much of the range is left, and when it will be done at the current speed. Returns null if the search has no end, is done, or is not reported. */
+/**
+ * Says how much of the range is left, and when it will be done at the current speed. Returns null
+ * if the search has no end, is done, or is not reported.
+ */
 function describeRemaining({ to, strip, frontier, network_squarings_per_second: speed }: ShownSearch): string | null {
 	if (to === null || strip === null || frontier === null || sum(strip.open) === 0) return null;
-	// The strip divides the range into columns, and counts the open exponents in each. A test of p takes about p squarings. The speed is taken to hold at the
-	// frontier, so squarings for larger exponents, which are slower, count for more.
+	// The strip divides the range into columns, and counts the open exponents in each. A test of p
+	// takes about p squarings. The speed is taken to hold at the frontier, so squarings for larger
+	// exponents, which are slower, count for more.
 	const squarings = strip.open.map((count, column) => {
 		const exponent = Math.max(frontier, (strip.bounds[column]! + strip.bounds[column + 1]!) / 2);
 		return count * exponent * (exponent / frontier) ** SQUARING_TIME_POWER;
@@ -109,8 +124,10 @@ function describeRate(): string {
 	const states = network.states.filter(({ awake }) => awake);
 	if (states.length === 0) return "No node is responding";
 	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
-	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only if some nodes do not report to this page.
-	const estimates = network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
+	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only
+	// if some nodes do not report to this page.
+	const estimates =
+		network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);
 	if (perSecond >= 1.5) return `${formatInt(perSecond)} results per second`;
 	const secondsToNext = Math.min(...states.flatMap((state) => longTests(state).map(({ to_go }) => to_go)));
@@ -133,17 +150,25 @@ function describeLatestPrime() {
 		return ["Nothing found since the start. The largest prime so far is ", <Mersenne exponent={largestPrime()} />, "."];
 	const age = Math.max(1, nowSeconds() - latest.found);
 	if (age > RECENT_PRIME_SECONDS) return `Nothing found since ${formatDate(latest.found)}.`;
-	return [`${network.nameOf(latest.finder)} found `, <Mersenne exponent={latest.exponent} />, `, ${formatDuration(age)} ago.`];
+	return [
+		`${network.nameOf(latest.finder)} found `,
+		<Mersenne exponent={latest.exponent} />,
+		`, ${formatDuration(age)} ago.`,
+	];
 }
 
-/** The key figures of the whole search. `settled` counts the results by kind, and `strip` does so for each column (interval) of the range. */
+/**
+ * The key figures of the whole search. `settled` counts the results by kind, and `strip` does so
+ * for each column (interval) of the range.
+ */
 function Progress({ frontier, strip, settled }: ShownSearch) {
 	const results = strip === null ? [] : [strip.tested, strip.double_checked, strip.factored, strip.primes];
 	/** The highest column of the strip that has any result; -1 if none has. */
 	const lastColumn = Math.max(-1, ...results.map((counts) => counts.findLastIndex((count) => count > 0)));
 	const facts = {
 		"Lowest open": frontier === null ? "none" : formatInt(frontier),
-		"Searched, with gaps, to": lastColumn < 0 ? "\u2013" : formatInt(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1),
+		"Searched, with gaps, to":
+			lastColumn < 0 ? "\u2013" : formatInt(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1),
 		"Largest prime": formatInt(largestPrime()),
 		"Tested once": formatInt(settled.tested),
 		"Tested twice": formatInt(settled.double_checked),

@@ -1,6 +1,8 @@
-// The "strip" of the view "Search": a stacked column chart of the search range. Each column covers an interval of exponents, and shows what fraction of them
-// is open, factored, tested and so on. Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The lane below it shows
-// which node works where, according to the leases by which nodes reserve exponents.
+// The "strip" of the view "Search": a stacked column chart of the search range. Each column covers
+// an interval of exponents, and shows what fraction of them is open, factored, tested and so on.
+// Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The
+// lane below it shows which node works where, according to the leases by which nodes reserve
+// exponents.
 import type { StripState } from "../../http/contract.ts";
 import type { ShownSearch, ShownState } from "../../http/reading.ts";
 import { formatInt, nodeColour, plural, sum } from "../common/format.ts";
@@ -28,8 +30,13 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const columnCount = bounds.length - 1;
 	const columnWidth = width / columnCount;
 	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
-	/** For each lease, the node that holds it; undefined if that node does not report to this page. A lease names the start of its holder's key. */
-	const holders = search.leases.map(({ key }) => network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true));
+	/**
+	 * For each lease, the node that holds it; undefined if that node does not report to this page. A
+	 * lease names the start of its holder's key.
+	 */
+	const holders = search.leases.map(({ key }) =>
+		network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true),
+	);
 	// strip.holders lists the leases in each column, as indexes of search.leases.
 	const visibleHolders = [...new Set(strip.holders.flat())].map((lease) => holders[lease]);
 	const workingNodes = network.nodes.filter((node) => visibleHolders.includes(node));
@@ -50,7 +57,10 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 					{Object.entries(stripPaths(strip, width, COLUMN_HEIGHT)).map(([state, d]) => (
 						<path key={state} fill={`var(--${state})`} transform={`translate(0 ${COLUMN_TOP})`} d={d} />
 					))}
-					{strip.primes.map((count, column) => count > 0 && <circle class="prime-mark" cx={(column + 0.5) * columnWidth} cy="5" r="3" />)}
+					{strip.primes.map(
+						(count, column) =>
+							count > 0 && <circle class="prime-mark" cx={(column + 0.5) * columnWidth} cy="5" r="3" />,
+					)}
 					{strip.holders.map((leases, column) =>
 						leases.map((lease, row) => (
 							<rect
@@ -62,7 +72,9 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 							/>
 						)),
 					)}
-					{frontierX !== null && <path class="frontier" d={`M${frontierX.toFixed(1)} ${COLUMN_TOP - 2}V${AXIS_TOP + 1}`} />}
+					{frontierX !== null && (
+						<path class="frontier" d={`M${frontierX.toFixed(1)} ${COLUMN_TOP - 2}V${AXIS_TOP + 1}`} />
+					)}
 					{stripLabels(strip, width).map(({ x, text }) => (
 						<text
 							x={x}

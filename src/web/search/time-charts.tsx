@@ -1,4 +1,5 @@
-// The two charts at the bottom of the view "Search": when primes were found, and the speed of each node over time. All times are Unix seconds.
+// The two charts at the bottom of the view "Search": when primes were found, and the speed of each
+// node over time. All times are Unix seconds.
 import type { ComponentChild } from "preact";
 import { formatCompact, formatDate, formatInt, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
@@ -67,10 +68,20 @@ export function PrimesChart() {
 				</g>
 			);
 		});
-	return <TimeChart caption="Primes found" ariaLabel={plural(finds.length, "prime")} start={finds[0]?.found} drawData={drawData} />;
+	return (
+		<TimeChart
+			caption="Primes found"
+			ariaLabel={plural(finds.length, "prime")}
+			start={finds[0]?.found}
+			drawData={drawData}
+		/>
+	);
 }
 
-/** A line for each node and, if there are several, one for their total. The server's samples go back to before the page was opened. */
+/**
+ * A line for each node and, if there are several, one for their total. The server's samples go back
+ * to before the page was opened.
+ */
 export function SpeedChart() {
 	const { speeds, nodes } = network;
 	const totals = speeds.map(({ squarings }) => sum(squarings));
@@ -83,7 +94,9 @@ export function SpeedChart() {
 		/** Takes one value for each sample. Missing values leave gaps in the line. */
 		const pathOf = (values: readonly (number | null | undefined)[]): string => {
 			const segments = values.map((value, index) =>
-				value == null ? "" : `${values[index - 1] == null ? "M" : "L"}${x(speeds[index]!.at).toFixed(1)} ${y(value).toFixed(1)}`,
+				value == null
+					? ""
+					: `${values[index - 1] == null ? "M" : "L"}${x(speeds[index]!.at).toFixed(1)} ${y(value).toFixed(1)}`,
 			);
 			return segments.join("");
 		};
@@ -101,6 +114,16 @@ export function SpeedChart() {
 			</>
 		);
 	};
-	const caption = ["Speed ", <span class="soft">{`in squarings per second; ${formatCompact(totals.at(-1) ?? 0)} in total`}</span>];
-	return <TimeChart caption={caption} ariaLabel="Squarings per second of each node" start={speeds[0]?.at} drawData={drawData} />;
+	const caption = [
+		"Speed ",
+		<span class="soft">{`in squarings per second; ${formatCompact(totals.at(-1) ?? 0)} in total`}</span>,
+	];
+	return (
+		<TimeChart
+			caption={caption}
+			ariaLabel="Squarings per second of each node"
+			start={speeds[0]?.at}
+			drawData={drawData}
+		/>
+	);
 }

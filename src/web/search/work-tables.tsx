@@ -1,6 +1,13 @@
-// The tables of the view "Search" that show who works on what: the tests of the nodes that report to
-// this page, and the exponents that other machines have reserved, even if they are switched off.
-import { describeStage, formatShare, longTests, otherReservations, type ShownState, stageVerb } from "../../http/reading.ts";
+// The tables of the view "Search" that show who works on what: the tests of the nodes that report
+// to this page, and the exponents that other machines have reserved, even if they are switched off.
+import {
+	describeStage,
+	formatShare,
+	longTests,
+	otherReservations,
+	type ShownState,
+	stageVerb,
+} from "../../http/reading.ts";
 import { formatCompact, formatDuration, formatInt, joinNames, nodeColour, nowSeconds } from "../common/format.ts";
 import { Mersenne, TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
@@ -10,7 +17,10 @@ import { idleReason } from "../nodes/node-state.tsx";
 /** A machine that was seen within this time counts as present. */
 const PRESENT_SECONDS = 120;
 
-/** What each node is working on, and how fast. Relays, the nodes without workers, get no row in the table. */
+/**
+ * What each node is working on, and how fast. Relays, the nodes without workers, get no row in the
+ * table.
+ */
 export function WorkTable() {
 	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
 	const searchers = network.nodes.filter((node) => !relays.includes(node));
@@ -21,7 +31,8 @@ export function WorkTable() {
 			<p class="idle">
 				{idle.length > 0 && `Idle: ${joinNames(idle, 9)}. `}
 				{relays.length === 1 && `${relays[0]!.name} does not search, but forwards messages.`}
-				{relays.length > 1 && `${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search, but forward messages.`}
+				{relays.length > 1 &&
+					`${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search, but forward messages.`}
 				{idle.length + relays.length === 0 && "All nodes are taking part."}
 			</p>
 			<div class="table work" role="region" aria-label="The nodes' work" tabIndex={0} hidden={searchers.length === 0}>
@@ -75,9 +86,12 @@ export function ReservationTable({ reporter }: { readonly reporter: ShownState }
 								<th scope="row">{formatInt(exponent)}</th>
 								<td>{holder}</td>
 								<td>
-									<progress value={done} aria-label={`Test of exponent ${exponent}`} /> <span class="share">{formatShare(done)}</span>
+									<progress value={done} aria-label={`Test of exponent ${exponent}`} />{" "}
+									<span class="share">{formatShare(done)}</span>
 								</td>
-								<td>{nowSeconds() - lastSeen < PRESENT_SECONDS ? "now" : `${formatDuration(nowSeconds() - lastSeen)} ago`}</td>
+								<td>
+									{nowSeconds() - lastSeen < PRESENT_SECONDS ? "now" : `${formatDuration(nowSeconds() - lastSeen)} ago`}
+								</td>
 							</tr>
 						))}
 					</tbody>

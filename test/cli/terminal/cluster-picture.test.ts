@@ -24,7 +24,12 @@ function state(changes: {
 }): NodeState {
 	const { peers = {}, awake = true, testsPerSecond = 0, secondsToGo, largest = 2 } = changes;
 	const testing = secondsToGo === undefined ? [] : [{ to_go: secondsToGo }];
-	return { peers, awake, biggest_prime: largest, search: { tests_per_second: testsPerSecond, testing } } as unknown as NodeState;
+	return {
+		peers,
+		awake,
+		biggest_prime: largest,
+		search: { tests_per_second: testsPerSecond, testing },
+	} as unknown as NodeState;
 }
 
 function member(index: number, changes: Partial<Member> = {}): Member {
@@ -42,7 +47,16 @@ function member(index: number, changes: Partial<Member> = {}): Member {
 }
 
 function find(exponent: number, finder: number, changes: Partial<Find> = {}): Find {
-	return { exponent, finder, msg_id: 1, found: NOON / 1_000, hops: [], agreed: { [finder]: NOON / 1_000 }, tested: [finder], ...changes };
+	return {
+		exponent,
+		finder,
+		msg_id: 1,
+		found: NOON / 1_000,
+		hops: [],
+		agreed: { [finder]: NOON / 1_000 },
+		tested: [finder],
+		...changes,
+	};
 }
 
 const hopTo = (to: number) => ({ from: 5001, to, ttl: 2, sent: null, received: NOON / 1_000, news: true });
@@ -76,7 +90,9 @@ describe("a cluster on a terminal", () => {
 	it("ignores nodes that do not run, shows no time if a node confirmed much later, and shows long tests", () => {
 		const testing = [{ exponent: 2_000_093, done: 0.031, to_go: 600 }];
 		const members = [
-			member(0, { state: { peers: {}, awake: true, search: { tests_per_second: 0, testing } } as unknown as NodeState }),
+			member(0, {
+				state: { peers: {}, awake: true, search: { tests_per_second: 0, testing } } as unknown as NodeState,
+			}),
 			member(1),
 			member(2, { pid: null, state: null }),
 		];
@@ -125,19 +141,31 @@ describe("a cluster on a terminal", () => {
 	});
 
 	it("expects no confirmation from nodes that know a larger prime", () => {
-		const members = [member(0), member(1, { state: state({ largest: 44_497 }) }), member(2, { state: state({ largest: 44_497 }) })];
+		const members = [
+			member(0),
+			member(1, { state: state({ largest: 44_497 }) }),
+			member(2, { state: state({ largest: 44_497 }) }),
+		];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(1) } })];
 		expect(draw({ members, finds })[2]).toMatch(/1 agree, the others know a larger one$/);
 	});
 
 	it("shows the time until the next result if tests take long", () => {
-		const members = [member(0, { state: state({ secondsToGo: 360 }) }), member(1, { state: state({ secondsToGo: 4_000 }) })];
+		const members = [
+			member(0, { state: state({ secondsToGo: 360 }) }),
+			member(1, { state: state({ secondsToGo: 4_000 }) }),
+		];
 		expect(draw({ members, finds: [] })[0]).toMatch(/^2 nodes, all well · next result in 6 min · /);
 	});
 
 	it("shows only the latest primes if there is no room for all, and events below them", () => {
 		const finds = Array.from({ length: 50 }, (_, index) => find(5001 + 2 * index, 5001));
-		const events = Array.from({ length: 50 }, (_, at) => ({ at, nodes: [1], tone: "news" as const, text: `no. ${at}` }));
+		const events = Array.from({ length: 50 }, (_, at) => ({
+			at,
+			nodes: [1],
+			tone: "news" as const,
+			text: `no. ${at}`,
+		}));
 		const lines = draw({ finds, log: Object.assign(new EventLog(), { events }) }, 80, 24);
 		expect(lines).toHaveLength(24);
 		expect(lines.at(-1)).toMatch(/no\. 49$/);
@@ -145,7 +173,9 @@ describe("a cluster on a terminal", () => {
 	});
 
 	it("has the same text with and without colours", () => {
-		const [plain, coloured] = [PLAIN, COLOURED].map((paint) => clusterPicture(view, { columns: 90, rows: 24, paint, now: NOON }));
+		const [plain, coloured] = [PLAIN, COLOURED].map((paint) =>
+			clusterPicture(view, { columns: 90, rows: 24, paint, now: NOON }),
+		);
 		expect(coloured!.map(stripVTControlCharacters)).toEqual(plain);
 		expect(coloured).not.toEqual(plain);
 	});
@@ -158,7 +188,9 @@ describe("a cluster on a terminal", () => {
 				array(string({ unit: "binary", maxLength: 30 }), { minLength: 1, maxLength: 12 }),
 				boolean(),
 				(columns, rows, names, hasColours) => {
-					const members = names.map((name, index) => member(index, { name, ...(index % 3 === 1 ? { isReachable: false } : {}) }));
+					const members = names.map((name, index) =>
+						member(index, { name, ...(index % 3 === 1 ? { isReachable: false } : {}) }),
+					);
 					const paint = hasColours ? COLOURED : PLAIN;
 					const lines = clusterPicture({ ...view, members }, { columns, rows, paint, now: NOON });
 					expect(lines.length).toBeLessThanOrEqual(rows);

@@ -37,7 +37,12 @@ it("a link event that is read late is not merged with a later one of the same no
 
 it("an event that several nodes report appears once, with their ids in ascending order", () => {
 	const links = [5002, 5004].map((node): Line => [-60, node, "link opened", linked]);
-	const log = logOf(...links, [0, 5004, "peer evicted", evicted], [0, 5001, "node asleep", {}], [1, 5002, "peer evicted", evicted]);
+	const log = logOf(
+		...links,
+		[0, 5004, "peer evicted", evicted],
+		[0, 5001, "node asleep", {}],
+		[1, 5002, "peer evicted", evicted],
+	);
 	expect(texts(log).slice(2)).toEqual(["5002 5004: evicted 5003: silent for 10 s", "5001: fell asleep"]);
 });
 

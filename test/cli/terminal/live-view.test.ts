@@ -13,12 +13,18 @@ it("shows a node that was started again as starting, and one that hangs as not a
 		return true;
 	});
 	const node = { id: 5001, pid: 100, starts_at: null, ended_at: null };
-	const latest = { reach: { reachable: true }, state: { state: { awake: true, peers: {}, search: { tests_per_second: 0, testing: [] } } } };
+	const latest = {
+		reach: { reachable: true },
+		state: { state: { awake: true, peers: {}, search: { tests_per_second: 0, testing: [] } } },
+	};
 	const onChange = () => () => {};
 	const view = openLiveView({
 		dashboardUrl: "http://localhost:8080",
 		cluster: { state: () => ({ nodes: [node] }), onChange },
-		dashboard: { history: { all: { finds: [] }, onChange }, nodes: { list: [{ id: 5001, name: "Cole", latest }], subscribe: onChange } },
+		dashboard: {
+			history: { all: { finds: [] }, onChange },
+			nodes: { list: [{ id: 5001, name: "Cole", latest }], subscribe: onChange },
+		},
 		staleAfterSeconds: 10,
 		paint: createPaint(false),
 		onQuit: () => {},

@@ -1,4 +1,5 @@
-// `work` with lines of every kind, while it is killed and its disk fills up at random moments: each line gets exactly one result.
+// `work` with lines of every kind, while it is killed and its disk fills up at random moments: each
+// line gets exactly one result.
 import { spawn } from "node:child_process";
 import { createHash, randomInt } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -11,7 +12,10 @@ import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
 import { powerResidue, seeded } from "../../engine/reference.ts";
 
-/** Lines that search for factors before their test name a Mersenne prime, so that no factor ends the test early. */
+/**
+ * Lines that search for factors before their test name a Mersenne prime, so that no factor ends the
+ * test early.
+ */
 const LINES = [
 	...[4423, 9689, 9941, 11213].map((p) => `Test=${p},20,0`),
 	...[4253, 4409, 4423, 4253].map((p) => `DoubleCheck=N/A,${p}`),
@@ -51,7 +55,8 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 	try {
 		for (const [name, content] of Object.entries(files)) {
 			await writeFile(`${folder}-${name}`, content);
-			// The small disk is mounted only in its own namespace, so a process in there must copy the file.
+			// The small disk is mounted only in its own namespace, so a process in there must copy the
+			// file.
 			const copied = spawn(program, [
 				...args,
 				"-e",
@@ -63,9 +68,13 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 			await rm(`${folder}-${name}`);
 		}
 		for (let [killsLeft, fillsLeft, code] = [kills, fills, 1 as number | null]; code !== 0;) {
-			const child = spawn(program, [...args, CLI, "work", "--exit-when-done", "--workers", "2", "--nice", "0", "--dir", folder], {
-				stdio: ["ignore", "ignore", "pipe"],
-			});
+			const child = spawn(
+				program,
+				[...args, CLI, "work", "--exit-when-done", "--workers", "2", "--nice", "0", "--dir", folder],
+				{
+					stdio: ["ignore", "ignore", "pipe"],
+				},
+			);
 			let stderr = "";
 			child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
 			const ended = new Promise<number | null>((resolve) => child.on("close", resolve));
@@ -108,16 +117,22 @@ async function checkResults(folder: string, message: string): Promise<void> {
 			.toSorted();
 	const tests = LINES.filter((line) => /^(Test|Double|PRP)/.test(line));
 	expect(resultsOf("LL", "PRP-3"), message).toEqual(
-		tests.map((line) => `${line.startsWith("PRP") ? "PRP-3" : "LL"} ${/^\w+=(?:N\/A,)?(?:1,2,)?(\d+)/.exec(line)?.[1]}`).toSorted(),
+		tests
+			.map((line) => `${line.startsWith("PRP") ? "PRP-3" : "LL"} ${/^\w+=(?:N\/A,)?(?:1,2,)?(\d+)/.exec(line)?.[1]}`)
+			.toSorted(),
 	);
 	expect(resultsOf("P-1"), message).toEqual(["P-1 2203", "P-1 67", "P-1 86243"]);
 	const hash = certificateHash(littleEndian(powerResidue(44_497, 700, CERT_START_VALUE), 5_563));
-	expect(found.filter(({ worktype }) => worktype === "Cert")).toEqual([expect.objectContaining({ exponent: 44497, "sha3-hash": hash })]);
+	expect(found.filter(({ worktype }) => worktype === "Cert")).toEqual([
+		expect.objectContaining({ exponent: 44497, "sha3-hash": hash }),
+	]);
 	const trialRanges = found
 		.filter(({ worktype }) => worktype === "TF")
 		.map(({ exponent, bitlo }) => `${String(exponent)} from ${String(bitlo)}`);
 	expect(new Set(trialRanges).size, message).toBe(trialRanges.length);
-	expect(trialRanges, message).toEqual(expect.arrayContaining(["60000359 from 26", "60000359 from 44", "4423 from 20", "2203 from 10"]));
+	expect(trialRanges, message).toEqual(
+		expect.arrayContaining(["60000359 from 26", "60000359 from 44", "4423 from 20", "2203 from 10"]),
+	);
 	for (const { proof, exponent } of found) {
 		if (proof === undefined) continue;
 		const { power, md5 } = proof as { readonly power: number; readonly md5: string };
@@ -134,7 +149,9 @@ async function checkResults(folder: string, message: string): Promise<void> {
 	console.log(message);
 }
 
-it("neither loses nor duplicates a result, whenever it is killed", { timeout: 300_000 }, () => workWithFaults({ kills: 3, fills: 0 }));
+it("neither loses nor duplicates a result, whenever it is killed", { timeout: 300_000 }, () =>
+	workWithFaults({ kills: 3, fills: 0 }),
+);
 
 const obstacle = diskSkipReason();
 if (obstacle !== undefined) process.stderr.write(`skipped: work on a disk that fills: ${obstacle}\n`);

@@ -1,4 +1,5 @@
-// PRP tests on a disk that fills up: the proof gets a lower power, or else the result waits, because the proof could not be made later.
+// PRP tests on a disk that fills up: the proof gets a lower power, or else the result waits,
+// because the proof could not be made later.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -10,7 +11,10 @@ import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { until } from "../../end-to-end/until.ts";
 import { preloadArgs } from "../gimps-node.ts";
 
-/** Blocks the program after it has chosen its proof, until a byte arrives on stdin. Otherwise the short test could end before the disk is full. */
+/**
+ * Blocks the program after it has chosen its proof, until a byte arrives on stdin. Otherwise the
+ * short test could end before the disk is full.
+ */
 const BLOCK_BEFORE_TEST = preloadArgs(`
 	import { readSync } from "node:fs";
 	const write = process.stderr.write.bind(process.stderr);
@@ -29,7 +33,17 @@ it.skipIf(obstacle !== undefined)("a result waits until there is disk space for 
 	const disk = await SmallDisk.open(folder, 2_048);
 	const [nsenter, ...args] = disk.program;
 	const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --proof-power 3`;
-	const child = spawn(nsenter, [...args, "sh", "-ec", script, "sh", process.execPath, ...BLOCK_BEFORE_TEST, CLI, "work"]);
+	const child = spawn(nsenter, [
+		...args,
+		"sh",
+		"-ec",
+		script,
+		"sh",
+		process.execPath,
+		...BLOCK_BEFORE_TEST,
+		CLI,
+		"work",
+	]);
 	const ended = once(child, "close");
 	let [out, stderr] = ["", ""];
 	child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
@@ -51,12 +65,15 @@ it.skipIf(obstacle !== undefined)("a result waits until there is disk space for 
 	}
 });
 
-it.skipIf(obstacle !== undefined)("a test frees its own residues if another program fills the disk for good", async () => {
-	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
-	const disk = await SmallDisk.open(folder, 1_024);
-	const moduleAt = (path: string): string => JSON.stringify(new URL(`../../${path}.ts`, import.meta.url).href);
-	// The test runs in the script's own process, so that the disk can be filled exactly in its middle.
-	const script = `
+it.skipIf(obstacle !== undefined)(
+	"a test frees its own residues if another program fills the disk for good",
+	async () => {
+		const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+		const disk = await SmallDisk.open(folder, 1_024);
+		const moduleAt = (path: string): string => JSON.stringify(new URL(`../../${path}.ts`, import.meta.url).href);
+		// The test runs in the script's own process, so that the disk can be filled exactly in its
+		// middle.
+		const script = `
 		import { spawnSync } from "node:child_process";
 		import { ExponentTest } from ${moduleAt("../src/engine/task/exponent-test")};
 		import { squarers } from ${moduleAt("engine/proof/verify-in-process")};
@@ -71,13 +88,16 @@ it.skipIf(obstacle !== undefined)("a test frees its own residues if another prog
 		const context = { dataDir, squarers, signal: AbortSignal.timeout(100_000), onSquarings, onProgress() {}, onWarning: console.log };
 		const result = await new ExponentTest({ exponent: 30_011, kind: "PRP", factorFirst: false, proof }, context).test();
 		console.log("power", result.proof?.power);`;
-	try {
-		const [nsenter, ...args] = disk.program;
-		const out = execFileSync(nsenter, [...args, process.execPath, "--input-type=module", "--eval", script], { encoding: "utf8" });
-		expect(out).toMatch(/gets power 5[^]*\npower [45]\n$/);
-		expect(out).not.toContain("waits until");
-	} finally {
-		await disk.close();
-		await rm(folder, { recursive: true });
-	}
-});
+		try {
+			const [nsenter, ...args] = disk.program;
+			const out = execFileSync(nsenter, [...args, process.execPath, "--input-type=module", "--eval", script], {
+				encoding: "utf8",
+			});
+			expect(out).toMatch(/gets power 5[^]*\npower [45]\n$/);
+			expect(out).not.toContain("waits until");
+		} finally {
+			await disk.close();
+			await rm(folder, { recursive: true });
+		}
+	},
+);

@@ -1,4 +1,5 @@
-// When `gimps-node work` pauses, and how it reads the load, the running programs and the power supplies of the machine.
+// When `gimps-node work` pauses, and how it reads the load, the running programs and the power
+// supplies of the machine.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -130,12 +131,17 @@ describe("the power supplies of a machine", () => {
 	});
 	afterEach(() => rm(folder, { recursive: true }));
 
-	const isOnBattery = (powerSupplies: string): boolean => machineProbes({ platform: "linux", powerSupplies }).isOnBattery();
+	const isOnBattery = (powerSupplies: string): boolean =>
+		machineProbes({ platform: "linux", powerSupplies }).isOnBattery();
 	const laptop = { type: "Battery", status: "Discharging" };
 	it.each<[string, Supplies, boolean]>([
 		["none", {}, false],
 		["a laptop unplugged", { AC: { type: "Mains", online: "0" }, BAT0: laptop }, true],
-		["a laptop plugged in", { AC: { type: "Mains", online: "1" }, BAT0: { type: "Battery", status: "Charging" } }, false],
+		[
+			"a laptop plugged in",
+			{ AC: { type: "Mains", online: "1" }, BAT0: { type: "Battery", status: "Charging" } },
+			false,
+		],
 		["a laptop on a charger with a programmable voltage", { USBC: { type: "USB", online: "2" }, BAT0: laptop }, false],
 		["plugged into a weak charger", { ucsi: { type: "USB", online: "1" }, BAT0: laptop }, false],
 		["a desktop with a mouse", { mouse: { ...laptop, scope: "Device" } }, false],
@@ -143,7 +149,8 @@ describe("the power supplies of a machine", () => {
 	])("%s", async (_, supplies, expected) => {
 		for (const [name, attributes] of Object.entries(supplies)) {
 			await mkdir(join(folder, name));
-			for (const [attribute, text] of Object.entries(attributes)) await writeFile(join(folder, name, attribute), `${text}\n`);
+			for (const [attribute, text] of Object.entries(attributes))
+				await writeFile(join(folder, name, attribute), `${text}\n`);
 		}
 		expect(isOnBattery(folder)).toBe(expected);
 	});
@@ -157,9 +164,11 @@ describe("the load on Windows", () => {
 			[0, 0, 0, 0],
 			[0, 0, 0, 0],
 		];
-		const processors = () => idle.map((ms, i) => ({ model: "", speed: 0, times: { user: busy[i]!, nice: 0, sys: 0, idle: ms, irq: 0 } }));
+		const processors = () =>
+			idle.map((ms, i) => ({ model: "", speed: 0, times: { user: busy[i]!, nice: 0, sys: 0, idle: ms, irq: 0 } }));
 		const { load } = machineProbes({ platform: "win32", processors });
-		const elapse = (ms: number, working: number) => idle.forEach((_, i) => void ((i < working ? busy : idle)[i]! += ms));
+		const elapse = (ms: number, working: number) =>
+			idle.forEach((_, i) => void ((i < working ? busy : idle)[i]! += ms));
 		elapse(10_000, 3);
 		expect(load()).toBeCloseTo(3);
 		// This interval is too short to measure.

@@ -1,5 +1,6 @@
-// work --primenet, with a fake AutoPrimeNet. If the variable AUTOPRIMENET names the real autoprimenet.py (or several versions, separated as in PATH),
-// further tests run that too, and redirect all its requests to a fake server on this machine.
+// work --primenet, with a fake AutoPrimeNet. If the variable AUTOPRIMENET names the real
+// autoprimenet.py (or several versions, separated as in PATH), further tests run that too, and
+// redirect all its requests to a fake server on this machine.
 import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,7 +20,10 @@ if (!hasPython) process.stderr.write("skipped: work --primenet, as there is no p
 if (REAL_CLIENTS.length === 0)
 	process.stderr.write("skipped: work --primenet with AutoPrimeNet itself, as AUTOPRIMENET names no autoprimenet.py\n");
 
-/** Returns a script that runs an unchanged AutoPrimeNet. All its requests go to the fake server, and no connection leaves this machine. */
+/**
+ * Returns a script that runs an unchanged AutoPrimeNet. All its requests go to the fake server, and
+ * no connection leaves this machine.
+ */
 const redirectingScript = (file: string, url: string): string => `
 import re, runpy, socket, requests
 send = requests.Session.send
@@ -36,7 +40,10 @@ socket.getaddrinfo = look_up_here
 runpy.run_path(${JSON.stringify(file)}, run_name="__main__")
 `;
 
-/** Has the parts of AutoPrimeNet that gimps-node relies on when it starts it, and logs in the same format. */
+/**
+ * Has the parts of AutoPrimeNet that gimps-node relies on when it starts it, and logs in the same
+ * format.
+ */
 const FAKE_CLIENT = `
 import argparse, io, logging, os, re, sys, time
 logger = logging.getLogger()
@@ -74,10 +81,15 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 	});
 
 	function start(...args: readonly string[]): Promise<number | null> {
-		const started = spawn(process.execPath, [CLI, "work", "--dir", folder, "--user", "me", "--nice", "0", "--primenet", ...args], {
-			env: { ...process.env, ...environment },
-		});
-		for (const stream of [started.stdout, started.stderr]) stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+		const started = spawn(
+			process.execPath,
+			[CLI, "work", "--dir", folder, "--user", "me", "--nice", "0", "--primenet", ...args],
+			{
+				env: { ...process.env, ...environment },
+			},
+		);
+		for (const stream of [started.stdout, started.stderr])
+			stream.setEncoding("utf8").on("data", (text: string) => (output += text));
 		child = started;
 		return new Promise((resolve) => void started.on("close", resolve));
 	}
@@ -89,7 +101,8 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		await until("the line is done", () => output.includes('"exponent":61'));
 		expect(output).toMatch(/AutoPrimeNet: Got assignment .*--cert-work.*--username me -H lab7 --num-cache 1.* True\n/);
 		const settings = readFileSync(join(folder, "prime.ini"), "utf8");
-		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", `program = gimps-node ${VERSION}`]) expect(settings).toContain(setting);
+		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", `program = gimps-node ${VERSION}`])
+			expect(settings).toContain(setting);
 		await until("it has a lock", () => existsSync(join(folder, "other.lck")));
 		child?.kill("SIGINT");
 		expect(await ended).toBe(130);
@@ -119,7 +132,8 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 
 	it("fetches a line for each worker, and keeps a higher limit", async () => {
 		writeFileSync(join(folder, "autoprimenet.py"), "# It asks for nothing.\n");
-		const limit = (): string | undefined => /MaxExponents = (\d+)/.exec(readFileSync(join(folder, "prime.ini"), "utf8"))?.[1];
+		const limit = (): string | undefined =>
+			/MaxExponents = (\d+)/.exec(readFileSync(join(folder, "prime.ini"), "utf8"))?.[1];
 		for (const [before, workers, after] of [
 			["MaxExponents = 15", 20, "40"],
 			["MaxExponents = 100", 20, "100"],
@@ -146,36 +160,41 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 	const prp = (digit: string, n: number) => ({ w: 150, k: id(digit), A: 1, b: 2, n, c: -1, sf: 75, saved: 0 });
 
 	describe.each(REAL_CLIENTS)("with %s", (real) => {
-		it("sends each result, proof and certificate once, and the progress, whatever the server answers", { timeout: 300_000 }, async () => {
-			const faults = [3, 30, "lost", 43] as const;
-			const injected: (number | string)[] = [];
-			const { calls, proofs } = await startServerFor(
-				{
-					work: [prp("A", 110_503), { w: 2, k: id("B"), n: 20_000_003, sf: 40, ef: 42 }, prp("C", 132_049)],
-					certificates: [{ w: 200, k: id("D"), A: 1, b: 2, n: 86_243, c: -1, ns: 5_000 }],
-					startValue: () => littleEndian(5n, 10_781),
-					// The faults are injected in order, each on the first call that it applies to.
-					fault: ({ t, cert }) => {
-						const next = faults[injected.length];
-						const isDue = next === 3 || next === 30 ? t === "ga" && cert === undefined : next === 43 ? t === "ap" : t === "ar";
-						if (next !== undefined && isDue) injected.push(next);
-						return isDue ? next : undefined;
+		it(
+			"sends each result, proof and certificate once, and the progress, whatever the server answers",
+			{ timeout: 300_000 },
+			async () => {
+				const faults = [3, 30, "lost", 43] as const;
+				const injected: (number | string)[] = [];
+				const { calls, proofs } = await startServerFor(
+					{
+						work: [prp("A", 110_503), { w: 2, k: id("B"), n: 20_000_003, sf: 40, ef: 42 }, prp("C", 132_049)],
+						certificates: [{ w: 200, k: id("D"), A: 1, b: 2, n: 86_243, c: -1, ns: 5_000 }],
+						startValue: () => littleEndian(5n, 10_781),
+						// The faults are injected in order, each on the first call that it applies to.
+						fault: ({ t, cert }) => {
+							const next = faults[injected.length];
+							const isDue =
+								next === 3 || next === 30 ? t === "ga" && cert === undefined : next === 43 ? t === "ap" : t === "ar";
+							if (next !== undefined && isDue) injected.push(next);
+							return isDue ? next : undefined;
+						},
 					},
-				},
-				real,
-			);
-			writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=N/A,44497,70,1\n");
-			expect(await start("--workers", "2", "--computer", "lab7", "--exit-when-done"), output).toBe(0);
-			const received = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
-			expect(received.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
-			expect(proofs.size).toBe(2);
-			expect(calls.find(({ t }) => t === "uc")).toMatchObject({
-				a: expect.stringContaining(`gimps-node,v${VERSION}`),
-				u: "me",
-				cn: "lab7",
-			});
-			expect(calls.some(({ t }) => t === "ap")).toBe(true);
-		});
+					real,
+				);
+				writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=N/A,44497,70,1\n");
+				expect(await start("--workers", "2", "--computer", "lab7", "--exit-when-done"), output).toBe(0);
+				const received = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
+				expect(received.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
+				expect(proofs.size).toBe(2);
+				expect(calls.find(({ t }) => t === "uc")).toMatchObject({
+					a: expect.stringContaining(`gimps-node,v${VERSION}`),
+					u: "me",
+					cn: "lab7",
+				});
+				expect(calls.some(({ t }) => t === "ap")).toBe(true);
+			},
+		);
 
 		it("uploads the results and proofs of a node once, and fetches no work", { timeout: 300_000 }, async () => {
 			const { calls, proofs } = await startServerFor(
@@ -185,11 +204,15 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			const run = async (args: string): Promise<void> => {
 				await promisify(execFile)(process.execPath, [CLI, ...args.split(" ")], { cwd: folder });
 			};
-			await run(`--port ${await freePorts()} --from 20000 --to 20100 --prove-above 0 --kind prp --nice 0 --exit-when-done`);
+			await run(
+				`--port ${await freePorts()} --from 20000 --to 20100 --prove-above 0 --kind prp --nice 0 --exit-when-done`,
+			);
 			for (let i = 0; i < 2; i++) await run("results --export . --primenet --user me");
 			const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");
 			const results = lines.map((line): { exponent: number; proof?: { md5: string } } => JSON.parse(line));
-			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => Number(n))).toEqual(results.map(({ exponent }) => exponent));
+			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => Number(n))).toEqual(
+				results.map(({ exponent }) => exponent),
+			);
 			expect(proofs.size).toBeGreaterThan(0);
 			expect(new Set(proofs.keys())).toEqual(new Set(results.flatMap(({ proof }) => proof?.md5 ?? [])));
 			expect(calls.filter(({ t }) => t === "ga")).toEqual([]);
@@ -197,7 +220,10 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 
 		it("returns work that this program cannot do", { timeout: 100_000 }, async () => {
 			const tooLarge = prp("A", 332_274_277);
-			const { calls } = await startServerFor({ work: [tooLarge], certificates: [], startValue: () => Buffer.alloc(0) }, real);
+			const { calls } = await startServerFor(
+				{ work: [tooLarge], certificates: [], startValue: () => Buffer.alloc(0) },
+				real,
+			);
 			expect(await start("--exit-when-done")).toBe(1);
 			expect(output).toMatch(/left alone: PRP=.*too large.*; .*--give-back/);
 			expect(await start("--give-back", String(tooLarge.n)), output).toBe(0);
@@ -206,7 +232,10 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		});
 
 		it("does the waiting work on a machine that was never registered", { timeout: 100_000 }, async () => {
-			const { calls } = await startServerFor({ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) }, real);
+			const { calls } = await startServerFor(
+				{ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) },
+				real,
+			);
 			expect(await start("--exit-when-done"), output).toBe(0);
 			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => n)).toEqual(["44497"]);
 		});

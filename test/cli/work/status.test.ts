@@ -1,4 +1,5 @@
-// The status file that `gimps-node work` writes, and the report that `gimps-node status` makes of a work folder.
+// The status file that `gimps-node work` writes, and the report that `gimps-node status` makes of a
+// work folder.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +21,14 @@ describe("the status of a work folder", () => {
 	const ownScope = () => {
 		const files = [join(folder, "own.json")];
 		const progress = workProgress({ workers: 1, stream: { write: () => true } });
-		startStatusFile({ files, workers: 1, progress, pauses: { reason: undefined }, resultCount: () => 0, log: expect.unreachable })(false);
+		startStatusFile({
+			files,
+			workers: 1,
+			progress,
+			pauses: { reason: undefined },
+			resultCount: () => 0,
+			log: expect.unreachable,
+		})(false);
 		return (JSON.parse(readFileSync(files[0]!, "utf8")) as { pidScope: string }).pidScope;
 	};
 	const status = (pid: number, { ageMs = 0, pidScope = ownScope() } = {}): string =>
@@ -67,7 +75,14 @@ describe("the status of a work folder", () => {
 			() => ({ started: 1, running, waiting: [] }),
 			() => 100,
 		);
-		const test = { exponent: 89, kind: "PRP", iteration: 22, iterations: 88, msPerIteration: 500, resumedAt: 11 } as const;
+		const test = {
+			exponent: 89,
+			kind: "PRP",
+			iteration: 22,
+			iterations: 88,
+			msPerIteration: 500,
+			resumedAt: 11,
+		} as const;
 		progress.show(1, { ...test, roundOff: 0.1, transformLength: 64, errors: 0 });
 		const files = ["own.json", "asked.json"].map((name) => join(folder, name));
 		const writeStatus = startStatusFile({
@@ -80,7 +95,13 @@ describe("the status of a work folder", () => {
 		});
 		const written = (): unknown[] => files.map((file) => JSON.parse(readFileSync(file, "utf8")));
 		const shown = { worker: 1, ...test, percent: 25, secondsToGo: 33, errors: 0, isConfirmation: false };
-		const expected = { pid: process.pid, running: true, paused: "it rains", results: 3, workers: [shown, { worker: 2 }] };
+		const expected = {
+			pid: process.pid,
+			running: true,
+			paused: "it rains",
+			results: 3,
+			workers: [shown, { worker: 2 }],
+		};
 		expect(written()).toMatchObject([expected, expected]);
 		writeStatus(false);
 		expect(written()[0]).toMatchObject({ running: false, workers: [{ worker: 1 }, { worker: 2 }] });

@@ -50,7 +50,8 @@ describe("the progress of the workers", () => {
 	});
 
 	it.each([
-		// This line takes another 65 s, and each further test 100 s. A certificate takes a share of that, according to its squarings.
+		// This line takes another 65 s, and each further test 100 s. A certificate takes a share of
+		// that, according to its squarings.
 		[1, ["Test=86249", "Test=86257"], "line 2 of 4, all done in 4 min 25 s"],
 		[1, ["Cert=1,2,1279,-1,639"], "line 2 of 3, all done in 1 min 55 s"],
 		// The other worker is free and takes the first line; this one takes the second.
@@ -86,7 +87,9 @@ describe("the progress of the workers", () => {
 		// The machine is faster for a moment. The remaining time follows slowly.
 		now = 40_000;
 		progress.show(1, LL);
-		const [toGo, allDone] = [/([\d a-z]+) to go/, /all done in ([\d a-z]+)/].map((time) => time.exec(written.at(-1) ?? "")?.[1]);
+		const [toGo, allDone] = [/([\d a-z]+) to go/, /all done in ([\d a-z]+)/].map(
+			(time) => time.exec(written.at(-1) ?? "")?.[1],
+		);
 		expect(toGo).toMatch(/ min/);
 		expect(allDone).toBe(toGo?.trim());
 	});

@@ -38,7 +38,9 @@ describe("the command work", () => {
 	});
 
 	function start(args: readonly string[], command = "work"): Work {
-		const folderArgs = ["work", "pause", "resume"].includes(command) ? ["--dir", folder] : ["--data-dir", join(folder, "gimps-data")];
+		const folderArgs = ["work", "pause", "resume"].includes(command)
+			? ["--dir", folder]
+			: ["--data-dir", join(folder, "gimps-data")];
 		const child = spawn(process.execPath, [...ON_TERMINAL, CLI, command, ...args, ...folderArgs], { env: ENVIRONMENT });
 		let [out, stderr] = ["", ""];
 		child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
@@ -96,13 +98,41 @@ describe("the command work", () => {
 		expect(work.out()).toBe(await text("results.json.txt"));
 		const program = { name: "gimps-node", version: VERSION };
 		const sha3 = certificateHash(littleEndian(powerResidue(1_279, 500, 12_345n), 160));
-		const origin = { user: "me", computer: "häl", program, timestamp: expect.stringMatching(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/) };
-		const trialFields = { ...origin, os: expect.any(Object), checksum: { version: 1, checksum: expect.stringMatching(/^[\dA-F]{8}$/) } };
+		const origin = {
+			user: "me",
+			computer: "häl",
+			program,
+			timestamp: expect.stringMatching(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/),
+		};
+		const trialFields = {
+			...origin,
+			os: expect.any(Object),
+			checksum: { version: 1, checksum: expect.stringMatching(/^[\dA-F]{8}$/) },
+		};
 		expect(found).toEqual([
 			// The certificate comes first, because it expires soon.
-			expect.objectContaining({ exponent: 1279, worktype: "Cert", "sha3-hash": sha3, aid: AID.replace("0", "E"), ...origin }),
-			expect.objectContaining({ status: "P", exponent: 4423, worktype: "LL", "shift-count": expect.any(Number), aid: AID, ...origin }),
-			expect.objectContaining({ status: "C", exponent: 4409, worktype: "LL", res64: expect.stringMatching(/^[0-9A-F]{16}$/), ...origin }),
+			expect.objectContaining({
+				exponent: 1279,
+				worktype: "Cert",
+				"sha3-hash": sha3,
+				aid: AID.replace("0", "E"),
+				...origin,
+			}),
+			expect.objectContaining({
+				status: "P",
+				exponent: 4423,
+				worktype: "LL",
+				"shift-count": expect.any(Number),
+				aid: AID,
+				...origin,
+			}),
+			expect.objectContaining({
+				status: "C",
+				exponent: 4409,
+				worktype: "LL",
+				res64: expect.stringMatching(/^[0-9A-F]{16}$/),
+				...origin,
+			}),
 			expect.objectContaining({
 				status: "C",
 				exponent: 4409,
@@ -112,7 +142,14 @@ describe("the command work", () => {
 				...origin,
 				proof: { version: 2, power: 2, hashsize: 64, md5: await md5Of("4409-2.proof") },
 			}),
-			expect.objectContaining({ status: "F", exponent: 4391, worktype: "TF", bitlo: 5, factors: [expect.any(String)], ...trialFields }),
+			expect.objectContaining({
+				status: "F",
+				exponent: 4391,
+				worktype: "TF",
+				bitlo: 5,
+				factors: [expect.any(String)],
+				...trialFields,
+			}),
 			{
 				status: "F",
 				exponent: 60000359,
@@ -125,7 +162,14 @@ describe("the command work", () => {
 			},
 			{ status: "NF", exponent: 60000359, worktype: "TF", bitlo: 40, bithi: 41, rangecomplete: true, ...trialFields },
 			{ status: "NF", exponent: 1000000007, worktype: "TF", bitlo: 44, bithi: 45, rangecomplete: true, ...trialFields },
-			expect.objectContaining({ status: "NF", exponent: 2203, worktype: "P-1", b1: 100, "fft-length": expect.any(Number), ...origin }),
+			expect.objectContaining({
+				status: "NF",
+				exponent: 2203,
+				worktype: "P-1",
+				b1: 100,
+				"fft-length": expect.any(Number),
+				...origin,
+			}),
 			{ status: "F", exponent: 67, worktype: "P-1", b1: 2677, b2: 100000, factors: ["193707721"], ...origin },
 		]);
 		expect(found.filter(({ aid }) => aid !== undefined).map(({ exponent }) => exponent)).toEqual([1279, 4423, 4391]);
@@ -155,7 +199,10 @@ describe("the command work", () => {
 	it("names the list that it expects if there is only another program's, and reports a failure", async () => {
 		await put("DoubleCheck=9941,70,1\n", "worktodo-0.txt");
 		const work = start(["--exit-when-done"]);
-		expect([await work.ended, work.stderr()]).toEqual([1, expect.stringContaining("there is no worktodo.txt here, only worktodo-0.txt")]);
+		expect([await work.ended, work.stderr()]).toEqual([
+			1,
+			expect.stringContaining("there is no worktodo.txt here, only worktodo-0.txt"),
+		]);
 	});
 
 	it("says once that it is out of work, picks up new lines, and exits with 130 on Ctrl-C", async () => {
@@ -182,7 +229,9 @@ describe("the command work", () => {
 		] as const) {
 			expect(await refused.ended).toBe(1);
 			const inUse = `the data folder ${join(folder, "gimps-data")} is in use by process ${first.child.pid}`;
-			expect(refused.stderr()).toBe(`gimps-node: ${inUse}: stop that process first, or give another folder with ${option}\n`);
+			expect(refused.stderr()).toBe(
+				`gimps-node: ${inUse}: stop that process first, or give another folder with ${option}\n`,
+			);
 		}
 		// A command that only reads needs no lock.
 		const verify = start([PROOF], "verify");
@@ -240,7 +289,9 @@ describe("the command work", () => {
 		await until("it is still paused", () => again.stderr().includes("paused and saved"));
 		const resume = start([], "resume");
 		expect([await resume.ended, resume.stderr()]).toEqual([0, expect.stringContaining("continues")]);
-		await until("it continues from its save", () => /continuing[^]*continues from iteration [1-9]/.test(again.stderr()));
+		await until("it continues from its save", () =>
+			/continuing[^]*continues from iteration [1-9]/.test(again.stderr()),
+		);
 		again.child.kill("SIGINT");
 		expect(await again.ended).toBe(130);
 	});

@@ -1,6 +1,7 @@
-// Runs on Windows: close-window.mjs PID: imitates closing the console window of that process, since Wine's consoles have no window. Like Windows,
-// it notifies the console's processes one by one, the oldest first, and kills each that has not ended within five seconds.
-// Prints the processes that had to be killed as a line of JSON.
+// Runs on Windows: close-window.mjs PID: imitates closing the console window of that process, since
+// Wine's consoles have no window. Like Windows, it notifies the console's processes one by one, the
+// oldest first, and kills each that has not ended within five seconds. Prints the processes that
+// had to be killed as a line of JSON.
 const ffi = process.getBuiltinModule("node:ffi");
 const kernel = new ffi.DynamicLibrary("kernel32.dll");
 const call = (name, result, ...given) => kernel.getFunction(name, { return: result, arguments: given });
@@ -25,7 +26,17 @@ for (const pid of list.slice(0, count)) {
 	if (pid === process.pid) continue;
 	const handle = call("OpenProcess", "u64", "u32", "i32", "u32")(ALL_ACCESS, 0, pid);
 	if (handle === 0n) continue;
-	call("CreateRemoteThread", "u64", "u64", "u64", "u64", "u64", "u64", "u32", "u64")(handle, 0n, 0n, routine, CTRL_CLOSE_EVENT, 0, 0n);
+	call(
+		"CreateRemoteThread",
+		"u64",
+		"u64",
+		"u64",
+		"u64",
+		"u64",
+		"u64",
+		"u32",
+		"u64",
+	)(handle, 0n, 0n, routine, CTRL_CLOSE_EVENT, 0, 0n);
 	if (call("WaitForSingleObject", "u32", "u64", "u32")(handle, TIMEOUT_MS) === 0) continue;
 	call("TerminateProcess", "i32", "u64", "u32")(handle, 1);
 	killed.push(pid);

@@ -1,5 +1,5 @@
-// A Wine machine on which tests run Windows programs. It has one user, whose folder name contains a space and an umlaut.
-// Everything that was started there ends with close(), or with this process.
+// A Wine machine on which tests run Windows programs. It has one user, whose folder name contains a
+// space and an umlaut. Everything that was started there ends with close(), or with this process.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -32,7 +32,10 @@ interface RunOptions {
 	/** The working folder, relative to the user's folder. */
 	readonly folder?: string;
 	readonly env?: Readonly<Record<string, string>>;
-	/** The output is written to files with this name and the endings .out and .err in the user's folder, and can be read while the program runs. */
+	/**
+	 * The output is written to files with this name and the endings .out and .err in the user's
+	 * folder, and can be read while the program runs.
+	 */
 	readonly output?: string;
 }
 
@@ -41,7 +44,10 @@ export class WindowsMachine {
 	readonly #holder: ChildProcess;
 	#runs = 0;
 
-	/** root: the folder that make-machine.sh has created. Everything in the user's folder is deleted, except for the files in `kept`. */
+	/**
+	 * root: the folder that make-machine.sh has created. Everything in the user's folder is deleted,
+	 * except for the files in `kept`.
+	 */
 	static async open(root: string, kept: readonly string[]): Promise<WindowsMachine> {
 		const holder = spawn(
 			"unshare",
@@ -85,7 +91,11 @@ export class WindowsMachine {
 	/** Runs Node with these arguments until it ends. */
 	async run(args: readonly string[], options: RunOptions = {}): Promise<RunResult> {
 		const name = options.output ?? `output-${this.#runs++}`;
-		const child = this.#spawn(["wine", NODE, "C:\\launch.cjs", this.windowsPath(name), ...args], options, ["ignore", "ignore", "ignore"]);
+		const child = this.#spawn(["wine", NODE, "C:\\launch.cjs", this.windowsPath(name), ...args], options, [
+			"ignore",
+			"ignore",
+			"ignore",
+		]);
 		const [status] = (await once(child, "exit")) as [number | null];
 		const read = (end: string): string => readFileSync(this.path(`${name}.${end}`), "utf8");
 		return { status, stdout: read("out"), stderr: read("err") };
@@ -144,7 +154,12 @@ export class WindowsMachine {
 		];
 	}
 
-	#spawn(command: readonly string[], options: RunOptions, stdio: ("ignore" | "inherit" | "pipe")[], onTerminal = false): ChildProcess {
+	#spawn(
+		command: readonly string[],
+		options: RunOptions,
+		stdio: ("ignore" | "inherit" | "pipe")[],
+		onTerminal = false,
+	): ChildProcess {
 		const [file, ...args] = this.#commandInside(command, options);
 		if (!onTerminal) return spawn(file!, args, { stdio });
 		const quoted = [file!, ...args].map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
@@ -153,7 +168,9 @@ export class WindowsMachine {
 	}
 }
 
-/** A console window with all its processes. The first one may end before those that it has started. */
+/**
+ * A console window with all its processes. The first one may end before those that it has started.
+ */
 export class Console {
 	readonly #machine: WindowsMachine;
 	readonly #terminal: ChildProcess;
@@ -164,20 +181,27 @@ export class Console {
 		this.#machine = machine;
 		this.#terminal = terminal;
 		this.#pidFile = pidFile;
-		terminal.stdout!.setEncoding("utf8").on("data", (text: string) => (this.#lastOutput = (this.#lastOutput + text).slice(-LAST_OUTPUT)));
+		terminal
+			.stdout!.setEncoding("utf8")
+			.on("data", (text: string) => (this.#lastOutput = (this.#lastOutput + text).slice(-LAST_OUTPUT)));
 	}
 
 	/** Like until(), but fails as soon as the program has ended, with its last lines. */
 	until<T>(what: string, condition: () => T | false | undefined | Promise<T | false | undefined>): Promise<T> {
 		const hasEnded = (): boolean => this.#terminal.exitCode !== null || this.#terminal.signalCode !== null;
-		return until(what, condition, START_TIMEOUT_MS, () => (hasEnded() ? `the program has ended:\n${this.#lastOutput}` : undefined));
+		return until(what, condition, START_TIMEOUT_MS, () =>
+			hasEnded() ? `the program has ended:\n${this.#lastOutput}` : undefined,
+		);
 	}
 
 	pressCtrlC(): void {
 		this.#terminal.stdin!.write("\u0003");
 	}
 
-	/** Closes the console. Returns how many of its processes were killed because they did not end within five seconds. */
+	/**
+	 * Closes the console. Returns how many of its processes were killed because they did not end
+	 * within five seconds.
+	 */
 	async closeWindow(): Promise<number> {
 		const pid = await until("its first process is there", () => readFileSync(this.#pidFile, "utf8") || undefined);
 		const { status, stdout, stderr } = await this.#machine.run(["C:\\close-window.mjs", pid]);

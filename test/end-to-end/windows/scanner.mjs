@@ -1,12 +1,16 @@
-// Runs on Windows: scanner.mjs FOLDER SECONDS: imitates a virus scanner. It opens each file in the folder exclusively for a moment,
-// so that no other program can open, rename or delete it meanwhile. Prints how many times it opened a file.
+// Runs on Windows: scanner.mjs FOLDER SECONDS: imitates a virus scanner. It opens each file in the
+// folder exclusively for a moment, so that no other program can open, rename or delete it
+// meanwhile. Prints how many times it opened a file.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const ffi = process.getBuiltinModule("node:ffi");
 const kernel = new ffi.DynamicLibrary("kernel32.dll");
-const open = kernel.getFunction("CreateFileW", { return: "u64", arguments: ["pointer", "u32", "u32", "u64", "u32", "u32", "u64"] });
+const open = kernel.getFunction("CreateFileW", {
+	return: "u64",
+	arguments: ["pointer", "u32", "u32", "u64", "u32", "u32", "u64"],
+});
 const close = kernel.getFunction("CloseHandle", { return: "i32", arguments: ["u64"] });
 
 const READ = 0x8000_0000;

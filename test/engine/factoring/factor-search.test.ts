@@ -1,4 +1,5 @@
-// Pollard's P-1 factoring: which factors each stage finds with which bounds, and how the stages save, resume and recover from errors.
+// Pollard's P-1 factoring: which factors each stage finds with which bounds, and how the stages
+// save, resume and recover from errors.
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,7 +29,10 @@ interface Settings {
 	readonly onWarning?: (line: string) => void;
 }
 
-/** Runs P-1 and returns the factor that it finds. If `bounds` is a number, it is B1, and there is no second stage. */
+/**
+ * Runs P-1 and returns the factor that it finds. If `bounds` is a number, it is B1, and there is no
+ * second stage.
+ */
 async function find(exponent: number, bounds: number | Bounds, settings: Settings = {}): Promise<bigint | undefined> {
 	const { squarers = bigIntSquarers, options = {}, onSquarings = () => {}, onWarning = () => {} } = settings;
 	const { signal } = new AbortController();
@@ -36,12 +40,23 @@ async function find(exponent: number, bounds: number | Bounds, settings: Setting
 	const { factor } = await searchPMinusOne(
 		exponent,
 		{ b1, b2 },
-		{ dataDir: null, saveIntervalMs: Number.POSITIVE_INFINITY, signal, squarers, onProgress: () => {}, onSquarings, onWarning, ...options },
+		{
+			dataDir: null,
+			saveIntervalMs: Number.POSITIVE_INFINITY,
+			signal,
+			squarers,
+			onProgress: () => {},
+			onSquarings,
+			onWarning,
+			...options,
+		},
 	);
 	return factor;
 }
 
-/** A fake SquarerSource that gets its squarers from `squarer`, and has memory for `slots` residues. */
+/**
+ * A fake SquarerSource that gets its squarers from `squarer`, and has memory for `slots` residues.
+ */
 function fakeSource(squarer: (slots?: number, coefficients?: number) => Squarer, slots = 500): WorkContext["squarers"] {
 	return {
 		fastest: (_exponent, wanted) => Promise.resolve(squarer(wanted.slots, wanted.coefficients)),
@@ -52,7 +67,10 @@ function fakeSource(squarer: (slots?: number, coefficients?: number) => Squarer,
 	};
 }
 
-/** The prime factors below 2^26 of 2^exponent - 1. Below that limit, the products are exact in doubles. */
+/**
+ * The prime factors below 2^26 of 2^exponent - 1. Below that limit, the products are exact in
+ * doubles.
+ */
 function smallFactors(exponent: number): bigint[] {
 	const factors: bigint[] = [];
 	const bits = Array.from(exponent.toString(2), Number);
@@ -65,11 +83,18 @@ function smallFactors(exponent: number): bigint[] {
 	return factors;
 }
 
-/** The smallest B1 that finds the prime q: the largest prime power in the order of 3 modulo q, after dividing out what 2p covers. */
+/**
+ * The smallest B1 that finds the prime q: the largest prime power in the order of 3 modulo q, after
+ * dividing out what 2p covers.
+ */
 function smallestB1(q: bigint, exponent: number): number {
 	let order = q - 1n;
-	for (const [prime] of primePowers(q - 1n)) while (order % prime === 0n && power3(order / prime, q) === 1n) order /= prime;
-	return Math.max(1, ...primePowers(order / gcd(order, 2n * BigInt(exponent))).map(([prime, times]) => Number(prime) ** times));
+	for (const [prime] of primePowers(q - 1n))
+		while (order % prime === 0n && power3(order / prime, q) === 1n) order /= prime;
+	return Math.max(
+		1,
+		...primePowers(order / gcd(order, 2n * BigInt(exponent))).map(([prime, times]) => Number(prime) ** times),
+	);
 }
 
 function power3(power: bigint, modulus: bigint): bigint {
@@ -92,7 +117,9 @@ describe("stage 1 of P-1", () => {
 
 	it("finds known factors at the largest prime power of the order of 3 and not before", async () => {
 		let tried = 0;
-		for (const exponent of [79, 97, 113, 131, 151, 163, 179, 181, 191, 211, 223, 233, 239, 251, 263, 317, 367, 383, 397, 419, 431, 1213]) {
+		for (const exponent of [
+			79, 97, 113, 131, 151, 163, 179, 181, 191, 211, 223, 233, 239, 251, 263, 317, 367, 383, 397, 419, 431, 1213,
+		]) {
 			const factors = smallFactors(exponent);
 			const bounds = factors.map((q) => smallestB1(q, exponent));
 			for (const [i, q] of factors.entries()) {
@@ -116,12 +143,15 @@ describe("stage 1 of P-1", () => {
 		expect([233n, 1103n, 2089n, 233n * 1103n, 233n * 2089n, 1103n * 2089n]).toContain(await find(29, 100));
 	});
 
-	it.each(["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)("finds with %s what the reference finds", async (kernel) => {
-		for (const exponent of [1009, 1213, 2357, 4567]) {
-			const squarers = fakeSource(() => createSquarer(exponent, { kernel }));
-			expect(await find(exponent, 1000, { squarers }), `M${exponent}`).toBe(await find(exponent, 1000));
-		}
-	});
+	it.each(["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)(
+		"finds with %s what the reference finds",
+		async (kernel) => {
+			for (const exponent of [1009, 1213, 2357, 4567]) {
+				const squarers = fakeSource(() => createSquarer(exponent, { kernel }));
+				expect(await find(exponent, 1000, { squarers }), `M${exponent}`).toBe(await find(exponent, 1000));
+			}
+		},
+	);
 
 	it("saves when aborted, and resumes from there with the same result", async () => {
 		const exponent = 1213;
@@ -130,7 +160,9 @@ describe("stage 1 of P-1", () => {
 		const expected = await find(exponent, b1, uninterrupted);
 		const abort = new AbortController();
 		const before = counter(() => abort.abort());
-		await expect(find(exponent, b1, { ...before, options: { dataDir, signal: abort.signal } })).rejects.toThrow("aborted");
+		await expect(find(exponent, b1, { ...before, options: { dataDir, signal: abort.signal } })).rejects.toThrow(
+			"aborted",
+		);
 		expect(await readdir(join(dataDir, "tests"))).toEqual([`M${exponent}-p-1-${b1}.save`]);
 		const after = counter();
 		expect(await find(exponent, b1, { ...after, options: { dataDir } })).toBe(expected);
@@ -161,7 +193,9 @@ describe("stage 1 of P-1", () => {
 		const inexact = new BigIntSquarer(exponent);
 		inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
 		const lines: string[] = [];
-		expect(await find(exponent, b1, { squarers: fakeSource(() => inexact), onWarning: (line) => lines.push(line) })).toBe(expected);
+		expect(
+			await find(exponent, b1, { squarers: fakeSource(() => inexact), onWarning: (line) => lines.push(line) }),
+		).toBe(expected);
 		expect(lines).toHaveLength(2);
 		const zeroed = new BigIntSquarer(exponent);
 		let squarings = 0;
@@ -170,13 +204,18 @@ describe("stage 1 of P-1", () => {
 			if (squarings > 12_000 && squarings - bits.length <= 12_000) zeroed.load(0n);
 			BigIntSquarer.prototype.raise.call(zeroed, bits);
 		};
-		expect(await find(exponent, b1, { squarers: fakeSource(() => zeroed), onWarning: (line) => lines.push(line) })).toBe(expected);
+		expect(
+			await find(exponent, b1, { squarers: fakeSource(() => zeroed), onWarning: (line) => lines.push(line) }),
+		).toBe(expected);
 		expect(lines[2]).toContain("check failed");
 	});
 });
 
 describe("both stages of P-1", () => {
-	/** Each of these Mersenne numbers has small factors and a large one, so P-1 never finds all factors at once. */
+	/**
+	 * Each of these Mersenne numbers has small factors and a large one, so P-1 never finds all
+	 * factors at once.
+	 */
 	const exponents = [197, 211, 223, 239, 251, 263, 317, 367, 397, 419, 431, 601, 1213, 2357];
 	const factors = new Map(exponents.map((exponent) => [exponent, smallFactors(exponent)]));
 
@@ -190,7 +229,9 @@ describe("both stages of P-1", () => {
 				integer({ min: 8, max: 400 }),
 				async (exponent, b1, ratio, slots) => {
 					const b2 = b1 * ratio;
-					const found = (await find(exponent, { b1, b2 }, { squarers: fakeSource(() => new BigIntSquarer(exponent), slots) })) ?? 1n;
+					const found =
+						(await find(exponent, { b1, b2 }, { squarers: fakeSource(() => new BigIntSquarer(exponent), slots) })) ??
+						1n;
 					expect(((1n << BigInt(exponent)) - 1n) % found).toBe(0n);
 					for (const q of factors.get(exponent) ?? []) {
 						if (!mustBeFound(q, exponent, { b1, b2 })) continue;
@@ -205,22 +246,38 @@ describe("both stages of P-1", () => {
 		expect(checked).toBeGreaterThan(10);
 	});
 
-	it.each(["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)("find with %s what the reference finds", async (kernel) => {
-		for (const exponent of [1009, 1213, 2357, 4567]) {
-			const bounds = { b1: 60, b2: 3000 };
-			const squarers = fakeSource((slots = 0, coefficients = 0) => createSquarer(exponent, { kernel, slots, coefficients }), 200);
-			expect(await find(exponent, bounds, { squarers }), `M${exponent}`).toBe(await find(exponent, bounds));
-		}
-	});
+	it.each(["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)(
+		"find with %s what the reference finds",
+		async (kernel) => {
+			for (const exponent of [1009, 1213, 2357, 4567]) {
+				const bounds = { b1: 60, b2: 3000 };
+				const squarers = fakeSource(
+					(slots = 0, coefficients = 0) => createSquarer(exponent, { kernel, slots, coefficients }),
+					200,
+				);
+				expect(await find(exponent, bounds, { squarers }), `M${exponent}`).toBe(await find(exponent, bounds));
+			}
+		},
+	);
 
 	const findsKnownFactor = (index: number) => async () => {
 		const row = stageTwoFactors({ fromK: 20_000, b1: 200, b2: 30_000 }).at(index);
 		if (row === undefined) throw new Error("no known factors");
-		const squarers = fakeSource((slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }), 500);
+		const squarers = fakeSource(
+			(slots = 0, coefficients = 0) => createSquarer(row.exponent, { slots, coefficients }),
+			500,
+		);
 		expect(await find(row.exponent, row, { squarers }), JSON.stringify(row)).toBe(candidateFor(row));
 	};
-	it("find a known factor just below 1.2 million with the smallest sufficient bounds", { tags: "long" }, findsKnownFactor(0));
-	it("find one just above 1.2 million, where the greatest common divisor is computed in a thread", findsKnownFactor(-1));
+	it(
+		"find a known factor just below 1.2 million with the smallest sufficient bounds",
+		{ tags: "long" },
+		findsKnownFactor(0),
+	);
+	it(
+		"find one just above 1.2 million, where the greatest common divisor is computed in a thread",
+		findsKnownFactor(-1),
+	);
 
 	it.each([
 		{ slots: 100, later: 100 },
@@ -239,10 +296,17 @@ describe("both stages of P-1", () => {
 			const abort = new AbortController();
 			const before = counter((squarings) => void (squarings > uninterrupted.squarings() / 3 && abort.abort()));
 			const options = { dataDir, signal: abort.signal };
-			await expect(find(exponent, bounds, { ...before, squarers: withSlots(slots), options })).rejects.toThrow("aborted");
-			expect(await readdir(join(dataDir, "tests"))).toEqual([`M${exponent}-p-1-100-300000.save`, `M${exponent}-p-1-100.save`]);
+			await expect(find(exponent, bounds, { ...before, squarers: withSlots(slots), options })).rejects.toThrow(
+				"aborted",
+			);
+			expect(await readdir(join(dataDir, "tests"))).toEqual([
+				`M${exponent}-p-1-100-300000.save`,
+				`M${exponent}-p-1-100.save`,
+			]);
 			const after = counter();
-			expect(await find(exponent, bounds, { ...after, squarers: withSlots(later), options: { dataDir } })).toBe(expected);
+			expect(await find(exponent, bounds, { ...after, squarers: withSlots(later), options: { dataDir } })).toBe(
+				expected,
+			);
 			// No work is repeated, except for the preparation of the second stage.
 			if (later === slots) expect(before.squarings() + after.squarings()).toBeLessThan(1.6 * uninterrupted.squarings());
 			expect(await readdir(join(dataDir, "tests"))).toEqual([]);
@@ -264,7 +328,8 @@ describe("both stages of P-1", () => {
 			// Each stage stops as soon as it has made progress, and a new one resumes from its state.
 			while (covered < b2) {
 				const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, from: covered, b2, start });
-				while (!stage.finished && stage.state().doneUpTo === covered) await (stage.checkDue ? stage.check() : stage.advance(1));
+				while (!stage.finished && stage.state().doneUpTo === covered)
+					await (stage.checkDue ? stage.check() : stage.advance(1));
 				const state = stage.state();
 				[covered, start] = [state.doneUpTo ?? 0, state.current.residue];
 				stages++;
@@ -290,19 +355,25 @@ describe("both stages of P-1", () => {
 		}
 	});
 
-	it.each([100, 500])("roll back to the last verified point if the round-off is too large, with %i residues", async (slots) => {
-		const exponent = 1213;
-		const bounds = { b1: 100, b2: 300_000 };
-		const expected = await find(exponent, bounds);
-		const lines: string[] = [];
-		const roundOffs = [0.1, 0.1, 0.45, 0.1, Number.NaN];
-		const inexact = new BigIntSquarer(exponent);
-		inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
-		expect(await find(exponent, bounds, { squarers: fakeSource(() => inexact, slots), onWarning: (line) => lines.push(line) })).toBe(
-			expected,
-		);
-		expect(lines).toHaveLength(2);
-	});
+	it.each([100, 500])(
+		"roll back to the last verified point if the round-off is too large, with %i residues",
+		async (slots) => {
+			const exponent = 1213;
+			const bounds = { b1: 100, b2: 300_000 };
+			const expected = await find(exponent, bounds);
+			const lines: string[] = [];
+			const roundOffs = [0.1, 0.1, 0.45, 0.1, Number.NaN];
+			const inexact = new BigIntSquarer(exponent);
+			inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
+			expect(
+				await find(exponent, bounds, {
+					squarers: fakeSource(() => inexact, slots),
+					onWarning: (line) => lines.push(line),
+				}),
+			).toBe(expected);
+			expect(lines).toHaveLength(2);
+		},
+	);
 
 	it("resume from a save of version 0.1.0, however large B2 is", () => {
 		const point = { iteration: 30_000, shift: 0, residue: new Uint8Array() };
@@ -320,7 +391,10 @@ describe("both stages of P-1", () => {
 	});
 });
 
-/** Whether all prime powers in the k of q = 2kp + 1 are at most b1, except for at most one prime up to b2. */
+/**
+ * Whether all prime powers in the k of q = 2kp + 1 are at most b1, except for at most one prime up
+ * to b2.
+ */
 function mustBeFound(q: bigint, exponent: number, { b1, b2 }: Bounds): boolean {
 	const powers = primePowers((q - 1n) / (2n * BigInt(exponent)));
 	const above = powers.filter(([prime, times]) => prime ** BigInt(times) > BigInt(b1));
@@ -328,8 +402,8 @@ function mustBeFound(q: bigint, exponent: number, { b1, b2 }: Bounds): boolean {
 }
 
 /**
- * The primes r with b1 < r <= b2 for which q = 2r + 1 is prime too. Then q divides 2^(2r) - 1, and 9 has the order r modulo q. So a second stage
- * with the base 9 finds q only if it covers r.
+ * The primes r with b1 < r <= b2 for which q = 2r + 1 is prime too. Then q divides 2^(2r) - 1, and
+ * 9 has the order r modulo q. So a second stage with the base 9 finds q only if it covers r.
  */
 function sophieGermainPrimes(b1: number, b2: number): number[] {
 	return Array.from({ length: b2 }, (_, i) => i + 1).filter((r) => r > b1 && isPrime(r) && isPrime(2 * r + 1));
@@ -350,7 +424,9 @@ function referencePMinusOne(exponent: number, { b1, b2 }: Bounds): bigint {
 	return gcd(product, modulus);
 }
 
-function counter(after: (squarings: number) => void = () => {}): Required<Pick<Settings, "onSquarings">> & { squarings(): number } {
+function counter(
+	after: (squarings: number) => void = () => {},
+): Required<Pick<Settings, "onSquarings">> & { squarings(): number } {
 	let squarings = 0;
 	return {
 		squarings: () => squarings,

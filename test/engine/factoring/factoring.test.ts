@@ -1,4 +1,5 @@
-// The class Factoring: how far it searches, and the progress that it stores so that a restart repeats little work.
+// The class Factoring: how far it searches, and the progress that it stores so that a restart
+// repeats little work.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +21,8 @@ afterAll(() => rm(dataDir, { recursive: true }));
 describe("the stored progress of P-1", () => {
 	it("keeps its bound when it is interrupted, and is not done twice", async () => {
 		const exponent = 5_000_011;
-		// The bounds depend on the measured speed of trial factoring. A fake clock makes that the same for every instance.
+		// The bounds depend on the measured speed of trial factoring. A fake clock makes that the same
+		// for every instance.
 		let ms = 0;
 		setClock(() => (ms += 5));
 		onTestFinished(() => void vi.restoreAllMocks());
@@ -31,7 +33,9 @@ describe("the stored progress of P-1", () => {
 		const costs = new CostModel();
 		costs.recordResult({ ...RESULT, exponent, iterations: exponent, seconds: 0.03 * exponent });
 		const second = new Factoring({ ...factoringOptions(), costs });
-		expect(await new Factoring({ ...factoringOptions(), dataDir: null, costs }).chooseBounds(exponent, 500)).not.toEqual(bounds);
+		expect(
+			await new Factoring({ ...factoringOptions(), dataDir: null, costs }).chooseBounds(exponent, 500),
+		).not.toEqual(bounds);
 		expect(await second.chooseBounds(exponent, 500)).toEqual(bounds);
 		await second.recordBounds(exponent, bounds);
 		expect(await second.chooseBounds(exponent, 500)).toEqual({ b1: 0, b2: 0 });
@@ -95,7 +99,8 @@ describe("a range of factors", () => {
 		const stop = new AbortController();
 		let reached = 0;
 		let ms = 0;
-		// A fake clock: the stop comes late enough for the progress to be saved, but too early to count as a suspension of the machine.
+		// A fake clock: the stop comes late enough for the progress to be saved, but too early to count
+		// as a suspension of the machine.
 		setClock(() => ms);
 		const found = new Factoring(factoringOptions()).trialFactor(range, stop.signal, (k) => {
 			reached = k;
@@ -145,7 +150,11 @@ describe("the progress file of factoring", () => {
 		expect(await factorBelow(1_000_003, 562_948_265)).toEqual({ factor: undefined, warnings: [], isTriedAgain: false });
 		// P-1 without a second stage, which is done.
 		await writeFile(pathOf(1_500_073), '{"exponent":1500073,"tried":2147483648,"b1":13000,"b1Done":true,"b2":0}\n');
-		expect(await factorBelow(1_500_073, 2_147_483_648)).toEqual({ factor: undefined, warnings: [], isTriedAgain: false });
+		expect(await factorBelow(1_500_073, 2_147_483_648)).toEqual({
+			factor: undefined,
+			warnings: [],
+			isTriedAgain: false,
+		});
 		const factoring = new Factoring(factoringOptions());
 		expect(await factoring.chooseBounds(1_500_073, 500)).toEqual({ b1: 0, b2: 0 });
 		// The factor 30586418411057 has k = 61169656.

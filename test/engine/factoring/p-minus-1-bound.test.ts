@@ -24,13 +24,19 @@ describe("the choice of bounds for P-1", () => {
 	});
 
 	it("expects about as many smooth k as there are", () => {
-		// Counts the possible factors of M_p with k around 2^17: the primes 2kp + 1 that are 1 or 7 modulo 8.
+		// Counts the possible factors of M_p with k around 2^17: the primes 2kp + 1 that are 1 or 7
+		// modulo 8.
 		const p = 1_000_003;
 		let all = 0;
 		let smooth = 0;
 		for (let k = 100_000; k < 160_000; k++) {
 			const q = 2 * k * p + 1;
-			if (![1, 7].includes(q % 8) || [3, 5, 7, 11, 13, 17, 19, 23].some((prime) => q % prime === 0) || power2(q - 1, q) !== 1n) continue;
+			if (
+				![1, 7].includes(q % 8) ||
+				[3, 5, 7, 11, 13, 17, 19, 23].some((prime) => q % prime === 0) ||
+				power2(q - 1, q) !== 1n
+			)
+				continue;
 			all++;
 			if (primePowers(BigInt(k)).every(([prime]) => prime <= 300n)) smooth++;
 		}
@@ -42,7 +48,9 @@ describe("the choice of bounds for P-1", () => {
 	it("predicts about how many of the known factors P-1 finds", () => {
 		// All factors 2kp + 1 with k below 15 million of the prime exponents from 1.19 to 1.21 million.
 		const { fromExponent, toExponent, largestK, factors } = knownFactors();
-		const exponents = Array.from({ length: toExponent - fromExponent }, (_, i) => fromExponent + i).filter(isPrime).length;
+		const exponents = Array.from({ length: toExponent - fromExponent }, (_, i) => fromExponent + i).filter(
+			isPrime,
+		).length;
 		const exponent = (fromExponent + toExponent) / 2;
 		const expectedFactorsAbove = (k: number, bounds: Bounds): number =>
 			-Math.log1p(-factorProbability({ exponent, factoredBits: Math.log2(2 * k * exponent), ...bounds }));
@@ -81,10 +89,14 @@ describe("the choice of bounds for P-1", () => {
 			expect(rising).toEqual(rising.toSorted((a, b) => a - b));
 		}
 		expect(bounds[0]?.b1).toBeGreaterThan(1_000);
-		const probabilities = [1e4, 1e5, 1e6, 1e7].map((b1) => factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }));
+		const probabilities = [1e4, 1e5, 1e6, 1e7].map((b1) =>
+			factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }),
+		);
 		expect(probabilities).toEqual(probabilities.toSorted((a, b) => a - b));
 		expect(probabilities[3]).toBeLessThan(1);
-		const deeper = [60, 65, 70, 75].map((factoredBits) => factorProbability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }));
+		const deeper = [60, 65, 70, 75].map((factoredBits) =>
+			factorProbability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }),
+		);
 		expect(deeper).toEqual(deeper.toSorted((a, b) => b - a));
 	});
 });

@@ -33,8 +33,21 @@ describe("the exponent of stage 1", () => {
 	});
 });
 
-/** A save as those versions wrote it. Its residue includes the first window and every later one that had ended. */
-function oldSave({ exponent, power, window, iteration }: { exponent: number; power: string; window: number; iteration: number }) {
+/**
+ * A save as those versions wrote it. Its residue includes the first window and every later one that
+ * had ended.
+ */
+function oldSave({
+	exponent,
+	power,
+	window,
+	iteration,
+}: {
+	exponent: number;
+	power: string;
+	window: number;
+	iteration: number;
+}) {
 	const squarer = new BigIntSquarer(exponent);
 	squarer.load(3n ** BigInt(`0b${power.slice(0, window)}`));
 	let next = power.indexOf("1", window);
@@ -47,5 +60,9 @@ function oldSave({ exponent, power, window, iteration }: { exponent: number; pow
 	}
 	const point = { iteration, shift: 0, residue: squarer.readBytes() };
 	const history = { seconds: 1, errors: 0, roundOff: 0 };
-	return { iterations: power.length - window, state: { kind: "P-1" as const, exponent, current: point, verified: point }, history };
+	return {
+		iterations: power.length - window,
+		state: { kind: "P-1" as const, exponent, current: point, verified: point },
+		history,
+	};
 }

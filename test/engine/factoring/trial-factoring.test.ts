@@ -24,15 +24,21 @@ function find(exponent: number, fromK: number, toK: number, usedKernel = kernel)
 }
 
 describe.each(kernels)("the factoring kernel $name", (each) => {
-	it.each(rows)("finds the published factor $factor of M$exponent with each test whose range includes it", ({ exponent, factor }) => {
-		const k = (BigInt(factor) - 1n) / BigInt(2 * exponent);
-		const bits = BigInt(factor).toString(2).length;
-		for (const test of each.tests.filter((one) => bits <= one.bits && bits > (one.minBits ?? 0))) {
-			const first = Math.max(0, Number(k / 4620n) - 1000);
-			const length = Math.min(2000, Math.floor(2 ** test.bits / (2 * exponent * 4620)) - first);
-			expect(each.createFinder({ exponent, modulus: 4620, length }, test)(Number(k % 4620n), first), `${test.name}, ${bits} bits`).toBe(k);
-		}
-	});
+	it.each(rows)(
+		"finds the published factor $factor of M$exponent with each test whose range includes it",
+		({ exponent, factor }) => {
+			const k = (BigInt(factor) - 1n) / BigInt(2 * exponent);
+			const bits = BigInt(factor).toString(2).length;
+			for (const test of each.tests.filter((one) => bits <= one.bits && bits > (one.minBits ?? 0))) {
+				const first = Math.max(0, Number(k / 4620n) - 1000);
+				const length = Math.min(2000, Math.floor(2 ** test.bits / (2 * exponent * 4620)) - first);
+				expect(
+					each.createFinder({ exponent, modulus: 4620, length }, test)(Number(k % 4620n), first),
+					`${test.name}, ${bits} bits`,
+				).toBe(k);
+			}
+		},
+	);
 
 	it("reports odd numbers of all sizes exactly if 2^p = 1 modulo them", () => {
 		const random = seeded(7);
@@ -47,7 +53,9 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 				const row = oddDivisor(bits, random);
 				const index = Math.floor(random() * 64);
 				expect(each.detects(row, test, index), `${row.factor} divides 2^${row.exponent} - 1, ${test.name}`).toBe(true);
-				expect(each.detects({ ...row, exponent: row.exponent - 1 }, test, index), `${row.factor}, ${test.name}`).toBe(false);
+				expect(each.detects({ ...row, exponent: row.exponent - 1 }, test, index), `${row.factor}, ${test.name}`).toBe(
+					false,
+				);
 			}
 		}
 	});
@@ -59,14 +67,18 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 			for (let round = 0; round < 400; round++) {
 				const bits = round % 2 === 0 ? test.bits : smallest + Math.floor(random() * (test.bits + 1 - smallest));
 				const { factor } = oddDivisor(bits, random);
-				// The divisor is the last of 64 candidates and almost twice the first, or it is the first and the last is almost twice as large.
+				// The divisor is the last of 64 candidates and almost twice the first, or it is the first
+				// and the last is almost twice as large.
 				const index = bits === test.bits || round % 4 === 1 ? 63 : 0;
 				const distance = 2n * BigInt(Math.floor(Number(factor) / (index === 0 ? 127 : 253)));
-				// The leading bits of the exponent give the start value: mostly the largest that is allowed, or one more.
+				// The leading bits of the exponent give the start value: mostly the largest that is
+				// allowed, or one more.
 				const firstBits = (factor - BigInt(index) * distance).toString(2).length;
 				const leading = firstBits + (test.name === "testOneDouble" ? 48 : 88) - Math.floor(random() ** 4 * 40);
 				const exponent = ORDER * Math.ceil((leading * 2 ** 23) / ORDER);
-				expect(each.detects({ factor, exponent }, test, index, distance), `${factor}, ${exponent}, ${test.name}`).toBe(true);
+				expect(each.detects({ factor, exponent }, test, index, distance), `${factor}, ${exponent}, ${test.name}`).toBe(
+					true,
+				);
 			}
 		}
 	});
@@ -95,7 +107,8 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 
 describe("a search for factors", () => {
 	it("starts at a given k, and finds nothing below it", async () => {
-		// The factors of M29: 233 (k = 4), 1103 (k = 19) and 2089 (k = 36). The range is rounded outwards to multiples of 60 here.
+		// The factors of M29: 233 (k = 4), 1103 (k = 19) and 2089 (k = 36). The range is rounded
+		// outwards to multiples of 60 here.
 		expect([233n, 1103n, 2089n]).toContain(await find(29, 1, 100));
 		expect(await find(83, 1, 2)).toBe(167n);
 		expect(await find(83, 120, 240)).toBeUndefined();

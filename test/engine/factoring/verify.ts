@@ -1,8 +1,9 @@
-// `npm run verify:factors`: checks that each kernel for trial factoring finds exactly the factors that another program listed near 2^1,200,000.
-// Each must also recognize 20,000 odd numbers of up to 85 bits as factors of some 2^p - 1, but not of 2^(p-1) - 1. Finally, both stages of P-1 must
+// `npm run verify:factors`: checks that each kernel for trial factoring finds exactly the factors
+// that another program listed near 2^1,200,000. Each must also recognize 20,000 odd numbers of up
+// to 85 bits as factors of some 2^p - 1, but not of 2^(p-1) - 1. Finally, both stages of P-1 must
 // find the known factors of 200 numbers near 2^1,200,000 with the smallest sufficient bounds.
-// Prints each miss and a summary; the exit code is 1 if anything was missed. It takes about five minutes on two cores.
-// Usage: npm run verify:factors [-- COUNT], where COUNT replaces the 200.
+// Prints each miss and a summary; the exit code is 1 if anything was missed. It takes about five
+// minutes on two cores. Usage: npm run verify:factors [-- COUNT], where COUNT replaces the 200.
 import { availableParallelism } from "node:os";
 import { seeded } from "../reference.ts";
 import { FactorKernel, type FactorTest } from "../../../src/engine/factoring/factor-kernel.ts";
@@ -35,7 +36,9 @@ const missed = await Promise.all(
 );
 await engine.close();
 const count = missed.reduce<number>((sum, each) => sum + each, 0);
-print(`${rows.length - count} of ${rows.length} factors found (${((performance.now() - started) / 1000).toFixed(0)} s)`);
+print(
+	`${rows.length - count} of ${rows.length} factors found (${((performance.now() - started) / 1000).toFixed(0)} s)`,
+);
 process.exitCode = wrong === 0 && count === 0 && rows.length > 0 ? 0 : 1;
 
 /** Checks a kernel's trial factoring. Prints each mistake, and returns their number. */
@@ -62,7 +65,10 @@ async function countMistakes(kernel: FactorKernel): Promise<number> {
 		const row = oddDivisor(minBits + Math.floor(random() * (test.bits + 1 - minBits)), random);
 		const index = Math.floor(random() * 64);
 		expect(kernel.detects(row, test, index), `${test.name}: ${row.factor} divides 2^${row.exponent} - 1`);
-		expect(!kernel.detects({ ...row, exponent: row.exponent - 1 }, test, index), `${test.name}: ${row.factor}, 2^${row.exponent - 1} - 1`);
+		expect(
+			!kernel.detects({ ...row, exponent: row.exponent - 1 }, test, index),
+			`${test.name}: ${row.factor}, 2^${row.exponent - 1} - 1`,
+		);
 	}
 	print(`${kernel.name}: ${mistakes} mistakes in trial factoring`);
 	return mistakes;

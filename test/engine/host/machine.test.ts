@@ -3,7 +3,10 @@ import { now } from "../../../src/engine/host/machine.ts";
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Fakes the uptime. The returned function advances it by some seconds, and returns the engine's time in seconds. */
+/**
+ * Fakes the uptime. The returned function advances it by some seconds, and returns the engine's
+ * time in seconds.
+ */
 function fakeUptime(seconds: number): (passed: number) => number {
 	const uptime = vi.spyOn(process, "uptime");
 	return (passed) => {

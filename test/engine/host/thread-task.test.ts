@@ -14,5 +14,7 @@ it("returns the function's result, or rejects with its error", async () => {
 it("terminates the thread when the work is aborted", async () => {
 	const aborted = Promise.reject(new Error("aborted"));
 	aborted.catch(() => {});
-	await expect(runInThread(TUNE_MODULE, tune, [10_000_019, { msPerCandidate: 1e5 }], () => aborted)).rejects.toThrow("aborted");
+	await expect(runInThread(TUNE_MODULE, tune, [10_000_019, { msPerCandidate: 1e5 }], () => aborted)).rejects.toThrow(
+		"aborted",
+	);
 });

@@ -9,7 +9,9 @@ it("rotating the bytes multiplies their number by a power of 2", async () => {
 			const bits = distance % exponent;
 			const residue = randomBelow(exponent, seeded(seed));
 			const bytes = bigIntToBytes(residue, Math.ceil(exponent / 8));
-			expect(bytesToBigInt(rotateBytes(bytes, bits, exponent))).toBe((residue << BigInt(bits)) % ((1n << BigInt(exponent)) - 1n));
+			expect(bytesToBigInt(rotateBytes(bytes, bits, exponent))).toBe(
+				(residue << BigInt(bits)) % ((1n << BigInt(exponent)) - 1n),
+			);
 			expect(bytes).toEqual(bigIntToBytes(residue, Math.ceil(exponent / 8)));
 		}),
 	);

@@ -1,9 +1,17 @@
 /** @module-tag rounds */
-// Compares whole residues of every kernel with those of BigInt: for every radix of the first stage, in every shape of a transform, with one thread and with several.
+// Compares whole residues of every kernel with those of BigInt: for every radix of the first stage,
+// in every shape of a transform, with one thread and with several.
 import { setFlagsFromString } from "node:v8";
 import { expect, test } from "vitest";
 import { REVECTORIZE_FLAG } from "../../../src/engine/host/flags.ts";
-import { isNative, type KernelName, LANE_VARIANTS, type LaneKernelName, lanesOf, VARIANTS } from "../../../src/engine/kernel/variants.ts";
+import {
+	isNative,
+	type KernelName,
+	LANE_VARIANTS,
+	type LaneKernelName,
+	lanesOf,
+	VARIANTS,
+} from "../../../src/engine/kernel/variants.ts";
 import { Emitter } from "../../../src/engine/kernel/generator/emitter.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
@@ -58,35 +66,42 @@ test.each(isLong ? [5, 8, 16] : [5])("the fastest kernel: %i threads", (threads)
 	const seed = Date.now();
 	const kernel = availableKernels()[0]!;
 	// Some of these have fewer groups than threads, and others many more.
-	const shapes = [3_072, 5_120, 7_168, 12_288].flatMap((length) => shapesFor(length, lanesOf(kernel))).filter(({ groups }) => groups >= 8);
+	const shapes = [3_072, 5_120, 7_168, 12_288]
+		.flatMap((length) => shapesFor(length, lanesOf(kernel)))
+		.filter(({ groups }) => groups >= 8);
 	const random = seeded(seed);
 	checkAgainstBigInt(kernel, shapes[Math.floor(random() * shapes.length)]!, threads, random, seed);
 });
 
-test.each(laneVariants)("$name: squares and subtracts 2 in every lane, at every length up to 1280 in every shape", ({ name, lanes }) => {
-	const seed = Date.now();
-	const random = seeded(seed);
-	for (const length of [...LENGTHS.filter((words) => words <= 1280), 2304, 4096]) {
-		for (const shape of shapesFor(length, lanes, true)) {
-			const exponents = Array.from({ length: lanes }, () => 2 * Math.floor(((7 + 12 * random()) * length) / 2) + 1);
-			const squarer = new LaneSquarer({ exponents, shape, kernel: name });
-			const references = exponents.map((exponent) => new BigIntSquarer(exponent));
-			const context = `seed ${seed}, ${name}, p = ${exponents.join(" ")}, ${JSON.stringify(shape)}`;
-			const starts = exponents.map((exponent) => randomBelow(exponent, random));
-			const shifts = exponents.map((exponent) => Math.floor(random() * exponent));
-			const bytes = starts.map((start, i) => residueBytes(start, exponents[i] ?? 0));
-			squarer.load(bytes);
-			references.forEach((reference, i) => reference.load(starts[i] ?? 0n));
-			expect(squarer.read(), `${context}: load and read`).toEqual(bytes);
-			squarer.square(2);
-			const ends = squarer.squareMinusTwo(3, shifts);
-			for (const reference of references) reference.square(2);
-			expect(ends, `${context}: shifts`).toEqual(references.map((reference, i) => reference.squareMinusTwo(3, shifts[i] ?? 0)));
-			expect(squarer.read(), context).toEqual(references.map((reference) => reference.readBytes()));
-			squarer.close();
+test.each(laneVariants)(
+	"$name: squares and subtracts 2 in every lane, at every length up to 1280 in every shape",
+	({ name, lanes }) => {
+		const seed = Date.now();
+		const random = seeded(seed);
+		for (const length of [...LENGTHS.filter((words) => words <= 1280), 2304, 4096]) {
+			for (const shape of shapesFor(length, lanes, true)) {
+				const exponents = Array.from({ length: lanes }, () => 2 * Math.floor(((7 + 12 * random()) * length) / 2) + 1);
+				const squarer = new LaneSquarer({ exponents, shape, kernel: name });
+				const references = exponents.map((exponent) => new BigIntSquarer(exponent));
+				const context = `seed ${seed}, ${name}, p = ${exponents.join(" ")}, ${JSON.stringify(shape)}`;
+				const starts = exponents.map((exponent) => randomBelow(exponent, random));
+				const shifts = exponents.map((exponent) => Math.floor(random() * exponent));
+				const bytes = starts.map((start, i) => residueBytes(start, exponents[i] ?? 0));
+				squarer.load(bytes);
+				references.forEach((reference, i) => reference.load(starts[i] ?? 0n));
+				expect(squarer.read(), `${context}: load and read`).toEqual(bytes);
+				squarer.square(2);
+				const ends = squarer.squareMinusTwo(3, shifts);
+				for (const reference of references) reference.square(2);
+				expect(ends, `${context}: shifts`).toEqual(
+					references.map((reference, i) => reference.squareMinusTwo(3, shifts[i] ?? 0)),
+				);
+				expect(squarer.read(), context).toEqual(references.map((reference) => reference.readBytes()));
+				squarer.close();
+			}
 		}
-	}
-});
+	},
+);
 
 function canOpen(name: KernelName | LaneKernelName): boolean {
 	if (!isNative(name)) return true;
@@ -95,7 +110,13 @@ function canOpen(name: KernelName | LaneKernelName): boolean {
 	return !("reason" in library);
 }
 
-function checkAgainstBigInt(kernel: KernelName, shape: Shape, threads: number, random: () => number, seed: number): void {
+function checkAgainstBigInt(
+	kernel: KernelName,
+	shape: Shape,
+	threads: number,
+	random: () => number,
+	seed: number,
+): void {
 	const bitsPerWord = 7 + 12 * random();
 	const exponent = 2 * Math.floor((bitsPerWord * shape.length) / 2) + 1;
 	const reference = new BigIntSquarer(exponent);

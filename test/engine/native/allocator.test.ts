@@ -1,11 +1,19 @@
-// The register allocator preserves the meaning of code, however few registers there are. The tests allocate random straight-line code for AVX2 and for
-// AVX-512. They interpret the instructions, and also run them if the processor supports them.
+// The register allocator preserves the meaning of code, however few registers there are. The tests
+// allocate random straight-line code for AVX2 and for AVX-512. They interpret the instructions, and
+// also run them if the processor supports them.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { allocate, type Location, type ScalarCode, Slots } from "../../../src/engine/native/compiler/allocator.ts";
-import { Assembler, AVX2, AVX512, type Memory, type Operand, type VectorSet } from "../../../src/engine/native/compiler/assembler.ts";
+import {
+	Assembler,
+	AVX2,
+	AVX512,
+	type Memory,
+	type Operand,
+	type VectorSet,
+} from "../../../src/engine/native/compiler/assembler.ts";
 import type { Step } from "../../../src/engine/native/compiler/block.ts";
 import { parse } from "../../../src/engine/native/compiler/syntax-tree.ts";
 import { sharedObject } from "../../../src/engine/native/compiler/library-files.ts";
@@ -42,44 +50,50 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 		}
 	});
 
-	it.skipIf("reason" in library)("computes the right results on the processor, in a loop, with variables that live across blocks", () => {
-		const random = seeded(seed);
-		const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
-		const ffi = process.getBuiltinModule("node:ffi");
-		try {
-			for (let round = 0; round < 60; round++) {
-				const code = randomCode(random, 20 + Math.floor(random() * 150), lanes);
-				const { bytes, functions } = compileModule(
-					parse({
-						items: [
-							...POINTERS.map((name) => `export let ${name}: i32 = 0;`),
-							"export function run(): void {",
-							...code.statements.slice(0, code.prelude),
-							"for (let i: i32 = 0; i < 2; i++) {",
-							...code.statements.slice(code.prelude),
-							"}",
-							"}",
-						],
-						constants: [],
-					}),
-					vectors,
-				);
-				const file = join(folder, `${round}.so`);
-				writeFileSync(file, sharedObject(bytes, functions));
-				const run = new ffi.DynamicLibrary(file).getFunction("kernel_run", { return: "u64", arguments: ["pointer"] });
-				const arrays = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
-				const shared = arrays.map((array) => new Uint8Array(array.buffer));
-				run(
-					ffi.getRawPointer(
-						BigUint64Array.from([...shared.map((each) => ffi.getRawPointer(each)), ...Array.from({ length: 12 }, () => 0n)]),
-					),
-				);
-				expect(unsigned(arrays[3]), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
+	it.skipIf("reason" in library)(
+		"computes the right results on the processor, in a loop, with variables that live across blocks",
+		() => {
+			const random = seeded(seed);
+			const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
+			const ffi = process.getBuiltinModule("node:ffi");
+			try {
+				for (let round = 0; round < 60; round++) {
+					const code = randomCode(random, 20 + Math.floor(random() * 150), lanes);
+					const { bytes, functions } = compileModule(
+						parse({
+							items: [
+								...POINTERS.map((name) => `export let ${name}: i32 = 0;`),
+								"export function run(): void {",
+								...code.statements.slice(0, code.prelude),
+								"for (let i: i32 = 0; i < 2; i++) {",
+								...code.statements.slice(code.prelude),
+								"}",
+								"}",
+							],
+							constants: [],
+						}),
+						vectors,
+					);
+					const file = join(folder, `${round}.so`);
+					writeFileSync(file, sharedObject(bytes, functions));
+					const run = new ffi.DynamicLibrary(file).getFunction("kernel_run", { return: "u64", arguments: ["pointer"] });
+					const arrays = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
+					const shared = arrays.map((array) => new Uint8Array(array.buffer));
+					run(
+						ffi.getRawPointer(
+							BigUint64Array.from([
+								...shared.map((each) => ffi.getRawPointer(each)),
+								...Array.from({ length: 12 }, () => 0n),
+							]),
+						),
+					);
+					expect(unsigned(arrays[3]), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
+				}
+			} finally {
+				rmSync(folder, { recursive: true });
 			}
-		} finally {
-			rmSync(folder, { recursive: true });
-		}
-	});
+		},
+	);
 });
 
 function withPointer(statement: RandomCode["statements"][0]): Step {
@@ -117,10 +131,18 @@ class Interpreter extends Assembler implements ScalarCode {
 		return memory;
 	}
 
-	override vector(name: string, target: number, first: number, second: Operand, { broadcast = false, mask = 0 } = {}): void {
+	override vector(
+		name: string,
+		target: number,
+		first: number,
+		second: Operand,
+		{ broadcast = false, mask = 0 } = {},
+	): void {
 		const [old, a, b] = [this.#read(target), this.#read(first), this.#read(second, broadcast)];
 		const chosen = mask === 0 ? 255 : (this.#masks.get(mask) ?? 0);
-		const moves = MOVES[this.#lanes] as Readonly<Record<string, (a: readonly number[], b: readonly number[]) => readonly number[]>>;
+		const moves = MOVES[this.#lanes] as Readonly<
+			Record<string, (a: readonly number[], b: readonly number[]) => readonly number[]>
+		>;
 		const moved = moves[name]?.(a, b);
 		const computed = (lane: number): number => {
 			if (moved !== undefined) return moved[lane]!;

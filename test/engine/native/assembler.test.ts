@@ -1,4 +1,5 @@
-// What the assembler adds to the library that encodes its instructions: labels, and the choice of an instruction for each vector set.
+// What the assembler adds to the library that encodes its instructions: labels, and the choice of
+// an instruction for each vector set.
 import { Decoder, DecoderOptions } from "iced-x86";
 import { expect, it } from "vitest";
 import { Assembler, AVX2, AVX512, type Condition, Label, r9 } from "../../../src/engine/native/compiler/assembler.ts";
@@ -24,7 +25,9 @@ it("resolves forward and backward references to labels", () => {
 	const instructions = Array.from({ length: jumps + reads }, () => decoder.decode());
 	const targets = instructions.slice(0, jumps).map(({ nearBranchTarget }) => Number(nearBranchTarget));
 	expect(targets).toEqual([...conditions.map(() => data), 0, data]);
-	expect(instructions.slice(jumps).map(({ ipRelMemoryAddress }) => Number(ipRelMemoryAddress) - data)).toEqual([16, 8, 24]);
+	expect(instructions.slice(jumps).map(({ ipRelMemoryAddress }) => Number(ipRelMemoryAddress) - data)).toEqual([
+		16, 8, 24,
+	]);
 });
 
 it("rejects instructions that the vector instruction set does not have", () => {

@@ -1,4 +1,5 @@
-// Inlined functions compute the same as called ones, also if their variables have the same names as the caller's, and if they are recursive.
+// Inlined functions compute the same as called ones, also if their variables have the same names as
+// the caller's, and if they are recursive.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +35,10 @@ it.skipIf("reason" in library)("inlining preserves the results and the variables
 		const file = join(folder, "code.so");
 		writeFileSync(file, sharedObject(bytes, functions));
 		const ffi = process.getBuiltinModule("node:ffi");
-		const run = new ffi.DynamicLibrary(file).getFunction("kernel_run", { return: "i32", arguments: ["pointer", "i32"] });
+		const run = new ffi.DynamicLibrary(file).getFunction("kernel_run", {
+			return: "i32",
+			arguments: ["pointer", "i32"],
+		});
 		// 3 (9 + 7 + 5 + 3 + 1) + (1) + (2 + 1) + (9 + 4 + 2 + 1), and 1000 (81 + 4)
 		expect(run(ffi.getRawPointer(new BigUint64Array(8)), 9)).toBe(85_000 + 75 + 1 + 3 + 16);
 	} finally {

@@ -1,4 +1,5 @@
-// The compiler for machine code compiles a product of two constants, and refuses source that it would translate wrongly.
+// The compiler for machine code compiles a product of two constants, and refuses source that it
+// would translate wrongly.
 import { expect, it } from "vitest";
 import { AVX2 } from "../../../src/engine/native/compiler/assembler.ts";
 import { compileModule } from "../../../src/engine/native/compiler/module.ts";

@@ -1,4 +1,5 @@
-// Libraries with machine code: they are opened or refused with a reason, print nothing, and are never both writable and executable.
+// Libraries with machine code: they are opened or refused with a reason, print nothing, and are
+// never both writable and executable.
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +12,8 @@ import { chosenFirst } from "../../../src/engine/squaring/self-check.ts";
 
 const isLinux = process.platform === "linux" && process.arch === "x64";
 const KERNELS = [
-	// The instruction "and rbx, BITS" with which the library checks the answer of CPUID for AVX2, or for AVX-512 F, DQ and VL.
+	// The instruction "and rbx, BITS" with which the library checks the answer of CPUID for AVX2, or
+	// for AVX-512 F, DQ and VL.
 	{ kernel: "native-256", needs: "AVX2 and FMA", check: [0x48, 0x83, 0xe3, 0x20] },
 	{ kernel: "native-512", needs: "AVX-512", check: [0x48, 0x81, 0xe3, 0x00, 0x00, 0x03, 0x80] },
 ] as const;
@@ -25,7 +27,9 @@ for (const { kernel } of KERNELS) {
 function openWith(flags: readonly string[]): { readonly out: string; readonly err: string } {
 	const module = new URL("../../../src/engine/native/native-library.ts", import.meta.url);
 	const script = `import { openNativeLibrary } from ${JSON.stringify(module.href)}; console.log(openNativeLibrary("native-256").reason ?? "opened");`;
-	const { stdout, stderr } = spawnSync(process.execPath, [...flags, "--input-type=module", "-e", script], { encoding: "utf8" });
+	const { stdout, stderr } = spawnSync(process.execPath, [...flags, "--input-type=module", "-e", script], {
+		encoding: "utf8",
+	});
 	return { out: stdout.trim(), err: stderr };
 }
 
@@ -55,19 +59,26 @@ describe.skipIf(!isLinux)("the library", () => {
 describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check }) => {
 	const isAvailable = !("reason" in openNativeLibrary(kernel));
 
-	/** Runs a module in a copy of the program that has only this native kernel, after a change to it. Returns what the module prints as JSON. */
+	/**
+	 * Runs a module in a copy of the program that has only this native kernel, after a change to it.
+	 * Returns what the module prints as JSON.
+	 */
 	function runWithChangedKernel(change: (code: Buffer) => void, lines: readonly string[]): unknown {
 		const root = mkdtempSync(join(tmpdir(), "gimps-node-"));
 		try {
 			const repository = fileURLToPath(new URL("../../../", import.meta.url));
-			for (const folder of ["src", "dist/kernels"]) cpSync(join(repository, folder), join(root, folder), { recursive: true });
+			for (const folder of ["src", "dist/kernels"])
+				cpSync(join(repository, folder), join(root, folder), { recursive: true });
 			writeFileSync(join(root, "package.json"), JSON.stringify({ type: "module" }));
 			for (const other of KERNELS) if (other.kernel !== kernel) rmSync(join(root, `dist/kernels/${other.kernel}.so`));
 			const file = join(root, `dist/kernels/${kernel}.so`);
 			const code = readFileSync(file);
 			change(code);
 			writeFileSync(file, code);
-			const { stdout } = spawnSync(process.execPath, ["--input-type=module", "-e", lines.join("\n")], { cwd: root, encoding: "utf8" });
+			const { stdout } = spawnSync(process.execPath, ["--input-type=module", "-e", lines.join("\n")], {
+				cwd: root,
+				encoding: "utf8",
+			});
 			return JSON.parse(stdout);
 		} finally {
 			rmSync(root, { recursive: true });
@@ -83,7 +94,10 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 			expect(offset).toBeGreaterThan(0);
 			code.fill(0, offset + 3, offset + check.length);
 		};
-		const found = runWithChangedKernel(hideFeatures, [findKernels, "console.log(JSON.stringify(findKernels({ native: true })));"]);
+		const found = runWithChangedKernel(hideFeatures, [
+			findKernels,
+			"console.log(JSON.stringify(findKernels({ native: true })));",
+		]);
 		expect(found).toMatchObject({
 			kernels: ["wasm-fma-128", "wasm-128", "wasm-fma-256"],
 			refused: expect.arrayContaining([`${kernel}: the processor has no ${needs}`]),
@@ -118,7 +132,10 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 });
 
 describe("a kernel that the user names", () => {
-	const available = { kernels: ["wasm-fma-256", "wasm-128"], refused: ["native-512: the processor has no AVX-512"] } as const;
+	const available = {
+		kernels: ["wasm-fma-256", "wasm-128"],
+		refused: ["native-512: the processor has no AVX-512"],
+	} as const;
 
 	it("comes first, and the others remain for lengths that it does not support", () => {
 		expect(chosenFirst("wasm-128", available).all()).toEqual(["wasm-128", "wasm-fma-256"]);

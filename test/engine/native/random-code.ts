@@ -1,4 +1,5 @@
-// Random straight-line code on vectors, and what it must compute. Numbers are small integers, so that all sums and products are exact.
+// Random straight-line code on vectors, and what it must compute. Numbers are small integers, so
+// that all sums and products are exact.
 import type { MaskedOperation, Operation, VectorStatement } from "../../../src/engine/kernel/description.ts";
 
 /** The largest size of a result, which a double still holds exactly. */
@@ -26,7 +27,10 @@ export const MOVES: Readonly<Record<number, Readonly<Partial<Record<Operation, (
 const BINARY_MOVES: ReadonlySet<string> = new Set(["innerHalves", "innerNeighbours", "replaceFirstLane"]);
 
 export interface RandomCode {
-	/** Reads vectors at `input`, broadcast doubles at `table` and mask bytes at `flags`; writes vectors at `out`. */
+	/**
+	 * Reads vectors at `input`, broadcast doubles at `table` and mask bytes at `flags`; writes
+	 * vectors at `out`.
+	 */
 	readonly statements: readonly VectorStatement[];
 	/** The number of statements at the beginning that neither store nor use masks. */
 	readonly prelude: number;
@@ -53,7 +57,11 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 		names++;
 		const name = `t${names}`;
 		statements.push(make(name));
-		values.push({ name, lanes: numbers, bits: Math.max(...numbers.map((each) => Math.ceil(Math.log2(Math.abs(each) + 1)))) });
+		values.push({
+			name,
+			lanes: numbers,
+			bits: Math.max(...numbers.map((each) => Math.ceil(Math.log2(Math.abs(each) + 1)))),
+		});
 	};
 	const byLane = (compute: (lane: number) => number) => Array.from({ length: lanes }, (_, lane) => compute(lane));
 	const load = (): void => {
@@ -109,7 +117,10 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 		} else if (kind === 8) {
 			const [move, compute] = pick(Object.entries(MOVES[lanes] ?? {}));
 			const operands = BINARY_MOVES.has(move) ? [a.name, b.name] : [a.name];
-			define((target) => ({ kind: "operation", target, operation: move as Operation, operands }), compute(a.lanes, b.lanes));
+			define(
+				(target) => ({ kind: "operation", target, operation: move as Operation, operands }),
+				compute(a.lanes, b.lanes),
+			);
 		} else where(a, b, c);
 	};
 	const where = (a: (typeof values)[0], b: (typeof values)[0], otherwise: (typeof values)[0]): void => {
@@ -117,7 +128,8 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 		const chosen = pick(masks);
 		const name: MaskedOperation = pick(["sub", "copy"]);
 		if (Math.max(a.bits, b.bits) + 1 > MAX_RESULT_BITS) return;
-		const compute = (lane: number) => (name === "sub" ? (a.lanes[lane] ?? 0) - (b.lanes[lane] ?? 0) : (a.lanes[lane] ?? 0));
+		const compute = (lane: number) =>
+			name === "sub" ? (a.lanes[lane] ?? 0) - (b.lanes[lane] ?? 0) : (a.lanes[lane] ?? 0);
 		define(
 			(target) => ({
 				kind: "where",
@@ -138,7 +150,8 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 	for (let i = below(14); i > 0; i--) pick([load, broadcast, operation, operation])();
 	const prelude = statements.length;
 	mask();
-	for (let i = 0; i < length; i++) pick([load, broadcast, mask, operation, operation, operation, operation, operation, store])();
+	for (let i = 0; i < length; i++)
+		pick([load, broadcast, mask, operation, operation, operation, operation, operation, store])();
 	// Stores more values, so that the test also checks those that no other statement used.
 	for (let index = 0; index < 16; index++) store();
 	return { statements, prelude, inputs, table, flags, outputs };

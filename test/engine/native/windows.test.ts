@@ -1,11 +1,25 @@
-// Libraries for Windows: the loader finds their functions by name, and they preserve registers that a function may change on Linux.
+// Libraries for Windows: the loader finds their functions by name, and they preserve registers that
+// a function may change on Linux.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Code } from "iced-x86";
 import { afterAll, describe, expect, it } from "vitest";
-import { Assembler, AVX2, AVX512, Label, r8, rax, rbx, rcx, rdi, rdx, rsi, rsp } from "../../../src/engine/native/compiler/assembler.ts";
+import {
+	Assembler,
+	AVX2,
+	AVX512,
+	Label,
+	r8,
+	rax,
+	rbx,
+	rcx,
+	rdi,
+	rdx,
+	rsi,
+	rsp,
+} from "../../../src/engine/native/compiler/assembler.ts";
 import { parse } from "../../../src/engine/native/compiler/syntax-tree.ts";
 import { dynamicLinkLibrary, sharedObject } from "../../../src/engine/native/compiler/library-files.ts";
 import { compileModule } from "../../../src/engine/native/compiler/module.ts";
@@ -26,8 +40,19 @@ const SOURCE = parse({
 	items: [
 		"export let place: i32 = 0;",
 		"export function run(a: i32, b: i32): i32 {",
-		...VECTORS.map((i) => ({ kind: "load" as const, target: `v${i}`, pointer: "place", offset: 64 * i, broadcast: false })),
-		...VECTORS.map((i) => ({ kind: "store" as const, operands: [`v${i}`] as const, pointer: "place", offset: 64 * (19 - i) })),
+		...VECTORS.map((i) => ({
+			kind: "load" as const,
+			target: `v${i}`,
+			pointer: "place",
+			offset: 64 * i,
+			broadcast: false,
+		})),
+		...VECTORS.map((i) => ({
+			kind: "store" as const,
+			operands: [`v${i}`] as const,
+			pointer: "place",
+			offset: 64 * (19 - i),
+		})),
 		"return a - b;",
 		"}",
 	],
@@ -43,8 +68,9 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		x.data(bytes);
 		const entry = new Label();
 		entry.offset = functions.find(({ name }) => name === "windows_run")?.offset;
-		// The caller takes the globals and a record. It loads ten vectors and two integers from the record into registers, calls the entry, and writes
-		// the registers to the second half of the record.
+		// The caller takes the globals and a record. It loads ten vectors and two integers from the
+		// record into registers, calls the entry, and writes the registers to the second half of the
+		// record.
 		const caller = { name: "caller", offset: x.length };
 		const line = (i: number) => ({ base: rbx, displacement: 64 * i });
 		for (const register of [rbx, rdi]) x.push(register);
@@ -68,27 +94,38 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		const file = join(folder, "caller.so");
 		writeFileSync(file, sharedObject(x.finish(), [...functions, caller]));
 		const ffi = process.getBuiltinModule("node:ffi");
-		const call = new ffi.DynamicLibrary(file).getFunction("caller", { return: "i32", arguments: ["pointer", "pointer"] });
+		const call = new ffi.DynamicLibrary(file).getFunction("caller", {
+			return: "i32",
+			arguments: ["pointer", "pointer"],
+		});
 		const record = Float64Array.from({ length: 24 * 8 }, (_, i) => i + 1);
-		const globals = BigUint64Array.of(ffi.getRawPointer(new Float64Array(8 * VECTORS.length)), ...Array.from({ length: 63 }, () => 0n));
+		const globals = BigUint64Array.of(
+			ffi.getRawPointer(new Float64Array(8 * VECTORS.length)),
+			...Array.from({ length: 63 }, () => 0n),
+		);
 		expect(call(ffi.getRawPointer(globals), ffi.getRawPointer(record))).toBe(42);
 		for (let i = 0; i < 12; i++) {
 			// Windows preserves only the lowest 128 bits of a vector.
 			const preserved = i < 10 ? 2 : 1;
-			expect(record.subarray(8 * (12 + i), 8 * (12 + i) + preserved), `line ${i}`).toEqual(record.subarray(8 * i, 8 * i + preserved));
+			expect(record.subarray(8 * (12 + i), 8 * (12 + i) + preserved), `line ${i}`).toEqual(
+				record.subarray(8 * i, 8 * i + preserved),
+			);
 		}
 	});
 });
 
-it.skipIf(!hasDisassembler)("a library for Windows has the functions of the one for Linux, found by their names", () => {
-	const { bytes, functions } = compileModule(SOURCE, AVX2);
-	const file = join(folder, "library.dll");
-	writeFileSync(file, dynamicLinkLibrary(bytes, functions));
-	const lines = spawnSync("objdump", ["-p", file], { encoding: "utf8" }).stdout.split("\n");
-	const column = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
-	const addresses = column(/\+base\[ *\d+\] +([0-9a-f]+) Export RVA/).map((address) => Number.parseInt(address, 16));
-	const names = column(/^\t\[ *\d+\] ([a-z_]\w*)$/);
-	expect(names).toEqual(functions.map(({ name }) => name).toSorted());
-	const offsets = new Map(functions.map(({ name, offset }) => [name, offset]));
-	expect(addresses.map((address) => address - 4096)).toEqual(names.map((name) => offsets.get(name)));
-});
+it.skipIf(!hasDisassembler)(
+	"a library for Windows has the functions of the one for Linux, found by their names",
+	() => {
+		const { bytes, functions } = compileModule(SOURCE, AVX2);
+		const file = join(folder, "library.dll");
+		writeFileSync(file, dynamicLinkLibrary(bytes, functions));
+		const lines = spawnSync("objdump", ["-p", file], { encoding: "utf8" }).stdout.split("\n");
+		const column = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+		const addresses = column(/\+base\[ *\d+\] +([0-9a-f]+) Export RVA/).map((address) => Number.parseInt(address, 16));
+		const names = column(/^\t\[ *\d+\] ([a-z_]\w*)$/);
+		expect(names).toEqual(functions.map(({ name }) => name).toSorted());
+		const offsets = new Map(functions.map(({ name, offset }) => [name, offset]));
+		expect(addresses.map((address) => address - 4096)).toEqual(names.map((name) => offsets.get(name)));
+	},
+);

@@ -3,7 +3,10 @@ import { chooseGroup, fitsLanes, type TestTask } from "../../../src/engine/proce
 import { Tasks } from "../../../src/engine/process/tasks.ts";
 import { lengthFor } from "../../../src/engine/squaring/lengths.ts";
 
-/** Returns the groups that are tested side by side in four lanes, if tests of these exponents arrive one after another. Those in `prp` are PRP tests. */
+/**
+ * Returns the groups that are tested side by side in four lanes, if tests of these exponents arrive
+ * one after another. Those in `prp` are PRP tests.
+ */
 function groupsOf(exponents: readonly number[], prp: readonly number[] = []): readonly (readonly number[])[] {
 	const tasks = new Tasks();
 	const arriving = [...exponents];
@@ -34,7 +37,11 @@ describe("the groups of small exponents", () => {
 	it("include one of another transform length rather than leave a lane empty", () => {
 		expect(lengthFor(27_751)).toBeLessThan(lengthFor(30011));
 		expect(groupsOf([27_751, 30011, 30013, 30029])).toEqual([[27_751, 30011, 30013, 30029]]);
-		expect(groupsOf([30011, 27_751, 30013, 30029, 30047, 30059])).toEqual([[30011, 30013, 30029, 30047], [27_751], [30059]]);
+		expect(groupsOf([30011, 27_751, 30013, 30029, 30047, 30059])).toEqual([
+			[30011, 30013, 30029, 30047],
+			[27_751],
+			[30059],
+		]);
 	});
 
 	it("have only one kind of test", () => {

@@ -1,4 +1,5 @@
-// The engine with real compute processes: results, progress, aborts, saves, and processes that are killed or crash.
+// The engine with real compute processes: results, progress, aborts, saves, and processes that are
+// killed or crash.
 import { execFileSync } from "node:child_process";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, getPriority, tmpdir } from "node:os";
@@ -21,9 +22,15 @@ import { PROGRESS_INTERVAL_MS } from "../../../src/engine/sequence/sequence-run.
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue } from "../reference.ts";
 
 const BIG = 132_049;
-/** Progress is reported twice a second. Throttling makes a short test last for several reports, at little cost in processor time. */
+/**
+ * Progress is reported twice a second. Throttling makes a short test last for several reports, at
+ * little cost in processor time.
+ */
 const SLOW = { throttle: 15 } as const;
-/** A test with this many squarings runs until it is aborted, but is too short for the engine to measure the shapes of its transform first. */
+/**
+ * A test with this many squarings runs until it is aborted, but is too short for the engine to
+ * measure the shapes of its transform first.
+ */
 const MANY_ITERATIONS = 60_000;
 /** This takes long enough to report progress, and to be killed, before it ends. */
 const LONG_RUN = { exponent: 1_973_431, iterations: 10_000, res64: "F18EADC267DE6FC1" } as const;
@@ -32,7 +39,10 @@ describe("the pool", () => {
 	const open: Engine[] = [];
 	const log: string[] = [];
 	let dataDir = "";
-	/** The priority is normal, because at the lowest one the other test files would starve these processes. */
+	/**
+	 * The priority is normal, because at the lowest one the other test files would starve these
+	 * processes.
+	 */
 	const startEngine = async (options: Partial<EngineOptions> = {}): Promise<Engine> => {
 		const pool = await createEngine({ workers: 2, threads: 1, nice: 0, onLog: (line) => log.push(line), ...options });
 		open.push(pool);
@@ -43,7 +53,8 @@ describe("the pool", () => {
 	beforeAll(async () => {
 		const cache = await mkdtemp(join(tmpdir(), "compile-cache-"));
 		vi.stubEnv("NODE_COMPILE_CACHE", cache);
-		// A process fills the cache only if it exits normally, which this one does at once, because it has no parent to give it orders.
+		// A process fills the cache only if it exits normally, which this one does at once, because it
+		// has no parent to give it orders.
 		execFileSync(process.execPath, [join(import.meta.dirname, "../../../src/engine/process/compute-main.ts")]);
 		return async () => {
 			vi.unstubAllEnvs();
@@ -72,7 +83,8 @@ describe("the pool", () => {
 			expect(results.filter((result) => result.prime).map(({ exponent }) => exponent)).toEqual(
 				MERSENNE_EXPONENTS.filter((n) => n >= 3 && n <= 1300),
 			);
-			for (const result of results) expect(residueOf(result)).toBe(hex64(lucasLehmerResidue(result.exponent, result.exponent - 2)));
+			for (const result of results)
+				expect(residueOf(result)).toBe(hex64(lucasLehmerResidue(result.exponent, result.exponent - 2)));
 		});
 
 		it("gives the same verdicts by PRP and after factoring, and proper factors", async () => {
@@ -97,7 +109,9 @@ describe("the pool", () => {
 		it("gives interim residues", async () => {
 			expect(residueOf(await pool.test(22679, { iterations: 100 }))).toBe("27F79B322B31FDA9");
 			expect(residueOf(await pool.test(22679, { iterations: 1000, kind: "PRP" }))).toBe("9434BF04E9DD6590");
-			expect(residueOf(await pool.test(1283, { iterations: 1283, kind: "PRP" }))).not.toBe(hex64(powerResidue(1283, 1283)));
+			expect(residueOf(await pool.test(1283, { iterations: 1283, kind: "PRP" }))).not.toBe(
+				hex64(powerResidue(1283, 1283)),
+			);
 		});
 	});
 
@@ -108,7 +122,10 @@ describe("the pool", () => {
 		const onOverall = (): void => {
 			if (seen.push(pool.cpuSeconds()) === 3) stop.abort();
 		};
-		await expect(pool.test(3_000_017, { kind: "LL", signal: stop.signal, onOverall })).rejects.toHaveProperty("name", "AbortError");
+		await expect(pool.test(3_000_017, { kind: "LL", signal: stop.signal, onOverall })).rejects.toHaveProperty(
+			"name",
+			"AbortError",
+		);
 		expect(seen[0]).toBeGreaterThan(0);
 		expect(seen[2]).toBeGreaterThan(seen[0]!);
 	});
@@ -143,7 +160,9 @@ describe("the pool", () => {
 		for (const name of await readdir(tests)) await writeFile(join(tests, name), "gone");
 		expect((await firstReport())?.resumedAt).toBe(0);
 		expect(log.join()).toContain("refused");
-		expect(residueOf(await pool.test(BIG, { factorFirst: false, iterations: 50 }))).toBe(hex64(lucasLehmerResidue(BIG, 50)));
+		expect(residueOf(await pool.test(BIG, { factorFirst: false, iterations: 50 }))).toBe(
+			hex64(lucasLehmerResidue(BIG, 50)),
+		);
 		expect(await pool.test(1279)).toMatchObject({ prime: true });
 	});
 
@@ -159,7 +178,8 @@ describe("the pool", () => {
 		const short = [85_009, 85_021, 85_027, 85_037, 85_049, 85_061, 85_081, 85_087].map((exponent) =>
 			pool.test(exponent, { factorFirst: false, signal: stop.signal, onProgress }),
 		);
-		// If they were tested one after another, the first would have a result before the second reports any progress.
+		// If they were tested one after another, the first would have a result before the second
+		// reports any progress.
 		await Promise.all([long, ...short].map((test) => expect(test).rejects.toBe(reason)));
 	});
 
@@ -184,10 +204,15 @@ describe("the pool", () => {
 		await Promise.all(tests);
 		expect(ended[0]).toBe(exponents[0]);
 		// There is one save for each lane, and a kernel has up to eight.
-		expect((await readdir(join(dataDir, "tests"))).filter((name) => name.endsWith("-ll.save")).length).toBeGreaterThan(1);
+		expect((await readdir(join(dataDir, "tests"))).filter((name) => name.endsWith("-ll.save")).length).toBeGreaterThan(
+			1,
+		);
 		const resumed: number[] = [];
 		const [, second = 0] = exponents;
-		const result = await pool.test(second, { factorFirst: false, onProgress: ({ resumedAt }) => resumed.push(resumedAt) });
+		const result = await pool.test(second, {
+			factorFirst: false,
+			onProgress: ({ resumedAt }) => resumed.push(resumedAt),
+		});
 		expect(residueOf(result)).toBe(residueOf(await pool.test(second, { factorFirst: false })));
 		for (const at of resumed) expect(at).toBeGreaterThan(0);
 	});
@@ -235,20 +260,24 @@ describe("the pool", () => {
 		expect(log.join()).toContain("died");
 	});
 
-	it("continues a test whose process dies repeatedly, as long as each one makes progress", { tags: "long" }, async () => {
-		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.05, saveBytesPerDay: 1e15 });
-		const killed = new Set<number>();
-		const onProgress = ({ iteration, resumedAt }: TestProgress): void => {
-			if (killed.size === 7 || iteration < resumedAt + 300) return;
-			for (const pid of computeProcesses()) {
-				killed.add(pid);
-				process.kill(pid, "SIGKILL");
-			}
-		};
-		const { exponent, iterations, res64 } = LONG_RUN;
-		expect(residueOf(await pool.test(exponent, { iterations, onProgress }))).toBe(res64);
-		expect(log.filter((line) => line.includes("died"))).toHaveLength(7);
-	});
+	it(
+		"continues a test whose process dies repeatedly, as long as each one makes progress",
+		{ tags: "long" },
+		async () => {
+			const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.05, saveBytesPerDay: 1e15 });
+			const killed = new Set<number>();
+			const onProgress = ({ iteration, resumedAt }: TestProgress): void => {
+				if (killed.size === 7 || iteration < resumedAt + 300) return;
+				for (const pid of computeProcesses()) {
+					killed.add(pid);
+					process.kill(pid, "SIGKILL");
+				}
+			};
+			const { exponent, iterations, res64 } = LONG_RUN;
+			expect(residueOf(await pool.test(exponent, { iterations, onProgress }))).toBe(res64);
+			expect(log.filter((line) => line.includes("died"))).toHaveLength(7);
+		},
+	);
 
 	it("repeats the second stage of P-1 with less memory after its process was killed there", async () => {
 		const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
@@ -256,7 +285,13 @@ describe("the pool", () => {
 		const costs = new Map<number, number>();
 		const onProgress = (progress: FactorProgress): void => {
 			const [pid] = computeProcesses();
-			if (progress.kind !== "P-1 stage 2" || pid === undefined || costs.has(pid) || (costs.size === 1 && log.length === 0)) return;
+			if (
+				progress.kind !== "P-1 stage 2" ||
+				pid === undefined ||
+				costs.has(pid) ||
+				(costs.size === 1 && log.length === 0)
+			)
+				return;
 			if (costs.set(pid, progress.iterations).size === 1) process.kill(pid, "SIGKILL");
 			else stop.abort();
 		};
@@ -274,7 +309,10 @@ describe("the pool", () => {
 		const reports: OverallProgress[] = [];
 		const onOverall = (progress: OverallProgress): void => void (reports.push(progress) && stop.abort());
 		const triedElsewhere = { bits: 80, b1: 5e6, b2: 0 };
-		await expect(pool.test(3_000_017, { triedElsewhere, signal: stop.signal, onOverall })).rejects.toHaveProperty("name", "AbortError");
+		await expect(pool.test(3_000_017, { triedElsewhere, signal: stop.signal, onOverall })).rejects.toHaveProperty(
+			"name",
+			"AbortError",
+		);
 		expect(reports[0]).toMatchObject({ stage: "LL", done: 0 });
 	});
 
@@ -310,16 +348,38 @@ describe("the pool", () => {
 
 	it("looks for factors by trial factoring and by P-1", async () => {
 		const pool = await startEngine({ workers: 1 });
-		expect(await pool.factor(60_000_359, { method: "TF", bits: 30 })).toMatchObject({ method: "TF", factor: "120000719" });
+		expect(await pool.factor(60_000_359, { method: "TF", bits: 30 })).toMatchObject({
+			method: "TF",
+			factor: "120000719",
+		});
 		expect(await pool.factor(13, { method: "TF", bits: 20 })).toMatchObject({ factor: null });
-		expect(await pool.factor(67, { method: "P-1", b1: 2677 })).toMatchObject({ method: "P-1", factor: "193707721", b1: 2677 });
+		expect(await pool.factor(67, { method: "P-1", b1: 2677 })).toMatchObject({
+			method: "P-1",
+			factor: "193707721",
+			b1: 2677,
+		});
 		expect(await pool.factor(67, { method: "P-1", b1: 2676 })).toMatchObject({ factor: null });
-		expect(await pool.factor(60_000_359, { method: "TF", from: 38, bits: 41 })).toMatchObject({ factor: null, from: 38, bits: 41 });
-		// Nothing is done beyond the worthwhile depth. A search up to that depth ends at a whole number of bits.
-		expect(await pool.factor(1_000_003, { method: "TF", from: 70 })).toMatchObject({ factor: null, from: 70, bits: 70 });
-		expect(await pool.factor(1_000_000_007, { method: "TF", from: 85 })).toMatchObject({ factor: null, from: 85, bits: 85 });
+		expect(await pool.factor(60_000_359, { method: "TF", from: 38, bits: 41 })).toMatchObject({
+			factor: null,
+			from: 38,
+			bits: 41,
+		});
+		// Nothing is done beyond the worthwhile depth. A search up to that depth ends at a whole number
+		// of bits.
+		expect(await pool.factor(1_000_003, { method: "TF", from: 70 })).toMatchObject({
+			factor: null,
+			from: 70,
+			bits: 70,
+		});
+		expect(await pool.factor(1_000_000_007, { method: "TF", from: 85 })).toMatchObject({
+			factor: null,
+			from: 85,
+			bits: 85,
+		});
 		const worthwhile = await pool.factor(200_003, { method: "TF", from: 40 });
-		expect(worthwhile).toMatchObject({ bits: expect.toSatisfy((bits: number) => bits >= 40 && Number.isInteger(bits)) });
+		expect(worthwhile).toMatchObject({
+			bits: expect.toSatisfy((bits: number) => bits >= 40 && Number.isInteger(bits)),
+		});
 		const notWorthwhile = { method: "P-1", b1: "auto", factoredBits: 75, testsSaved: 1 } as const;
 		expect(await pool.factor(1_000_003, notWorthwhile)).toMatchObject({ method: "P-1", b1: 0, factor: null });
 		await expect(pool.factor(1009, { method: "TF", bits: 80 })).rejects.toThrow(EngineError);
@@ -335,7 +395,9 @@ describe("the pool", () => {
 				if (progress.kind === "TF") shares.push(progress.done);
 				if (shares.length === reports) abort.abort(new Error("enough"));
 			};
-			await expect(pool.factor(1_000_003, { method: "TF", bits: 62 }, { signal: abort.signal, onProgress })).rejects.toThrow("enough");
+			await expect(
+				pool.factor(1_000_003, { method: "TF", bits: 62 }, { signal: abort.signal, onProgress }),
+			).rejects.toThrow("enough");
 			return shares[0] ?? 0;
 		};
 		const first = await firstReportedShare(3);
@@ -373,7 +435,8 @@ describe("the pool", () => {
 		stop.abort(new Error("seen"));
 		await expect(test).rejects.toThrow("seen");
 		expect(share).toBeLessThan(0.6);
-		// With the pauses, an iteration takes about five times its processor time, or more on a busy machine.
+		// With the pauses, an iteration takes about five times its processor time, or more on a busy
+		// machine.
 		const cpuMsPerIteration = (1_000 * (last.cpu - first.cpu)) / (last.iteration - first.iteration);
 		expect(ms).toBeGreaterThan(2 * cpuMsPerIteration);
 	});

@@ -1,4 +1,5 @@
-// Tests side by side, in the test's own process: their results, and the states from which single tests can resume.
+// Tests side by side, in the test's own process: their results, and the states from which single
+// tests can resume.
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -24,7 +25,10 @@ const rows: readonly { exponent: number; res64: string }[] = JSON.parse(
 	readFileSync(new URL("../vectors/residues.json", import.meta.url), "utf8"),
 ).wholeLucasLehmer;
 
-/** Three exponents, or two if this machine's kernel has only two lanes. The first is that of a Mersenne prime. */
+/**
+ * Three exponents, or two if this machine's kernel has only two lanes. The first is that of a
+ * Mersenne prime.
+ */
 const EXPONENTS = [1279, 1303, 1289].slice(0, lanesOf(laneKernel()));
 
 interface Options {
@@ -36,9 +40,19 @@ interface Options {
 	readonly onOverall?: (progress: OverallProgress) => void;
 }
 
-/** Runs the tests side by side. Returns for each its residue, or "alone" if it must be repeated on its own, or "aborted". */
+/**
+ * Runs the tests side by side. Returns for each its residue, or "alone" if it must be repeated on
+ * its own, or "aborted".
+ */
 async function runSideBySide(exponents: readonly number[], options: Options = {}): Promise<string[]> {
-	const { kind = "LL", create = createLaneSquarer, dataDir = null, onSquarings, onProgress, onOverall = () => {} } = options;
+	const {
+		kind = "LL",
+		create = createLaneSquarer,
+		dataDir = null,
+		onSquarings,
+		onProgress,
+		onOverall = () => {},
+	} = options;
 	const ends: string[] = [];
 	const tests = exponents.map((exponent, id): TestTask => ({
 		id,
@@ -58,7 +72,8 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 			onOverall,
 			onWarning: (line) => expect.unreachable(line),
 		}),
-		finish: ({ id }, report) => void (ends[id] = report.type === "result" && "res64" in report.result ? report.result.res64 : report.type),
+		finish: ({ id }, report) =>
+			void (ends[id] = report.type === "result" && "res64" in report.result ? report.result.res64 : report.type),
 	});
 	for (const { id } of repeated) ends[id] = "alone";
 	return ends;
@@ -87,7 +102,8 @@ describe("tests side by side", () => {
 		const random = seeded(12);
 		for (let round = 0; round < 20; round++) {
 			const after = Math.floor(random() * 1289);
-			const create = (exponents: readonly number[]): LaneSquarer => withBitFlip(createLaneSquarer(exponents), after, random);
+			const create = (exponents: readonly number[]): LaneSquarer =>
+				withBitFlip(createLaneSquarer(exponents), after, random);
 			expect(await runSideBySide([1283, 1289], { create, kind: "PRP" }), `after ${after}`).toEqual(["alone", "alone"]);
 		}
 	});
@@ -128,7 +144,13 @@ describe("tests side by side", () => {
 		while (sequences.iteration < blockEnd) sequences.advance(blockEnd - sequences.iteration);
 		const [resume] = sequences.states();
 		expect(resume?.current.iteration).toBe(blockEnd);
-		const settings = { kind: "PRP", exponent, iterations: exponent, shift: 0, squarer: new BigIntSquarer(exponent) } as const;
+		const settings = {
+			kind: "PRP",
+			exponent,
+			iterations: exponent,
+			shift: 0,
+			squarer: new BigIntSquarer(exponent),
+		} as const;
 		const { residue, history } = await run({ ...settings, ...(resume && { resume }) });
 		expect([residue, history.errors]).toEqual([powerResidue(exponent, exponent), 0]);
 	});
@@ -167,7 +189,8 @@ describe("tests side by side", () => {
 		setClock(() => (ms += 1_000));
 		const [short = 0] = EXPONENTS;
 		await runSideBySide([short, short * 2 + 1], { onSquarings });
-		// The function is called once for each test after every step, and with this fake clock every step but the first has one squaring.
+		// The function is called once for each test after every step, and with this fake clock every
+		// step but the first has one squaring.
 		expect(squarings / 2).toBeLessThan(short);
 	});
 
@@ -176,11 +199,16 @@ describe("tests side by side", () => {
 		const small = rows.filter(({ exponent }) => exponent < 20_000);
 		const results = await Promise.all(small.map(({ exponent }) => engine.test(exponent, { factorFirst: false })));
 		await engine.close();
-		expect(results.map((result) => ("res64" in result ? result.res64 : result.factor))).toEqual(small.map(({ res64 }) => res64));
+		expect(results.map((result) => ("res64" in result ? result.res64 : result.factor))).toEqual(
+			small.map(({ res64 }) => res64),
+		);
 	});
 });
 
-/** Wraps a squarer so that one random bit flips in one of its first two lanes, at the end of the call that exceeds `after` squarings. */
+/**
+ * Wraps a squarer so that one random bit flips in one of its first two lanes, at the end of the
+ * call that exceeds `after` squarings.
+ */
 function withBitFlip(inner: LaneSquarer, after: number, random: () => number): LaneSquarer {
 	let done = 0;
 	return new Proxy(inner, {

@@ -56,7 +56,11 @@ it("rejects an invalid start value with a one-line message", async () => {
 	const request = { exponent: 127, squarings: 10 };
 	for (const [name, content, reason] of [
 		["short", Buffer.alloc(15, 1), "it has 15 bytes, and a start value for M127 has 16, or 48 with its MD5 in front"],
-		["changed", Buffer.concat([Buffer.from("0123456789abcdef0123456789abcdef"), Buffer.alloc(16, 1)]), "does not match the MD5"],
+		[
+			"changed",
+			Buffer.concat([Buffer.from("0123456789abcdef0123456789abcdef"), Buffer.alloc(16, 1)]),
+			"does not match the MD5",
+		],
 		["zero", Buffer.alloc(16), "not contain a residue"],
 		["large", Buffer.alloc(16, 0xff), "not contain a residue"],
 	] as const) {

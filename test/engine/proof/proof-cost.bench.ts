@@ -1,5 +1,6 @@
-// Measures what a proof adds to a PRP test: storing its residues, building it and verifying it. Prints each part in seconds, in squarings and as a
-// share of the test. It measures processor time, because the machine may be shared.
+// Measures what a proof adds to a PRP test: storing its residues, building it and verifying it.
+// Prints each part in seconds, in squarings and as a share of the test. It measures processor time,
+// because the machine may be shared.
 // Usage: node test/engine/proof/proof-cost.bench.ts [EXPONENT [POWER]]
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -26,7 +27,11 @@ const squarers = new SquarerSource({
 	plans: new PlanFile({ dataDir: null }),
 });
 const store = new ResidueStore({ folder, exponent, power, resumedAt: 0, onWarning: print });
-const squarer = await squarers.fastest(exponent, { iterations: exponent, pause: () => Promise.resolve(), slots: POWER_SLOTS });
+const squarer = await squarers.fastest(exponent, {
+	iterations: exponent,
+	pause: () => Promise.resolve(),
+	slots: POWER_SLOTS,
+});
 const points = proofPoints(exponent, power);
 
 squarer.load(3n);

@@ -1,4 +1,5 @@
-// The engine's proofs, from the first stored residue to the file, checked by the reference verifier, also after stops and damage.
+// The engine's proofs, from the first stored residue to the file, checked by the reference
+// verifier, also after stops and damage.
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -35,10 +36,20 @@ interface Options {
 
 /** A PRP test in the test's own process. */
 function testWithProof(exponent: number, power: number, options: Options = {}): Promise<ResidueResult> {
-	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning: expect.unreachable });
+	const factoring = new Factoring({
+		dataDir: null,
+		loadKernel: loadFactorKernel,
+		costs: new CostModel(),
+		onWarning: expect.unreachable,
+	});
 	const { name = "made.proof" } = options;
 	const proof = name === null ? {} : { proof: { power, file: join(dataDir, name) } };
-	const { signal = new AbortController().signal, onSquarings = () => {}, onWarning = () => {}, saveIntervalMs = 1e6 } = options;
+	const {
+		signal = new AbortController().signal,
+		onSquarings = () => {},
+		onWarning = () => {},
+		saveIntervalMs = 1e6,
+	} = options;
 	return new ExponentTest(
 		{ exponent, kind: "PRP", factorFirst: false, ...proof },
 		{ dataDir, saveIntervalMs, signal, squarers, factoring, onProgress: () => {}, onSquarings, onWarning },
@@ -57,7 +68,9 @@ describe("a proof that the engine makes", () => {
 			const { proof } = await testWithProof(exponent, power);
 			expect(proof, `M${exponent}`).toMatchObject({ version: 2, power, hashSize: 64 });
 			const file = await readFile(join(dataDir, "made.proof"));
-			expect(file.equals(encodeProof(referenceProof(mersenne(exponent, power)))), `M${exponent}, power ${power}`).toBe(true);
+			expect(file.equals(encodeProof(referenceProof(mersenne(exponent, power)))), `M${exponent}, power ${power}`).toBe(
+				true,
+			);
 			expect(await readdir(join(dataDir, "tests")), "the stored residues are removed").toEqual([]);
 		}
 	});
@@ -69,7 +82,10 @@ describe("a proof that the engine makes", () => {
 			[30_011, 5],
 		] as const) {
 			await testWithProof(exponent, power);
-			expect(referenceAccepts(await readFile(join(dataDir, "made.proof")), mersenne(exponent, power)), `M${exponent}`).toBe(true);
+			expect(
+				referenceAccepts(await readFile(join(dataDir, "made.proof")), mersenne(exponent, power)),
+				`M${exponent}`,
+			).toBe(true);
 		}
 	});
 
@@ -133,7 +149,8 @@ describe("a proof that the engine makes", () => {
 	});
 
 	it("gets a lower power if the requested one needs residues beyond the end of a short test", async () => {
-		// Rounding puts these points out of order: 67 comes before the middle, 66, and 133 before the end.
+		// Rounding puts these points out of order: 67 comes before the middle, 66, and 133 before the
+		// end.
 		expect(proofPoints(131, 6).join()).toMatch(/,67,66,.*,133,131$/);
 		expect((await testWithProof(131, 6)).proof).toMatchObject({ power: 5 });
 	});
@@ -192,22 +209,42 @@ describe("a proof that the engine makes", () => {
 describe("the stored residues", () => {
 	it("are refused when damaged, and found where an earlier version left them", async () => {
 		const folder = join(dataDir, "residues");
-		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => expect.unreachable(line) });
+		const store = new ResidueStore({
+			folder,
+			exponent: 127,
+			power: 3,
+			resumedAt: 0,
+			onWarning: (line) => expect.unreachable(line),
+		});
 		const points = proofPoints(127, 3);
 		for (const point of points.slice(0, 3)) store.add(point, bigIntToBytes(powerResidue(127, point), 16));
-		expect(await store.read(points[0]!)).toEqual(encodeProof({ header: "", residues: [powerResidue(127, points[0]!)], bytes: 16 }));
+		expect(await store.read(points[0]!)).toEqual(
+			encodeProof({ header: "", residues: [powerResidue(127, points[0]!)], bytes: 16 }),
+		);
 		await truncate(join(folder, `${points[1]}.residue`), 40);
 		expect(await store.read(points[1]!)).toBeUndefined();
 		// Earlier versions gave this extension to residues that no error check had covered yet.
 		await rename(join(folder, `${points[2]}.residue`), join(folder, `${points[2]}.unverified`));
-		const later = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => expect.unreachable(line) });
+		const later = new ResidueStore({
+			folder,
+			exponent: 127,
+			power: 3,
+			resumedAt: 0,
+			onWarning: (line) => expect.unreachable(line),
+		});
 		expect(await later.read(points[2]!)).toBeDefined();
 	});
 
 	it.skipIf(!existsSync("/dev/full"))("wait in memory while the disk is full", async () => {
 		const lines: string[] = [];
 		const folder = join(dataDir, "residues");
-		const store = new ResidueStore({ folder, exponent: 127, power: 3, resumedAt: 0, onWarning: (line) => lines.push(line) });
+		const store = new ResidueStore({
+			folder,
+			exponent: 127,
+			power: 3,
+			resumedAt: 0,
+			onWarning: (line) => lines.push(line),
+		});
 		const points = proofPoints(127, 3);
 		await mkdir(folder);
 		// Only the first write fails, because the store removes the failed file, which is this link.
@@ -217,7 +254,9 @@ describe("the stored residues", () => {
 			expect(await readdir(folder)).toHaveLength(point === points[0] ? 0 : 2);
 		}
 		for (const point of points.slice(0, 2))
-			expect(await store.read(point)).toEqual(encodeProof({ header: "", residues: [powerResidue(127, point)], bytes: 16 }));
+			expect(await store.read(point)).toEqual(
+				encodeProof({ header: "", residues: [powerResidue(127, point)], bytes: 16 }),
+			);
 		expect(lines).toEqual(["M127: the disk is full: residues for the proof wait in memory"]);
 	});
 
@@ -225,9 +264,16 @@ describe("the stored residues", () => {
 		const lines: string[] = [];
 		const folder = join(dataDir, "residues");
 		await writeFile(folder, "a file in the way");
-		const store = new ResidueStore({ folder, exponent: 1_279, power: 5, resumedAt: 0, onWarning: (line) => lines.push(line) });
+		const store = new ResidueStore({
+			folder,
+			exponent: 1_279,
+			power: 5,
+			resumedAt: 0,
+			onWarning: (line) => lines.push(line),
+		});
 		const addUpTo = (last: number, from: number): void => {
-			for (let at = store.nextIteration(from); at <= last; at = store.nextIteration(at)) store.add(at, new Uint8Array(160).fill(at));
+			for (let at = store.nextIteration(from); at <= last; at = store.nextIteration(at))
+				store.add(at, new Uint8Array(160).fill(at));
 		};
 		addUpTo(320, 0);
 		await store.flush();

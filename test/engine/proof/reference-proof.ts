@@ -1,4 +1,5 @@
-// A reference prover and verifier for PRP proofs, written directly from the protocol without any code of src/. The engine's are compared with them.
+// A reference prover and verifier for PRP proofs, written directly from the protocol without any
+// code of src/. The engine's are compared with them.
 import { createHash } from "node:crypto";
 
 export interface ReferenceProof {
@@ -9,7 +10,10 @@ export interface ReferenceProof {
 	readonly bytes: number;
 }
 
-/** What a proof is about: `squarings` squarings of `base` (default 3) modulo `modulus`. `number` and `power` go into the header. */
+/**
+ * What a proof is about: `squarings` squarings of `base` (default 3) modulo `modulus`. `number` and
+ * `power` go into the header.
+ */
 export interface Statement {
 	readonly number: string;
 	readonly modulus: bigint;
@@ -28,8 +32,9 @@ export function modularPower(base: bigint, exponent: bigint, modulus: bigint): b
 }
 
 /**
- * Computes each middle residue directly by squaring: u(i) = x(i)^(2^(span / 2)), x(i+1) = x(i)^h u(i). For a forgery, `tamper` changes the final
- * residue, and `first` replaces the first middle one.
+ * Computes each middle residue directly by squaring: u(i) = x(i)^(2^(span / 2)), x(i+1) = x(i)^h
+ * u(i). For a forgery, `tamper` changes the final residue, and `first` replaces the first middle
+ * one.
  */
 export function referenceProof(
 	{ number, modulus, squarings, power, base = 3n }: Statement,
@@ -54,12 +59,15 @@ export function encodeProof({ header, residues, bytes }: ReferenceProof): Buffer
 	return Buffer.concat([Buffer.from(header), ...residues.map((residue) => littleEndian(residue, bytes))]);
 }
 
-/** Whether a file proves 3^(2^squarings) modulo that number, without checking for roots of unity. */
+/**
+ * Whether a file proves 3^(2^squarings) modulo that number, without checking for roots of unity.
+ */
 export function referenceAccepts(file: Uint8Array, { number, modulus, squarings, power }: Statement): boolean {
 	const header = `PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=${power}\nNUMBER=${number}\n`;
 	const bytes = Math.ceil(squarings / 8);
 	const content = Buffer.from(file);
-	if (!content.toString("latin1").startsWith(header) || content.length !== header.length + (power + 1) * bytes) return false;
+	if (!content.toString("latin1").startsWith(header) || content.length !== header.length + (power + 1) * bytes)
+		return false;
 	const piece = (i: number) => content.subarray(header.length + i * bytes, header.length + (i + 1) * bytes);
 	let [a, b] = [3n, toNumber(piece(0))];
 	let hash = sha3(piece(0));
@@ -85,7 +93,9 @@ function sha3(bytes: Uint8Array): Buffer {
 	return createHash("sha3-256").update(bytes).digest();
 }
 
-/** The SHA-3 hash of a certificate's end value, as GIMPS's programs print it: the last byte first. */
+/**
+ * The SHA-3 hash of a certificate's end value, as GIMPS's programs print it: the last byte first.
+ */
 export function certificateHash(end: Uint8Array): string {
 	return Buffer.from(sha3(end).toReversed()).toString("hex").toUpperCase();
 }

@@ -47,7 +47,12 @@ describe("a valid proof", () => {
 		while (typeOne % 9n !== 0n) typeOne += statement.modulus;
 		typeOne /= 9n;
 		expect((9n * typeOne) % statement.modulus).toBe(proof.residues[0]);
-		expect(await verifyBytes(folder, file)).toMatchObject({ refusal: null, prime, residueType: 1, res64: hex(typeOne) });
+		expect(await verifyBytes(folder, file)).toMatchObject({
+			refusal: null,
+			prime,
+			residueType: 1,
+			res64: hex(typeOne),
+		});
 	});
 
 	it("of a cofactor is accepted, and shows whether the cofactor is a probable prime", async () => {
@@ -66,17 +71,29 @@ describe("a valid proof", () => {
 	});
 
 	it("of k * 2^n + c, of another base, and of several parts is accepted", async () => {
-		const proth = { number: "27*2^1002+1", modulus: 27n * 2n ** 1002n + 1n, squarings: 1_002, power: 3, base: 3n ** 27n };
+		const proth = {
+			number: "27*2^1002+1",
+			modulus: 27n * 2n ** 1002n + 1n,
+			squarings: 1_002,
+			power: 3,
+			base: 3n ** 27n,
+		};
 		const file = { ...referenceProof(proth), bytes: Math.ceil(1_007 / 8) };
 		expect((await verifyBytes(folder, encodeProof(rehashed(proth, file.bytes)))).refusal).toBeNull();
 		const five = referenceProof({ ...mersenne(607, 3), base: 5n });
 		const header = five.header.replace("NUMBER", "BASE=5\nNUMBER");
-		expect(await verifyBytes(folder, encodeProof({ ...five, header }))).toMatchObject({ refusal: null, prime: true, base: 5 });
+		expect(await verifyBytes(folder, encodeProof({ ...five, header }))).toMatchObject({
+			refusal: null,
+			prime: true,
+			base: 5,
+		});
 		const { header: double, residues } = severalParts(1_279, 3, 2);
 		const parts = await verifyBytes(folder, encodeProof({ header: double, residues, bytes: 160 }));
 		expect(parts).toMatchObject({ refusal: null, prime: true, multiplicity: 2 });
 		const wrong = residues.with(0, residues[0]! ^ 1n);
-		expect((await verifyBytes(folder, encodeProof({ header: double, residues: wrong, bytes: 160 }))).refusal).not.toBeNull();
+		expect(
+			(await verifyBytes(folder, encodeProof({ header: double, residues: wrong, bytes: 160 }))).refusal,
+		).not.toBeNull();
 	});
 });
 
@@ -89,7 +106,10 @@ describe("a false proof", () => {
 			[encodeProof(referenceProof(mersenne(1_279, 4))), 64],
 			[encodeProof(referenceProof(mersenne(2_207, 3))), 64],
 		] as const) {
-			const start = Math.max(minOffset, file.lastIndexOf("NUMBER=") + file.subarray(file.lastIndexOf("NUMBER=")).indexOf("\n") + 1);
+			const start = Math.max(
+				minOffset,
+				file.lastIndexOf("NUMBER=") + file.subarray(file.lastIndexOf("NUMBER=")).indexOf("\n") + 1,
+			);
 			for (let round = 0; round < 8; round++) {
 				const offset = start + Math.floor(random() * (file.length - start));
 				const flipped = Buffer.from(file);
@@ -103,7 +123,8 @@ describe("a false proof", () => {
 	it("that hides a prime by a root of unity is refused, though its equation holds", async () => {
 		const statement = mersenne(1_279, 3);
 		const { modulus } = statement;
-		// Orders that divide 2 (2^1278 - 1), prime and composite. For order 3, the search below happens to find no forgery.
+		// Orders that divide 2 (2^1278 - 1), prime and composite. For order 3, the search below happens
+		// to find no forgery.
 		for (const order of [2n, 7n, 19n, 63n]) {
 			const hidden = hiddenPrime(order);
 			expect(referenceAccepts(encodeProof(hidden), statement), `order ${order}`).toBe(true);
@@ -146,7 +167,9 @@ describe("a false proof", () => {
 		const zeros = encodeProof({ header, residues: residues.map(() => 0n), bytes });
 		await expect(verifyBytes(folder, zeros)).rejects.toThrow("not a residue of its number");
 		const modulus = (1n << 1279n) - 1n;
-		await expect(verifyBytes(folder, encodeProof({ header, residues: residues.with(1, modulus), bytes }))).rejects.toThrow("not a residue");
+		await expect(
+			verifyBytes(folder, encodeProof({ header, residues: residues.with(1, modulus), bytes })),
+		).rejects.toThrow("not a residue");
 		// Factors of the number itself: M11 = 23 * 89.
 		const small = mersenne(11, 2);
 		const verdict = await verifyBytes(folder, encodeProof({ ...referenceProof(small), residues: [23n, 89n, 23n] }));
@@ -205,9 +228,10 @@ describe("a file that is not a proof", () => {
 				(error: unknown) => (error instanceof Error && error.name === "EngineError" ? "one line" : String(error)),
 			);
 			// The changed header may still be valid, but then the residues do not fit it.
-			expect(["accepted", "one line", "the squarings do not lead from the start to the residue"], `seed ${seed}, byte ${offset}`).toContain(
-				outcome,
-			);
+			expect(
+				["accepted", "one line", "the squarings do not lead from the start to the residue"],
+				`seed ${seed}, byte ${offset}`,
+			).toContain(outcome);
 			if (outcome === "accepted") expect(changed.equals(good), `seed ${seed}, byte ${offset}`).toBe(true);
 		}
 	});
@@ -232,14 +256,22 @@ function rehashed(
 	return referenceProof(statement, (final) => given[0] ?? final, { bytes, first: given[1] });
 }
 
-/** Proofs for successive parts of a test: each begins with the final residue of the previous one. */
-function severalParts(exponent: number, power: number, count: number): { readonly header: string; readonly residues: bigint[] } {
+/**
+ * Proofs for successive parts of a test: each begins with the final residue of the previous one.
+ */
+function severalParts(
+	exponent: number,
+	power: number,
+	count: number,
+): { readonly header: string; readonly residues: bigint[] } {
 	const modulus = (1n << BigInt(exponent)) - 1n;
 	let base = modularPower(3n, 2n ** BigInt(exponent % count), modulus);
 	const residues: bigint[] = [];
 	for (let part = 0; part < count; part++) {
 		const squarings = Math.floor(exponent / count);
-		const proof = referenceProof({ number: "", modulus, squarings, power, base }, (final) => final, { bytes: Math.ceil(exponent / 8) });
+		const proof = referenceProof({ number: "", modulus, squarings, power, base }, (final) => final, {
+			bytes: Math.ceil(exponent / 8),
+		});
 		residues.push(...proof.residues);
 		base = proof.residues[0]!;
 	}

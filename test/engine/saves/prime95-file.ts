@@ -4,12 +4,17 @@ import { powerResidue } from "../reference.ts";
 
 export const P = 1_279;
 const MODULUS = (1n << BigInt(P)) - 1n;
-/** The Gerbicz check starts at iteration 100, multiplies every tenth residue into its product, and is due at iteration 200. */
+/**
+ * The Gerbicz check starts at iteration 100, multiplies every tenth residue into its product, and
+ * is due at iteration 200.
+ */
 export const [START, BLOCK, END] = [100, 10, 200];
 const FIRST_SHIFT = 1_000;
-export const shiftAt = (iteration: number): number => Number((BigInt(FIRST_SHIFT) * 2n ** BigInt(iteration)) % BigInt(P));
+export const shiftAt = (iteration: number): number =>
+	Number((BigInt(FIRST_SHIFT) * 2n ** BigInt(iteration)) % BigInt(P));
 /** The shifted residue after this many squarings. */
-export const x = (iteration: number): bigint => (powerResidue(P, iteration, 3n) << BigInt(shiftAt(iteration))) % MODULUS;
+export const x = (iteration: number): bigint =>
+	(powerResidue(P, iteration, 3n) << BigInt(shiftAt(iteration))) % MODULUS;
 /** The Gerbicz product of this many residues. */
 export const productUpTo = (factors: number): bigint =>
 	Array.from({ length: factors }, (_, i) => x(START + i * BLOCK)).reduce((all, one) => (all * one) % MODULUS, 1n);
@@ -48,9 +53,32 @@ export function prime95File({ magic, version, fields, values }: Parts): Buffer {
 	return Buffer.concat([header, all]);
 }
 
-/** The save of a PRP test at iteration `reached`. In some states, Prime95's own `counter` is lower than that. */
-export function prpSave(state: number, counter: number, reached: number, values: readonly bigint[], nextCheckAt = END): Buffer {
-	const start = [0, counter, 3, shiftAt(reached), 1, 1, 1, state, shiftAt(START), BLOCK, START, counter + 1, nextCheckAt];
+/**
+ * The save of a PRP test at iteration `reached`. In some states, Prime95's own `counter` is lower
+ * than that.
+ */
+export function prpSave(
+	state: number,
+	counter: number,
+	reached: number,
+	values: readonly bigint[],
+	nextCheckAt = END,
+): Buffer {
+	const start = [
+		0,
+		counter,
+		3,
+		shiftAt(reached),
+		1,
+		1,
+		1,
+		state,
+		shiftAt(START),
+		BLOCK,
+		START,
+		counter + 1,
+		nextCheckAt,
+	];
 	const proof = [6, 64, 0, 0, ...Array.from({ length: 132 }, () => 0), 1, 1, 2];
 	return prime95File({ magic: 0x87f2a91b, version: 7, fields: [...start, ...proof], values });
 }

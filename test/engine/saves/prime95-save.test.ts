@@ -7,7 +7,12 @@ import { BLOCK, END, prime95File, P, productUpTo, prpSave, residueOf, shiftAt, S
 
 describe("an unfinished test of Prime95", () => {
 	it("resumes at the right iteration, although Prime95 counts Lucas-Lehmer from 2", () => {
-		const file = prime95File({ magic: 0x2c7330a8, version: 1, fields: [0x00_00_01_10, 102, 7], values: [123_456_789n] });
+		const file = prime95File({
+			magic: 0x2c7330a8,
+			version: 1,
+			fields: [0x00_00_01_10, 102, 7],
+			values: [123_456_789n],
+		});
 		expect(exponentOfPrime95(file)).toBe(P);
 		expect(decodePrime95Save(file)).toMatchObject({
 			iterations: P - 2,
@@ -16,21 +21,34 @@ describe("an unfinished test of Prime95", () => {
 		});
 	});
 
-	// One row for each state of Prime95's Gerbicz check: the file, and the iteration and Gerbicz product with which the test must resume.
+	// One row for each state of Prime95's Gerbicz check: the file, and the iteration and Gerbicz
+	// product with which the test must resume.
 	it.each([
 		["at a block's start", prpSave(22, START, START, [x(START), x(START)]), START, undefined],
 		["within a block", prpSave(23, 134, 134, [x(134), x(START), productUpTo(4)]), 134, productUpTo(4)],
-		["before a multiplication into the product", prpSave(24, 139, 140, [x(140), x(START), productUpTo(4)]), 140, productUpTo(5)],
+		[
+			"before a multiplication into the product",
+			prpSave(24, 139, 140, [x(140), x(START), productUpTo(4)]),
+			140,
+			productUpTo(5),
+		],
 		["in the check", prpSave(25, 193, END, [x(END), 5n, x(START), productUpTo(10)]), END, productUpTo(10)],
 		["late in the check", prpSave(26, 199, END, [x(END), 5n, x(START), productUpTo(10)]), END, productUpTo(10)],
-		["before the check's comparison", prpSave(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]), END, undefined],
+		[
+			"before the check's comparison",
+			prpSave(27, 199, END, [x(END), productUpTo(11), productUpTo(10)]),
+			END,
+			undefined,
+		],
 	])("resumes a PRP test that was saved %s, without an error", async (_, file, iteration, product) => {
 		const { state, proofPower } = decodePrime95Save(file);
 		const point = (at: number) => ({ iteration: at, shift: shiftAt(at), residue: residueOf(x(at)) });
 		expect(state.current).toEqual(point(iteration));
 		expect(state.verified).toEqual(point(product === undefined ? iteration : START));
 		const checkDue = iteration === END;
-		expect(state.gerbicz).toEqual(product === undefined ? undefined : { block: BLOCK, product: residueOf(product), checkDue });
+		expect(state.gerbicz).toEqual(
+			product === undefined ? undefined : { block: BLOCK, product: residueOf(product), checkDue },
+		);
 		expect(proofPower).toBe(6);
 		const { residue, history } = await run({
 			kind: "PRP",
@@ -48,7 +66,15 @@ describe("an unfinished test of Prime95", () => {
 		const { state } = decodePrime95Save(prpSave(27, P - 1, P, [x(P), 5n, 5n], P));
 		const squarer = new BigIntSquarer(P);
 		const signal = AbortSignal.timeout(3_000);
-		const { residue } = await run({ kind: "PRP", exponent: P, iterations: P, shift: 0, squarer, resume: state, signal });
+		const { residue } = await run({
+			kind: "PRP",
+			exponent: P,
+			iterations: P,
+			shift: 0,
+			squarer,
+			resume: state,
+			signal,
+		});
 		expect(residue).toBe(9n);
 	});
 
@@ -64,6 +90,7 @@ describe("an unfinished test of Prime95", () => {
 			damaged[at]! ^= 1;
 			expect(() => decodePrime95Save(damaged), `byte ${at}`).toThrow(InvalidSaveError);
 		}
-		for (const length of [0, 51, 60, file.length - 4]) expect(() => decodePrime95Save(file.subarray(0, length))).toThrow(InvalidSaveError);
+		for (const length of [0, 51, 60, file.length - 4])
+			expect(() => decodePrime95Save(file.subarray(0, length))).toThrow(InvalidSaveError);
 	});
 });

@@ -18,7 +18,13 @@ function save(iteration: number, seconds = 1.5): Save {
 	const residue = (at: number) => residueBytes(powerResidue(EXPONENT, at), EXPONENT);
 	const point = (at: number) => ({ iteration: at, shift: at % EXPONENT, residue: residue(at) });
 	const gerbicz = { block: 20, product: residue(7), final: point(EXPONENT) };
-	const state = { kind: "PRP", exponent: EXPONENT, current: point(iteration), verified: point(iteration >> 1), gerbicz } as const;
+	const state = {
+		kind: "PRP",
+		exponent: EXPONENT,
+		current: point(iteration),
+		verified: point(iteration >> 1),
+		gerbicz,
+	} as const;
 	return { iterations: EXPONENT, state, history: { seconds, errors: 2, roundOff: 0.25 } };
 }
 
@@ -33,7 +39,8 @@ describe("the save format", () => {
 
 	it("refuses every truncation, and a flipped bit in any byte", () => {
 		const file = Buffer.concat([...encodeSave(save(100))]);
-		for (let length = 0; length < file.length; length++) expect(() => decodeSave(file.subarray(0, length))).toThrow(InvalidSaveError);
+		for (let length = 0; length < file.length; length++)
+			expect(() => decodeSave(file.subarray(0, length))).toThrow(InvalidSaveError);
 		for (let at = 0; at < file.length; at++) {
 			const flipped = Uint8Array.from(file);
 			flipped[at] = (flipped[at] ?? 0) ^ (1 << (at % 8));
@@ -121,7 +128,11 @@ describe("the saves of a test", () => {
 	it("leave no temporary files of killed processes, but files that may still be written stay", async () => {
 		await open().write(save(10));
 		const { pid: dead } = spawnSync(process.execPath, ["-e", ""]);
-		const [orphaned, old, current] = [`M521-prp.save.${dead}.tmp`, `M523-prp.save.${process.pid}.tmp`, `M541-prp.save.${process.pid}.tmp`];
+		const [orphaned, old, current] = [
+			`M521-prp.save.${dead}.tmp`,
+			`M523-prp.save.${process.pid}.tmp`,
+			`M541-prp.save.${process.pid}.tmp`,
+		];
 		for (const name of [orphaned, old, current]) await writeFile(path(name), "half");
 		const hourAgo = new Date(Date.now() - 3_600_000);
 		await utimes(path(old), hourAgo, hourAgo);
@@ -138,7 +149,8 @@ describe("the saves of a test", () => {
 		expect(await readIteration()).toBe(EXPONENT);
 		await removeFinishedSaves(folder, EXPONENT);
 		expect(await readdir(folder)).toEqual([]);
-		// On a full disk there may be no save at all. The residues for a proof, which can take gigabytes, must be removed then too.
+		// On a full disk there may be no save at all. The residues for a proof, which can take
+		// gigabytes, must be removed then too.
 		await mkdir(path("M521-prp-residues"));
 		await removeFinishedSaves(folder, EXPONENT);
 		expect(await readdir(folder)).toEqual([]);
@@ -182,7 +194,8 @@ describe("the saves of a test", () => {
 		await mkdir(folder, { recursive: true });
 		const disk = await SmallDisk.open(folder, 96);
 		try {
-			const source = (name: string): string => JSON.stringify(new URL(`../../../src/engine/saves/${name}`, import.meta.url).href);
+			const source = (name: string): string =>
+				JSON.stringify(new URL(`../../../src/engine/saves/${name}`, import.meta.url).href);
 			const script = `
 				import { writeFileSync } from "node:fs";
 				import { SaveStore } from ${source("saves.ts")};

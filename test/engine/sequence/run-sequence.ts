@@ -1,4 +1,5 @@
-// Runs one sequence in the test's own process, optionally with injected errors; saves are collected instead of written.
+// Runs one sequence in the test's own process, optionally with injected errors; saves are collected
+// instead of written.
 import { bytesToBigInt } from "../../../src/engine/integers/residue-bytes.ts";
 import type { History, TestProgress } from "../../../src/engine/engine.ts";
 import type { SequenceState } from "../../../src/engine/saves/save-file.ts";
@@ -17,7 +18,10 @@ export interface RunOptions {
 	readonly kind: "LL" | "PRP";
 	readonly resume?: SequenceState;
 	readonly signal?: AbortSignal;
-	/** With 0 it saves after every step, which has at most 50 squarings here. By default there are no regular saves. */
+	/**
+	 * With 0 it saves after every step, which has at most 50 squarings here. By default there are no
+	 * regular saves.
+	 */
 	readonly saveIntervalMs?: number;
 	readonly saveBytesPerDay?: number;
 	readonly safer?: (failed: Squarer, error: RunError) => Squarer;

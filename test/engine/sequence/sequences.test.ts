@@ -1,4 +1,5 @@
-// The Lucas-Lehmer and PRP tests in this process: their residues, how they resume, and how they detect and repair injected faults.
+// The Lucas-Lehmer and PRP tests in this process: their residues, how they resume, and how they
+// detect and repair injected faults.
 import { describe, expect, it, vi } from "vitest";
 import type { TestProgress } from "../../../src/engine/engine.ts";
 import { bytesToBigInt, divideByNine } from "../../../src/engine/integers/residue-bytes.ts";
@@ -28,7 +29,12 @@ describe("Lucas-Lehmer", () => {
 		const random = seeded(3);
 		for (const exponent of [3, 5, 7, 11, 13, 17, 23, 29, 31, 61, 67, 127, 257, 521, 523]) {
 			const shift = Math.floor(random() * exponent);
-			const { residue, history } = await runWithChecks({ exponent, iterations: exponent - 2, shift, squarer: new BigIntSquarer(exponent) });
+			const { residue, history } = await runWithChecks({
+				exponent,
+				iterations: exponent - 2,
+				shift,
+				squarer: new BigIntSquarer(exponent),
+			});
 			expect(residue, `M${exponent} shifted by ${shift}`).toBe(lucasLehmerResidue(exponent, exponent - 2));
 			expect(history.errors).toBe(0);
 		}
@@ -40,14 +46,17 @@ describe("Lucas-Lehmer", () => {
 		let caught = 0;
 		const rounds = 40;
 		for (let round = 0; round < rounds; round++) {
-			const faults: Fault[] = [{ after: 200 + Math.floor(random() * 900), position: random(), bit: Math.floor(random() * 28) }];
+			const faults: Fault[] = [
+				{ after: 200 + Math.floor(random() * 900), position: random(), bit: Math.floor(random() * 28) },
+			];
 			const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
 			const { residue, history } = await runWithChecks({ exponent, iterations: exponent - 2, shift: round, squarer });
 			if (history.errors === 0) continue;
 			caught++;
 			expect(residue).toBe(lucasLehmerResidue(exponent, exponent - 2));
 		}
-		// Each error is found with probability 1/2: fewer than 8 or more than 32 of 40 has a probability of 1 in 10,000, and the seed is fixed.
+		// Each error is found with probability 1/2: fewer than 8 or more than 32 of 40 has a
+		// probability of 1 in 10,000, and the seed is fixed.
 		expect(caught).toBeGreaterThan(8);
 		expect(caught).toBeLessThan(32);
 	});
@@ -62,7 +71,9 @@ describe("Lucas-Lehmer", () => {
 			if (state.current.iteration > 500) abort.abort();
 		};
 		const settings = { kind: "LL", exponent, iterations: exponent - 2, shift: 99 } as const;
-		await expect(run({ ...settings, squarer: first, signal: abort.signal, saveIntervalMs: 0, onSave })).rejects.toThrow("aborted");
+		await expect(run({ ...settings, squarer: first, signal: abort.signal, saveIntervalMs: 0, onSave })).rejects.toThrow(
+			"aborted",
+		);
 		const resume = states.at(-1);
 		const squarer = createSquarer(exponent, { length: nextLength(lengthFor(exponent)) });
 		const outcome = await run({ ...settings, squarer, ...(resume === undefined ? {} : { resume }) });
@@ -79,7 +90,14 @@ describe("PRP", () => {
 		const exponent = 1_277;
 		const reported: number[] = [];
 		const onProgress = ({ iteration }: TestProgress): void => void reported.push(iteration);
-		await run({ kind: "PRP", exponent, iterations: exponent, shift: 5, squarer: new BigIntSquarer(exponent), onProgress });
+		await run({
+			kind: "PRP",
+			exponent,
+			iterations: exponent,
+			shift: 5,
+			squarer: new BigIntSquarer(exponent),
+			onProgress,
+		});
 		vi.restoreAllMocks();
 		expect(Math.max(...reported)).toBe(exponent);
 	});
@@ -88,7 +106,13 @@ describe("PRP", () => {
 		let now = 0;
 		setClock(() => (now += 100));
 		const exponent = 1_277;
-		const settings = { kind: "PRP", exponent, iterations: exponent, shift: 5, squarer: new BigIntSquarer(exponent) } as const;
+		const settings = {
+			kind: "PRP",
+			exponent,
+			iterations: exponent,
+			shift: 5,
+			squarer: new BigIntSquarer(exponent),
+		} as const;
 		let saves = 0;
 		// That is one save of three residues every 5 s.
 		await run({ ...settings, saveIntervalMs: 0, saveBytesPerDay: (3 * 160 * 86_400) / 5, onSave: () => void saves++ });
@@ -99,7 +123,13 @@ describe("PRP", () => {
 
 	it("gives the right type 1 and type 3 residues, whatever the shift", async () => {
 		for (const exponent of [3, 5, 7, 11, 13, 23, 31, 37, 61, 67, 127, 257, 521, 523, 1279]) {
-			const settings = { kind: "PRP", exponent, iterations: exponent, shift: exponent >> 1, squarer: new BigIntSquarer(exponent) } as const;
+			const settings = {
+				kind: "PRP",
+				exponent,
+				iterations: exponent,
+				shift: exponent >> 1,
+				squarer: new BigIntSquarer(exponent),
+			} as const;
 			const { residue } = await run(settings);
 			expect(residue).toBe(powerResidue(exponent, exponent));
 			expect(bytesToBigInt(divideByNine(residueBytes(residue, exponent), exponent))).toBe(fermatResidue(exponent));
@@ -176,14 +206,25 @@ describe("PRP", () => {
 describe("a PRP save of version 0.1.0", () => {
 	it("resumes from the end of any block, which is already in the product unless a check was due", async () => {
 		const [exponent, block] = [1279, 10];
-		const point = (iteration: number) => ({ iteration, shift: 0, residue: residueBytes(powerResidue(exponent, iteration), exponent) });
+		const point = (iteration: number) => ({
+			iteration,
+			shift: 0,
+			residue: residueBytes(powerResidue(exponent, iteration), exponent),
+		});
 		let product = 1n;
 		for (let done = 0; done <= block ** 2; done += block) {
 			if (done < block ** 2) product = (product * powerResidue(exponent, done)) % ((1n << BigInt(exponent)) - 1n);
 			const gerbicz = { block, product: residueBytes(product, exponent) };
 			const resume = { kind: "PRP", exponent, current: point(done), verified: point(0), gerbicz } as const;
 			const squarer = new BigIntSquarer(exponent);
-			const { residue, history } = await run({ kind: "PRP", exponent, iterations: exponent, shift: 0, squarer, resume });
+			const { residue, history } = await run({
+				kind: "PRP",
+				exponent,
+				iterations: exponent,
+				shift: 0,
+				squarer,
+				resume,
+			});
 			expect({ residue, errors: history.errors }, `from ${done}`).toEqual({ residue: 9n, errors: 0 });
 		}
 	});
@@ -195,7 +236,13 @@ describe("a kernel's memory", () => {
 		let repaired = 0;
 		for (let round = 0; round < 60; round++) {
 			const kernel = (["wasm-128", "wasm-fma-128", "wasm-fma-256"] as const)[round % 3] ?? "wasm-128";
-			const outcome = await runWithMemoryFault({ kernel, position: random(), bit: Math.floor(random() * 8), when: random(), shift: round });
+			const outcome = await runWithMemoryFault({
+				kernel,
+				position: random(),
+				bit: Math.floor(random() * 8),
+				when: random(),
+				shift: round,
+			});
 			const exponent = faultTestExponent(kernel);
 			expect(outcome.residue, `round ${round}`).toBe(powerResidue(exponent, exponent));
 			if (outcome.history.errors > 0) repaired++;
@@ -209,7 +256,8 @@ describe("round-off", () => {
 		const exponent = 21701;
 		// Far too short: 24.2 bits per word.
 		const squarer = createSquarer(exponent, { length: 896 });
-		const safer = (failed: { readonly transformLength: number }) => createSquarer(exponent, { length: nextLength(failed.transformLength) });
+		const safer = (failed: { readonly transformLength: number }) =>
+			createSquarer(exponent, { length: nextLength(failed.transformLength) });
 		const settings = { kind: "LL", exponent, iterations: 500, shift: 3, squarer, safer } as const;
 		const outcome = await run(settings);
 		expect(outcome.history.errors).toBeGreaterThan(0);

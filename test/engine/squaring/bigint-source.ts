@@ -3,4 +3,8 @@ import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 
-export const bigIntSquarers = new SquarerSource({ threads: 1, kernels: new TrustedKernels([]), plans: new PlanFile({ dataDir: null }) });
+export const bigIntSquarers = new SquarerSource({
+	threads: 1,
+	kernels: new TrustedKernels([]),
+	plans: new PlanFile({ dataDir: null }),
+});

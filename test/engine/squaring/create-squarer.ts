@@ -21,11 +21,21 @@ export function createSquarer(
 	const { slots = 0, coefficients = 0 } = options;
 	const length = options.length ?? lengthFor(exponent, options.kernel ?? kernels.first, Math.max(1, coefficients / 2));
 	const kernel = options.kernel ?? kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
-	return new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1, slots, coefficients });
+	return new TransformSquarer({
+		exponent,
+		shape: defaultShape(length, kernel),
+		kernel,
+		threads: 1,
+		slots,
+		coefficients,
+	});
 }
 
 /** If there are fewer exponents than lanes, the last one is repeated. */
-export function createLaneSquarer(exponents: readonly number[], options: { readonly length?: number } = {}): LaneSquarer {
+export function createLaneSquarer(
+	exponents: readonly number[],
+	options: { readonly length?: number } = {},
+): LaneSquarer {
 	const kernel = laneKernel();
 	const lanes = lanesOf(kernel);
 	const length = options.length ?? Math.max(...exponents.map((exponent) => lengthFor(exponent)));

@@ -1,4 +1,5 @@
-// A squarer in which one bit of a word of the residue flips at a chosen moment, as cosmic rays or faulty memory can cause it.
+// A squarer in which one bit of a word of the residue flips at a chosen moment, as cosmic rays or
+// faulty memory can cause it.
 import type { Digits, Residue, Squarer } from "../../../src/engine/squaring/squarer.ts";
 
 export interface Fault {
@@ -14,7 +15,10 @@ export class FaultySquarer implements Squarer {
 	readonly #faults: Fault[];
 	#done = 0;
 
-	/** Each fault is removed from the list when it happens, so that several squarers can share the list. */
+	/**
+	 * Each fault is removed from the list when it happens, so that several squarers can share the
+	 * list.
+	 */
 	constructor(inner: Squarer, faults: Fault[]) {
 		this.#inner = inner;
 		this.#faults = faults;

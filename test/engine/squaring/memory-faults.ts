@@ -1,5 +1,6 @@
-// Flips bits anywhere in the memory of transform squarers: in the data, the carries between groups, and the tables of weights and roots. To find the
-// memory, it replaces the constructor of WebAssembly.Memory.
+// Flips bits anywhere in the memory of transform squarers: in the data, the carries between groups,
+// and the tables of weights and roots. To find the memory, it replaces the constructor of
+// WebAssembly.Memory.
 import { isNative, type KernelName } from "../../../src/engine/kernel/variants.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
@@ -58,7 +59,10 @@ class FaultInjector {
 		WebAssembly.Memory = this.#original;
 	}
 
-	/** Flips a bit of the latest squarer. `position`, from 0 to 1, selects one of the bytes that are not zero. */
+	/**
+	 * Flips a bit of the latest squarer. `position`, from 0 to 1, selects one of the bytes that are
+	 * not zero.
+	 */
 	flipBit(position: number, bit: number): void {
 		const memory = this.#memories.at(-1);
 		if (memory === undefined) throw new Error("no squarer has a memory yet");

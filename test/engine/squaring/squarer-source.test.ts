@@ -1,4 +1,5 @@
-// The squarers that SquarerSource creates: they have room for the polynomials of P-1's second stage, observe the memory limits, and are long enough.
+// The squarers that SquarerSource creates: they have room for the polynomials of P-1's second
+// stage, observe the memory limits, and are long enough.
 import { expect, it } from "vitest";
 import { chooseStageTwo } from "../../../src/engine/factoring/stage-two-plan.ts";
 import type { KernelName } from "../../../src/engine/kernel/variants.ts";

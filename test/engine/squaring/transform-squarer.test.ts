@@ -1,4 +1,5 @@
-// Squarings with the transform: known residues, the largest exponent of each length, the choice of lengths and shapes, and the self-check.
+// Squarings with the transform: known residues, the largest exponent of each length, the choice of
+// lengths and shapes, and the self-check.
 import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
@@ -69,7 +70,10 @@ test("a number that is not a residue is refused", () => {
 
 describe("a kernel is refused before its first use", () => {
 	test("if it ignores the second of two factors", () => {
-		const faulty = vi.spyOn(LaneSquarer.prototype, "multiplyByKept").mockImplementation(function (this: LaneSquarer, slot) {
+		const faulty = vi.spyOn(LaneSquarer.prototype, "multiplyByKept").mockImplementation(function (
+			this: LaneSquarer,
+			slot,
+		) {
 			Transform.prototype.multiplyByKept.call(this, slot);
 		});
 		onTestFinished(() => faulty.mockRestore());
@@ -78,7 +82,11 @@ describe("a kernel is refused before its first use", () => {
 
 	test("if it subtracts 2 only from the first word", () => {
 		const right = Reflect.get(LaneSquarer.prototype, "squareMinusTwo");
-		const faulty = vi.spyOn(LaneSquarer.prototype, "squareMinusTwo").mockImplementation(function (this: LaneSquarer, count, shifts) {
+		const faulty = vi.spyOn(LaneSquarer.prototype, "squareMinusTwo").mockImplementation(function (
+			this: LaneSquarer,
+			count,
+			shifts,
+		) {
 			const isFirst = shifts.every((shift) => shift < 8);
 			if (!isFirst) this.square(count);
 			return isFirst ? right.call(this, count, shifts) : [...shifts];
@@ -104,7 +112,10 @@ test("a test uses the length and kernel that tune() has found", async () => {
 	await plans.add(entry);
 	const source = new SquarerSource({ threads: 1, kernels: new TrustedKernels(availableKernels()), plans });
 	const squarer = await source.fastest(exponent, { pause: () => Promise.resolve() });
-	expect({ length: squarer.transformLength, kernel: squarer.kernel }).toEqual({ length: entry.length, kernel: entry.kernel });
+	expect({ length: squarer.transformLength, kernel: squarer.kernel }).toEqual({
+		length: entry.length,
+		kernel: entry.kernel,
+	});
 });
 
 test("measuring stops when two measurements in a row choose the same shape", async () => {

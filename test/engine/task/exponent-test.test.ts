@@ -18,7 +18,12 @@ describe("P-1 before a test", () => {
 
 	it("comes after trial factoring, once, and never in an interim run", async () => {
 		const calls: string[] = [];
-		const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning: expect.unreachable });
+		const factoring = new Factoring({
+			dataDir: null,
+			loadKernel: loadFactorKernel,
+			costs: new CostModel(),
+			onWarning: expect.unreachable,
+		});
 		factoring.trialFactor = () => Promise.resolve(void calls.push("2kp + 1"));
 		factoring.chooseBounds = (exponent) =>
 			Promise.resolve(calls.push(`bounds of ${exponent}`) > 2 ? { b1: 100, b2: 200 } : { b1: 300, b2: 2677 });

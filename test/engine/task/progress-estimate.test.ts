@@ -1,4 +1,5 @@
-// The overall progress of a test, with a fake clock: the completed share never decreases, and the remaining time does not jump between stages.
+// The overall progress of a test, with a fake clock: the completed share never decreases, and the
+// remaining time does not jump between stages.
 import { afterEach, expect, it, vi } from "vitest";
 import type { OverallProgress, Stage } from "../../../src/engine/engine.ts";
 import { ProgressEstimate } from "../../../src/engine/task/progress-estimate.ts";
@@ -12,8 +13,14 @@ const FACTORING_STAGES = [
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Runs through the stages, each for the given seconds, with an update each second. Returns the reports and the total time. */
-function simulate(stages: readonly (readonly [Stage, number])[], expected: typeof stages = [...FACTORING_STAGES, ["LL", 800]]) {
+/**
+ * Runs through the stages, each for the given seconds, with an update each second. Returns the
+ * reports and the total time.
+ */
+function simulate(
+	stages: readonly (readonly [Stage, number])[],
+	expected: typeof stages = [...FACTORING_STAGES, ["LL", 800]],
+) {
 	let now = 0;
 	setClock(() => now);
 	const reports: (OverallProgress & { readonly now: number })[] = [];

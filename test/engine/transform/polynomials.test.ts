@@ -8,53 +8,68 @@ import { shapesFor } from "../../../src/engine/transform/shape.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 
 const BITS_PER_WORD = 16;
-/** These lengths cover every radix of the first stage, odd radices, rows with one stage and more, and shapes with and without column stages. */
+/**
+ * These lengths cover every radix of the first stage, odd radices, rows with one stage and more,
+ * and shapes with and without column stages.
+ */
 const WORDS = [256, 320, 384, 448, 1152, 1280, 2688];
 
 describe("products of polynomials", () => {
-	it.each(availableKernels())("agree with BigInt for %s, as do products of slots, in every shape, with one thread or several", (kernel) => {
-		const shapes = WORDS.flatMap((words) => shapesFor(words, lanesOf(kernel)));
-		expect(shapes.length).toBeGreaterThan(9);
-		for (const [i, shape] of shapes.entries()) {
-			const exponent = BITS_PER_WORD * shape.length + 1;
-			const count = [1, 3, 4, 5, 12][i % 5] ?? 1;
-			const squarer = new TransformSquarer({
-				exponent,
-				shape,
-				kernel,
-				threads: i % 7 === 2 ? 3 : 1,
-				slots: 2 * count,
-				coefficients: count,
-			});
-			const reference = new BigIntSquarer(exponent);
-			const numbers = Array.from({ length: count }, (_, k) => k);
-			// One factor has a coefficient of zero, and the result replaces the other factor.
-			const [first, second] = [numbers, numbers.map((k) => (k === 2 ? -1 : count + k))];
-			for (const each of [squarer, reference]) {
-				each.load(3n ** BigInt(Math.floor(exponent / 2)));
-				for (let slot = 0; slot < 2 * count; slot++) {
-					each.square(1);
-					each.keep(slot);
-				}
-				void [...each.multiplyPolynomials(first, second, first)];
-				void [...each.multiplyPolynomials(first, first, second)];
-				void [...each.multiplySlots(first.map((slot) => [slot, slot, count] as const).slice(1))];
-			}
-			for (let slot = 0; slot < 2 * count; slot++) {
+	it.each(availableKernels())(
+		"agree with BigInt for %s, as do products of slots, in every shape, with one thread or several",
+		(kernel) => {
+			const shapes = WORDS.flatMap((words) => shapesFor(words, lanesOf(kernel)));
+			expect(shapes.length).toBeGreaterThan(9);
+			for (const [i, shape] of shapes.entries()) {
+				const exponent = BITS_PER_WORD * shape.length + 1;
+				const count = [1, 3, 4, 5, 12][i % 5] ?? 1;
+				const squarer = new TransformSquarer({
+					exponent,
+					shape,
+					kernel,
+					threads: i % 7 === 2 ? 3 : 1,
+					slots: 2 * count,
+					coefficients: count,
+				});
+				const reference = new BigIntSquarer(exponent);
+				const numbers = Array.from({ length: count }, (_, k) => k);
+				// One factor has a coefficient of zero, and the result replaces the other factor.
+				const [first, second] = [numbers, numbers.map((k) => (k === 2 ? -1 : count + k))];
 				for (const each of [squarer, reference]) {
-					each.load(1n);
-					each.multiplyByKept(slot);
+					each.load(3n ** BigInt(Math.floor(exponent / 2)));
+					for (let slot = 0; slot < 2 * count; slot++) {
+						each.square(1);
+						each.keep(slot);
+					}
+					void [...each.multiplyPolynomials(first, second, first)];
+					void [...each.multiplyPolynomials(first, first, second)];
+					void [...each.multiplySlots(first.map((slot) => [slot, slot, count] as const).slice(1))];
 				}
-				expect(squarer.read(), `${JSON.stringify(shape)}, ${count} coefficients, slot ${slot}`).toBe(reference.read());
+				for (let slot = 0; slot < 2 * count; slot++) {
+					for (const each of [squarer, reference]) {
+						each.load(1n);
+						each.multiplyByKept(slot);
+					}
+					expect(squarer.read(), `${JSON.stringify(shape)}, ${count} coefficients, slot ${slot}`).toBe(
+						reference.read(),
+					);
+				}
+				squarer.close();
 			}
-			squarer.close();
-		}
-	});
+		},
+	);
 
 	it("are right if whole rows of all coefficients need more memory than a helper thread has", () => {
 		const [exponent, count, threads] = [200_003, 48, 3];
 		const shape = shapesFor(12_288, 4).toSorted((a, b) => a.rows - b.rows)[0]!;
-		const squarer = new TransformSquarer({ exponent, shape, kernel: "wasm-fma-256", threads, slots: count + 1, coefficients: count });
+		const squarer = new TransformSquarer({
+			exponent,
+			shape,
+			kernel: "wasm-fma-256",
+			threads,
+			slots: count + 1,
+			coefficients: count,
+		});
 		const reference = new BigIntSquarer(exponent);
 		const factor = Array.from({ length: count }, (_, k) => k);
 		for (const each of [squarer, reference]) {

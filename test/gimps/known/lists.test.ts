@@ -1,4 +1,5 @@
-// Reading lists of factors, bounds and test results that others have published, in their various formats.
+// Reading lists of factors, bounds and test results that others have published, in their various
+// formats.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -55,7 +56,11 @@ describe("a list of factors", () => {
 
 describe("a table of bounds", () => {
 	it("says how far others have factored, and which numbers have an unlisted factor", () => {
-		const rows = ["exponent\tfactored\ttfnf\tb1\tb2\tpm1_prob", "140000041\t0\t77\t1000000\t30000000\t3.4", "140000053\t1\t72\t0\t0\t0"];
+		const rows = [
+			"exponent\tfactored\ttfnf\tb1\tb2\tpm1_prob",
+			"140000041\t0\t77\t1000000\t30000000\t3.4",
+			"140000053\t1\t72\t0\t0\t0",
+		];
 		expect(read(rows.join("\n")).facts).toEqual([
 			{ exponent: 140_000_041, bits: 77, b1: 1_000_000, b2: 30_000_000 },
 			{ exponent: 140_000_053, bits: 72, b1: 0, b2: 0, isComposite: true },
@@ -82,7 +87,11 @@ describe("a report of tests", () => {
 
 	it("still has its bad residues skipped after a spreadsheet has saved it", () => {
 		const saved = (heading: string, delimiter: string, quote: string): string => {
-			const rows = [[heading], names.split(","), ["1000037", "D", "z", "1234567890ABCDEF", "12", "00000000", "1", "", "P", "2020"]];
+			const rows = [
+				[heading],
+				names.split(","),
+				["1000037", "D", "z", "1234567890ABCDEF", "12", "00000000", "1", "", "P", "2020"],
+			];
 			return rows
 				.map((row) => names.split(",").map((_, i) => quote + (row[i] ?? "") + quote))
 				.map((row) => row.join(delimiter))
@@ -97,7 +106,10 @@ describe("a report of tests", () => {
 	});
 
 	it("of PRP tests has residues that can be compared if they are of type 1 and base 3", () => {
-		const rows = ["1000003,A,x,1234567890ABCDEF,12,00000000,1,,P,2020,1,3", "1000033,A,x,1234567890ABCDEF,12,00000000,1,,P,2020,5,3"];
+		const rows = [
+			"1000003,A,x,1234567890ABCDEF,12,00000000,1,,P,2020,1,3",
+			"1000033,A,x,1234567890ABCDEF,12,00000000,1,,P,2020,5,3",
+		];
 		expect(read([`${names},ResidueType,ResidueBase`, ...rows].join("\n")).facts).toEqual([
 			{ exponent: 1_000_003, kind: "PRP", isComposite: true, res64: "1234567890ABCDEF" },
 			{ exponent: 1_000_033, kind: "PRP", isComposite: true },
@@ -176,7 +188,9 @@ describe("a file", () => {
 	});
 
 	it("that is cut off is called incomplete, also in xz format", async () => {
-		await expect(linesOf(Buffer.from(XZ, "base64").subarray(0, 50))).rejects.toThrow(/incomplete or damaged.*download it again/);
+		await expect(linesOf(Buffer.from(XZ, "base64").subarray(0, 50))).rejects.toThrow(
+			/incomplete or damaged.*download it again/,
+		);
 	});
 
 	it("with an endless line is refused", async () => {
@@ -185,7 +199,8 @@ describe("a file", () => {
 
 	it("in zip format is read without what macOS adds, and with printable names", async () => {
 		const zip = new ZipFile();
-		for (const name of ["\u00e9\u001b[2J.csv", "__MACOSX/._a.csv", "lists/.DS_Store"]) zip.addBuffer(Buffer.from("11,1"), name);
+		for (const name of ["\u00e9\u001b[2J.csv", "__MACOSX/._a.csv", "lists/.DS_Store"])
+			zip.addBuffer(Buffer.from("11,1"), name);
 		zip.end();
 		expect(await linesOf(await buffer(zip.outputStream))).toEqual([["list: \u00e9?[2J.csv", ["11,1"]]]);
 	});
@@ -209,7 +224,8 @@ describe("a file", () => {
 });
 
 /** "exponent,k\n11,1\n20021,618583\n" */
-const XZ = "/Td6WFoAAATm1rRGAgAhARYAAAB0L+WjAQAcZXhwb25lbnQsawoxMSwxCjIwMDIxLDYxODU4MwoAAAAA2QCdpO7VvlwAATUdRBux4R+2830BAAAAAARZWg==";
+const XZ =
+	"/Td6WFoAAATm1rRGAgAhARYAAAB0L+WjAQAcZXhwb25lbnQsawoxMSwxCjIwMDIxLDYxODU4MwoAAAAA2QCdpO7VvlwAATUdRBux4R+2830BAAAAAARZWg==";
 
 /** a.csv with "11,1", b.csv with "23,1" */
 const ZIP =

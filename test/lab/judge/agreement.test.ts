@@ -13,14 +13,18 @@ import { LANGUAGES, load, NO_OBSERVER, tryCode } from "../../web/exercise/try-co
 import { judgeFunction } from "./simulated.ts";
 
 describe.each(LANGUAGES)("%s: page and judge agree on a function that", (language) => {
-	const examples = examplesOf("exercise", language).filter(({ name }) => name !== "never ends" && name !== "throws an error");
+	const examples = examplesOf("exercise", language).filter(
+		({ name }) => name !== "never ends" && name !== "throws an error",
+	);
 
 	test.each(examples)("$name", async ({ code }) => {
 		const { statuses } = (await tryCode(code, language)).outcome as Result;
 		const { respond } = new Program(await load(code, language), NO_OBSERVER);
 		const outcomes = await judgeFunction(respond, [answering, pinging, evicting, learning, gossiping, handingOver]);
 		const checked = ALL_RULES.filter(({ id }) => statuses[id] === "holds" || statuses[id] === "fails");
-		const passed = checked.filter(({ checks }) => checks.every((check) => outcomes.get(check)?.outcome.is === "passed"));
+		const passed = checked.filter(({ checks }) =>
+			checks.every((check) => outcomes.get(check)?.outcome.is === "passed"),
+		);
 		expect(passed.map(({ id }) => id)).toEqual(checked.map(({ id }) => id).filter((id) => statuses[id] === "holds"));
 	});
 });

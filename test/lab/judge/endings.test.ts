@@ -1,5 +1,6 @@
 /** @module-tag rounds */
-// The judge finishes no matter what the node does, leaves no process behind, and explains what went wrong.
+// The judge finishes no matter what the node does, leaves no process behind, and explains what went
+// wrong.
 import { readdirSync, readFileSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { TRIALS } from "../../../src/lab/judge/checks.ts";
@@ -24,7 +25,10 @@ function countMarked(mark: string): number {
 	return commands.filter((args) => args.includes(mark) && !args.includes("judge")).length;
 }
 
-/** Accepts connections, and never reads or sends anything. It and its child, which does nothing, ignore SIGTERM. */
+/**
+ * Accepts connections, and never reads or sends anything. It and its child, which does nothing,
+ * ignore SIGTERM.
+ */
 const HANGS = `
 const { spawn } = require("node:child_process");
 process.on("SIGTERM", () => {});
@@ -73,7 +77,11 @@ describe("judge --network", () => {
 test.concurrent("if a node cannot be started, or ends at once, no check is reached", async () => {
 	const [missing, ending] = await Promise.all([
 		runJudge(bed, ["/nowhere/node"], ["--level", "1"]),
-		runJudge(bed, [process.execPath, "-e", "console.log('more'); console.error('my last words'); process.exit(3)"], ["--level", "1"]),
+		runJudge(
+			bed,
+			[process.execPath, "-e", "console.log('more'); console.error('my last words'); process.exit(3)"],
+			["--level", "1"],
+		),
 	]);
 	expect(failures(missing, "not reached")["pong"]).toMatch(/could not be started.*ENOENT/);
 	expect(failures(ending, "not reached")["pong"]).toBe("the node ended with exit code 3");
@@ -81,7 +89,10 @@ test.concurrent("if a node cannot be started, or ends at once, no check is reach
 	expect([missing.code, ending.code]).toEqual([1, 1]);
 });
 
-/** Answers each PING with a PONG between the texts `before` and `after`. Starts to listen after `late` milliseconds. */
+/**
+ * Answers each PING with a PONG between the texts `before` and `after`. Starts to listen after
+ * `late` milliseconds.
+ */
 const ANSWERS = `
 const [port, before, after, late] = process.argv.slice(1);
 const pong = () => JSON.stringify({ msg_type: "PONG", msg_id: ++id, msg_forwarder: +port, msg_originator: +port, ttl: 0, data: null });
@@ -130,11 +141,18 @@ test.concurrent("--check runs a single check, and that check detects a node that
 	const node = [process.execPath, "-e", FREEZES, "{port}"];
 	const [pong, unknown] = await Promise.all(["pong", "unknown-type"].map((id) => runJudge(bed, node, ["--check", id])));
 	expect(pong).toMatchObject({ passed: true, code: 0, checks: [{ id: "pong", outcome: "passed" }] });
-	expect(unknown).toMatchObject({ passed: false, code: 1, checks: [{ id: "unknown-type", outcome: "failed", reason: "1 PING, 0 PONGs" }] });
+	expect(unknown).toMatchObject({
+		passed: false,
+		code: 1,
+		checks: [{ id: "unknown-type", outcome: "failed", reason: "1 PING, 0 PONGs" }],
+	});
 	expect(unknown!.checks[0]!.conversation?.some(({ text }) => text.includes('{"msg_type":"",'))).toBe(true);
 });
 
-/** Answers the first line of each connection with two PONGs, and then sends a PING with a smaller msg_id. */
+/**
+ * Answers the first line of each connection with two PONGs, and then sends a PING with a smaller
+ * msg_id.
+ */
 const COUNTS_BACK = `
 const port = +process.argv[1];
 const line = (msg_type, msg_id) => JSON.stringify({ msg_type, msg_id, msg_forwarder: port, msg_originator: port, ttl: 0, data: null }) + "\\n";
@@ -142,12 +160,16 @@ require("node:net").createServer((link) => {
 	link.on("error", () => {}).once("data", () => link.write(line("PONG", 5) + line("PONG", 6) + line("PING", 1)));
 }).listen(port, "127.0.0.1");`;
 
-test.concurrent("if a msg_id decreases, the report shows the two messages between which it does", { tags: "long" }, async () => {
-	const { checks } = await runJudge(bed, [process.execPath, "-e", COUNTS_BACK, "{port}"], ["--level", "2"]);
-	const { reason, conversation = [] } = checks.find(({ id }) => id === "counter")!;
-	expect(reason).toBe("msg_id 1 comes after 6");
-	expect(conversation.map(({ text }) => JSON.parse(text).msg_id)).toEqual([6, 1]);
-});
+test.concurrent(
+	"if a msg_id decreases, the report shows the two messages between which it does",
+	{ tags: "long" },
+	async () => {
+		const { checks } = await runJudge(bed, [process.execPath, "-e", COUNTS_BACK, "{port}"], ["--level", "2"]);
+		const { reason, conversation = [] } = checks.find(({ id }) => id === "counter")!;
+		expect(reason).toBe("msg_id 1 comes after 6");
+		expect(conversation.map(({ text }) => JSON.parse(text).msg_id)).toEqual([6, 1]);
+	},
+);
 
 test.concurrent("the text report shows each level, the messages that prove a failure, and what the node printed", async () => {
 	const silent =
@@ -172,7 +194,10 @@ test.each([
 	[["judge"], /give the command that starts your node after --/],
 	[["judge", "--level", "9", "--", "node"], /--level.*from 1 to 7/],
 	[["judge", "--check", "redails", "--", "node"], /--check: must be redials, not "redails"/],
-	[["judge", "--", "node", "node.js", "-encodedCommand", "cABvAHIAdAA="], /PowerShell has replaced the braces: write them in quotes/],
+	[
+		["judge", "--", "node", "node.js", "-encodedCommand", "cABvAHIAdAA="],
+		/PowerShell has replaced the braces: write them in quotes/,
+	],
 	[["status", "--", "node"], /unknown argument node after --/],
 ])("wrong usage gives one line: %j", async (args, expected) => {
 	const judge = bed.run(args);

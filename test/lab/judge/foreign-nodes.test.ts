@@ -1,5 +1,6 @@
 /** @module-tag long */
-// Nodes in other languages: the judge passes the course's solutions, and reports each deliberate mistake in nodes/ at the checks that cover it.
+// Nodes in other languages: the judge passes the course's solutions, and reports each deliberate
+// mistake in nodes/ at the checks that cover it.
 import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import type { CheckId } from "../../../src/lab/judge/checks.ts";
@@ -15,12 +16,20 @@ const bed = new TestBed();
 afterAll(() => bed.close());
 
 test.concurrent("the solution in JavaScript passes all levels", async () => {
-	const report = await runJudge(bed, [process.execPath, localPath("solutions/node.js"), "{port}", "{peers}"], ["--level", "7"]);
+	const report = await runJudge(
+		bed,
+		[process.execPath, localPath("solutions/node.js"), "{port}", "{peers}"],
+		["--level", "7"],
+	);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 });
 
 inPython("the solution in Python passes all levels", async () => {
-	const report = await runJudge(bed, ["python3", localPath("solutions/node.py"), "{port}", "{peers}"], ["--level", "7"]);
+	const report = await runJudge(
+		bed,
+		["python3", localPath("solutions/node.py"), "{port}", "{peers}"],
+		["--level", "7"],
+	);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 });
 
@@ -30,7 +39,11 @@ inPython("a prime that was announced before the second peer joined is not a mist
 });
 
 inPython("a copy to a new peer whose PING was read before the PRIME is not a mistake", async () => {
-	const report = await runJudge(bed, ["python3", localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"], ["--level", "4"]);
+	const report = await runJudge(
+		bed,
+		["python3", localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"],
+		["--level", "4"],
+	);
 	expect(failures(report)).toEqual({});
 });
 
@@ -43,7 +56,10 @@ inPython("what a node prints is shown, although Python buffers its output", asyn
 	expect(judge.stdout).toContain("my node");
 });
 
-/** Mistakes with the level to test, and all checks that must fail. functions.test.ts has the mistakes that a respond function can make. */
+/**
+ * Mistakes with the level to test, and all checks that must fail. functions.test.ts has the
+ * mistakes that a respond function can make.
+ */
 const MISTAKES: readonly (readonly [name: string, level: number, breaks: readonly CheckId[]])[] = [
 	["dies-on-bad-line", 2, ["not-json", "too-deep", "invalid-utf8"]],
 	["never-evicts", 3, ["closes-mute", "closes-silent", "evicts"]],
@@ -54,9 +70,14 @@ const MISTAKES: readonly (readonly [name: string, level: number, breaks: readonl
 ];
 
 inPython.each(MISTAKES)("the judge finds the mistake %s", async (name, level, breaks) => {
-	const report = await runJudge(bed, ["python3", localPath(`nodes/${name}.py`), "{port}", "{peers}"], ["--level", String(level)]);
+	const report = await runJudge(
+		bed,
+		["python3", localPath(`nodes/${name}.py`), "{port}", "{peers}"],
+		["--level", String(level)],
+	);
 	expect(new Set(Object.keys(failures(report)))).toEqual(new Set(breaks));
-	for (const { outcome, conversation } of report.checks) if (outcome === "failed") expect(conversation?.length).toBeGreaterThan(0);
+	for (const { outcome, conversation } of report.checks)
+		if (outcome === "failed") expect(conversation?.length).toBeGreaterThan(0);
 	expect(report).toMatchObject({ passed: false, code: 1 });
 	if (name !== "dies-on-bad-line") return;
 	expect(report.crashes.map(({ ending }) => ending)).toEqual(breaks.map(() => "ended with exit code 1"));

@@ -1,5 +1,6 @@
-// The judge's checks in virtual time, against simulated nodes: a correct node passes every trial that needs no search, and each mutation of it fails exactly
-// the checks that cover the mistake, with the messages that prove it.
+// The judge's checks in virtual time, against simulated nodes: a correct node passes every trial
+// that needs no search, and each mutation of it fails exactly the checks that cover the mistake,
+// with the messages that prove it.
 import { expect, test } from "vitest";
 import { type CheckId, TRIALS } from "../../../src/lab/judge/checks.ts";
 import { answering } from "../../../src/lab/judge/levels/messages.ts";
@@ -14,9 +15,13 @@ const TRIAL_RUNS = { answering, ...peers, gossiping, handingOver, catchingUp };
 /** Returns the checks that did not pass, by their outcome. */
 async function failures(respond: Respond | undefined): Promise<Record<"failed" | "not reached", CheckId[]>> {
 	const outcomes = await judgeFunction(respond, Object.values(TRIAL_RUNS));
-	const ids = (Object.keys(TRIAL_RUNS) as (keyof typeof TRIAL_RUNS)[]).flatMap((name) => Object.keys(TRIALS[name]) as CheckId[]);
-	for (const { outcome } of outcomes.values()) if (outcome.is === "failed") expect(outcome.conversation.length).toBeGreaterThan(0);
-	const withOutcome = (is: string): CheckId[] => ids.filter((id) => (outcomes.get(id)?.outcome.is ?? "not reached") === is).toSorted();
+	const ids = (Object.keys(TRIAL_RUNS) as (keyof typeof TRIAL_RUNS)[]).flatMap(
+		(name) => Object.keys(TRIALS[name]) as CheckId[],
+	);
+	for (const { outcome } of outcomes.values())
+		if (outcome.is === "failed") expect(outcome.conversation.length).toBeGreaterThan(0);
+	const withOutcome = (is: string): CheckId[] =>
+		ids.filter((id) => (outcomes.get(id)?.outcome.is ?? "not reached") === is).toSorted();
 	return { failed: withOutcome("failed"), "not reached": withOutcome("not reached") };
 }
 
@@ -61,11 +66,21 @@ const MISTAKES: readonly (readonly [name: string, respond: Respond, breaks: read
 		mutate((action) => (action.do === "hear" ? [] : [action])),
 		["catch-up", "duplicate-counts", "learns", "learns-address", "not-too-soon"],
 	],
-	["it gives copies a new msg_id", mutateForwarded((message, { msg_id }) => ({ ...message, msg_id })), ["forward-id", "forward-large-id"]],
-	["it does not lower the ttl", mutateForwarded((message) => ({ ...message, ttl: message.ttl + 1 })), ["forward-ttl", "ttl-one"]],
+	[
+		"it gives copies a new msg_id",
+		mutateForwarded((message, { msg_id }) => ({ ...message, msg_id })),
+		["forward-id", "forward-large-id"],
+	],
+	[
+		"it does not lower the ttl",
+		mutateForwarded((message) => ({ ...message, ttl: message.ttl + 1 })),
+		["forward-ttl", "ttl-one"],
+	],
 	[
 		"it sends copies back",
-		mutate((action, { peers: all }, { msg_type }) => (action.do === "send" && msg_type === "PRIME" ? [{ ...action, to: all }] : [action])),
+		mutate((action, { peers: all }, { msg_type }) =>
+			action.do === "send" && msg_type === "PRIME" ? [{ ...action, to: all }] : [action],
+		),
 		["not-back", "not-to-originator"],
 	],
 	[
@@ -78,7 +93,11 @@ const MISTAKES: readonly (readonly [name: string, respond: Respond, breaks: read
 		(state, message) => solution({ ...state, hasSeen: () => false }, message),
 		["once", "once-from-others", "own-back", "ping-once"],
 	],
-	["it identifies messages by their msg_id alone", forgetsOriginator(), ["learns-address", "restart-gossip", "restart-pong", "same-id"]],
+	[
+		"it identifies messages by their msg_id alone",
+		forgetsOriginator(),
+		["learns-address", "restart-gossip", "restart-pong", "same-id"],
+	],
 ];
 
 test.each(MISTAKES)("%s", async (_, respond, breaks) => {

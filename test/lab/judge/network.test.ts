@@ -1,5 +1,6 @@
 /** @module-tag long */
-// judge --network: copies of a node with few links and lazy push reach all targets, and copies that flood do not.
+// judge --network: copies of a node with few links and lazy push reach all targets, and copies that
+// flood do not.
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { DaemonProcess } from "../../end-to-end/daemon-process.ts";
@@ -21,7 +22,12 @@ test("a node with few links and lazy push reaches all targets", async () => {
 });
 
 test("flooding reaches all nodes, with too many messages", async () => {
-	const { code, levels } = await levelsOf([process.execPath, localPath("../programs/flood-node.js"), "{port}", "{peers}"]);
+	const { code, levels } = await levelsOf([
+		process.execPath,
+		localPath("../programs/flood-node.js"),
+		"{port}",
+		"{peers}",
+	]);
 	expect(levels[0]).toMatchObject({ level: 8, passed: true });
 	// The first node sends 24 messages, and each of the 24 others forwards it to 23.
 	expect(levels[2]).toMatchObject({ level: 10, passed: false, yours: "23.0" });

@@ -1,5 +1,6 @@
 /** @module-tag rounds */
-// gimps-node passes its own judge: all levels with the search of the base protocol, and the first three (five in a long run) with the shared search.
+// gimps-node passes its own judge: all levels with the search of the base protocol, and the first
+// three (five in a long run) with the shared search.
 import { afterAll, expect, test } from "vitest";
 import { CHECKS } from "../../../src/lab/judge/checks.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";

@@ -3,8 +3,15 @@ import { fileURLToPath } from "node:url";
 import type { CheckId } from "../../../src/lab/judge/checks.ts";
 import type { TestBed } from "../../end-to-end/test-bed.ts";
 
-/** The node's periods in seconds. The judge and the nodes that it starts read them from the environment. */
-export const QUICK_PERIODS = { GIMPS_NODE_PING_EVERY: "1", GIMPS_NODE_EVICT_EVERY: "0.5", GIMPS_NODE_STALE_AFTER: "3" } as const;
+/**
+ * The node's periods in seconds. The judge and the nodes that it starts read them from the
+ * environment.
+ */
+export const QUICK_PERIODS = {
+	GIMPS_NODE_PING_EVERY: "1",
+	GIMPS_NODE_EVICT_EVERY: "0.5",
+	GIMPS_NODE_STALE_AFTER: "3",
+} as const;
 
 export interface CheckResult {
 	readonly id: CheckId;
@@ -27,7 +34,11 @@ export function localPath(name: string): string {
 	return fileURLToPath(new URL(name, import.meta.url));
 }
 
-export async function runJudge(bed: TestBed, command: readonly string[], options: readonly string[] = []): Promise<Report> {
+export async function runJudge(
+	bed: TestBed,
+	command: readonly string[],
+	options: readonly string[] = [],
+): Promise<Report> {
 	const judge = bed.run(["judge", "--json", ...options, "--", ...command], { env: QUICK_PERIODS });
 	const { code } = await judge.ended;
 	if (judge.stdout === "") throw new Error(`the judge printed nothing: ${judge.stderr}`);
@@ -36,5 +47,7 @@ export async function runJudge(bed: TestBed, command: readonly string[], options
 
 /** Returns the reasons of all checks with this outcome, by the checks' ids. */
 export function failures({ checks }: Report, outcome: CheckResult["outcome"] = "failed"): Record<string, string> {
-	return Object.fromEntries(checks.filter((check) => check.outcome === outcome).map(({ id, reason = "" }) => [id, reason]));
+	return Object.fromEntries(
+		checks.filter((check) => check.outcome === outcome).map(({ id, reason = "" }) => [id, reason]),
+	);
 }

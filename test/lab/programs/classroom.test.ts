@@ -1,4 +1,5 @@
-// The teacher's side of a class, with plain sockets as students: their node ids, their results, and what the page shows.
+// The teacher's side of a class, with plain sockets as students: their node ids, their results, and
+// what the page shows.
 import { once } from "node:events";
 import { watch } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -24,7 +25,10 @@ let port: number;
 let classroom: Classroom;
 const sockets: Socket[] = [];
 
-/** Opens a class that gives new students the ids after `before`. `whileStarting` is called before it admits students. */
+/**
+ * Opens a class that gives new students the ids after `before`. `whileStarting` is called before it
+ * admits students.
+ */
 async function openClass(before = 10, whileStarting?: (opened: Classroom) => Promise<void>): Promise<Classroom> {
 	port = await freePorts();
 	let last = before;
@@ -48,7 +52,11 @@ async function joinClass(
 	name: string,
 	key: string,
 	previousId?: number,
-): Promise<{ readonly id: number; readonly sendToClass: (message: StudentMessage) => void; readonly leave: () => Promise<unknown> }> {
+): Promise<{
+	readonly id: number;
+	readonly sendToClass: (message: StudentMessage) => void;
+	readonly leave: () => Promise<unknown>;
+}> {
 	const socket = connect(port, "127.0.0.1");
 	sockets.push(socket);
 	sendMessage(socket, { type: "joins", name, key, ...(previousId && { id: previousId }) });
@@ -56,7 +64,10 @@ async function joinClass(
 	const { id } = JSON.parse(line.toString().split("\n")[0]!) as { readonly id: number };
 	const leave = async (): Promise<unknown> => {
 		socket.destroy();
-		return until(`${name} has left`, () => classroom.students.find((student) => student.id === id)?.condition === "away");
+		return until(
+			`${name} has left`,
+			() => classroom.students.find((student) => student.id === id)?.condition === "away",
+		);
 	};
 	return { id, sendToClass: (message) => sendMessage(socket, message), leave };
 }
@@ -104,7 +115,9 @@ test("two programs of one student who wait for the teacher's program get differe
 		// Waits until the class has read both messages.
 		await setImmediate();
 	});
-	const answers = await Promise.all(programs.map(async ([own]) => JSON.parse(String(await once(own, "data")).split("\n")[0]!)));
+	const answers = await Promise.all(
+		programs.map(async ([own]) => JSON.parse(String(await once(own, "data")).split("\n")[0]!)),
+	);
 	expect(answers).toMatchObject([
 		{ type: "welcome", id: 11 },
 		{ type: "welcome", id: 12 },
@@ -136,7 +149,11 @@ test("the page shows why a student has no level yet", async () => {
 	expect(shown()!.last_words).toContain("NameError: ttl");
 	await classroom.close();
 	classroom = await openClass();
-	expect(shown()).toMatchObject({ level: 1, condition: "ended", last_words: expect.stringContaining("NameError: ttl") });
+	expect(shown()).toMatchObject({
+		level: 1,
+		condition: "ended",
+		last_words: expect.stringContaining("NameError: ttl"),
+	});
 });
 
 test("the page shows the error of a program even after a lot of other output", async () => {
@@ -163,7 +180,10 @@ test("the page shows the error of a program even after a lot of other output", a
 
 test.each([
 	["a web page", () => createServer()],
-	["a program that disconnects without an answer", () => createTcpServer((socket) => socket.once("data", () => socket.end()))],
+	[
+		"a program that disconnects without an answer",
+		() => createTcpServer((socket) => socket.once("data", () => socket.end())),
+	],
 ])("a student who gives the port of %s instead of the class's gets a one-line error", async (_name, serve) => {
 	const otherPort = await freePorts();
 	const other = serve().listen(otherPort, "127.0.0.1");
@@ -171,7 +191,9 @@ test.each([
 	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${otherPort}`, "--data-dir", folder]);
 	const { code } = await student.ended;
 	other.close();
-	expect(student.stderr).toMatch(/^gimps-node: another program answers at 127\.0\.0\.1:\d+, not a class: check the command.*\n$/);
+	expect(student.stderr).toMatch(
+		/^gimps-node: another program answers at 127\.0\.0\.1:\d+, not a class: check the command.*\n$/,
+	);
 	expect(code).toBe(1);
 });
 
@@ -243,20 +265,30 @@ test("a student whose old connection is dead takes its place, but a second progr
 });
 
 test("the longest line of a program reaches its peer, however much it grows when it is quoted", async () => {
-	const [anna, ben] = [await ScriptedStudent.join(port, { name: "anna" }), await ScriptedStudent.join(port, { name: "ben" })];
+	const [anna, ben] = [
+		await ScriptedStudent.join(port, { name: "anna" }),
+		await ScriptedStudent.join(port, { name: "ben" }),
+	];
 	const link = anna.dial(ben.id);
 	for (const text of [JSON.stringify({ note: '"'.repeat(32_000) }), "\u0001".repeat(65_536)]) {
 		anna.send({ type: "says", link, from: anna.id, to: ben.id, text });
-		await until("the line has arrived", () => ben.received.some((message) => message.type === "says" && message.text === text));
+		await until("the line has arrived", () =>
+			ben.received.some((message) => message.type === "says" && message.text === text),
+		);
 	}
 	expect(classroom.network).toMatchObject({ nodes: [{ name: "anna" }, { name: "ben" }], links: [[anna.id, ben.id]] });
 });
 
 test("a student of an earlier release gets neither heartbeats nor lines that are too long for it", async () => {
-	const [anna, ben] = [await ScriptedStudent.join(port, { name: "anna" }), await ScriptedStudent.join(port, { name: "ben", version: 1 })];
+	const [anna, ben] = [
+		await ScriptedStudent.join(port, { name: "anna" }),
+		await ScriptedStudent.join(port, { name: "ben", version: 1 }),
+	];
 	const link = anna.dial(ben.id);
 	for (const text of ['"'.repeat(48_000), "last"]) anna.send({ type: "says", link, from: anna.id, to: ben.id, text });
-	await until("the last line has arrived", () => ben.received.some((message) => message.type === "says" && message.text === "last"));
+	await until("the last line has arrived", () =>
+		ben.received.some((message) => message.type === "says" && message.text === "last"),
+	);
 	expect(ben.received.map(({ type }) => type)).toEqual(["welcome", "dials", "says", "says"]);
 });
 
@@ -264,7 +296,8 @@ test("a burst of results is saved a few times, and the last one is kept", async 
 	const renamed: string[] = [];
 	const watcher = watch(folder, (event, name) => event === "rename" && renamed.push(String(name)));
 	const { sendToClass } = await joinClass("anna", "machine 1");
-	for (let count = 1; count <= 1_000; count++) sendToClass({ type: "passes", level: 1, next: `rule ${count}`, rules: [true, false] });
+	for (let count = 1; count <= 1_000; count++)
+		sendToClass({ type: "passes", level: 1, next: `rule ${count}`, rules: [true, false] });
 	await until("all have arrived", () => classroom.students[0]?.next === "rule 1000");
 	await classroom.close();
 	watcher.close();

@@ -1,5 +1,6 @@
-// The simplest node that gossips, by flooding: it connects to every node that it learns of, and forwards each message to all. node flood-node.js PORT PEERS
-// Prints each PRIME that it sends or receives, and crashes on SIGUSR2.
+// The simplest node that gossips, by flooding: it connects to every node that it learns of, and
+// forwards each message to all. node flood-node.js PORT PEERS Prints each PRIME that it sends or
+// receives, and crashes on SIGUSR2.
 import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";
 

@@ -1,4 +1,5 @@
-// The address translator rewrites the node ids in messages, and no program can send in the name of another.
+// The address translator rewrites the node ids in messages, and no program can send in the name of
+// another.
 import { expect, test } from "vitest";
 import { Relay } from "../../../src/lab/programs/relay.ts";
 import type { LinkEvent } from "../../../src/lab/programs/messages.ts";
@@ -8,12 +9,25 @@ import { freePorts } from "../../end-to-end/ports.ts";
 import { until } from "../../end-to-end/until.ts";
 
 const prime = (originator: number, fields: object = {}): string =>
-	JSON.stringify({ msg_type: "PRIME", msg_id: 5001, msg_forwarder: originator, msg_originator: originator, ttl: 2, data: 5001, ...fields });
+	JSON.stringify({
+		msg_type: "PRIME",
+		msg_id: 5001,
+		msg_forwarder: originator,
+		msg_originator: originator,
+		ttl: 2,
+		data: 5001,
+		...fields,
+	});
 
 test("the port of a program is replaced by its node id in every field, except in counters that happen to have the same value", async () => {
 	const [injectorId, node, port] = [1, await freePorts(), 5001];
 	const events: LinkEvent[] = [];
-	const translator = new AddressTranslator({ injectorId, sendToRelay: (event) => events.push(event), warn: () => {}, onFlood: () => {} });
+	const translator = new AddressTranslator({
+		injectorId,
+		sendToRelay: (event) => events.push(event),
+		warn: () => {},
+		onFlood: () => {},
+	});
 	translator.addProgram(7, port);
 	await translator.openProxy(node);
 	const program = await PlainPeer.dial(node, port);

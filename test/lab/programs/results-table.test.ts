@@ -5,7 +5,10 @@ import { newRecord } from "../../../src/lab/programs/student-record.ts";
 import { formatResults } from "../../../src/lab/programs/results-table.ts";
 
 test("a table with accents begins with a byte-order mark, and counts the rules of students in a browser", () => {
-	const records = [{ ...newRecord("Zo\u00eb; B"), id: 7, next: "ttl \u2212 1", rules: [true, false, true] }, newRecord("ben")];
+	const records = [
+		{ ...newRecord("Zo\u00eb; B"), id: 7, next: "ttl \u2212 1", rules: [true, false, true] },
+		newRecord("ben"),
+	];
 	expect(formatResults({ records, finds: [] }, ";").split("\r\n")).toEqual([
 		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed",
 		'"Zo\u00eb; B";7;0;;ttl \u2212 1;;2 of 3',
@@ -18,7 +21,9 @@ test("no text of a student starts a formula, whichever separator the spreadsheet
 	const text = fc.string({ unit: fc.constantFrom(...Array.from('=+-@;,"\t\n a1')) });
 	await fc.assert(
 		fc.property(text, text, fc.constantFrom(",", ";"), (name, next, separator) => {
-			const cells = formatResults({ records: [{ ...newRecord(name), next }], finds: [] }, separator).split(/[,;\t\r\n]/);
+			const cells = formatResults({ records: [{ ...newRecord(name), next }], finds: [] }, separator).split(
+				/[,;\t\r\n]/,
+			);
 			expect(cells.filter((cell) => /^[ "]*[=+\-@]/.test(cell))).toEqual([]);
 		}),
 	);

@@ -1,4 +1,5 @@
-// A student without a program: a plain connection to a class, through which a test sends what it likes.
+// A student without a program: a plain connection to a class, through which a test sends what it
+// likes.
 import { connect, type Socket } from "node:net";
 import { readLines, sendMessage } from "../../../src/lab/programs/lines.ts";
 import {
@@ -23,7 +24,10 @@ export class ScriptedStudent {
 	readonly #links = new Map<number, number>();
 	readonly #seenPrimes = new Set<string>();
 
-	/** Resolves once the class has admitted the student. From then on its node answers each PING and forwards each PRIME. */
+	/**
+	 * Resolves once the class has admitted the student. From then on its node answers each PING and
+	 * forwards each PRIME.
+	 */
 	static async join(port: number, request: Omit<JoinRequest, "type">): Promise<ScriptedStudent> {
 		const student = new ScriptedStudent(port);
 		student.send({ type: "joins", version: CLASS_VERSION, ...request });
@@ -62,7 +66,13 @@ export class ScriptedStudent {
 	}
 
 	say(link: number, to: number, fields: object): void {
-		const message = { msg_id: Math.round(performance.now() * 1_000), msg_forwarder: this.id, msg_originator: this.id, ttl: 0, data: null };
+		const message = {
+			msg_id: Math.round(performance.now() * 1_000),
+			msg_forwarder: this.id,
+			msg_originator: this.id,
+			ttl: 0,
+			data: null,
+		};
 		this.send({ type: "says", link, from: this.id, to, text: JSON.stringify({ ...message, ...fields }) });
 	}
 
@@ -72,7 +82,8 @@ export class ScriptedStudent {
 		else if (message.type === "welcome") [this.id, this.peers] = [message.id, message.peers];
 		else if (message.type === "dials") this.#links.set(message.link, message.from);
 		else if (message.type === "hangs up") this.#links.delete(message.link);
-		else if (message.type === "says" && message.text.includes("msg_type")) this.#respond(message.link, JSON.parse(message.text));
+		else if (message.type === "says" && message.text.includes("msg_type"))
+			this.#respond(message.link, JSON.parse(message.text));
 	}
 
 	#respond(link: number, { msg_type, msg_id, msg_forwarder, msg_originator, ttl, data }: Message): void {

@@ -1,6 +1,7 @@
-// Runs a scripted conversation (a file in conversations/) against a node of the base protocol. Unindented lines are inputs, each with its time in
-// milliseconds; indented lines are the node's outputs. "hears" delivers a message, and "passes" fires all timers up to that time.
-// A message is written as: TYPE #ID by ORIGINATOR via FORWARDER ttl TTL [EXPONENT].
+// Runs a scripted conversation (a file in conversations/) against a node of the base protocol.
+// Unindented lines are inputs, each with its time in milliseconds; indented lines are the node's
+// outputs. "hears" delivers a message, and "passes" fires all timers up to that time. A message is
+// written as: TYPE #ID by ORIGINATOR via FORWARDER ttl TTL [EXPONENT].
 import { BASE_RULES, type Input, type Output, type Verdict } from "../../../src/protocol/base/events.ts";
 import type { Message, Prime } from "../../../src/protocol/base/messages.ts";
 import { BaseNode } from "../../../src/protocol/base/node.ts";
@@ -49,7 +50,12 @@ function parseInput(verb: string, words: readonly string[]): Input {
 }
 
 function parseShortForm([msg_type, id = "", , by, , via, , ttl, data]: readonly string[]): Message {
-	const envelope = { msg_id: Number(id.slice(1)), msg_originator: Number(by), msg_forwarder: Number(via), ttl: Number(ttl) };
+	const envelope = {
+		msg_id: Number(id.slice(1)),
+		msg_originator: Number(by),
+		msg_forwarder: Number(via),
+		ttl: Number(ttl),
+	};
 	if (msg_type === "PRIME") return { msg_type, ...envelope, data: Number(data) };
 	return { msg_type: msg_type as "PING" | "PONG", ...envelope, data: null };
 }

@@ -1,5 +1,5 @@
-// Eight conversations that specify the base protocol. After a change of behaviour, GIMPS_WRITE_CONVERSATIONS=1 regenerates them, so that the diff
-// can be reviewed.
+// Eight conversations that specify the base protocol. After a change of behaviour,
+// GIMPS_WRITE_CONVERSATIONS=1 regenerates them, so that the diff can be reviewed.
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { runConversation } from "./conversation.ts";

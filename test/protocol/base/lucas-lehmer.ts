@@ -1,4 +1,5 @@
-// The arithmetic of a minimal node, in BigInt. It is fast enough for exponents up to a few thousand.
+// The arithmetic of a minimal node, in BigInt. It is fast enough for exponents up to a few
+// thousand.
 
 /** The Lucas-Lehmer test: whether 2^exponent - 1 is prime. */
 export function isMersennePrime(exponent: number): boolean {
@@ -10,7 +11,10 @@ export function isMersennePrime(exponent: number): boolean {
 	return s === 0n;
 }
 
-/** The quick check: whether 2^exponent - 1 is composite because the exponent is, or because of a small factor 2k * exponent + 1. */
+/**
+ * The quick check: whether 2^exponent - 1 is composite because the exponent is, or because of a
+ * small factor 2k * exponent + 1.
+ */
 export function hasSmallFactor(exponent: number): boolean {
 	if (exponent > 2 && !isPrime(exponent)) return true;
 	for (let factor = 2 * exponent + 1, k = 1; k <= 40 && factor < 2 ** exponent - 1; k++, factor += 2 * exponent)
@@ -19,10 +23,13 @@ export function hasSmallFactor(exponent: number): boolean {
 }
 
 function isPrime(number: number): boolean {
-	for (let divisor = 2; divisor * divisor <= number && divisor < 100_000; divisor++) if (number % divisor === 0) return false;
+	for (let divisor = 2; divisor * divisor <= number && divisor < 100_000; divisor++)
+		if (number % divisor === 0) return false;
 	return number > 1;
 }
 
 function powerOfTwo(exponent: number, modulus: bigint): bigint {
-	return exponent === 0 ? 1n : (powerOfTwo(Math.floor(exponent / 2), modulus) ** 2n * (exponent % 2 === 0 ? 1n : 2n)) % modulus;
+	return exponent === 0
+		? 1n
+		: (powerOfTwo(Math.floor(exponent / 2), modulus) ** 2n * (exponent % 2 === 0 ? 1n : 2n)) % modulus;
 }

@@ -3,7 +3,11 @@ import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
 import { DHT_LINKS, DIALLED_LINKS } from "../../../src/protocol/limits.ts";
 import { AddressBook } from "../../../src/protocol/links/address-book.ts";
-import { DHT_ROTATION_INTERVAL_MS, MAX_DHT_CANDIDATES, MAX_PARALLEL_DHT_DIALS } from "../../../src/protocol/links/dht-addresses.ts";
+import {
+	DHT_ROTATION_INTERVAL_MS,
+	MAX_DHT_CANDIDATES,
+	MAX_PARALLEL_DHT_DIALS,
+} from "../../../src/protocol/links/dht-addresses.ts";
 import {
 	GIVE_UP_MS,
 	MAX_FAILURES,
@@ -20,7 +24,9 @@ function createBook(random = 0.999, links = DIALLED_LINKS): AddressBook {
 	return new AddressBook({ links }, { random: () => random });
 }
 
-/** Lets every dial fail until the given time. Returns the times at which the address was dialled. */
+/**
+ * Lets every dial fail until the given time. Returns the times at which the address was dialled.
+ */
 function failUntil(book: AddressBook, address: string, from: number, until: number): number[] {
 	const dials: number[] = [];
 	for (let now = from; now <= until; now = Math.max(now + 1, Math.ceil(book.nextDueAt))) {
@@ -45,7 +51,8 @@ describe("the address book", () => {
 		book.tcp.addConfigured(5, "a:1");
 		const dials = failUntil(book, "a:1", 0, 7_200_000);
 		expect(dials.length).toBeGreaterThan(230);
-		for (const [index, at] of dials.entries()) if (index > 0) expect(at - dials[index - 1]!).toBeLessThanOrEqual(REDIAL_CAP.maxMs + 2);
+		for (const [index, at] of dials.entries())
+			if (index > 0) expect(at - dials[index - 1]!).toBeLessThanOrEqual(REDIAL_CAP.maxMs + 2);
 	});
 
 	it("rotates its learned links at growing intervals, but never replaces a configured one", () => {
@@ -53,7 +60,8 @@ describe("the address book", () => {
 		const linked = new Set<string>();
 		const rotations: number[] = [];
 		book.tcp.addConfigured(0, "node:0");
-		for (let id = 1; id < 8; id++) book.tcp.addLearned(0, `node:${id}`, { id, wasLinked: false, learnedFrom: "private" });
+		for (let id = 1; id < 8; id++)
+			book.tcp.addLearned(0, `node:${id}`, { id, wasLinked: false, learnedFrom: "private" });
 		for (let now = 0; now < 600_000; now = Math.max(now + 1, book.nextDueAt)) {
 			for (const address of book.takeDueAddresses(now, (id) => linked.has(`node:${id}`))) {
 				book.tcp.onOpened(now, address);
@@ -148,13 +156,15 @@ describe("the address book", () => {
 
 	it("limits how many unknown addresses it dials per minute, and always dials configured ones first", () => {
 		const crowded = createBook();
-		for (let port = 1; port <= 100; port++) crowded.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 100; port++)
+			crowded.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		for (let port = 1; port <= 40; port++) crowded.tcp.addConfigured(0, `b:${port}`);
 		const dialled = crowded.takeDueAddresses(0, noneLinked);
 		expect(dialled.slice(0, 40)).toEqual(Array.from({ length: 40 }, (_, index) => `b:${index + 1}`));
 		expect(dialled).toHaveLength(40);
 		const unknown = createBook();
-		for (let port = 1; port <= 100; port++) unknown.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 100; port++)
+			unknown.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		let pending = unknown.takeDueAddresses(0, noneLinked);
 		expect(pending).toHaveLength(DIALLED_LINKS);
 		let dials = pending.length;
@@ -170,7 +180,8 @@ describe("the address book", () => {
 
 	it("keeps the requested number of links to learned addresses", () => {
 		const book = createBook(0.999, 2);
-		for (let port = 1; port <= 5; port++) book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 5; port++)
+			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		const dialled = book.takeDueAddresses(0, noneLinked);
 		expect(dialled).toHaveLength(2);
 		expect(book.takeDueAddresses(5_000, noneLinked)).toEqual([]);
@@ -191,7 +202,8 @@ describe("the address book", () => {
 
 	it("dials a learned address even with a target of 0 links, if the node has no link at all", () => {
 		const book = createBook(0.999, 0);
-		for (let port = 1; port <= 5; port++) book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 5; port++)
+			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		expect(book.takeDueAddresses(0, (id) => id === 3)).toEqual([]);
 		expect(book.takeDueAddresses(1_000, noneLinked)).toHaveLength(1);
 	});
@@ -260,7 +272,8 @@ describe("the address book", () => {
 				for (const { port, kind, elapsedMs } of steps) {
 					now += elapsedMs;
 					const address = `a:${port}`;
-					if (kind === "learn") book.tcp.addLearned(now, address, { id: port, wasLinked: false, learnedFrom: "public" });
+					if (kind === "learn")
+						book.tcp.addLearned(now, address, { id: port, wasLinked: false, learnedFrom: "public" });
 					else if (kind === "opened") book.tcp.onOpened(now, address);
 					else if (kind === "answered") book.tcp.onAnswered(address, port);
 					else if (kind === "lost") book.onLost(now, elapsedMs % 2 === 0 ? address : dhtAddress(port));
@@ -285,7 +298,10 @@ function dhtAddresses(count: number): string[] {
 	return Array.from({ length: count }, (_, node) => dhtAddress(node));
 }
 
-/** Lets every dial over the DHT succeed until the given time. Returns the open links, and when each of the earlier ones was closed. */
+/**
+ * Lets every dial over the DHT succeed until the given time. Returns the open links, and when each
+ * of the earlier ones was closed.
+ */
 function linkUntil(book: AddressBook, end: number): { readonly links: Set<string>; readonly closedAt: number[] } {
 	const [links, closedAt] = [new Set<string>(), [] as number[]];
 	for (let now = 0; now < end; now = book.nextDueAt)
@@ -303,7 +319,8 @@ function linkUntil(book: AddressBook, end: number): { readonly links: Set<string
 describe("the address book of a node on the DHT", () => {
 	it("dials a few nodes at a time until there are enough links, besides those over TCP", () => {
 		const book = createBook(0.5, 2);
-		for (let port = 1; port <= 5; port++) book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		for (let port = 1; port <= 5; port++)
+			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		book.addDhtNodes(0, dhtAddresses(30), true);
 		const first = book.takeDueAddresses(0, noneLinked);
 		expect(first).toHaveLength(2 + MAX_PARALLEL_DHT_DIALS);
@@ -392,6 +409,8 @@ describe("the address book of a node on the DHT", () => {
 		const book = createBook();
 		for (let node = 0; node < 1_000; node++) book.addDhtNodes(0, [dhtAddress(node)], false);
 		expect(book.dht.entries.size).toBe(MAX_DHT_CANDIDATES);
-		expect(book.takeDueAddresses(0, noneLinked).every((address) => address >= dhtAddress(1_000 - MAX_DHT_CANDIDATES))).toBe(true);
+		expect(
+			book.takeDueAddresses(0, noneLinked).every((address) => address >= dhtAddress(1_000 - MAX_DHT_CANDIDATES)),
+		).toBe(true);
 	});
 });

@@ -1,5 +1,5 @@
-// Tests a man-in-the-middle attack: an attacker dials two connected nodes, pretends to each of them to be the other, and lets each sign the other's
-// challenge. The nodes must keep their own link.
+// Tests a man-in-the-middle attack: an attacker dials two connected nodes, pretends to each of them
+// to be the other, and lets each sign the other's challenge. The nodes must keep their own link.
 import { expect, it } from "vitest";
 import { keyOf, signature } from "../../simulation/simulated-crypto.ts";
 import type { NodeInput } from "../../../src/protocol/events.ts";
@@ -22,7 +22,16 @@ class Party {
 		this.id = id;
 		this.key = keyOf(`node ${id}`);
 		this.#onSend = onSend;
-		const options = { id, key: this.key, peers: [], advertise: null, timing: TIMING, primeTtl: 2, firstMessageId: 1, searches: false };
+		const options = {
+			id,
+			key: this.key,
+			peers: [],
+			advertise: null,
+			timing: TIMING,
+			primeTtl: 2,
+			firstMessageId: 1,
+			searches: false,
+		};
 		const challenge = (): string => keyOf(`challenge of ${id}`);
 		this.#node = new Node(options, {
 			random: () => 0.5,

@@ -5,7 +5,8 @@ import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 
 describe("message kinds", () => {
 	it("do not include the inherited properties of objects", () => {
-		const lineOf = (type: string): string => `{"msg_type":"${type}","msg_id":1,"msg_forwarder":5,"msg_originator":5,"ttl":0,"data":null}`;
+		const lineOf = (type: string): string =>
+			`{"msg_type":"${type}","msg_id":1,"msg_forwarder":5,"msg_originator":5,"ttl":0,"data":null}`;
 		for (const type of Object.keys(KINDS)) expect(parseMessage(lineOf(type)).kind).not.toBe("unknown");
 		for (const type of ["", "ping", "toString", "constructor", "__proto__", "hasOwnProperty"])
 			expect(parseMessage(lineOf(type))).toEqual({ kind: "unknown", type, forwarder: 5 });

@@ -10,7 +10,12 @@ const PING = { msg_type: "PING", msg_id: 7, msg_forwarder: 5001, msg_originator:
 const safeInteger = fc.maxSafeNat();
 const message: fc.Arbitrary<AnyMessage> = fc.oneof(
 	fc
-		.record({ msg_type: fc.constantFrom("PING" as const, "PONG" as const), id: safeInteger, node: safeInteger, ttl: fc.nat(MAX_VALID_TTL) })
+		.record({
+			msg_type: fc.constantFrom("PING" as const, "PONG" as const),
+			id: safeInteger,
+			node: safeInteger,
+			ttl: fc.nat(MAX_VALID_TTL),
+		})
 		.map((fields) => ({
 			msg_type: fields.msg_type,
 			msg_id: fields.id,
@@ -65,22 +70,29 @@ describe("a line", () => {
 				const received = parseMessage(line);
 				// JSON does not distinguish -0 from 0.
 				if (received.kind === "message") expect(received.message).toEqual(JSON.parse(line));
-				else if (field !== "msg_type") expect(received).toMatchObject({ kind: "fault", fault: { code: "bad-field", field } });
+				else if (field !== "msg_type")
+					expect(received).toMatchObject({ kind: "fault", fault: { code: "bad-field", field } });
 			}),
 			{ numRuns: 1_000 },
 		);
 	});
 
 	it("is reduced to its known fields; of two fields with the same name the last one counts", () => {
-		const line = JSON.stringify({ ...PRIME, more: 1, constructor: 2 }).replace("{", '{"__proto__":{"ttl":9},"msg_id":1,"msg_id":2,');
+		const line = JSON.stringify({ ...PRIME, more: 1, constructor: 2 }).replace(
+			"{",
+			'{"__proto__":{"ttl":9},"msg_id":1,"msg_id":2,',
+		);
 		const received = parseMessage(line);
 		expect(received).toEqual({ kind: "message", message: PRIME });
 		expect(Object.keys(received.kind === "message" ? received.message : {})).toEqual(Object.keys(PRIME));
 	});
 
-	it.each(["", " ", "{", "nul", "{'a':1}", "{}x", "\u0000", '{"msg_id":1,}', "NaN", '{"a":"\\x"}'])("%j is not JSON", (line) => {
-		expect(violationOf(line)).toEqual({ code: "not-json" });
-	});
+	it.each(["", " ", "{", "nul", "{'a':1}", "{}x", "\u0000", '{"msg_id":1,}', "NaN", '{"a":"\\x"}'])(
+		"%j is not JSON",
+		(line) => {
+			expect(violationOf(line)).toEqual({ code: "not-json" });
+		},
+	);
 
 	it.each(["null", "[]", "5", '"PING"', "true", "[{}]"])("%s is not an object", (line) => {
 		expect(violationOf(line)).toEqual({ code: "not-an-object" });
@@ -88,7 +100,8 @@ describe("a line", () => {
 
 	it("is invalid if it contains deep nesting beside a valid message", () => {
 		const shortest = { ...PING, msg_id: 0, msg_forwarder: 0, msg_originator: 0 };
-		const withNesting = (depth: number) => JSON.stringify(shortest).replace("{", `{"":${"[".repeat(depth)}${"]".repeat(depth)},`);
+		const withNesting = (depth: number) =>
+			JSON.stringify(shortest).replace("{", `{"":${"[".repeat(depth)}${"]".repeat(depth)},`);
 		expect(violationOf(withNesting(16))).toEqual({ code: "too-deep" });
 		expect(parseMessage(withNesting(15))).toEqual({ kind: "message", message: shortest });
 	});
@@ -97,7 +110,10 @@ describe("a line", () => {
 		expect(violationOf("[".repeat(100_000))).toEqual({ code: "too-deep" });
 		expect(violationOf(`{"a":`.repeat(17))).toEqual({ code: "too-deep" });
 		expect(violationOf(`{"a":${"[".repeat(15)}${"]".repeat(15)}}`)).toEqual({ code: "bad-field", field: "msg_type" });
-		expect(violationOf(`{"a":"${"[".repeat(50)}\\"[","b":[],"c":{}}`)).toEqual({ code: "bad-field", field: "msg_type" });
+		expect(violationOf(`{"a":"${"[".repeat(50)}\\"[","b":[],"c":{}}`)).toEqual({
+			code: "bad-field",
+			field: "msg_type",
+		});
 	});
 
 	it.each([
@@ -126,7 +142,10 @@ describe("a line", () => {
 
 	it("with a PING is invalid if it has data or another originator", () => {
 		expect(violationOf(JSON.stringify({ ...PING, data: 3 }))).toEqual({ code: "bad-field", field: "data" });
-		expect(violationOf(JSON.stringify({ ...PING, msg_originator: 5002 }))).toEqual({ code: "bad-field", field: "msg_originator" });
+		expect(violationOf(JSON.stringify({ ...PING, msg_originator: 5002 }))).toEqual({
+			code: "bad-field",
+			field: "msg_originator",
+		});
 	});
 
 	it("of unknown type needs only a forwarder; a long type is shortened", () => {

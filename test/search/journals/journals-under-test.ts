@@ -1,5 +1,5 @@
-// Runs the journals of a node in virtual time, with fake partners that the test controls. There is no cryptography: all signatures are valid, and the hash of a
-// batch contains its key and number.
+// Runs the journals of a node in virtual time, with fake partners that the test controls. There is
+// no cryptography: all signatures are valid, and the hash of a batch contains its key and number.
 import type { JournalsOutput } from "../../../src/search/journals/dependencies.ts";
 import { headOf, type JournalsPayload } from "../../../src/search/payloads.ts";
 import { Journals } from "../../../src/search/journals/journals.ts";
@@ -18,8 +18,13 @@ export function batchOf(key: string, seq: number): Batch {
 
 type Question = Parameters<Ask>[0];
 
-/** Handlers for the asynchronous requests of the journals, such as signature checks and database reads. A request without a handler is never answered. */
-type Answers = { readonly [Type in Question["type"]]?: (question: Extract<Question, { readonly type: Type }>) => object };
+/**
+ * Handlers for the asynchronous requests of the journals, such as signature checks and database
+ * reads. A request without a handler is never answered.
+ */
+type Answers = {
+	readonly [Type in Question["type"]]?: (question: Extract<Question, { readonly type: Type }>) => object;
+};
 
 export function fakeAsk(answers: Answers, schedule: (answer: (now: number) => void) => void): Ask {
 	return (question, onAnswer) => {
@@ -34,7 +39,10 @@ interface Message<Type extends JournalsPayload["msg_type"]> {
 }
 
 /** The messages of this type among the outputs. */
-export function messagesIn<Type extends JournalsPayload["msg_type"]>(outputs: readonly JournalsOutput[], type: Type): Message<Type>[] {
+export function messagesIn<Type extends JournalsPayload["msg_type"]>(
+	outputs: readonly JournalsOutput[],
+	type: Type,
+): Message<Type>[] {
 	return outputs.flatMap((output) =>
 		output.type === "send" && output.payload.msg_type === type
 			? [{ to: output.to, data: output.payload.data as Message<Type>["data"] }]
@@ -99,7 +107,9 @@ export class JournalsUnderTest {
 		return partner;
 	}
 
-	/** The partner announces that it has these journals up to this batch, and proofs of these forks. */
+	/**
+	 * The partner announces that it has these journals up to this batch, and proofs of these forks.
+	 */
 	announce(from: Partner, keys: readonly string[] = [], seq = 1, forks: readonly string[] = []): void {
 		const heads = keys.map((key) => headOf(key, seq, hashOf(key, seq)));
 		this.run(() => this.journals.onHave(this.now, from, { heads, forks }));
@@ -114,13 +124,18 @@ export class JournalsUnderTest {
 	deliverOnRequest(): void {
 		this.onOutput = (output) => {
 			for (const { to, data } of messagesIn([output], "WANT")) {
-				const batches = data.flatMap(([key, from, count]) => Array.from({ length: count }, (_, index) => batchOf(key, from + index)));
+				const batches = data.flatMap(([key, from, count]) =>
+					Array.from({ length: count }, (_, index) => batchOf(key, from + index)),
+				);
 				this.journals.fetcher.onResult(this.now, to[0]!, batches);
 			}
 		};
 	}
 
-	/** Advances the clock, and fires the timer of the journals at regular intervals. Returns the outputs of that period. */
+	/**
+	 * Advances the clock, and fires the timer of the journals at regular intervals. Returns the
+	 * outputs of that period.
+	 */
 	advance(ms: number, everyMs = 100): readonly JournalsOutput[] {
 		const before = this.outputs.length;
 		for (const end = this.now + ms; this.now < end;) {

@@ -16,7 +16,9 @@ it("a new batch is stored and announced to the partners that have not announced 
 		[1, 2, 3].map((seq) => ["other", seq, 1]),
 	);
 	expect(node.outputsOfType("store").flatMap(({ change }) => change.batches ?? [])).toHaveLength(3);
-	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) => data.heads.some(([key]) => key === "other"));
+	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) =>
+		data.heads.some(([key]) => key === "other"),
+	);
 	expect(announcements.map(({ to }) => to.map(({ link }) => link))).toEqual([[2]]);
 });
 
@@ -59,7 +61,9 @@ it("many forked keys are announced in one message", () => {
 	expect(node.outputsOfType("forked").map(({ journal }) => journal.key)).toEqual(keys);
 	node.advance(10_000);
 	// A HAVE with a checksum is a comparison, which names the forks too.
-	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) => data.sum === undefined && data.forks.length > 0);
+	const announcements = messagesIn(node.outputs, "HAVE").filter(
+		({ data }) => data.sum === undefined && data.forks.length > 0,
+	);
 	expect(announcements.map(({ data }) => data.forks)).toEqual([keys]);
 });
 

@@ -30,7 +30,10 @@ class FloodedNode extends JournalsUnderTest {
 		if (journal.trust !== level) this.run(() => this.journals.setTrust(journal, level));
 	}
 
-	/** The partner announces endless journals of these keys for this time. Returns the bytes that are stored of each. */
+	/**
+	 * The partner announces endless journals of these keys for this time. Returns the bytes that are
+	 * stored of each.
+	 */
 	flood(keys: readonly string[], seconds: number, everySeconds = 10): number[] {
 		for (const end = this.now + seconds * 1_000; this.now < end;) {
 			this.announce(this.partner, keys, ENDLESS);
@@ -66,10 +69,13 @@ test("to make room for new keys, journals of rejected keys are deleted first, th
 	const node = new FloodedNode();
 	const levels = ["rejected", "untrusted", "confirmed", "trusted"] as const;
 	for (const level of levels)
-		for (let index = 0; index < MAX_JOURNALS / 5; index++) node.trust(`${level} ${index}`, level === "confirmed" ? "untrusted" : level);
+		for (let index = 0; index < MAX_JOURNALS / 5; index++)
+			node.trust(`${level} ${index}`, level === "confirmed" ? "untrusted" : level);
 	const isStored = (key: string): boolean => node.journals.table.find(key) !== undefined;
 	const remaining = (): number[] =>
-		levels.map((level) => Array.from({ length: MAX_JOURNALS / 5 }, (_, index) => `${level} ${index}`).filter(isStored).length);
+		levels.map(
+			(level) => Array.from({ length: MAX_JOURNALS / 5 }, (_, index) => `${level} ${index}`).filter(isStored).length,
+		);
 	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`new ${index}`);
 	const [rejected, untrusted, confirmed, trusted] = remaining();
 	expect(rejected).toBeLessThan(MAX_JOURNALS / 5);

@@ -5,7 +5,9 @@ import { JournalsUnderTest } from "./journals-under-test.ts";
 const MINUTE_MS = 60_000;
 const RECORD = [300_007, "F", "7"] as const;
 
-/** A node that has a result to write, and may have announced batches that it does not have any more. */
+/**
+ * A node that has a result to write, and may have announced batches that it does not have any more.
+ */
 function recoveringNode(): JournalsUnderTest {
 	const node = new JournalsUnderTest({ needsRecovery: true });
 	node.deliverOnRequest();
@@ -13,10 +15,18 @@ function recoveringNode(): JournalsUnderTest {
 	return node;
 }
 
-/** The numbers of the node's own batches: those that it wrote, and those that it got back from peers. */
+/**
+ * The numbers of the node's own batches: those that it wrote, and those that it got back from
+ * peers.
+ */
 function ownBatches(node: JournalsUnderTest): { readonly written: number[]; readonly recovered: number[] } {
-	const written = node.outputsOfType("event").flatMap((output) => (output.event === "page-written" ? [output.facts.seq] : []));
-	return { written, recovered: node.outputsOfType("batch").flatMap(({ batch }) => (batch.key === "own" ? [batch.seq] : [])) };
+	const written = node
+		.outputsOfType("event")
+		.flatMap((output) => (output.event === "page-written" ? [output.facts.seq] : []));
+	return {
+		written,
+		recovered: node.outputsOfType("batch").flatMap(({ batch }) => (batch.key === "own" ? [batch.seq] : [])),
+	};
 }
 
 it("without a peer the node gives up its key, and stores its results until they can be written under a new one", () => {
@@ -66,5 +76,7 @@ it("the node continues its journal after the last batch that a peer has", () => 
 	node.announce(node.connect(1), ["own"], 20);
 	node.advance(MINUTE_MS);
 	expect(ownBatches(node)).toEqual({ written: [21], recovered: Array.from({ length: 20 }, (_, index) => index + 1) });
-	expect(node.outputsOfType("event").flatMap(({ event, facts }) => (event === "journal-recovered" ? [facts.seq] : []))).toEqual([20]);
+	expect(
+		node.outputsOfType("event").flatMap(({ event, facts }) => (event === "journal-recovered" ? [facts.seq] : [])),
+	).toEqual([20]);
 });

@@ -1,5 +1,5 @@
-// Tests that partners are served in turn, each as fast as it receives, and all together at a limited rate. There is no database: all requested batches
-// exist and have the same size.
+// Tests that partners are served in turn, each as fast as it receives, and all together at a
+// limited rate. There is no database: all requested batches exist and have the same size.
 import { expect, it } from "vitest";
 import type { JournalsOutput } from "../../../src/search/journals/dependencies.ts";
 import type { Want } from "../../../src/search/payloads.ts";
@@ -34,7 +34,9 @@ class ServerUnderTest {
 			sign: () => "",
 			hash: () => "",
 			isConfirmed: () => false,
-			ask: fakeAsk({ "read-batches": ({ wants }) => read(wants) }, (answer) => this.clock.after(READ_MS, () => answer(this.clock.now))),
+			ask: fakeAsk({ "read-batches": ({ wants }) => read(wants) }, (answer) =>
+				this.clock.after(READ_MS, () => answer(this.clock.now)),
+			),
 			emit: (output) => this.#perform(output),
 		});
 		const journals = MAX_REQUEST.map(([key]) => ({
@@ -56,7 +58,10 @@ class ServerUnderTest {
 		return this.sent.get(link) ?? 0;
 	}
 
-	/** Advances the clock. Four times a second the given links request batches, and the timer of the journals fires. */
+	/**
+	 * Advances the clock. Four times a second the given links request batches, and the timer of the
+	 * journals fires.
+	 */
 	run(forMs: number, requesting: readonly number[] = []): void {
 		const { clock } = this;
 		for (const end = clock.now + forMs; clock.now < end; clock.runUntil(Math.min(end, clock.now + 250))) {
@@ -66,7 +71,8 @@ class ServerUnderTest {
 	}
 
 	#perform(output: JournalsOutput): void {
-		for (const { to, data } of messagesIn([output], "RESULT")) this.sent.set(to[0]!.link, this.sentTo(to[0]!.link) + data.length);
+		for (const { to, data } of messagesIn([output], "RESULT"))
+			this.sent.set(to[0]!.link, this.sentTo(to[0]!.link) + data.length);
 		if (output.type === "await-drain" && this.#readingLinks.has(output.link))
 			this.clock.after(READ_MS, () => this.#journals.server.onDrained(this.clock.now, output.link));
 	}

@@ -22,8 +22,14 @@ function proved(res64: string): ResultRecord {
 	return { kind: "PRP", exponent: P, res64, shift: 0, isByProof: true };
 }
 
-/** Adds records in this order. Returns the effect of the last one. Keys 1 to 5 are trusted, the others are not. 1 is the node's own key. */
-function after(...records: readonly (readonly [key: number, record: ResultRecord])[]): { readonly effect: Effect; readonly state: string } {
+/**
+ * Adds records in this order. Returns the effect of the last one. Keys 1 to 5 are trusted, the
+ * others are not. 1 is the node's own key.
+ */
+function after(...records: readonly (readonly [key: number, record: ResultRecord])[]): {
+	readonly effect: Effect;
+	readonly state: string;
+} {
 	const knowledge = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
 	for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
 	let effect = DUPLICATE;
@@ -43,16 +49,28 @@ describe("a new record", () => {
 	});
 
 	it("is a duplicate if the key published the same residue before, even with another shift", () => {
-		expect(after([1, ll(RIGHT)], [1, ll(RIGHT, 5)])).toEqual({ state: "tested", effect: { type: "duplicate", ...none } });
+		expect(after([1, ll(RIGHT)], [1, ll(RIGHT, 5)])).toEqual({
+			state: "tested",
+			effect: { type: "duplicate", ...none },
+		});
 	});
 
 	it("agrees with the records of trusted and untrusted keys", () => {
-		expect(after([1, ll(RIGHT)], [2, ll(RIGHT)])).toEqual({ state: "double-checked", effect: { ...none, type: "compared", agrees: [1] } });
-		expect(after([6, ll(RIGHT)], [2, ll(RIGHT)])).toEqual({ state: "tested", effect: { ...none, type: "compared", agrees: [6] } });
+		expect(after([1, ll(RIGHT)], [2, ll(RIGHT)])).toEqual({
+			state: "double-checked",
+			effect: { ...none, type: "compared", agrees: [1] },
+		});
+		expect(after([6, ll(RIGHT)], [2, ll(RIGHT)])).toEqual({
+			state: "tested",
+			effect: { ...none, type: "compared", agrees: [6] },
+		});
 	});
 
 	it("causes a dispute if it contradicts another one, until a third agrees with the node's own test", () => {
-		expect(after([1, ll(RIGHT)], [2, ll(WRONG)])).toEqual({ state: "disputed", effect: { ...none, type: "compared", contradicts: [1] } });
+		expect(after([1, ll(RIGHT)], [2, ll(WRONG)])).toEqual({
+			state: "disputed",
+			effect: { ...none, type: "compared", contradicts: [1] },
+		});
 		expect(after([1, ll(RIGHT)], [2, ll(WRONG)], [3, ll(RIGHT)])).toEqual({
 			state: "double-checked",
 			effect: { type: "compared", agrees: [1], contradicts: [2], wrongKeys: [2] },
@@ -87,15 +105,27 @@ describe("a new record", () => {
 
 	it("of another kind of test is compared only in whether the number is prime", () => {
 		expect(after([1, ll(RIGHT)], [2, prp(RIGHT)])).toEqual({ state: "tested", effect: { type: "first", ...none } });
-		expect(after([1, ll(ZERO)], [2, prp(RIGHT)])).toMatchObject({ state: "disputed", effect: { contradicts: [1], wrongKeys: [] } });
-		expect(after([2, ll(ZERO)], [1, prp(RIGHT)], [3, prp(RIGHT)])).toMatchObject({ state: "double-checked", effect: { wrongKeys: [2] } });
+		expect(after([1, ll(ZERO)], [2, prp(RIGHT)])).toMatchObject({
+			state: "disputed",
+			effect: { contradicts: [1], wrongKeys: [] },
+		});
+		expect(after([2, ll(ZERO)], [1, prp(RIGHT)], [3, prp(RIGHT)])).toMatchObject({
+			state: "double-checked",
+			effect: { wrongKeys: [2] },
+		});
 	});
 
 	it("is irrelevant once a factor is known, except that a claimed prime is then known to be false", () => {
 		expect(after([1, FACTOR], [2, ll(RIGHT)])).toEqual({ state: "factored", effect: { type: "irrelevant", ...none } });
 		expect(after([1, FACTOR], [2, FACTOR]).effect.type).toBe("irrelevant");
-		expect(after([1, ll(ZERO)], [2, FACTOR])).toMatchObject({ state: "factored", effect: { contradicts: [1], wrongKeys: [1] } });
-		expect(after([1, FACTOR], [2, ll(ZERO)])).toMatchObject({ state: "factored", effect: { type: "irrelevant", wrongKeys: [2] } });
+		expect(after([1, ll(ZERO)], [2, FACTOR])).toMatchObject({
+			state: "factored",
+			effect: { contradicts: [1], wrongKeys: [1] },
+		});
+		expect(after([1, FACTOR], [2, ll(ZERO)])).toMatchObject({
+			state: "factored",
+			effect: { type: "irrelevant", wrongKeys: [2] },
+		});
 	});
 
 	it("of an exponent that is not prime is irrelevant", () => {
@@ -148,7 +178,9 @@ describe("a node for which a test is short", () => {
 
 describe("a node for which a test would take long", () => {
 	const OWN = 5;
-	const evaluated = (...records: readonly (readonly [key: number, record: ResultRecord])[]): readonly [string, unknown] => {
+	const evaluated = (
+		...records: readonly (readonly [key: number, record: ResultRecord])[]
+	): readonly [string, unknown] => {
 		const knowledge = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => false } });
 		for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
 		const effects = records.map(([key, record]) => knowledge.add(key, record));
@@ -166,9 +198,8 @@ describe("a node for which a test would take long", () => {
 	});
 
 	it("trusts a proof that it has checked itself more than any number of keys", () => {
-		expect(evaluated([1, prp(RIGHT)], [2, prp(WRONG)], [3, proved(WRONG)], [4, prp(WRONG)], [OWN, proved(RIGHT)])).toEqual([
-			"double-checked",
-			[2, 3, 4],
-		]);
+		expect(
+			evaluated([1, prp(RIGHT)], [2, prp(WRONG)], [3, proved(WRONG)], [4, prp(WRONG)], [OWN, proved(RIGHT)]),
+		).toEqual(["double-checked", [2, 3, 4]]);
 	});
 });

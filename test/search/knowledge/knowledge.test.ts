@@ -14,7 +14,13 @@ const KEYS = 4;
 const WIDTH = 160;
 /** Ranges to search: at the beginning, where blocks end and where blocks change their width. */
 const STARTS = [2, 8_100, 16_300, 130_980, 1_000_000] as const;
-const RESIDUES = ["0000000000000000", "0000000000000001", "0000000100000000", "00000001FFFFFFFF", "FFFFFFFF00000001"] as const;
+const RESIDUES = [
+	"0000000000000000",
+	"0000000000000001",
+	"0000000100000000",
+	"00000001FFFFFFFF",
+	"FFFFFFFF00000001",
+] as const;
 
 type Step =
 	| {
@@ -46,19 +52,28 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 	{ arbitrary: adds, weight: 6 },
 	{ arbitrary: fc.record({ type: fc.constant("trust" as const), key, isTrusted: fc.boolean() }), weight: 2 },
 	{ arbitrary: fc.record({ type: fc.constant("reject" as const), key }), weight: 1 },
-	{ arbitrary: fc.record({ type: fc.constant("forget" as const), keys: fc.uniqueArray(key, { minLength: 1 }) }), weight: 1 },
+	{
+		arbitrary: fc.record({ type: fc.constant("forget" as const), keys: fc.uniqueArray(key, { minLength: 1 }) }),
+		weight: 1,
+	},
 	{ arbitrary: fc.record({ type: fc.constant("small-result" as const), offset, prime: fc.boolean() }), weight: 1 },
 );
 const ranges = fc.record({
 	start: fc.constantFrom(...STARTS),
 	from: fc.nat(20),
 	to: fc.option(fc.nat(WIDTH - 1)),
-	/** All exponents up to here have a factor from the beginning, so that the frontier is not always the first exponent. */
+	/**
+	 * All exponents up to here have a factor from the beginning, so that the frontier is not always
+	 * the first exponent.
+	 */
 	resolvedWidth: fc.nat(WIDTH),
 });
 type Range = typeof ranges extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** Usually the next prime, so that records concern the same exponents; the others are mostly not prime. */
+/**
+ * Usually the next prime, so that records concern the same exponents; the others are mostly not
+ * prime.
+ */
 function exponentAt(start: number, at: number): number {
 	let exponent = Math.max(3, start + at);
 	if (at % 8 !== 0) while (!isPrime(exponent)) exponent++;
@@ -119,11 +134,14 @@ class Pair {
 	compare(): void {
 		const { knowledge, oracle } = this;
 		const [start, end] = [this.#start, this.#start + 2 * WIDTH];
-		for (const exponent of numbersIn({ start, end })) expect(knowledge.state(exponent), String(exponent)).toBe(oracle.state(exponent));
+		for (const exponent of numbersIn({ start, end }))
+			expect(knowledge.state(exponent), String(exponent)).toBe(oracle.state(exponent));
 		expect(knowledge.frontier).toBe(oracle.frontier(end));
 		const blocks = oracle.openBlocks(end);
 		expect(knowledge.openBlocks(blocks.length, () => false)).toEqual(blocks);
-		expect(knowledge.openBlocks(1, (block) => block === blocks[0]?.start)).toEqual(knowledge.openBlocks(2, () => false).slice(1));
+		expect(knowledge.openBlocks(1, (block) => block === blocks[0]?.start)).toEqual(
+			knowledge.openBlocks(2, () => false).slice(1),
+		);
 	}
 
 	/** Compares summaries that are exact only after all exponents have been checked. */
@@ -158,11 +176,12 @@ describe("Knowledge", () => {
 	});
 
 	it("has the same state in whatever order the records are added, one by one or packed", async () => {
-		const sets = fc
-			.array(adds, { maxLength: 40 })
-			.chain((set) =>
-				fc.record({ set: fc.constant(set), other: fc.shuffledSubarray(set, { minLength: set.length, maxLength: set.length }) }),
-			);
+		const sets = fc.array(adds, { maxLength: 40 }).chain((set) =>
+			fc.record({
+				set: fc.constant(set),
+				other: fc.shuffledSubarray(set, { minLength: set.length, maxLength: set.length }),
+			}),
+		);
 		await fc.assert(
 			fc.property(fc.constantFrom(...STARTS), sets, fc.subarray([0, 1, 2, 3]), (start, { set, other }, trustedKeys) => {
 				const one = new Knowledge({ from: start });
@@ -185,14 +204,18 @@ describe("Knowledge", () => {
 	it("finds the lowest open exponent above many results", () => {
 		const knowledge = new Knowledge({ from: 3 });
 		knowledge.setTrusted(1, true);
-		for (const exponent of primesBetween(3, 50_000)) knowledge.add(1, { kind: "LL", exponent, res64: RESIDUES[4], shift: 0 });
-		expect(knowledge.frontier).toBe(numbersIn({ start: 50_000, end: 51_000 }).find((exponent) => !failsQuickCheck(exponent)));
+		for (const exponent of primesBetween(3, 50_000))
+			knowledge.add(1, { kind: "LL", exponent, res64: RESIDUES[4], shift: 0 });
+		expect(knowledge.frontier).toBe(
+			numbersIn({ start: 50_000, end: 51_000 }).find((exponent) => !failsQuickCheck(exponent)),
+		);
 	});
 
 	it("reopens the exponents of a key that loses its trust, and closes them again if it is trusted again", () => {
 		const knowledge = new Knowledge({ from: 3 });
 		knowledge.setTrusted(1, true);
-		for (const exponent of primesBetween(3, 20_000)) knowledge.add(1, { kind: "PRP", exponent, res64: RESIDUES[4], shift: 0 });
+		for (const exponent of primesBetween(3, 20_000))
+			knowledge.add(1, { kind: "PRP", exponent, res64: RESIDUES[4], shift: 0 });
 		const high = knowledge.frontier!;
 		knowledge.setTrusted(1, false);
 		expect(knowledge.frontier).toBe(3);
@@ -203,7 +226,8 @@ describe("Knowledge", () => {
 	it("reports a bounded range as resolved only when all of it was checked", () => {
 		const knowledge = new Knowledge({ from: 100_000, to: 200_000 });
 		expect(knowledge.frontier).not.toBeNull();
-		for (const exponent of primesBetween(100_000, 200_001)) if (!failsQuickCheck(exponent)) knowledge.setSmallResult(exponent, false);
+		for (const exponent of primesBetween(100_000, 200_001))
+			if (!failsQuickCheck(exponent)) knowledge.setSmallResult(exponent, false);
 		expect(knowledge.frontier).toBeNull();
 		expect(knowledge.openBlocks(10, () => false)).toEqual([]);
 	});
@@ -212,7 +236,9 @@ describe("Knowledge", () => {
 		const knowledge = new Knowledge({ from: LARGEST_EXPONENT - 100 });
 		const open = knowledge.openBlocks(100, () => false).flatMap((block) => block.open);
 		expect(open).toEqual(
-			numbersIn({ start: LARGEST_EXPONENT - 100, end: LARGEST_EXPONENT }).filter((exponent) => !failsQuickCheck(exponent)),
+			numbersIn({ start: LARGEST_EXPONENT - 100, end: LARGEST_EXPONENT }).filter(
+				(exponent) => !failsQuickCheck(exponent),
+			),
 		);
 	});
 

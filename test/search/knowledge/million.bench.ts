@@ -1,4 +1,5 @@
-// npm run bench:knowledge measures the memory that a million records take, and the time of each operation of a node on them.
+// npm run bench:knowledge measures the memory that a million records take, and the time of each
+// operation of a node on them.
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import { candidates, packedRecords } from "./records.ts";
 
@@ -23,7 +24,9 @@ const knowledge = new Knowledge({});
 for (const key of keys) knowledge.setTrusted(key, true);
 timed(`add ${RECORDS} records`, () => knowledge.addPacked(chunk, keys));
 const { bytes } = knowledge.size;
-console.log(`${knowledge.size.records} records in ${(bytes / 1e6).toFixed(1)} MB, ${(bytes / RECORDS).toFixed(1)} bytes each`);
+console.log(
+	`${knowledge.size.records} records in ${(bytes / 1e6).toFixed(1)} MB, ${(bytes / RECORDS).toFixed(1)} bytes each`,
+);
 
 timed("find the lowest open exponent", () => knowledge.frontier);
 console.log(`${knowledge.frontier}; ${(knowledge.size.bytes / 1e6).toFixed(1)} MB`);
@@ -33,10 +36,15 @@ timed(`find the first ${OPEN_BLOCKS} open blocks`, () => {
 });
 const blocks = timed(`open blocks, ${OPEN_BLOCKS} of them`, () => knowledge.openBlocks(OPEN_BLOCKS, () => false), 20);
 const taken = new Set(blocks.map(({ start }) => start));
-timed(`open blocks, 8 behind ${OPEN_BLOCKS} that are skipped`, () => knowledge.openBlocks(8, (start) => taken.has(start)), 20);
+timed(
+	`open blocks, 8 behind ${OPEN_BLOCKS} that are skipped`,
+	() => knowledge.openBlocks(8, (start) => taken.has(start)),
+	20,
+);
 const open = blocks.flatMap((block) => block.open);
 timed("add a batch of 400 records near the frontier", () => {
-	for (let row = 0; row < 400; row++) knowledge.add(0, { kind: "LL", exponent: open[row * 7]!, res64: "0123456789ABCDEF", shift: 0 });
+	for (let row = 0; row < 400; row++)
+		knowledge.add(0, { kind: "LL", exponent: open[row * 7]!, res64: "0123456789ABCDEF", shift: 0 });
 });
 timed("frontier", () => knowledge.frontier, 1_000);
 

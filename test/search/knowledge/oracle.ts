@@ -1,5 +1,5 @@
-// A simple and slow model of Knowledge, with which the tests compare it. It keeps all records in a list, and computes every answer from that by the
-// rules.
+// A simple and slow model of Knowledge, with which the tests compare it. It keeps all records in a
+// list, and computes every answer from that by the rules.
 import { isPrime, failsQuickCheck } from "../../../src/search/exponents.ts";
 import { type Block, blockOf } from "../../../src/search/blocks.ts";
 import type { Column } from "../../../src/search/knowledge/exponent-states.ts";
@@ -36,7 +36,8 @@ export class Oracle {
 	}
 
 	#byRecords(exponent: number): string {
-		const isTrusted = ({ key, record }: Entry): boolean => this.trusted.has(key) || (record.kind === "factor" && !this.rejected.has(key));
+		const isTrusted = ({ key, record }: Entry): boolean =>
+			this.trusted.has(key) || (record.kind === "factor" && !this.rejected.has(key));
 		const trusted = this.entries.filter((entry) => entry.record.exponent === exponent && isTrusted(entry));
 		if (trusted.some(({ record }) => record.kind === "factor")) return "factored";
 		const kinds = (["LL", "PRP"] as const).map((kind) => this.#votes(trusted, kind)).filter((votes) => votes.size > 0);
@@ -56,8 +57,10 @@ export class Oracle {
 		const votes = new Map<string, Entry[]>();
 		for (const key of new Set(trusted.map((entry) => entry.key))) {
 			const own = new Map<string, Entry>();
-			for (const entry of trusted) if (entry.key === key && entry.record.kind === kind) own.set(entry.record.res64, entry);
-			for (const res64 of [...own.keys()].sort().slice(0, 2)) votes.set(res64, [...(votes.get(res64) ?? []), own.get(res64)!]);
+			for (const entry of trusted)
+				if (entry.key === key && entry.record.kind === kind) own.set(entry.record.res64, entry);
+			for (const res64 of [...own.keys()].sort().slice(0, 2))
+				votes.set(res64, [...(votes.get(res64) ?? []), own.get(res64)!]);
 		}
 		return votes;
 	}
@@ -68,7 +71,8 @@ export class Oracle {
 
 	/** The lowest exponent that needs a test; null if there is none below the end. */
 	frontier(end: number): number | null {
-		for (let exponent = this.from; exponent <= Math.min(this.to, end); exponent++) if (this.#needsTest(exponent)) return exponent;
+		for (let exponent = this.from; exponent <= Math.min(this.to, end); exponent++)
+			if (this.#needsTest(exponent)) return exponent;
 		return null;
 	}
 
@@ -122,7 +126,10 @@ export function numbersIn({ start, end }: Block): number[] {
 	return Array.from({ length: Math.max(0, end - start) }, (_, offset) => start + offset);
 }
 
-/** The residue that at least two keys published, and more than any other. Returns one of its entries, or none. */
+/**
+ * The residue that at least two keys published, and more than any other. Returns one of its
+ * entries, or none.
+ */
 function winnerOf(votes: ReadonlyMap<string, readonly Entry[]>): Entry[] {
 	return [...votes.entries()].flatMap(([res64, voters]) => {
 		const isBest = [...votes.entries()].every(([other, others]) => other === res64 || others.length < voters.length);

@@ -14,8 +14,8 @@ export function candidates(count: number): Uint32Array {
 }
 
 /**
- * One record for each exponent, and then second ones that agree with some of them, by a hundred keys. Like in real journals, the exponents are roughly
- * ascending.
+ * One record for each exponent, and then second ones that agree with some of them, by a hundred
+ * keys. Like in real journals, the exponents are roughly ascending.
  */
 export function packedRecords(exponents: Uint32Array, records: number): PackedRecords {
 	const rows = new Uint32Array(records * PACKED_NUMBERS);
@@ -23,7 +23,10 @@ export function packedRecords(exponents: Uint32Array, records: number): PackedRe
 		const index = row < exponents.length ? row : ((row - exponents.length) * 7) % exponents.length;
 		const exponent = exponents[index]!;
 		const key = (row < exponents.length ? row : index + 1) % 100;
-		rows.set([key, exponent, index % 10 === 0 ? 0 : 1, Math.imul(exponent, 0x9e3779b1) >>> 0, exponent, row % 3], row * PACKED_NUMBERS);
+		rows.set(
+			[key, exponent, index % 10 === 0 ? 0 : 1, Math.imul(exponent, 0x9e3779b1) >>> 0, exponent, row % 3],
+			row * PACKED_NUMBERS,
+		);
 	}
 	return { rows, finders: [] };
 }

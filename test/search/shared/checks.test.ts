@@ -70,20 +70,23 @@ test("results far above the search are checked only when the search approaches t
 	expect(checks.next(0)).toEqual({ exponent: 200_000_000, reason: "double-check" });
 });
 
-test.each(["two-trusted", "untrusted"] as const)("disputes far above the search do not delay other disputes: %o", (dispute) => {
-	const checks = newChecks(0, { frontier: 1_000_000 });
-	const disputes = newDisputes(checks);
-	for (let disputed = 0; disputed < 10_000; disputed++) disputes.add(0, 200_000_000 + disputed, dispute);
-	expect(disputes.add(0, 1_000_003, dispute)).toBe(true);
-	disputes.queueChecks(0);
-	expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "dispute" });
-	expect(checks.next(0)).toBeUndefined();
-});
+test.each(["two-trusted", "untrusted"] as const)(
+	"disputes far above the search do not delay other disputes: %o",
+	(dispute) => {
+		const checks = newChecks(0, { frontier: 1_000_000 });
+		const disputes = newDisputes(checks);
+		for (let disputed = 0; disputed < 10_000; disputed++) disputes.add(0, 200_000_000 + disputed, dispute);
+		expect(disputes.add(0, 1_000_003, dispute)).toBe(true);
+		disputes.queueChecks(0);
+		expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "dispute" });
+		expect(checks.next(0)).toBeUndefined();
+	},
+);
 
 test("a dispute among many trusted keys is reported once, however many records follow", () => {
 	const disputes = newDisputes(newChecks());
-	const reported = (["untrusted", "two-trusted", "many-trusted", "many-trusted", "two-trusted"] as const).map((dispute) =>
-		disputes.add(0, 5_003, dispute),
+	const reported = (["untrusted", "two-trusted", "many-trusted", "many-trusted", "two-trusted"] as const).map(
+		(dispute) => disputes.add(0, 5_003, dispute),
 	);
 	expect(reported).toEqual([true, true, false, false, false]);
 });

@@ -138,7 +138,14 @@ test.each([
 	const node = new EvidenceUnderTest();
 	node.publish("honest", [contested]);
 	node.publish("liar", [contested], FALSE);
-	node.evidence.addBatch(0, node.journalOf("liar"), { key: "liar", seq: 2, prev: "", time: 0, records: [record], sig: "" });
+	node.evidence.addBatch(0, node.journalOf("liar"), {
+		key: "liar",
+		seq: 2,
+		prev: "",
+		time: 0,
+		records: [record],
+		sig: "",
+	});
 	node.evidence.disputes.queueChecks(0);
 	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "dispute" });
 });

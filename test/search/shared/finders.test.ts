@@ -1,10 +1,19 @@
-// Tests who is credited with a prime: the keys that had leased the exponent when the prime was first announced.
+// Tests who is credited with a prime: the keys that had leased the exponent when the prime was
+// first announced.
 import { beforeEach, expect, it } from "vitest";
 import type { SharedInput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
 
-const EMPTY_DATABASE = { journals: [], forks: [], known: [], wrong: [], needsRecovery: false, unwritten: [], lease: null };
+const EMPTY_DATABASE = {
+	journals: [],
+	forks: [],
+	known: [],
+	wrong: [],
+	needsRecovery: false,
+	unwritten: [],
+	lease: null,
+};
 const PARTNER = { link: 1, peer: 1 };
 
 let search: SharedSearch;
@@ -12,7 +21,8 @@ let now: number;
 
 function feed(input: SharedInput): void {
 	for (const output of search.handle(now, input)) {
-		if (output.type === "verify-leases") feed({ type: "leases-verified", id: output.id, answers: output.leases.map(() => true) });
+		if (output.type === "verify-leases")
+			feed({ type: "leases-verified", id: output.id, answers: output.leases.map(() => true) });
 	}
 }
 

@@ -1,4 +1,5 @@
-// Tests that proof files are fetched at the same time, and that slow partners are replaced. It runs in virtual time, and partners are functions.
+// Tests that proof files are fetched at the same time, and that slow partners are replaced. It runs
+// in virtual time, and partners are functions.
 import { expect, it } from "vitest";
 import { TokenBucket } from "../../../src/common/token-bucket.ts";
 import { PIECE_RATE } from "../../../src/protocol/limits.ts";
@@ -11,7 +12,10 @@ import type { SharedOutput } from "../../../src/search/shared/events.ts";
 import { ProofFetcher } from "../../../src/search/shared/proof-fetcher.ts";
 import { Clock } from "../../../src/simulation/clock.ts";
 
-/** The time after which a partner sends a piece of the file with this hash. null: it never does. undefined: it does not have the file. */
+/**
+ * The time after which a partner sends a piece of the file with this hash. null: it never does.
+ * undefined: it does not have the file.
+ */
 type FakePartner = (hash: string) => number | null | undefined;
 
 const TICK_MS = 1_000;
@@ -22,7 +26,10 @@ function proof(exponent: number): PublishedProof {
 	return { exponent, power: 8, bytes: BYTES, hash: `proof ${exponent}` };
 }
 
-/** Fetches the proofs from these partners. Returns the outcome for each exponent, "fetched" or "failed", and its time. */
+/**
+ * Fetches the proofs from these partners. Returns the outcome for each exponent, "fetched" or
+ * "failed", and its time.
+ */
 function runFetcher(
 	partners: readonly FakePartner[],
 	proofs: readonly PublishedProof[],
@@ -31,7 +38,8 @@ function runFetcher(
 	const clock = new Clock();
 	const outcomes = new Map<number, readonly [string, number]>();
 	const journals = { partners: new Partners(new JournalTable("own")) };
-	for (const link of partners.keys()) journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
+	for (const link of partners.keys())
+		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
 	const emit = (output: SharedOutput): void => {
 		if (output.type === "check-proof") outcomes.set(output.exponent, ["fetched", clock.now]);
 		if (output.type !== "send" || output.payload.msg_type !== "PIECE") return;
@@ -82,17 +90,27 @@ function manualFetcher(partnerCount: number) {
 	const journals = { partners: new Partners(new JournalTable("own")) };
 	for (let link = 0; link < partnerCount; link++)
 		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
-	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, random: () => 0 }, () => {});
+	const fetcher = new ProofFetcher(
+		{ emit: (output) => void outputs.push(output), journals, random: () => 0 },
+		() => {},
+	);
 	const requests = (): { to: Partner; hash: string; at: number }[] =>
 		outputs.flatMap((output) =>
-			output.type === "send" && output.payload.msg_type === "PIECE" ? { to: output.to[0]!, ...output.payload.data } : [],
+			output.type === "send" && output.payload.msg_type === "PIECE"
+				? { to: output.to[0]!, ...output.payload.data }
+				: [],
 		);
 	/** Answers the latest request, with a piece or with "I do not have it". */
 	const answer = (now: number, hasFile: boolean): void => {
 		const bytes = hasFile ? "x".repeat(base64Length(PROOF_PIECE_BYTES)) : "";
 		for (const { to, hash, at } of requests().slice(-1)) fetcher.onPiece(now, to, { hash, at, bytes });
 	};
-	return { fetcher, outputs, answer, requests: () => requests().map(({ to, at }) => [to.link, at / PROOF_PIECE_BYTES]) };
+	return {
+		fetcher,
+		outputs,
+		answer,
+		requests: () => requests().map(({ to, at }) => [to.link, at / PROOF_PIECE_BYTES]),
+	};
 }
 
 it("a download continues from its last byte, with another partner or in a later attempt, until the file is discarded", () => {
@@ -154,7 +172,10 @@ it("a complete file is checked only once, even if the partner sends a further, e
 	const journals = { partners: new Partners(new JournalTable("own")) };
 	const partner = journals.partners.add({ link: 0, peer: 0 });
 	journals.partners.onHave(partner, { heads: [], forks: [] });
-	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, random: () => 0 }, () => {});
+	const fetcher = new ProofFetcher(
+		{ emit: (output) => void outputs.push(output), journals, random: () => 0 },
+		() => {},
+	);
 	const { hash } = proof(3);
 	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES });
 	fetcher.onPiece(1, partner, { hash, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) });

@@ -7,7 +7,15 @@ import type { Journal, SharedInput } from "../../../src/search/shared/events.ts"
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 
 const FROM = 1_000_003;
-const EMPTY_DATABASE = { journals: [], forks: [], lease: null, known: [], wrong: [], needsRecovery: false, unwritten: [] };
+const EMPTY_DATABASE = {
+	journals: [],
+	forks: [],
+	lease: null,
+	known: [],
+	wrong: [],
+	needsRecovery: false,
+	unwritten: [],
+};
 
 const STUBS = { random: () => 0.5, sign: () => "", hash: () => "" };
 const partner = { link: 1, peer: 1 };
@@ -17,12 +25,18 @@ function fromPartner(message: SharedPayload): SharedInput {
 }
 
 /**
- * Whether a node requests the proof of a test that would take it a day. If trustedKeys leave room for only one untrusted journal,
- * the journal with the proof is deleted when a second untrusted key appears.
+ * Whether a node requests the proof of a test that would take it a day. If trustedKeys leave room
+ * for only one untrusted journal, the journal with the proof is deleted when a second untrusted key
+ * appears.
  */
 function isProofRequested(exponent: number, power: number, trustedKeys: readonly string[] = []): boolean {
 	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
-	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 86_400, shareDone: () => 0, isFactor: () => false });
+	const search = new SharedSearch(options, {
+		...STUBS,
+		secondsPerTest: () => 86_400,
+		shareDone: () => 0,
+		isFactor: () => false,
+	});
 	const bytes = (power + 1) * Math.ceil(exponent / 8) + 60;
 	const records: WireRecord[] = [
 		[exponent, "R", "A".repeat(16), 1],
@@ -35,7 +49,8 @@ function isProofRequested(exponent: number, power: number, trustedKeys: readonly
 	search.handle(0, fromPartner({ msg_type: "HAVE", data: { heads: [["other", 1, "hash01"]], forks: [] } }));
 	let isRequested = false;
 	for (let now = 1_000; now < 60_000; now += 1_000) {
-		if (now === 3_000) search.handle(now, fromPartner({ msg_type: "HAVE", data: { heads: [["next", 1, "hash01"]], forks: [] } }));
+		if (now === 3_000)
+			search.handle(now, fromPartner({ msg_type: "HAVE", data: { heads: [["next", 1, "hash01"]], forks: [] } }));
 		for (const output of search.handle(now, { type: "timer" })) {
 			if (output.type !== "send") continue;
 			if (output.payload.msg_type === "PIECE") isRequested = true;
@@ -71,13 +86,18 @@ it("the proof of a deleted journal is not fetched, because another key may have 
 
 it("the proof of a number is deleted when a factor becomes known", () => {
 	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
-	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 86_400, shareDone: () => 0, isFactor: () => true });
+	const search = new SharedSearch(options, {
+		...STUBS,
+		secondsPerTest: () => 86_400,
+		shareDone: () => 0,
+		isFactor: () => true,
+	});
 	const journals = [{ key: "other", seq: 1, hash: "hash01", bytes: 100 }];
 	search.handle(0, { type: "start", restored: { ...EMPTY_DATABASE, journals, known: ["other"] } });
 	search.handle(0, { type: "loaded" });
-	const [exponent] = search.handle(0, { type: "search" }).flatMap((output) => (output.type === "test" ? [output.exponent] : [])) as [
-		number,
-	];
+	const [exponent] = search
+		.handle(0, { type: "search" })
+		.flatMap((output) => (output.type === "test" ? [output.exponent] : [])) as [number];
 	const proof = { power: 7, bytes: 1_000, hash: "h".repeat(43) };
 	search.handle(1, { type: "tested", exponent, outcome: { kind: "PRP", res64: "A".repeat(16), shift: 1, proof } });
 	search.handle(2, { type: "linked", partner });
@@ -87,7 +107,14 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 		for (const output of search.handle(now, { type: "timer" })) {
 			if (output.type === "drop-proof") dropped.push(output.hash);
 			if (output.type !== "send" || output.payload.msg_type !== "WANT") continue;
-			const batch = { key: "other", seq: 2, prev: "hash01", time: 0, records: [[exponent, "F", "7"]] as WireRecord[], sig: "" };
+			const batch = {
+				key: "other",
+				seq: 2,
+				prev: "hash01",
+				time: 0,
+				records: [[exponent, "F", "7"]] as WireRecord[],
+				sig: "",
+			};
 			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] })))
 				if (question.type === "verify-batches")
 					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash02", bytes: 200 }] });
@@ -97,7 +124,12 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 
 it("the verdict on the proof of a deleted journal is not held against another key", () => {
 	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
-	const search = new SharedSearch(options, { ...STUBS, secondsPerTest: () => 20, shareDone: () => 0, isFactor: () => false });
+	const search = new SharedSearch(options, {
+		...STUBS,
+		secondsPerTest: () => 20,
+		shareDone: () => 0,
+		isFactor: () => false,
+	});
 	search.handle(0, { type: "start", restored: EMPTY_DATABASE });
 	search.handle(0, { type: "loaded" });
 	search.handle(0, { type: "linked", partner });

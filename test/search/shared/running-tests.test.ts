@@ -1,4 +1,5 @@
-// Tests that the search and the protocol do not test the same exponent at the same time when a peer claims that it gives a prime.
+// Tests that the search and the protocol do not test the same exponent at the same time when a peer
+// claims that it gives a prime.
 import { expect, it } from "vitest";
 import type { SharedInput, SharedOutput } from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
@@ -20,7 +21,15 @@ function newNode(): (input: SharedInput) => SharedOutput[] {
 	});
 	let now = 0;
 	const feed = (input: SharedInput): SharedOutput[] => search.handle((now += 500), input);
-	const restored = { journals: [FIRST_BATCH], forks: [], known: [FINDER], wrong: [], needsRecovery: false, unwritten: [], lease: null };
+	const restored = {
+		journals: [FIRST_BATCH],
+		forks: [],
+		known: [FINDER],
+		wrong: [],
+		needsRecovery: false,
+		unwritten: [],
+		lease: null,
+	};
 	feed({ type: "start", restored });
 	feed({ type: "loaded" });
 	return feed;
@@ -32,14 +41,27 @@ function publish(feed: (input: SharedInput) => SharedOutput[], exponent: number)
 	const heads = [[FINDER, 2, "second"]] as const;
 	feed({ type: "shared-message", from: PARTNER, message: { msg_type: "HAVE", data: { heads, forks: [] } } });
 	for (let timer = 0; timer < 10; timer++) feed({ type: "timer" });
-	const batch = { key: FINDER, seq: 2, prev: FIRST_BATCH.hash, time: 1, records: [[exponent, "L", "0".repeat(16), 5]], sig: "" } as const;
-	const outputs = feed({ type: "shared-message", from: PARTNER, message: { msg_type: "RESULT", data: [batch] } as never });
+	const batch = {
+		key: FINDER,
+		seq: 2,
+		prev: FIRST_BATCH.hash,
+		time: 1,
+		records: [[exponent, "L", "0".repeat(16), 5]],
+		sig: "",
+	} as const;
+	const outputs = feed({
+		type: "shared-message",
+		from: PARTNER,
+		message: { msg_type: "RESULT", data: [batch] } as never,
+	});
 	const question = outputs.find((output) => output.type === "verify-batches")!;
 	return feed({ type: "batches-verified", id: question.id, answers: [{ hash: "second page", bytes: 300 }] });
 }
 
 const requestsIn = (outputs: readonly SharedOutput[]): string[] =>
-	outputs.flatMap((output) => (output.type === "test" || output.type === "cancel" ? [`${output.type} ${output.exponent}`] : []));
+	outputs.flatMap((output) =>
+		output.type === "test" || output.type === "cancel" ? [`${output.type} ${output.exponent}`] : [],
+	);
 
 it("if a peer claims a prime that the search is testing, the search tests it again only if the claim could not be tested", () => {
 	for (const isTested of [true, false]) {

@@ -16,7 +16,10 @@ class Searcher {
 	readonly outputs: SharedOutput[] = [];
 	now = 0;
 
-	constructor(key: string, { secondsPerTest = 15, shareDone = 0, workers = 1, lease = null as StoredLease | null } = {}) {
+	constructor(
+		key: string,
+		{ secondsPerTest = 15, shareDone = 0, workers = 1, lease = null as StoredLease | null } = {},
+	) {
 		const options = { key, from: 300_000, to: null, workers, testsAtOnce: workers, doubleCheck: 0 };
 		this.#search = new SharedSearch(options, {
 			random: () => 0.5,
@@ -43,7 +46,8 @@ class Searcher {
 	feed(input: SharedInput): void {
 		for (const output of this.#search.handle(this.now, input)) {
 			this.outputs.push(output);
-			if (output.type === "verify-leases") this.feed({ type: "leases-verified", id: output.id, answers: output.leases.map(() => true) });
+			if (output.type === "verify-leases")
+				this.feed({ type: "leases-verified", id: output.id, answers: output.leases.map(() => true) });
 		}
 	}
 
@@ -57,7 +61,8 @@ class Searcher {
 	/** Completes all requested tests. */
 	finishTests(): void {
 		const tests = this.outputs.splice(0).flatMap((output) => (output.type === "test" ? [output.exponent] : []));
-		for (const exponent of tests) this.feed({ type: "tested", exponent, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
+		for (const exponent of tests)
+			this.feed({ type: "tested", exponent, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
 	}
 
 	connect(link: number): Partner {
@@ -90,7 +95,9 @@ const leaseOf = (key: string, number: number, blocks: readonly number[]): Signed
 });
 
 it("if two nodes test the same exponent, one that has nearly finished continues, and one that has just begun gives it up", () => {
-	/** Whether a node keeps its block when another key leases it, and when that key renews the lease. */
+	/**
+	 * Whether a node keeps its block when another key leases it, and when that key renews the lease.
+	 */
 	const keeps = (key: string, shareDone: number): boolean[] => {
 		const searcher = new Searcher(key, { secondsPerTest: 3_600, shareDone });
 		const partner = searcher.connect(1);

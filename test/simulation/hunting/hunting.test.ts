@@ -48,25 +48,44 @@ function reserveFalsely(world: Volunteers, liar: Machine, exponents: readonly nu
 
 describe("volunteers", () => {
 	const size = { seed: 1, days: 28, nodes: 5, workers: 3, testDays: 2, from: FROM };
-	// In the narrow range there are only two or three times as many exponents as workers. Homes that never meet would collide there.
+	// In the narrow range there are only two or three times as many exponents as workers. Homes that
+	// never meet would collide there.
 	const [narrow, wide] = [FROM + 700, 6_000_000];
-	const more = [...["servers", "lab", "quitting", "suspended"].map((name) => ({ name, to: narrow })), { name: "homes", to: wide }];
-	it.each([{ name: "mixed", to: narrow }, ...(isLong ? more : [])])("waste no work: $name, up to $to", ({ name, to }) => {
-		const { useful, quit, results, proofsChecked } = runScenario(SCENARIOS[name]!, { ...size, to });
-		expect(results).toBeGreaterThan(20);
-		expect(useful + quit).toBeGreaterThan(0.97);
-		expect(proofsChecked).toBeGreaterThan(0.95);
-	});
+	const more = [
+		...["servers", "lab", "quitting", "suspended"].map((name) => ({ name, to: narrow })),
+		{ name: "homes", to: wide },
+	];
+	it.each([{ name: "mixed", to: narrow }, ...(isLong ? more : [])])(
+		"waste no work: $name, up to $to",
+		({ name, to }) => {
+			const { useful, quit, results, proofsChecked } = runScenario(SCENARIOS[name]!, { ...size, to });
+			expect(results).toBeGreaterThan(20);
+			expect(useful + quit).toBeGreaterThan(0.97);
+			expect(proofsChecked).toBeGreaterThan(0.95);
+		},
+	);
 });
 
 describe("a begun test", () => {
 	it.each<[string, (world: Volunteers, machine: Machine) => void]>([
 		["a holiday", (world, machine) => restart(world, machine, 90 * DAY_MS)],
 		["a crash", (world, machine) => (machine.crash(), restart(world, machine, DAY_MS))],
-		["Sleep", (world, machine) => (machine.feed({ type: "stop-search" }), world.run(DAY_MS), machine.feed({ type: "search" }))],
-		["a run without workers", (world, machine) => [0, 3].forEach((workers) => restart(world, machine, DAY_MS, { workers }))],
-		["a run with fewer workers", (world, machine) => [1, 3].forEach((workers) => restart(world, machine, DAY_MS, { workers }))],
-		["a run in another range", (world, machine) => [5_900_000, FROM].forEach((from) => restart(world, machine, DAY_MS, { from }))],
+		[
+			"Sleep",
+			(world, machine) => (machine.feed({ type: "stop-search" }), world.run(DAY_MS), machine.feed({ type: "search" })),
+		],
+		[
+			"a run without workers",
+			(world, machine) => [0, 3].forEach((workers) => restart(world, machine, DAY_MS, { workers })),
+		],
+		[
+			"a run with fewer workers",
+			(world, machine) => [1, 3].forEach((workers) => restart(world, machine, DAY_MS, { workers })),
+		],
+		[
+			"a run in another range",
+			(world, machine) => [5_900_000, FROM].forEach((from) => restart(world, machine, DAY_MS, { from })),
+		],
 	])("continues after %s", (_, interrupt) => {
 		const world = new Volunteers(1);
 		const machine = start(world, { ...WIDE, workers: 3 });
@@ -140,19 +159,22 @@ describe("a reservation", () => {
 		expect(fast.workOn(ONLY)).toBe(0);
 	});
 
-	it.each([1, 2, 3])("goes to the node that has done more, though it began later and has just restarted; seed %i", (seed) => {
-		const world = new Volunteers(seed);
-		const earlier = start(world, SINGLE, true);
-		world.run(3 * HOUR_MS);
-		earlier.stop();
-		const later = start(world, SINGLE, true);
-		world.run(3.5 * HOUR_MS);
-		earlier.isOffline = later.isOffline = false;
-		restart(world, later, HOUR_MS);
-		earlier.start();
-		world.run(HOUR_MS);
-		expect([runningOn(earlier), runningOn(later)]).toEqual([[], [ONLY]]);
-	});
+	it.each([1, 2, 3])(
+		"goes to the node that has done more, though it began later and has just restarted; seed %i",
+		(seed) => {
+			const world = new Volunteers(seed);
+			const earlier = start(world, SINGLE, true);
+			world.run(3 * HOUR_MS);
+			earlier.stop();
+			const later = start(world, SINGLE, true);
+			world.run(3.5 * HOUR_MS);
+			earlier.isOffline = later.isOffline = false;
+			restart(world, later, HOUR_MS);
+			earlier.start();
+			world.run(HOUR_MS);
+			expect([runningOn(earlier), runningOn(later)]).toEqual([[], [ONLY]]);
+		},
+	);
 
 	it("that is false delays a range only for a while, however often it is repeated", () => {
 		const world = new Volunteers(1);
@@ -241,16 +263,24 @@ describe("a node that has computed a wrong residue", () => {
 		expect([events.includes("own-mistake"), faulty.search.needsNewKey, faulty.tested.length]).toEqual([true, true, 2]);
 		restart(world, faulty, 1_000);
 		world.run(HOUR_MS);
-		expect([faulty.key === oldKey, faulty.tested.length, faulty.search.isDone, other.search.isDone]).toEqual([false, 2, true, true]);
+		expect([faulty.key === oldKey, faulty.tested.length, faulty.search.isDone, other.search.isDone]).toEqual([
+			false,
+			2,
+			true,
+			true,
+		]);
 		const { evidence, journals } = other.search;
-		const published = evidence.knowledge.records(ONLY).filter(({ key }) => key === journals.table.find(faulty.key)?.number);
+		const published = evidence.knowledge
+			.records(ONLY)
+			.filter(({ key }) => key === journals.table.find(faulty.key)?.number);
 		expect(published.map(({ res64 }) => res64)).toEqual([prpResidueOf(ONLY)]);
 	});
 
 	it("also learns of it from the journal that an earlier release has written", () => {
 		const world = new Volunteers(1);
 		const faulty = start(world, WIDE);
-		for (const res64 of ["A".repeat(16), prpResidueOf(ONLY)]) faulty.search.journals.writer.add(0, [ONLY, "R", res64, 1]);
+		for (const res64 of ["A".repeat(16), prpResidueOf(ONLY)])
+			faulty.search.journals.writer.add(0, [ONLY, "R", res64, 1]);
 		restart(world, faulty, 1_000);
 		expect([faulty.search.needsNewKey, runningOn(faulty)]).toEqual([true, []]);
 		restart(world, faulty, 1_000);

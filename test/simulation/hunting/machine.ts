@@ -2,14 +2,21 @@
 // search at full scale: real exponents, leases of an hour, and proofs of 200 MB in their real
 // pieces, under the real rate limit. Two things make a year of that affordable:
 // - There is no protocol layer, and so no pings. A link exists while both machines are on.
-// - A timer is exact after any news, and then ever later: by the time since the news, at most 29 minutes.
+// - A timer is exact after any news, and then ever later: by the time since the news, at most 29
+//   minutes.
 import { TokenBucket } from "../../../src/common/token-bucket.ts";
 import { restoreCore, whyRetired } from "../../../src/daemon/restore.ts";
 import type { Input } from "../../../src/node/events.ts";
 import { PIECE_RATE } from "../../../src/protocol/limits.ts";
 import { DOUBLE_CHECK_SHARE, PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length, type Proof, type SharedPayload } from "../../../src/search/payloads.ts";
-import type { SharedEventOutput, SharedInput, SharedOutput, SharedSearchOptions, TestOutcome } from "../../../src/search/shared/events.ts";
+import type {
+	SharedEventOutput,
+	SharedInput,
+	SharedOutput,
+	SharedSearchOptions,
+	TestOutcome,
+} from "../../../src/search/shared/events.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import { type Clock, Timer } from "../../../src/simulation/clock.ts";
 import type { SeededRandom } from "../../../src/simulation/random.ts";
@@ -71,7 +78,10 @@ export class Machine {
 	readonly running = new Map<number, { readonly since: number }>();
 	/** All processor time that it has spent on each exponent, up to the latest interruption. */
 	readonly work = new Map<number, number>();
-	/** The exponents of the tests that it has finished, and of the proofs that it has checked, each with the time. */
+	/**
+	 * The exponents of the tests that it has finished, and of the proofs that it has checked, each
+	 * with the time.
+	 */
 	readonly tested: { readonly exponent: number; readonly at: number }[] = [];
 	readonly checked: { readonly exponent: number; readonly at: number }[] = [];
 	receivedPieces = 0;
@@ -88,7 +98,10 @@ export class Machine {
 		this.#timer = new Timer(world.clock);
 	}
 
-	/** The options stay in force for later starts. Like a daemon, it replaces a key that it has retired. */
+	/**
+	 * The options stay in force for later starts. Like a daemon, it replaces a key that it has
+	 * retired.
+	 */
 	start(options: Partial<MachineOptions> = {}): void {
 		if (this.isOn) return;
 		const { clock, random, signatureCache } = this.#world;
@@ -143,7 +156,8 @@ export class Machine {
 		for (const peer of machines) {
 			if (peer === this || !peer.isOn || peer.isOffline || this.isOffline || this.#links.has(peer.#id)) continue;
 			const ends = [[this, peer] as const, [peer, this] as const];
-			for (const [one, other] of ends) one.#links.set(other.#id, { peer: other, pieces: new TokenBucket(clock.now, PIECE_RATE) });
+			for (const [one, other] of ends)
+				one.#links.set(other.#id, { peer: other, pieces: new TokenBucket(clock.now, PIECE_RATE) });
 			for (const [one, other] of ends) one.feed({ type: "linked", partner: { link: other.#id, peer: other.#id } });
 		}
 	}
@@ -161,7 +175,9 @@ export class Machine {
 		else if (this.#isNews(input)) this.#newsAt = now;
 		for (const output of this.search.handle(now - this.clockLagMs, input)) this.#perform(output);
 		const earliest = this.#timerFiredAt + Math.min(MAX_TIMER_DELAY_MS, this.#timerFiredAt - this.#newsAt);
-		this.#timer.set(Math.max(this.search.timerAt() + this.clockLagMs + 0.001, earliest), () => this.feed({ type: "timer" }));
+		this.#timer.set(Math.max(this.search.timerAt() + this.clockLagMs + 0.001, earliest), () =>
+			this.feed({ type: "timer" }),
+		);
 	}
 
 	#isNews(input: SharedInput): boolean {
@@ -212,7 +228,9 @@ export class Machine {
 				return this.#interrupt(output.exponent);
 			case "read-piece": {
 				const length = Math.max(0, Math.min(PROOF_PIECE_BYTES, (this.proofs.get(output.hash) ?? 0) - output.at));
-				return this.#later(0, () => this.feed({ type: "piece-read", id: output.id, bytes: PIECE.slice(0, base64Length(length)) }));
+				return this.#later(0, () =>
+					this.feed({ type: "piece-read", id: output.id, bytes: PIECE.slice(0, base64Length(length)) }),
+				);
 			}
 			case "store-piece":
 				this.receivedPieces++;
@@ -229,7 +247,8 @@ export class Machine {
 		const { clock } = this.#world;
 		const peer = this.#links.get(linkNumber)?.peer;
 		const link = peer && peer.#links.get(this.#id);
-		if (peer === undefined || link === undefined || (message.msg_type === "LEASE" && peer.#knowsAll(message.data))) return;
+		if (peer === undefined || link === undefined || (message.msg_type === "LEASE" && peer.#knowsAll(message.data)))
+			return;
 		clock.after(LATENCY_MS, () => {
 			if (peer.#links.get(this.#id) !== link || (message.msg_type === "PIECE" && !link.pieces.take(clock.now))) return;
 			peer.feed({ type: "shared-message", from: { link: this.#id, peer: this.#id }, message });
@@ -239,7 +258,8 @@ export class Machine {
 	/** Most messages are leases that the receiver would ignore. */
 	#knowsAll(leases: readonly { readonly key: string; readonly number: number }[]): boolean {
 		const { journals, scheduler } = this.search;
-		const latestOf = (key: string): number => scheduler.leases.latestOf(journals.table.find(key)?.number ?? -1)?.number ?? -1;
+		const latestOf = (key: string): number =>
+			scheduler.leases.latestOf(journals.table.find(key)?.number ?? -1)?.number ?? -1;
 		return leases.every(({ key, number }) => key === this.key || number <= latestOf(key));
 	}
 

@@ -1,5 +1,5 @@
-// `npm run simulate -- --hunting [SCENARIO...]` runs the scenarios of volunteers.ts, by default all:
-// ten machines with four workers search near 160 million for a year. The options change that.
+// `npm run simulate -- --hunting [SCENARIO...]` runs the scenarios of volunteers.ts, by default
+// all: ten machines with four workers search near 160 million for a year. The options change that.
 import { parseArgs } from "node:util";
 import { runScenario, SCENARIOS, type Size } from "./volunteers.ts";
 

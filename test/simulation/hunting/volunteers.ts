@@ -37,7 +37,9 @@ interface Scenario {
 	readonly description: string;
 	/** The habit of the machine in this seat; null if it is always on. */
 	readonly habitOf: (seat: number, random: SeededRandom) => Habit | null;
-	/** Whether the first volunteer in this seat quits at some time. A newcomer then takes the seat. */
+	/**
+	 * Whether the first volunteer in this seat quits at some time. A newcomer then takes the seat.
+	 */
 	readonly quits?: (seat: number) => boolean;
 	/** Whether machines are suspended, so that their clocks stand still. */
 	readonly suspends?: true;
@@ -81,12 +83,18 @@ export interface Size {
 
 export interface Figures {
 	// Shares of the processor time of all tests.
-	/** First results, and the most advanced copy of each test that is still being worked on at the end. */
+	/**
+	 * First results, and the most advanced copy of each test that is still being worked on at the
+	 * end.
+	 */
 	readonly useful: number;
 	/** The unfinished tests of volunteers who have quit. */
 	readonly quit: number;
 	readonly results: number;
-	/** The share of the proofs that were checked, of those that are at least a week old, and how often on average. */
+	/**
+	 * The share of the proofs that were checked, of those that are at least a week old, and how often
+	 * on average.
+	 */
 	readonly proofsChecked: number;
 	readonly checksPerProof: number;
 }
@@ -95,7 +103,8 @@ export function runScenario(scenario: Scenario, size: Size): Figures {
 	const { seed, days, nodes, workers, testDays, from, to } = size;
 	const world = new Volunteers(seed);
 	const { clock } = world;
-	// The habits have a generator of their own, so that they are the same for every version of the program.
+	// The habits have a generator of their own, so that they are the same for every version of the
+	// program.
 	const habits = new SeededRandom(seed * 7_919);
 	/** What each machine was testing when it was last switched off. */
 	const interrupted = new Map<Machine, readonly number[]>();
@@ -106,7 +115,8 @@ export function runScenario(scenario: Scenario, size: Size): Figures {
 		const machine = world.add({ from, to, workers, testMs: testDays * DAY_MS * random.between(1, 2) });
 		const habit = scenario.habitOf(seat, random);
 		if (habit === null) return clock.at(random.between(0, HOUR_MS / 4), () => machine.start());
-		const endDay = firstDay === 0 && scenario.quits?.(seat) === true ? Math.round(days * random.between(0.1, 0.75)) : days;
+		const endDay =
+			firstDay === 0 && scenario.quits?.(seat) === true ? Math.round(days * random.between(0.1, 0.75)) : days;
 		let stoppedAt = 0;
 		for (let day = firstDay; day < endDay; day++) {
 			const hours = habit(day);
@@ -138,16 +148,22 @@ function figuresOf(
 	unfinishedOf: (machine: Machine) => readonly number[],
 	quitters: ReadonlySet<Machine>,
 ): Figures {
-	const finished = machines.flatMap((machine) => machine.tested.map((test) => ({ ...test, machine }))).sort((a, b) => b.at - a.at);
+	const finished = machines
+		.flatMap((machine) => machine.tested.map((test) => ({ ...test, machine })))
+		.sort((a, b) => b.at - a.at);
 	const first = new Map(finished.map((test) => [test.exponent, test]));
 	const unfinished = machines.flatMap((machine) => unfinishedOf(machine).map((exponent) => ({ machine, exponent })));
-	const shareDone = ({ machine, exponent }: (typeof unfinished)[number]): number => machine.workOn(exponent) / machine.options.testMs;
-	const continued = unfinished.filter(({ machine }) => !quitters.has(machine)).sort((a, b) => shareDone(a) - shareDone(b));
+	const shareDone = ({ machine, exponent }: (typeof unfinished)[number]): number =>
+		machine.workOn(exponent) / machine.options.testMs;
+	const continued = unfinished
+		.filter(({ machine }) => !quitters.has(machine))
+		.sort((a, b) => shareDone(a) - shareDone(b));
 	const useful = new Map([...continued.map((test) => [test.exponent, test] as const), ...first]);
 	const all = machines.flatMap((machine) =>
 		[...new Set([...machine.work.keys(), ...machine.running.keys()])].map((exponent) => ({ machine, exponent })),
 	);
-	const msOf = (tests: typeof unfinished): number => tests.reduce((sum, { machine, exponent }) => sum + machine.workOn(exponent), 0);
+	const msOf = (tests: typeof unfinished): number =>
+		tests.reduce((sum, { machine, exponent }) => sum + machine.workOn(exponent), 0);
 	const checks = Map.groupBy(
 		machines.flatMap(({ checked }) => checked),
 		({ exponent }) => exponent,

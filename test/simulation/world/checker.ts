@@ -92,9 +92,15 @@ export class Checker {
 	/** The changes of the search that are not in the database yet, oldest first. */
 	#unwritten: Records[] = [];
 	#wasSearching = false;
-	/** The exponents that it has decided to double-check, or to test because another key calls them primes. */
+	/**
+	 * The exponents that it has decided to double-check, or to test because another key calls them
+	 * primes.
+	 */
 	readonly queuedChecks = new Set<number>();
-	/** The tests that the engine has not answered yet, each with the time of its request; and the claims that it is testing. */
+	/**
+	 * The tests that the engine has not answered yet, each with the time of its request; and the
+	 * claims that it is testing.
+	 */
 	readonly #tests = new Map<number, number>();
 	readonly #claimTests = new Set<number>();
 	readonly #timesTested = new Map<number, number>();
@@ -103,7 +109,12 @@ export class Checker {
 	/** For each prime, the finder before the latest change, and the time of that change. */
 	readonly #credits = new Map<
 		number,
-		{ readonly finder: number; readonly previous: number | null; readonly at: number; readonly isUnsignedGreeting: boolean }
+		{
+			readonly finder: number;
+			readonly previous: number | null;
+			readonly at: number;
+			readonly isUnsignedGreeting: boolean;
+		}
 	>();
 
 	constructor(daemon: SimulatedDaemon, facts: Facts) {
@@ -128,7 +139,8 @@ export class Checker {
 	#onStart(core: OpenCore, options: CoreOptions): void {
 		const { database, key } = this.daemon;
 		const isKeyChanged = key !== this.#announced.key;
-		if (database.losses !== this.#announced.losses) this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };
+		if (database.losses !== this.#announced.losses)
+			this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };
 		else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
 		this.#hasHadLink = false;
 		this.#core = core;
@@ -141,32 +153,51 @@ export class Checker {
 		this.options = options;
 		this.wasReset = false;
 		this.testsDone = 0;
-		for (const collection of [this.#tests, this.#claimTests, this.#timesTested, this.#everTested, this.#found, this.#credits])
+		for (const collection of [
+			this.#tests,
+			this.#claimTests,
+			this.#timesTested,
+			this.#everTested,
+			this.#found,
+			this.#credits,
+		])
 			collection.clear();
 	}
 
-	/** Stops the node in an orderly way. With room on the disk, its next start must find everything as it is now. */
+	/**
+	 * Stops the node in an orderly way. With room on the disk, its next start must find everything as
+	 * it is now.
+	 */
 	stop(): void {
 		const { daemon } = this;
 		if (!daemon.isUp) return;
 		daemon.sendsUntilCrash = Infinity;
-		const begun = [...this.#tests].filter(([, since]) => this.#now - since >= MIN_BEGUN_MS && daemon.core.shared !== null);
+		const begun = [...this.#tests].filter(
+			([, since]) => this.#now - since >= MIN_BEGUN_MS && daemon.core.shared !== null,
+		);
 		daemon.stop();
 		const { losses, isFull } = daemon.database;
-		this.#begun = { exponents: isFull ? [] : begun.map(([exponent]) => exponent).filter((each) => each >= MIN_SHARED_EXPONENT), losses };
+		this.#begun = {
+			exponents: isFull ? [] : begun.map(([exponent]) => exponent).filter((each) => each >= MIN_SHARED_EXPONENT),
+			losses,
+		};
 		this.#memory = daemon.database.isFull ? null : this.#remember();
 	}
 
-	/** Returns whether this step may lead to a find, which the check of another key's claim must not. */
+	/**
+	 * Returns whether this step may lead to a find, which the check of another key's claim must not.
+	 */
 	#beforeStep(input: Input): boolean {
 		this.#wasSearching = this.#core.node.base.primes.isSearching;
 		if (input.type !== "tested" && input.type !== "verdict" && input.type !== "proof-checked") return true;
 		const { shared } = this.#core;
 		const { exponent } = input;
-		// A test of the same exponent on another machine counts too, since its result may be stored first.
+		// A test of the same exponent on another machine counts too, since its result may be stored
+		// first.
 		const machines = this.#facts.testedBy.get(exponent) ?? new Set();
 		this.#facts.testedBy.set(exponent, machines.add(this));
-		if (shared?.evidence.knowledge.records(exponent).some(({ key }) => key !== OWN) === true) this.#checked.add(exponent);
+		if (shared?.evidence.knowledge.records(exponent).some(({ key }) => key !== OWN) === true)
+			this.#checked.add(exponent);
 		for (const machine of machines.size > 1 ? machines : []) machine.#checked.add(exponent);
 		const isCheck = input.type !== "tested" || shared?.tests.isCheck(exponent) === true;
 		return !isCheck || shared?.evidence.claimantOf(exponent) === undefined;
@@ -178,7 +209,8 @@ export class Checker {
 		if (input.type === "verdict") this.#claimTests.delete(input.exponent);
 		if (input.type === "reset") this.#onReset();
 		if (input.type === "start") this.#startedAt = now;
-		// A node that searches alone starts again at its last prime whenever it was interrupted, and so does the search of the small exponents.
+		// A node that searches alone starts again at its last prime whenever it was interrupted, and so
+		// does the search of the small exponents.
 		if (input.type === "sleep" || input.type === "reset" || input.type === "test-failed")
 			for (const exponent of this.#timesTested.keys())
 				if (this.#core.shared === null || exponent < MIN_SHARED_EXPONENT) this.#timesTested.delete(exponent);
@@ -197,13 +229,15 @@ export class Checker {
 		if (input.type === "sleep" || input.type === "stop")
 			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
 		if (input.type === "loaded") this.#checkRestart();
-		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records") checkKeys(shared);
+		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records")
+			checkKeys(shared);
 		if (shared === null || input.type !== "timer") return;
 		let running = this.#claimTests.size;
 		for (const exponent of this.#tests.keys()) if (exponent >= MIN_SHARED_EXPONENT) running++;
 		assert(shared.tests.size <= running, `${shared.tests.size} slots are taken, but only ${running} tests are running`);
 		const { to, workers } = this.options.searchOptions;
-		const hasIdleWorker = to === null && this.#core.node.base.primes.isSearching && this.#tests.size + this.#claimTests.size < workers;
+		const hasIdleWorker =
+			to === null && this.#core.node.base.primes.isSearching && this.#tests.size + this.#claimTests.size < workers;
 		this.#idleTimers = hasIdleWorker && shared.small.isDone && !this.daemon.isEngineFailing ? this.#idleTimers + 1 : 0;
 		assert(this.#idleTimers < MAX_IDLE_TIMERS, "a worker stays idle although the range has no end");
 	}
@@ -229,7 +263,10 @@ export class Checker {
 		assert(!this.#tests.has(exponent), `${exponent} is tested twice at the same time`);
 		this.#tests.set(exponent, this.#now);
 		const { testsAtOnce } = this.options.searchOptions;
-		assert(this.#tests.size <= testsAtOnce + this.options.searchOptions.workers, `${this.#tests.size} tests are requested at once`);
+		assert(
+			this.#tests.size <= testsAtOnce + this.options.searchOptions.workers,
+			`${this.#tests.size} tests are requested at once`,
+		);
 	}
 
 	#watchChecks({ evidence: { checks } }: SharedSearch): void {
@@ -298,11 +335,17 @@ export class Checker {
 		for (const exponent of primes)
 			assert(node.base.primes.creditedMessage(exponent) !== undefined, `the announced prime ${exponent} is lost`);
 		if (shared !== null) assert(shared.journals.table.own.seq >= seq, `the announced batch ${seq} is lost`);
-		for (const exponent of this.daemon.database.losses === this.#begun.losses && shared !== null ? this.#begun.exponents : [])
-			assert(shared!.scheduler.begun.has(exponent) || shared!.evidence.isResolved(exponent), `the begun test of ${exponent} is forgotten`);
+		for (const exponent of this.daemon.database.losses === this.#begun.losses && shared !== null
+			? this.#begun.exponents
+			: [])
+			assert(
+				shared!.scheduler.begun.has(exponent) || shared!.evidence.isResolved(exponent),
+				`the begun test of ${exponent} is forgotten`,
+			);
 		this.#begun = { ...this.#begun, exponents: [] };
 		const [before, after] = [this.#memory, this.#remember()];
-		if (before?.setting === after.setting && before.isAtLimit !== true) assert.deepEqual(after.knowledge, before.knowledge);
+		if (before?.setting === after.setting && before.isAtLimit !== true)
+			assert.deepEqual(after.knowledge, before.knowledge);
 		this.#memory = null;
 		this.checkTruth();
 	}
@@ -330,12 +373,24 @@ export class Checker {
 			.map(({ key, seq }) => `${key} ${seq}`)
 			.sort();
 		const forks = [...shared.journals.forks.keys()].sort();
-		const states = this.#facts.exponents.filter((each) => each >= MIN_SHARED_EXPONENT).map((each) => `${each} ${knowledge.state(each)}`);
-		// At the limit of trusted keys, a test that two nodes ran at the same time may count as a check only after a restart.
-		if (trust.trustedKeys.length >= TRUSTED_KEYS.free) return { setting, knowledge: { exponent, finder }, isAtLimit: true };
+		const states = this.#facts.exponents
+			.filter((each) => each >= MIN_SHARED_EXPONENT)
+			.map((each) => `${each} ${knowledge.state(each)}`);
+		// At the limit of trusted keys, a test that two nodes ran at the same time may count as a check
+		// only after a restart.
+		if (trust.trustedKeys.length >= TRUSTED_KEYS.free)
+			return { setting, knowledge: { exponent, finder }, isAtLimit: true };
 		return {
 			setting,
-			knowledge: { exponent, finder, journals, forks, states, trusted: keysOf(trust.trustedKeys), rejected: keysOf(trust.rejectedKeys) },
+			knowledge: {
+				exponent,
+				finder,
+				journals,
+				forks,
+				states,
+				trusted: keysOf(trust.trustedKeys),
+				rejected: keysOf(trust.rejectedKeys),
+			},
 		};
 	}
 
@@ -358,8 +413,17 @@ export class Checker {
 			case "key-wrong": {
 				const { key, fault, exponent } = output.facts;
 				// A node that has miscomputed a residue believes it once a trusted key has copied it.
-				if (guiltyKeys.has(this.daemon.key) && exponent !== null && this.#facts.miscomputed.has(exponent) && this.#facts.hasCopies) return;
-				return assert((fault === "two-histories" ? lostKeys : guiltyKeys).has(key), `rejected the honest key ${key} for ${fault}`);
+				if (
+					guiltyKeys.has(this.daemon.key) &&
+					exponent !== null &&
+					this.#facts.miscomputed.has(exponent) &&
+					this.#facts.hasCopies
+				)
+					return;
+				return assert(
+					(fault === "two-histories" ? lostKeys : guiltyKeys).has(key),
+					`rejected the honest key ${key} for ${fault}`,
+				);
 			}
 			case "key-known": {
 				const { length } = this.#core.shared!.evidence.trust.trustedKeys;
@@ -373,24 +437,34 @@ export class Checker {
 			case "link-opened":
 				return void (this.#hasHadLink = true);
 			case "first-fault":
-				return assert(output.facts.peer === null || output.facts.peer > 8_000, `an honest peer is blamed for ${output.facts.code}`);
+				return assert(
+					output.facts.peer === null || output.facts.peer > 8_000,
+					`an honest peer is blamed for ${output.facts.code}`,
+				);
 			default:
 				return;
 		}
 	}
 
-	/** New evidence may return the credit at any time. But an unsigned copy must not take it for a moment from a PRIME whose signature is on its way. */
+	/**
+	 * New evidence may return the credit at any time. But an unsigned copy must not take it for a
+	 * moment from a PRIME whose signature is on its way.
+	 */
 	#onCredit(now: number, { exponent, finder, message }: AcceptedPrime): void {
 		const last = this.#credits.get(exponent);
 		if (last?.finder === finder) return;
 		const isFlip = last?.previous === finder && last.isUnsignedGreeting && now - last.at < MIN_CREDIT_MS;
 		assert(!isFlip, `the credit for ${exponent} went back to ${finder} at once`);
 		const link = message === null ? undefined : this.#core.node.links.linkTo(message.msg_forwarder);
-		const isUnsignedGreeting = link !== undefined && now - link.openedAt < MIN_CREDIT_MS && link.provedKey === null && message?.ttl === 0;
+		const isUnsignedGreeting =
+			link !== undefined && now - link.openedAt < MIN_CREDIT_MS && link.provedKey === null && message?.ttl === 0;
 		this.#credits.set(exponent, { finder, previous: last?.finder ?? null, at: now, isUnsignedGreeting });
 	}
 
-	/** A node that searches alone has tested its range, apart from what lies below a prime of the range that a peer has announced. */
+	/**
+	 * A node that searches alone has tested its range, apart from what lies below a prime of the
+	 * range that a peer has announced.
+	 */
 	#checkRangeTested({ from, to }: { readonly from: number; readonly to: number }): void {
 		const { primes } = this.#core.node.base;
 		const skippedTo = primes.testedUpTo <= to && this.#hasHadLink ? primes.testedUpTo : 2;
@@ -406,26 +480,40 @@ export class Checker {
 		if (shared === null) return;
 		for (const exponent of this.#facts.exponents) {
 			const state = shared.evidence.knowledge.state(exponent);
-			if (state === "factored") assert(factorOf(exponent) !== null || refutes(exponent), `a false factor of M${exponent} counts`);
+			if (state === "factored")
+				assert(factorOf(exponent) !== null || refutes(exponent), `a false factor of M${exponent} counts`);
 			if (state === "open" || state === "disputed" || state === "factored" || isMisled(shared, exponent)) continue;
 			assert.equal(state === "prime", isKnownMersenne(exponent), `M${exponent} has the state ${state}`);
-			const hasTrustedResult = shared.evidence.knowledge.records(exponent).some(({ key }) => shared.evidence.trust.isTrusted(key));
-			assert(exponent < MIN_SHARED_EXPONENT || hasTrustedResult, `M${exponent} has the state ${state} without a trusted result`);
+			const hasTrustedResult = shared.evidence.knowledge
+				.records(exponent)
+				.some(({ key }) => shared.evidence.trust.isTrusted(key));
+			assert(
+				exponent < MIN_SHARED_EXPONENT || hasTrustedResult,
+				`M${exponent} has the state ${state} without a trusted result`,
+			);
 		}
 	}
 }
 
-/** The parts of the search agree about each key, and only valid leases of keys that are not rejected count. */
+/**
+ * The parts of the search agree about each key, and only valid leases of keys that are not rejected
+ * count.
+ */
 function checkKeys({ evidence: { trust }, journals, scheduler: { leases } }: SharedSearch): void {
-	for (const { number, trust: level } of journals.table.all()) assert(level === trust.levelOf(number), "a journal has the wrong quota");
+	for (const { number, trust: level } of journals.table.all())
+		assert(level === trust.levelOf(number), "a journal has the wrong quota");
 	for (const { key, lease } of leases.held()) {
 		assert(!trust.isRejected(key), "a rejected key holds a lease");
 		assert(signature(lease.key, leaseText(lease)) === lease.sig, "a forged lease counts");
 	}
 }
 
-/** Whether a key that the node trusts, which may be its own, has a false residue for the exponent. */
+/**
+ * Whether a key that the node trusts, which may be its own, has a false residue for the exponent.
+ */
 export function isMisled({ evidence }: SharedSearch, exponent: number): boolean {
-	const residues = evidence.knowledge.records(exponent).filter(({ key, res64 }) => res64 !== null && evidence.trust.isTrusted(key));
+	const residues = evidence.knowledge
+		.records(exponent)
+		.filter(({ key, res64 }) => res64 !== null && evidence.trust.isTrusted(key));
 	return residues.some(({ kind, res64 }) => res64 !== (kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent)));
 }

@@ -7,7 +7,10 @@ import { type Checker, type Facts, isMisled } from "./checker.ts";
 /** A node without an end to its range has to finish this many tests. */
 const MIN_TESTS = 2;
 
-/** Describes what the node has not achieved yet; null if nothing is missing. `testsBefore`: how many tests it had done when the faults ended. */
+/**
+ * Describes what the node has not achieved yet; null if nothing is missing. `testsBefore`: how many
+ * tests it had done when the faults ended.
+ */
 export function missingWork(checker: Checker, facts: Facts, testsBefore: number): string | null {
 	const { daemon, options, wasReset } = checker;
 	const { core } = daemon;
@@ -31,7 +34,8 @@ export function missingWork(checker: Checker, facts: Facts, testsBefore: number)
 		if (shared !== null && !shared.evidence.isResolved(exponent)) return `M${exponent} is not resolved`;
 		if (!isKnownMersenne(exponent) || (shared !== null && isMisled(shared, exponent))) continue;
 		const { largest } = node.base.primes;
-		// A node that has exited may have left before the PRIME arrived, and a reset forgets the primes on purpose.
+		// A node that has exited may have left before the PRIME arrived, and a reset forgets the primes
+		// on purpose.
 		if (!daemon.isUp || wasReset) continue;
 		const isShort = daemon.secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS;
 		// After a change of its key, the node's earlier tests no longer count as its own.
@@ -40,7 +44,8 @@ export function missingWork(checker: Checker, facts: Facts, testsBefore: number)
 			shared.evidence.isTestedHere(exponent) ||
 			node.base.primes.isVerified(exponent) ||
 			shared.mistakes.recent.length > 0;
-		if (isShort && exponent >= MIN_SHARED_EXPONENT && !isVerified) return `it has not tested the prime ${exponent} itself`;
+		if (isShort && exponent >= MIN_SHARED_EXPONENT && !isVerified)
+			return `it has not tested the prime ${exponent} itself`;
 		if (isShort && largest.exponent < exponent) return `it does not show the prime ${exponent}`;
 		if (largest.exponent === exponent && exponent > 2 && !facts.claimedPrimes.has(exponent))
 			return `nobody announced the prime ${exponent}`;
@@ -67,7 +72,8 @@ export function disagreement(one: Checker, other: Checker, isConfigured: boolean
 		return `it credits another node with ${own.exponent}`;
 	if (a.shared === null || b.shared === null) return null;
 	if (link.provedKey !== other.daemon.key) return "it has no proof of the key of its peer";
-	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true) return "it leaves its peer out of the search";
+	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true)
+		return "it leaves its peer out of the search";
 	const journal = a.shared.journals.table.find(other.daemon.key);
 	const isBehind = journal?.trust !== "rejected" && (journal?.seq ?? 0) < b.shared.journals.table.own.seq;
 	return isSettled && isBehind ? "it lacks batches of its peer" : null;

@@ -31,7 +31,8 @@ export class ExerciseModel {
 		if (input.type === "reset") this.#seen.clear();
 		if (input.type === "reset" || input.type === "wake-up") this.#foundAt = [-Infinity, -Infinity];
 		if (input.type === "reset") this.#largest = 2;
-		if (input.type === "start") this.#largest = Math.max(2, ...input.restored.node.primes.map(({ exponent }) => exponent));
+		if (input.type === "start")
+			this.#largest = Math.max(2, ...input.restored.node.primes.map(({ exponent }) => exponent));
 		const sends = outputs.filter((output) => output.type === "send");
 		for (const output of outputs) {
 			if (output.type === "message-received") this.#respond(output.message, output.duplicate, sends);
@@ -41,17 +42,29 @@ export class ExerciseModel {
 			if (output.event === "link-opened") this.#seen.delete(output.facts.peer);
 			if (output.event === "prime-found") this.#generate(now, output.facts, sends);
 		}
-		assert.equal(this.#node.base.primes.largest.exponent, this.#largest, "the largest prime is not the largest that was accepted");
+		assert.equal(
+			this.#node.base.primes.largest.exponent,
+			this.#largest,
+			"the largest prime is not the largest that was accepted",
+		);
 		if (input.type === "timer" && this.#node.base.awake) this.#ping(now, sends);
 		this.#pingAt = this.#node.base.routines.at("ping");
 	}
 
-	/** Routine 1: a find is larger than any prime seen, goes to all peers, and is followed by a pause. The shared search has its own order. */
-	#generate(now: number, { exponent, msg_id }: { readonly exponent: number; readonly msg_id: number }, sends: readonly Send[]): void {
+	/**
+	 * Routine 1: a find is larger than any prime seen, goes to all peers, and is followed by a pause.
+	 * The shared search has its own order.
+	 */
+	#generate(
+		now: number,
+		{ exponent, msg_id }: { readonly exponent: number; readonly msg_id: number },
+		sends: readonly Send[],
+	): void {
 		const { id, primeTtl, search, timing } = this.#options;
 		const announcements = sends.filter(({ message }) => message.msg_originator === id && message.msg_id === msg_id);
 		const isInOrder = search === "alone" || exponent < MIN_SHARED_EXPONENT;
-		if (isInOrder && exponent < this.#largest) return assert.equal(announcements.length, 0, `announced ${exponent} below the largest`);
+		if (isInOrder && exponent < this.#largest)
+			return assert.equal(announcements.length, 0, `announced ${exponent} below the largest`);
 		if (announcements.length > 0 || !isInOrder)
 			assert.deepEqual(recipientsOf(announcements), this.#connectedPeers(), "a find must go to all peers");
 		for (const { message } of announcements) assert.equal(message.ttl, primeTtl);
@@ -68,7 +81,10 @@ export class ExerciseModel {
 		const isRound = now >= this.#pingAt;
 		if (isRound || pinged.length > 0)
 			assert.deepEqual(pinged, isRound ? this.#connectedPeers() : [], "PINGs go to all peers, once a period");
-		assert(nextAt > now && nextAt <= now + this.#options.timing.pingEveryMs + 1, "the next PING is not due within its period");
+		assert(
+			nextAt > now && nextAt <= now + this.#options.timing.pingEveryMs + 1,
+			"the next PING is not due within its period",
+		);
 	}
 
 	/** Routine 4. */
@@ -76,7 +92,11 @@ export class ExerciseModel {
 		const { msg_type, msg_id, msg_forwarder, msg_originator, ttl } = message;
 		if (msg_type === "PING" || msg_type === "PONG") {
 			const pongs = recipientsOf(sends.filter((send) => send.message.msg_type === "PONG"));
-			return assert.deepEqual(pongs, msg_type === "PING" && !isDuplicate ? [msg_forwarder] : [], "a new PING gets exactly one PONG");
+			return assert.deepEqual(
+				pongs,
+				msg_type === "PING" && !isDuplicate ? [msg_forwarder] : [],
+				"a new PING gets exactly one PONG",
+			);
 		}
 		if (message.msg_type !== "PRIME") return;
 		// A signed copy is not a duplicate of an unsigned one, which anybody could have forged.
@@ -85,7 +105,9 @@ export class ExerciseModel {
 		if (isNew) for (const name of names) this.#seen.set(name, (this.#seen.get(name) ?? new Set()).add(msg_id));
 		if (isNew) assert(!isDuplicate, `a new PRIME was taken for a duplicate: ${msg_id} of ${msg_originator}`);
 		if (ttl === 0) return;
-		const copies = sends.filter(({ message: sent }) => sent.msg_originator === msg_originator && sent.msg_id === msg_id);
+		const copies = sends.filter(
+			({ message: sent }) => sent.msg_originator === msg_originator && sent.msg_id === msg_id,
+		);
 		// A claim that the quick check refutes goes no further (section 7).
 		const isForwarded = !isDuplicate && !refutes(message.data);
 		const others = this.#connectedPeers().filter((peer) => peer !== msg_forwarder && peer !== msg_originator);

@@ -1,6 +1,6 @@
-// A peer that visits one node, mostly for a few seconds. What it sends is well-formed, but
-// extreme or forged: exponents at the edges, false and useless results, chains of keys, batches that
-// do not continue their journal, and leases and forks in the victim's name.
+// A peer that visits one node, mostly for a few seconds. What it sends is well-formed, but extreme
+// or forged: exponents at the edges, false and useless results, chains of keys, batches that do not
+// continue their journal, and leases and forks in the victim's name.
 import { type Batch, batchText } from "../../../src/search/batch.ts";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
@@ -28,8 +28,27 @@ export interface Visit {
 	readonly addresses: readonly string[];
 }
 
-/** Exponents that are too small to share, not prime, refuted by the quick check, or far beyond any range. */
-const EDGE_EXPONENTS = [3, 4, 11, 101, 1_277, 1_301, 2_203, 4_093, 4_096, 4_099, 4_211, 65_535, 1_000_000, 1_000_003, LARGEST_EXPONENT];
+/**
+ * Exponents that are too small to share, not prime, refuted by the quick check, or far beyond any
+ * range.
+ */
+const EDGE_EXPONENTS = [
+	3,
+	4,
+	11,
+	101,
+	1_277,
+	1_301,
+	2_203,
+	4_093,
+	4_096,
+	4_099,
+	4_211,
+	65_535,
+	1_000_000,
+	1_000_003,
+	LARGEST_EXPONENT,
+];
 const PRIME_RESIDUE = "0".repeat(16);
 
 export class OddPeer implements Host {
@@ -81,7 +100,10 @@ export class OddPeer implements Host {
 		}
 	}
 
-	/** Announces an invalid second batch of its first key and forks of honest keys, and sends a true lease and a forged one. */
+	/**
+	 * Announces an invalid second batch of its first key and forks of honest keys, and sends a true
+	 * lease and a forged one.
+	 */
 	#forge(link: number, heads: Head[]): void {
 		const { random } = this.#simulation;
 		const first = this.batches.values().next().value!;
@@ -114,13 +136,18 @@ export class OddPeer implements Host {
 		const { exponents, primes } = this.#visit;
 		const pool = random.pick([EDGE_EXPONENTS, exponents, primes, [...EDGE_EXPONENTS, ...exponents, ...primes]]);
 		const kinds = Object.values(RECORDS).filter(() => random.happens(0.3));
-		const draw = (): WireRecord => random.pick(kinds.length > 0 ? kinds : [RECORDS.falseResidue])(Math.max(3, random.pick(pool)), random);
+		const draw = (): WireRecord =>
+			random.pick(kinds.length > 0 ? kinds : [RECORDS.falseResidue])(Math.max(3, random.pick(pool)), random);
 		return Array.from({ length: random.pick([1, 2, 8, 30]) }, draw);
 	}
 
-	/** Each key agrees with the next about three exponents that need no test. The first also copies results of the victim. */
+	/**
+	 * Each key agrees with the next about three exponents that need no test. The first also copies
+	 * results of the victim.
+	 */
 	#addChain(length: number): void {
-		const three = (index: number): WireRecord[] => [0, 2, 4].map((step) => [1_000_000 + 6 * index + step, "L", "0123456789ABCDEF", 1]);
+		const three = (index: number): WireRecord[] =>
+			[0, 2, 4].map((step) => [1_000_000 + 6 * index + step, "L", "0123456789ABCDEF", 1]);
 		const copied = this.#visit.published
 			.flatMap(({ records }) => records)
 			.filter(([, kind]) => kind === "L" || kind === "R")
@@ -155,7 +182,10 @@ const RECORDS = {
 
 const listsBeyond32Bits = new Map<number, WireRecord>();
 
-/** A list with a true factor for an exponent that equals the given one in its lowest 32 bits, if that is odd. */
+/**
+ * A list with a true factor for an exponent that equals the given one in its lowest 32 bits, if
+ * that is odd.
+ */
 function listBeyond32Bits(exponent: number): WireRecord {
 	for (let large = (exponent | 1) + 2 ** 32; !listsBeyond32Bits.has(exponent); large += 2 ** 32) {
 		const k = [1, 3, 4, 5, 7, 8].find((each) => dividesMersenne(large, String(2n * BigInt(each) * BigInt(large) + 1n)));

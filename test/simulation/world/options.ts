@@ -16,7 +16,10 @@ export interface Hunt {
 
 const MONTH_SECONDS = 30 * 86_400;
 
-/** Each has a prime in its first range. The limits of the test times keep the number of events in a world small. */
+/**
+ * Each has a prime in its first range. The limits of the test times keep the number of events in a
+ * world small.
+ */
 const HUNTS = [
 	{ ranges: ["-", "-130", "4200-4300"], seconds: [20, MONTH_SECONDS] },
 	{ ranges: ["-130", "100-700", "-20"], seconds: [0.001, 1] },
@@ -59,9 +62,15 @@ export function drawHunt(random: SeededRandom): Hunt {
 }
 
 /** Adds options to the given ones. Each of them differs from its default with this probability. */
-export function drawOptions(random: SeededRandom, given: CommandLine, probability: number): { line: CommandLine; config: NodeConfig } {
+export function drawOptions(
+	random: SeededRandom,
+	given: CommandLine,
+	probability: number,
+): { line: CommandLine; config: NodeConfig } {
 	for (;;) {
-		const drawn = Object.entries(VALUES).flatMap(([name, values]) => (random.happens(probability) ? [[name, random.pick(values)]] : []));
+		const drawn = Object.entries(VALUES).flatMap(([name, values]) =>
+			random.happens(probability) ? [[name, random.pick(values)]] : [],
+		);
 		const line: CommandLine = { ...Object.fromEntries(drawn), ...given };
 		try {
 			const config = readConfig(NODE_OPTIONS, line, {});

@@ -1,5 +1,6 @@
-// `npm run simulate -- --worlds N` runs the worlds of N seeds, from --seed on, and prints those that fail.
-// `--worlds 1 --seed N` prints everything that happens in one world, with the log of each node.
+// `npm run simulate -- --worlds N` runs the worlds of N seeds, from --seed on, and prints those
+// that fail. `--worlds 1 --seed N` prints everything that happens in one world, with the log of
+// each node.
 import { World } from "./world.ts";
 
 export function runWorlds(firstSeed: number, count: number): void {
@@ -14,7 +15,9 @@ export function runWorlds(firstSeed: number, count: number): void {
 		}
 	}
 	const { user, system } = process.cpuUsage();
-	console.log(`${count} worlds, ${failed} failed, ${((user + system) / 1_000 / count).toFixed(0)} ms of processor time each`);
+	console.log(
+		`${count} worlds, ${failed} failed, ${((user + system) / 1_000 / count).toFixed(0)} ms of processor time each`,
+	);
 	if (failed > 0) process.exitCode = 1;
 }
 

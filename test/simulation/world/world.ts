@@ -1,6 +1,6 @@
-// A world that one seed draws completely: the range, the time of a test, the machines, their options,
-// and what happens to them. First come the faults, then a calm time in which the search has to
-// finish. The checker (checker.ts, end-state.ts) holds every world to the same promises.
+// A world that one seed draws completely: the range, the time of a test, the machines, their
+// options, and what happens to them. First come the faults, then a calm time in which the search
+// has to finish. The checker (checker.ts, end-state.ts) holds every world to the same promises.
 // Tests of a month are affordable because time can be skipped: all nodes are suspended at once,
 // while their engines continue.
 import { strict as assert } from "node:assert";
@@ -23,15 +23,30 @@ const FIRST_PORT = 5_001;
 const SMALL_TEST_SECONDS = 0.001;
 /** Simulated proofs are real strings, which are too large above this exponent. */
 const MAX_PROVED_EXPONENT = 220_000;
-/** The calm time consists of rounds. Between two of them time is skipped if tests are long, or if the search has been waiting. */
+/**
+ * The calm time consists of rounds. Between two of them time is skipped if tests are long, or if
+ * the search has been waiting.
+ */
 const CALM_ROUND_MS = 15_000;
 const MAX_CALM_ROUNDS = 150;
-/** How long links and gossip get to settle: a redial, an eviction, and a few rounds of anti-entropy. */
+/**
+ * How long links and gossip get to settle: a redial, an eviction, and a few rounds of anti-entropy.
+ */
 const SETTLE_MS = 300_000;
 /** Until then, a node may still use links that the faults have broken or delayed. */
 const EXIT_AFTER_FAULTS_MS = 20_000;
 /** The faults that worlds share with the simulations of the protocol. */
-const NETWORK_FAULTS = ["cut", "silence", "partition", "mend", "clog", "stall", "sleep", "reset", "disk"] as const satisfies Fault[];
+const NETWORK_FAULTS = [
+	"cut",
+	"silence",
+	"partition",
+	"mend",
+	"clog",
+	"stall",
+	"sleep",
+	"reset",
+	"disk",
+] as const satisfies Fault[];
 
 export class World {
 	readonly clock = new Clock();
@@ -64,8 +79,10 @@ export class World {
 	/** Throws if the checker finds a broken promise. */
 	run(): void {
 		const { random, clock } = this;
-		for (const machine of this.machines) if (random.happens(0.8)) clock.after(random.between(0, 2_000), () => machine.daemon.up());
-		// Each world has only some kinds of event, so that each kind is frequent in some worlds (swarm testing: Groce et al., 2012).
+		for (const machine of this.machines)
+			if (random.happens(0.8)) clock.after(random.between(0, 2_000), () => machine.daemon.up());
+		// Each world has only some kinds of event, so that each kind is frequent in some worlds (swarm
+		// testing: Groce et al., 2012).
 		const events = Object.entries(this.#events).filter(() => random.happens(0.4));
 		const meanGapMs = random.pick([300, 2_000, 5_000]);
 		for (let count = events.length === 0 ? 0 : random.integer(0, 20); count > 0; count--) {
@@ -94,7 +111,10 @@ export class World {
 		return `${this.connections.loopback ? "127.0.0.1" : `node${port}`}:${port}`;
 	}
 
-	/** Each machine knows an earlier one, so that the network is connected. Some also know a later one. */
+	/**
+	 * Each machine knows an earlier one, so that the network is connected. Some also know a later
+	 * one.
+	 */
 	#addMachine(index: number, count: number): Checker {
 		const { random, clock, connections } = this;
 		const speed = random.pick([0.5, 1, 1, 2]);
@@ -109,7 +129,10 @@ export class World {
 			looksUpLongTests: true,
 		};
 		const machine = new Checker(new SimulatedDaemon(options, { clock, random, connections }), this.#facts);
-		const peers = [...(index > 0 ? [random.integer(0, index - 1)] : []), ...(random.happens(0.5) ? [random.integer(0, count - 1)] : [])];
+		const peers = [
+			...(index > 0 ? [random.integer(0, index - 1)] : []),
+			...(random.happens(0.5) ? [random.integer(0, count - 1)] : []),
+		];
 		this.#peers.set(
 			machine,
 			[...new Set(peers)].filter((peer) => peer !== index).map((peer) => FIRST_PORT + peer),
@@ -136,7 +159,8 @@ export class World {
 		};
 		const { line, config } = drawOptions(random, given, this.#optionProbability);
 		this.#log(`${daemon.port}: options ${JSON.stringify(line)}`);
-		const wantsProofs = config.search === "shared" && config.kind !== "ll" && this.#hunt.testSeconds > config["prove-above"];
+		const wantsProofs =
+			config.search === "shared" && config.kind !== "ll" && this.#hunt.testSeconds > config["prove-above"];
 		daemon.options = {
 			...daemon.options,
 			configured: (publicKey) => coreOptions(config, daemon.port, { publicKey }),
@@ -157,7 +181,10 @@ export class World {
 			for (const [daemon, incarnation] of partners) {
 				if (!daemon.isUp || daemon.incarnation !== incarnation || daemon.isStalled) continue;
 				const journal = daemon.core.shared?.journals.table.find(key);
-				assert(journal?.trust === "rejected" || (journal?.seq ?? 0) >= seq, `${port} left before ${daemon.port} had its results`);
+				assert(
+					journal?.trust === "rejected" || (journal?.seq ?? 0) >= seq,
+					`${port} left before ${daemon.port} had its results`,
+				);
 			}
 		});
 	}
@@ -167,7 +194,8 @@ export class World {
 
 	#makeFallible(daemon: SimulatedDaemon): void {
 		daemon.lie = (exponent, random) => {
-			if (exponent < MIN_SHARED_EXPONENT || daemon.core.shared === null || !this.#aboutToErr.delete(daemon)) return null;
+			if (exponent < MIN_SHARED_EXPONENT || daemon.core.shared === null || !this.#aboutToErr.delete(daemon))
+				return null;
 			this.#facts.guiltyKeys.add(daemon.key);
 			this.#facts.miscomputed.add(exponent);
 			this.#log(`${daemon.port}: a wrong residue for ${exponent}, with the key ${daemon.key}`);
@@ -207,7 +235,8 @@ export class World {
 			daemon.up();
 		},
 		"failing engine": ({ daemon }) => void (daemon.isEngineFailing = !daemon.isEngineFailing),
-		"one wrong residue": ({ daemon }) => void (this.#facts.miscomputed.size + this.#aboutToErr.size === 0 && this.#aboutToErr.add(daemon)),
+		"one wrong residue": ({ daemon }) =>
+			void (this.#facts.miscomputed.size + this.#aboutToErr.size === 0 && this.#aboutToErr.add(daemon)),
 		"odd peer": (machine) => this.#visit(machine),
 		"two odd peers": (machine) => [machine, this.random.pick(this.machines)].forEach((victim) => this.#visit(victim)),
 		"time passes": () => this.#skip(this.#hunt.testSeconds * 1_000 * this.random.between(0.1, 1.2)),
@@ -225,7 +254,10 @@ export class World {
 
 	#startLater({ daemon }: Checker): void {
 		const { incarnation } = daemon;
-		this.clock.after(this.random.pick([100, 3_000, 20_000]), () => !this.#isCalm && daemon.incarnation === incarnation && daemon.up());
+		this.clock.after(
+			this.random.pick([100, 3_000, 20_000]),
+			() => !this.#isCalm && daemon.incarnation === incarnation && daemon.up(),
+		);
 	}
 
 	#calmSince = Infinity;
@@ -241,18 +273,25 @@ export class World {
 		const published = daemon.database.batchesOf(daemon.key);
 		const keys = this.machines.map((machine) => machine.daemon.key);
 		const victim = this.#addressOf(daemon.port);
-		const peer = new OddPeer({ port: FIRST_LIAR + this.#visits++, victim, exponents, primes, published, keys, addresses }, this);
+		const peer = new OddPeer(
+			{ port: FIRST_LIAR + this.#visits++, victim, exponents, primes, published, keys, addresses },
+			this,
+		);
 		for (const { key, records } of peer.batches.values()) {
 			const isTrue = ([exponent, kind, res64]: (typeof records)[number]): boolean =>
 				res64 === (kind === "L" ? residueOf(exponent) : prpResidueOf(exponent));
 			if (!records.every(isTrue)) guiltyKeys.add(key);
-			this.#facts.hasCopies ||= records.some((record) => published.some((batch) => batch.records.includes(record)) && !isTrue(record));
+			this.#facts.hasCopies ||= records.some(
+				(record) => published.some((batch) => batch.records.includes(record)) && !isTrue(record),
+			);
 			for (const record of records) if (isKnownMersenne(record[0]) && isTrue(record)) claimedPrimes.add(record[0]);
 			if (peer.batches.size <= 3) this.#log(`  ${key.slice(0, 6)} ${JSON.stringify(records)}`);
 		}
 	}
 
-	/** Suspends all nodes. Cut connections are mended first, since they would retransmit all the time. */
+	/**
+	 * Suspends all nodes. Cut connections are mended first, since they would retransmit all the time.
+	 */
 	#skip(ms: number): void {
 		this.connections.silent.clear();
 		for (const { daemon } of this.machines) daemon.stall(ms);
@@ -279,10 +318,15 @@ export class World {
 		const missing = (): string[] =>
 			this.machines.flatMap((machine, index) => {
 				const { daemon } = machine;
-				const problem = missingWork(machine, this.#facts, daemon.incarnation === before[index]!.incarnation ? before[index]!.testsDone : 0);
+				const problem = missingWork(
+					machine,
+					this.#facts,
+					daemon.incarnation === before[index]!.incarnation ? before[index]!.testsDone : 0,
+				);
 				return problem === null ? [] : `${daemon.port}: ${problem}`;
 			});
-		// A node may rightly wait for many times the length of a test, for example for an absent peer. So the skips grow while nothing is tested.
+		// A node may rightly wait for many times the length of a test, for example for an absent peer.
+		// So the skips grow while nothing is tested.
 		let idleRounds = 0;
 		for (let round = 0; round < MAX_CALM_ROUNDS && idleRounds < 16; round++) {
 			const testsBefore = testsDone();
@@ -302,7 +346,8 @@ export class World {
 		const running = this.machines.filter(({ daemon }) => daemon.isUp);
 		return running.flatMap((one) =>
 			running.flatMap((other) => {
-				const problem = one === other ? null : disagreement(one, other, this.#peers.get(one)!.includes(other.daemon.port));
+				const problem =
+					one === other ? null : disagreement(one, other, this.#peers.get(one)!.includes(other.daemon.port));
 				return problem === null ? [] : `${one.daemon.port} and ${other.daemon.port}: ${problem}`;
 			}),
 		);
@@ -315,7 +360,10 @@ export class World {
 		for (const machine of this.machines) machine.checkTruth();
 	}
 
-	/** A node whose machine restarts before its peers have noticed anything takes part again as soon as it is linked. */
+	/**
+	 * A node whose machine restarts before its peers have noticed anything takes part again as soon
+	 * as it is linked.
+	 */
 	#restartQuickly({ daemon }: Checker): void {
 		if (!daemon.isUp) return;
 		this.#log(`${daemon.port}: a quick restart`);

@@ -1,5 +1,6 @@
-// Starts a browser of each engine, behind one small interface. Playwright can drive only its own builds of Firefox and WebKit, so Debian's are driven
-// by the W3C protocols: Firefox by WebDriver BiDi, WebKitGTK by classic WebDriver. WebKitGTK has Safari's engine, but not its shell.
+// Starts a browser of each engine, behind one small interface. Playwright can drive only its own
+// builds of Firefox and WebKit, so Debian's are driven by the W3C protocols: Firefox by WebDriver
+// BiDi, WebKitGTK by classic WebDriver. WebKitGTK has Safari's engine, but not its shell.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
@@ -79,7 +80,15 @@ async function firefox(place: Place): Promise<Driver> {
 	const preferences = Object.entries(FIREFOX_PREFERENCES).map(([name, value]) => `user_pref("${name}", ${value});\n`);
 	writeFileSync(join(place.home, "user.js"), preferences.join(""));
 	const port = await place.port();
-	const program = start(place, [FIREFOX, "--headless", "--no-remote", "--profile", place.home, "--remote-debugging-port", String(port)]);
+	const program = start(place, [
+		FIREFOX,
+		"--headless",
+		"--no-remote",
+		"--profile",
+		place.home,
+		"--remote-debugging-port",
+		String(port),
+	]);
 	const socket = await program.ready(async () => {
 		const attempt = new WebSocket(`ws://127.0.0.1:${port}/session`);
 		await once(attempt, "open");
@@ -90,12 +99,19 @@ async function firefox(place: Place): Promise<Driver> {
 	const calls: PromiseWithResolvers<unknown>[] = [];
 	socket.on("message", (data: Buffer) => {
 		const { id, method, params, error, message, result } = JSON.parse(data.toString());
-		if (method === "log.entryAdded" && params.type === "javascript" && params.level === "error" && !LOST_WEBSOCKET.test(params.text))
+		if (
+			method === "log.entryAdded" &&
+			params.type === "javascript" &&
+			params.level === "error" &&
+			!LOST_WEBSOCKET.test(params.text)
+		)
 			errors.push(params.text);
 		if (error === undefined) calls[id]?.resolve(result);
 		else calls[id]?.reject(new Error(`${error}: ${message}`));
 	});
-	socket.on("error", () => socket.terminate()).on("close", () => calls.forEach(({ reject }) => reject(new Error("Firefox has ended"))));
+	socket
+		.on("error", () => socket.terminate())
+		.on("close", () => calls.forEach(({ reject }) => reject(new Error("Firefox has ended"))));
 	const call = <T>(method: string, params: object): Promise<T> => {
 		const id = calls.push(Promise.withResolvers()) - 1;
 		socket.send(JSON.stringify({ id, method, params }), (error) => error && calls[id]!.reject(error));
@@ -119,13 +135,17 @@ async function firefox(place: Place): Promise<Driver> {
 			return result.value;
 		},
 		resize: (width, height) => call("browsingContext.setViewport", { context, viewport: { width, height } }),
-		screenshot: async () => Buffer.from((await call<{ data: string }>("browsingContext.captureScreenshot", { context })).data, "base64"),
+		screenshot: async () =>
+			Buffer.from((await call<{ data: string }>("browsingContext.captureScreenshot", { context })).data, "base64"),
 		errors: () => Promise.resolve(errors),
 		close: program.kill,
 	};
 }
 
-/** Classic WebDriver reports no errors, so the page collects them. It misses those that occur before it has loaded. */
+/**
+ * Classic WebDriver reports no errors, so the page collects them. It misses those that occur before
+ * it has loaded.
+ */
 const COLLECT_ERRORS = `if (window.testErrors === undefined) {
 	window.testErrors = [];
 	addEventListener("error", (event) => testErrors.push(event.message));
@@ -134,7 +154,8 @@ const COLLECT_ERRORS = `if (window.testErrors === undefined) {
 
 async function webkit(place: Place): Promise<Driver> {
 	const port = await place.port();
-	// The display listens on an abstract socket only, which belongs to the host's network namespace, so other rooms may use the same number.
+	// The display listens on an abstract socket only, which belongs to the host's network namespace,
+	// so other rooms may use the same number.
 	const script = `Xvfb -displayfd 1 -nolisten unix -screen 0 1400x1100x24 | { read display; DISPLAY=:$display exec WebKitWebDriver --port=${port}; }`;
 	const program = start(place, ["sh", "-c", script], { WEBKIT_DISABLE_COMPOSITING_MODE: "1", NO_AT_BRIDGE: "1" });
 	const request = async <T>(path: string, body?: object): Promise<T> => {
@@ -174,7 +195,11 @@ async function webkit(place: Place): Promise<Driver> {
 }
 
 /** Starts a program on the browser's host. */
-function start({ prefix: [file, ...args], home }: Place, command: readonly string[], variables: Readonly<Record<string, string>> = {}) {
+function start(
+	{ prefix: [file, ...args], home }: Place,
+	command: readonly string[],
+	variables: Readonly<Record<string, string>> = {},
+) {
 	const child = spawn(file, [...args, ...command], {
 		stdio: ["ignore", "ignore", "pipe"],
 		env: { ...process.env, HOME: home, ...variables },

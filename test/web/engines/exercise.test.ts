@@ -1,6 +1,6 @@
 /** @module-tag long */
-// The exercise in gossip.html, opened from the disk, in each browser engine and both languages: from
-// the first hint to the challenge. Set SCREENSHOTS to a folder to get pictures.
+// The exercise in gossip.html, opened from the disk, in each browser engine and both languages:
+// from the first hint to the challenge. Set SCREENSHOTS to a folder to get pictures.
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -12,8 +12,10 @@ const SCREENSHOTS = process.env["SCREENSHOTS"];
 /** Each has its mistake in line 3. */
 const MISTAKES = {
 	js: {
-		syntax: "export default function respond(state, message) {\n\tconst actions = [];\n\tconst copy = { ttl: ... };\n}\n",
-		thrown: 'export default function respond(state, message) {\n\tconsole.log("got", message.msg_type);\n\treturn nobody;\n}\n',
+		syntax:
+			"export default function respond(state, message) {\n\tconst actions = [];\n\tconst copy = { ttl: ... };\n}\n",
+		thrown:
+			'export default function respond(state, message) {\n\tconsole.log("got", message.msg_type);\n\treturn nobody;\n}\n',
 		endless: "export default function respond() {\n\twhile (true);\n}\n",
 	},
 	py: {
@@ -33,7 +35,8 @@ for (const engine of ENGINES)
 			const file = join(room.folder(), "gossip.html");
 			expect((await room.run(["page", file]).ended).code).toBe(0);
 			const tab = await room.browser(engine);
-			const screenshot = (name: string) => SCREENSHOTS !== undefined && tab.screenshot(join(SCREENSHOTS, `${engine}-${name}.png`));
+			const screenshot = (name: string) =>
+				SCREENSHOTS !== undefined && tab.screenshot(join(SCREENSHOTS, `${engine}-${name}.png`));
 			await tab.goto(`${pathToFileURL(file).href}#exercise`);
 			for (const language of ["js", "py"] as const) {
 				await (language === "js" ? tab.resize(1_366, 768) : tab.resize(390, 664));

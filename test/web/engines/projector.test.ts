@@ -1,5 +1,6 @@
 /** @module-tag long */
-// The projected page of a full class, in each browser engine. SCREENSHOTS=FOLDER saves pictures of it.
+// The projected page of a full class, in each browser engine. SCREENSHOTS=FOLDER saves pictures of
+// it.
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../end-to-end/until.ts";
@@ -32,7 +33,11 @@ for (const engine of ENGINES)
 					const rules = Array.from({ length: 9 }, (_, rule) => rule < passed);
 					const next = passed === 9 ? "" : `This is the text of rule ${passed + 1}, as the student's page has it.`;
 					student.startNode();
-					student.send(index === 5 ? { type: "passes", level: 3, next: "A rule of level 4." } : { type: "passes", level: 1, next, rules });
+					student.send(
+						index === 5
+							? { type: "passes", level: 3, next: "A rule of level 4." }
+							: { type: "passes", level: 1, next, rules },
+					);
 					students.push(student);
 				}
 				const stuck = students.filter((_, index) => RULES_PASSED[index % RULES_PASSED.length] === 4).length;

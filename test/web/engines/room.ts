@@ -1,5 +1,6 @@
-// A room for tests of the pages: a teacher's laptop and a phone on one virtual network, with Chromium, Firefox or WebKit on either. The phone reaches
-// the laptop over plain HTTP at an address that is not loopback, as in a real room, so limits apply and the page is not a secure context.
+// A room for tests of the pages: a teacher's laptop and a phone on one virtual network, with
+// Chromium, Firefox or WebKit on either. The phone reaches the laptop over plain HTTP at an address
+// that is not loopback, as in a real room, so limits apply and the page is not a secure context.
 // Nothing in the room can reach any other machine, and all its processes end with it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -25,7 +26,10 @@ export function cannotRun(engine: Engine): boolean {
 	return reason !== undefined;
 }
 
-/** Runs on a host. Receives a listening socket of the test, and connects each of its clients to the same port on the host's loopback. */
+/**
+ * Runs on a host. Receives a listening socket of the test, and connects each of its clients to the
+ * same port on the host's loopback.
+ */
 const RELAY_SOURCE = `process.on("disconnect", process.exit).on("message", (port, server) => {
 	server.on("connection", (outer) => {
 		const inner = require("node:net").connect(port, "127.0.0.1");
@@ -57,10 +61,16 @@ export class Room {
 
 	/** Runs gimps-node on the laptop. */
 	run(args: readonly (string | number)[], options: ProcessOptions = {}): DaemonProcess {
-		return this.#bed.run(args.map(String), { program: [...this.lab.onNetworkOf("laptop"), process.execPath, CLI], ...options });
+		return this.#bed.run(args.map(String), {
+			program: [...this.lab.onNetworkOf("laptop"), process.execPath, CLI],
+			...options,
+		});
 	}
 
-	/** Returns a free port of a host. The test reaches whatever listens there at the same port of its own 127.0.0.1. */
+	/**
+	 * Returns a free port of a host. The test reaches whatever listens there at the same port of its
+	 * own 127.0.0.1.
+	 */
 	async port(host: Host = "laptop"): Promise<number> {
 		const port = await freePorts();
 		const server = createServer().listen(port, "127.0.0.1");
@@ -75,9 +85,14 @@ export class Room {
 		return port;
 	}
 
-	/** Starts a browser with an empty profile. The live view is served on loopback only, so it needs a browser on the laptop. */
+	/**
+	 * Starts a browser with an empty profile. The live view is served on loopback only, so it needs a
+	 * browser on the laptop.
+	 */
 	async browser(engine: Engine, host: Host = "phone"): Promise<Tab> {
-		const tab = new Tab(await DRIVERS[engine]({ prefix: this.lab.on(host), home: this.folder(), port: () => this.port(host) }));
+		const tab = new Tab(
+			await DRIVERS[engine]({ prefix: this.lab.on(host), home: this.folder(), port: () => this.port(host) }),
+		);
 		this.#tabs.push(tab);
 		return tab;
 	}

@@ -23,7 +23,8 @@ for (const engine of ENGINES)
 		test("a student's node answers and pings with functions in Python", async () => {
 			const http = await room.port();
 			const teacher = room.run(["class", "--http", http, "--port", await room.port(), "--data-dir", room.folder()]);
-			const get = async <T>(path: string): Promise<T> => (await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
+			const get = async <T>(path: string): Promise<T> =>
+				(await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
 			const tab = await room.browser(engine);
 			await until("the class is open", () => teacher.stderr.includes("students join"));
 			await tab.goto(`http://${LAPTOP}:8090/?name=Ada`);

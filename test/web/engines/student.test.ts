@@ -20,10 +20,12 @@ for (const engine of ENGINES)
 		test("a student joins, solves the exercise, sees the class, and stays the same node on another Wi-Fi", async () => {
 			const [http, port] = [await room.port(), await room.port()];
 			const teacher = room.run(["class", "--http", http, "--port", port, "--data-dir", room.folder()]);
-			const students = async () => ((await (await fetch(`http://127.0.0.1:${http}/cluster`)).json()) as ClusterState).lesson!.students;
+			const students = async () =>
+				((await (await fetch(`http://127.0.0.1:${http}/cluster`)).json()) as ClusterState).lesson!.students;
 			const ada = async () => (await students()).find(({ name }) => name === "Ada")!;
 			const tab = await room.browser(engine);
-			const save = async (name: string) => screenshots !== undefined && (await tab.screenshot(join(screenshots, `${name}-${engine}.png`)));
+			const save = async (name: string) =>
+				screenshots !== undefined && (await tab.screenshot(join(screenshots, `${name}-${engine}.png`)));
 			await until("the class is open", () => teacher.stderr.includes("students join"));
 			for (const name of ["Ben", "Chiara", "Dmitri", "Efua"]) (await ScriptedStudent.join(port, { name })).startNode();
 

@@ -1,5 +1,6 @@
-// What a test does with a page, in the same way in every engine. Elements are named by a CSS selector and, optionally, by text that they contain.
-// Every action first waits until such an element is rendered; if none appears, the error quotes the page.
+// What a test does with a page, in the same way in every engine. Elements are named by a CSS
+// selector and, optionally, by text that they contain. Every action first waits until such an
+// element is rendered; if none appears, the error quotes the page.
 import { writeFileSync } from "node:fs";
 import { until } from "../../end-to-end/until.ts";
 import type { Driver } from "./drivers.ts";
@@ -19,7 +20,10 @@ export class Tab {
 		await this.#driver.goto(url);
 	}
 
-	/** Evaluates an expression in the page, and awaits it. Its value must survive JSON; undefined becomes null. */
+	/**
+	 * Evaluates an expression in the page, and awaits it. Its value must survive JSON; undefined
+	 * becomes null.
+	 */
 	async evaluate<T>(expression: string): Promise<T> {
 		return JSON.parse(await this.#driver.evaluate(`(async () => JSON.stringify((await (${expression})) ?? null))()`));
 	}
@@ -67,8 +71,10 @@ export class Tab {
 
 	/** Waits for the element, and runs statements in the page in which it is called `element`. */
 	async #with<T>(selector: string, text: Text = "", statements: string): Promise<T> {
-		const hasText = typeof text === "string" ? `content.includes(${JSON.stringify(text)})` : `${String(text)}.test(content)`;
-		// The page itself waits for up to a second, which costs far less than a round trip for each look.
+		const hasText =
+			typeof text === "string" ? `content.includes(${JSON.stringify(text)})` : `${String(text)}.test(content)`;
+		// The page itself waits for up to a second, which costs far less than a round trip for each
+		// look.
 		const attempt = `(async () => {
 			for (let look = 0; look < 10; look++) {
 				for (const element of document.querySelectorAll(${JSON.stringify(selector)})) {

@@ -18,12 +18,27 @@ for (const engine of ENGINES)
 
 		/** The node runs no tests, so all results are the visitor's. */
 		async function startNode(from: number, to: number) {
-			const node = room.run(["--visitors", visitors, "--http", http, "--workers", 0, "--from", from, "--to", to, "--data-dir", folder]);
+			const node = room.run([
+				"--visitors",
+				visitors,
+				"--http",
+				http,
+				"--workers",
+				0,
+				"--from",
+				from,
+				"--to",
+				to,
+				"--data-dir",
+				folder,
+			]);
 			await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
 			return node;
 		}
-		const state = async (): Promise<NodeState> => (await (await fetch(`http://127.0.0.1:${http}/state`)).json()) as NodeState;
-		const visitorsLink = () => until("the visitor is connected", async () => (await state()).links.find(({ name }) => name === "Ada"));
+		const state = async (): Promise<NodeState> =>
+			(await (await fetch(`http://127.0.0.1:${http}/state`)).json()) as NodeState;
+		const visitorsLink = () =>
+			until("the visitor is connected", async () => (await state()).links.find(({ name }) => name === "Ada"));
 
 		test("a visitor joins, finds a prime, starts a rumour, outlasts the server, and comes back as the same node", async () => {
 			const [node, tab] = await Promise.all([startNode(4_100, 4_300), room.browser(engine)]);
@@ -40,7 +55,8 @@ for (const engine of ENGINES)
 			});
 			await tab.waitFor("main", "Your device:");
 			expect(await tab.waitFor("main", "Keep the screen on")).not.toContain("battery");
-			for (const button of ["Start a rumour", "Invite others"]) expect(await tab.isOnFirstScreen("button", button)).toBe(true);
+			for (const button of ["Start a rumour", "Invite others"])
+				expect(await tab.isOnFirstScreen("button", button)).toBe(true);
 			await tab.click("button", "Start a rumour");
 			await tab.waitFor("h1", "You started a rumour");
 
@@ -72,6 +88,9 @@ for (const engine of ENGINES)
 			await until("its result has arrived", async () => ((await state()).search?.records ?? 0) >= 134, 200_000);
 			const results = room.run(["results", "--all", "--data-dir", folder]);
 			await results.ended;
-			expect(results.log.find(({ exponent }) => exponent === 216_103)).toMatchObject({ res64: "D27223D7DBF3FEBF", "shift-count": 158_490 });
+			expect(results.log.find(({ exponent }) => exponent === 216_103)).toMatchObject({
+				res64: "D27223D7DBF3FEBF",
+				"shift-count": 158_490,
+			});
 		});
 	});

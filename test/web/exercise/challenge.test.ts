@@ -20,7 +20,10 @@ const fanOut = (count: number): Solution => ({
 const antiEntropy: Solution = {
 	js: change(
 		fanOut(3).js,
-		["\t}\n\treturn [];", "\t}\n\treturn message.data < state.biggest_prime ? tell(state, [message.msg_forwarder]) : [];"],
+		[
+			"\t}\n\treturn [];",
+			"\t}\n\treturn message.data < state.biggest_prime ? tell(state, [message.msg_forwarder]) : [];",
+		],
 		["tick(state) {\n\treturn [];", "tick(state) {\n\treturn tell(state, randomPeers(state, 1));"],
 	),
 	py: change(
@@ -85,6 +88,10 @@ test("a node cannot accept a prime that it has not received", async () => {
 });
 
 test("a function that forwards forever is stopped", async () => {
-	const { text } = await tryCode(change(flooding.js, ["message.data > state", "message.data >= state"]), "js", "challenge");
+	const { text } = await tryCode(
+		change(flooding.js, ["message.data > state", "message.data >= state"]),
+		"js",
+		"challenge",
+	);
 	expect(text).toMatch(/^Stopped after 16,000 messages/);
 });

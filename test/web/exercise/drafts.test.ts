@@ -6,7 +6,11 @@ import { solutionOf, startOf } from "../../../src/web/exercise/functions.ts";
 /** Returns a function that opens the page, always with the same storage. */
 function browser(stored: string | null = null): () => Drafts {
 	const items = new Map([["gimps-node respond", stored]]);
-	return () => new Drafts(() => ({ getItem: (key) => items.get(key) ?? null, setItem: (key, value) => void items.set(key, value) }));
+	return () =>
+		new Drafts(() => ({
+			getItem: (key) => items.get(key) ?? null,
+			setItem: (key, value) => void items.set(key, value),
+		}));
 }
 
 test("drafts of the first release open", () => {
@@ -25,12 +29,20 @@ test("an example is only shown, and editing it sets the draft aside", () => {
 	const drafts = open();
 	drafts.edit("exercise", "mine");
 	drafts.show("exercise", solutionOf("js"));
-	expect([drafts.code("exercise"), drafts.hidesOwnCode("exercise"), open().code("exercise")]).toEqual([solutionOf("js"), true, "mine"]);
+	expect([drafts.code("exercise"), drafts.hidesOwnCode("exercise"), open().code("exercise")]).toEqual([
+		solutionOf("js"),
+		true,
+		"mine",
+	]);
 	drafts.edit("exercise", "edited example");
 	drafts.show("exercise", solutionOf("js"));
 	drafts.replace("exercise", "moved here");
 	const later = open();
-	expect([later.code("exercise"), ...later.earlier("exercise").map(({ code }) => code)]).toEqual(["moved here", "edited example", "mine"]);
+	expect([later.code("exercise"), ...later.earlier("exercise").map(({ code }) => code)]).toEqual([
+		"moved here",
+		"edited example",
+		"mine",
+	]);
 });
 
 test("a tab does not overwrite what another has saved for a different task", () => {

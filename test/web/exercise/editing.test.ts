@@ -1,7 +1,15 @@
 // The editor's keys. In the texts, "|" is the caret, and a pair of them a selection.
 import { assert, constantFrom, property, string } from "fast-check";
 import { expect, test } from "vitest";
-import { backspace, difference, type Edit, indent, newLine, outdent, toggleComment } from "../../../src/web/exercise/editing.ts";
+import {
+	backspace,
+	difference,
+	type Edit,
+	indent,
+	newLine,
+	outdent,
+	toggleComment,
+} from "../../../src/web/exercise/editing.ts";
 
 const apply = (text: string, { from, to, insert }: Edit): string => text.slice(0, from) + insert + text.slice(to);
 

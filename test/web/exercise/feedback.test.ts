@@ -15,7 +15,8 @@ import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
 type Change = readonly [from: string, to: string];
 type Mistake = readonly [name: string, says: RegExp, changes: Readonly<Partial<Record<Language, readonly Change[]>>>];
 
-const hardSolution = (language: Language): string => examplesOf("exercise", language).find(({ id }) => id === "hard")!.code;
+const hardSolution = (language: Language): string =>
+	examplesOf("exercise", language).find(({ id }) => id === "hard")!.code;
 
 const JS_HEAR = 'actions.push({ do: "hear", peer: message.msg_forwarder });';
 const JS_REMEMBER = 'actions.push({ do: "remember" });';
@@ -45,8 +46,16 @@ const MISTAKES: readonly Mistake[] = [
 		{ js: jsSeenBy("message.msg_originator"), py: pySeenBy("msg_originator") },
 	],
 	["a Set that all nodes share", /share a Set/, { js: jsSeenBy(JS_PAIR, "shared") }],
-	["nothing remembered", /second time[^]*does not notice duplicates/, { js: [[JS_REMEMBER, ""]], py: [[PY_REMEMBER, ""]] }],
-	["remembering before the check", /every message looks like a duplicate/, { py: [[PY_HEAR, `${PY_HEAR}; ${PY_REMEMBER}`]] }],
+	[
+		"nothing remembered",
+		/second time[^]*does not notice duplicates/,
+		{ js: [[JS_REMEMBER, ""]], py: [[PY_REMEMBER, ""]] },
+	],
+	[
+		"remembering before the check",
+		/every message looks like a duplicate/,
+		{ py: [[PY_HEAR, `${PY_HEAR}; ${PY_REMEMBER}`]] },
+	],
 	[
 		"the sender marked alive after the check",
 		/second time[^]*only after the check for duplicates/,
@@ -64,12 +73,18 @@ const MISTAKES: readonly Mistake[] = [
 	[
 		"the originator marked alive",
 		/sender is msg_forwarder, not/,
-		{ js: [["peer: message.msg_forwarder", "peer: message.msg_originator"]], py: [[PY_HEAR, "update_last_heard_from(msg_originator)"]] },
+		{
+			js: [["peer: message.msg_forwarder", "peer: message.msg_originator"]],
+			py: [[PY_HEAR, "update_last_heard_from(msg_originator)"]],
+		},
 	],
 	[
 		"credit for the forwarder",
 		/accepted 31 as found by Robinson[^]*accept 31 as found by Gillies[^]*credits the forwarder/,
-		{ js: [["sender: message.msg_originator", "sender: message.msg_forwarder"]], py: [['"] = msg_originator', '"] = msg_forwarder']] },
+		{
+			js: [["sender: message.msg_originator", "sender: message.msg_forwarder"]],
+			py: [['"] = msg_originator', '"] = msg_forwarder']],
+		},
 	],
 	[
 		"a smaller prime accepted",
@@ -78,11 +93,18 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	["the same ttl", /does not lower the ttl/, { js: [["message.ttl - 1", "message.ttl"]], py: [["ttl - 1", "ttl"]] }],
 	["ttl 0 forwarded", /only if the ttl is above 0/, { js: [["ttl > 0", "ttl >= 0"]], py: [["ttl > 0", "ttl >= 0"]] }],
-	["ttl 1 not forwarded", /even if the copy then has ttl 0/, { js: [["ttl > 0", "ttl > 1"]], py: [["ttl > 0", "ttl > 1"]] }],
+	[
+		"ttl 1 not forwarded",
+		/even if the copy then has ttl 0/,
+		{ js: [["ttl > 0", "ttl > 1"]], py: [["ttl > 0", "ttl > 1"]] },
+	],
 	[
 		"a copy in its own name",
 		/names Cole as the finder/,
-		{ js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_originator: state.id"]], py: [["copy, True", "copy, False"]] },
+		{
+			js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_originator: state.id"]],
+			py: [["copy, True", "copy, False"]],
+		},
 	],
 	["a new msg_id", /keep msg_id 7/, { js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: state.msg_id"]] }],
 	[
@@ -96,8 +118,16 @@ const MISTAKES: readonly Mistake[] = [
 		/^Line \d+: (Reference|Name)Error.*\(on a PRIME\)\nCall: Cole gets a PRIME from Robinson/,
 		{ js: [["to: others", "to: othrs"]], py: [["peer, copy", "peer, cpy"]] },
 	],
-	["a PING with a ttl", /^Hard mode[^]*give the PING ttl 0/, { js: [["ttl: 0", "ttl: 1"]], py: [['PING, "ttl": 0', 'PING, "ttl": 1']] }],
-	["milliseconds", /^Hard mode[^]*in seconds/, { js: [["] > 10", "] > 10000"]], py: [["heard > 10", "heard > 10000"]] }],
+	[
+		"a PING with a ttl",
+		/^Hard mode[^]*give the PING ttl 0/,
+		{ js: [["ttl: 0", "ttl: 1"]], py: [['PING, "ttl": 0', 'PING, "ttl": 1']] },
+	],
+	[
+		"milliseconds",
+		/^Hard mode[^]*in seconds/,
+		{ js: [["] > 10", "] > 10000"]], py: [["heard > 10", "heard > 10000"]] },
+	],
 	[
 		"eviction after 5 s",
 		/evicted Riesel and Hurwitz[^]*evict only Riesel/,
@@ -135,7 +165,8 @@ describe.each(LANGUAGES)("%s", (language) => {
 			const blank = Number(/Replace ___ in line (\d+)/.exec(text)?.[1]) - 1;
 			const believes = lines.findIndex((line) => line.includes('do: "believe"'));
 			if (first !== undefined)
-				for (let line = Number(first) - 1; line < Number(last); line++) lines[line] = lines[line]!.replace(COMMENT[language], "");
+				for (let line = Number(first) - 1; line < Number(last); line++)
+					lines[line] = lines[line]!.replace(COMMENT[language], "");
 			else if (blank >= 0) lines[blank] = lines[blank]!.replace(BLANK, answers.shift()!);
 			else if (text.includes("only if message.data > state.biggest_prime"))
 				lines[believes] = `if (message.data > state.biggest_prime) ${lines[believes]!}`;
@@ -191,7 +222,9 @@ describe.each(LANGUAGES)("%s", (language) => {
 		}[language];
 		const { feedback, outcome } = await tryCode(code, language);
 		expect(feedback).toMatchObject({ printed: ["got PING"], advice: expect.stringContaining("msg_forwarder") });
-		expect(viewOfNode((outcome as Result).trace, 0, 9_000).log).toContainEqual(expect.objectContaining({ text: "got PING" }));
+		expect(viewOfNode((outcome as Result).trace, 0, 9_000).log).toContainEqual(
+			expect.objectContaining({ text: "got PING" }),
+		);
 	});
 });
 

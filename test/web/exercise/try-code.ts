@@ -18,7 +18,8 @@ let python: Promise<Python> | undefined;
 
 export async function load(code: string, language: Language): Promise<LoadedFunction> {
 	takePrinted();
-	const respond = language === "js" ? await loadJavaScript(code) : (await (python ??= startPython())).load(code, PYTHON_FILE);
+	const respond =
+		language === "js" ? await loadJavaScript(code) : (await (python ??= startPython())).load(code, PYTHON_FILE);
 	return { respond, takePrinted };
 }
 
@@ -42,7 +43,11 @@ export async function tryCode(code: string, language: Language, task: Task = "ex
 	const outcome = await evaluate({ task, language, load: () => load(code, language), observer: NO_OBSERVER });
 	const feedback = feedbackOn(outcome, { code, language });
 	const { title, rows = [], printed = [], advice = "" } = feedback;
-	return { outcome, feedback, text: [title, ...rows.map((row) => `${row.label}: ${row.text}`), ...printed, advice].join("\n") };
+	return {
+		outcome,
+		feedback,
+		text: [title, ...rows.map((row) => `${row.label}: ${row.text}`), ...printed, advice].join("\n"),
+	};
 }
 
 /** Replaces text that must be there. */

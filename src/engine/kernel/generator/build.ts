@@ -1,6 +1,7 @@
-// The build script for the kernels, the SIMD code that squares and factors. It writes NAME.wasm into dist/kernels for each WebAssembly kernel (with
-// --source also its AssemblyScript), and for each kernel in machine code NAME.so for Linux and NAME.dll for Windows, whatever system it runs on.
-// If the arguments name kernels, it builds only these.
+// The build script for the kernels, the SIMD code that squares and factors. It writes NAME.wasm
+// into dist/kernels for each WebAssembly kernel (with --source also its AssemblyScript), and for
+// each kernel in machine code NAME.so for Linux and NAME.dll for Windows, whatever system it runs
+// on. If the arguments name kernels, it builds only these.
 import { readdir, readFile, rm } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { createMemoryStream, main } from "assemblyscript/asc";
@@ -19,7 +20,9 @@ import { describeMontgomeryPowers } from "./montgomery-powers.ts";
 
 /** 4 GiB. A transform uses only as much of it as it needs. */
 const MAX_PAGES = 65_536;
-/** Pages of 64 KiB for trial factoring: the tables of primes, the sieve, and the list of candidates. */
+/**
+ * Pages of 64 KiB for trial factoring: the tables of primes, the sieve, and the list of candidates.
+ */
 const FACTOR_PAGES = 48;
 /** Options of the AssemblyScript compiler for the factoring kernels. */
 const FACTOR_OPTIONS = `-O2 --runtime stub --noAssert --disableWarning 201 --initialMemory ${FACTOR_PAGES} --enable simd --enable relaxed-simd`;
@@ -39,9 +42,15 @@ for (const variant of FACTOR_VARIANTS.filter(isWanted)) {
 const old = (await readdir(KERNELS_FOLDER)).filter((name) => name.endsWith(OLD_SUFFIX));
 await Promise.allSettled(old.map((name) => rm(new URL(name, KERNELS_FOLDER))));
 
-/** Reads a handwritten AssemblyScript file. Its decorators are written as comments, because TypeScript's tools reject them on functions. */
+/**
+ * Reads a handwritten AssemblyScript file. Its decorators are written as comments, because
+ * TypeScript's tools reject them on functions.
+ */
 async function readAssembly(name: string): Promise<string> {
-	return (await readFile(new URL(`../assembly/${name}.ts`, import.meta.url), "utf8")).replaceAll("/* @inline */", "@inline");
+	return (await readFile(new URL(`../assembly/${name}.ts`, import.meta.url), "utf8")).replaceAll(
+		"/* @inline */",
+		"@inline",
+	);
 }
 
 /** Optimisation level 1, because higher levels reorder the code so that registers spill. */
@@ -51,7 +60,9 @@ function transformOptions({ fusedMultiplyAdd }: Variant): string {
 		${fusedMultiplyAdd ? "--enable relaxed-simd" : ""}`;
 }
 
-/** `prefix` is handwritten AssemblyScript that precedes the generated code of a WebAssembly kernel. */
+/**
+ * `prefix` is handwritten AssemblyScript that precedes the generated code of a WebAssembly kernel.
+ */
 async function build(variant: Variant, description: Description, options: string, prefix = ""): Promise<void> {
 	const { name } = variant;
 	if (isNative(name)) {
@@ -79,5 +90,9 @@ async function compile(name: string, source: string, options: string): Promise<v
 /** On Windows, a library that a process is using cannot be replaced, but it can be renamed. */
 function write(name: string, contents: string | Uint8Array): Promise<void> {
 	const path = fileURLToPath(new URL(name, KERNELS_FOLDER));
-	return writeAtomically(path, [contents], process.platform === "win32" ? `${path}.${Date.now()}${OLD_SUFFIX}` : undefined);
+	return writeAtomically(
+		path,
+		[contents],
+		process.platform === "win32" ? `${path}.${Date.now()}${OLD_SUFFIX}` : undefined,
+	);
 }

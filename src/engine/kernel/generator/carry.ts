@@ -1,15 +1,20 @@
-// Emits the carry for one vector of words, the last step of a squaring by the weighted FFT of Crandall and Fagin (1994). turn.ts calls it between the
-// inverse FFT and the next forward one. The inverse FFT yields x, which is a weight times nearly an integer. For a word of b bits with the incoming carry c:
+// Emits the carry for one vector of words, the last step of a squaring by the weighted FFT of
+// Crandall and Fagin (1994). turn.ts calls it between the inverse FFT and the next forward one. The
+// inverse FFT yields x, which is a weight times nearly an integer. For a word of b bits with the
+// incoming carry c:
 //
 //   v      = (x * inverse weight + (c + M)) - M     removes the weight, adds the carry, and rounds to an integer
 //   c' + M = v * 2^-b + M                           the outgoing carry
 //   digit  = v - c' * 2^b                           the new word, which the caller multiplies by the weight again
 //
-// M = 1.5 * 2^52 ("magic") rounds any much smaller number added to it. Carries are stored as c + M, so that one fused multiply-add both adds and rounds.
+// M = 1.5 * 2^52 ("magic") rounds any much smaller number added to it. Carries are stored as c + M,
+// so that one fused multiply-add both adds and rounds.
 //
-// Except in some short transforms, a weight is the product of a row's and a column's factor, both in [1, 2). If it reaches 2 ("overflows"), it is halved
-// and its inverse doubled, by integer arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether the weight
-// overflows, and whether b is the larger of its two values. With AVX-512 these bytes are masks; otherwise they index tables (flagTables() in ../kernel.ts).
+// Except in some short transforms, a weight is the product of a row's and a column's factor, both
+// in [1, 2). If it reaches 2 ("overflows"), it is halved and its inverse doubled, by integer
+// arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether
+// the weight overflows, and whether b is the larger of its two values. With AVX-512 these bytes are
+// masks; otherwise they index tables (flagTables() in ../kernel.ts).
 import { CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables } from "../kernel.ts";
 import { at, type Emitter, range, type Vector } from "./emitter.ts";
 
@@ -24,7 +29,10 @@ export function loadCarryConstants(e: Emitter) {
 	};
 }
 
-/** For AVX-512: loads the vectors that the flags select: the correction for an overflow, and 2^-b and 2^b, which the table has for big words first. */
+/**
+ * For AVX-512: loads the vectors that the flags select: the correction for an overflow, and 2^-b
+ * and 2^b, which the table has for big words first.
+ */
 function loadSelectable(e: Emitter) {
 	const { overflow, bases } = flagTables(e.lanes);
 	const load = (table: number, index: number) => e.load("g_flagTables", table + index * e.lanes);
@@ -32,10 +40,18 @@ function loadSelectable(e: Emitter) {
 	return { overflow: load(overflow, 0), small: loadBases(2), big: loadBases(0) };
 }
 
-/** The weights of a vector of words and their inverses: either complete, from a table, or as factors for the row and the column. */
-export type Weights = Readonly<Record<"weight" | "inverse", Vector> | Record<"row" | "rowInverse" | "column" | "columnInverse", Vector>>;
+/**
+ * The weights of a vector of words and their inverses: either complete, from a table, or as factors
+ * for the row and the column.
+ */
+export type Weights = Readonly<
+	Record<"weight" | "inverse", Vector> | Record<"row" | "rowInverse" | "column" | "columnInverse", Vector>
+>;
 
-/** Returns functions that emit the steps for one vector of words. Its two flag bytes are `flagOffset` bytes after the emitted pointer `flag`. */
+/**
+ * Returns functions that emit the steps for one vector of words. Its two flag bytes are
+ * `flagOffset` bytes after the emitted pointer `flag`.
+ */
 export function carrySteps(e: Emitter, constants: CarryConstants, weights: Weights, flagOffset: number) {
 	const { magic, absoluteMask, selectable } = constants;
 	const { weight, inverseWeight } = weightSteps(e, constants, weights, flagOffset);
@@ -65,7 +81,10 @@ export function carrySteps(e: Emitter, constants: CarryConstants, weights: Weigh
 		weight,
 		/** Returns x / weight, rounded to the nearest integer. */
 		round: (x: Vector) => e.sub(e.addProduct(magic, x, inverseWeight()), magic),
-		/** Returns the digit and the outgoing carry for x / weight * factor + c. The variable `roundOff`, if given, collects the largest round-off error. */
+		/**
+		 * Returns the digit and the outgoing carry for x / weight * factor + c. The variable
+		 * `roundOff`, if given, collects the largest round-off error.
+		 */
 		carry: (x: Vector, carry: Vector, roundOff: Vector | undefined, factor?: Vector) => {
 			const inverse = inverseWeight();
 			if (factor !== undefined) {
@@ -88,7 +107,8 @@ function weightSteps(e: Emitter, { selectable }: CarryConstants, weights: Weight
 	if ("weight" in weights) return { weight: () => weights.weight, inverseWeight: () => weights.inverse };
 	const mask = selectable && e.mask("flag", flagOffset);
 	const lookUpCorrection = () => at(lookUp(e, flagOffset, flagTables(e.lanes).overflow, 1), 0);
-	// Machine code for AVX2 looks the correction up for each use, because it has no register to spare.
+	// Machine code for AVX2 looks the correction up for each use, because it has no register to
+	// spare.
 	const correction = e.native ? selectable?.overflow : lookUpCorrection();
 	/** Halves ("subIntegers") or doubles the product in the lanes where the weight overflows. */
 	const correct = (operation: "addIntegers" | "subIntegers", product: Vector): Vector => {
@@ -101,13 +121,17 @@ function weightSteps(e: Emitter, { selectable }: CarryConstants, weights: Weight
 	};
 }
 
-/** Without AVX-512: uses a flag byte as an index into a table whose entries have `count` vectors. `table` is the table's offset in flagTables. */
+/**
+ * Without AVX-512: uses a flag byte as an index into a table whose entries have `count` vectors.
+ * `table` is the table's offset in flagTables.
+ */
 function lookUp(e: Emitter, flagOffset: number, table: number, count: number): Vector[] {
 	const scale = (count * e.vectorBytes) / FLAG_STEP;
 	const flag = `load<u8>(flag, ${flagOffset})`;
 	const loadEntry = (entry: string) => range(count).map((i) => e.load(entry, table + i * e.lanes));
 	if (!e.native) return loadEntry(e.pointer(`flagTables + (usize(${flag}) << ${Math.log2(scale)})`));
-	// All four flag bytes of a complex vector use the same variable, to save registers. Our compiler for machine code needs no declarations.
+	// All four flag bytes of a complex vector use the same variable, to save registers. Our compiler
+	// for machine code needs no declarations.
 	const index = `index${Math.floor(flagOffset / FLAG_BYTES)}`;
 	e.line(`${index} = ${flag};`);
 	return loadEntry(`flagTables + ${scale} * ${index}`);

@@ -1,16 +1,20 @@
-// Emits the column pass, the half of a squaring that completes the inverse FFT, carries from word to word, and begins the next FFT. The data is a matrix
-// of complex vectors (../kernel.ts). Its rows are divided into T bands, and each band into F chunks. The pass takes one group of neighbouring columns at a
-// time, few enough to stay in the cache, and does this:
+// Emits the column pass, the half of a squaring that completes the inverse FFT, carries from word
+// to word, and begins the next FFT. The data is a matrix of complex vectors (../kernel.ts). Its
+// rows are divided into T bands, and each band into F chunks. The pass takes one group of
+// neighbouring columns at a time, few enough to stay in the cache, and does this:
 //
 //   columnInverse()   the inverse radix-4 stages within each chunk, then the inverse stage of odd radix F within each band
 //   turnColumns()     the "turn" from inverse to forward: inverse DFT across the T bands, carry into the next column, forward DFT (turn.ts)
 //   columnForward()   the odd stage, then the radix-4 stages
 //
-// Threads take segments, which are ranges of groups. The carries into a segment's first column are known only when the previous segment is done. So
-// turnSegment() does only the inverse half for that column (closeColumns()), and finishSegment() later adds the carries and does the rest (openColumns()).
+// Threads take segments, which are ranges of groups. The carries into a segment's first column are
+// known only when the previous segment is done. So turnSegment() does only the inverse half for
+// that column (closeColumns()), and finishSegment() later adds the carries and does the rest
+// (openColumns()).
 //
-// In the emitted AssemblyScript, g is a group, s a segment, and `buffer` the address of a group. g_NAME is the field NAME of FIELDS in ../kernel.ts;
-// g_points is T. turn.ts emits turnShort() and all functions named ...Columns, and explains their parameters.
+// In the emitted AssemblyScript, g is a group, s a segment, and `buffer` the address of a group.
+// g_NAME is the field NAME of FIELDS in ../kernel.ts; g_points is T. turn.ts emits turnShort() and
+// all functions named ...Columns, and explains their parameters.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, maxLengthWithWeightTable } from "../kernel.ts";
 import { ODD_RADICES } from "../points.ts";
 import { type Direction, transformAt, TWIDDLES_BYTES } from "./dft.ts";
@@ -26,7 +30,10 @@ export function emitColumnPass(e: Emitter): void {
 	emitSegments(e);
 }
 
-/** Emits a group's addresses in the tables, its stages, and the functions with which the host writes and reads a group. */
+/**
+ * Emits a group's addresses in the tables, its stages, and the functions with which the host writes
+ * and reads a group.
+ */
 function emitGroups(e: Emitter): void {
 	e.line(`
 /** The distance between corresponding rows of two successive bands. */
@@ -79,7 +86,10 @@ export function readGroup(g: i32): void {
 }`);
 }
 
-/** Emits columnPass() and its two phases. If checkAll is 1, they use the variant of the carry that measures the round-off error of all words. */
+/**
+ * Emits columnPass() and its two phases. If checkAll is 1, they use the variant of the carry that
+ * measures the round-off error of all words.
+ */
 function emitSegments(e: Emitter): void {
 	const columnBytes = columnWeightDoubles(e) * BYTES_PER_DOUBLE;
 	const longestShort = e.native ? maxLengthWithWeightTable(e) : 0;
@@ -136,8 +146,9 @@ function columnPass(checkAll: i32): void {${longestShort > 0 ? shortPass : ""}
 }
 
 /**
- * Emits clearCarries(), which sets a segment's carries to zero, and rotateCarries(), which moves the carries out of the last column to where the next
- * words are: to the next lane of the row, from the last lane to the next row, and from the last row to the first. If each lane holds a separate
+ * Emits clearCarries(), which sets a segment's carries to zero, and rotateCarries(), which moves
+ * the carries out of the last column to where the next words are: to the next lane of the row, from
+ * the last lane to the next row, and from the last row to the first. If each lane holds a separate
  * residue, they move to the same lane of the next row.
  */
 function emitCarries(e: Emitter): void {
@@ -167,30 +178,39 @@ function emitCarries(e: Emitter): void {
 }
 
 /**
- * Emits one stage of the FFT along the columns, in place. A node, the input of one sub-FFT, has radix * rows rows that are `stride` bytes apart. The stage
- * processes `width` bytes of each row of `nodes` successive nodes. `roots` points to the twiddles, w ... w^(radix - 1) for each node.
+ * Emits one stage of the FFT along the columns, in place. A node, the input of one sub-FFT, has
+ * radix * rows rows that are `stride` bytes apart. The stage processes `width` bytes of each row of
+ * `nodes` successive nodes. `roots` points to the twiddles, w ... w^(radix - 1) for each node.
  */
 function emitStage(e: Emitter, direction: Direction, radix: number): void {
 	const name = stageName(direction, radix);
-	e.block(`function ${name}(node: usize, nodes: i32, rows: i32, stride: usize, width: usize, roots: usize): void`, () => {
-		e.line("const part: usize = rows * stride;");
-		const addressesFrom = e.stridedAddresses("part", radix);
-		// Rows without a gap between them are processed as one.
-		e.line("if (width == stride) { width = part; rows = 1; }");
-		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
-			const twiddles = range(radix - 1).map((k) => e.broadcastComplex("roots", 2 * k));
-			e.line("let row: usize = node;");
-			e.block("for (let r: i32 = 0; r < rows; r++)", () => {
-				e.line("const end: usize = row + width;");
-				e.block(`for (let z: usize = row; z < end; z += ${e.complexBytes})`, () => transformAt(e, direction, addressesFrom("z"), twiddles));
-				e.line("row += stride;");
+	e.block(
+		`function ${name}(node: usize, nodes: i32, rows: i32, stride: usize, width: usize, roots: usize): void`,
+		() => {
+			e.line("const part: usize = rows * stride;");
+			const addressesFrom = e.stridedAddresses("part", radix);
+			// Rows without a gap between them are processed as one.
+			e.line("if (width == stride) { width = part; rows = 1; }");
+			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
+				const twiddles = range(radix - 1).map((k) => e.broadcastComplex("roots", 2 * k));
+				e.line("let row: usize = node;");
+				e.block("for (let r: i32 = 0; r < rows; r++)", () => {
+					e.line("const end: usize = row + width;");
+					e.block(`for (let z: usize = row; z < end; z += ${e.complexBytes})`, () =>
+						transformAt(e, direction, addressesFrom("z"), twiddles),
+					);
+					e.line("row += stride;");
+				});
+				e.line(`node += ${radix} * part; roots += ${(radix - 1) * 2 * BYTES_PER_DOUBLE};`);
 			});
-			e.line(`node += ${radix} * part; roots += ${(radix - 1) * 2 * BYTES_PER_DOUBLE};`);
-		});
-	});
+		},
+	);
 }
 
-/** Returns a statement that calls the stage for the odd radix in the emitted variable `radix`. It does nothing if that is 1. */
+/**
+ * Returns a statement that calls the stage for the odd radix in the emitted variable `radix`. It
+ * does nothing if that is 1.
+ */
 export function oddStageCall(direction: Direction, radix: string, args: string): string {
 	const cases = ODD_RADICES.map((each) => `case ${each}: ${stageName(direction, each)}(${args}); break;`);
 	return `switch (${radix}) { ${cases.join(" ")} }`;

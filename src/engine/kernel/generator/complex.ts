@@ -1,4 +1,5 @@
-// Emits arithmetic on vectors of complex numbers. The functions that take an emitter `e` append their operations to it, and return the names of the results.
+// Emits arithmetic on vectors of complex numbers. The functions that take an emitter `e` append
+// their operations to it, and return the names of the results.
 import type { Complex, Emitter, Vector } from "./emitter.ts";
 
 export function add(e: Emitter, a: Complex, b: Complex): Complex {

@@ -1,8 +1,10 @@
-// Emits the building blocks of the kernel's FFT: discrete Fourier transforms (DFTs) of a few complex vectors in registers. Their number of points, T, is
-// 4, 8, odd, or twice an odd number. The outputs are called bins, and come in the order of binOrder(T).
+// Emits the building blocks of the kernel's FFT: discrete Fourier transforms (DFTs) of a few
+// complex vectors in registers. Their number of points, T, is 4, 8, odd, or twice an odd number.
+// The outputs are called bins, and come in the order of binOrder(T).
 //
-// The FFT is organised as a reduction of polynomials. A node is a polynomial modulo y^n - zeta. With w = zeta^(1/4), a stage of radix 4 splits it into
-// its remainders modulo y^(n/4) - w, + w, - iw and + iw. To do so, it multiplies the four quarters of the coefficients by 1 and the twiddles
+// The FFT is organised as a reduction of polynomials. A node is a polynomial modulo y^n - zeta.
+// With w = zeta^(1/4), a stage of radix 4 splits it into its remainders modulo y^(n/4) - w, + w, -
+// iw and + iw. To do so, it multiplies the four quarters of the coefficients by 1 and the twiddles
 // w, w^2, w^3, and then does DFTs of 4 points. Stages of other radices work in the same way.
 import { binOrder } from "../points.ts";
 import { add, addScaled, addTimesI, butterfly, mapParts, mul, mulConjugate, sub, subTimesI } from "./complex.ts";
@@ -12,10 +14,15 @@ import { exactRoot } from "./exact-root.ts";
 export type Direction = "forward" | "inverse";
 
 /**
- * One butterfly of a stage. Forward: multiplies the inputs by 1 and the twiddles w, w^2 ..., and does a DFT. Inverse: undoes this, except for a factor T.
- * Without twiddles, w is 1.
+ * One butterfly of a stage. Forward: multiplies the inputs by 1 and the twiddles w, w^2 ..., and
+ * does a DFT. Inverse: undoes this, except for a factor T. Without twiddles, w is 1.
  */
-export function transformNode(e: Emitter, direction: Direction, node: readonly Complex[], twiddles: readonly Complex[] = []): Complex[] {
+export function transformNode(
+	e: Emitter,
+	direction: Direction,
+	node: readonly Complex[],
+	twiddles: readonly Complex[] = [],
+): Complex[] {
 	const twiddled = (values: readonly Complex[], product: typeof mul): Complex[] =>
 		values.map((z, k) => {
 			const power = twiddles[k - 1];
@@ -25,7 +32,12 @@ export function transformNode(e: Emitter, direction: Direction, node: readonly C
 }
 
 /** The same for inputs in memory, which the results replace. */
-export function transformAt(e: Emitter, direction: Direction, addresses: readonly string[], twiddles: readonly Complex[]): void {
+export function transformAt(
+	e: Emitter,
+	direction: Direction,
+	addresses: readonly string[],
+	twiddles: readonly Complex[],
+): void {
 	const values = addresses.map((address) => e.loadComplex(address));
 	transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z));
 }
@@ -49,15 +61,20 @@ export function inverse(e: Emitter, bins: readonly Complex[]): Complex[] {
 	return range(points).map((k) => at(swapped, (points - k) % points));
 }
 
-/** The most columns of its table that inverseAndForward() interleaves. It was slower with 3 and with 7. */
+/**
+ * The most columns of its table that inverseAndForward() interleaves. It was slower with 3 and
+ * with 7.
+ */
 const MAX_INTERLEAVED_COLUMNS = 5;
 
 /**
  * Does inverse(), then `convert` for each point, then forward(), and passes each result to `store`.
  *
- * If T = f g with coprime factors, each transform arranges its points in a table of f rows and g columns (primeFactorDft()). The inverse transforms the
- * rows and then the columns; the forward one here takes the columns first. The columns of both tables have the same points: for T = 6 these are 0 and 3,
- * 1 and 4, 2 and 5. So each column goes through inverse, convert and forward at once, and fewer values have to leave the registers.
+ * If T = f g with coprime factors, each transform arranges its points in a table of f rows and g
+ * columns (primeFactorDft()). The inverse transforms the rows and then the columns; the forward one
+ * here takes the columns first. The columns of both tables have the same points: for T = 6 these
+ * are 0 and 3, 1 and 4, 2 and 5. So each column goes through inverse, convert and forward at once,
+ * and fewer values have to leave the registers.
  */
 export function inverseAndForward(
 	e: Emitter,
@@ -74,7 +91,8 @@ export function inverseAndForward(
 	const g = points / f;
 	const order = binOrder(points);
 	const rows = range(f).map((i) => dftOf(e, g, (j) => at(bins, order.indexOf((g * i + f * j) % points))));
-	// Column i of the forward table has the points k = f i + g j modulo T, for all j. In the inverse table, k is in column (T - k) mod g.
+	// Column i of the forward table has the points k = f i + g j modulo T, for all j. In the inverse
+	// table, k is in column (T - k) mod g.
 	const inverseColumn = (i: number) => (points - f * i) % g;
 	const columnSteps = range(g).map((column) => () => {
 		const values = dftOf(e, f, (i) => at(at(rows, i), column));
@@ -92,7 +110,9 @@ export function inverseAndForward(
 	}
 }
 
-/** The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ... */
+/**
+ * The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ...
+ */
 function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
 	const factor = coprimeFactor(a.length);
@@ -109,7 +129,10 @@ function coprimeFactor(points: number): number | undefined {
 	return [2, 3].find((factor) => points % factor === 0 && points > factor && (points / factor) % factor !== 0);
 }
 
-/** The prime-factor algorithm (I. J. Good 1958): writes a[(g i + f j) mod T] into row i and column j of a table, and transforms rows, then columns. */
+/**
+ * The prime-factor algorithm (I. J. Good 1958): writes a[(g i + f j) mod T] into row i and column j
+ * of a table, and transforms rows, then columns.
+ */
 function primeFactorDft(e: Emitter, a: readonly Complex[], f: number): Complex[] {
 	const points = a.length;
 	const g = points / f;
@@ -119,7 +142,8 @@ function primeFactorDft(e: Emitter, a: readonly Complex[], f: number): Complex[]
 }
 
 /**
- * Computes a DFT with an odd T from its definition. With the angles t = 2 pi k q / T for 0 < k < T/2, bins q and T - q are even + i odd and even - i odd:
+ * Computes a DFT with an odd T from its definition. With the angles t = 2 pi k q / T for 0 < k <
+ * T/2, bins q and T - q are even + i odd and even - i odd:
  *     even = a[0] + sum of cos t * (a[k] + a[T - k])     odd = sum of sin t * (a[k] - a[T - k])
  */
 function oddDft(e: Emitter, a: readonly Complex[]): Complex[] {
@@ -156,7 +180,10 @@ function oddDft(e: Emitter, a: readonly Complex[]): Complex[] {
 	return bins;
 }
 
-/** The bins are in the order 0 2 1 3. Here and below, s02 is the sum of the values 0 and 2, d02 their difference, and so on. */
+/**
+ * The bins are in the order 0 2 1 3. Here and below, s02 is the sum of the values 0 and 2, d02
+ * their difference, and so on.
+ */
 function forward4(e: Emitter, a: readonly Complex[]): Complex[] {
 	const [s02, d02] = butterfly(e, at(a, 0), at(a, 2));
 	const [s13, d13] = butterfly(e, at(a, 1), at(a, 3));
@@ -169,13 +196,22 @@ function inverse4(e: Emitter, y: readonly Complex[]): Complex[] {
 	return [add(e, s01, s23), subTimesI(e, d01, d23), sub(e, s01, s23), addTimesI(e, d01, d23)];
 }
 
-/** The bins are in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each multiplied by exp(2 pi i k / 8). */
+/**
+ * The bins are in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each
+ * multiplied by exp(2 pi i k / 8).
+ */
 function forward8(e: Emitter, a: readonly Complex[]): Complex[] {
 	const sums = [0, 1, 2, 3].map((i) => add(e, at(a, i), at(a, i + 4)));
-	const [d0, d1, d2, d3] = [0, 1, 2, 3].map((i) => sub(e, at(a, i), at(a, i + 4))) as [Complex, Complex, Complex, Complex];
+	const [d0, d1, d2, d3] = [0, 1, 2, 3].map((i) => sub(e, at(a, i), at(a, i + 4))) as [
+		Complex,
+		Complex,
+		Complex,
+		Complex,
+	];
 	const even = forward4(e, sums);
 	const sqrtHalf = e.constant(Math.SQRT1_2);
-	// d1 exp(2 pi i / 8) is b1, and d3 exp(2 pi i 3 / 8) is -n.re + i n.im. The rest is forward4(), with that sign folded in.
+	// d1 exp(2 pi i / 8) is b1, and d3 exp(2 pi i 3 / 8) is -n.re + i n.im. The rest is forward4(),
+	// with that sign folded in.
 	const b1 = { re: e.mul(sqrtHalf, e.sub(d1.re, d1.im)), im: e.mul(sqrtHalf, e.add(d1.re, d1.im)) };
 	const n = { re: e.mul(sqrtHalf, e.add(d3.re, d3.im)), im: e.mul(sqrtHalf, e.sub(d3.re, d3.im)) };
 	const s02 = addTimesI(e, d0, d2);
@@ -200,7 +236,10 @@ function inverse8(e: Emitter, y: readonly Complex[]): Complex[] {
 /** The difference between sqrt(3)/2 and the nearest double. */
 const SINE_60_ERROR = 5.0175421109034514e-17;
 
-/** The rounding error of sqrt(3)/2 is large, and with two stages of radix 3, a squaring would contain it four times with the same sign. So it is corrected. */
+/**
+ * The rounding error of sqrt(3)/2 is large, and with two stages of radix 3, a squaring would
+ * contain it four times with the same sign. So it is corrected.
+ */
 function timesSine60(e: Emitter, sine: Vector, d: Complex): Complex {
 	const rest = e.constant(SINE_60_ERROR);
 	return { re: e.addProduct(e.mul(rest, d.re), sine, d.re), im: e.addProduct(e.mul(rest, d.im), sine, d.im) };
@@ -217,13 +256,19 @@ export function loadTwiddles(e: Emitter, pointer: string): Twiddles {
 	return [e.loadComplex(pointer), e.loadComplex(pointer, 2 * e.lanes), e.loadComplex(pointer, 4 * e.lanes)];
 }
 
-/** Returns the twiddles of a node in the row pass. Each is the product of a factor for the node, at the pointer `roots`, and one for the row (f1 to f3). */
+/**
+ * Returns the twiddles of a node in the row pass. Each is the product of a factor for the node, at
+ * the pointer `roots`, and one for the row (f1 to f3).
+ */
 export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles): Twiddles {
 	const root = (power: number): Complex => e.broadcastComplex(roots, 2 * (power - 1));
 	return [mul(e, root(1), f1), mul(e, root(2), f2), mul(e, root(3), f3)];
 }
 
-/** Given a node's twiddles, returns those of its mirror node, which has the conjugate zeta and uses i * conj(w) as its w. */
+/**
+ * Given a node's twiddles, returns those of its mirror node, which has the conjugate zeta and uses
+ * i * conj(w) as its w.
+ */
 export function mirrorTwiddles(e: Emitter, [w1, w2, w3]: Twiddles): Twiddles {
 	const zero = e.constant(0);
 	const minus = (value: Vector): Vector => e.sub(zero, value);

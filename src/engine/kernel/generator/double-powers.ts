@@ -43,7 +43,9 @@ export function describeDoublePowers(variant: Variant): Description {
 	return e.description();
 }
 
-/** Each step is done for a batch of candidates before the next, so that no step waits for another. */
+/**
+ * Each step is done for a batch of candidates before the next, so that no step waits for another.
+ */
 function emitTest(e: Emitter, name: string, createSteps: () => PowerSteps): void {
 	const fields = Object.keys(STATE).length;
 	/** Emits a loop over the batch that interleaves the operations of `count` vectors. */
@@ -69,7 +71,8 @@ function emitTest(e: Emitter, name: string, createSteps: () => PowerSteps): void
 				`const end: usize = numbers + ${DOUBLE_PARAMETERS.state} + groups * ${FACTOR_GROUP_SIZE * fields * BYTES_PER_DOUBLE};`,
 			);
 			// The list holds the doubles 2^52 + j.
-			const start = (state: State, i: number) => steps.start(state, e.sub(e.load("list", i * e.lanes), e.constant(2 ** 52)));
+			const start = (state: State, i: number) =>
+				steps.start(state, e.sub(e.load("list", i * e.lanes), e.constant(2 ** 52)));
 			forBatch(vectors, start, `list += ${vectors * e.vectorBytes};`);
 			e.block(`for (let bit: i32 = load<i32>(numbers, ${DOUBLE_PARAMETERS.steps}) - 1; bit >= 0; bit--)`, () => {
 				for (const bit of [0, 1]) {
@@ -94,7 +97,10 @@ function parameter(e: Emitter, name: keyof typeof DOUBLE_PARAMETERS): Vector {
 	return e.broadcast("numbers", DOUBLE_PARAMETERS[name] / BYTES_PER_DOUBLE);
 }
 
-/** Loads a constant, and returns a function that computes the integer closest to y * inverse with it. */
+/**
+ * Loads a constant, and returns a function that computes the integer closest to y * inverse with
+ * it.
+ */
 function createQuotient(e: Emitter): (y: Vector, inverse: Vector) => Vector {
 	const rounding = e.constant(ROUNDING);
 	return (y, inverse) => e.sub(e.addProduct(rounding, y, inverse), rounding);

@@ -1,6 +1,8 @@
-// The builder with which the files in this folder generate a kernel, the SIMD code that squares or factors, at build time. It collects a description
-// (../description.ts): lines of scalar AssemblyScript, and operations on vectors of L doubles. A vector operation computes nothing: it appends a
-// statement and returns the name of its result. So e.add(a, e.mul(b, c)) appends "t1 = b * c" and "t2 = a + t1", and returns "t2".
+// The builder with which the files in this folder generate a kernel, the SIMD code that squares or
+// factors, at build time. It collects a description (../description.ts): lines of scalar
+// AssemblyScript, and operations on vectors of L doubles. A vector operation computes nothing: it
+// appends a statement and returns the name of its result. So e.add(a, e.mul(b, c)) appends "t1 = b
+// * c" and "t2 = a + t1", and returns "t2".
 import { CONSTANTS_NAME } from "../description.ts";
 import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
 import { isWide } from "../kernel.ts";
@@ -17,30 +19,50 @@ export interface Complex {
 export const BYTES_PER_DOUBLE = 8;
 const CACHE_LINE_BYTES = 64;
 
-/** By how many operations each function in interleave() lags behind the previous one. With 0 or 8, kernels were slower. */
+/**
+ * By how many operations each function in interleave() lags behind the previous one. With 0 or 8,
+ * kernels were slower.
+ */
 const DEFAULT_LAG = 2;
-/** With AVX2, no more than this many functions are interleaved, so that their values fit its 16 registers. */
+/**
+ * With AVX2, no more than this many functions are interleaved, so that their values fit its 16
+ * registers.
+ */
 const MAX_INTERLEAVED_AVX2 = 4;
 
 export class Emitter {
 	/** L, the number of doubles in a vector. */
 	readonly lanes: number;
-	/** Sizes of a vector; of a complex vector, which is L real parts followed by L imaginary parts; and of the four that a radix-4 butterfly takes. */
+	/**
+	 * Sizes of a vector; of a complex vector, which is L real parts followed by L imaginary parts;
+	 * and of the four that a radix-4 butterfly takes.
+	 */
 	readonly vectorBytes: number;
 	readonly complexBytes: number;
 	readonly nodeBytes: number;
-	/** Size of the twiddle factors of a radix-4 stage for one row of the FFT's matrix: three complex vectors. */
+	/**
+	 * Size of the twiddle factors of a radix-4 stage for one row of the FFT's matrix: three complex
+	 * vectors.
+	 */
 	readonly rowTwiddlesBytes: number;
 	/** Whether each lane holds a separate residue, rather than a part of one. */
 	readonly independentLanes: boolean;
-	/** Whether the code is for AVX-512, whose 8 lanes can be permuted freely and selected by masks. */
+	/**
+	 * Whether the code is for AVX-512, whose 8 lanes can be permuted freely and selected by masks.
+	 */
 	readonly avx512: boolean;
-	/** Whether the description is for machine code, which has more addressing modes, and instructions to move lanes and to prefetch. */
+	/**
+	 * Whether the description is for machine code, which has more addressing modes, and instructions
+	 * to move lanes and to prefetch.
+	 */
 	readonly native: boolean;
 	readonly fusedMultiplyAdd: boolean;
 	#items: Item[] = [];
 	readonly #constants: number[] = [];
-	/** Inside withHoistedConstants(): the loads of the constants so far, and the name of each constant's vector. */
+	/**
+	 * Inside withHoistedConstants(): the loads of the constants so far, and the name of each
+	 * constant's vector.
+	 */
 	#hoisted: { readonly items: Item[]; readonly names: Map<number, Vector> } | undefined;
 	#nameCount = 0;
 
@@ -72,9 +94,10 @@ export class Emitter {
 	}
 
 	/**
-	 * Calls the functions and interleaves the operations that they emit, so that the processor can execute more of them at the same time. With a lag of 2,
-	 * the operations a1, a2 ... of the first function and b1, b2 ... of the second come in the order a1 a2 a3 b1 a4 b2 a5 b3. By default this is done only
-	 * for machine code, because V8 would run out of registers.
+	 * Calls the functions and interleaves the operations that they emit, so that the processor can
+	 * execute more of them at the same time. With a lag of 2, the operations a1, a2 ... of the first
+	 * function and b1, b2 ... of the second come in the order a1 a2 a3 b1 a4 b2 a5 b3. By default
+	 * this is done only for machine code, because V8 would run out of registers.
 	 */
 	interleave<T>(functions: readonly (() => T)[], lag = DEFAULT_LAG, isEnabled = this.native): T[] {
 		if (!isEnabled) return functions.map((emit) => emit());
@@ -111,8 +134,9 @@ export class Emitter {
 	}
 
 	/**
-	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86 address can scale its index by 2, 4 or 8, so only some
-	 * multiples need variables. If `distance` is "d", this emits d3 = 3 * d, d5 = 5 * d ..., and k = 6 has the address pointer + 2 * d3.
+	 * Returns a function that lists the addresses pointer + k * distance for 0 <= k < count. An x86
+	 * address can scale its index by 2, 4 or 8, so only some multiples need variables. If `distance`
+	 * is "d", this emits d3 = 3 * d, d5 = 5 * d ..., and k = 6 has the address pointer + 2 * d3.
 	 */
 	stridedAddresses(distance: string, count: number): (pointer: string) => string[] {
 		const multiples = Array.from({ length: count }, (_, k) => {
@@ -138,7 +162,10 @@ export class Emitter {
 		this.#items.push({ kind: "operation", target: variable, operation: "copy", operands: [value] });
 	}
 
-	/** Loads the vector that is `offset` doubles after `pointer`. Here and below, a pointer is a variable of the emitted code, or in machine code also a sum. */
+	/**
+	 * Loads the vector that is `offset` doubles after `pointer`. Here and below, a pointer is a
+	 * variable of the emitted code, or in machine code also a sum.
+	 */
 	load(pointer: string, offset = 0, broadcast: Broadcast = false): Vector {
 		const target = this.newName();
 		this.#items.push({ kind: "load", target, pointer, offset: offset * BYTES_PER_DOUBLE, broadcast });
@@ -150,7 +177,10 @@ export class Emitter {
 		return this.load(pointer, offset, true);
 	}
 
-	/** Returns the number in every lane. It is loaded from memory, because V8 would construct a literal again at each use. */
+	/**
+	 * Returns the number in every lane. It is loaded from memory, because V8 would construct a
+	 * literal again at each use.
+	 */
 	constant(value: number): Vector {
 		const known = this.#hoisted?.names.get(value);
 		if (known !== undefined) return known;
@@ -167,7 +197,10 @@ export class Emitter {
 		return this.#constants.indexOf(value);
 	}
 
-	/** Calls `emit`, and moves the loads of its constant() calls in front of the code that it emits, with one load for each value. */
+	/**
+	 * Calls `emit`, and moves the loads of its constant() calls in front of the code that it emits,
+	 * with one load for each value.
+	 */
 	withHoistedConstants(emit: () => void): void {
 		this.#hoisted = { items: [], names: new Map() };
 		const { items } = this.#capture(emit);
@@ -179,10 +212,14 @@ export class Emitter {
 		this.#items.push({ kind: "store", pointer, offset: offset * BYTES_PER_DOUBLE, operands: [value] });
 	}
 
-	/** Prefetches `bytes` bytes at pointer + offset bytes. For WebAssembly this emits nothing, because it has no such instruction. */
+	/**
+	 * Prefetches `bytes` bytes at pointer + offset bytes. For WebAssembly this emits nothing, because
+	 * it has no such instruction.
+	 */
 	prefetch(pointer: string, offset: number, bytes = CACHE_LINE_BYTES): void {
 		if (!this.native) return;
-		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES) this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
+		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES)
+			this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
 	}
 
 	loadComplex(pointer: string, offset = 0): Complex {
@@ -227,7 +264,10 @@ export class Emitter {
 		return target;
 	}
 
-	/** Moves each element up by one lane. The result is (before[L - 1], vector[0], ..., vector[L - 2]). For machine code only. */
+	/**
+	 * Moves each element up by one lane. The result is (before[L - 1], vector[0], ..., vector[L -
+	 * 2]). For machine code only.
+	 */
 	shiftLanes(vector: Vector, before: Vector): Vector {
 		if (this.avx512) return this.operation("shiftLanes", vector, before);
 		return this.operation("innerNeighbours", this.operation("innerHalves", before, vector), vector);
@@ -240,7 +280,10 @@ export class Emitter {
 		return target;
 	}
 
-	/** A constant mask. All constants are doubles, so it is stored as the lowest byte of a denormal double. */
+	/**
+	 * A constant mask. All constants are doubles, so it is stored as the lowest byte of a denormal
+	 * double.
+	 */
 	constantMask(bits: number): Mask {
 		return this.mask(CONSTANTS_NAME, this.#constantIndex(bits * Number.MIN_VALUE) * BYTES_PER_DOUBLE);
 	}

@@ -1,11 +1,13 @@
-// The main file of the generator for squaring kernels: the SIMD code that squares a number modulo 2^p - 1 with a weighted FFT. The data is a
-// matrix of vectors, and each iteration (one squaring) goes through it twice:
+// The main file of the generator for squaring kernels: the SIMD code that squares a number modulo
+// 2^p - 1 with a weighted FFT. The data is a matrix of vectors, and each iteration (one squaring)
+// goes through it twice:
 //
 //   row pass      for each row and its mirror row, with the conjugate roots: rest of the FFT, square, start of the inverse FFT   (row-pass.ts)
 //   column pass   for each segment, a range of columns: rest of the inverse FFT, carry, start of the next FFT                    (column-pass.ts)
 //
-// This file emits the loop over the iterations. Several threads take their work items from a shared counter, so that a delayed thread does less, and
-// wait for each other after each phase. In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS, which the host sets (../kernel.ts).
+// This file emits the loop over the iterations. Several threads take their work items from a shared
+// counter, so that a delayed thread does less, and wait for each other after each phase. In the
+// emitted AssemblyScript, g_NAME is the field NAME of FIELDS, which the host sets (../kernel.ts).
 import type { Description } from "../description.ts";
 import { FIELDS, OPERATION, COUNTERS } from "../kernel.ts";
 import { POINT_COUNTS, WIDE_POINT_COUNTS } from "../points.ts";
@@ -20,7 +22,8 @@ import { emitTurns } from "./turn.ts";
 export function describeKernel(variant: Variant): Description {
 	const e = new Emitter(variant);
 	for (const field of Object.keys(FIELDS)) e.line(`export let g_${field}: i32 = 0;`);
-	// 1 if this iteration multiplies the square by 3, otherwise 0. OPERATION.raise computes a power of 3 in this way, with one iteration for each bit.
+	// 1 if this iteration multiplies the square by 3, otherwise 0. OPERATION.raise computes a power
+	// of 3 in this way, with one iteration for each bit.
 	e.line("let tripled: i32 = 0;");
 	emitTurns(e, e.avx512 && !e.independentLanes ? [...POINT_COUNTS, ...WIDE_POINT_COUNTS] : POINT_COUNTS);
 	emitLocateTwo(e);
@@ -32,13 +35,22 @@ export function describeKernel(variant: Variant): Description {
 	return e.description();
 }
 
-/** How often a thread polls a barrier before it sleeps. This takes some 40 us; the others often arrive sooner than it could sleep and wake up. */
+/**
+ * How often a thread polls a barrier before it sleeps. This takes some 40 us; the others often
+ * arrive sooner than it could sleep and wake up.
+ */
 const MAX_SPINS = 20_000;
 
-/** The round-off error of all words is measured once in this many iterations, beginning with the first, and whenever the words are tripled. */
+/**
+ * The round-off error of all words is measured once in this many iterations, beginning with the
+ * first, and whenever the words are tripled.
+ */
 const ITERATIONS_PER_CHECK = 256;
 
-/** Each thread takes about this many batches of row pairs in an iteration, if there are enough pairs. Small batches shorten the wait for the last one. */
+/**
+ * Each thread takes about this many batches of row pairs in an iteration, if there are enough
+ * pairs. Small batches shorten the wait for the last one.
+ */
 const BATCHES_PER_THREAD = 16;
 
 /** Emits iterate() for one thread, and iterateTogether() for several. */

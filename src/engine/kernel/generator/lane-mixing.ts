@@ -1,21 +1,27 @@
-// Emits the one stage of the FFT that works across the L lanes of a vector; in all other stages each lane is independent. The row pass (row-pass.ts) "mixes"
-// the lanes of a row before its other stages, and "unmixes" them after the inverse stages.
+// Emits the one stage of the FFT that works across the L lanes of a vector; in all other stages
+// each lane is independent. The row pass (row-pass.ts) "mixes" the lanes of a row before its other
+// stages, and "unmixes" them after the inverse stages.
 //
-// A row of n complex vectors is a polynomial modulo y^(L n) - zeta, for some root of unity zeta. Its coefficients fill lane 0, then lane 1, and so on.
-// Mixing splits it into its remainders modulo y^n - zeta(l), one for each lane l, where the zeta(l) are the L-th roots of zeta. For each vector z:
+// A row of n complex vectors is a polynomial modulo y^(L n) - zeta, for some root of unity zeta.
+// Its coefficients fill lane 0, then lane 1, and so on. Mixing splits it into its remainders modulo
+// y^n - zeta(l), one for each lane l, where the zeta(l) are the L-th roots of zeta. For each vector
+// z:
 //
 //   lane l := z[0] + z[1] zeta(l) + z[2] zeta(l)^2 + ... + z[L - 1] zeta(l)^(L - 1)      With 2 lanes: (z[0] + z[1] zeta(0), z[0] - z[1] zeta(0))
 //
-// Unmixing is the inverse, times L. Most rows form pairs with conjugate zeta. The second row of a pair, the mirror row, has its lanes reversed after mixing,
-// so that conjugate points are in the same lane. The emitted pointer `roots` leads to the row's factors for this stage, from ../../transform/roots.ts.
+// Unmixing is the inverse, times L. Most rows form pairs with conjugate zeta. The second row of a
+// pair, the mirror row, has its lanes reversed after mixing, so that conjugate points are in the
+// same lane. The emitted pointer `roots` leads to the row's factors for this stage, from
+// ../../transform/roots.ts.
 import { CONSTANTS } from "../kernel.ts";
 import { add, addMul, addScaled, mapParts, mul, sub } from "./complex.ts";
 import type { Direction } from "./dft.ts";
 import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
 /**
- * Emits mixLanes(), unmixLanes() and unmixLanesMirrored() for the `columns` vectors at p. With 8 lanes there is also mixLanesMirrored();
- * otherwise the table of roots reverses the lanes. In machine code, these functions also prefetch half a row at `nextRow`.
+ * Emits mixLanes(), unmixLanes() and unmixLanesMirrored() for the `columns` vectors at p. With 8
+ * lanes there is also mixLanesMirrored(); otherwise the table of roots reverses the lanes. In
+ * machine code, these functions also prefetch half a row at `nextRow`.
  */
 export function emitLaneMixing(e: Emitter): void {
 	if (e.avx512) return emitAvx512Mixing(e);
@@ -25,7 +31,10 @@ export function emitLaneMixing(e: Emitter): void {
 	emitUnmixing(e, "unmixLanesMirrored", (lane) => e.lanes - 1 - lane);
 }
 
-/** For WebAssembly: evaluates the formula directly. Each z[j] is a broadcast load, because V8 cannot form 256-bit shuffles that cross the halves of a vector. */
+/**
+ * For WebAssembly: evaluates the formula directly. Each z[j] is a broadcast load, because V8 cannot
+ * form 256-bit shuffles that cross the halves of a vector.
+ */
 function emitPortableMixing(e: Emitter): void {
 	const { lanes } = e;
 	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
@@ -45,8 +54,10 @@ function broadcastLane(e: Emitter, lane: number): Complex {
 }
 
 /**
- * For machine code with 4 lanes: (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3] zeta(l)^2). Lanes 0 and 1 have the same zeta(l)^2, as have lanes 2 and
- * 3. So the lanes compute (first bracket, second bracket, first bracket, second bracket), and each lane then takes both from its half of the vector.
+ * For machine code with 4 lanes: (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3] zeta(l)^2). Lanes 0
+ * and 1 have the same zeta(l)^2, as have lanes 2 and
+ * 3. So the lanes compute (first bracket, second bracket, first bracket, second bracket), and each
+ *    lane then takes both from its half of the vector.
  */
 function emitAvx2Mixing(e: Emitter): void {
 	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
@@ -55,7 +66,12 @@ function emitAvx2Mixing(e: Emitter): void {
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
 			e.prefetch("nextRow", 0);
 			// (z[0], z[1]) and (z[2], z[3]), each in both halves of a vector.
-			const [re, re2, im, im2] = [0, 2, 4, 6].map((offset) => e.load("p", offset, "pair")) as [Vector, Vector, Vector, Vector];
+			const [re, re2, im, im2] = [0, 2, 4, 6].map((offset) => e.load("p", offset, "pair")) as [
+				Vector,
+				Vector,
+				Vector,
+				Vector,
+			];
 			const brackets = addMul(e, { re, im }, square, { re: re2, im: im2 });
 			const first = mapParts(brackets, (part) => e.operation("evenLanes", part));
 			const second = mapParts(brackets, (part) => e.operation("oddLanes", part));
@@ -66,8 +82,9 @@ function emitAvx2Mixing(e: Emitter): void {
 }
 
 /**
- * Unmixes 2 or 4 lanes. The zeta(l) are zeta(0) times 1, -1, i and -i, so lane j becomes zeta(0)^-j (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]).
- * The three vectors of signs hold (-1)^j and the real and imaginary parts of i^j. z[l] is read from lane laneOf(l).
+ * Unmixes 2 or 4 lanes. The zeta(l) are zeta(0) times 1, -1, i and -i, so lane j becomes zeta(0)^-j
+ * (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]). The three vectors of signs hold (-1)^j and the
+ * real and imaginary parts of i^j. z[l] is read from lane laneOf(l).
  */
 function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number): void {
 	const { lanes } = e;
@@ -97,14 +114,21 @@ function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number
 	});
 }
 
-/** The loop for 8 lanes is unrolled for a whole row of 4 vectors, and for 16 vectors of a longer row. */
+/**
+ * The loop for 8 lanes is unrolled for a whole row of 4 vectors, and for 16 vectors of a longer
+ * row.
+ */
 const UNROLL_COUNTS = [4, 16] as const;
-/** Operations between the starts of two interleaved vectors. Measured: fewer, or twice as many, are up to 3 % slower. */
+/**
+ * Operations between the starts of two interleaved vectors. Measured: fewer, or twice as many, are
+ * up to 3 % slower.
+ */
 const LAG = 4;
 
 /**
- * For 8 lanes. Mirror rows need the conjugate transform, which is the same code with the pointers to the real and the imaginary parts swapped. Sharing the
- * code helps it to stay in the processor's cache of decoded instructions.
+ * For 8 lanes. Mirror rows need the conjugate transform, which is the same code with the pointers
+ * to the real and the imaginary parts swapped. Sharing the code helps it to stay in the processor's
+ * cache of decoded instructions.
  */
 function emitAvx512Mixing(e: Emitter): void {
 	const [few, many] = UNROLL_COUNTS;
@@ -141,10 +165,15 @@ function emitUnrolledMixing(e: Emitter, count: number, name: string, direction: 
 	});
 }
 
-/** In an FFT of 8 points, lanes 3 and 7 are multiplied by i between the second and the third stage. */
+/**
+ * In an FFT of 8 points, lanes 3 and 7 are multiplied by i between the second and the third stage.
+ */
 const ROTATED_LANES = 0b1000_1000;
 
-/** A row's lane roots for one direction. In lane l, `own` is the factor for z[l], and `other` the factor for z[l ^ 4]. */
+/**
+ * A row's lane roots for one direction. In lane l, `own` is the factor for z[l], and `other` the
+ * factor for z[l ^ 4].
+ */
 interface LaneRoots {
 	readonly direction: Direction;
 	readonly own: Complex;
@@ -155,16 +184,21 @@ interface LaneRoots {
 export type LaneMixer = ReturnType<typeof laneMixer>;
 
 /**
- * Emits the constants for mixing 8 lanes, and returns functions that emit the rest. Mixing multiplies z[l] by Z[l] = zeta(0)^l, and then does a radix-2
- * FFT of 8 points. Its three stages are exchanges: butterflies between the lanes l and l ^ 4, then l ^ 2, then l ^ 1. The first one includes the
- * multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l + 4] z[l + 4], and lane l + 4 gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
+ * Emits the constants for mixing 8 lanes, and returns functions that emit the rest. Mixing
+ * multiplies z[l] by Z[l] = zeta(0)^l, and then does a radix-2 FFT of 8 points. Its three stages
+ * are exchanges: butterflies between the lanes l and l ^ 4, then l ^ 2, then l ^ 1. The first one
+ * includes the multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l + 4] z[l + 4], and lane l + 4
+ * gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
  */
 export function laneMixer(e: Emitter) {
 	const neighbourSigns = e.load("g_constants", CONSTANTS.signs);
 	const pairSigns = e.load("g_constants", CONSTANTS.signs + e.lanes);
 	const rotated = e.constantMask(ROTATED_LANES);
 
-	/** Emits butterflies between the lanes that the operation swaps. The signs are 1 in the lanes that get the sums, and -1 in the others. */
+	/**
+	 * Emits butterflies between the lanes that the operation swaps. The signs are 1 in the lanes that
+	 * get the sums, and -1 in the others.
+	 */
 	const exchange = (z: Complex, operation: "swapPairs" | "swapNeighbours", rotation?: Direction): Complex => {
 		const swapped = mapParts(z, (part) => e.operation(operation, part));
 		const result = addScaled(e, swapped, operation === "swapPairs" ? pairSigns : neighbourSigns, z);
@@ -186,12 +220,18 @@ export function laneMixer(e: Emitter) {
 		/** Loads a row's lane roots from the pointer `roots`. */
 		loadRoots(direction: Direction, roots: string, isMirrored = false): LaneRoots {
 			const first = direction === "forward" ? 0 : 4 * e.lanes;
-			return { direction, own: e.loadComplex(roots, first), other: e.loadComplex(roots, first + 2 * e.lanes), isMirrored };
+			return {
+				direction,
+				own: e.loadComplex(roots, first),
+				other: e.loadComplex(roots, first + 2 * e.lanes),
+				isMirrored,
+			};
 		},
 		/** Mixes (forward) or unmixes the lanes of one vector. */
 		mix(vector: Complex, roots: LaneRoots): Complex {
 			const { direction, isMirrored } = roots;
-			// Swapping the real and imaginary parts before and after gives the conjugate transform, which mirror rows need.
+			// Swapping the real and imaginary parts before and after gives the conjugate transform, which
+			// mirror rows need.
 			const flip = ({ re, im }: Complex): Complex => (isMirrored ? { re: im, im: re } : { re, im });
 			const z = flip(vector);
 			if (direction === "forward") {

@@ -1,19 +1,26 @@
-// Emits the "- 2" of a Lucas-Lehmer step, s := s^2 - 2 modulo 2^p - 1. The residue is stored rotated left by `shift` bits, and each squaring doubles the
-// shift. The bit with the value 2 is then b = shift + 1 modulo p. The residue is cut into N words, and bit b lies in word j = floor(b N / p), at
-// position floor(b - j p / N). Each word is stored multiplied by a weight (carry.ts).
+// Emits the "- 2" of a Lucas-Lehmer step, s := s^2 - 2 modulo 2^p - 1. The residue is stored
+// rotated left by `shift` bits, and each squaring doubles the shift. The bit with the value 2 is
+// then b = shift + 1 modulo p. The residue is cut into N words, and bit b lies in word j = floor(b
+// N / p), at position floor(b - j p / N). Each word is stored multiplied by a weight (carry.ts).
 //
-// That word cannot simply be changed in memory, because it exists only as an intermediate result, between the last inverse stage of the FFT and the first
-// forward one (turn.ts). The data is a matrix whose rows form T bands, and that stage is a DFT of T points, one from each band. As it is linear, the DFT of
-// the change is added to its T inputs instead. In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
+// That word cannot simply be changed in memory, because it exists only as an intermediate result,
+// between the last inverse stage of the FFT and the first forward one (turn.ts). The data is a
+// matrix whose rows form T bands, and that stage is a DFT of T points, one from each band. As it is
+// linear, the DFT of the change is added to its T inputs instead. In the emitted AssemblyScript,
+// g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
 import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, OPERATION, SUBTRACTION } from "../kernel.ts";
 import { carrySteps, loadCarryConstants } from "./carry.ts";
 import { add, mapParts, mul } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 
-/** Emits locateTwo(), which runs before the column pass. In a Lucas-Lehmer step it doubles each shift, and writes bit b's position to a SUBTRACTION record. */
+/**
+ * Emits locateTwo(), which runs before the column pass. In a Lucas-Lehmer step it doubles each
+ * shift, and writes bit b's position to a SUBTRACTION record.
+ */
 export function emitLocateTwo(e: Emitter): void {
 	const { lanes, independentLanes } = e;
-	// Pairs of words (complex numbers) fill the first lane of a row, then its second lane, and so on. Each lane has 4^rowStages of them.
+	// Pairs of words (complex numbers) fill the first lane of a row, then its second lane, and so on.
+	// Each lane has 4^rowStages of them.
 	const log2PairsPerRow = independentLanes ? "2 * g_rowStages" : `2 * g_rowStages + ${Math.log2(lanes)}`;
 	e.line(`
 function locateTwo(operation: i32): void {
@@ -45,7 +52,10 @@ function locateTwo(operation: i32): void {
 }`);
 }
 
-/** Emits subtractTwo(), which the column pass calls for each group g of columns. If the word is in this group, it adds the DFT of -2^bit * weight. */
+/**
+ * Emits subtractTwo(), which the column pass calls for each group g of columns. If the word is in
+ * this group, it adds the DFT of -2^bit * weight.
+ */
 export function emitSubtractTwo(e: Emitter): void {
 	const columnDoubles = columnWeightDoubles(e);
 	const rootBytes = 2 * BYTES_PER_DOUBLE;
@@ -74,7 +84,8 @@ export function emitSubtractTwo(e: Emitter): void {
 			const value = mapParts(e.broadcastComplex("negatedBit"), (part) => e.mul(weight, part));
 			e.line(`let z: usize = buffer + row * rowStride + columnInGroup * ${e.complexBytes};`);
 			e.line(`let root: usize = g_pointRoots + band * g_points * ${rootBytes};`);
-			// Adds the value to the vector z in each band c, times the element (band, c) of the DFT's matrix.
+			// Adds the value to the vector z in each band c, times the element (band, c) of the DFT's
+			// matrix.
 			e.block("for (let c: i32 = 0; c < g_points; c++)", () => {
 				e.storeComplex("z", add(e, e.loadComplex("z"), mul(e, e.broadcastComplex("root"), value)));
 				e.line(`z += bandStride; root += ${rootBytes};`);

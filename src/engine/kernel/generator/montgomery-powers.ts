@@ -1,33 +1,55 @@
-// Emits the SIMD code for trial factoring, which tests for many candidates q = 2kp + 1 at once whether q divides 2^p - 1, that is, whether 2^p = 1
-// modulo q. Each lane has its own q, and computes a power x of 2 by repeated squaring and doubling.
+// Emits the SIMD code for trial factoring, which tests for many candidates q = 2kp + 1 at once
+// whether q divides 2^p - 1, that is, whether 2^p = 1 modulo q. Each lane has its own q, and
+// computes a power x of 2 by repeated squaring and doubling.
 //
-// Each square is reduced by Montgomery's method (P. L. Montgomery 1985). Numbers consist of one or two words, q = q0 + W q1 and x = x0 + W x1. For
-// machine code (AVX-512 IFMA) W is 2^52, and for WebAssembly without fused multiply-add, 2^51 or 2^48. With v = 1 / q modulo W, one word needs:
+// Each square is reduced by Montgomery's method (P. L. Montgomery 1985). Numbers consist of one or
+// two words, q = q0 + W q1 and x = x0 + W x1. For machine code (AVX-512 IFMA) W is 2^52, and for
+// WebAssembly without fused multiply-add, 2^51 or 2^48. With v = 1 / q modulo W, one word needs:
 //
 //   m = x^2 v modulo W,   x := (x^2 - m q) / W      The division is exact, because m q has the same lowest word as x^2.
 //
-// With two words, a second multiple n q clears the next word, and the division is by W^2. Either way x remains a power of 2 modulo q, so no conversion
-// to Montgomery form is needed. The host chooses the first x and the doublings so that x ends as 2^-p (../../factoring/montgomery-powers.ts).
+// With two words, a second multiple n q clears the next word, and the division is by W^2. Either
+// way x remains a power of 2 modulo q, so no conversion to Montgomery form is needed. The host
+// chooses the first x and the doublings so that x ends as 2^-p
+// (../../factoring/montgomery-powers.ts).
 import type { Description, Mask, Vector } from "../description.ts";
 import { FACTOR_PARAMETERS, FACTOR_WORD_BITS, type Variant } from "../variants.ts";
 import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
-/** Processing this many independent vectors together was the fastest. The list of candidates must be padded to a multiple of 64 (8 vectors of 8 lanes). */
+/**
+ * Processing this many independent vectors together was the fastest. The list of candidates must be
+ * padded to a multiple of 64 (8 vectors of 8 lanes).
+ */
 const VECTORS = 8;
-/** The operations of these vectors are interleaved: each vector starts this many operations after the previous one. This distance was the fastest. */
+/**
+ * The operations of these vectors are interleaved: each vector starts this many operations after
+ * the previous one. This distance was the fastest.
+ */
 const INTERLEAVE_LAG = 6;
-/** The first approximation of 1 / q modulo W is q, whose lowest 3 bits are correct. Each step of Newton's method doubles the number of correct bits. */
+/**
+ * The first approximation of 1 / q modulo W is q, whose lowest 3 bits are correct. Each step of
+ * Newton's method doubles the number of correct bits.
+ */
 const INITIAL_BITS = 3;
 
 /** Emits the steps for one vector of candidates. */
 interface PowerSteps {
-	/** Squares x, reduces it, and doubles it if `step` says so. `step` is the mask or factor that the host has stored for this squaring. */
+	/**
+	 * Squares x, reduces it, and doubles it if `step` says so. `step` is the mask or factor that the
+	 * host has stored for this squaring.
+	 */
 	readonly square: (step: string) => void;
-	/** For a factor, x ends as 1 plus a small multiple of q. Returns the quotient (x - 1) / q modulo W; with doubles, minus its square. */
+	/**
+	 * For a factor, x ends as 1 plus a small multiple of q. Returns the quotient (x - 1) / q modulo
+	 * W; with doubles, minus its square.
+	 */
 	readonly finish: () => Vector;
 }
 
-/** The emitted functions get the address of the parameters (`numbers`), and a list of `count` numbers j. FACTOR_PARAMETERS describes how j determines q. */
+/**
+ * The emitted functions get the address of the parameters (`numbers`), and a list of `count`
+ * numbers j. FACTOR_PARAMETERS describes how j determines q.
+ */
 export function describeMontgomeryPowers(variant: Variant): Description {
 	const e = new Emitter(variant);
 	for (const hasTwoWords of [false, true]) {
@@ -53,11 +75,13 @@ function emitTests(e: Emitter, hasTwoWords: boolean): void {
 	e.block("for (let step: i32 = 0; step < steps; step++)", () => {
 		const step = e.avx512 ? e.mask("stepAddress", 0) : e.broadcast("stepAddress");
 		const squares = powers.map((each) => (): void => each.square(step));
-		// Also in WebAssembly: a step is so long that the processor would not reach the next vector's operations early enough.
+		// Also in WebAssembly: a step is so long that the processor would not reach the next vector's
+		// operations early enough.
 		e.interleave(squares, INTERLEAVE_LAG, true);
 		e.line(`stepAddress += ${BYTES_PER_DOUBLE};`);
 	});
-	// One vector collects the results of all candidates. If a lane is close to 0, the host looks for the factor among them.
+	// One vector collects the results of all candidates. If a lane is close to 0, the host looks for
+	// the factor among them.
 	const closestToZero = (a: Vector, b: Vector) => e.operation(e.avx512 ? "minIntegers" : "max", a, b);
 	const result = FACTOR_PARAMETERS.result / BYTES_PER_DOUBLE;
 	e.store("numbers", powers.map(({ finish }) => finish()).reduce(closestToZero, e.load("numbers", result)), result);
@@ -72,7 +96,13 @@ function integerSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Pow
 	const bits = FACTOR_WORD_BITS.native;
 	/** Constants are doubles. This denormal one has the same bits as the integer. */
 	const integer = (value: number): Vector => e.constant(value * Number.MIN_VALUE);
-	const [zero, one, two, mask, wordBits] = [0, 1, 2, 2 ** bits - 1, bits].map(integer) as [Vector, Vector, Vector, Vector, Vector];
+	const [zero, one, two, mask, wordBits] = [0, 1, 2, 2 ** bits - 1, bits].map(integer) as [
+		Vector,
+		Vector,
+		Vector,
+		Vector,
+		Vector,
+	];
 	/** These add the lower or the upper word of a * b to the sum. */
 	const addLow = (sum: Vector, a: Vector, b: Vector) => e.operation("addLowProduct", a, b, sum);
 	const addHigh = (sum: Vector, a: Vector, b: Vector) => e.operation("addHighProduct", a, b, sum);
@@ -85,7 +115,8 @@ function integerSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Pow
 	return (offset) => {
 		const j = e.load("candidates", offset);
 		const distance = broadcastNumber(e, "distance");
-		// The list holds the doubles 2^52 + j, whose lower 52 bits are j. The multiplications read only these bits.
+		// The list holds the doubles 2^52 + j, whose lower 52 bits are j. The multiplications read only
+		// these bits.
 		const sum = addLow(broadcastNumber(e, "low"), j, distance);
 		const q0 = lowWord(sum);
 		let v = q0;
@@ -96,7 +127,8 @@ function integerSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Pow
 			const square = (step: Mask): void => {
 				const y = doubled(step, x0);
 				const m = addLow(zero, addLow(zero, x0, y), v);
-				// The lower words of x0 y and m q are equal, so the difference of the upper words is (x0 y - m q) / W.
+				// The lower words of x0 y and m q are equal, so the difference of the upper words is (x0
+				// y - m q) / W.
 				const x = sub(addHigh(zero, x0, y), addHigh(zero, m, q0));
 				// Adds q if x is negative: as an unsigned integer, a negative x is larger than x + q.
 				e.assign(x0, e.operation("minIntegers", x, add(x, q0)));
@@ -105,8 +137,9 @@ function integerSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Pow
 		}
 		const q1 = add(addHigh(broadcastNumber(e, "high"), j, distance), carry(sum));
 		const x1 = e.variable(zero);
-		// x := (x^2 - (m + W n) q) / W^2 + q, where adding q keeps x positive. Word 0 of x^2 - m q is zero, and t is word 1. Subtracting n q clears the lower
-		// 52 bits of t and leaves carry(t). Words 2 and 3 are the result.
+		// x := (x^2 - (m + W n) q) / W^2 + q, where adding q keeps x positive. Word 0 of x^2 - m q is
+		// zero, and t is word 1. Subtracting n q clears the lower 52 bits of t and leaves carry(t).
+		// Words 2 and 3 are the result.
 		const square = (step: Mask): void => {
 			const twiceX1 = add(x1, x1);
 			const m = addLow(zero, addLow(zero, x0, x0), v);
@@ -126,10 +159,16 @@ function integerSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Pow
 
 /** Adding this to a double rounds it to an integer. */
 const ROUNDING = 1.5 * 2 ** 52;
-/** Without fused multiply-add, exact products need each factor split into two halves of 26 bits, with this constant (T. J. Dekker 1971). */
+/**
+ * Without fused multiply-add, exact products need each factor split into two halves of 26 bits,
+ * with this constant (T. J. Dekker 1971).
+ */
 const DEKKER_SPLITTER = 2 ** 27 + 1;
 
-/** The test with doubles: q < 2^48 with one word, q < 2^90 with two. Here q1 and x1 contain the factor W, so that q = q0 + q1 and x = x0 + x1. */
+/**
+ * The test with doubles: q < 2^48 with one word, q < 2^90 with two. Here q1 and x1 contain the
+ * factor W, so that q = q0 + q1 and x = x0 + x1.
+ */
 function doubleSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => PowerSteps {
 	const bits = hasTwoWords ? FACTOR_WORD_BITS.double : FACTOR_WORD_BITS.singleDouble;
 	const zero = e.constant(0);
@@ -161,20 +200,28 @@ function doubleSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Powe
 		const [product, rest] = exactProduct(a, b);
 		return e.sub(e.sub(c, rest), product);
 	};
-	/** Splits a * b into high + low, where high is a * b rounded to a multiple of W^power. So `low` is the product modulo W^power. `minusHigh` is -high. */
+	/**
+	 * Splits a * b into high + low, where high is a * b rounded to a multiple of W^power. So `low` is
+	 * the product modulo W^power. `minusHigh` is -high.
+	 */
 	const splitProduct = (a: Vector, b: Vector, power: number): { minusHigh: Vector; low: Vector } => {
 		const minusHigh = e.sub(rounding(power), e.addProduct(rounding(power), a, b));
 		return { minusHigh, low: addExactly(minusHigh, a, b) };
 	};
 	return (offset) => {
 		// Computes q = q0 + q1. The list holds 2^52 + j.
-		const product = splitProduct(e.sub(e.load("candidates", offset), e.constant(2 ** 52)), broadcastNumber(e, "distance"), 1);
+		const product = splitProduct(
+			e.sub(e.load("candidates", offset), e.constant(2 ** 52)),
+			broadcastNumber(e, "distance"),
+			1,
+		);
 		const sum = e.add(product.low, broadcastNumber(e, "low"));
 		const carry = e.sub(e.add(sum, rounding(1)), rounding(1));
 		const q0 = e.sub(sum, carry);
 		const q1 = e.sub(e.add(broadcastNumber(e, "high"), carry), product.minusHigh);
 		let v = q0;
-		for (let known = INITIAL_BITS; known < bits; known *= 2) v = splitProduct(v, e.sub(e.constant(2), splitProduct(q0, v, 1).low), 1).low;
+		for (let known = INITIAL_BITS; known < bits; known *= 2)
+			v = splitProduct(v, e.sub(e.constant(2), splitProduct(q0, v, 1).low), 1).low;
 		const x0 = e.variable(broadcastNumber(e, "start"));
 		const x1 = e.variable(zero);
 		for (const value of [q0, q1, v]) splitInHalves(value);
@@ -184,7 +231,8 @@ function doubleSteps(e: Emitter, hasTwoWords: boolean): (offset: number) => Powe
 			// rest = x0^2 - m q0. `step` is 1 or 2, divided by W for one word and by W^2 for two.
 			const rest = e.sub(subExactly(first.low, m, q0), first.minusHigh);
 			if (!hasTwoWords) return e.assign(x0, e.mul(rest, step));
-			// x^2 = x0^2 + 2 x0 x1 + x1^2 = first + second + third. Subtracting m q has cleared word 0, and subtracting n q clears t, which is word 1.
+			// x^2 = x0^2 + 2 x0 x1 + x1^2 = first + second + third. Subtracting m q has cleared word 0,
+			// and subtracting n q clears t, which is word 1.
 			const second = splitProduct(x0, e.add(x1, x1), 2);
 			const third = splitProduct(x1, x1, 3);
 			const mq = splitProduct(m, q1, 2);

@@ -1,12 +1,16 @@
-// Emits the middle of an FFT multiplication: the pointwise square of a transform, or the product of two. The row pass (row-pass.ts) uses it.
+// Emits the middle of an FFT multiplication: the pointwise square of a transform, or the product of
+// two. The row pass (row-pass.ts) uses it.
 //
-// The FFT packs two real words into each complex number, z = x[even] + i x[odd], so it is not enough to multiply each point by itself. Let Z be the
-// transform's value at the root of unity zeta, and M its value at conj(zeta), the mirror point. The even words alone would give E = (Z + conj M) / 2,
-// and the odd words O = (Z - conj M) / 2i. The product of two numbers has the value E1 E2 + zeta O1 O2 + i (E1 O2 + E2 O1), which simplifies to
+// The FFT packs two real words into each complex number, z = x[even] + i x[odd], so it is not
+// enough to multiply each point by itself. Let Z be the transform's value at the root of unity
+// zeta, and M its value at conj(zeta), the mirror point. The even words alone would give E = (Z +
+// conj M) / 2, and the odd words O = (Z - conj M) / 2i. The product of two numbers has the value E1
+// E2 + zeta O1 O2 + i (E1 O2 + E2 O1), which simplifies to
 //
 //   Z = Z1 Z2 - D   and   M = M1 M2 - conj D,   where D = (1 + zeta) / 4 * (Z1 - conj M1) (Z2 - conj M2).
 //
-// A node here is the four successive vectors, its leaves, that the last radix-4 stage produces. Their zeta are w, -w, iw and -iw, where w is its twiddle.
+// A node here is the four successive vectors, its leaves, that the last radix-4 stage produces.
+// Their zeta are w, -w, iw and -iw, where w is its twiddle.
 import { OPERATION } from "../kernel.ts";
 import { mul } from "./complex.ts";
 import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
@@ -14,7 +18,10 @@ import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 export const POINT_OPERATIONS = ["square", "multiply"] as const;
 export type PointOperation = (typeof POINT_OPERATIONS)[number];
 
-/** A condition for the emitted code: whether its variable `operation` asks for a square rather than a product. */
+/**
+ * A condition for the emitted code: whether its variable `operation` asks for a square rather than
+ * a product.
+ */
 export const IS_SQUARING: string = `operation < ${OPERATION.multiply}`;
 
 export const LEAVES = [0, 1, 2, 3];
@@ -33,20 +40,35 @@ interface NodePair {
 	readonly mirrors: Complex[];
 }
 
-/** Multiplies `first` by `second` in place, or squares it if there is no second. `quarter` is the constant 1/4, and `w` the twiddle of `first.points`. */
-export function multiplyNodes(e: Emitter, first: NodePair, second: NodePair | undefined, quarter: Vector, w: Complex): void {
+/**
+ * Multiplies `first` by `second` in place, or squares it if there is no second. `quarter` is the
+ * constant 1/4, and `w` the twiddle of `first.points`.
+ */
+export function multiplyNodes(
+	e: Emitter,
+	first: NodePair,
+	second: NodePair | undefined,
+	quarter: Vector,
+	w: Complex,
+): void {
 	const re = e.mul(quarter, w.re);
 	const im = e.mul(quarter, w.im);
 	const negate = (value: Vector): Vector => e.sub(e.constant(0), value);
-	// (1 + zeta) / 4 for each leaf. These are functions, so that their operations are interleaved, too.
+	// (1 + zeta) / 4 for each leaf. These are functions, so that their operations are interleaved,
+	// too.
 	const weights = [
 		() => ({ re: e.add(quarter, re), im }),
 		() => ({ re: e.sub(quarter, re), im: negate(im) }),
 		() => ({ re: e.sub(quarter, im), im: re }),
 		() => ({ re: e.add(quarter, im), im: negate(re) }),
 	];
-	const pairAt = ({ points, mirrors }: NodePair, leaf: number): PointPair => ({ point: at(points, leaf), mirror: at(mirrors, 3 - leaf) });
-	const products = weights.map((weight, leaf) => () => pointProduct(e, pairAt(first, leaf), second && pairAt(second, leaf), weight()));
+	const pairAt = ({ points, mirrors }: NodePair, leaf: number): PointPair => ({
+		point: at(points, leaf),
+		mirror: at(mirrors, 3 - leaf),
+	});
+	const products = weights.map(
+		(weight, leaf) => () => pointProduct(e, pairAt(first, leaf), second && pairAt(second, leaf), weight()),
+	);
 	e.interleave(products).forEach(({ point, mirror }, leaf) => {
 		first.points[leaf] = point;
 		first.mirrors[3 - leaf] = mirror;
@@ -58,13 +80,22 @@ interface PointPair {
 	readonly mirror: Complex;
 }
 
-/** Returns Z and M by the formula above, or squares `first` if there is no second. `weight` is (1 + zeta) / 4. */
+/**
+ * Returns Z and M by the formula above, or squares `first` if there is no second. `weight` is (1 +
+ * zeta) / 4.
+ */
 export function pointProduct(e: Emitter, first: PointPair, second: PointPair | undefined, weight: Complex): PointPair {
 	// Z - conj M
-	const differenceOf = ({ point, mirror }: PointPair): Complex => ({ re: e.sub(point.re, mirror.re), im: e.add(point.im, mirror.im) });
+	const differenceOf = ({ point, mirror }: PointPair): Complex => ({
+		re: e.sub(point.re, mirror.re),
+		im: e.add(point.im, mirror.im),
+	});
 	const difference = differenceOf(first);
 	const d = mul(e, weight, second === undefined ? square(e, difference) : mul(e, difference, differenceOf(second)));
-	return { point: productMinus(e, first.point, second?.point, d, false), mirror: productMinus(e, first.mirror, second?.mirror, d, true) };
+	return {
+		point: productMinus(e, first.point, second?.point, d, false),
+		mirror: productMinus(e, first.mirror, second?.mirror, d, true),
+	};
 }
 
 function square(e: Emitter, z: Complex): Complex {

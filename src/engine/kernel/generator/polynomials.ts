@@ -1,16 +1,22 @@
-// Emits convolve(), which multiplies two polynomials whose coefficients are residues modulo 2^p - 1. Stage 2 of P-1 factoring needs this
-// (docs/ARITHMETIC.md, section 10). Each coefficient is stored in a slot as its complete FFT, in which residues are multiplied point by point. So at each
-// point there are two polynomials with complex coefficients, and a second FFT, over the coefficients, multiplies them. For a few points at a time:
+// Emits convolve(), which multiplies two polynomials whose coefficients are residues modulo
+// 2^p - 1. Stage 2 of P-1 factoring needs this (docs/ARITHMETIC.md, section 10). Each coefficient
+// is stored in a slot as its complete FFT, in which residues are multiplied point by point. So at
+// each point there are two polynomials with complex coefficients, and a second FFT, over the
+// coefficients, multiplies them. For a few points at a time:
 //
 //   copy the points of all coefficients into a work area, one row for each coefficient  ->  FFT along the columns of this area, for both polynomials
 //   ->  multiply point by point  ->  inverse FFT  ->  copy the points into the result's slots
 //
-// A point can be multiplied only together with its mirror point, which has the conjugate root in both FFTs (point-product.ts). So each row of the work area
-// has some nodes (four vectors each) in its first half, and their mirror nodes in the second. After the second FFT, the first half of row j has its mirror
-// points in the second half of the row that entry j of the POLYNOMIAL record names. That can be row j itself.
+// A point can be multiplied only together with its mirror point, which has the conjugate root in
+// both FFTs (point-product.ts). So each row of the work area has some nodes (four vectors each) in
+// its first half, and their mirror nodes in the second. After the second FFT, the first half of row
+// j has its mirror points in the second half of the row that entry j of the POLYNOMIAL record
+// names. That can be row j itself.
 //
-// In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts). A slot is a matrix. Apart from the special rows, its rows form pairs that
-// contain each other's mirror points: g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are not defined here.
+// In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts). A slot is a
+// matrix. Apart from the special rows, its rows form pairs that contain each other's mirror points:
+// g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are
+// not defined here.
 import { CONVOLVE_PARTS, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
 import { oddStageCall } from "./column-pass.ts";
 import { loadTwiddles, nodeTwiddles, TWIDDLES_BYTES } from "./dft.ts";
@@ -18,9 +24,13 @@ import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 import { loadNode, multiplyNodes, storeNode } from "./point-product.ts";
 
 export function emitPolynomials(e: Emitter): void {
-	// Kernels with a separate residue in each lane multiply no polynomials, but must have the same exports.
+	// Kernels with a separate residue in each lane multiply no polynomials, but must have the same
+	// exports.
 	if (e.independentLanes)
-		return e.line("export function convolve(count: i32, oddRadix: i32, part: i32): void {}", "export function settle(): void {}");
+		return e.line(
+			"export function convolve(count: i32, oddRadix: i32, part: i32): void {}",
+			"export function settle(): void {}",
+		);
 	emitCopying(e);
 	emitPointProducts(e);
 	emitTransforms(e);
@@ -65,25 +75,34 @@ function emitCopying(e: Emitter): void {
 	});
 }
 
-/** Emits multiplyPoints(), which multiplies the nodes that start at p, and their mirror nodes that end at m, by those at p2 and m2. */
+/**
+ * Emits multiplyPoints(), which multiplies the nodes that start at p, and their mirror nodes that
+ * end at m, by those at p2 and m2.
+ */
 function emitPointProducts(e: Emitter): void {
-	e.block("function multiplyPoints(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void", () => {
-		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
-		const quarter = e.constant(0.25);
-		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
-			e.line(`m -= ${e.nodeBytes}; m2 -= ${e.nodeBytes};`);
-			const [root] = nodeTwiddles(e, "roots", rowTwiddles);
-			const points = loadNode(e, "p");
-			const mirrors = loadNode(e, "m");
-			multiplyNodes(e, { points, mirrors }, { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") }, quarter, root);
-			storeNode(e, "p", points);
-			storeNode(e, "m", mirrors);
-			e.line(`p += ${e.nodeBytes}; p2 += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
-		});
-	});
+	e.block(
+		"function multiplyPoints(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void",
+		() => {
+			const rowTwiddles = loadTwiddles(e, "rowTwiddles");
+			const quarter = e.constant(0.25);
+			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
+				e.line(`m -= ${e.nodeBytes}; m2 -= ${e.nodeBytes};`);
+				const [root] = nodeTwiddles(e, "roots", rowTwiddles);
+				const points = loadNode(e, "p");
+				const mirrors = loadNode(e, "m");
+				multiplyNodes(e, { points, mirrors }, { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") }, quarter, root);
+				storeNode(e, "p", points);
+				storeNode(e, "m", mirrors);
+				e.line(`p += ${e.nodeBytes}; p2 += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
+			});
+		},
+	);
 }
 
-/** Emits the copying between the coefficients' slots and the work area, and the transform over the coefficients with its inverse. */
+/**
+ * Emits the copying between the coefficients' slots and the work area, and the transform over the
+ * coefficients with its inverse.
+ */
 function emitTransforms(e: Emitter): void {
 	e.line(`
 /**
@@ -131,7 +150,10 @@ function inverseTransformPolynomial(area: usize, count: i32, oddRadix: i32, stri
 }`);
 }
 
-/** In the emitted code, `area` holds the first polynomial and later the result, and `area2` the second one. `count` is the number of coefficients. */
+/**
+ * In the emitted code, `area` holds the first polynomial and later the result, and `area2` the
+ * second one. `count` is the number of coefficients.
+ */
 function emitConvolution(e: Emitter): void {
 	const { first, second, result, entries, mirror, entryBytes } = POLYNOMIAL;
 	e.line(`

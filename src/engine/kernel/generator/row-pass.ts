@@ -1,30 +1,56 @@
-// Emits the row pass, the middle of a squaring. The data is a matrix of complex vectors, whose columns the column pass has transformed (../kernel.ts). What
-// remains is a separate FFT for each row. To square a point, the kernel also needs its mirror point, which has the conjugate root (point-product.ts). The
-// mirror points of a row are usually in one other row, in reverse order. So for each pair of a row and its mirror row, the emitted code does this:
+// Emits the row pass, the middle of a squaring. The data is a matrix of complex vectors, whose
+// columns the column pass has transformed (../kernel.ts). What remains is a separate FFT for each
+// row. To square a point, the kernel also needs its mirror point, which has the conjugate root
+// (point-product.ts). The mirror points of a row are usually in one other row, in reverse order. So
+// for each pair of a row and its mirror row, the emitted code does this:
 //
 //   forwardRow() for both   the stage across the lanes, if there is one (lane-mixing.ts), and all radix-4 stages except the last
 //   rowProduct()            the last stage, the squares (or the products with the multiplier), and the first inverse stage
 //   inverseRow() for both   the other inverse stages
 //
-// For example, 12 points form three rows whose roots have the angles 0 6 3 9, 1 7 4 10 and 2 8 5 11, in twelfths of a circle. The last two rows are a pair.
-// The first is a special row: it contains its own mirror points (special-rows.ts).
+// For example, 12 points form three rows whose roots have the angles 0 6 3 9, 1 7 4 10 and 2 8 5
+// 11, in twelfths of a circle. The last two rows are a pair. The first is a special row: it
+// contains its own mirror points (special-rows.ts).
 //
-// In the emitted AssemblyScript, r is the index of a row, p its address, and m that of the mirror row; p2 and m2 are the same rows of the multiplier.
-// `nextRow` is an address to prefetch; callers that have none pass the row itself. g_NAME is the field NAME of FIELDS; g_pairs lists the pairs, as two i32
-// each. A node is the part of a row on which one sub-FFT works; each stage splits it into four.
+// In the emitted AssemblyScript, r is the index of a row, p its address, and m that of the mirror
+// row; p2 and m2 are the same rows of the multiplier. `nextRow` is an address to prefetch; callers
+// that have none pass the row itself. g_NAME is the field NAME of FIELDS; g_pairs lists the pairs,
+// as two i32 each. A node is the part of a row on which one sub-FFT works; each stage splits it
+// into four.
 import { laneRootVectors, OPERATION } from "../kernel.ts";
 import { sub } from "./complex.ts";
-import { type Direction, loadTwiddles, mirrorTwiddles, nodeTwiddles, transformAt, transformNode, TWIDDLES_BYTES } from "./dft.ts";
+import {
+	type Direction,
+	loadTwiddles,
+	mirrorTwiddles,
+	nodeTwiddles,
+	transformAt,
+	transformNode,
+	TWIDDLES_BYTES,
+} from "./dft.ts";
 import type { Complex, Emitter } from "./emitter.ts";
 import { emitLaneMixing } from "./lane-mixing.ts";
-import { IS_SQUARING, loadNode, multiplyNodes, POINT_OPERATIONS, type PointOperation, storeNode } from "./point-product.ts";
+import {
+	IS_SQUARING,
+	loadNode,
+	multiplyNodes,
+	POINT_OPERATIONS,
+	type PointOperation,
+	storeNode,
+} from "./point-product.ts";
 import { emitShortRows } from "./short-rows.ts";
 import { emitSpecialRows, mirrorLanes } from "./special-rows.ts";
 
-/** Larger nodes are transformed depth first, so that the later stages find their data in the L1 cache. */
+/**
+ * Larger nodes are transformed depth first, so that the later stages find their data in the L1
+ * cache.
+ */
 const L1_CACHE_BYTES = 32_768;
 
-/** Emits rowPass() for an iteration, and prepareMultiplier(), which completes the transform of a residue by which others will be multiplied. */
+/**
+ * Emits rowPass() for an iteration, and prepareMultiplier(), which completes the transform of a
+ * residue by which others will be multiplied.
+ */
 export function emitRowPass(e: Emitter): void {
 	emitRowStage(e, "forward");
 	emitRowStage(e, "inverse");
@@ -59,14 +85,18 @@ export function prepareMultiplier(): void {
 `);
 }
 
-/** For a single residue, mirror rows have their lanes reversed. With AVX-512 this needs a variant of forwardRow(); otherwise the table of roots does it. */
+/**
+ * For a single residue, mirror rows have their lanes reversed. With AVX-512 this needs a variant of
+ * forwardRow(); otherwise the table of roots does it.
+ */
 function forwardMirrorName(e: Emitter): string {
 	return e.avx512 && !e.independentLanes ? "forwardMirrorRow" : "forwardRow";
 }
 
 /**
- * Emits a radix-4 stage for `nodes` successive nodes, starting at z. `quarter` is a quarter of a node's size in bytes. To keep the tables small, each
- * twiddle is the product of a factor for the node (`roots`) and one for the row and stage (`rowTwiddles`).
+ * Emits a radix-4 stage for `nodes` successive nodes, starting at z. `quarter` is a quarter of a
+ * node's size in bytes. To keep the tables small, each twiddle is the product of a factor for the
+ * node (`roots`) and one for the row and stage (`rowTwiddles`).
  */
 function emitRowStage(e: Emitter, direction: Direction): void {
 	const name = direction === "forward" ? "rowForwardStage" : "rowInverseStage";
@@ -84,34 +114,42 @@ function emitRowStage(e: Emitter, direction: Direction): void {
 }
 
 /**
- * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of four vectors. p moves forward through a row, and m
- * backward from the end of the mirror row. With isOwnMirror, p and m are the two ends of special row 1, whose mirror points are in reversed lanes.
+ * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of
+ * four vectors. p moves forward through a row, and m backward from the end of the mirror row. With
+ * isOwnMirror, p and m are the two ends of special row 1, whose mirror points are in reversed
+ * lanes.
  */
 function emitLastStage(e: Emitter, operation: PointOperation, { isOwnMirror = false } = {}): void {
 	const isProduct = operation === "multiply";
 	const name = `row${isProduct ? "Multiply" : "Square"}${isOwnMirror ? "Within" : ""}`;
-	e.block(`function ${name}(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void`, () => {
-		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
-		const oneQuarter = e.constant(0.25);
-		const toMirrorLanes = isOwnMirror ? mirrorLanes(e, 1) : undefined;
-		const matchLanes = (node: readonly Complex[]) => (toMirrorLanes === undefined ? node : node.map(toMirrorLanes));
-		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
-			e.line(`m -= ${e.nodeBytes};`);
-			if (isProduct) e.line(`m2 -= ${e.nodeBytes};`);
-			const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
-			const points = transformNode(e, "forward", loadNode(e, "p"), twiddles);
-			const mirrors = transformNode(e, "forward", matchLanes(loadNode(e, "m")), mirrorTwiddles(e, twiddles));
-			const multiplier = isProduct ? { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") } : undefined;
-			multiplyNodes(e, { points, mirrors }, multiplier, oneQuarter, twiddles[0]);
-			storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
-			storeNode(e, "m", matchLanes(transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles))));
-			e.line(`p += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
-			if (isProduct) e.line(`p2 += ${e.nodeBytes};`);
-		});
-	});
+	e.block(
+		`function ${name}(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void`,
+		() => {
+			const rowTwiddles = loadTwiddles(e, "rowTwiddles");
+			const oneQuarter = e.constant(0.25);
+			const toMirrorLanes = isOwnMirror ? mirrorLanes(e, 1) : undefined;
+			const matchLanes = (node: readonly Complex[]) => (toMirrorLanes === undefined ? node : node.map(toMirrorLanes));
+			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
+				e.line(`m -= ${e.nodeBytes};`);
+				if (isProduct) e.line(`m2 -= ${e.nodeBytes};`);
+				const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
+				const points = transformNode(e, "forward", loadNode(e, "p"), twiddles);
+				const mirrors = transformNode(e, "forward", matchLanes(loadNode(e, "m")), mirrorTwiddles(e, twiddles));
+				const multiplier = isProduct ? { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") } : undefined;
+				multiplyNodes(e, { points, mirrors }, multiplier, oneQuarter, twiddles[0]);
+				storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
+				storeNode(e, "m", matchLanes(transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles))));
+				e.line(`p += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
+				if (isProduct) e.line(`p2 += ${e.nodeBytes};`);
+			});
+		},
+	);
 }
 
-/** Emits subtractRow(), which computes a row of multiplier - subtrahend for OPERATION.multiplyDifference. */
+/**
+ * Emits subtractRow(), which computes a row of multiplier - subtrahend for
+ * OPERATION.multiplyDifference.
+ */
 function emitRowSubtraction(e: Emitter): void {
 	e.block("function subtractRow(from: usize, subtracted: usize, target: usize): void", () => {
 		e.block("for (let v: i32 = 0; v < g_columns; v++)", () => {

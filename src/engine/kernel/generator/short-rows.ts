@@ -1,15 +1,28 @@
-// Emits squareShortRows(), a faster row pass (row-pass.ts) for squarings with short FFTs, in machine code only. The FFT's data is a matrix of complex
-// vectors. If its rows have only 4 or 16 of them, the loads, stores and calls of the general code cost too much. Each row goes through the same steps:
+// Emits squareShortRows(), a faster row pass (row-pass.ts) for squarings with short FFTs, in
+// machine code only. The FFT's data is a matrix of complex vectors. If its rows have only 4 or 16
+// of them, the loads, stores and calls of the general code cost too much. Each row goes through the
+// same steps:
 //
 //   mix the lanes (the FFT stage across a vector) -> one or two radix-4 stages -> square each point -> inverse stages -> unmix the lanes
 //
-// Squaring a point needs its mirror point, the one with the conjugate root. Rows come in pairs that contain each other's mirror points; only row 0 and at
-// most one other "special" row contain their own. A node is four successive vectors, its leaves. With AVX-512, a pair of rows of 4 vectors stays mostly
-// in registers. Rows of 16 call functions for their stages, because the code must fit the processor's cache of decoded instructions.
+// Squaring a point needs its mirror point, the one with the conjugate root. Rows come in pairs that
+// contain each other's mirror points; only row 0 and at most one other "special" row contain their
+// own. A node is four successive vectors, its leaves. With AVX-512, a pair of rows of 4 vectors
+// stays mostly in registers. Rows of 16 call functions for their stages, because the code must fit
+// the processor's cache of decoded instructions.
 //
-// In the emitted AssemblyScript, r is the index of a row, p its address, and m that of its mirror row. g_pairs lists the pairs, as two i32 each. All
-// g_ variables are described in FIELDS (../kernel.ts).
-import { type Direction, loadTwiddles, mirrorTwiddles, nodeTwiddles, transformNode, type Twiddles, TWIDDLES_BYTES } from "./dft.ts";
+// In the emitted AssemblyScript, r is the index of a row, p its address, and m that of its mirror
+// row. g_pairs lists the pairs, as two i32 each. All g_ variables are described in FIELDS
+// (../kernel.ts).
+import {
+	type Direction,
+	loadTwiddles,
+	mirrorTwiddles,
+	nodeTwiddles,
+	transformNode,
+	type Twiddles,
+	TWIDDLES_BYTES,
+} from "./dft.ts";
 import { at, type Complex, type Emitter, range } from "./emitter.ts";
 import { laneMixer, type LaneMixer } from "./lane-mixing.ts";
 import { LEAVES, loadNode, multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
@@ -30,12 +43,22 @@ function squareShortRows(): void {
 }
 
 /** Mixes or unmixes the lanes of a node, with the twiddles at the pointer `roots`. */
-function mixNode(e: Emitter, mixer: LaneMixer, direction: Direction, node: Complex[], roots: string, isMirrored = false): Complex[] {
+function mixNode(
+	e: Emitter,
+	mixer: LaneMixer,
+	direction: Direction,
+	node: Complex[],
+	roots: string,
+	isMirrored = false,
+): Complex[] {
 	const loaded = mixer.loadRoots(direction, roots, isMirrored);
 	return e.interleave(node.map((z) => () => mixer.mix(z, loaded)));
 }
 
-/** Emits the loop over all pairs of rows of 4 vectors. Such a row is a single node, so it has only one radix-4 stage. */
+/**
+ * Emits the loop over all pairs of rows of 4 vectors. Such a row is a single node, so it has only
+ * one radix-4 stage.
+ */
 function emitPairsOfFour(e: Emitter): void {
 	e.block("function squarePairsOfFour(): void", () => {
 		const mixer = laneMixer(e);
@@ -46,7 +69,8 @@ function emitPairsOfFour(e: Emitter): void {
 				const p = g_main + r * g_pitch; const m = g_main + mirror * g_pitch;
 				const roots = laneRootsOf(r); const mirrorRoots = laneRootsOf(mirror); const rowTwiddles = rowTwiddlesOf(r);`);
 			const mix = (direction: Direction, node: Complex[]) => mixNode(e, mixer, direction, node, "roots");
-			const mixMirror = (direction: Direction, node: Complex[]) => mixNode(e, mixer, direction, node, "mirrorRoots", true);
+			const mixMirror = (direction: Direction, node: Complex[]) =>
+				mixNode(e, mixer, direction, node, "mirrorRoots", true);
 			const twiddles = loadTwiddles(e, "rowTwiddles");
 			const [points = [], mirrors = []] = e.interleave([
 				() => transformNode(e, "forward", mix("forward", loadNode(e, "p")), twiddles),
@@ -55,13 +79,17 @@ function emitPairsOfFour(e: Emitter): void {
 			multiplyNodes(e, { points, mirrors }, undefined, quarter, twiddles[0]);
 			e.interleave([
 				() => storeNode(e, "p", mix("inverse", transformNode(e, "inverse", points, twiddles))),
-				() => storeNode(e, "m", mixMirror("inverse", transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles)))),
+				() =>
+					storeNode(e, "m", mixMirror("inverse", transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles)))),
 			]);
 		});
 	});
 }
 
-/** Emits the function for a matrix with `count` special rows of 4 vectors: row 0 alone, or two rows whose operations are interleaved. */
+/**
+ * Emits the function for a matrix with `count` special rows of 4 vectors: row 0 alone, or two rows
+ * whose operations are interleaved.
+ */
 function emitSpecialRowsOfFour(e: Emitter, count: number): void {
 	e.block(`function squareSpecialRowsOfFour${count}(): void`, () => {
 		const mixer = laneMixer(e);
@@ -70,8 +98,16 @@ function emitSpecialRowsOfFour(e: Emitter, count: number): void {
 	});
 }
 
-/** `special` is 0 for row 0, and 1 for the other special row. The mirror points of vector i are in vector 3 - i, except for lane 0 of row 0. */
-function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, replaceFirst: ReturnType<typeof firstLaneReplacer>): void {
+/**
+ * `special` is 0 for row 0, and 1 for the other special row. The mirror points of vector i are in
+ * vector 3 - i, except for lane 0 of row 0.
+ */
+function squareSpecialRowOfFour(
+	e: Emitter,
+	special: number,
+	mixer: LaneMixer,
+	replaceFirst: ReturnType<typeof firstLaneReplacer>,
+): void {
 	const row = e.newName();
 	e.line(`const ${row}: i32 = ${special === 0 ? "0" : "g_secondSpecialRow"};`);
 	const p = e.pointer(`g_main + ${row} * g_pitch`);
@@ -84,7 +120,8 @@ function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, r
 	const squares = LEAVES.map((leaf) => {
 		const mirror = toMirrorLanes(at(points, 3 - leaf));
 		const weight = e.loadComplex(weights, leaf * 2 * e.lanes);
-		// In lane 0 of row 0, the leaves have the roots 1, -1, i and -i. The first two are their own mirror points, and the last two are each other's.
+		// In lane 0 of row 0, the leaves have the roots 1, -1, i and -i. The first two are their own
+		// mirror points, and the last two are each other's.
 		const firstLaneMirror = at(points, at([0, 1, 3, 2], leaf));
 		const pair = { point: at(points, leaf), mirror: special === 1 ? mirror : replaceFirst(mirror, firstLaneMirror) };
 		return pointProduct(e, pair, undefined, weight).point;
@@ -93,9 +130,11 @@ function squareSpecialRowOfFour(e: Emitter, special: number, mixer: LaneMixer, r
 }
 
 /**
- * A row of 16 vectors has two radix-4 stages. The outer one splits it into four nodes. The inner one, the squares and the inverse inner stage are done by
- * rowSquare() for a pair and by rowSquareWithin() for special row 1 (both from row-pass.ts), and by squareFirstRow() for row 0. The last argument of
- * mixLanes() and unmixLanes() is an address to prefetch: the calls for a pair each fetch half a row of the next pair.
+ * A row of 16 vectors has two radix-4 stages. The outer one splits it into four nodes. The inner
+ * one, the squares and the inverse inner stage are done by rowSquare() for a pair and by
+ * rowSquareWithin() for special row 1 (both from row-pass.ts), and by squareFirstRow() for row 0.
+ * The last argument of mixLanes() and unmixLanes() is an address to prefetch: the calls for a pair
+ * each fetch half a row of the next pair.
  */
 function emitRowsOfSixteen(e: Emitter, name: string): void {
 	emitOuterStage(e, "forward");
@@ -145,8 +184,10 @@ function emitOuterStage(e: Emitter, direction: Direction): void {
 }
 
 /**
- * Emits the inner stage, the squares and the inverse stage for row 0, if it has 16 vectors. The mirror points of its lane 0 follow a different pattern from
- * those of the other lanes, and are found through the table specialMirrors. So a first loop computes all points into `points`, and a second squares them.
+ * Emits the inner stage, the squares and the inverse stage for row 0, if it has 16 vectors. The
+ * mirror points of its lane 0 follow a different pattern from those of the other lanes, and are
+ * found through the table specialMirrors. So a first loop computes all points into `points`, and a
+ * second squares them.
  */
 function emitFirstRow(e: Emitter): void {
 	e.block("function squareFirstRow(p: usize, points: usize, rowTwiddles: usize): void", () => {
@@ -157,7 +198,9 @@ function emitFirstRow(e: Emitter): void {
 			storeNode(e, "node", transformNode(e, "forward", loadNode(e, "from"), twiddles));
 			e.line(`from += ${e.nodeBytes}; node += ${e.nodeBytes};`);
 		});
-		e.line("let mirrorNode: usize = node; let mirrors: usize = g_specialMirrors; let weights: usize = g_specialWeights; node = points;");
+		e.line(
+			"let mirrorNode: usize = node; let mirrors: usize = g_specialMirrors; let weights: usize = g_specialWeights; node = points;",
+		);
 		emitNodeLoop(e, (twiddles) => {
 			e.line(`mirrorNode -= ${e.nodeBytes};`);
 			const values = loadNode(e, "node");
@@ -169,7 +212,9 @@ function emitFirstRow(e: Emitter): void {
 				return pointProduct(e, { point: at(values, leaf), mirror }, undefined, weight).point;
 			});
 			storeNode(e, "p", transformNode(e, "inverse", e.interleave(squares), twiddles));
-			e.line(`node += ${e.nodeBytes}; p += ${e.nodeBytes}; weights += ${e.nodeBytes}; mirrors += ${LEAVES.length * e.lanes * 4};`);
+			e.line(
+				`node += ${e.nodeBytes}; p += ${e.nodeBytes}; weights += ${e.nodeBytes}; mirrors += ${LEAVES.length * e.lanes * 4};`,
+			);
 		});
 	});
 }

@@ -1,21 +1,31 @@
-// Emits the "turn": the part of the column pass (column-pass.ts) where one squaring's inverse FFT ends and the next one's forward FFT begins. The data is a
-// matrix of complex vectors (../kernel.ts), whose rows form T bands. The outermost stage of the FFT is a DFT of T points, one from each band. So the
-// emitted AssemblyScript does this, as far as possible in registers:
+// Emits the "turn": the part of the column pass (column-pass.ts) where one squaring's inverse FFT
+// ends and the next one's forward FFT begins. The data is a matrix of complex vectors
+// (../kernel.ts), whose rows form T bands. The outermost stage of the FFT is a DFT of T points, one
+// from each band. So the emitted AssemblyScript does this, as far as possible in registers:
 //
 //   for each row of a band, for each column:
 //     load T complex vectors, one from each band, and do the inverse DFT     now the real parts are the even words, the imaginary parts the odd ones
 //     for each of them: remove the weights, round, carry, apply the weights  (carry.ts)
 //     do the forward DFT, and store the vectors
 //
-// Each lane of a row holds successive words, so a carry goes to the same lane of the next column. Each T and each mode gets a function of its own.
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, maxLengthWithWeightTable, NARROW_GROUP_COLUMNS } from "../kernel.ts";
+// Each lane of a row holds successive words, so a carry goes to the same lane of the next column.
+// Each T and each mode gets a function of its own.
+import {
+	columnWeightDoubles,
+	CONSTANTS,
+	FLAG_BYTES,
+	maxLengthWithWeightTable,
+	NARROW_GROUP_COLUMNS,
+} from "../kernel.ts";
 import { type CarryConstants, carrySteps, loadCarryConstants, type Weights } from "./carry.ts";
 import { forward, inverse, inverseAndForward } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
 /**
- * The whole turn and its parts, with the form of the data before and after: "points" are outputs of the forward DFT, "digits" the words as plain integers.
- * A column whose incoming carries are not known yet gets `close` first, and `open` when they are. `load` and `read` let the host write and read a number.
+ * The whole turn and its parts, with the form of the data before and after: "points" are outputs of
+ * the forward DFT, "digits" the words as plain integers. A column whose incoming carries are not
+ * known yet gets `close` first, and `open` when they are. `load` and `read` let the host write and
+ * read a number.
  */
 const MODES = {
 	turn: { from: "points", to: "points", carries: true, measuresRoundOff: true },
@@ -30,9 +40,15 @@ interface Turn {
 	/** T */
 	readonly points: number;
 	readonly mode: keyof typeof MODES;
-	/** Whether it measures the round-off error of all words, and can multiply them by 3. Otherwise it measures at most the even words of band 0. */
+	/**
+	 * Whether it measures the round-off error of all words, and can multiply them by 3. Otherwise it
+	 * measures at most the even words of band 0.
+	 */
 	readonly checkAll: boolean;
-	/** Whether it reads complete weights from a table, as some short transforms do, instead of multiplying a row's and a column's factor. */
+	/**
+	 * Whether it reads complete weights from a table, as some short transforms do, instead of
+	 * multiplying a row's and a column's factor.
+	 */
 	readonly isTabled: boolean;
 }
 
@@ -41,22 +57,32 @@ interface Column {
 	readonly constants: CarryConstants;
 	/** A variable for the largest round-off error, in the modes that measure it. */
 	readonly roundOff: Vector | undefined;
-	/** With checkAll: the factor for the words, which is 3 in some steps of computing a power of 3, and otherwise 1. */
+	/**
+	 * With checkAll: the factor for the words, which is 3 in some steps of computing a power of 3,
+	 * and otherwise 1.
+	 */
 	readonly factor?: Vector | undefined;
-	/** For each band, a variable with the carry (in the modes that carry), and the address of the complex vector. */
+	/**
+	 * For each band, a variable with the carry (in the modes that carry), and the address of the
+	 * complex vector.
+	 */
 	readonly carries: readonly Vector[];
 	readonly addresses: readonly string[];
 }
 
 /**
- * The functions process `columns` columns, starting at `buffer`. The strides are the bytes to the next row, band, and row of flags. `carries` has a vector
- * for each row. columnWeights and flags point to the first column's entries in the tables that carry.ts needs.
+ * The functions process `columns` columns, starting at `buffer`. The strides are the bytes to the
+ * next row, band, and row of flags. `carries` has a vector for each row. columnWeights and flags
+ * point to the first column's entries in the tables that carry.ts needs.
  */
 const PARAMETERS =
 	"buffer: usize, columns: i32, rowStride: usize, bandStride: usize, carries: usize, columnWeights: usize, flags: usize, flagStride: usize";
 const ARGUMENTS = PARAMETERS.replaceAll(/: \w+/g, "");
 
-/** Emits all variants, and functions that choose the variant for the transform at run time: turnColumns(), closeColumns() and so on. */
+/**
+ * Emits all variants, and functions that choose the variant for the transform at run time:
+ * turnColumns(), closeColumns() and so on.
+ */
 export function emitTurns(e: Emitter, pointCounts: readonly number[]): void {
 	const longestTabled = maxLengthWithWeightTable(e);
 	const switchByPoints = (call: (points: number) => string): string =>
@@ -66,9 +92,12 @@ export function emitTurns(e: Emitter, pointCounts: readonly number[]): void {
 			const hasTabled = longestTabled > 0 && MODES[mode].carries;
 			for (const isTabled of hasTabled ? [true, false] : [false])
 				for (const points of pointCounts) emitTurn(e, { points, mode, checkAll, isTabled });
-			const dispatch = (isTabled: boolean) => switchByPoints((points) => `${turnName({ points, mode, checkAll, isTabled })}(${ARGUMENTS})`);
+			const dispatch = (isTabled: boolean) =>
+				switchByPoints((points) => `${turnName({ points, mode, checkAll, isTabled })}(${ARGUMENTS})`);
 			e.block(`function ${mode}Columns${checkAll ? "All" : ""}(${PARAMETERS}): void`, () => {
-				e.line(hasTabled ? `if (g_words <= ${longestTabled}) ${dispatch(true)} else ${dispatch(false)}` : dispatch(false));
+				e.line(
+					hasTabled ? `if (g_words <= ${longestTabled}) ${dispatch(true)} else ${dispatch(false)}` : dispatch(false),
+				);
 			});
 		}
 	}
@@ -81,7 +110,10 @@ function turnName({ points, mode, checkAll, isTabled }: Turn): string {
 	return `${mode}${points}${checkAll ? "All" : ""}${isTabled ? "Tabled" : ""}`;
 }
 
-/** Emits the loops over the rows of a band and over the columns. The pointers z, column, flag and weights advance from column to column. */
+/**
+ * Emits the loops over the rows of a band and over the columns. The pointers z, column, flag and
+ * weights advance from column to column.
+ */
 function emitTurn(e: Emitter, turn: Turn): void {
 	const { points, mode, checkAll, isTabled } = turn;
 	e.block(`function ${turnName(turn)}(${PARAMETERS}): void`, () => {
@@ -92,21 +124,28 @@ function emitTurn(e: Emitter, turn: Turn): void {
 		e.line(`const rows: i32 = g_rows / ${points}; const carryStride: usize = rows * ${e.vectorBytes};`);
 		const addressesFrom = e.stridedAddresses("bandStride", points);
 		const carryAddressesFrom = e.stridedAddresses("carryStride", MODES[mode].carries ? points : 0);
-		e.line("const flagTables: usize = g_flagTables; let rowCarries: usize = carries; let rowWeights: usize = g_rowWeights;");
+		e.line(
+			"const flagTables: usize = g_flagTables; let rowCarries: usize = carries; let rowWeights: usize = g_rowWeights;",
+		);
 		e.withHoistedConstants(() =>
 			e.block("for (let r: i32 = 0; r < rows; r++)", () => {
 				const carryAddresses = carryAddressesFrom("rowCarries");
 				const carries = carryAddresses.map((address) => e.variable(e.load(address)));
 				e.line("let z: usize = buffer; let column: usize = columnWeights; let flag: usize = flags;");
 				// For each FLAG_BYTES of flags, the table of weights has 4 vectors.
-				if (isTabled) e.line(`let weights: usize = g_wordWeights + (flags - g_flags) * ${(4 * e.vectorBytes) / FLAG_BYTES};`);
+				if (isTabled)
+					e.line(`let weights: usize = g_wordWeights + (flags - g_flags) * ${(4 * e.vectorBytes) / FLAG_BYTES};`);
 				e.block("for (let v: i32 = 0; v < columns; v++)", () => {
 					emitColumn(e, turn, { constants, roundOff, factor, carries, addresses: addressesFrom("z") });
-					e.line(`z += ${e.complexBytes}; column += ${columnWeightDoubles(e) * BYTES_PER_DOUBLE}; flag += ${points * FLAG_BYTES};`);
+					e.line(
+						`z += ${e.complexBytes}; column += ${columnWeightDoubles(e) * BYTES_PER_DOUBLE}; flag += ${points * FLAG_BYTES};`,
+					);
 					if (isTabled) e.line(`weights += ${points * 4 * e.vectorBytes};`);
 				});
 				carryAddresses.forEach((address, band) => e.store(address, at(carries, band)));
-				e.line(`buffer += rowStride; flags += flagStride; rowCarries += ${e.vectorBytes}; rowWeights += ${2 * points * e.vectorBytes};`);
+				e.line(
+					`buffer += rowStride; flags += flagStride; rowCarries += ${e.vectorBytes}; rowWeights += ${2 * points * e.vectorBytes};`,
+				);
 			}),
 		);
 		if (roundOff !== undefined) e.store("g_roundOff", roundOff);
@@ -114,8 +153,13 @@ function emitTurn(e: Emitter, turn: Turn): void {
 }
 
 /** Emits the body of these loops, for T complex vectors. */
-function emitColumn(e: Emitter, { mode, checkAll, isTabled }: Turn, { constants, roundOff, factor, carries, addresses }: Column): void {
-	// With AVX-512, very long transforms usually work on groups of NARROW_GROUP_COLUMNS columns, so this prefetches the next group.
+function emitColumn(
+	e: Emitter,
+	{ mode, checkAll, isTabled }: Turn,
+	{ constants, roundOff, factor, carries, addresses }: Column,
+): void {
+	// With AVX-512, very long transforms usually work on groups of NARROW_GROUP_COLUMNS columns, so
+	// this prefetches the next group.
 	if (mode === "turn" && !e.independentLanes && !isTabled)
 		for (const address of addresses) e.prefetch(address, NARROW_GROUP_COLUMNS * e.complexBytes, e.complexBytes);
 	const loadWeights = isTabled ? tabledWeights(e) : factoredWeights(e);
@@ -126,10 +170,12 @@ function emitColumn(e: Emitter, { mode, checkAll, isTabled }: Turn, { constants,
 		const odd = carrySteps(e, constants, at(weights, 1), band * FLAG_BYTES + 2);
 		const weighted = (a: Vector, b: Vector): Complex => ({ re: e.mul(a, even.weight()), im: e.mul(b, odd.weight()) });
 		if (mode === "load") return weighted(re, im);
-		if (mode === "read") return { re: even.round(e.mul(re, constants.readScale)), im: odd.round(e.mul(im, constants.readScale)) };
+		if (mode === "read")
+			return { re: even.round(e.mul(re, constants.readScale)), im: odd.round(e.mul(im, constants.readScale)) };
 		const carry = at(carries, band);
 		if (mode === "open") {
-			// The incoming carry goes no further than the odd word, which absorbs the rest of it. A carry c is stored as c + magic.
+			// The incoming carry goes no further than the odd word, which absorbs the rest of it. A carry
+			// c is stored as c + magic.
 			const first = even.addCarry(re, carry);
 			return weighted(first.digit, e.add(im, e.sub(first.carry, constants.magic)));
 		}
@@ -147,8 +193,9 @@ function emitColumn(e: Emitter, { mode, checkAll, isTabled }: Turn, { constants,
 }
 
 /**
- * Emits the whole column pass of a transform with only T rows as one function, with the carries in registers: it closes the first column, turns the
- * others, and opens the first. In such short transforms, separate calls and loops would take as long as the arithmetic.
+ * Emits the whole column pass of a transform with only T rows as one function, with the carries in
+ * registers: it closes the first column, turns the others, and opens the first. In such short
+ * transforms, separate calls and loops would take as long as the arithmetic.
  */
 function emitShortTurn(e: Emitter, points: number): void {
 	e.block(`function turnShort${points}(): void`, () => {
@@ -159,7 +206,11 @@ function emitShortTurn(e: Emitter, points: number): void {
 		if (!e.avx512) e.line("const flagTables = g_flagTables;");
 		const addressesFrom = e.stridedAddresses("pitch", points);
 		const emit = (mode: Turn["mode"], carries: readonly Vector[]) =>
-			emitColumn(e, { points, mode, checkAll: false, isTabled: true }, { constants, roundOff, carries, addresses: addressesFrom("z") });
+			emitColumn(
+				e,
+				{ points, mode, checkAll: false, isTabled: true },
+				{ constants, roundOff, carries, addresses: addressesFrom("z") },
+			);
 		e.line("let z: usize = g_main; let flag: usize = g_flags; let weights: usize = g_wordWeights;");
 		emit("close", outgoing);
 		e.block("for (let v: i32 = 1; v < g_columns; v++)", () => {
@@ -167,7 +218,8 @@ function emitShortTurn(e: Emitter, points: number): void {
 			emit("turn", outgoing);
 		});
 		e.line("z = g_main; flag = g_flags; weights = g_wordWeights;");
-		// The carry of a lane continues in the next lane, that of the last lane in the next row, and that of the last row in the first.
+		// The carry of a lane continues in the next lane, that of the last lane in the next row, and
+		// that of the last row in the first.
 		const incoming = outgoing.map((carry, row) => e.shiftLanes(carry, at(outgoing, (row + points - 1) % points)));
 		emit("open", incoming);
 		e.store("g_roundOff", roundOff);
@@ -183,10 +235,14 @@ function tabledWeights(e: Emitter): WeightLoader {
 }
 
 function factoredWeights(e: Emitter): WeightLoader {
-	const load = (index: number) => (e.independentLanes ? e.load("column", index * e.lanes) : e.broadcast("column", index));
+	const load = (index: number) =>
+		e.independentLanes ? e.load("column", index * e.lanes) : e.broadcast("column", index);
 	const columnFactors = [0, 2].map((index) => ({ column: load(index), columnInverse: load(index + 1) }));
 	return (band) => {
-		const rowFactors = { row: e.load("rowWeights", 2 * band * e.lanes), rowInverse: e.load("rowWeights", (2 * band + 1) * e.lanes) };
+		const rowFactors = {
+			row: e.load("rowWeights", 2 * band * e.lanes),
+			rowInverse: e.load("rowWeights", (2 * band + 1) * e.lanes),
+		};
 		return columnFactors.map((factors) => ({ ...rowFactors, ...factors }));
 	};
 }

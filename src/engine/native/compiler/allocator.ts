@@ -1,14 +1,20 @@
-// The vector back end of the compiler for machine code (module.ts). It translates one basic block, a list of steps such as "t3 = t1 + t2", into AVX2 or
-// AVX-512 instructions, and allocates the registers on the way. Vectors that several blocks share have a fixed "home", either a register or a stack slot.
+// The vector back end of the compiler for machine code (module.ts). It translates one basic block,
+// a list of steps such as "t3 = t1 + t2", into AVX2 or AVX-512 instructions, and allocates the
+// registers on the way. Vectors that several blocks share have a fixed "home", either a register or
+// a stack slot.
 //
-// When registers run out, it spills the value whose next use is furthest away (L. A. Belady 1966): if a, b and c are read again after 2, 9 and 5 steps,
-// b loses its register. It prefers values that are still in memory, because these need no store. Where possible, it delays a load until the value is
-// used. To save a register, an instruction may also read its last operand from memory.
+// When registers run out, it spills the value whose next use is furthest away (L. A. Belady 1966):
+// if a, b and c are read again after 2, 9 and 5 steps, b loses its register. It prefers values that
+// are still in memory, because these need no store. Where possible, it delays a load until the
+// value is used. To save a register, an instruction may also read its last operand from memory.
 import type { Operation } from "../../kernel/description.ts";
 import type { Assembler, Memory } from "./assembler.ts";
 import { BlockUses, type FunctionUsage, locationOf, type MemoryLocation, readsOf, type Step } from "./block.ts";
 
-/** Where a vector is in memory: in a spill slot on the stack, or at the address from which the block loads it. */
+/**
+ * Where a vector is in memory: in a spill slot on the stack, or at the address from which the block
+ * loads it.
+ */
 export type Location = { readonly slot: number; readonly broadcast?: false } | MemoryLocation;
 /** The number of a register, or a location in memory. */
 type VectorOperand = number | Location;
@@ -49,7 +55,10 @@ const MASK_REGISTERS = 8;
 /** Mask register 0 cannot select lanes: as the mask of an instruction, 0 means all lanes. */
 const ALL_LANES = 0;
 
-/** Assigns the homes. Constant masks and the first `pinned` shared vectors get registers, from the highest down. The other shared vectors get slots. */
+/**
+ * Assigns the homes. Constant masks and the first `pinned` shared vectors get registers, from the
+ * highest down. The other shared vectors get slots.
+ */
 export function storageFor({ vectors, constantMasks }: FunctionUsage, pinned: number, registerCount: number): Storage {
 	const slots = new Slots();
 	const homes = new Map<string, VectorOperand>(constantMasks.map((mask, i) => [mask, MASK_REGISTERS - 1 - i]));
@@ -59,9 +68,19 @@ export function storageFor({ vectors, constantMasks }: FunctionUsage, pinned: nu
 	return { homes, registers, masks, slots };
 }
 
-const COMMUTATIVE: ReadonlySet<Operation> = new Set<Operation>(["add", "mul", "max", "and", "addIntegers", "minIntegers"]);
+const COMMUTATIVE: ReadonlySet<Operation> = new Set<Operation>([
+	"add",
+	"mul",
+	"max",
+	"and",
+	"addIntegers",
+	"minIntegers",
+]);
 
-/** When choosing what to spill, the distance to a value's next use is multiplied by this if it is still in memory. Without that, code for AVX2 is 2 % longer. */
+/**
+ * When choosing what to spill, the distance to a value's next use is multiplied by this if it is
+ * still in memory. Without that, code for AVX2 is 2 % longer.
+ */
 const IN_MEMORY_FACTOR = 1.5;
 
 /** Removes the oldest entry from a full cache of registers, and returns its register. */
@@ -86,7 +105,10 @@ class Allocator {
 	readonly #registers = new Map<string, number>();
 	/** The values that can be loaded from memory, and the last step at which that is possible. */
 	readonly #inMemory = new Map<string, { readonly location: Location; readonly until: number }>();
-	/** The current registers of masks, the oldest first. Masks are never spilled, because they can be loaded again. */
+	/**
+	 * The current registers of masks, the oldest first. Masks are never spilled, because they can be
+	 * loaded again.
+	 */
 	readonly #masks = new Map<string, number>();
 	#step = 0;
 	/** Registers that the current step reads. */
@@ -140,7 +162,10 @@ class Allocator {
 		}
 	}
 
-	/** Delays the load until the value is used. It is loaded now if it has a home, or if its address or the memory may change before its last use. */
+	/**
+	 * Delays the load until the value is used. It is loaded now if it has a home, or if its address
+	 * or the memory may change before its last use.
+	 */
 	#delayLoad(step: Extract<Step, { kind: "load" }>): void {
 		const { target } = step;
 		const location = locationOf(step);
@@ -167,13 +192,17 @@ class Allocator {
 			case "addHighProduct":
 				return this.#computeInPlace(target, operation, this.#registerOf(a) === undefined ? [b, a] : [a, b], c);
 			default: {
-				const isSwapped = COMMUTATIVE.has(operation) && this.#registerOf(a) === undefined && this.#registerOf(b) !== undefined;
+				const isSwapped =
+					COMMUTATIVE.has(operation) && this.#registerOf(a) === undefined && this.#registerOf(b) !== undefined;
 				return this.#compute(target, operation, isSwapped ? [b, a] : [a, b]);
 			}
 		}
 	}
 
-	/** Emits target := instruction(a, b). The target may get the register of an operand that is not read again. */
+	/**
+	 * Emits target := instruction(a, b). The target may get the register of an operand that is not
+	 * read again.
+	 */
 	#compute(target: string, instruction: string, [a, b]: readonly [string, string], mask = ALL_LANES): void {
 		const first = this.#toRegister(a);
 		const second = this.#asOperand(b);
@@ -183,8 +212,17 @@ class Allocator {
 		this.#assign(target, register);
 	}
 
-	/** Emits an instruction that overwrites a third operand. That operand is copied first if it is needed later. */
-	#computeInPlace(target: string, instruction: string, [a, b]: readonly [string, string], overwritten: string, mask = ALL_LANES): void {
+	/**
+	 * Emits an instruction that overwrites a third operand. That operand is copied first if it is
+	 * needed later.
+	 */
+	#computeInPlace(
+		target: string,
+		instruction: string,
+		[a, b]: readonly [string, string],
+		overwritten: string,
+		mask = ALL_LANES,
+	): void {
 		const first = this.#toRegister(a);
 		const second = this.#asOperand(b);
 		this.#toRegister(overwritten);
@@ -195,7 +233,8 @@ class Allocator {
 	}
 
 	/**
-	 * Emits target := a * b + c, or c - a * b. The instruction overwrites one of its three operands, and the last one may come from memory. There are three forms:
+	 * Emits target := a * b + c, or c - a * b. The instruction overwrites one of its three operands,
+	 * and the last one may come from memory. There are three forms:
 	 *
 	 *     132: target := target * last + first
 	 *     213: target := first * target + last
@@ -205,18 +244,29 @@ class Allocator {
 		const sources = [a, b, c];
 		const occursOnce = (each: string): boolean => sources.indexOf(each) === sources.lastIndexOf(each);
 		// One operand may stay in memory; the others are loaded.
-		const inMemory = sources.find((each) => occursOnce(each) && this.#registerOf(each) === undefined && this.#mayStayInMemory(each));
+		const inMemory = sources.find(
+			(each) => occursOnce(each) && this.#registerOf(each) === undefined && this.#mayStayInMemory(each),
+		);
 		for (const each of sources) if (each !== inMemory) this.#toRegister(each);
-		// In x := x * x + c, the result cannot be built in x's home register: copying c there would destroy x.
+		// In x := x * x + c, the result cannot be built in x's home register: copying c there would
+		// destroy x.
 		const home = a === b && a === target ? undefined : this.#homeRegister(target);
 		const mayOverwrite = (each: string): boolean =>
-			each !== inMemory && occursOnce(each) && (home === undefined ? this.#isLastUse(each) : this.#registerOf(each) === home);
-		// The result replaces an operand that is in the target's home register, or is not needed any more. If there is none, it replaces a copy of c.
+			each !== inMemory &&
+			occursOnce(each) &&
+			(home === undefined ? this.#isLastUse(each) : this.#registerOf(each) === home);
+		// The result replaces an operand that is in the target's home register, or is not needed any
+		// more. If there is none, it replaces a copy of c.
 		const overwritten = [c, a, b].find(mayOverwrite);
 		const operands = new Map(sources.map((each) => [each, this.#registerOf(each) ?? this.#locationOf(each)]));
 		const register = overwritten === undefined ? this.#copyOf(c, home) : (home ?? this.#releaseRegister(overwritten));
 		const append = (form: "132" | "213" | "231", first: string, last: string): void =>
-			this.#append(`${mnemonic}${form}pd`, register, operands.get(first) as number, operands.get(last) as VectorOperand);
+			this.#append(
+				`${mnemonic}${form}pd`,
+				register,
+				operands.get(first) as number,
+				operands.get(last) as VectorOperand,
+			);
 		const otherFactor = overwritten === a ? b : a;
 		if (overwritten === a || overwritten === b) {
 			if (inMemory === otherFactor) append("132", c, otherFactor);
@@ -228,7 +278,10 @@ class Allocator {
 
 	#append(instruction: string, target: number, first: number, second: VectorOperand, mask = ALL_LANES): void {
 		if (typeof second === "number") return this.#asm.vector(instruction, target, first, second, { mask });
-		this.#asm.vector(instruction, target, first, this.#scalars.memory(second), { mask, broadcast: second.broadcast === true });
+		this.#asm.vector(instruction, target, first, this.#scalars.memory(second), {
+			mask,
+			broadcast: second.broadcast === true,
+		});
 	}
 
 	/** Copies the value to the given register, or to a new one. */
@@ -239,7 +292,10 @@ class Allocator {
 		return register;
 	}
 
-	/** Returns the value's register, after loading it if necessary. The register is locked for the current step. */
+	/**
+	 * Returns the value's register, after loading it if necessary. The register is locked for the
+	 * current step.
+	 */
 	#toRegister(name: string): number {
 		const known = this.#registerOf(name);
 		const register = known ?? this.#allocateRegister();
@@ -262,10 +318,15 @@ class Allocator {
 
 	/** Returns the value as the last operand of an instruction, which may be in memory. */
 	#asOperand(name: string): VectorOperand {
-		return this.#registerOf(name) === undefined && this.#mayStayInMemory(name) ? this.#locationOf(name) : this.#toRegister(name);
+		return this.#registerOf(name) === undefined && this.#mayStayInMemory(name)
+			? this.#locationOf(name)
+			: this.#toRegister(name);
 	}
 
-	/** A value is used from memory if no register is free, or if it is not read again. With AVX2, a broadcast needs a load instruction of its own. */
+	/**
+	 * A value is used from memory if no register is free, or if it is not read again. With AVX2, a
+	 * broadcast needs a load instruction of its own.
+	 */
 	#mayStayInMemory(name: string): boolean {
 		const location = this.#validLocation(name);
 		if (location === undefined || (location.broadcast && this.#asm.vectors.prefix === "VEX")) return false;
@@ -286,10 +347,13 @@ class Allocator {
 	#allocateRegister(): number {
 		const free = this.#freeRegisters.pop();
 		if (free !== undefined) return free;
-		// The distance to the next read. The search starts at the current step, which may still read the value.
+		// The distance to the next read. The search starts at the current step, which may still read
+		// the value.
 		const distanceOf = (name: string): number =>
 			(this.#block.nextRead(name, this.#step - 1) - this.#step + 1) * (this.#needsNoSpill(name) ? IN_MEMORY_FACTOR : 1);
-		const candidates = [...this.#registers].filter(([, register]) => !this.#lockedRegisters.has(register)).map(([name]) => name);
+		const candidates = [...this.#registers]
+			.filter(([, register]) => !this.#lockedRegisters.has(register))
+			.map(([name]) => name);
 		if (candidates.length === 0) throw new RangeError("more operands than registers");
 		const victim = candidates.reduce((furthest, name) => (distanceOf(name) > distanceOf(furthest) ? name : furthest));
 		const register = this.#releaseRegister(victim);
@@ -308,7 +372,10 @@ class Allocator {
 		return register;
 	}
 
-	/** Records that the register holds the new value of `name`, and copies the value to its home if it has one. */
+	/**
+	 * Records that the register holds the new value of `name`, and copies the value to its home if it
+	 * has one.
+	 */
 	#assign(name: string, register: number): void {
 		const home = this.#storage.homes.get(name);
 		if (register === home) return;
@@ -330,7 +397,8 @@ class Allocator {
 	#free(name: string): void {
 		if (this.#registers.has(name)) this.#freeRegisters.push(this.#releaseRegister(name));
 		const location = this.#inMemory.get(name)?.location;
-		if (location !== undefined && "slot" in location && !this.#hasHome(name)) this.#storage.slots.release(location.slot);
+		if (location !== undefined && "slot" in location && !this.#hasHome(name))
+			this.#storage.slots.release(location.slot);
 		this.#inMemory.delete(name);
 	}
 
@@ -370,6 +438,8 @@ class Allocator {
 	/** Whether memory holds the value for all remaining uses. */
 	#needsNoSpill(name: string): boolean {
 		const until = this.#inMemory.get(name)?.until ?? -1;
-		return this.#block.nextRead(name, this.#step - 1) === Number.POSITIVE_INFINITY || this.#block.lastRead(name) <= until;
+		return (
+			this.#block.nextRead(name, this.#step - 1) === Number.POSITIVE_INFINITY || this.#block.lastRead(name) <= until
+		);
 	}
 }

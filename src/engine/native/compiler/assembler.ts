@@ -1,13 +1,24 @@
-// The assembler of the compiler that translates kernels into machine code (module.ts). Most methods append one x86-64 instruction: on 64-bit integers, or
-// on vectors of doubles for AVX2 (4 lanes) or AVX-512 (8 lanes, with masks). The library iced-x86 does the encoding, and its `Code` names an instruction
-// with the kinds of its operands. This module adds labels, and one interface for both vector instruction sets.
+// The assembler of the compiler that translates kernels into machine code (module.ts). Most methods
+// append one x86-64 instruction: on 64-bit integers, or on vectors of doubles for AVX2 (4 lanes) or
+// AVX-512 (8 lanes, with masks). The library iced-x86 does the encoding, and its `Code` names an
+// instruction with the kinds of its operands. This module adds labels, and one interface for both
+// vector instruction sets.
 import { Code, Encoder, Instruction, MemoryOperand, Register } from "iced-x86";
 
 export const { RAX: rax, RCX: rcx, RDX: rdx, RBX: rbx, RSP: rsp, RBP: rbp, RSI: rsi, RDI: rdi } = Register;
 export const { R8: r8, R9: r9, R10: r10, R11: r11, R12: r12, R13: r13, R14: r14, R15: r15 } = Register;
 
 /** Mask registers. The first stands for an instruction without a mask. */
-const MASKS = [Register.None, Register.K1, Register.K2, Register.K3, Register.K4, Register.K5, Register.K6, Register.K7];
+const MASKS = [
+	Register.None,
+	Register.K1,
+	Register.K2,
+	Register.K3,
+	Register.K4,
+	Register.K5,
+	Register.K6,
+	Register.K7,
+];
 
 /** The address base + index * scale + displacement, in bytes. rsp cannot be the index. */
 export interface Address {
@@ -17,7 +28,9 @@ export interface Address {
 	readonly displacement: number;
 }
 
-/** The address `displacement` bytes after a label. Instructions encode it relative to their own end. */
+/**
+ * The address `displacement` bytes after a label. Instructions encode it relative to their own end.
+ */
 interface LabelAddress {
 	readonly label: Label;
 	readonly displacement: number;
@@ -46,7 +59,10 @@ const JUMPS = {
 } as const;
 export type Condition = keyof typeof JUMPS;
 
-/** Three forms of each instruction: with a register or memory as its second operand, with an 8-bit constant, and with a 32-bit constant. */
+/**
+ * Three forms of each instruction: with a register or memory as its second operand, with an 8-bit
+ * constant, and with a 32-bit constant.
+ */
 const ARITHMETIC = {
 	add: [Code.Add_r64_rm64, Code.Add_rm64_imm8, Code.Add_rm64_imm32],
 	and: [Code.And_r64_rm64, Code.And_rm64_imm8, Code.And_rm64_imm32],
@@ -58,7 +74,10 @@ const ARITHMETIC = {
 export interface VectorSet {
 	readonly bytes: number;
 	readonly registers: number;
-	/** EVEX instructions can also broadcast a double from memory as their last operand, and write only the lanes of a mask. */
+	/**
+	 * EVEX instructions can also broadcast a double from memory as their last operand, and write only
+	 * the lanes of a mask.
+	 */
 	readonly prefix: "VEX" | "EVEX";
 	readonly firstRegister: number;
 	/** How iced-x86 names the operands of an operation on two vectors. */
@@ -103,7 +122,10 @@ export const AVX512: VectorSet = {
 	xcr0Bits: 0b1110_0110,
 };
 
-/** The instructions for most vector operations (../../kernel/description.ts). Some of those that move lanes need a constant that selects the lanes. */
+/**
+ * The instructions for most vector operations (../../kernel/description.ts). Some of those that
+ * move lanes need a constant that selects the lanes.
+ */
 const INSTRUCTIONS: Readonly<Record<string, readonly [mnemonic: string, selector?: number]>> = {
 	add: ["vaddpd"],
 	sub: ["vsubpd"],
@@ -136,7 +158,10 @@ export class Assembler {
 	readonly vectors: VectorSet;
 	length = 0;
 	readonly #encoder = new Encoder(64);
-	/** 32-bit fields that finish() fills with the distance from the end of their instruction to a label. */
+	/**
+	 * 32-bit fields that finish() fills with the distance from the end of their instruction to a
+	 * label.
+	 */
 	readonly #fixups: { readonly offset: number; readonly to: LabelAddress; readonly end: number }[] = [];
 
 	constructor(vectors: VectorSet) {
@@ -144,8 +169,9 @@ export class Assembler {
 	}
 
 	/**
-	 * Appends an instruction with its operands in Intel's order. mask: the number of the mask register that selects the lanes to write; 0 writes all.
-	 * broadcast: the memory operand is one double, which is used for all lanes.
+	 * Appends an instruction with its operands in Intel's order. mask: the number of the mask
+	 * register that selects the lanes to write; 0 writes all. broadcast: the memory operand is one
+	 * double, which is used for all lanes.
 	 */
 	emit(code: Code, operands: readonly (Operand | Constant)[] = [], { broadcast = false, mask = 0 } = {}): void {
 		// iced-x86 has a function for each combination of operands, such as createRegMem().
@@ -157,11 +183,15 @@ export class Assembler {
 		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...args);
 		if (mask > 0) instruction.opMask = MASKS[mask] ?? Register.None;
 		const to = operands.find((operand) => typeof operand === "object" && "label" in operand);
-		// The distance to a label is the last field of the instruction, unless a one-byte constant that selects lanes follows.
+		// The distance to a label is the last field of the instruction, unless a one-byte constant that
+		// selects lanes follows.
 		this.#append(instruction, to, kinds.at(-1) === "I32" ? 1 : 0);
 	}
 
-	/** If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that ends `bytesAfter` bytes before the instruction does. */
+	/**
+	 * If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that ends
+	 * `bytesAfter` bytes before the instruction does.
+	 */
 	#append(instruction: Instruction, to?: LabelAddress, bytesAfter = 0): void {
 		this.length += this.#encoder.encode(instruction, 0n);
 		instruction.free();
@@ -240,11 +270,25 @@ export class Assembler {
 		this.#append(Instruction.createBranch(code, 0n), { label, displacement: 0 });
 	}
 
-	/** target := first (operation) second. The operation is a key of INSTRUCTIONS, or the mnemonic of another instruction. */
-	vector(operation: string, target: number, first: number, second: number | Memory, { broadcast = false, mask = 0 } = {}): void {
-		if (this.vectors.prefix === "VEX" && (broadcast || mask > 0)) throw new RangeError("AVX2 has neither masks nor broadcast operands");
+	/**
+	 * target := first (operation) second. The operation is a key of INSTRUCTIONS, or the mnemonic of
+	 * another instruction.
+	 */
+	vector(
+		operation: string,
+		target: number,
+		first: number,
+		second: number | Memory,
+		{ broadcast = false, mask = 0 } = {},
+	): void {
+		if (this.vectors.prefix === "VEX" && (broadcast || mask > 0))
+			throw new RangeError("AVX2 has neither masks nor broadcast operands");
 		const [mnemonic, selector] = INSTRUCTIONS[operation] ?? [operation];
-		const operands = [this.#register(target), this.#register(first), typeof second === "number" ? this.#register(second) : second];
+		const operands = [
+			this.#register(target),
+			this.#register(first),
+			typeof second === "number" ? this.#register(second) : second,
+		];
 		const constants = selector === undefined ? [] : [{ value: selector }];
 		this.emit(codeOf(mnemonic, this.vectors), [...operands, ...constants], { broadcast, mask });
 	}
@@ -270,7 +314,10 @@ export class Assembler {
 		this.emit(Code.VEX_Vbroadcastf128_ymm_m128, [this.#register(target), memory]);
 	}
 
-	/** Loads one byte into mask register 1 to 7. It keeps the longer, 3-byte VEX prefix, because the kernels were measured with that encoding. */
+	/**
+	 * Loads one byte into mask register 1 to 7. It keeps the longer, 3-byte VEX prefix, because the
+	 * kernels were measured with that encoding.
+	 */
 	loadMask(mask: number, memory: Memory): void {
 		this.#encoder.preventVEX2 = true;
 		this.emit(Code.VEX_Kmovb_kr_km8, [Register.K0 + mask, memory]);
@@ -299,12 +346,23 @@ function kindOf(operand: Operand | Constant): "Reg" | "I32" | "Mem" {
 function memoryOperand(memory: Memory, broadcast: boolean): MemoryOperand {
 	if ("label" in memory) return new MemoryOperand(Register.RIP, Register.None, 1, 0n, 8, broadcast, Register.None);
 	const { base, index = Register.None, scale = 1, displacement } = memory;
-	return new MemoryOperand(base, index, scale, BigInt(displacement), displacement === 0 ? 0 : 1, broadcast, Register.None);
+	return new MemoryOperand(
+		base,
+		index,
+		scale,
+		BigInt(displacement),
+		displacement === 0 ? 0 : 1,
+		broadcast,
+		Register.None,
+	);
 }
 
 const codes = new Map<string, Code>();
 
-/** Looks up the instruction for an operation on two vectors by its name, and caches it. For vaddpd and AVX2, the name is VEX_Vaddpd_ymm_ymm_ymmm256. */
+/**
+ * Looks up the instruction for an operation on two vectors by its name, and caches it. For vaddpd
+ * and AVX2, the name is VEX_Vaddpd_ymm_ymm_ymmm256.
+ */
 function codeOf(mnemonic: string, { prefix, operands }: VectorSet): Code {
 	const start = `${prefix}_V${mnemonic.slice(1)}_${operands}`;
 	const code = codes.get(start) ?? Object.entries(Code).find(([name]) => name.startsWith(start))?.[1];

@@ -1,12 +1,25 @@
-// The analyses on which the compiler for machine code (module.ts) bases its register allocation. A basic block is a piece of straight-line code, and its
-// statements are called steps. analyzeFunction() finds the variables of a function, and the vectors that are shared, that is, used in more than one
-// block. BlockUses simplifies one block, and tells allocator.ts at which steps each vector is read.
+// The analyses on which the compiler for machine code (module.ts) bases its register allocation. A
+// basic block is a piece of straight-line code, and its statements are called steps.
+// analyzeFunction() finds the variables of a function, and the vectors that are shared, that is,
+// used in more than one block. BlockUses simplifies one block, and tells allocator.ts at which
+// steps each vector is read.
 import type { Broadcast } from "../../kernel/description.ts";
-import { type Body, type Expression, hasCall, isVector, namesIn, type Statement, type VectorNode } from "./syntax-tree.ts";
+import {
+	type Body,
+	type Expression,
+	hasCall,
+	isVector,
+	namesIn,
+	type Statement,
+	type VectorNode,
+} from "./syntax-tree.ts";
 
 export type Step = Extract<Statement, { kind: "set" }> | VectorNode;
 
-/** Straight-line code, and the statement that ends it: a call, a loop, a branch, a jump, or the store of an integer. */
+/**
+ * Straight-line code, and the statement that ends it: a call, a loop, a branch, a jump, or the
+ * store of an integer.
+ */
 interface BasicBlock {
 	readonly steps: readonly Step[];
 	/** Undefined for the last block of a list of statements. */
@@ -32,7 +45,10 @@ export interface FunctionUsage {
 	readonly variables: readonly string[];
 	/** Shared vectors, the most used first. */
 	readonly vectors: readonly string[];
-	/** Masks that are loaded from the kernel's constants. They keep a register throughout the function. */
+	/**
+	 * Masks that are loaded from the kernel's constants. They keep a register throughout the
+	 * function.
+	 */
 	readonly constantMasks: readonly string[];
 	/** The largest number of arguments of a call; undefined if the function calls nothing. */
 	readonly maxArguments: number | undefined;
@@ -69,11 +85,13 @@ export function analyzeFunction(functionBody: Body, globals: readonly string[]):
 	const visitBody = (statements: Body, weight: number): void => {
 		for (const block of basicBlocksOf(statements)) {
 			for (const step of block.steps) visitStatement(step, block, weight);
-			if (block.end !== undefined) visitStatement(block.end, block, block.end.kind === "loop" ? weight * ASSUMED_ITERATIONS : weight);
+			if (block.end !== undefined)
+				visitStatement(block.end, block, block.end.kind === "loop" ? weight * ASSUMED_ITERATIONS : weight);
 		}
 	};
 	visitBody(functionBody, 1);
-	const byWeight = (weights: ReadonlyMap<string, number>) => [...weights].toSorted(([, a], [, b]) => b - a).map(([name]) => name);
+	const byWeight = (weights: ReadonlyMap<string, number>) =>
+		[...weights].toSorted(([, a], [, b]) => b - a).map(([name]) => name);
 	return {
 		variables: byWeight(variables).filter((name) => !globals.includes(name)),
 		vectors: byWeight(vectors).filter((name) => shared.has(name) && !constantMasks.has(name)),
@@ -86,7 +104,10 @@ function add(weights: Map<string, number>, name: string, weight: number): void {
 	weights.set(name, (weights.get(name) ?? 0) + weight);
 }
 
-/** The address pointer + offset, which a step loads from or stores to. Without a pointer, the offset is relative to the kernel's constants. */
+/**
+ * The address pointer + offset, which a step loads from or stores to. Without a pointer, the offset
+ * is relative to the kernel's constants.
+ */
 export interface MemoryLocation {
 	readonly pointer: Expression | undefined;
 	readonly offset: number;
@@ -107,7 +128,10 @@ function definedBy(step: Statement): string | undefined {
 
 export class BlockUses {
 	readonly steps: readonly Step[];
-	/** The indices of the steps that read a vector or mask, that assign to a scalar variable, and that store. */
+	/**
+	 * The indices of the steps that read a vector or mask, that assign to a scalar variable, and that
+	 * store.
+	 */
 	readonly #reads = new Map<string, number[]>();
 	readonly #assignments = new Map<string, number[]>();
 	readonly #stores: number[] = [];
@@ -115,7 +139,8 @@ export class BlockUses {
 	/** The keys of `shared` are the vectors and masks that other blocks use, too. */
 	constructor(steps: readonly Step[], shared: ReadonlyMap<string, unknown>) {
 		this.steps = removeDeadCode(coalesceCopies(steps, shared), shared);
-		const note = (uses: Map<string, number[]>, name: string, i: number) => uses.set(name, [...(uses.get(name) ?? []), i]);
+		const note = (uses: Map<string, number[]>, name: string, i: number) =>
+			uses.set(name, [...(uses.get(name) ?? []), i]);
 		for (const [i, step] of this.steps.entries()) {
 			for (const name of readsOf(step)) note(this.#reads, name, i);
 			if (step.kind === "set") note(this.#assignments, step.name, i);
@@ -132,13 +157,17 @@ export class BlockUses {
 		return this.#reads.get(name)?.at(-1) ?? -1;
 	}
 
-	/** Returns the last step to which a load at `step` can be delayed: until a variable in its pointer changes, or a store may change the value. */
+	/**
+	 * Returns the last step to which a load at `step` can be delayed: until a variable in its pointer
+	 * changes, or a store may change the value.
+	 */
 	validUntil({ pointer, broadcast }: MemoryLocation, step: number, isMask: boolean): number {
 		const names = pointer === undefined ? [] : namesIn(pointer);
 		const assignments = names.map((name) => firstAfter(step, this.#assignments.get(name) ?? []));
 		// Kernels never overwrite a mask or a broadcast double before its last use.
 		const nextStore = broadcast === true || isMask ? Number.POSITIVE_INFINITY : firstAfter(step, this.#stores);
-		// The load is still possible at the store's own step, because a store reads its operand before it writes.
+		// The load is still possible at the store's own step, because a store reads its operand before
+		// it writes.
 		return Math.min(...assignments.map((assignment) => assignment - 1), nextStore);
 	}
 }
@@ -147,7 +176,10 @@ function firstAfter(step: number, steps: readonly number[]): number {
 	return steps.find((each) => each > step) ?? Number.POSITIVE_INFINITY;
 }
 
-/** Coalesces copies: `t = a + b; variable = t` becomes `variable = a + b`, unless the variable is used in between, or t is needed separately. */
+/**
+ * Coalesces copies: `t = a + b; variable = t` becomes `variable = a + b`, unless the variable is
+ * used in between, or t is needed separately.
+ */
 function coalesceCopies(original: readonly Step[], shared: ReadonlyMap<string, unknown>): readonly Step[] {
 	const steps = [...original];
 	for (let i = 0; i < steps.length; i++) {
@@ -158,7 +190,8 @@ function coalesceCopies(original: readonly Step[], shared: ReadonlyMap<string, u
 		const definedAt = steps.findIndex((step) => definedBy(step) === temporary);
 		const definition = steps[definedAt];
 		if (shared.has(temporary) || (definition?.kind !== "operation" && definition?.kind !== "where")) continue;
-		if (steps.slice(definedAt + 1, i).some((step) => readsOf(step).includes(variable) || definedBy(step) === variable)) continue;
+		if (steps.slice(definedAt + 1, i).some((step) => readsOf(step).includes(variable) || definedBy(step) === variable))
+			continue;
 		// The temporary must not be needed after the variable has changed again.
 		const changedAt = steps.findIndex((step, k) => k > i && definedBy(step) === variable);
 		if (changedAt >= 0 && steps.slice(changedAt + 1).some((step) => readsOf(step).includes(temporary))) continue;

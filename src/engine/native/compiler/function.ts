@@ -1,14 +1,34 @@
-// Compiles one function of a kernel (generated SIMD code) from its syntax tree to x86-64 machine code, for module.ts. This file handles the stack frame,
-// the control flow and the integer expressions, and passes each basic block to allocator.ts, which emits the vector instructions.
+// Compiles one function of a kernel (generated SIMD code) from its syntax tree to x86-64 machine
+// code, for module.ts. This file handles the stack frame, the control flow and the integer
+// expressions, and passes each basic block to allocator.ts, which emits the vector instructions.
 //
-// The integer code is simple rather than fast, because nearly all of the time goes into vectors: the most used variables have a register each, and
-// expressions are computed in rax. A caller passes its arguments on the stack. The called function preserves the variables' registers, but no vectors.
+// The integer code is simple rather than fast, because nearly all of the time goes into vectors:
+// the most used variables have a register each, and expressions are computed in rax. A caller
+// passes its arguments on the stack. The called function preserves the variables' registers, but no
+// vectors.
 import { Code, Register } from "iced-x86";
 import { allocate, evictOldest, type Location, type ScalarCode, type Storage, storageFor } from "./allocator.ts";
-import { type Address, type Assembler, type Condition, type Constant, isConstant, Label, type Memory, type Operand } from "./assembler.ts";
+import {
+	type Address,
+	type Assembler,
+	type Condition,
+	type Constant,
+	isConstant,
+	Label,
+	type Memory,
+	type Operand,
+} from "./assembler.ts";
 import { r10, r11, r12, r13, r14, r8, r9, rax, rbp, rbx, rcx, rdi, rdx, rsi, rsp } from "./assembler.ts";
 import { analyzeFunction, ASSUMED_ITERATIONS, basicBlocksOf, type FunctionUsage, type Step } from "./block.ts";
-import { type Body, type Call, type Expression, type FunctionNode, hasCall, type Statement, type VectorNode } from "./syntax-tree.ts";
+import {
+	type Body,
+	type Call,
+	type Expression,
+	type FunctionNode,
+	hasCall,
+	type Statement,
+	type VectorNode,
+} from "./syntax-tree.ts";
 import { emitAtomic, GLOBALS_REGISTER, WORD_BYTES } from "./system.ts";
 
 export interface Target {
@@ -21,7 +41,10 @@ export interface Target {
 export interface FunctionOptions {
 	/** How many of the vectors that several blocks share keep a register throughout the function. */
 	readonly pinned: number;
-	/** The size of the stack frame. To find it out, compile the function with the same `pinned` and a size of 0 first. */
+	/**
+	 * The size of the stack frame. To find it out, compile the function with the same `pinned` and a
+	 * size of 0 first.
+	 */
 	readonly frameBytes: number;
 }
 
@@ -36,39 +59,57 @@ interface FunctionStatistics {
 const STACK_PAGE_BYTES = 4096;
 /** The frame has this many words for intermediate results, one for each level of an expression. */
 const MAX_TEMPORARIES = 16;
-/** Registers for variables: all but the stack pointer, the pointer to the globals, and the scratch registers. */
+/**
+ * Registers for variables: all but the stack pointer, the pointer to the globals, and the scratch
+ * registers.
+ */
 const VARIABLE_REGISTERS = [rbx, rsi, rdi, rbp, r8, r9, r10, r11, r12, r13, r14];
 /**
- * An expression is computed in rax; a shift may also use rcx, a division rcx and rdx. Variables that are in memory are also loaded into these registers
- * to form an address. One address needs only rax and rcx, so the statement "storeNumber" can keep its value in rdx.
+ * An expression is computed in rax; a shift may also use rcx, a division rcx and rdx. Variables
+ * that are in memory are also loaded into these registers to form an address. One address needs
+ * only rax and rcx, so the statement "storeNumber" can keep its value in rdx.
  */
 const SCRATCH_REGISTERS = [rax, rcx, rdx];
 
-const NEGATED = { "<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "==" } as const satisfies Record<Condition, Condition>;
+const NEGATED = { "<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "==" } as const satisfies Record<
+	Condition,
+	Condition
+>;
 const OPERATIONS: Readonly<Record<string, "add" | "sub" | "and">> = { "+": "add", "-": "sub", "&": "and" };
 const ZERO = { kind: "number", value: 0 } as const;
 const ONE = { kind: "number", value: 1 } as const;
 
-export function compileFunction(node: FunctionNode, target: Target, { pinned, frameBytes }: FunctionOptions): FunctionStatistics {
+export function compileFunction(
+	node: FunctionNode,
+	target: Target,
+	{ pinned, frameBytes }: FunctionOptions,
+): FunctionStatistics {
 	return new FunctionCompiler(node, target, pinned).compile(node, frameBytes);
 }
 
 /**
- * From the stack pointer up, the stack has: arguments for calls, variables without a register, intermediate results, spilled vectors, the saved registers,
- * the return address, and the arguments of this function. All but the last three are the frame.
+ * From the stack pointer up, the stack has: arguments for calls, variables without a register,
+ * intermediate results, spilled vectors, the saved registers, the return address, and the arguments
+ * of this function. All but the last three are the frame.
  */
 class FunctionCompiler implements ScalarCode {
 	readonly #asm: Assembler;
 	readonly #target: Target;
 	readonly #usage: FunctionUsage;
 	readonly #storage: Storage;
-	/** The register of each variable, or its address in the frame. Registers are numbers, which is how the code below tells the two apart. */
+	/**
+	 * The register of each variable, or its address in the frame. Registers are numbers, which is how
+	 * the code below tells the two apart.
+	 */
 	readonly #locations = new Map<string, Register | Address>();
 	readonly #savedRegisters: readonly Register[];
 	/** Offset of the intermediate results in the frame. */
 	readonly #temporariesOffset: number;
 	#temporariesInUse = 0;
-	/** The variables that the scratch registers still hold from earlier addresses, the most recently used last. */
+	/**
+	 * The variables that the scratch registers still hold from earlier addresses, the most recently
+	 * used last.
+	 */
 	readonly #scratchContents = new Map<string, Register>();
 	readonly #returnLabel = new Label();
 	#continueLabel = this.#returnLabel;
@@ -81,7 +122,8 @@ class FunctionCompiler implements ScalarCode {
 		this.#target = target;
 		this.#usage = analyzeFunction(body, target.globals);
 		const { vectors, variables, maxArguments } = this.#usage;
-		if (vectors.length > 0 && maxArguments !== undefined) throw new RangeError(`${name} has shared vectors, which a call would destroy`);
+		if (vectors.length > 0 && maxArguments !== undefined)
+			throw new RangeError(`${name} has shared vectors, which a call would destroy`);
 		this.#storage = storageFor(this.#usage, pinned, target.asm.vectors.registers);
 		this.#savedRegisters = VARIABLE_REGISTERS.slice(0, variables.length);
 		let offset = (maxArguments ?? 0) * WORD_BYTES;
@@ -97,14 +139,18 @@ class FunctionCompiler implements ScalarCode {
 		const asm = this.#asm;
 		for (const register of this.#savedRegisters) asm.push(register);
 		// Windows extends the stack by one page at a time, when its guard page is touched.
-		for (let depth = STACK_PAGE_BYTES; depth <= frameBytes; depth += STACK_PAGE_BYTES) asm.mov(rax, { base: rsp, displacement: -depth });
+		for (let depth = STACK_PAGE_BYTES; depth <= frameBytes; depth += STACK_PAGE_BYTES)
+			asm.mov(rax, { base: rsp, displacement: -depth });
 		asm.arithmetic("sub", rsp, { value: frameBytes });
 		// The saved registers and the return address lie between the frame and the arguments.
 		const savedBytes = (this.#savedRegisters.length + 1) * WORD_BYTES;
 		parameters.forEach((parameter, i) => {
 			const location = this.#locations.get(parameter.name);
 			if (location === undefined) return;
-			asm.mov(typeof location === "number" ? location : rax, { base: rsp, displacement: frameBytes + savedBytes + i * WORD_BYTES });
+			asm.mov(typeof location === "number" ? location : rax, {
+				base: rsp,
+				displacement: frameBytes + savedBytes + i * WORD_BYTES,
+			});
 			if (typeof location !== "number") asm.store(location, rax);
 		});
 		this.#compileBody(body);
@@ -114,7 +160,11 @@ class FunctionCompiler implements ScalarCode {
 		asm.emit(Code.Retnq);
 		// The frame is padded so that the stack pointer remains aligned to the size of a vector.
 		const bytes = this.#slotAddress(this.#storage.slots.count).displacement + savedBytes;
-		return { cost: this.#cost, sharedVectors: this.#usage.vectors.length, frameBytes: alignedTo(asm.vectors.bytes, bytes) - savedBytes };
+		return {
+			cost: this.#cost,
+			sharedVectors: this.#usage.vectors.length,
+			frameBytes: alignedTo(asm.vectors.bytes, bytes) - savedBytes,
+		};
 	}
 
 	#compileBody(statements: Body): void {
@@ -192,11 +242,15 @@ class FunctionCompiler implements ScalarCode {
 		this.#asm.jumpIf(wanted ? operator : NEGATED[operator], label);
 	}
 
-	/** Emits an assignment. If the variable has a register, a simple sum or a loaded byte goes there directly. */
+	/**
+	 * Emits an assignment. If the variable has a register, a simple sum or a loaded byte goes there
+	 * directly.
+	 */
 	set({ name, parts: [value] }: Extract<Step, { kind: "set" }>): void {
 		const location = this.#locationOf(name);
 		if (typeof location !== "number") this.#asm.store(location, this.#toRegister(value));
-		else if (value.kind === "operation" && value.operator === "+") this.#asm.emit(Code.Lea_r64_m, [location, this.#freshAddress(value, 0)]);
+		else if (value.kind === "operation" && value.operator === "+")
+			this.#asm.emit(Code.Lea_r64_m, [location, this.#freshAddress(value, 0)]);
 		else if (value.kind === "load" && value.bytes === 1)
 			this.#asm.emit(Code.Movzx_r64_rm8, [location, this.#freshAddress(value.parts[0], value.offset)]);
 		else this.#asm.mov(location, this.#directOperand(value) ?? this.#toRegister(value));
@@ -224,7 +278,9 @@ class FunctionCompiler implements ScalarCode {
 				if (operator in NEGATED) return this.#evaluate({ kind: "choice", parts: [value, ONE, ZERO] });
 				// Swapping the operands of a commutative operation can save a temporary.
 				const isSwapped =
-					"+*&".includes(operator) && this.#directOperand(parts[1]) === undefined && this.#directOperand(parts[0]) !== undefined;
+					"+*&".includes(operator) &&
+					this.#directOperand(parts[1]) === undefined &&
+					this.#directOperand(parts[0]) !== undefined;
 				const [left, right] = isSwapped ? (parts.toReversed() as [Expression, Expression]) : parts;
 				return this.#withOperand(right, (source) => {
 					this.#evaluate(left);
@@ -242,9 +298,12 @@ class FunctionCompiler implements ScalarCode {
 		const operation = OPERATIONS[operator];
 		if (operation !== undefined) return asm.arithmetic(operation, rax, source);
 		if (operator === "*")
-			return isConstant(source) ? asm.emit(Code.Imul_r64_rm64_imm32, [rax, rax, source]) : asm.emit(Code.Imul_r64_rm64, [rax, source]);
+			return isConstant(source)
+				? asm.emit(Code.Imul_r64_rm64_imm32, [rax, rax, source])
+				: asm.emit(Code.Imul_r64_rm64, [rax, source]);
 		if (operator === "<<" || operator === ">>") {
-			if (isConstant(source)) return asm.emit(operator === "<<" ? Code.Shl_rm64_imm8 : Code.Sar_rm64_imm8, [rax, source]);
+			if (isConstant(source))
+				return asm.emit(operator === "<<" ? Code.Shl_rm64_imm8 : Code.Sar_rm64_imm8, [rax, source]);
 			asm.mov(rcx, source);
 			return asm.emit(operator === "<<" ? Code.Shl_rm64_CL : Code.Sar_rm64_CL, [rax, Register.CL]);
 		}
@@ -258,7 +317,8 @@ class FunctionCompiler implements ScalarCode {
 	#call({ name, parts }: Call): void {
 		const label = this.#target.functions.get(name);
 		// A nested call would overwrite the arguments that are already on the stack.
-		if (parts.some((value, i) => i > 0 && hasCall(value))) throw new SyntaxError(`${name}: only the first argument may have a call in it`);
+		if (parts.some((value, i) => i > 0 && hasCall(value)))
+			throw new SyntaxError(`${name}: only the first argument may have a call in it`);
 		// The only built-in functions that are left after parsing are the atomic operations.
 		if (label === undefined) {
 			return this.#withOperand(parts[1] ?? ZERO, (source) => {
@@ -270,7 +330,10 @@ class FunctionCompiler implements ScalarCode {
 		this.#asm.call(label);
 	}
 
-	/** Calls `use` with the value as an operand that remains valid while rax is overwritten. A computed value is stored in the frame for this. */
+	/**
+	 * Calls `use` with the value as an operand that remains valid while rax is overwritten. A
+	 * computed value is stored in the frame for this.
+	 */
 	#withOperand(value: Expression, use: (source: Operand | Constant) => void): void {
 		const source = this.#directOperand(value);
 		if (source !== undefined) return use(source);
@@ -305,13 +368,19 @@ class FunctionCompiler implements ScalarCode {
 		return { base: GLOBALS_REGISTER, displacement: global * WORD_BYTES };
 	}
 
-	/** Like #address(), for scalar code, where the scratch registers may have changed since the last address. */
+	/**
+	 * Like #address(), for scalar code, where the scratch registers may have changed since the last
+	 * address.
+	 */
 	#freshAddress(pointer: Expression, offset: number): Address {
 		this.#scratchContents.clear();
 		return this.#address(pointer, offset);
 	}
 
-	/** Returns a memory operand for the next instruction. x86 can address base + index * scale + constant; any other pointer is computed in rax. */
+	/**
+	 * Returns a memory operand for the next instruction. x86 can address base + index * scale +
+	 * constant; any other pointer is computed in rax.
+	 */
 	#address(pointer: Expression, offset: number): Address {
 		if (pointer.kind === "variable") return { base: this.#addressRegister(pointer.name), displacement: offset };
 		if (pointer.kind === "operation" && pointer.operator === "+") {
@@ -319,11 +388,19 @@ class FunctionCompiler implements ScalarCode {
 			if (other.kind === "number") return this.#address(base, offset + other.value);
 			// An index can be scaled by 2, 4 or 8.
 			const isShifted =
-				other.kind === "operation" && other.operator === "<<" && other.parts[1].kind === "number" && other.parts[1].value <= 3;
+				other.kind === "operation" &&
+				other.operator === "<<" &&
+				other.parts[1].kind === "number" &&
+				other.parts[1].value <= 3;
 			const [index, bits] = isShifted ? other.parts : [other, ZERO];
 			if (base.kind === "variable" && index.kind === "variable" && bits.kind === "number") {
 				const scale = 2 ** bits.value;
-				return { base: this.#addressRegister(base.name), index: this.#addressRegister(index.name), scale, displacement: offset };
+				return {
+					base: this.#addressRegister(base.name),
+					index: this.#addressRegister(index.name),
+					scale,
+					displacement: offset,
+				};
 			}
 		}
 		this.#evaluate(pointer);
@@ -331,7 +408,10 @@ class FunctionCompiler implements ScalarCode {
 		return { base: rax, displacement: offset };
 	}
 
-	/** Returns the variable's register. A variable in memory is loaded into a scratch register, unless it is still there. */
+	/**
+	 * Returns the variable's register. A variable in memory is loaded into a scratch register, unless
+	 * it is still there.
+	 */
 	#addressRegister(name: string): Register {
 		const location = this.#locationOf(name);
 		if (typeof location === "number") return location;

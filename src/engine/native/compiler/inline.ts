@@ -1,5 +1,6 @@
-// The inlining pass of the compiler that translates kernels into machine code (module.ts). Without it, calls would take a third of the time of a short
-// squaring. It works on the syntax tree, and handles two cases:
+// The inlining pass of the compiler that translates kernels into machine code (module.ts). Without
+// it, calls would take a third of the time of a short squaring. It works on the syntax tree, and
+// handles two cases:
 //
 //   A function that only returns an expression is substituted for a call whose arguments are constants or local variables: `square(a)` becomes `a * a`.
 //   A call statement is replaced by the function's statements, if canBeInlined() allows it. Its variables get a suffix, so that they differ from the caller's.
@@ -12,7 +13,10 @@ const MAX_INLINED_STATEMENTS = 16;
 /** What the parameters and variables of an inlined function are replaced by. */
 type Substitutions = ReadonlyMap<string, Expression>;
 
-/** Returns the functions of the module after inlining. A function is dropped if it is not exported and all calls to it were inlined. */
+/**
+ * Returns the functions of the module after inlining. A function is dropped if it is not exported
+ * and all calls to it were inlined.
+ */
 export function inlineShortFunctions({ functions, globals }: Module): FunctionNode[] {
 	const pending = new Map(functions.map((node) => [node.name, node]));
 	const processed = new Map<string, FunctionNode>();
@@ -21,7 +25,10 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 	const all = functions.flatMap(({ name }) => processFunction(name) ?? []);
 	return all.filter(({ name, exported }) => exported || stillCalled.has(name));
 
-	/** Returns the function after inlining the calls in it. Returns undefined for a built-in function, and for a recursive call. */
+	/**
+	 * Returns the function after inlining the calls in it. Returns undefined for a built-in function,
+	 * and for a recursive call.
+	 */
 	function processFunction(name: string): FunctionNode | undefined {
 		const node = pending.get(name);
 		pending.delete(name);
@@ -67,16 +74,26 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		}
 		suffix++;
 		const substitutions = argumentsByName(callee, call);
-		const locals = new Set(flatten(callee.body).flatMap((each) => (each.kind === "set" && !globals.includes(each.name) ? each.name : [])));
-		// A parameter needs a variable of its own unless its argument is stable and the function never assigns to it.
+		const locals = new Set(
+			flatten(callee.body).flatMap((each) => (each.kind === "set" && !globals.includes(each.name) ? each.name : [])),
+		);
+		// A parameter needs a variable of its own unless its argument is stable and the function never
+		// assigns to it.
 		const copied = [...substitutions].filter(([name, value]) => locals.has(name) || !isStable(value));
-		const copies = copied.map(([name, value]): Statement => ({ kind: "set", name: `${name}_${suffix}`, parts: [value] }));
+		const copies = copied.map(([name, value]): Statement => ({
+			kind: "set",
+			name: `${name}_${suffix}`,
+			parts: [value],
+		}));
 		for (const [name] of copied) locals.add(name);
 		for (const name of locals) substitutions.set(name, { kind: "variable", name: `${name}_${suffix}` });
 		return [...copies, ...rewriteBody(callee.body, substitutions)];
 	}
 
-	/** Whether the value is a constant or a variable of the caller: it is free to evaluate, and the called function cannot change it. */
+	/**
+	 * Whether the value is a constant or a variable of the caller: it is free to evaluate, and the
+	 * called function cannot change it.
+	 */
 	function isStable(value: Expression): boolean {
 		return value.kind === "number" || (value.kind === "variable" && !globals.includes(value.name));
 	}
@@ -86,9 +103,14 @@ function argumentsByName({ parameters }: FunctionNode, { parts }: Call): Map<str
 	return new Map(parameters.map(({ name }, i) => [name, parts[i] as Expression]));
 }
 
-/** The function must be short, and must neither contain a return nor call itself. It must not use vectors, which the caller's other calls would destroy. */
+/**
+ * The function must be short, and must neither contain a return nor call itself. It must not use
+ * vectors, which the caller's other calls would destroy.
+ */
 function canBeInlined({ name, body }: FunctionNode): boolean {
 	const all = flatten(body);
-	const isPlain = all.every((each) => !isVector(each) && each.kind !== "return" && !(each.kind === "call" && each.parts[0].name === name));
+	const isPlain = all.every(
+		(each) => !isVector(each) && each.kind !== "return" && !(each.kind === "call" && each.parts[0].name === name),
+	);
 	return isPlain && all.length <= MAX_INLINED_STATEMENTS;
 }

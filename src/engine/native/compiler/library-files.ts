@@ -1,6 +1,8 @@
-// Wraps the machine code of a kernel (module.ts) in a minimal shared library: an ELF file (System V ABI) for Linux, or a PE32+ file (Microsoft's "PE
-// Format") for Windows. Apart from headers, they contain the code, which is executable but not writable, and the names of its functions. They have no
-// relocations, initialisation or dependencies. They are mapped into memory as they are, so an address relative to their start is also an offset in the file.
+// Wraps the machine code of a kernel (module.ts) in a minimal shared library: an ELF file (System V
+// ABI) for Linux, or a PE32+ file (Microsoft's "PE Format") for Windows. Apart from headers, they
+// contain the code, which is executable but not writable, and the names of its functions. They have
+// no relocations, initialisation or dependencies. They are mapped into memory as they are, so an
+// address relative to their start is also an offset in the file.
 
 export const PAGE_BYTES = 4096;
 
@@ -26,14 +28,18 @@ const DYNAMIC = { hash: 4, strings: 5, symbols: 6, stringsBytes: 10, symbolBytes
 const GLOBAL_FUNCTION = 0x12;
 const CODE_SECTION = 1;
 
-/** The file consists of the headers, symbols, hash table and names; then the code; then the dynamic segment and the section headers. */
+/**
+ * The file consists of the headers, symbols, hash table and names; then the code; then the dynamic
+ * segment and the section headers.
+ */
 export function sharedObject(code: Uint8Array, functions: readonly ExportedFunction[]): Uint8Array {
 	const strings = stringTable([...functions.map(({ name }) => name), ".text", ".dynsym", ".dynstr"]);
 	const [textName = 0, symbolsName = 0, stringsName = 0] = strings.offsets.slice(-3);
 	const symbols = HEADER_BYTES + 5 * PROGRAM_HEADER_BYTES;
 	const symbolsBytes = (functions.length + 1) * SYMBOL_BYTES;
 	const hash = symbols + symbolsBytes;
-	// The hash table has two counts, one bucket, and a link for each symbol. Symbol 0 is always empty.
+	// The hash table has two counts, one bucket, and a link for each symbol. Symbol 0 is always
+	// empty.
 	const stringsStart = hash + 4 * (2 + 1 + functions.length + 1);
 	const stringsBytes = strings.bytes.length;
 	const codeStart = alignToPage(stringsStart + stringsBytes);
@@ -45,15 +51,29 @@ export function sharedObject(code: Uint8Array, functions: readonly ExportedFunct
 		Buffer.concat([u32(type, access), u64(start, start, start, bytes, bytes, alignment)]);
 	const symbol = ({ offset }: ExportedFunction, i: number) => {
 		const end = functions[i + 1]?.offset ?? code.length;
-		return Buffer.concat([u32(strings.offsets[i] ?? 0), u16(GLOBAL_FUNCTION, CODE_SECTION), u64(codeStart + offset, end - offset)]);
+		return Buffer.concat([
+			u32(strings.offsets[i] ?? 0),
+			u16(GLOBAL_FUNCTION, CODE_SECTION),
+			u64(codeStart + offset, end - offset),
+		]);
 	};
-	const section = (name: number, type: number, access: number, start: number, bytes: number, link: number, info: number, unit: number) =>
-		Buffer.concat([u32(name, type), u64(access, start, start, bytes), u32(link, info), u64(8, unit)]);
+	const section = (
+		name: number,
+		type: number,
+		access: number,
+		start: number,
+		bytes: number,
+		link: number,
+		info: number,
+		unit: number,
+	) => Buffer.concat([u32(name, type), u64(access, start, start, bytes), u32(link, info), u64(8, unit)]);
 	return assembleFile(sections + 4 * SECTION_HEADER_BYTES, [
-		// The ELF header: magic number, 64 bits, little-endian, version 1. Fields that are not set remain 0.
+		// The ELF header: magic number, 64 bits, little-endian, version 1. Fields that are not set
+		// remain 0.
 		[0, Buffer.from([0x7f, 0x45, 0x4c, 0x46, 2, 1, 1])],
 		[16, u16(SHARED_OBJECT, MACHINE.elf), u32(1), u64(0, HEADER_BYTES, sections), u32(0)],
-		// Sizes and numbers of the headers: 5 segments, and 4 sections, of which number 3 has their names.
+		// Sizes and numbers of the headers: 5 segments, and 4 sections, of which number 3 has their
+		// names.
 		[52, u16(HEADER_BYTES, PROGRAM_HEADER_BYTES, 5, SECTION_HEADER_BYTES, 4, 3)],
 		[
 			HEADER_BYTES,
@@ -100,7 +120,10 @@ const DATA_DIRECTORY_COUNT = 16;
 const EXPORTS_BYTES = 40;
 const SECTION_FLAGS = { code: 0x6000_0020, data: 0x4000_0040 } as const;
 
-/** The file consists of a page of headers, then the code, then the export directory with its tables of addresses, names and ordinals. */
+/**
+ * The file consists of a page of headers, then the code, then the export directory with its tables
+ * of addresses, names and ordinals.
+ */
 export function dynamicLinkLibrary(code: Uint8Array, functions: readonly ExportedFunction[]): Uint8Array {
 	// The loader finds names by binary search.
 	const sorted = functions.toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -116,7 +139,10 @@ export function dynamicLinkLibrary(code: Uint8Array, functions: readonly Exporte
 	const length = alignToPage(exportsStart + exportsBytes);
 
 	const section = (name: string, start: number, bytes: number, flags: number) =>
-		Buffer.concat([Buffer.from(name.padEnd(8, "\0")), u32(bytes, start, alignToPage(start + bytes) - start, start, 0, 0, 0, flags)]);
+		Buffer.concat([
+			Buffer.from(name.padEnd(8, "\0")),
+			u32(bytes, start, alignToPage(start + bytes) - start, start, 0, 0, 0, flags),
+		]);
 	return assembleFile(length, [
 		// The DOS header, which contains only its magic number and the position of the PE header.
 		[0, Buffer.from("MZ")],
@@ -146,7 +172,10 @@ export function dynamicLinkLibrary(code: Uint8Array, functions: readonly Exporte
 			section(".edata", exportsStart, exportsBytes, SECTION_FLAGS.data),
 		],
 		[codeStart, code],
-		[exportsStart + 12, u32(stringsStart + ownName, 1, sorted.length, sorted.length, addresses, nameAddresses, ordinals)],
+		[
+			exportsStart + 12,
+			u32(stringsStart + ownName, 1, sorted.length, sorted.length, addresses, nameAddresses, ordinals),
+		],
 		[addresses, u32(...sorted.map(({ offset }) => codeStart + offset), ...names.map((name) => stringsStart + name))],
 		[ordinals, u16(...sorted.keys()), strings.bytes],
 	]);
@@ -156,20 +185,29 @@ function alignToPage(offset: number): number {
 	return Math.ceil(offset / PAGE_BYTES) * PAGE_BYTES;
 }
 
-/** Returns an empty name and these names, each followed by a zero byte, and the offsets of the names. */
+/**
+ * Returns an empty name and these names, each followed by a zero byte, and the offsets of the
+ * names.
+ */
 function stringTable(names: readonly string[]): { readonly bytes: Uint8Array; readonly offsets: readonly number[] } {
 	const text = `\0${names.join("\0")}\0`;
 	return { bytes: Buffer.from(text, "latin1"), offsets: names.map((name) => text.indexOf(`\0${name}\0`) + 1) };
 }
 
 /** Returns a file with these contents at these offsets, and zeros between them. */
-function assembleFile(length: number, parts: readonly (readonly [offset: number, ...contents: Uint8Array[]])[]): Uint8Array {
+function assembleFile(
+	length: number,
+	parts: readonly (readonly [offset: number, ...contents: Uint8Array[]])[],
+): Uint8Array {
 	const file = Buffer.alloc(length);
 	for (const [offset, ...contents] of parts) file.set(Buffer.concat(contents), offset);
 	return file;
 }
 
-/** Numbers in the byte order of the machine that builds, which must be little-endian, as both formats are. */
+/**
+ * Numbers in the byte order of the machine that builds, which must be little-endian, as both
+ * formats are.
+ */
 function u16(...values: readonly number[]): Uint8Array {
 	return new Uint8Array(Uint16Array.from(values).buffer);
 }

@@ -1,6 +1,8 @@
-// The main file of a small compiler that translates a kernel, the generated SIMD code for squaring or factoring, into x86-64 machine code at build time.
-// Its input is the syntax tree from syntax-tree.ts. It inlines short functions (inline.ts), compiles those that remain (function.ts), and appends the entry
-// points for the host (system.ts) and the constants. library-files.ts then wraps the result in a shared library.
+// The main file of a small compiler that translates a kernel, the generated SIMD code for squaring
+// or factoring, into x86-64 machine code at build time. Its input is the syntax tree from
+// syntax-tree.ts. It inlines short functions (inline.ts), compiles those that remain (function.ts),
+// and appends the entry points for the host (system.ts) and the constants. library-files.ts then
+// wraps the result in a shared library.
 import { ENTRY_PREFIXES, PROCESSOR_CHECK, SYSTEM_FUNCTIONS } from "../native-library.ts";
 import { Assembler, Label, type VectorSet } from "./assembler.ts";
 import { type FunctionNode, type Module, flatten } from "./syntax-tree.ts";
@@ -9,12 +11,16 @@ import { inlineShortFunctions } from "./inline.ts";
 import { PAGE_BYTES, type ExportedFunction } from "./library-files.ts";
 import { emitEntry, emitProcessorCheck, emitWindowsEntry, WORD_BYTES } from "./system.ts";
 
-/** Functions start at multiples of this, so that a change to one hardly affects the speed of the others. */
+/**
+ * Functions start at multiples of this, so that a change to one hardly affects the speed of the
+ * others.
+ */
 const CODE_ALIGNMENT = 128;
 /**
- * The functions that a squaring of 512 words runs with AVX-512, followed by those that a few thousand words need in addition. Placed next to each other,
- * they stay in the processor's cache of decoded instructions; otherwise a squaring takes a tenth longer. The first one, which only AVX-512 has, starts at a
- * page boundary, because some other offsets cost 3 %.
+ * The functions that a squaring of 512 words runs with AVX-512, followed by those that a few
+ * thousand words need in addition. Placed next to each other, they stay in the processor's cache of
+ * decoded instructions; otherwise a squaring takes a tenth longer. The first one, which only
+ * AVX-512 has, starts at a page boundary, because some other offsets cost 3 %.
  */
 const ADJACENT_FUNCTIONS = [
 	"squarePairsOfFour",
@@ -37,11 +43,20 @@ const ADJACENT_FUNCTIONS = [
 	"rowSquareWithin",
 	"turnShort21",
 ] as const;
-/** bestOptions() pins no more than this share of the vector registers. The others are needed for intermediate results. */
+/**
+ * bestOptions() pins no more than this share of the vector registers. The others are needed for
+ * intermediate results.
+ */
 const MAX_PINNED_SHARE = 11 / 16;
 
-/** The module's exported functions can be called from C, with the address of the globals as an additional first argument. */
-export function compileModule(module: Module, vectors: VectorSet): { bytes: Uint8Array; functions: ExportedFunction[] } {
+/**
+ * The module's exported functions can be called from C, with the address of the globals as an
+ * additional first argument.
+ */
+export function compileModule(
+	module: Module,
+	vectors: VectorSet,
+): { bytes: Uint8Array; functions: ExportedFunction[] } {
 	const { globals, constants } = module;
 	// The last globals are the addresses of system functions.
 	if (globals.length > Math.min(...Object.values(SYSTEM_FUNCTIONS))) throw new RangeError("too many globals");
@@ -85,7 +100,10 @@ export function compileModule(module: Module, vectors: VectorSet): { bytes: Uint
 	return { bytes: asm.finish(), functions: symbols };
 }
 
-/** A pinned vector keeps its register throughout the function. This compiles the function with 0, 2, 4 ... of them, and returns the cheapest choice. */
+/**
+ * A pinned vector keeps its register throughout the function. This compiles the function with 0, 2,
+ * 4 ... of them, and returns the cheapest choice.
+ */
 function bestOptions(node: FunctionNode, vectors: VectorSet, newTarget: () => Target): FunctionOptions {
 	let best = { pinned: 0, frameBytes: 0, cost: Number.POSITIVE_INFINITY };
 	for (let pinned = 0; pinned <= MAX_PINNED_SHARE * vectors.registers; pinned += 2) {

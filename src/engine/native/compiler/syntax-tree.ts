@@ -1,8 +1,10 @@
-// The front end of the compiler that translates kernels into x86-64 machine code (module.ts): the types of its syntax tree, and the parser.
+// The front end of the compiler that translates kernels into x86-64 machine code (module.ts): the
+// types of its syntax tree, and the parser.
 //
-// The input (../../kernel/description.ts) is a list of vector statements and of lines of scalar code, in a small subset of AssemblyScript. The parser
-// replaces each vector statement by a placeholder call, lets a TypeScript parser read the text, and converts the result. It throws on unsupported
-// syntax. All scalars are 64-bit integers, so expressions have no types.
+// The input (../../kernel/description.ts) is a list of vector statements and of lines of scalar
+// code, in a small subset of AssemblyScript. The parser replaces each vector statement by a
+// placeholder call, lets a TypeScript parser read the text, and converts the result. It throws on
+// unsupported syntax. All scalars are 64-bit integers, so expressions have no types.
 import { parseAst } from "rolldown/parseAst";
 import type { Condition } from "./assembler.ts";
 import { CONSTANTS_NAME, type Description, type Item, type VectorStatement } from "../../kernel/description.ts";
@@ -15,10 +17,19 @@ export type Expression =
 	/** A global or a local variable. The scope of a local variable is the whole function. */
 	| { readonly kind: "variable"; readonly name: string }
 	/** Comparisons return 1 or 0. */
-	| { readonly kind: "operation"; readonly operator: Operator; readonly parts: readonly [left: Expression, right: Expression] }
+	| {
+			readonly kind: "operation";
+			readonly operator: Operator;
+			readonly parts: readonly [left: Expression, right: Expression];
+	  }
 	| { readonly kind: "choice"; readonly parts: readonly [condition: Expression, yes: Expression, no: Expression] }
 	/** Loads 1 byte zero-extended, or 4 bytes sign-extended. */
-	| { readonly kind: "load"; readonly bytes: number; readonly offset: number; readonly parts: readonly [pointer: Expression] }
+	| {
+			readonly kind: "load";
+			readonly bytes: number;
+			readonly offset: number;
+			readonly parts: readonly [pointer: Expression];
+	  }
 	| Call;
 
 export interface Call {
@@ -31,16 +42,34 @@ export interface Call {
 export type Statement =
 	| { readonly kind: "set"; readonly name: string; readonly parts: readonly [value: Expression] }
 	/** Stores the lower 4 bytes. */
-	| { readonly kind: "storeNumber"; readonly offset: number; readonly parts: readonly [pointer: Expression, value: Expression] }
+	| {
+			readonly kind: "storeNumber";
+			readonly offset: number;
+			readonly parts: readonly [pointer: Expression, value: Expression];
+	  }
 	| { readonly kind: "call"; readonly parts: readonly [call: Call] }
-	/** A for or while loop. `step` is what a for statement does after each iteration, and where "continue" jumps to. */
-	| { readonly kind: "loop"; readonly parts: readonly [condition: Expression]; readonly bodies: readonly [body: Body, step: Body] }
-	| { readonly kind: "if"; readonly parts: readonly [condition: Expression]; readonly bodies: readonly [yes: Body, no: Body] }
+	/**
+	 * A for or while loop. `step` is what a for statement does after each iteration, and where
+	 * "continue" jumps to.
+	 */
+	| {
+			readonly kind: "loop";
+			readonly parts: readonly [condition: Expression];
+			readonly bodies: readonly [body: Body, step: Body];
+	  }
+	| {
+			readonly kind: "if";
+			readonly parts: readonly [condition: Expression];
+			readonly bodies: readonly [yes: Body, no: Body];
+	  }
 	| { readonly kind: "return"; readonly parts: readonly Expression[] }
 	| { readonly kind: "continue"; readonly parts: readonly [] }
 	| VectorNode;
 
-/** A vector statement. `parts` has its pointer, if it has one and this is not the pointer to the kernel's constants. */
+/**
+ * A vector statement. `parts` has its pointer, if it has one and this is not the pointer to the
+ * kernel's constants.
+ */
 export type VectorNode = VectorStatement & { readonly parts: readonly Expression[] };
 
 export type Body = readonly Statement[];
@@ -61,7 +90,14 @@ export interface Module {
 	readonly constants: readonly number[];
 }
 
-const VECTOR_KINDS: ReadonlySet<string> = new Set<VectorStatement["kind"]>(["load", "store", "prefetch", "operation", "mask", "where"]);
+const VECTOR_KINDS: ReadonlySet<string> = new Set<VectorStatement["kind"]>([
+	"load",
+	"store",
+	"prefetch",
+	"operation",
+	"mask",
+	"where",
+]);
 
 export function isVector(statement: Statement): statement is VectorNode {
 	return VECTOR_KINDS.has(statement.kind);
@@ -96,7 +132,10 @@ type Span = Pick<AstStatement, "start" | "end">;
 
 /** The placeholder for a vector statement is the call vector(index of the statement, pointer). */
 const VECTOR_MARKER = "vector";
-/** Bytes of the types that can be loaded. Numbers of the type u32 must be below 2^31, because 4 bytes are sign-extended. */
+/**
+ * Bytes of the types that can be loaded. Numbers of the type u32 must be below 2^31, because 4
+ * bytes are sign-extended.
+ */
 const TYPE_BYTES: Readonly<Record<string, number>> = { "<u8>": 1, "<i32>": 4, "<u32>": 4 };
 /** Conversions between integer types, which have no effect here. */
 const CONVERSIONS = new Set(["usize", "i64", "i32"]);
@@ -112,8 +151,11 @@ class Parser {
 
 	constructor(items: readonly Item[]) {
 		this.#items = items;
-		const pointerOf = (item: VectorStatement) => ("pointer" in item && item.pointer !== CONSTANTS_NAME ? `, ${item.pointer}` : "");
-		this.#text = items.map((item, i) => (typeof item === "string" ? item : `${VECTOR_MARKER}(${i}${pointerOf(item)});`)).join("\n");
+		const pointerOf = (item: VectorStatement) =>
+			"pointer" in item && item.pointer !== CONSTANTS_NAME ? `, ${item.pointer}` : "";
+		this.#text = items
+			.map((item, i) => (typeof item === "string" ? item : `${VECTOR_MARKER}(${i}${pointerOf(item)});`))
+			.join("\n");
 	}
 
 	module(): Pick<Module, "globals" | "functions"> {
@@ -122,10 +164,19 @@ class Parser {
 		for (const node of parseAst(this.#text, { lang: "ts" }).body) {
 			const exported = node.type === "ExportNamedDeclaration";
 			const declared = exported ? node.declaration : node;
-			if (declared?.type === "VariableDeclaration") globals.push(...declared.declarations.map(({ id }) => this.#nameAt(id)));
+			if (declared?.type === "VariableDeclaration")
+				globals.push(...declared.declarations.map(({ id }) => this.#nameAt(id)));
 			else if (declared?.type === "FunctionDeclaration") {
-				const parameters = declared.params.map((each) => ({ name: this.#nameAt(each), is32Bit: this.#textAt(each).endsWith("i32") }));
-				functions.push({ name: this.#nameAt(declared.id), exported, parameters, body: this.#body(...(declared.body?.body ?? [])) });
+				const parameters = declared.params.map((each) => ({
+					name: this.#nameAt(each),
+					is32Bit: this.#textAt(each).endsWith("i32"),
+				}));
+				functions.push({
+					name: this.#nameAt(declared.id),
+					exported,
+					parameters,
+					body: this.#body(...(declared.body?.body ?? [])),
+				});
 			} else this.#fail(node);
 		}
 		return { globals, functions };
@@ -146,12 +197,21 @@ class Parser {
 			case "ForStatement": {
 				const condition = this.#expression(node.test ?? this.#fail(node));
 				const init = this.#simpleStatement(node.init);
-				return [...init, { kind: "loop", parts: [condition], bodies: [this.#body(node.body), this.#simpleStatement(node.update)] }];
+				return [
+					...init,
+					{ kind: "loop", parts: [condition], bodies: [this.#body(node.body), this.#simpleStatement(node.update)] },
+				];
 			}
 			case "WhileStatement":
 				return [{ kind: "loop", parts: [this.#expression(node.test)], bodies: [this.#body(node.body), []] }];
 			case "IfStatement":
-				return [{ kind: "if", parts: [this.#expression(node.test)], bodies: [this.#body(node.consequent), this.#body(node.alternate)] }];
+				return [
+					{
+						kind: "if",
+						parts: [this.#expression(node.test)],
+						bodies: [this.#body(node.consequent), this.#body(node.alternate)],
+					},
+				];
 			case "SwitchStatement": {
 				const value = this.#expression(node.discriminant);
 				// A switch becomes a chain of if statements. Every case must end with a break.
@@ -176,7 +236,9 @@ class Parser {
 			case undefined:
 				return [];
 			case "VariableDeclaration":
-				return node.declarations.map(({ id, init }) => this.#assignment(id, "", this.#expression(init ?? this.#fail(node))));
+				return node.declarations.map(({ id, init }) =>
+					this.#assignment(id, "", this.#expression(init ?? this.#fail(node))),
+				);
 			case "AssignmentExpression":
 				return [this.#assignment(node.left, node.operator.slice(0, -1), this.#expression(node.right))];
 			case "UpdateExpression":
@@ -191,7 +253,11 @@ class Parser {
 	/** `operator` is "+" for `+=` and so on, and "" for a plain assignment. */
 	#assignment(span: Span, operator: string, value: Expression): Statement {
 		const name = this.#nameAt(span);
-		return { kind: "set", name, parts: [operator === "" ? value : operation(operator, { kind: "variable", name }, value)] };
+		return {
+			kind: "set",
+			name,
+			parts: [operator === "" ? value : operation(operator, { kind: "variable", name }, value)],
+		};
 	}
 
 	#callStatement(node: AstCall): Statement {
@@ -267,7 +333,10 @@ function constant(value: Expression = number(0)): number {
 	return value.value;
 }
 
-/** Creates an operation, simplified for some constant operands. A division by a power of 2 becomes a shift, as kernels never divide negative numbers. */
+/**
+ * Creates an operation, simplified for some constant operands. A division by a power of 2 becomes a
+ * shift, as kernels never divide negative numbers.
+ */
 function operation(operator: string, left: Expression, right: Expression): Expression {
 	if (operator === "&&") return { kind: "choice", parts: [left, right, number(0)] };
 	if (!OPERATORS.has(operator)) throw new SyntaxError(`not supported: the operator ${operator}`);

@@ -1,6 +1,8 @@
-// The judge's test scenarios for levels 1 and 2: a user's node must answer PINGs, split the byte stream into messages, and survive invalid input.
-// Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks, whose rules are
-// in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
+// The judge's test scenarios for levels 1 and 2: a user's node must answer PINGs, split the byte
+// stream into messages, and survive invalid input. Each exported function is one scenario (a
+// "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks,
+// whose rules are in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the
+// evidence is the entries of the transcript that the user is then shown.
 import type { CheckId } from "../checks.ts";
 import { type Entry, explainInvalid, messageOf } from "../conversation.ts";
 import type { FakeLink, Fields } from "../fake-peer.ts";
@@ -38,7 +40,10 @@ async function assertAnswersEachPing(trial: Trial): Promise<void> {
 	assert(pongs.length === pings.length, `${pings.length} PINGs, ${pongs.length} PONGs`, ...pings, ...pongs);
 }
 
-/** The protocol's limits for the nesting of JSON, and for the length of a line before and after the sender's first valid message. */
+/**
+ * The protocol's limits for the nesting of JSON, and for the length of a line before and after the
+ * sender's first valid message.
+ */
 const MAX_DEPTH = 16;
 const MAX_FIRST_LINE_BYTES = 4_096;
 const MAX_LINE_BYTES = 65_536;
@@ -60,7 +65,10 @@ const VALID_PINGS: readonly (readonly [CheckId, pingCount: number, PingWriter])[
 	["unknown-fields", 1, (link) => writeLines(link, `${pingJson(link, { colour: "blue", size: [1, { two: 2 }] })}\n`)],
 ];
 
-/** Some of these are traps in common languages: the empty string is falsy, and a plain JavaScript object has a "constructor". */
+/**
+ * Some of these are traps in common languages: the empty string is falsy, and a plain JavaScript
+ * object has a "constructor".
+ */
 const UNKNOWN_TYPES = ["HOLIDAY", "", "ping", "constructor", "__proto__"] as const;
 
 const FIELDS = ["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"] as const;
@@ -112,9 +120,18 @@ export async function framing(trial: Trial): Promise<void> {
 	for (const [id, inputs] of GARBAGE) await check(id, () => assertSurvives(trial, inputs));
 	await check("others-unharmed", async () => {
 		if (trial.processes.length > 1) throw new NotReached("the node had to be restarted");
-		assert(bystander.isOpen, "the link of a peer that did nothing wrong was closed", ...trial.conversation.entries.slice(-8));
+		assert(
+			bystander.isOpen,
+			"the link of a peer that did nothing wrong was closed",
+			...trial.conversation.entries.slice(-8),
+		);
 		const ping = bystander.send("PING");
-		await trial.eventually(() => bystander.messages("PONG", ping.at)[0], RESPONSE_MS, "a well-behaved peer gets no more answers", ping);
+		await trial.eventually(
+			() => bystander.messages("PONG", ping.at)[0],
+			RESPONSE_MS,
+			"a well-behaved peer gets no more answers",
+			ping,
+		);
 	});
 }
 
@@ -123,7 +140,11 @@ async function assertAnswers(trial: Trial, pingCount: number, write: PingWriter)
 	await write(link, trial);
 	await trial.poll(() => link.messages("PONG").length >= pingCount, RESPONSE_MS);
 	const pongCount = link.messages("PONG").length;
-	assert(pongCount >= pingCount, `${pingCount} PING${pingCount > 1 ? "s" : ""}, ${pongCount} PONGs`, ...transcriptOf(link, trial));
+	assert(
+		pongCount >= pingCount,
+		`${pingCount} PING${pingCount > 1 ? "s" : ""}, ${pongCount} PONGs`,
+		...transcriptOf(link, trial),
+	);
 }
 
 async function assertIgnores(trial: Trial, corruptions: readonly Corruption[]): Promise<void> {
@@ -174,7 +195,10 @@ function writeUnknownTypeThenPing(link: FakeLink, msg_type: string): void {
 	writeLines(link, `${JSON.stringify({ msg_type, msg_forwarder })}\n${pingJson(link)}\n`);
 }
 
-/** Cuts a PING inside a field name, between the two bytes of a UTF-8 character, and before the newline. */
+/**
+ * Cuts a PING inside a field name, between the two bytes of a UTF-8 character, and before the
+ * newline.
+ */
 async function writeInPieces(link: FakeLink, trial: Trial): Promise<void> {
 	const line = Buffer.from(`${pingJson(link, { name: "caf\u00e9" })}\n`);
 	const cuts = [0, 9, line.indexOf(0xc3) + 1, line.length - 1, line.length];
@@ -188,7 +212,10 @@ async function writeInPieces(link: FakeLink, trial: Trial): Promise<void> {
 async function writeLongestLines(link: FakeLink, trial: Trial): Promise<void> {
 	for (const length of [MAX_FIRST_LINE_BYTES, MAX_LINE_BYTES]) {
 		const short = pingJson(link, { padding: "" });
-		link.write(`${short.replace('""', `"${"x".repeat(length - short.length)}"`)}\n`, `${short}   (padded to ${length} bytes)`);
+		link.write(
+			`${short.replace('""', `"${"x".repeat(length - short.length)}"`)}\n`,
+			`${short}   (padded to ${length} bytes)`,
+		);
 		await trial.wait(QUIET_MS);
 	}
 }

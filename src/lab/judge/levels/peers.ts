@@ -1,7 +1,10 @@
-// The judge's test scenarios for levels 3, 5a and 5b: a user's node must ping its peers, evict silent ones, learn new ones, reconnect to lost ones, and cope
-// with duplicate links, links to itself and restarts. A "configured" peer is one that the node is given on its command line.
-// Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks, whose rules are
-// in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
+// The judge's test scenarios for levels 3, 5a and 5b: a user's node must ping its peers, evict
+// silent ones, learn new ones, reconnect to lost ones, and cope with duplicate links, links to
+// itself and restarts. A "configured" peer is one that the node is given on its command line. Each
+// exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node,
+// connects fake peers to it, and runs checks, whose rules are in ../checks.ts. assert(condition,
+// reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user
+// is then shown.
 import { type Entry, messageOf, primeOf } from "../conversation.ts";
 import type { FakeLink, FakePeer } from "../fake-peer.ts";
 import { assert, JITTER_MS, NotReached, PERIOD_FACTOR, RESPONSE_MS, SLACK_MS, type Trial } from "../trial.ts";
@@ -22,10 +25,17 @@ export async function pinging(trial: Trial): Promise<void> {
 	await trial.checkEventually("dials", () => configured.links[0], FIRST_DIAL_MS, notDialled);
 	await trial.check("greets", async () => {
 		const link = firstLinkTo(configured);
-		const first = await trial.eventually(() => link.received[0], RESPONSE_MS, "it connected and sent nothing", configured);
+		const first = await trial.eventually(
+			() => link.received[0],
+			RESPONSE_MS,
+			"it connected and sent nothing",
+			configured,
+		);
 		assert(messageOf(first)?.msg_type === "PING", "its first message is not a PING", first);
 	});
-	await trial.check("pong-nothing", () => trial.assertUnanswered(incoming.link, "the node answered a PONG", incoming.link.send("PONG")));
+	await trial.check("pong-nothing", () =>
+		trial.assertUnanswered(incoming.link, "the node answered a PONG", incoming.link.send("PONG")),
+	);
 	await trial.check("binds", async () => {
 		const link = await trial.connect();
 		const otherId = trial.newId();
@@ -40,28 +50,49 @@ export async function pinging(trial: Trial): Promise<void> {
 		const pings = link.messages("PING");
 		// The first PING is the greeting.
 		const times = pings.slice(1).map(({ at }) => at);
-		assert(times.length >= 2, `it sent only ${pings.length} PINGs, including the first, in ${seconds(trial.conversation.now())}`, ...pings);
+		assert(
+			times.length >= 2,
+			`it sent only ${pings.length} PINGs, including the first, in ${seconds(trial.conversation.now())}`,
+			...pings,
+		);
 		const gaps = times.slice(1).map((time, index) => time - times[index]!);
 		const longest = Math.max(...gaps);
-		assert(longest < pingEveryMs * PERIOD_FACTOR.max + SLACK_MS, `${seconds(longest)} passed between two PINGs`, ...pings);
-		// A single gap may be short if the PING before it was late, so only the total has a lower limit.
+		assert(
+			longest < pingEveryMs * PERIOD_FACTOR.max + SLACK_MS,
+			`${seconds(longest)} passed between two PINGs`,
+			...pings,
+		);
+		// A single gap may be short if the PING before it was late, so only the total has a lower
+		// limit.
 		const total = gaps.reduce((sum, gap) => sum + gap);
 		const minTotal = gaps.length * pingEveryMs * PERIOD_FACTOR.min - SLACK_MS;
 		assert(total > minTotal, `it sent ${times.length} PINGs in only ${seconds(total)}`, ...pings);
 	});
 	const notPinged = `peer ${incoming.id} connected and sent a PING, and was never pinged`;
 	const isPinged = (): boolean => incoming.link.messages("PING").length > 0;
-	await trial.checkEventually("pings-who-dialled", isPinged, trial.msUntil(deadline) + pingEveryMs, notPinged, incoming);
+	await trial.checkEventually(
+		"pings-who-dialled",
+		isPinged,
+		trial.msUntil(deadline) + pingEveryMs,
+		notPinged,
+		incoming,
+	);
 }
 
 /** A node must close a link on which nothing valid has arrived within this time. */
 const FIRST_MESSAGE_TIMEOUT_MS = 10_000;
 /** keepSending() sends this many times per eviction timeout. */
 const MESSAGES_PER_TIMEOUT = 4;
-/** The judge accepts an eviction slightly before the timeout, since its clock and the node's may differ. */
+/**
+ * The judge accepts an eviction slightly before the timeout, since its clock and the node's may
+ * differ.
+ */
 const MIN_TIMEOUT_FACTOR = 0.97;
 
-/** A silent peer is evicted after the timeout and not before. A peer stays even if it sends only duplicates, or messages of an unknown type ("HOLIDAY"). */
+/**
+ * A silent peer is evicted after the timeout and not before. A peer stays even if it sends only
+ * duplicates, or messages of an unknown type ("HOLIDAY").
+ */
 export async function evicting(trial: Trial): Promise<void> {
 	const { "ping-every": pingEveryMs, "stale-after": staleAfterMs, "evict-every": evictEveryMs } = trial.periods;
 	await trial.start();
@@ -77,17 +108,30 @@ export async function evicting(trial: Trial): Promise<void> {
 	const deadline = evictedBy + pingEveryMs * PERIOD_FACTOR.max;
 	const sending = inBackground(
 		keepSending(trial, deadline, () => {
-			unknownTypeSender.link.send("HOLIDAY", { msg_id: undefined, msg_originator: undefined, ttl: undefined, data: undefined });
+			unknownTypeSender.link.send("HOLIDAY", {
+				msg_id: undefined,
+				msg_originator: undefined,
+				ttl: undefined,
+				data: undefined,
+			});
 			duplicateSender.link.send("PRIME", duplicate);
 		}),
 	);
 	await trial.check("not-too-soon", async () => {
 		await trial.poll(() => !link.isOpen, trial.msUntil(evictedBy));
 		const silenceMs = (link.closedAt ?? Number.POSITIVE_INFINITY) - lastMessage.at;
-		assert(silenceMs >= staleAfterMs * MIN_TIMEOUT_FACTOR, `the link was closed after ${seconds(silenceMs)} of silence`, lastMessage);
+		assert(
+			silenceMs >= staleAfterMs * MIN_TIMEOUT_FACTOR,
+			`the link was closed after ${seconds(silenceMs)} of silence`,
+			lastMessage,
+		);
 		// If the node is configured to ping rarely, the timeout may come before its next PING.
 		const wasPingDue = staleAfterMs >= 1.5 * pingEveryMs;
-		assert(!wasPingDue || link.messages("PING", lastMessage.at).length > 0, "the node stopped pinging it earlier", lastMessage);
+		assert(
+			!wasPingDue || link.messages("PING", lastMessage.at).length > 0,
+			"the node stopped pinging it earlier",
+			lastMessage,
+		);
 	});
 	const stillOpen = `it is still open after ${seconds(trial.evictWithinMs)} of silence`;
 	await trial.checkEventually("closes-silent", () => !link.isOpen, trial.msUntil(evictedBy), stillOpen, lastMessage);
@@ -99,7 +143,13 @@ export async function evicting(trial: Trial): Promise<void> {
 	const closedBy = lastMessage.at + FIRST_MESSAGE_TIMEOUT_MS + evictEveryMs + SLACK_MS;
 	const unusedStillOpen = `the link is still open after ${seconds(FIRST_MESSAGE_TIMEOUT_MS)} without a message`;
 	const opened = trial.conversation.entries.find((entry) => entry.link === unusedLink.number);
-	await trial.checkEventually("closes-mute", () => !unusedLink.isOpen, trial.msUntil(closedBy), unusedStillOpen, opened);
+	await trial.checkEventually(
+		"closes-mute",
+		() => !unusedLink.isOpen,
+		trial.msUntil(closedBy),
+		unusedStillOpen,
+		opened,
+	);
 	const assertStillPinged = async (peer: FakePeer): Promise<void> => {
 		const ping = await trial.poll(() => peer.link.messages("PING", evictedBy)[0], trial.msUntil(deadline));
 		const reason = peer.link.messages("PING").length > 0 ? "kept sending and was evicted" : "was never pinged";
@@ -126,21 +176,54 @@ export async function learning(trial: Trial): Promise<void> {
 	await trial.start();
 	const { link: sender } = await trial.join();
 	const finder = await trial.createPeer().listen();
-	// This finder's port differs from its id, so the node can reach it only through the address in the message.
+	// This finder's port differs from its id, so the node can reach it only through the address in
+	// the message.
 	const distant = await trial.createPeer(trial.newId(), trial.newId()).listen();
 	const address = `127.0.0.1:${distant.port}`;
 	const prime = sender.send("PRIME", { data: 31, ttl: 0, msg_originator: finder.id, msg_id: 5 });
-	const addressed = sender.send("PRIME", { data: 61, ttl: 0, msg_originator: distant.id, msg_id: 5, msg_originator_addr: address });
-	await trial.checkEventually("learns", () => finder.links[0], dialWithinMs, `it did not connect to port ${finder.id}`, prime);
-	await trial.checkEventually("learns-address", () => distant.links[0], dialWithinMs, `it did not connect to ${address}`, addressed);
+	const addressed = sender.send("PRIME", {
+		data: 61,
+		ttl: 0,
+		msg_originator: distant.id,
+		msg_id: 5,
+		msg_originator_addr: address,
+	});
+	await trial.checkEventually(
+		"learns",
+		() => finder.links[0],
+		dialWithinMs,
+		`it did not connect to port ${finder.id}`,
+		prime,
+	);
+	await trial.checkEventually(
+		"learns-address",
+		() => distant.links[0],
+		dialWithinMs,
+		`it did not connect to ${address}`,
+		addressed,
+	);
 	await trial.check("learned-pinged", async () => {
 		const link = firstLinkTo(finder);
-		await trial.eventually(() => link.messages("PING")[1], trial.pingWithinMs, "it received fewer than two PINGs", prime, finder);
-		assert(messageOf(link.received[0]!)?.msg_type === "PING", "the first message was not a PING", prime, link.received[0]);
+		await trial.eventually(
+			() => link.messages("PING")[1],
+			trial.pingWithinMs,
+			"it received fewer than two PINGs",
+			prime,
+			finder,
+		);
+		assert(
+			messageOf(link.received[0]!)?.msg_type === "PING",
+			"the first message was not a PING",
+			prime,
+			link.received[0],
+		);
 	});
 }
 
-/** If two nodes have several links, they agree on one of them: if both have dialled, the one that the lower id opened. */
+/**
+ * If two nodes have several links, they agree on one of them: if both have dialled, the one that
+ * the lower id opened.
+ */
 export async function linking(trial: Trial): Promise<void> {
 	const higherPeer = await trial.createPeer().listen();
 	const lowerPeer = await trial.createPeer(trial.newLowerId()).listen();
@@ -162,7 +245,12 @@ export async function linking(trial: Trial): Promise<void> {
 		const pingsOn = (link: FakeLink): Entry[] => link.messages("PING", since);
 		await trial.poll(() => pingsOn(byPeer)[0] ?? pingsOn(byNode)[0], trial.pingWithinMs);
 		await trial.sync(byPeer);
-		assert(pingsOn(byNode).length === 0, `it pings on link ${byNode.number}`, ...opensAndCloses(lowerPeer), ...pingsOn(byNode));
+		assert(
+			pingsOn(byNode).length === 0,
+			`it pings on link ${byNode.number}`,
+			...opensAndCloses(lowerPeer),
+			...pingsOn(byNode),
+		);
 		assert(pingsOn(byPeer).length > 0, `it does not ping on link ${byPeer.number}`, ...opensAndCloses(lowerPeer));
 	});
 	await trial.check("dialled-twice", async () => {
@@ -171,7 +259,10 @@ export async function linking(trial: Trial): Promise<void> {
 		earlier.answersPings = false;
 		const later = await addLink(trial, peer);
 		const since = trial.conversation.now();
-		await trial.poll(() => later.messages("PING", since).length > 0 || !later.isOpen, trial.evictWithinMs + trial.pingWithinMs);
+		await trial.poll(
+			() => later.messages("PING", since).length > 0 || !later.isOpen,
+			trial.evictWithinMs + trial.pingWithinMs,
+		);
 		assert(later.isOpen, "the later link was closed, although the earlier one is silent", peer);
 		assert(later.messages("PING", since).length > 0, `it does not ping on link ${later.number}`, peer);
 	});
@@ -184,8 +275,14 @@ export async function linking(trial: Trial): Promise<void> {
 	await silentLinkCheck;
 }
 
-/** Waits until the node has dialled this configured peer, and then lets the peer dial the node. Returns both links, by who opened them. */
-async function dialEachOther(trial: Trial, peer: FakePeer): Promise<{ readonly byNode: FakeLink; readonly byPeer: FakeLink }> {
+/**
+ * Waits until the node has dialled this configured peer, and then lets the peer dial the node.
+ * Returns both links, by who opened them.
+ */
+async function dialEachOther(
+	trial: Trial,
+	peer: FakePeer,
+): Promise<{ readonly byNode: FakeLink; readonly byPeer: FakeLink }> {
 	const byNode = await trial.poll(() => peer.links.find(({ isOpen }) => isOpen), FIRST_DIAL_MS);
 	if (byNode === undefined) throw new NotReached("it did not connect to its peer (level 3)");
 	await trial.poll(() => byNode.received[0], RESPONSE_MS);
@@ -200,17 +297,25 @@ async function addLink(trial: Trial, peer: FakePeer): Promise<FakeLink> {
 	return link;
 }
 
-/** The node must close the link of a silent peer, even though another peer keeps forwarding messages that the silent one has originated. */
+/**
+ * The node must close the link of a silent peer, even though another peer keeps forwarding messages
+ * that the silent one has originated.
+ */
 async function checkSilentLink(trial: Trial, silent: FakePeer): Promise<void> {
 	const forwarder = await trial.join();
 	const deadline = trial.conversation.now() + trial.evictWithinMs;
-	await keepSending(trial, deadline, () => forwarder.link.send("PRIME", { data: 3, ttl: 0, msg_originator: silent.id }));
+	await keepSending(trial, deadline, () =>
+		forwarder.link.send("PRIME", { data: 3, ttl: 0, msg_originator: silent.id }),
+	);
 	const lastPrime = forwarder.entries.findLast(({ text }) => text.includes("PRIME"));
 	const reason = `the link is still open after ${seconds(trial.periods["stale-after"])} of silence`;
 	await trial.check("link-silent", () => assert(!silent.link.isOpen, reason, ...silent.entries.slice(0, 4), lastPrime));
 }
 
-/** How long the judge waits to see whether the node dials again an address that it should have forgotten. */
+/**
+ * How long the judge waits to see whether the node dials again an address that it should have
+ * forgotten.
+ */
 const NO_REDIAL_MS = 5_000;
 
 /** The node dials itself, or meets its own id at the other end of a link. */
@@ -248,12 +353,20 @@ const REDIAL_MS = 10_000;
 /** The longest pause that a node may make between two attempts to reach a configured peer. */
 const MAX_BACKOFF_MS = 30_000;
 
-/** Peers come back: after a moment, after a restart that reset their message counter, after their eviction, and after a long outage. */
+/**
+ * Peers come back: after a moment, after a restart that reset their message counter, after their
+ * eviction, and after a long outage.
+ */
 export async function returning(trial: Trial): Promise<void> {
 	const configured = await startWithPeer(trial);
 	await trial.check("redials", async () => {
 		firstLinkTo(configured).close();
-		await trial.eventually(() => configured.links[1], REDIAL_MS, `the node did not reconnect within ${seconds(REDIAL_MS)}`, configured);
+		await trial.eventually(
+			() => configured.links[1],
+			REDIAL_MS,
+			`the node did not reconnect within ${seconds(REDIAL_MS)}`,
+			configured,
+		);
 	});
 	await checkPeerRestart(trial);
 	const evicted = await trial.join();
@@ -291,10 +404,25 @@ async function checkPeerRestart(trial: Trial): Promise<void> {
 	const link = await peer.dial(trial.id);
 	const ping = link.send("PING");
 	const isAnswered = (): boolean => link.messages("PONG").length > 0;
-	await trial.checkEventually("restart-pong", isAnswered, RESPONSE_MS, "its first PING is mistaken for a duplicate", oldMessages[0], ping);
+	await trial.checkEventually(
+		"restart-pong",
+		isAnswered,
+		RESPONSE_MS,
+		"its first PING is mistaken for a duplicate",
+		oldMessages[0],
+		ping,
+	);
 	const prime = link.send("PRIME", { data: 17, ttl: 3 });
-	const isForwarded = (): boolean => witness.received.map(primeOf).some((copy) => copy?.data === 17 && copy.msg_originator !== trial.id);
-	await trial.checkEventually("restart-gossip", isForwarded, RESPONSE_MS, "its PRIME is mistaken for a duplicate", ...oldMessages, prime);
+	const isForwarded = (): boolean =>
+		witness.received.map(primeOf).some((copy) => copy?.data === 17 && copy.msg_originator !== trial.id);
+	await trial.checkEventually(
+		"restart-gossip",
+		isForwarded,
+		RESPONSE_MS,
+		"its PRIME is mistaken for a duplicate",
+		...oldMessages,
+		prime,
+	);
 }
 
 export async function restarting(trial: Trial): Promise<void> {
@@ -305,7 +433,8 @@ export async function restarting(trial: Trial): Promise<void> {
 	await trial.start([configured.id]);
 	const incoming = await trial.join();
 	await trial.check("own-restart", async () => {
-		const findNewLink = (): FakeLink | undefined => configured.links.slice(earlierLinks).find(({ received }) => received.length > 0);
+		const findNewLink = (): FakeLink | undefined =>
+			configured.links.slice(earlierLinks).find(({ received }) => received.length > 0);
 		const link = await trial.eventually(findNewLink, FIRST_DIAL_MS, "it did not connect to its peer again", configured);
 		for (const first of [link.received[0], incoming.received[0]]) {
 			const isOwn = first === undefined || messageOf(first)?.msg_originator === trial.id;
@@ -314,7 +443,10 @@ export async function restarting(trial: Trial): Promise<void> {
 	});
 }
 
-/** Starts the node with one configured peer. Returns the peer once it has received its first message, or after a timeout. */
+/**
+ * Starts the node with one configured peer. Returns the peer once it has received its first
+ * message, or after a timeout.
+ */
 async function startWithPeer(trial: Trial): Promise<FakePeer> {
 	const configured = await trial.createPeer().listen();
 	await trial.start([configured.id]);
@@ -322,7 +454,10 @@ async function startWithPeer(trial: Trial): Promise<FakePeer> {
 	return configured;
 }
 
-/** Returns the first link that the node has opened to a listening peer. Without one, the current check is not reached. */
+/**
+ * Returns the first link that the node has opened to a listening peer. Without one, the current
+ * check is not reached.
+ */
 function firstLinkTo({ links: [link] }: FakePeer): FakeLink {
 	if (link === undefined) throw new NotReached("it did not connect to its peer (level 3)");
 	return link;
@@ -332,7 +467,10 @@ function opensAndCloses(peer: FakePeer): Entry[] {
 	return peer.entries.filter(({ what }) => what !== "says");
 }
 
-/** For a promise that is awaited only after other checks. If the trial is aborted before that, its rejection must not count as unhandled. */
+/**
+ * For a promise that is awaited only after other checks. If the trial is aborted before that, its
+ * rejection must not count as unhandled.
+ */
 function inBackground(work: Promise<void>): Promise<void> {
 	work.catch(() => {});
 	return work;

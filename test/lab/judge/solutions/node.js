@@ -1,5 +1,6 @@
-// A complete node in JavaScript, as the course describes it: node node.js PORT PEERS, peers separated by commas.
-// Sockets and timers call methods; the search runs in small steps between them, so that the node always answers.
+// A complete node in JavaScript, as the course describes it: node node.js PORT PEERS, peers
+// separated by commas. Sockets and timers call methods; the search runs in small steps between
+// them, so that the node always answers.
 import { connect, createServer } from "node:net";
 
 const seconds = (name, fallback) => 1000 * Number(process.env[`GIMPS_NODE_${name}`] ?? fallback);
@@ -32,7 +33,8 @@ const verified = new Set([2]);
 
 // Lines
 
-const isCount = (value, min = 0, max = Number.MAX_SAFE_INTEGER) => Number.isSafeInteger(value) && value >= min && value <= max;
+const isCount = (value, min = 0, max = Number.MAX_SAFE_INTEGER) =>
+	Number.isSafeInteger(value) && value >= min && value <= max;
 
 /** Returns the message, or null if the line is invalid. */
 function parse(bytes) {
@@ -51,7 +53,9 @@ function parse(bytes) {
 	if (msg_type !== "PRIME") return data === null && msg_originator === msg_forwarder ? known : null;
 	if (!isCount(data, 2)) return null;
 	if (msg_originator_addr === undefined) return known;
-	return typeof msg_originator_addr === "string" && msg_originator_addr.length <= 262 ? { ...known, msg_originator_addr } : null;
+	return typeof msg_originator_addr === "string" && msg_originator_addr.length <= 262
+		? { ...known, msg_originator_addr }
+		: null;
 }
 
 function read(link, chunk) {
@@ -66,13 +70,28 @@ function read(link, chunk) {
 	if (link.received.length > MAX_LINE_BYTES) close(link);
 }
 
-const create = (msg_type, ttl = 0, data = null) => ({ msg_type, msg_id: counter++, msg_forwarder: id, msg_originator: id, ttl, data });
+const create = (msg_type, ttl = 0, data = null) => ({
+	msg_type,
+	msg_id: counter++,
+	msg_forwarder: id,
+	msg_originator: id,
+	ttl,
+	data,
+});
 const write = (link, message) => link.socket.write(`${JSON.stringify(message)}\n`);
 
 // Links
 
 function open(socket, address) {
-	const link = { socket, address, peer: null, lastSeen: Date.now(), lastId: -1, announced: null, received: Buffer.alloc(0) };
+	const link = {
+		socket,
+		address,
+		peer: null,
+		lastSeen: Date.now(),
+		lastId: -1,
+		announced: null,
+		received: Buffer.alloc(0),
+	};
 	links.add(link);
 	socket.setNoDelay(true);
 	socket.on("data", (chunk) => links.has(link) && read(link, chunk));
@@ -189,7 +208,8 @@ function ping() {
 
 function evict() {
 	const now = Date.now();
-	for (const link of links) if (now - link.lastSeen > (link.peer === null ? FIRST_MESSAGE_TIMEOUT : STALE_AFTER)) close(link);
+	for (const link of links)
+		if (now - link.lastSeen > (link.peer === null ? FIRST_MESSAGE_TIMEOUT : STALE_AFTER)) close(link);
 	for (const [peer, lastSeen] of peers) if (now - lastSeen > STALE_AFTER) peers.delete(peer);
 }
 
@@ -201,7 +221,8 @@ function prime(link, message) {
 	peers.set(originator, Date.now());
 	addAddress(address.slice(0, address.lastIndexOf(":")), Number(address.slice(address.lastIndexOf(":") + 1)), false);
 	if (message.ttl > 0)
-		for (const [peer, other] of chosen) if (peer !== link.peer && peer !== originator) write(other, copy(message, message.ttl - 1));
+		for (const [peer, other] of chosen)
+			if (peer !== link.peer && peer !== originator) write(other, copy(message, message.ttl - 1));
 	void consider(message);
 }
 
@@ -217,7 +238,8 @@ async function consider(message) {
 }
 
 function sendLargest(link) {
-	if (largest.message !== null && link.announced !== `${largest.p} ${largest.finder}`) write(link, copy(largest.message, 0));
+	if (largest.message !== null && link.announced !== `${largest.p} ${largest.finder}`)
+		write(link, copy(largest.message, 0));
 }
 
 function catchUp() {
@@ -227,7 +249,10 @@ function catchUp() {
 
 let isSearching = false;
 
-/** Searches until it finds a prime. If a peer announces a larger one, the search continues above that. */
+/**
+ * Searches until it finds a prime. If a peer announces a larger one, the search continues above
+ * that.
+ */
 async function generate() {
 	if (isSearching) return;
 	isSearching = true;
@@ -261,7 +286,10 @@ function powerOfTwo(exponent, modulus) {
 	return result;
 }
 
-/** The Lucas-Lehmer test: 2^p - 1 is prime if s ends at 0. Yields to the event loop every few milliseconds. */
+/**
+ * The Lucas-Lehmer test: 2^p - 1 is prime if s ends at 0. Yields to the event loop every few
+ * milliseconds.
+ */
 async function isMersenne(p) {
 	if (p === 2) return true;
 	for (let d = 2; d * d <= p; d++) if (p % d === 0) return false;
@@ -296,6 +324,7 @@ for (const [every, routine] of [
 			void routine();
 			setInterval(() => void routine(), every);
 		},
-		// Nodes that start together take turns to find primes, since each starts its search at another time.
+		// Nodes that start together take turns to find primes, since each starts its search at another
+		// time.
 		Math.random() * (routine === generate ? every : Math.min(JITTER, every)),
 	);
