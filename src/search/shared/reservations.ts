@@ -58,9 +58,10 @@ export class Reservations {
 	/** By exponent and key. */
 	readonly #byExponent = new Map<number, Map<number, Reservation>>();
 	/**
-	 * When any key first reserved each exponent: Unix milliseconds. The timeout counts from there.
+	 * When any key, and when a trusted key, first reserved each exponent: Unix milliseconds. The
+	 * timeouts of untrusted and of trusted keys count from there.
 	 */
-	readonly #firstReservedAt = new Map<number, number>();
+	readonly #firstReservedAt = new Map<number, { readonly byAny: number; byTrusted?: number }>();
 	#count = 0;
 	#pruneAt = Number.NEGATIVE_INFINITY;
 
@@ -68,8 +69,12 @@ export class Reservations {
 		this.#dependencies = dependencies;
 	}
 
-	/** Applies a notice from a journal, this node's included. Notices of other kinds are ignored. */
-	onNotice(now: number, { key, time, record }: Notice): void {
+	/**
+	 * Applies a notice from a journal, this node's included. Notices of other kinds are ignored. A
+	 * notice can be backdated, so for the timeouts of other keys it counts from its arrival. That
+	 * time is not stored, so a restored one counts from its own date.
+	 */
+	onNotice(now: number, { key, time, record }: Notice, { isRestored = false } = {}): void {
 		const { evidence, unixMs } = this.#dependencies;
 		const read = reservationIn(record);
 		if (read === undefined) return;
@@ -81,7 +86,10 @@ export class Reservations {
 		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent) || !isPrime(exponent)) return;
 		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
 		this.#add({ key, exponent, done, since, writtenAt });
-		if (!this.#firstReservedAt.has(exponent)) this.#firstReservedAt.set(exponent, writtenAt);
+		const reservedAt = isRestored ? writtenAt : Math.max(writtenAt, unixMs(now));
+		const first = this.#firstReservedAt.get(exponent) ?? { byAny: reservedAt };
+		if (evidence.trust.isTrusted(key)) first.byTrusted ??= reservedAt;
+		this.#firstReservedAt.set(exponent, first);
 		dropOldest(this.#firstReservedAt, MAX_REMEMBERED_EXPONENTS);
 	}
 
@@ -177,9 +185,12 @@ export class Reservations {
 	#isLive(now: number, reservation: Reservation): boolean {
 		const { evidence, secondsPerTest, unixMs } = this.#dependencies;
 		const { key, exponent, since } = reservation;
-		const tests = evidence.trust.isTrusted(key) ? TIMEOUT.trustedTests : TIMEOUT.untrustedTests;
+		const first = this.#firstReservedAt.get(exponent);
+		const [firstAt, tests] = evidence.trust.isTrusted(key)
+			? [first?.byTrusted, TIMEOUT.trustedTests]
+			: [first?.byAny, TIMEOUT.untrustedTests];
 		const timesOutAt =
-			(this.#firstReservedAt.get(exponent) ?? since) +
+			Math.min(firstAt ?? since, since) +
 			TIMEOUT.ms +
 			tests * Math.max(TIMEOUT.minTestMs, 1_000 * secondsPerTest(exponent));
 		return (key === OWN || unixMs(now) < timesOutAt) && !this.#hasEnded(now, reservation);

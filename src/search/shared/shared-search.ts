@@ -365,7 +365,7 @@ export class SharedSearch {
 		});
 		// Batches that arrived during the loading may stand before older ones.
 		notices.sort((a, b) => a.time - b.time);
-		for (const notice of notices) scheduler.reservations.onNotice(now, notice);
+		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
 		proofs.restore(now, options.workers > 0 ? notices : [], downloads);
 		if (lease !== null && options.workers > 0) scheduler.restore(now, lease);
 		scheduler.begun.update(now);

@@ -1,0 +1,59 @@
+// Tests when the reservations of other keys time out.
+import { expect, it } from "vitest";
+import { DAY_MS } from "../../../src/search/limits.ts";
+import { type Notice, reservationToWire } from "../../../src/search/notices.ts";
+import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
+
+const EXPONENT = 5_000_077;
+const NOW = 100 * DAY_MS;
+const [TRUSTED, HONEST, LIAR] = [1, 2, 3];
+
+/** A node whose tests take a day, after a start at NOW with these notices in its database. */
+function start(stored: readonly Notice[] = []) {
+	const search = new SharedSearch(
+		{ key: "own", from: 5_000_000, to: 9_000_000, workers: 1, testsAtOnce: 1, doubleCheck: 0 },
+		{
+			random: () => 0.5,
+			sign: () => "",
+			hash: () => "",
+			secondsPerTest: () => 86_400,
+			shareDone: () => 0,
+			isFactor: () => false,
+		},
+	);
+	const journals = ["own", "trusted", "honest", "liar"].map((key) => ({ key, seq: 1, hash: "hash01", bytes: 100 }));
+	const restored = {
+		journals,
+		forks: [],
+		lease: null,
+		known: ["trusted"],
+		wrong: [],
+		needsRecovery: false,
+		unwritten: [],
+	};
+	search.handle(NOW, { type: "start", restored });
+	search.handle(NOW, { type: "restored-records", records: { rows: new Uint32Array(0), finders: [], notices: stored } });
+	search.handle(NOW, { type: "loaded" });
+	const { reservations } = search.scheduler;
+	return { reservations, holdersAt: (now: number) => reservations.rivalsOf(now, EXPONENT).map(({ key }) => key) };
+}
+
+function notice(key: number, writtenAt: number, exponent = EXPONENT): Notice {
+	return { key, time: writtenAt / 1_000, record: reservationToWire(exponent, 0.5) };
+}
+
+it("a backdated reservation does not shorten those of other keys", () => {
+	const { reservations, holdersAt } = start();
+	reservations.onNotice(NOW, notice(LIAR, NOW - 50 * DAY_MS));
+	for (const key of [TRUSTED, HONEST]) reservations.onNotice(NOW, notice(key, NOW));
+	expect([0, 9, 26].map((days) => holdersAt(NOW + days * DAY_MS))).toEqual([[TRUSTED, HONEST], [TRUSTED], []]);
+});
+
+it("after a restart, a backdated reservation does not shorten that of a trusted key", () => {
+	expect(start([notice(LIAR, NOW - 50 * DAY_MS), notice(TRUSTED, NOW)]).holdersAt(NOW)).toEqual([TRUSTED]);
+});
+
+it("neither a restart nor another key restarts the timeout", () => {
+	const { holdersAt } = start([notice(HONEST, NOW - 7 * DAY_MS), notice(LIAR, NOW)]);
+	expect([holdersAt(NOW), holdersAt(NOW + 2 * DAY_MS)]).toEqual([[HONEST, LIAR], []]);
+});
