@@ -5,10 +5,10 @@
 //
 // Reservations cost nothing, so each limit below bounds what false ones can do: how many exponents
 // they keep from being tested, and for how long. Keys are given by the numbers of their journals.
-import { dropOldest } from "../../common/drop-oldest.ts";
 import { blockOf } from "../blocks.ts";
 import { isPrime } from "../exponents.ts";
-import { DAY_MS, isLongTest, MAX_BLOCKS_PER_LEASE, MIN_ORDINARY_LONG_EXPONENT } from "../limits.ts";
+import { UNCHECKED } from "../knowledge/exponent-states.ts";
+import { DAY_MS, EVICTION_FRACTION, isLongTest, MAX_BLOCKS_PER_LEASE, MIN_ORDINARY_LONG_EXPONENT } from "../limits.ts";
 import { type Notice, reservationIn } from "../notices.ts";
 import type { Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
@@ -90,7 +90,7 @@ export class Reservations {
 		const first = this.#firstReservedAt.get(exponent) ?? { byAny: reservedAt };
 		if (evidence.trust.isTrusted(key)) first.byTrusted ??= reservedAt;
 		this.#firstReservedAt.set(exponent, first);
-		dropOldest(this.#firstReservedAt, MAX_REMEMBERED_EXPONENTS);
+		if (this.#firstReservedAt.size > MAX_REMEMBERED_EXPONENTS) this.#evictTimeouts();
 	}
 
 	/**
@@ -160,6 +160,19 @@ export class Reservations {
 
 	forget(key: number): void {
 		for (const exponent of this.#byKey.get(key)?.keys() ?? []) this.#delete(key, exponent);
+	}
+
+	/**
+	 * Forgets the exponents that need no test, and the highest. Those that the search is waiting for
+	 * stay, so that a flood of other reservations cannot restart their timeouts.
+	 */
+	#evictTimeouts(): void {
+		const { states } = this.#dependencies.evidence.knowledge;
+		const kept = MAX_REMEMBERED_EXPONENTS * (1 - EVICTION_FRACTION);
+		for (const exponent of this.#firstReservedAt.keys())
+			if ((states.state(exponent) ?? UNCHECKED) < UNCHECKED) this.#firstReservedAt.delete(exponent);
+		for (const exponent of [...this.#firstReservedAt.keys()].sort((a, b) => a - b).slice(kept))
+			this.#firstReservedAt.delete(exponent);
 	}
 
 	/**

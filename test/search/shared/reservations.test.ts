@@ -1,5 +1,6 @@
 // Tests when the reservations of other keys time out.
 import { expect, it } from "vitest";
+import { isPrime } from "../../../src/search/exponents.ts";
 import { DAY_MS } from "../../../src/search/limits.ts";
 import { type Notice, reservationToWire } from "../../../src/search/notices.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
@@ -56,4 +57,14 @@ it("after a restart, a backdated reservation does not shorten that of a trusted 
 it("neither a restart nor another key restarts the timeout", () => {
 	const { holdersAt } = start([notice(HONEST, NOW - 7 * DAY_MS), notice(LIAR, NOW)]);
 	expect([holdersAt(NOW), holdersAt(NOW + 2 * DAY_MS)]).toEqual([[HONEST, LIAR], []]);
+});
+
+it("reserving very many other exponents does not restart the timeout", () => {
+	const { reservations, holdersAt } = start();
+	const later = NOW + 9 * DAY_MS;
+	reservations.onNotice(NOW, notice(LIAR, NOW));
+	for (let exponent = EXPONENT + 2; exponent < 6_100_000; exponent += 2)
+		if (isPrime(exponent)) reservations.onNotice(later, notice(LIAR, later, exponent));
+	reservations.onNotice(later, notice(LIAR, later));
+	expect(holdersAt(later)).toEqual([]);
 });
