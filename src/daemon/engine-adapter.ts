@@ -159,7 +159,7 @@ export class EngineAdapter {
 			this.testsDone++;
 			const proof =
 				"proof" in result && result.proof !== undefined
-					? await proofs.addOwn(result.proof, result.prime ? exponent : undefined)
+					? await proofs.addOwn(result.proof, result.prime ? exponent : undefined, test.abort.signal)
 					: undefined;
 			const outcome = outcomeOf(result, proof);
 			if (outcome.kind !== "factor") onResidue(exponent, outcome);

@@ -92,15 +92,17 @@ export class ProofFiles {
 
 	/**
 	 * Stores the finished proof of one of our tests under its hash. Returns undefined if that fails.
-	 * `prime` is the exponent, if it gives one.
+	 * `prime` is the exponent, if it gives one. If the test is aborted meanwhile, this also returns
+	 * undefined, and leaves the file in place: a test that continues from its last save looks there.
 	 */
-	async addOwn({ file, power }: ProofSummary, prime?: number): Promise<Proof | undefined> {
+	async addOwn({ file, power }: ProofSummary, prime?: number, signal?: AbortSignal): Promise<Proof | undefined> {
 		try {
 			const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
+			// The proof can be published even if the disk has no room for its copy or its marker.
+			if (prime !== undefined) await this.#keepForever(file, prime).catch((error: unknown) => this.#report(error));
+			if (signal?.aborted === true) return undefined;
 			await rename(file, this.#path(hash, "proof"));
-			// The proof can be published even if the disk has no room for these.
 			await writeFile(this.#path(hash, "own"), "").catch((error: unknown) => this.#report(error));
-			if (prime !== undefined) await this.#keepForever(hash, prime).catch((error: unknown) => this.#report(error));
 			await this.#deleteOldest().catch((error: unknown) => this.#report(error));
 			return { power, bytes: size, hash };
 		} catch (error) {
@@ -157,10 +159,10 @@ export class ProofFiles {
 		return { type: "holds", res64 };
 	}
 
-	async #keepForever(hash: string, exponent: number): Promise<void> {
+	async #keepForever(file: string, exponent: number): Promise<void> {
 		const folder = join(this.#options.folder, "primes");
 		await mkdir(folder, { recursive: true });
-		await copyFile(this.#path(hash, "proof"), join(folder, `M${exponent}.proof`));
+		await copyFile(file, join(folder, `M${exponent}.proof`));
 	}
 
 	/**

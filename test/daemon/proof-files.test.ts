@@ -181,3 +181,12 @@ test("the unfinished downloads of an earlier run are listed, and can be dropped"
 	files.drop("x");
 	await expect.poll(() => readdir(folder), { timeout: 30_000 }).toEqual([]);
 });
+
+test("the proof of a test that is stopped during the hashing stays where the continued test looks for it", async () => {
+	const file = join(folder, `M${EXPONENT}-1.new`);
+	await writeFile(file, CONTENT);
+	const stop = new AbortController();
+	const adding = open().addOwn({ ...SUMMARY, file }, undefined, stop.signal);
+	stop.abort();
+	expect([await adding, await readdir(folder), failures]).toEqual([undefined, [`M${EXPONENT}-1.new`], []]);
+});
