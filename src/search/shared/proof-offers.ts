@@ -95,6 +95,23 @@ export class ProofOffers {
 		return offersByKey.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a))[0]!;
 	}
 
+	/**
+	 * Those of the offers, given oldest first, that there is room for. It chooses like toEvict(),
+	 * which would be too slow for all offers in the stored journals.
+	 */
+	toKeep(offers: readonly Offer[]): Offer[] {
+		const { trust } = this.#dependencies.evidence;
+		const ranked = [...Map.groupBy(offers, ({ journal }) => journal)].flatMap(([{ number }, ofKey]) =>
+			ofKey.map((offer, index) => ({
+				offer,
+				rank: ofKey.length - index + (trust.isTrusted(number) ? 0 : offers.length),
+			})),
+		);
+		ranked.sort((a, b) => a.rank - b.rank);
+		const kept = new Set(ranked.slice(0, MAX_OFFERS).map(({ offer }) => offer));
+		return offers.filter((offer) => kept.has(offer));
+	}
+
 	#offersOf(exponent: number): Offer[] {
 		return [...this.all].filter((offer) => offer.exponent === exponent);
 	}

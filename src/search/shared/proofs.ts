@@ -89,7 +89,7 @@ export class Proofs {
 		const offers = notices
 			.flatMap((notice) => this.#offers.read(now, notice) ?? [])
 			.filter((offer) => this.#offers.needsCheck(offer));
-		for (const offer of offers.slice(-MAX_OFFERS)) this.#add(offer);
+		for (const offer of this.#offers.toKeep(offers)) this.#add(offer);
 		this.fetcher.restore(downloads, (hash) => [...this.#offers.all].some((offer) => offer.hash === hash));
 	}
 

@@ -169,3 +169,28 @@ it("the verdict on the proof of a deleted journal is not held against another ke
 	feed(8_000, { type: "timer" });
 	expect(checkedHashes).toEqual([falseHash, trueHash]);
 });
+
+it("after a restart, a flood of newer offers does not displace those of other keys", () => {
+	const options = { key: "own", from: FROM, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
+	const search = new SharedSearch(options, {
+		...STUBS,
+		secondsPerTest: () => 20,
+		shareDone: () => 0,
+		isFactor: () => false,
+	});
+	const journals = [{ key: "trusted", seq: 1, hash: "hash01", bytes: 100 }];
+	search.handle(0, { type: "start", restored: { ...EMPTY_DATABASE, journals, known: ["trusted"] } });
+	search.handle(0, { type: "loaded" });
+	const exponents = search.evidence.knowledge.openBlocks(1_100, () => false).flatMap(({ open }) => open);
+	const notices = exponents.map((exponent, index) => {
+		const key = ["trusted", "trusted", "honest"][index] ?? "flooding";
+		const journal = search.journals.table.find(key) ?? search.journals.admit(0, key)!;
+		const records: WireRecord[] = [[exponent, "R", "A".repeat(16), 1]];
+		search.evidence.addBatch(0, journal, { key, seq: 1, prev: "", time: 0, records, sig: "" });
+		const record: WireRecord = [exponent, "P", 1, 2 * Math.ceil(exponent / 8) + 60, "h".repeat(43)];
+		return { key: journal.number, time: 0, record };
+	});
+	search.proofs.restore(0, notices, []);
+	const isOffered = (exponent: number): boolean => search.proofs.checkInsteadOfTest(exponent, "double-check");
+	expect([...exponents.slice(0, 4), ...exponents.slice(-1)].map(isOffered)).toEqual([true, true, true, false, true]);
+});
