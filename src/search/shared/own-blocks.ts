@@ -30,7 +30,7 @@ export class OwnBlocks {
 	readonly #finishedAt = new Map<number, number>();
 	/**
 	 * The block in which a running test was cancelled to leave it to another node (conflicts.ts).
-	 * Reset when a test of the search ends with a result.
+	 * Reset when a test of an own block has a result, but not by a check, which anybody can provoke.
 	 */
 	yieldedBlock: number | undefined;
 	/** The latest lease; null before the first one, and after the search has stopped. */

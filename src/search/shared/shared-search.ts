@@ -456,7 +456,7 @@ export class SharedSearch {
 		if (reason === undefined) return;
 		this.scheduler.begun.onTested(exponent);
 		if (reason === "confirmation") return this.#onSecondRun(now, exponent, outcome);
-		this.scheduler.own.yieldedBlock = undefined;
+		if (reason === "own-block") this.scheduler.own.yieldedBlock = undefined;
 		this.scheduler.own.onResolved(now, exponent);
 		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason);
 		this.#apply(now, consequences);

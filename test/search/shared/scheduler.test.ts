@@ -58,6 +58,11 @@ class Searcher {
 		}
 	}
 
+	/** Runs a check of a claimed prime on the next free worker. */
+	queueCheck(exponent: number): void {
+		this.#search.evidence.checks.add(exponent, "prime");
+	}
+
 	/** Completes all requested tests. */
 	finishTests(): void {
 		const tests = this.outputs.splice(0).flatMap((output) => (output.type === "test" ? [output.exponent] : []));
@@ -114,6 +119,25 @@ it("if two nodes test the same exponent, one that has nearly finished continues,
 	expect(justStarted.some(([first]) => first)).toBe(true);
 	expect(justStarted.some(([first]) => !first)).toBe(true);
 	expect(justStarted.every(([, again]) => !again)).toBe(true);
+});
+
+it("a node that has given up a running test does not give up another after a mere check", () => {
+	const searcher = new Searcher("own", { secondsPerTest: 30 });
+	const partner = searcher.connect(1);
+	searcher.feed({ type: "search" });
+	/** Another key leases the block of the running test, and insists. */
+	const keepsBlock = (key: string): boolean => {
+		const block = searcher.blocks[0]!;
+		for (const number of [1, 2]) {
+			searcher.advance(500);
+			searcher.receive(partner, [leaseOf(key, number, [block])]);
+		}
+		return searcher.blocks.includes(block);
+	};
+	searcher.queueCheck(4_099);
+	expect(keepsBlock("one")).toBe(false);
+	searcher.feed({ type: "tested", exponent: 4_099, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
+	expect(keepsBlock("another")).toBe(true);
 });
 
 it("a lease is forwarded to the partners that have not sent it themselves", () => {
