@@ -105,8 +105,14 @@ export class Checks {
 	 * from what caused them.
 	 */
 	get queued(): QueuedCheck[] {
-		const claimed = [...this.#claimedPrimes.values()].flatMap((primes) => [...primes]);
-		const primes = [...new Set([...this.#queues.get("prime")!, ...claimed])].slice(0, MAX_CLAIMED_PRIMES_PER_KEY);
+		const claimed = new Set(this.#queues.get("prime"));
+		// This runs for every batch, so it reads only the keys that are next in turn.
+		let keysLeft = MAX_CLAIMED_PRIMES_PER_KEY;
+		for (const ofKey of this.#claimedPrimes.values()) {
+			if (claimed.size >= MAX_CLAIMED_PRIMES_PER_KEY || keysLeft-- === 0) break;
+			for (const exponent of ofKey) claimed.add(exponent);
+		}
+		const primes = [...claimed].slice(0, MAX_CLAIMED_PRIMES_PER_KEY);
 		const doubleChecks = [...this.#queues.get("double-check")!];
 		return [
 			...primes.map((exponent) => ({ exponent, reason: "prime" }) as const),
