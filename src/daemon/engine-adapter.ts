@@ -22,6 +22,7 @@ import type { Input } from "../node/events.ts";
 import type { Verdict } from "../protocol/base/events.ts";
 import { MAX_CHECK_SECONDS } from "../protocol/limits.ts";
 import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT } from "../search/exponents.ts";
+import { FailurePause } from "../search/failure-pause.ts";
 import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
@@ -42,11 +43,6 @@ const MIN_ENGINE_EXPONENT = 1_300;
 const CLAIM_TIMEOUT_MS = 300_000;
 /** A shorter test reports its progress within a second or so. */
 const MIN_SLOW_START_TEST_SECONDS = 3_600;
-/**
- * The core replaces a failed test at once. So from the second failure in a row it is told only
- * after a pause, as long as the failures have lasted.
- */
-const FAILURE_PAUSE_MS = { min: 1_000, max: 300_000 };
 
 interface RunningTest {
 	readonly exponent: number;
@@ -87,10 +83,7 @@ export class EngineAdapter {
 	 */
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
-	/**
-	 * When the first of the latest failures in a row happened; null if the latest test had a result.
-	 */
-	#failingSince: number | null = null;
+	readonly #failurePause = new FailurePause();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -155,7 +148,7 @@ export class EngineAdapter {
 			// result.
 			test.result = this.#compute(test, kind, isConfirmation);
 			const result = await test.result;
-			this.#failingSince = null;
+			this.#failurePause.onResult();
 			this.testsDone++;
 			const proof =
 				"proof" in result && result.proof !== undefined
@@ -179,12 +172,9 @@ export class EngineAdapter {
 		const answer = (): void => {
 			if (this.#removeIfCurrent(test)) this.#dependencies.feed({ type: "test-failed", exponent: test.exponent });
 		};
-		if (this.#failingSince === null) {
-			this.#failingSince = performance.now();
-			return answer();
-		}
-		const { min, max } = FAILURE_PAUSE_MS;
-		const timer = setTimeout(answer, Math.min(max, Math.max(min, performance.now() - this.#failingSince)));
+		const pauseMs = this.#failurePause.onFailure(performance.now());
+		if (pauseMs === 0) return answer();
+		const timer = setTimeout(answer, pauseMs);
 		test.abort.signal.addEventListener("abort", () => clearTimeout(timer));
 	}
 

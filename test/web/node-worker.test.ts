@@ -32,7 +32,7 @@ beforeEach(async () => {
 		feedLater: (input: Input) => setTimeout(() => toNode.push(input)),
 		startBrowserNode: (_options: unknown, dependencies: DriverDependencies) => {
 			started.resolve(dependencies);
-			return { node: { links: new Map() } };
+			return { status: () => ({ links: [] }) };
 		},
 	}));
 	// A static import would run before the stand-ins exist.
@@ -91,4 +91,22 @@ test("if a shared run fails, the search is told and the claim is looked up", asy
 		{ type: "test-failed", exponent },
 		{ type: "verdict", exponent, verdict: "known", outcome: null },
 	]);
+});
+
+test("from the second failure in a row the search is told after a pause, unless it cancels the test", async () => {
+	const fail = async (): Promise<void> => {
+		await perform("test");
+		await answer({ type: "failed", exponent, reason: "out of memory" });
+	};
+	await fail();
+	await fail();
+	expect(toNode).toHaveLength(1);
+	await vi.advanceTimersByTimeAsync(1_000);
+	expect(toNode).toHaveLength(2);
+	await fail();
+	await perform("cancel", "test");
+	await answer();
+	await vi.advanceTimersByTimeAsync(5_000);
+	await fail();
+	expect(toNode.slice(2)).toEqual([TESTED, { type: "test-failed", exponent }]);
 });

@@ -12,6 +12,7 @@ import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";
 import { batchText, byteLength } from "../../search/batch.ts";
 import { dividesMersenne, isKnownMersenne, passesLucasLehmer, failsQuickCheck } from "../../search/exponents.ts";
+import { FailurePause } from "../../search/failure-pause.ts";
 import { leaseText } from "../../search/payloads.ts";
 import { INITIAL_STATUS, type NodeStatus } from "./node-status.ts";
 import { BroadcastTracker } from "./passing-broadcast.ts";
@@ -84,9 +85,26 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 
 	const tester = new Tester(storage, updateStatus);
 	const isCheckable = (exponent: number): boolean => tester.estimateSeconds(exponent) <= MAX_CHECK_SECONDS;
+	const failurePause = new FailurePause();
+	/** The timers of the failures that the core has not been told of yet, by exponent. */
+	const failureTimers = new Map<number, ReturnType<typeof setTimeout>>();
+	const clearFailure = (exponent: number): void => {
+		clearTimeout(failureTimers.get(exponent));
+		failureTimers.delete(exponent);
+	};
 	const test = async (exponent: number): Promise<void> => {
 		const outcome = await tester.test(exponent, "search");
-		feed(outcome === null ? { type: "test-failed", exponent } : { type: "tested", exponent, outcome });
+		if (outcome !== null) {
+			failurePause.onResult();
+			return feed({ type: "tested", exponent, outcome });
+		}
+		const answer = (): void => {
+			clearFailure(exponent);
+			feed({ type: "test-failed", exponent });
+		};
+		const pauseMs = failurePause.onFailure(performance.now());
+		if (pauseMs === 0) answer();
+		else failureTimers.set(exponent, setTimeout(answer, pauseMs));
 	};
 	/**
 	 * Verifies a peer's claim. The outcome of a test in the other worker is passed on, since it also
@@ -156,7 +174,10 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 			},
 			engine: {
 				test: ({ exponent }) => void test(exponent),
-				cancel: ({ exponent }) => tester.cancel(exponent),
+				cancel: ({ exponent }) => {
+					clearFailure(exponent);
+					tester.cancel(exponent);
+				},
 				check: ({ exponent }) => void check(exponent),
 			},
 			signatures: SIGNATURE_HANDLERS,
