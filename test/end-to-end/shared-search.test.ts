@@ -158,7 +158,9 @@ test("a restarted node knows its largest prime, and ends at once if its range is
 	await first.logged("prime found", { exponent: 9_941 });
 	await first.end("SIGTERM");
 	const again = await group.start(0).listening();
-	expect((await again.state()).biggest_prime).toBe(9_941);
+	const { biggest_prime, discoveries } = await again.state();
+	expect(biggest_prime).toBe(9_941);
+	expect(discoveries.map(({ exponent }) => exponent)).toContain(9_941);
 	await again.end("SIGTERM");
 	const ending = group.start(0, ["--exit-when-done"]);
 	expect(await ending.ended).toEqual({ code: 0, signal: null });

@@ -31,6 +31,12 @@ const sentences: readonly [string, Readonly<Record<string, unknown>>, string][] 
 		{ peer: 7, code: "not-json", hint: "it speaks HTTP" },
 		"received something invalid from 7: not-json (it speaks HTTP)",
 	],
+	["link closed", { peer: 7, reason: "closed" }, "lost its connection to 7: closed"],
+	[
+		"link closed",
+		{ peer: 7, reason: "second link", still_linked: true },
+		"closed one of two connections to 7: second link",
+	],
 	["own id met", { address: "lab1:5001" }, "found its own id at lab1:5001: itself, or a node that needs another --id"],
 	["listening", { host: "127.0.0.1", port: 5001, http: null }, "listens on port 5001"],
 	[
