@@ -16,6 +16,7 @@ const bed = new TestBed();
 const SOLUTION = readFileSync(new URL("../lab/judge/solutions/respond.ts", import.meta.url), "utf8")
 	.replace(/^import type.*\n/m, "")
 	.replaceAll(/: (State|Message|Action\[\])/g, "");
+const lineOf = (text: string) => SOLUTION.split("\n").findIndex((line) => line.includes(text)) + 1;
 
 describe.skipIf(noBrowser !== null)("the exercise", () => {
 	let browser: Browser;
@@ -175,7 +176,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		[
 			"an error that the function throws",
 			SOLUTION.replace("state.peers", "state.neighbours"),
-			/^Line 16: TypeError: Cannot read properties of undefined .*on a PRIME/,
+			new RegExp(`^Line ${lineOf("state.peers")}: TypeError: Cannot read properties of undefined .*on a PRIME`),
 		],
 		["a file without a function", "const a = 1;", /no function/],
 	])("%s is reported, with its line if it has one", async (_, code, expected) => {
