@@ -44,7 +44,7 @@ describe("tests that an earlier version started", () => {
 		const proof = { power: 4, file: join(dataDir, "made.proof") };
 		const result = await engine.test(44_501, { ...options, kind: "PRP", proof });
 		expect(result).toMatchObject({ kind: "PRP", res64: "B9FA0F7B6B06B4BB", shift: 26_889, proof: { power: 1 } });
-		expect(logged.splice(0)).toEqual(["M44501: some residues are missing: a proof of power 1"]);
+		expect(logged.splice(0)).toEqual(["M44501: the residues stored so far allow only a proof of power 1"]);
 	});
 
 	it("continue as PRP tests, with the residues that were stored for a proof", async () => {

@@ -301,7 +301,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const faults = [{ error: "false-claim 11", count: 1, last: inAnHour() }];
 		for (const fake of network.fakes.slice(0, 3)) fake.set({ acquaintances: [acquaintance(5999, { faults })] });
 		await show("gossip");
-		await page.locator(".aside", { hasText: /5999 claims .*minus 1 is prime.* 3 nodes tested it/ }).waitFor();
+		await page.locator(".aside", { hasText: /5999 claims .*minus 1 is prime.* 3 nodes checked the claim/ }).waitFor();
 		for (const fake of network.fakes) fake.set({ acquaintances: [] });
 	});
 

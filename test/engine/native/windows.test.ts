@@ -94,16 +94,17 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		const file = join(folder, "caller.so");
 		writeFileSync(file, sharedObject(x.finish(), [...functions, caller]));
 		const ffi = process.getBuiltinModule("node:ffi");
-		const call = new ffi.DynamicLibrary(file).getFunction("caller", {
+		using loaded = new ffi.DynamicLibrary(file);
+		const call = loaded.getFunction("caller", {
 			return: "i32",
 			arguments: ["pointer", "pointer"],
 		});
 		const record = Float64Array.from({ length: 24 * 8 }, (_, i) => i + 1);
-		const globals = BigUint64Array.of(
-			ffi.getRawPointer(new Float64Array(8 * VECTORS.length)),
-			...Array.from({ length: 63 }, () => 0n),
-		);
+		const place = Float64Array.from({ length: 8 * VECTORS.length }, (_, i) => i >> 3);
+		const globals = BigUint64Array.of(ffi.getRawPointer(place), ...Array.from({ length: 63 }, () => 0n));
 		expect(call(ffi.getRawPointer(globals), ffi.getRawPointer(record))).toBe(42);
+		// Raw pointers do not keep their arrays from being collected, but these uses do.
+		expect([place[0], globals[0]]).toEqual([VECTORS.length - 1, ffi.getRawPointer(place)]);
 		for (let i = 0; i < 12; i++) {
 			// Windows preserves only the lowest 128 bits of a vector.
 			const preserved = i < 10 ? 2 : 1;
