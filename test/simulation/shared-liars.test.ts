@@ -121,8 +121,9 @@ describe("one dishonest node among eight honest ones", () => {
 			liar.lie = lie;
 			liar.checksInvariants = false;
 		};
-		// The leases of a rejected key are ignored.
-		for (const network of searchWithLiar(corrupt, 0)) {
+		// The leases of a rejected key are ignored. A liar that notices its mistake continues under a
+		// new key, whose leases count until that is rejected, too.
+		for (const network of searchWithLiar(corrupt, 0.1 / HONEST)) {
 			const { key } = network.daemons[HONEST]!;
 			for (const { core } of network.daemons.slice(0, HONEST)) {
 				const { evidence, journals } = core.shared!;
@@ -160,7 +161,9 @@ describe("one dishonest node among eight honest ones", () => {
 		const times = seeds.map((seed) => {
 			const network = new SharedNetwork({ seed, nodes: HONEST + 2, spread: 4, ...RANGE });
 			const [one, other] = network.daemons.slice(HONEST) as [SimulatedDaemon, SimulatedDaemon];
-			other.key = one.key;
+			// Both nodes take new keys once they see the fork.
+			const { key } = one;
+			other.key = key;
 			const events: string[] = [];
 			for (const daemon of [one, other])
 				daemon.onOutput = (output) => {
@@ -177,7 +180,7 @@ describe("one dishonest node among eight honest ones", () => {
 			const time = network.runUntilResolved(MAX_MS, honest) - startedAt;
 			network.run(60_000);
 			network.expectCorrectResults(honest);
-			for (const { core } of honest) expect([seed, [...core.shared!.journals.forks.keys()]]).toEqual([seed, [one.key]]);
+			for (const { core } of honest) expect([seed, [...core.shared!.journals.forks.keys()]]).toEqual([seed, [key]]);
 			expect([seed, events.length]).toEqual([seed, 2]);
 			return time;
 		});

@@ -75,6 +75,7 @@ describe("tests with proofs", () => {
 			liar.lie = LIES.proof;
 			liar.checksInvariants = false;
 			const honestKeys = honest.map(({ key }) => key);
+			const firstKey = liar.key;
 			const { refused } = runSearch(network, honest);
 			network.expectCorrectResults(honest);
 			// The liar takes a new key whenever it learns of a wrong result of its own.
@@ -83,7 +84,8 @@ describe("tests with proofs", () => {
 			for (const { core } of honest) {
 				const { evidence, journals } = core.shared!;
 				const trusted = evidence.trust.trustedKeys.map((number) => journals.table.get(number).key);
-				expect([seed, trusted.filter((key) => !honestKeys.includes(key))]).toEqual([seed, []]);
+				// A new key may earn trust by checking the proofs of others, until it lies too.
+				expect([seed, trusted.filter((key) => key === firstKey || refused.includes(key))]).toEqual([seed, []]);
 			}
 		}
 	});
