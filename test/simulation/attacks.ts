@@ -82,8 +82,16 @@ function leaveWithProofs(seed: number): void {
 		.flatMap(({ records }) => records.flatMap(([p, kind]) => (kind === "R" ? [p] : [])));
 	const repeated: number[] = [];
 	newNode.onTested = (exponent) => void (provedExponents.includes(exponent) && repeated.push(exponent));
+	const verified: number[] = [];
+	newNode.onOutput = (output) => {
+		if (output.type === "event" && output.event === "proof-verified") verified.push(output.facts.exponent);
+	};
 	newNode.up();
 	network.run(60 * MINUTE_MS);
+	assert(
+		verified.some((exponent) => provedExponents.includes(exponent)),
+		"no proof was passed on",
+	);
 	assert(provedExponents.length > 5 && newNode.tests > 5);
 	assert.deepEqual(repeated, [], "tested again");
 }

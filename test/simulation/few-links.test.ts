@@ -29,9 +29,9 @@ function expectSearchAndRelinking({
 	network.runUntilResolved(600_000);
 	network.run(60_000);
 	// If there is less work than nodes, few keys become trusted, and the batches of the others need
-	// not reach every node.
+	// not reach every node. A result may then count as double-checked at some nodes only.
 	if (nodes < 50) network.expectSameDatabases();
-	else network.expectAgreement();
+	else network.expectCorrectResults(network.daemons);
 	const lost = network.daemons.filter((_, index) => index % 4 === 1);
 	for (const daemon of lost) daemon.down(true);
 	network.run(15_000);
