@@ -108,7 +108,7 @@ export function possibleDivisions(cores: number, maxWorkers: number): Division[]
 	const all: Division[] = [];
 	for (let workers = 1; workers <= Math.max(1, Math.min(cores, maxWorkers)); workers++) {
 		const threads = Math.min(MAX_THREADS, Math.floor(cores / workers));
-		// Of those with the same threads, only the one with the most workers is kept.
+		// Among choices with equally many threads, only the one with the most workers is kept.
 		if (all.at(-1)?.threads === threads) all.pop();
 		all.push({ workers, threads });
 	}

@@ -1,5 +1,5 @@
 // What this node does when it finds that it has published a wrong residue. Its peers reject a key
-// for a single one, so all further work under that key would be in vain. The node therefore retires
+// for a single one, so all further work under that key would be wasted. The node therefore retires
 // the key, and is restarted with a new one (daemon/running-node.ts). A machine that keeps making
 // mistakes stops searching instead, until its user starts it again.
 //

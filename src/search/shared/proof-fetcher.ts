@@ -87,7 +87,7 @@ export class ProofFetcher {
 	start(now: number, proof: PublishedProof): void {
 		const storedBytes = this.#interrupted.get(proof.hash);
 		this.#interrupted.delete(proof.hash);
-		// Of a complete file the last piece is fetched again, because its arrival starts the check.
+		// If the file is complete, its last piece is fetched again, whose arrival starts the check.
 		const pieces = Math.floor(Math.min(storedBytes ?? 0, proof.bytes - 1) / PROOF_PIECE_BYTES);
 		const download: Download = {
 			proof,

@@ -3,7 +3,7 @@
 let importCount = 0;
 let canImportBlobs: Promise<boolean> | undefined;
 
-/** Runs the module anew for each call. Stack traces name it `file`. */
+/** Runs the module again at each call. Stack traces name it `file`. */
 export async function importText(code: string, file: string): Promise<Readonly<Record<string, unknown>>> {
 	// The count makes each data: URL unique, since a browser runs a module only once for each URL.
 	const text = `${code}\n// ${++importCount}\n//# sourceURL=${file}`;

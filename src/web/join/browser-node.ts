@@ -117,7 +117,7 @@ export class BrowserNode {
 			}
 			const hasAnswered = await this.#refreshNetwork();
 			const { nodes, is_class: isClass } = this.#network;
-			// The server now runs other nodes, or a class, so this node would dial in vain forever.
+			// The server now runs other nodes, or a class, so this node could never connect again.
 			if (isClass || (nodes.length > 0 && !nodes.some(({ id }) => dialled.includes(id)))) return location.reload();
 			unexplainedMs = hasAnswered ? unexplainedMs + REQUEST_INTERVAL_MS : 0;
 			if (hasAnswered) this.isolation = unexplainedMs < REFUSED_AFTER_MS ? "connecting" : "refused";
