@@ -22,6 +22,8 @@ interface Claim {
 	readonly message: Prime;
 	/** The message that arrived first. Its sender may be penalised if the claim is false. */
 	readonly first: Prime;
+	/** The link on which it arrived. The sender's id would not do: others can use that too. */
+	readonly link: number | undefined;
 	/**
 	 * unverified: too large to test, and not on the list. remembered: not worth testing, and stored
 	 * only in case the search confirms it.
@@ -57,7 +59,7 @@ export class Claims {
 	}
 
 	/** Returns true if the claim is new and was queued for a decision. */
-	add(message: Prime): boolean {
+	add(message: Prime, link?: number): boolean {
 		const { data: exponent } = message;
 		const claim = this.#byExponent.get(exponent);
 		if (claim !== undefined) {
@@ -66,7 +68,7 @@ export class Claims {
 			return false;
 		}
 		const isQueued = this.#isWorthTesting(exponent);
-		this.#byExponent.set(exponent, { message, first: message, state: isQueued ? "waiting" : "remembered" });
+		this.#byExponent.set(exponent, { message, first: message, link, state: isQueued ? "waiting" : "remembered" });
 		if (this.#byExponent.size > MAX_CLAIMS) this.#dropOldestInactive();
 		return isQueued;
 	}
@@ -94,12 +96,16 @@ export class Claims {
 	 * Returns the claim for this exponent, if any, and removes it. Only with the verdict "unverified"
 	 * does it stay, to be shown to users.
 	 */
-	decide(exponent: number, verdict?: Verdict): Pick<Claim, "message" | "first"> | undefined {
+	decide(exponent: number, verdict?: Verdict): Claim | undefined {
 		const claim = this.#byExponent.get(exponent);
 		this.#byExponent.delete(exponent);
 		if (claim !== undefined && verdict === "unverified")
 			this.#byExponent.set(exponent, { ...claim, state: "unverified" });
 		return claim;
+	}
+
+	isUnverified(exponent: number): boolean {
+		return this.#byExponent.get(exponent)?.state === "unverified";
 	}
 
 	clear(): void {

@@ -116,7 +116,8 @@ export class Node {
 				return this.links.onOpened(now, input.opened);
 			case "received": {
 				const link = this.links.get(input.link);
-				return awake && link !== undefined ? this.#onReceived(now, link, input.received) : undefined;
+				if (link === undefined) return;
+				return awake ? this.#onReceived(now, link, input.received) : this.#holdGreeting(link, input.received);
 			}
 			case "dial-failed":
 				return this.links.onDialFailed(now, input.address, input.reason);
@@ -174,6 +175,14 @@ export class Node {
 			this.#emit(event("unknown-type", { peer: sender, msg_type: received.type }));
 		}
 		if (isFirst) this.#greet(now, link, message);
+	}
+
+	/** A node that is asleep keeps the messages that a peer sends only once on a link. */
+	#holdGreeting(link: PeerLink, received: Received): void {
+		if (received.kind !== "message" || link.heldMessages.length >= MAX_HELD_MESSAGES) return;
+		const { message } = received;
+		const isFirstHave = message.msg_type === "HAVE" && link.version === null;
+		if (isFirstHave || message.msg_type === "KEY" || message.msg_type === "PROOF") link.heldMessages.push(message);
 	}
 
 	/**
@@ -331,7 +340,8 @@ export class Node {
 			}
 			case "check": {
 				const { data: exponent, msg_originator: originator, msg_forwarder: forwarder } = output.claim;
-				if (this.claims.add(output.claim)) this.#emit(event("claim-queued", { exponent, originator, forwarder }));
+				if (this.claims.add(output.claim, link?.opened.link))
+					this.#emit(event("claim-queued", { exponent, originator, forwarder }));
 				return;
 			}
 			case "learned":
@@ -407,8 +417,8 @@ export class Node {
 		if (claim === undefined) return;
 		this.#toBase(now, { type: "verdict", claim: claim.message, verdict });
 		const { msg_originator, msg_forwarder } = claim.first;
-		if (verdict === "composite" && msg_originator === msg_forwarder)
-			this.links.penalise(now, this.links.linkTo(msg_originator), {
+		if (verdict === "composite" && msg_originator === msg_forwarder && claim.link !== undefined)
+			this.links.penalise(now, this.links.get(claim.link), {
 				code: "false-claim",
 				exponent,
 				...hintForFalseClaim(exponent),
@@ -434,6 +444,9 @@ export class Node {
 	#onFound(now: number, exponent: number, isOutOfOrder: boolean): void {
 		const { primes, peers } = this.base;
 		const { primeTtl, timing } = this.#options;
+		// Anybody can claim every exponent that is too large for a quick test. Such a claim takes
+		// nothing from the finder until the two announcements are compared.
+		if (this.claims.isUnverified(exponent)) this.claims.decide(exponent);
 		const claim = this.#takeClaim(exponent);
 		if (claim === undefined && !isOutOfOrder)
 			return this.claims.knowsPrimeAbove(exponent)
@@ -508,14 +521,14 @@ export class Node {
 
 	/**
 	 * Restores a prime that was accepted before a restart, by replaying its verdict. If its PRIME was
-	 * not stored, a substitute names the finder.
+	 * not stored, or is damaged, a substitute names the finder.
 	 */
 	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
 		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the
 		// find as long past.
 		this.base.handle(-Infinity, {
 			type: "verdict",
-			claim: message ?? substitutePrime(exponent, finder),
+			claim: message?.data === exponent ? message : substitutePrime(exponent, finder),
 			verdict: isTested ? "prime" : "known",
 		});
 	}
