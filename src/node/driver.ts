@@ -92,7 +92,7 @@ export class Driver {
 	 * The writes, reads and messages that wait for the current write, in the order in which the core
 	 * emitted them.
 	 */
-	readonly #queue: Queued[] = [];
+	#queue: Queued[] = [];
 	#currentWrite: Write | null = null;
 	#isWaitingForRetry = false;
 	/** Guards #workOffQueue() against storage that answers at once. */
@@ -204,6 +204,11 @@ export class Driver {
 			if (this.#isFailing) return;
 			this.#isFailing = true;
 			observer.write("keeping-failed", { reason: error.message });
+			const { reads = [], others = [] } = Object.groupBy(this.#queue, ({ type }) =>
+				type === "read-batches" ? "reads" : "others",
+			);
+			this.#queue = others;
+			for (const read of reads) if (read.type === "read-batches") storage["read-batches"](read);
 			this.feed({ type: "storage", works: false });
 		});
 	}

@@ -91,6 +91,10 @@ export class Invariants {
 		if (message?.msg_type === "LEASE")
 			for (const { key, seconds } of message.data)
 				this.#leasedUntil.set(key, Math.max(this.#leasedUntil.get(key) ?? 0, now + seconds * 1_000 + LEASE_LAG_MS));
+		// A lease counts from the check of its signature, which a suspension delays.
+		if (input.type === "leases-verified")
+			for (const { lease } of this.#core.shared!.scheduler.leases.held())
+				if (now > this.#expectedWake + LEASE_LAG_MS) this.#leasedUntil.set(lease.key, now + lease.seconds * 1_000);
 		this.#evictions.onSuspended(now, this.#suspendedTime(now, input));
 		this.#closingLinks.clear();
 		for (const output of outputs) if (output.type === "close-link") this.#closingLinks.add(output.link);

@@ -300,7 +300,13 @@ export class SimulatedDaemon implements Host {
 	leave(): void {
 		if (this.isUp) this.#driver.feed({ type: "stop" });
 		const { incarnation } = this;
-		this.#simulation.clock.after(STOPPED_AFTER_MS, () => this.incarnation === incarnation && this.down(true, false));
+		const { clock, connections } = this.#simulation;
+		clock.after(STOPPED_AFTER_MS, () => {
+			if (this.incarnation !== incarnation) return;
+			// As with TCP, what a finished node has sent still arrives.
+			if (this.isUp && this.#isLeaving) for (const link of this.#links) connections.hangUp(link, "stopped");
+			this.down(true, false);
+		});
 	}
 
 	/** Like leave(), but without the time in which the last messages are sent. */

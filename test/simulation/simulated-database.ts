@@ -45,6 +45,15 @@ class Disk extends DatabaseSync {
 		query(this, "BEGIN");
 	}
 
+	/** A disk with the same contents. */
+	copy(): Disk {
+		const copy = new Disk();
+		DatabaseSync.prototype.exec.call(copy, "COMMIT");
+		copy.deserialize(this.serialize());
+		copy.exec("BEGIN");
+		return copy;
+	}
+
 	cutPower(): void {
 		super.exec("ROLLBACK; BEGIN");
 	}
@@ -140,6 +149,15 @@ export class SimulatedDatabase {
 		this.#disk = new Disk();
 		query(this.#disk, "INSERT INTO notes (name, text) VALUES (?, ?)", NOTES.lostKey, this.#ownKey());
 		this.#disk.sync();
+	}
+
+	/** Call this, and the function that restores the backup, while the node is not running. */
+	backUp(): () => void {
+		const backup = this.#disk.copy();
+		return () => {
+			this.losses++;
+			this.#disk = backup;
+		};
 	}
 
 	/** Whether this batch of the key would survive a power cut now. */

@@ -33,7 +33,7 @@ interface Request {
 	readonly link: number;
 	/** The number of the batch that is expected next. */
 	nextSeq: number;
-	readonly lastSeq: number;
+	lastSeq: number;
 	/** When the request was sent, or its latest batch arrived. */
 	activeAt: number;
 	/** Whether a partner announced more batches of the journal while the request was open. */
@@ -49,7 +49,7 @@ type Appended = HashedBatch & { readonly journal: Journal };
 interface Dependencies extends Pick<Common, "emit" | "onJournalChanged" | "partners" | "random" | "table" | "verify"> {
 	/** Hands the fork detector the batches that it has requested, and returns the others. */
 	readonly withoutForkAnswers: (from: Partner, batches: readonly Batch[]) => readonly Batch[];
-	readonly investigateFork: (partner: PartnerState, key: string, seq: number) => void;
+	readonly investigateFork: (now: number, partner: PartnerState, key: string, seq: number) => void;
 }
 
 export class Fetcher {
@@ -96,7 +96,13 @@ export class Fetcher {
 	}
 
 	onUnlinked(now: number, link: number): void {
-		for (const request of this.#requests.values()) if (request.link === link) this.#requeue(request);
+		for (const request of this.#requests.values()) {
+			if (request.link !== link) continue;
+			// A node may exit once it has sent its last batches, so those that have arrived are kept.
+			const isVerifying = request.nextSeq > (this.#dependencies.table.find(request.key)?.seq ?? 0) + 1;
+			if (isVerifying) Object.assign(request, { lastSeq: request.nextSeq - 1, isMoreAnnounced: true });
+			else this.#requeue(request);
+		}
 		this.#unresponsive.delete(link);
 		this.#sendRequests(now);
 	}
@@ -221,15 +227,22 @@ export class Fetcher {
 	}
 
 	#onVerified(now: number, { link }: Partner, requests: ReadonlySet<Request>): void {
-		const { onJournalChanged, emit } = this.#dependencies;
+		const { onJournalChanged, table, emit } = this.#dependencies;
 		// A request may have been abandoned while its signatures were checked.
 		const stillOpen = [...requests].filter((request) => this.#requests.get(request.key) === request);
 		const appended = stillOpen.flatMap((request) => [...this.#appendChecked(now, request)]);
 		this.#sendRequests(now);
 		for (const { journal } of appended) onJournalChanged(now, journal);
+		// Evaluating a batch may make this node continue its own journal, which must be stored by then.
+		// It may also reject a key, which must be stored before the batch that shows why.
+		this.#store(appended.filter(({ journal }) => journal === table.own));
 		for (const { journal, batch } of appended) emit({ type: "batch", journal, batch, link });
+		this.#store(appended.filter(({ journal }) => journal !== table.own));
+	}
+
+	#store(appended: readonly Appended[]): void {
 		const batches = appended.map(({ batch, hash }) => ({ batch, hash }));
-		if (batches.length > 0) emit({ type: "store", change: { batches }, isDurable: false });
+		if (batches.length > 0) this.#dependencies.emit({ type: "store", change: { batches }, isDurable: false });
 	}
 
 	/**
@@ -243,10 +256,10 @@ export class Fetcher {
 		for (; checked.has(seq); seq++) {
 			const { batch, verified } = checked.get(seq)!;
 			checked.delete(seq);
-			if (verified === null) return this.#reject(request, seq, { isSignatureValid: false });
+			if (verified === null) return this.#reject(now, request, seq, { isSignatureValid: false });
 			const journal = table.admit(now, key);
 			if (journal === undefined || batch.prev !== journal.hash)
-				return this.#reject(request, seq, { isSignatureValid: true });
+				return this.#reject(now, request, seq, { isSignatureValid: true });
 			if (!table.hasRoom(now, key)) return this.forget(key);
 			table.advance(now, journal, seq, verified.hash, verified.bytes);
 			yield { journal, batch, hash: verified.hash };
@@ -256,7 +269,12 @@ export class Fetcher {
 		if (request.isMoreAnnounced || (partners.get(link)?.heads.get(key) ?? 0) > lastSeq) this.enqueue(key);
 	}
 
-	#reject(request: Request, seq: number, { isSignatureValid }: { readonly isSignatureValid: boolean }): void {
+	#reject(
+		now: number,
+		request: Request,
+		seq: number,
+		{ isSignatureValid }: { readonly isSignatureValid: boolean },
+	): void {
 		const { partners, investigateFork, emit } = this.#dependencies;
 		const { key, link } = request;
 		const partner = partners.get(link);
@@ -266,6 +284,6 @@ export class Fetcher {
 		emit(event("page-refused", { peer: partner?.peer ?? 0, key, seq }));
 		// A signed batch that does not continue the journal suggests a fork: the key may have signed a
 		// second version of the previous batch.
-		if (isSignatureValid && seq > 1 && partner !== undefined) investigateFork(partner, key, seq - 1);
+		if (isSignatureValid && seq > 1 && partner !== undefined) investigateFork(now, partner, key, seq - 1);
 	}
 }

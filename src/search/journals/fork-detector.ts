@@ -9,7 +9,7 @@ import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /** Without a limit, false reports of forks could make a node read its whole database. */
-const MAX_REQUESTS_PER_LINK = 64;
+const REQUESTS_PER_LINK = { max: 64, withinMs: 120_000 };
 
 interface Dependencies extends Pick<
 	Common,
@@ -26,15 +26,19 @@ export class ForkDetector {
 	}
 
 	/**
-	 * Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A link
-	 * carries each request at most once.
+	 * Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A
+	 * request is not repeated as long as it counts towards the limit.
 	 */
-	investigate(partner: PartnerState, key: string, seq: number): void {
+	investigate(now: number, partner: PartnerState, key: string, seq: number): void {
 		const request = `${key} ${seq}`;
 		const { forkRequests } = partner;
-		if (this.#dependencies.forks.has(key) || forkRequests.has(request) || forkRequests.size >= MAX_REQUESTS_PER_LINK)
-			return;
-		forkRequests.set(request, true);
+		if (this.#dependencies.forks.has(key)) return;
+		for (const [earlier, { at }] of forkRequests) {
+			if (now - at < REQUESTS_PER_LINK.withinMs) break;
+			forkRequests.delete(earlier);
+		}
+		if (forkRequests.has(request) || forkRequests.size >= REQUESTS_PER_LINK.max) return;
+		forkRequests.set(request, { at: now, isPending: true });
 		this.#dependencies.emit({ type: "send", to: [partner], payload: { msg_type: "WANT", data: [[key, seq, 1]] } });
 	}
 
@@ -59,11 +63,10 @@ export class ForkDetector {
 
 	/** Returns false if no such request is pending on the link. */
 	#markAnswered({ link }: Partner, key: string, seq: number): boolean {
-		const forkRequests = this.#dependencies.partners.get(link)?.forkRequests;
-		const request = `${key} ${seq}`;
-		const isPending = forkRequests?.get(request) === true;
-		if (isPending) forkRequests.set(request, false);
-		return isPending;
+		const request = this.#dependencies.partners.get(link)?.forkRequests.get(`${key} ${seq}`);
+		if (request?.isPending !== true) return false;
+		request.isPending = false;
+		return true;
 	}
 
 	#compareWithStored(batch: Batch): void {

@@ -150,7 +150,12 @@ export class JournalTable {
 	}
 
 	wantsBatch(now: number, key: string, seq: number): boolean {
-		return this.hasRoom(now, key) && seq > (this.#deleted.get(key) ?? 0);
+		return this.hasRoom(now, key) && this.isNew(key, seq);
+	}
+
+	/** False for a batch that was deleted with its journal, and for the number 0. */
+	isNew(key: string, seq: number): boolean {
+		return seq > (this.#deleted.get(key) ?? 0);
 	}
 
 	/**

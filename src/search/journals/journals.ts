@@ -49,7 +49,7 @@ export class Journals {
 		this.fetcher = new Fetcher({
 			...common,
 			withoutForkAnswers: (from, batches) => this.forkDetector.onResult(from, batches),
-			investigateFork: (partner, key, seq) => this.forkDetector.investigate(partner, key, seq),
+			investigateFork: (now, partner, key, seq) => this.forkDetector.investigate(now, partner, key, seq),
 		});
 		this.writer = new Writer({ ...common, isRecovering: () => this.recovery.isNeeded });
 		this.recovery = new Recovery({ ...common, onRecovered: (now) => this.writer.write(now) });
@@ -153,10 +153,11 @@ export class Journals {
 			const journal = table.find(key);
 			if (journal?.trust === "rejected" || this.forks.has(key)) continue;
 			if (seq > (journal?.seq ?? 0) && table.wantsBatch(now, key, seq)) fetcher.enqueue(key, from.link);
-			if (seq === journal?.seq && !journal.hash.startsWith(hashPrefix)) forkDetector.investigate(partner, key, seq);
+			if (seq === journal?.seq && !journal.hash.startsWith(hashPrefix))
+				forkDetector.investigate(now, partner, key, seq);
 		}
 		// Batch number 0 stands for the proof of a fork.
-		for (const key of have.forks) if (table.wantsForkProof(key)) forkDetector.investigate(partner, key, 0);
+		for (const key of have.forks) if (table.wantsForkProof(key)) forkDetector.investigate(now, partner, key, 0);
 		if (have.sum === table.checksum) {
 			// The partner has the same batches of all trusted keys, which include this node's key.
 			partner.heads.raise(table.own.key, table.own.seq);

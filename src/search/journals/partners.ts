@@ -1,15 +1,18 @@
 // The partners of this node, which are the peers that take part in the shared search, and how much
 // each of them has of every journal. A journal is the signed log of one key's results, and consists
 // of numbered batches. Partners report the last batch that they have, its head, in HAVE messages.
+import { MAX_JOURNALS } from "../limits.ts";
 import type { Have } from "../payloads.ts";
 import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 
 /**
- * For each partner, only this many heads of journals that this node does not have are remembered.
- * The partner repeats the others over time.
+ * The partners share MAX_JOURNALS places for the heads of journals that this node does not have,
+ * but each gets at least this many. A partner repeats the other heads over time.
  */
-const MAX_UNKNOWN_KEYS = 2_048;
+const MIN_UNKNOWN_KEYS = 2_048;
+
+type Table = Pick<JournalTable, "find" | "isNew">;
 
 export interface PartnerState extends Partner {
 	/** Whether the peer has sent a HAVE, which shows that it takes part in the search. */
@@ -21,26 +24,23 @@ export interface PartnerState extends Partner {
 	checksum?: number | undefined;
 	sentChecksum?: number;
 	/**
-	 * What the partner has of each journal, judging by its HAVE messages and by the batches that it
-	 * was sent.
+	 * What the partner has of each journal, judging by its HAVE messages. For this node's journal,
+	 * the batches that it was sent count too.
 	 */
 	readonly heads: Heads;
 	/** What this node has announced to the partner. */
 	readonly announcedHeads: Heads;
-	/**
-	 * The requests that fork-detector.ts has sent to the partner, each with whether its answer is
-	 * still pending.
-	 */
-	readonly forkRequests: Map<string, boolean>;
+	/** The latest requests that fork-detector.ts has sent to the partner, oldest first. */
+	readonly forkRequests: Map<string, { readonly at: number; isPending: boolean }>;
 }
 
 export class Partners {
-	readonly #table: Pick<JournalTable, "find">;
+	readonly #table: Table;
 	readonly #byLink = new Map<number, PartnerState>();
 	/** The cached result of active(). */
 	#active: readonly PartnerState[] | null = null;
 
-	constructor(table: Pick<JournalTable, "find">) {
+	constructor(table: Table) {
 		this.#table = table;
 	}
 
@@ -72,7 +72,7 @@ export class Partners {
 		if (!partner.isActive) this.#active = null;
 		partner.isActive = true;
 		partner.checksum = sum ?? partner.checksum;
-		partner.heads.makeRoom(heads.length);
+		partner.heads.makeRoom(heads.length, Math.max(MIN_UNKNOWN_KEYS, MAX_JOURNALS / this.#byLink.size));
 		for (const [key, seq] of heads) partner.heads.set(key, seq);
 	}
 
@@ -102,15 +102,16 @@ export class Partners {
 
 /** Maps each key to the number of the last batch of its journal, 0 by default. */
 class Heads {
-	readonly #table: Pick<JournalTable, "find">;
+	readonly #table: Table;
 	/**
 	 * There may be thousands of journals for each of dozens of partners. To save memory, set() stores
 	 * the text of a key only if this node lacks its journal.
 	 */
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();
+	#maxUnknownKeys = MIN_UNKNOWN_KEYS;
 
-	constructor(table: Pick<JournalTable, "find">) {
+	constructor(table: Table) {
 		this.#table = table;
 	}
 
@@ -124,16 +125,18 @@ class Heads {
 		if (journal !== undefined) {
 			this.#byUnknownKey.delete(key);
 			this.#byJournal.set(journal, seq);
-		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < MAX_UNKNOWN_KEYS)
+		} else if (!this.#table.isNew(key, seq)) this.#byUnknownKey.delete(key);
+		else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < this.#maxUnknownKeys)
 			this.#byUnknownKey.set(key, seq);
 	}
 
 	/**
 	 * If this many unknown keys would not fit, frees the places of those whose journals have arrived
-	 * in the meantime.
+	 * in the meantime, even if they were deleted again.
 	 */
-	makeRoom(count: number): void {
-		if (this.#byUnknownKey.size + count <= MAX_UNKNOWN_KEYS) return;
+	makeRoom(count: number, maxUnknownKeys: number): void {
+		this.#maxUnknownKeys = maxUnknownKeys;
+		if (this.#byUnknownKey.size + count <= maxUnknownKeys) return;
 		for (const key of this.#byUnknownKey.keys()) this.set(key, this.get(key));
 	}
 

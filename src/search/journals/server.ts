@@ -135,7 +135,9 @@ export class Server {
 			const requests = this.#requestsOf(to);
 			this.#enqueue({ ...requests, wants: [...remaining, ...requests.wants] });
 			if (batches.length > 0) this.#send(now, to, { msg_type: "RESULT", data: batches }, bytes);
-			for (const { key, seq } of batches) partner.heads.raise(key, seq);
+			// The partner ignores batches that come too late, so they must be announced again. Only the
+			// head of this node's journal is repeated anyway, with every checksum.
+			for (const { key, seq } of batches) if (key === this.#dependencies.table.own.key) partner.heads.raise(key, seq);
 		}
 		this.serve(now);
 	}

@@ -28,8 +28,8 @@ export class Writer {
 	readonly #dependencies: Dependencies;
 	/** The records that are not in a batch yet. */
 	#pending: WireRecord[] = [];
-	/** At least this many of the pending records are in the database's list of unwritten records. */
-	#savedCount = 0;
+	/** What the database has as its list of unwritten records. */
+	#saved: readonly WireRecord[] = [];
 	/** Whether the key has been given up because of a wrong result. */
 	isRetired = false;
 	/** When the next batch is due. */
@@ -45,8 +45,8 @@ export class Writer {
 
 	/** Restores the records that an earlier run saved because it could not write them. */
 	restore(now: number, records: readonly WireRecord[]): void {
-		this.#pending.push(...records);
-		this.#savedCount = records.length;
+		this.#pending = [...this.#pending, ...records];
+		this.#saved = records;
 		if (records.length > 0) this.timerAt = now;
 	}
 
@@ -71,6 +71,12 @@ export class Writer {
 		this.write(now);
 	}
 
+	/** Writes or saves all pending records, however many batches they fill. */
+	flush(now: number): void {
+		do this.write(now);
+		while (this.#pending.length > 0 && !this.#isBlocked);
+	}
+
 	/**
 	 * No batch may be signed while the journal is being recovered from peers, or after it has forked
 	 * or been retired.
@@ -85,8 +91,8 @@ export class Writer {
 	 * instead.
 	 */
 	write(now: number): void {
-		if (this.#pending.length === 0) return;
 		if (this.#isBlocked) return this.#savePending();
+		if (this.#pending.length === 0) return;
 		const { table, onJournalChanged, emit, hash, sign, unixMs } = this.#dependencies;
 		const { own } = table;
 		const records = this.#pending.splice(0, countFitting(this.#pending));
@@ -97,8 +103,7 @@ export class Writer {
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
 		// If the database has a list of unwritten records, the same transaction removes the written
 		// ones from it.
-		const unwritten = this.#savedCount > 0 ? { unwritten: [...this.#pending] } : {};
-		this.#savedCount = Math.min(this.#savedCount, this.#pending.length);
+		const unwritten = this.#saved.length > 0 ? { unwritten: (this.#saved = [...this.#pending]) } : {};
 		emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
 		emit(event("page-written", { seq: unsigned.seq, records: records.length }));
 		onJournalChanged(now, own);
@@ -110,9 +115,9 @@ export class Writer {
 	 */
 	#savePending(): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
-		if (this.#savedCount === this.#pending.length) return;
-		this.#savedCount = this.#pending.length;
-		this.#dependencies.emit({ type: "store", change: { unwritten: [...this.#pending] }, isDurable: true });
+		if (this.#saved.length === this.#pending.length && this.#saved.at(-1) === this.#pending.at(-1)) return;
+		this.#saved = [...this.#pending];
+		this.#dependencies.emit({ type: "store", change: { unwritten: this.#saved }, isDurable: true });
 	}
 }
 

@@ -6,7 +6,8 @@
 //    contradicts it is wrong.
 // 2. The residue with the most trusted keys, if these are at least two, is the "majority" and
 //    counts. But anybody can create keys, so a majority never overrules this node's own test, and
-//    shows the minority to be wrong only if this node's own test agrees with it.
+//    shows the minority to be wrong only if this node's own test agrees with it. A Lucas-Lehmer
+//    test can err, and its residue can be copied, so it must have reproduced an earlier one.
 // 3. Without a majority, the exponent is disputed if any trusted results contradict each other.
 // knowledge.ts calls evaluate() for these rules, and effectOf() to report how a new result compares
 // with the earlier ones.
@@ -24,6 +25,8 @@ export interface Evaluator {
 	readonly ownKey: number;
 	/** Whether a test of the exponent is short enough for this node to repeat it when in doubt. */
 	readonly isShortTest: (exponent: number) => boolean;
+	/** Whether this node's test gave a residue that was known before. */
+	readonly isReproduced: (exponent: number) => boolean;
 }
 
 interface Evaluation {
@@ -104,8 +107,11 @@ function evaluateMajorities(
 		majorities.some((majority) => majority.kind === entry.kind && !differ(majority, entry));
 
 	const ownTests = entries.filter(({ key, kind }) => key === evaluator.ownKey && kind !== FACTOR);
-	if (ownTests.some(isInMajority))
-		return { state: confirmedStateOf(winner), wrongKeys: contradicting(majorities, entries) };
+	const confirmed = ownTests.filter(isInMajority);
+	if (confirmed.length > 0) {
+		const certain = confirmed.filter(({ kind }) => kind === PRP || evaluator.isReproduced(exponent));
+		return { state: confirmedStateOf(winner), wrongKeys: contradicting(certain, entries) };
+	}
 	if (ownTests.some(contradictsMajority)) return { state: DISPUTED, wrongKeys: [] };
 
 	// Keys may have copied the residue from each other. For a long test they therefore count as a
@@ -118,12 +124,14 @@ function evaluateMajorities(
 	};
 }
 
-function hasConflict(entries: readonly Entry[]): boolean {
-	return entries.some((a) => entries.some((b) => differ(a, b)));
+/** Whether any two of the results contradict each other. */
+export function hasConflict(entries: readonly Entry[]): boolean {
+	const firstOfEachKind = [LL, PRP].flatMap((kind) => entries.find((entry) => entry.kind === kind) ?? []);
+	return firstOfEachKind.some((first) => entries.some((entry) => differ(first, entry)));
 }
 
 /** The keys with a residue that contradicts one of the correct results. */
-function contradicting(correct: readonly Entry[], entries: readonly Entry[]): number[] {
+export function contradicting(correct: readonly Entry[], entries: readonly Entry[]): number[] {
 	return keysOf(entries.filter((entry) => entry.kind !== FACTOR && correct.some((other) => differ(other, entry))));
 }
 

@@ -50,7 +50,7 @@ interface KnowledgeOptions {
 	readonly from?: number;
 	readonly to?: number | null;
 	/** By default the node has no key of its own, and all tests count as short. */
-	readonly evaluator?: Pick<Evaluator, "ownKey" | "isShortTest">;
+	readonly evaluator?: Partial<Omit<Evaluator, "isTrusted">>;
 }
 
 export class Knowledge {
@@ -78,7 +78,7 @@ export class Knowledge {
 		this.#to = Math.min(to ?? LARGEST_EXPONENT, LARGEST_EXPONENT);
 		const isTrusted = ({ key, kind }: Pick<Entry, "key" | "kind">): boolean =>
 			this.#trusted.has(key) || (kind === FACTOR && !this.#rejected.has(key));
-		this.#evaluator = { ownKey: NOBODY, isShortTest: () => true, ...evaluator, isTrusted };
+		this.#evaluator = { ownKey: NOBODY, isShortTest: () => true, isReproduced: () => true, ...evaluator, isTrusted };
 	}
 
 	get size(): { readonly records: number; readonly bytes: number } {
@@ -100,9 +100,8 @@ export class Knowledge {
 		const state = this.state(exponent);
 		const isIrrelevant = wasFactored || this.#smallResults.has(exponent) || state === "none" || state === "refuted";
 		if (count === 1) return isIrrelevant ? IRRELEVANT : FIRST;
-		const wrongBefore = evaluate(exponent, before, this.#evaluator).wrongKeys;
-		const { wrongKeys } = evaluate(exponent, this.table.of(exponent), this.#evaluator);
-		const newlyWrong = wrongKeys.filter((wrong) => !wrongBefore.includes(wrong));
+		const wrongBefore = new Set(evaluate(exponent, before, this.#evaluator).wrongKeys);
+		const newlyWrong = this.wrongKeys(exponent).filter((wrong) => !wrongBefore.has(wrong));
 		const effect = effectOf(entry, before, newlyWrong);
 		return isIrrelevant ? { ...effect, type: "irrelevant" } : effect;
 	}
@@ -119,12 +118,12 @@ export class Knowledge {
 
 	/**
 	 * Adds stored results. `keyNumbers` maps their journal indexes to key numbers, or to NOBODY to
-	 * skip them. Reports each pair of equal residues.
+	 * skip them. Reports the earlier keys that agree with each result.
 	 */
 	addPacked(
 		{ rows }: PackedRecords,
 		keyNumbers: Uint32Array,
-		onAgreement?: (a: number, b: number, exponent: number) => void,
+		onAgreement?: (key: number, earlier: readonly number[], exponent: number) => void,
 	): void {
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
@@ -132,7 +131,7 @@ export class Knowledge {
 			const exponent = rows[row + 1]!;
 			const entry = { key, kind: rows[row + 2]!, high: rows[row + 3]!, low: rows[row + 4]!, shift: rows[row + 5]! };
 			const count = this.table.insert(exponent, entry);
-			if (count > 1) for (const other of agreeing(entry, this.table.of(exponent))) onAgreement?.(key, other, exponent);
+			if (count > 1) onAgreement?.(key, agreeing(entry, this.table.of(exponent)), exponent);
 			if (count > 0 && this.#evaluator.isTrusted(entry)) this.#onTrustedResult(exponent, entry, count);
 		}
 	}
@@ -176,6 +175,11 @@ export class Knowledge {
 
 	records(exponent: number): KnownRecord[] {
 		return unpacked(this.table.of(exponent));
+	}
+
+	/** The keys that the results for the exponent show to be wrong, ascending. */
+	wrongKeys(exponent: number): readonly number[] {
+		return evaluate(exponent, this.table.of(exponent), this.#evaluator).wrongKeys;
 	}
 
 	/** The lowest sequences of blocks that may need tests although a higher exponent has a result. */

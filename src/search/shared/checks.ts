@@ -29,7 +29,7 @@ interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "ra
 	readonly isTestedHere: (exponent: number) => boolean;
 }
 
-const CHECK_REASONS: readonly CheckReason[] = ["prime", "dispute", "untrusted", "double-check"];
+export const CHECK_REASONS: readonly CheckReason[] = ["prime", "dispute", "untrusted", "double-check"];
 
 /** The limit of each queue of checks, and of the list of disputes. */
 const MAX_QUEUED = 4_096;
@@ -83,14 +83,14 @@ export class Checks {
 		this.#dependencies = dependencies;
 	}
 
-	/** Removes and returns the most urgent check; undefined if none is due. */
-	next(now: number): QueuedCheck | undefined {
+	/** Removes and returns the most urgent check that need not wait; undefined if none is due. */
+	next(now: number, mustWait: (check: QueuedCheck) => boolean = () => false): QueuedCheck | undefined {
 		this.#queueClaimedPrime(now);
 		const isRoundDue = this.#samples.size > 0 && now >= (this.#nextRoundAt ?? now);
 		if (isRoundDue && this.#queues.get("untrusted")!.size === 0) this.#startRound(now);
 		for (const [reason, queue] of this.#queues) {
 			for (const exponent of queue) {
-				if (this.isTooFarAhead(exponent)) continue;
+				if (mustWait({ exponent, reason }) || this.isTooFarAhead(exponent)) continue;
 				queue.delete(exponent);
 				if (reason !== "dispute" && this.#dependencies.isTestedHere(exponent)) continue;
 				if (reason === "untrusted") this.#doubleChecksToSkip++;
@@ -238,6 +238,17 @@ export class Checks {
 				best = { key, score };
 		}
 		return best?.key;
+	}
+
+	/**
+	 * A check that exposes a false result, or that lies far above the search, costs the untrusted key
+	 * nothing. So the next round waits as if each of its checks were rate-limited.
+	 */
+	onUntrustedChecked(now: number, exponent: number, { isConfirmed }: { readonly isConfirmed: boolean }): void {
+		const { frontier, secondsPerTest } = this.#dependencies;
+		if (isConfirmed && exponent <= MAX_CHECK_FRONTIER_RATIO * frontier()) return;
+		const pauseMs = PAUSE_FACTOR * CONFIRMATIONS_FOR_TRUST * secondsPerTest(exponent) * 1_000;
+		this.#nextRoundAt = Math.max(this.#nextRoundAt ?? now, now + pauseMs);
 	}
 
 	/** Cancels the checks that were to find out whether the key can be trusted. */

@@ -83,13 +83,16 @@ export class Disputes {
 	 * After some keys were rejected or forgotten, ends the disputes in which the remaining residues
 	 * do not contradict each other.
 	 */
-	endObsolete(): void {
+	endObsolete(exponents: Iterable<number> = this.#byExponent.keys()): void {
 		const { knowledge, trust } = this.#dependencies;
-		for (const exponent of this.#byExponent.keys()) {
+		for (const exponent of exponents) {
+			if (!this.has(exponent)) continue;
 			const residues = knowledge
 				.records(exponent)
 				.filter(({ key, kind }) => kind !== "factor" && !trust.isRejected(key));
-			const hasConflict = residues.some((a) => residues.some((b) => a.kind === b.kind && a.res64 !== b.res64));
+			const hasConflict = [...Map.groupBy(residues, ({ kind }) => kind).values()].some((ofKind) =>
+				ofKind.some(({ res64 }) => res64 !== ofKind[0]!.res64),
+			);
 			// Residues of different kinds of test can be compared only in whether they indicate a prime.
 			const primeCount = residues.filter(({ kind, res64 }) => isResidueOfPrime(kind, res64)).length;
 			if (!hasConflict && (primeCount === 0 || primeCount === residues.length)) this.end(exponent);

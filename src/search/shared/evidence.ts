@@ -14,12 +14,20 @@
 import { dropOldest } from "../../common/drop-oldest.ts";
 import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
-import type { Effect } from "../knowledge/evaluation.ts";
+import { contradicting, type Effect, hasConflict } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
 import { type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
-import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
+import {
+	FACTOR,
+	isResidueOfPrime,
+	PACKED_NUMBERS,
+	packRecord,
+	type ResultRecord,
+	claimsPrime,
+	toWire,
+} from "../record.ts";
 import { Checks } from "./checks.ts";
 import { Disputes } from "./disputes.ts";
 import { event, type Journal, type TestKind } from "./events.ts";
@@ -30,7 +38,7 @@ import { OWN, Trust } from "./trust.ts";
 
 type Dependencies = Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign" | "unixMs">;
 
-const MAX_REPEATED_TESTS = 4_096;
+const MAX_CERTAIN_RESULTS = 4_096;
 
 export class Consequences {
 	/** Exponents that need no test any more. */
@@ -64,8 +72,8 @@ export class Evidence {
 	 * kept their key after such a mistake.
 	 */
 	restoredMistake: number | null = null;
-	/** The exponents for which this node has computed the same result twice. */
-	readonly #repeatedTests = new Set<number>();
+	/** The results that this node has computed twice or has proved, by exponent. */
+	readonly #certainResults = new Map<number, ResultRecord>();
 	readonly #dependencies: Dependencies;
 	/**
 	 * The private methods add to this, and the public method that called them returns it with
@@ -80,6 +88,7 @@ export class Evidence {
 		const evaluator = {
 			ownKey: OWN,
 			isShortTest: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS,
+			isReproduced: (exponent: number) => this.trust.hasChecked(exponent),
 		};
 		this.knowledge = new Knowledge({ from, to, evaluator });
 		this.knowledge.setTrusted(OWN, true);
@@ -103,7 +112,7 @@ export class Evidence {
 	}
 
 	isTestedHere(exponent: number): boolean {
-		return this.knowledge.records(exponent).some(({ key }) => key === OWN);
+		return this.knowledge.table.of(exponent).some(({ key }) => key === OWN);
 	}
 
 	isResolved(exponent: number): boolean {
@@ -155,6 +164,9 @@ export class Evidence {
 	 */
 	addOwnResults(now: number, records: readonly ResultRecord[]): Consequences {
 		for (const record of records) this.#addOwnResult(now, record);
+		// A prime that was found together with a mistake under an earlier key has not been reported.
+		for (const { exponent } of records.filter(claimsPrime))
+			this.#consequences.primes.push({ exponent, isFound: false });
 		return this.#takeConsequences();
 	}
 
@@ -173,15 +185,14 @@ export class Evidence {
 		// that came to the exponent in its own search.
 		const isFound = reason === "own-block" || (reason !== "prime" && this.claimantOf(exponent) === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
-		if (isRepeated) {
-			this.#repeatedTests.add(exponent);
-			dropOldest(this.#repeatedTests, MAX_REPEATED_TESTS);
-			this.#rejectContradictingKeys(exponent, result.kind);
-		} else {
+		if (isRepeated) this.#onCertain(result);
+		else {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
 		}
+		if (reason === "untrusted")
+			this.checks.onUntrustedChecked(now, exponent, { isConfirmed: this.trust.hasChecked(exponent) });
 		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound });
 		return this.#takeConsequences();
 	}
@@ -204,7 +215,7 @@ export class Evidence {
 		if (proved === null) return this.#takeConsequences();
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
 		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
-		this.#rejectContradictingKeys(exponent, record.kind);
+		this.#onCertain(record);
 		if (claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		return this.#takeConsequences();
 	}
@@ -230,18 +241,14 @@ export class Evidence {
 	/** Returns false if this node has obtained the same result before. */
 	#addOwnResult(now: number, record: ResultRecord): boolean {
 		const effect = this.knowledge.add(OWN, record);
-		if (record.kind !== "factor" && this.#contradictsItself(record.exponent))
-			this.#consequences.ownMistake = record.exponent;
 		this.#applyEffect(now, OWN, record.exponent, effect);
 		if (effect.type === "duplicate") return false;
 		this.#consequences.newResults++;
 		return true;
 	}
 
-	/** Whether this node has two different residues of one kind for the exponent. */
 	#contradictsItself(exponent: number): boolean {
-		const own = this.knowledge.table.of(exponent).filter(({ key, kind }) => key === OWN && kind !== FACTOR);
-		return own.some((a) => own.some((b) => a.kind === b.kind && (a.high !== b.high || a.low !== b.low)));
+		return hasConflict(this.knowledge.table.of(exponent).filter(({ key }) => key === OWN));
 	}
 
 	/** The key may be this node's own, when it fetches its journal back after losing its database. */
@@ -273,15 +280,18 @@ export class Evidence {
 	 * ones.
 	 */
 	#applyEffect(now: number, key: number, exponent: number, effect: Effect): void {
-		const newlyTrusted = effect.agrees.flatMap((other) => this.trust.addAgreement(key, other, exponent));
-		for (const trustedKey of newlyTrusted) this.#onKeyTrusted(trustedKey, exponent);
-		for (const wrongKey of effect.wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
-		const causedKind = effect.type === "irrelevant" ? null : this.disputes.kindCausedBy(key, effect);
+		if (key === OWN && this.#contradictsItself(exponent)) this.#consequences.ownMistake = exponent;
+		for (const trustedKey of this.trust.addAgreements(key, effect.agrees, exponent))
+			this.#onKeyTrusted(trustedKey, exponent);
+		// What a test of this node shows depends on the agreements that were just added.
+		const wrongKeys = key === OWN ? this.knowledge.wrongKeys(exponent) : effect.wrongKeys;
+		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
 		// Otherwise each new key could make this node repeat the test once more.
-		const disputeKind = causedKind === "untrusted" && this.#repeatedTests.has(exponent) ? null : causedKind;
+		if (effect.contradicts.length > 0) this.#rejectKeysAgainstCertainResult(exponent);
+		const disputeKind = effect.type === "irrelevant" ? null : this.disputes.kindCausedBy(key, { ...effect, wrongKeys });
 		// Other results, such as a repeated one, must not end a dispute: a liar could use them to
 		// cancel the check.
-		const isDecisive = key === OWN || effect.wrongKeys.length > 0 || this.knowledge.state(exponent) === "factored";
+		const isDecisive = key === OWN || wrongKeys.length > 0 || this.knowledge.state(exponent) === "factored";
 		if (disputeKind === null && isDecisive) this.disputes.end(exponent);
 		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind))
 			this.#dependencies.emit(event("disputed", { exponent }));
@@ -302,18 +312,19 @@ export class Evidence {
 		this.#consequences.resolved.push(exponent);
 	}
 
-	/**
-	 * Call this when this node is certain of its residue, from a proof or from two equal tests.
-	 * Rejects every key with another residue of that kind.
-	 */
-	#rejectContradictingKeys(exponent: number, kind: ResultRecord["kind"]): void {
-		const records = this.knowledge.records(exponent).filter((record) => record.kind === kind);
-		const ownRecords = records.filter(({ key }) => key === OWN);
-		for (const { key, res64 } of records) {
-			if (ownRecords.length > 0 && ownRecords.every((record) => record.res64 !== res64))
-				this.#reject(key, "false-residue", exponent);
-		}
-		this.disputes.end(exponent);
+	/** This node is certain of its result, from a proof or from two equal tests. */
+	#onCertain(result: ResultRecord): void {
+		this.#certainResults.set(result.exponent, result);
+		dropOldest(this.#certainResults, MAX_CERTAIN_RESULTS);
+		this.#rejectKeysAgainstCertainResult(result.exponent);
+		this.disputes.end(result.exponent);
+	}
+
+	#rejectKeysAgainstCertainResult(exponent: number): void {
+		const result = this.#certainResults.get(exponent);
+		if (result === undefined) return;
+		for (const key of contradicting([{ key: OWN, ...packRecord(result) }], this.knowledge.table.of(exponent)))
+			this.#reject(key, "false-residue", exponent);
 	}
 
 	// Keys
@@ -354,7 +365,7 @@ export class Evidence {
 		this.checks.forget(key);
 		this.postponed.cancel(key, this.knowledge.table.exponentsOf(key));
 		this.#consequences.rejected.push(key);
-		this.disputes.endObsolete();
+		this.disputes.endObsolete(this.knowledge.table.exponentsOf(key));
 		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault: violation, exponent }));
 	}
 
@@ -400,7 +411,7 @@ export class Evidence {
 		}
 		this.#copyTrustToJournals(rejected);
 		if (this.#dependencies.options.workers === 0) this.trustUnchecked(trusted);
-		for (const key of trusted) if (this.trust.restore(key)) this.knowledge.setTrusted(key, true);
+		else for (const key of trusted) if (this.trust.restore(key)) this.knowledge.setTrusted(key, true);
 		this.#copyTrustToJournals(trusted);
 		this.trust.isDirty = false;
 	}
@@ -420,8 +431,8 @@ export class Evidence {
 	restoreRecords(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
 		const records = { ...stored, rows: sharedRows(stored.rows) };
 		const newlyTrusted: number[] = [];
-		this.knowledge.addPacked(records, keyNumbers, (a, b, exponent) =>
-			newlyTrusted.push(...this.trust.addAgreement(a, b, exponent)),
+		this.knowledge.addPacked(records, keyNumbers, (key, earlier, exponent) =>
+			newlyTrusted.push(...this.trust.addAgreements(key, earlier, exponent)),
 		);
 		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
 		const { rows } = records;

@@ -42,7 +42,7 @@ import { Proofs } from "./proofs.ts";
 import { RestoredNotices } from "./restored-notices.ts";
 import { RunningTests } from "./running-tests.ts";
 import { Scheduler } from "./scheduler.ts";
-import type { Test } from "./stored-agenda.ts";
+import type { QueuedCheck, Test } from "./stored-agenda.ts";
 import { Termination } from "./termination.ts";
 
 /** How often leases, proofs and disputes are updated. */
@@ -54,6 +54,8 @@ const TICK_INTERVAL_MS = 1_000;
 const MAX_TIMER_GAP_MS = 10_000;
 /** Lets deadlines that are close together share one timer. */
 const MIN_TIMER_INTERVAL_MS = 250;
+/** Faster nodes can supply double checks without end, which must not stop this node's own search. */
+const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 
 export class SharedSearch {
 	readonly options: SharedSearchOptions;
@@ -87,6 +89,7 @@ export class SharedSearch {
 	#onlineSince = Number.POSITIVE_INFINITY;
 	#nextTickAt = Number.POSITIVE_INFINITY;
 	#lastTimerAt = Number.NEGATIVE_INFINITY;
+	#doubleChecksInARow = 0;
 	#lastQuestionId = 0;
 	/** The callback of each unanswered question, by id. */
 	readonly #callbacks = new Map<number, (now: number, answer: never) => void>();
@@ -224,7 +227,7 @@ export class SharedSearch {
 			case "stop":
 				this.#stopTests(now);
 				if (this.options.workers > 0) evidence.storeTrust();
-				return journals.writer.write(now);
+				return journals.writer.flush(now);
 			case "tested":
 				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);
 				return this.#onTested(now, input.exponent, input.outcome);
@@ -367,7 +370,9 @@ export class SharedSearch {
 		notices.sort((a, b) => a.time - b.time);
 		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
 		proofs.restore(now, options.workers > 0 ? notices : [], downloads);
-		if (lease !== null && options.workers > 0) scheduler.restore(now, lease);
+		// Renewing the lease before the small exponents are done would make the next start skip them.
+		if (lease !== null && options.workers > 0)
+			scheduler.restore(now, this.small.isDone ? lease : { ...lease, cells: [] });
 		scheduler.begun.update(now);
 		if (this.evidence.restoredMistake !== null) this.#onMistake(now, this.evidence.restoredMistake);
 	}
@@ -391,6 +396,7 @@ export class SharedSearch {
 			const test = this.#nextTest(now);
 			if (test === undefined) return undefined;
 			begun.onStarted(now, test);
+			this.#doubleChecksInARow = test.reason === "double-check" ? this.#doubleChecksInARow + 1 : 0;
 			hasLongTest ||= this.#isLong(test.exponent);
 			return test;
 		});
@@ -405,18 +411,34 @@ export class SharedSearch {
 
 	/** Begun tests come first, then checks of other keys' results, then this node's own blocks. */
 	#nextTest(now: number): Test | undefined {
-		const { evidence, proofs, scheduler, tests } = this;
-		const begun = scheduler.begun.next(now, this.isSearching);
-		if (begun !== undefined) return begun;
-		for (let check = evidence.checks.next(now); check !== undefined; check = evidence.checks.next(now)) {
+		const isOwnTurn = this.#doubleChecksInARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
+		return (
+			this.scheduler.begun.next(now, this.isSearching) ??
+			this.#nextCheck(now, { skipsDoubleChecks: isOwnTurn }) ??
+			this.#nextOwnTest(now) ??
+			(isOwnTurn ? this.#nextCheck(now, { skipsDoubleChecks: false }) : undefined)
+		);
+	}
+
+	#nextCheck(now: number, { skipsDoubleChecks }: { readonly skipsDoubleChecks: boolean }): Test | undefined {
+		const { evidence, proofs, tests } = this;
+		// A running test of the exponent may still be cancelled, so the check stays queued.
+		const mustWait = ({ exponent, reason }: QueuedCheck): boolean =>
+			tests.has(exponent) || (skipsDoubleChecks && reason === "double-check");
+		for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
 			const { exponent, reason } = check;
 			// A double check waits for a free worker. If tests are long, somebody has usually checked the
 			// proof by then.
 			const isDone =
 				reason === "double-check" && this.#isLong(exponent) && evidence.knowledge.state(exponent) === "double-checked";
-			if (isDone || tests.has(exponent) || proofs.checkInsteadOfTest(exponent, reason)) continue;
+			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}
+		return undefined;
+	}
+
+	#nextOwnTest(now: number): Test | undefined {
+		const { evidence, scheduler } = this;
 		const exponent = this.isSearching ? scheduler.next(now) : undefined;
 		if (exponent === undefined) return undefined;
 		// Only the disputed kind of test can decide a dispute.

@@ -3,7 +3,7 @@
 // CONFIRMATIONS_FOR_TRUST confirmed results becomes trusted. A key that is caught lying is
 // rejected, and its confirmations no longer count. evidence.ts reports agreements and lies. Keys
 // are given by the numbers of their journals (journals/journal-table.ts).
-import { CONFIRMATIONS_FOR_TRUST } from "../limits.ts";
+import { CONFIRMATIONS_FOR_TRUST, MAX_JOURNALS } from "../limits.ts";
 import type { TrustLevel } from "./events.ts";
 
 /** The number of this node's own key. */
@@ -17,6 +17,13 @@ export const OWN = 0;
  */
 const KEYS_WITHOUT_CHECK = 16;
 const KEYS_PER_CHECK = 32;
+/** The journals of trusted keys are never deleted, so they must leave room for those of new keys. */
+const MAX_TRUSTED_KEYS = (3 / 4) * MAX_JOURNALS;
+/**
+ * Any number of keys can publish the same residue, and their pairs grow with its square. So a
+ * result is paired with at most this many earlier ones of trusted keys, and as many of others.
+ */
+const MAX_PAIRS_PER_RESULT = 8;
 
 export class Trust {
 	#trusted = new Set([OWN]);
@@ -82,10 +89,25 @@ export class Trust {
 		return confirmed.size;
 	}
 
+	/** Whether a test of this node has confirmed an earlier result of another key. */
+	hasChecked(exponent: number): boolean {
+		return this.#checkedExponents.has(exponent);
+	}
+
 	/**
-	 * Records that the key `later` has repeated the residue of the key `earlier` for the exponent.
-	 * Returns the keys that become trusted as a result.
+	 * Records that the key `later` has repeated the residue of the `earlier` keys, which are
+	 * ascending. Returns the keys that become trusted as a result.
 	 */
+	addAgreements(later: number, earlier: readonly number[], exponent: number): number[] {
+		const trusted = earlier.filter((key) => this.isTrusted(key)).slice(0, MAX_PAIRS_PER_RESULT);
+		const untrusted = earlier.filter((key) => this.isUntrusted(key));
+		// The first trusted keys confirm everybody, so that copies cannot crowd out an honest key.
+		const confirmsAll = this.isTrusted(later) && trusted.length < MAX_PAIRS_PER_RESULT;
+		const paired = [...trusted, ...(confirmsAll ? untrusted : untrusted.slice(0, MAX_PAIRS_PER_RESULT))];
+		if (later === OWN && earlier.length > 0 && paired.length === 0) this.#checkedExponents.add(exponent);
+		return paired.flatMap((key) => this.addAgreement(later, key, exponent));
+	}
+
 	addAgreement(later: number, earlier: number, exponent: number): number[] {
 		const exponents = this.#agreementsOf(later).get(earlier) ?? [];
 		if (exponents.length < CONFIRMATIONS_FOR_TRUST && !exponents.includes(exponent)) exponents.push(exponent);
@@ -124,15 +146,16 @@ export class Trust {
 	}
 
 	get #hasRoom(): boolean {
-		return this.#trusted.size - this.#roots.size < KEYS_WITHOUT_CHECK + KEYS_PER_CHECK * this.#checkedExponents.size;
+		const earned = KEYS_WITHOUT_CHECK + KEYS_PER_CHECK * this.#checkedExponents.size;
+		return this.#trusted.size - this.#roots.size < earned && this.#trusted.size < MAX_TRUSTED_KEYS;
 	}
 
 	/**
 	 * Trusts a key without confirmations, until it is rejected itself. Returns false if it is
-	 * rejected already.
+	 * rejected already, or there is no room.
 	 */
 	trustUnchecked(key: number): boolean {
-		if (this.restore(key)) this.#roots.add(key);
+		if (this.#trusted.size < MAX_TRUSTED_KEYS && this.restore(key)) this.#roots.add(key);
 		return this.isTrusted(key);
 	}
 

@@ -83,9 +83,10 @@ test("a key whose result a newly trusted key contradicts is not trusted because 
 	const [shared, alone] = [others.slice(0, CONFIRMATIONS_FOR_TRUST), others[CONFIRMATIONS_FOR_TRUST]!];
 	node.publish("liar", [...shared, alone]);
 	node.publish("liar", [contested], FALSE);
+	node.publish("honest", [contested]);
 	node.test(contested, last, ...tested.slice(2));
 	// With its last record the honest key becomes trusted, and could make the liar trusted.
-	node.publish("honest", [...shared, contested, ...tested.slice(2), last]);
+	node.publish("honest", [...shared, ...tested.slice(2), last]);
 	expect([node.isTrusted("honest"), node.isTrusted("liar")]).toEqual([true, false]);
 	expect(node.evidence.knowledge.state(alone)).toBe("open");
 });

@@ -6,6 +6,7 @@
 // - The exercise: exercise-model.ts. ../invariants.ts has the rules for single messages and links.
 // What must hold once the faults have ended is in end-state.ts.
 import { strict as assert } from "node:assert";
+import { whyRetired } from "../../../src/daemon/restore.ts";
 import type { CoreOptions } from "../../../src/node/create-core.ts";
 import type { Records } from "../../../src/node/driver.ts";
 import type { Input, Output } from "../../../src/node/events.ts";
@@ -36,8 +37,6 @@ export class Facts {
 	readonly claimedPrimes = new Set<number>();
 	/** The exponents for which an engine has returned a wrong residue. */
 	readonly miscomputed = new Set<number>();
-	/** Whether an odd peer has copied a wrong residue. */
-	hasCopies = false;
 	/** How many inputs all nodes have handled. */
 	steps = 0;
 	readonly testedBy = new Map<number, Set<Checker>>();
@@ -63,7 +62,6 @@ interface Memory {
 	/** The options on which the rest depends. */
 	readonly setting: string;
 	readonly knowledge: object;
-	readonly isAtLimit?: true;
 }
 
 export class Checker {
@@ -83,6 +81,8 @@ export class Checker {
 	options!: CoreOptions;
 	wasReset = false;
 	testsDone = 0;
+	/** When it reported its range as done, by the clock of the world. */
+	settledAt = Infinity;
 	#core!: OpenCore;
 	#hasHadLink = false;
 	#idleTimers = 0;
@@ -139,6 +139,10 @@ export class Checker {
 	#onStart(core: OpenCore, options: CoreOptions): void {
 		const { database, key } = this.daemon;
 		const isKeyChanged = key !== this.#announced.key;
+		// A wrong residue that the node has not noticed may still wait to be signed.
+		const { guiltyKeys } = this.#facts;
+		if (guiltyKeys.has(this.#announced.key) && whyRetired(database.state, this.#announced.key) !== "mistaken")
+			guiltyKeys.add(key);
 		if (database.losses !== this.#announced.losses)
 			this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };
 		else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
@@ -153,6 +157,7 @@ export class Checker {
 		this.options = options;
 		this.wasReset = false;
 		this.testsDone = 0;
+		this.settledAt = Infinity;
 		for (const collection of [
 			this.#tests,
 			this.#claimTests,
@@ -344,8 +349,8 @@ export class Checker {
 			);
 		this.#begun = { ...this.#begun, exponents: [] };
 		const [before, after] = [this.#memory, this.#remember()];
-		if (before?.setting === after.setting && before.isAtLimit !== true)
-			assert.deepEqual(after.knowledge, before.knowledge);
+		if (before?.setting === after.setting)
+			assert.deepEqual(after.knowledge, { ...after.knowledge, ...before.knowledge });
 		this.#memory = null;
 		this.checkTruth();
 	}
@@ -377,9 +382,9 @@ export class Checker {
 			.filter((each) => each >= MIN_SHARED_EXPONENT)
 			.map((each) => `${each} ${knowledge.state(each)}`);
 		// At the limit of trusted keys, a test that two nodes ran at the same time may count as a check
-		// only after a restart.
-		if (trust.trustedKeys.length >= TRUSTED_KEYS.free)
-			return { setting, knowledge: { exponent, finder }, isAtLimit: true };
+		// only after a restart. Likewise, the place of a rejected key may be filled only then.
+		if (trust.trustedKeys.length + trust.rejectedKeys.length >= TRUSTED_KEYS.free)
+			return { setting, knowledge: { exponent, finder, journals, forks } };
 		return {
 			setting,
 			knowledge: {
@@ -411,15 +416,7 @@ export class Checker {
 			case "own-journal-forked":
 				return assert(lostKeys.has(this.daemon.key), "its journal forked without a cause");
 			case "key-wrong": {
-				const { key, fault, exponent } = output.facts;
-				// A node that has miscomputed a residue believes it once a trusted key has copied it.
-				if (
-					guiltyKeys.has(this.daemon.key) &&
-					exponent !== null &&
-					this.#facts.miscomputed.has(exponent) &&
-					this.#facts.hasCopies
-				)
-					return;
+				const { key, fault } = output.facts;
 				return assert(
 					(fault === "two-histories" ? lostKeys : guiltyKeys).has(key),
 					`rejected the honest key ${key} for ${fault}`,
@@ -433,6 +430,7 @@ export class Checker {
 				);
 			}
 			case "range-settled":
+				this.settledAt = this.#now - this.daemon.clockErrorMs;
 				return this.#core.shared === null ? this.#checkRangeTested(output.facts) : this.checkTruth();
 			case "link-opened":
 				return void (this.#hasHadLink = true);

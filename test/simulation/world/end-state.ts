@@ -1,7 +1,7 @@
 // What must be true in the end, once all faults have stopped: the liveness half of the checker.
 import { isSigned } from "../../../src/protocol/messages/kinds.ts";
 import { isKnownMersenne } from "../../../src/search/exponents.ts";
-import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
+import { isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { type Checker, type Facts, isMisled } from "./checker.ts";
 
 /** A node without an end to its range has to finish this many tests. */
@@ -9,9 +9,15 @@ const MIN_TESTS = 2;
 
 /**
  * Describes what the node has not achieved yet; null if nothing is missing. `testsBefore`: how many
- * tests it had done when the faults ended.
+ * tests it had done when the faults ended. isEndless: some node's range has no end, so its
+ * results keep causing checks.
  */
-export function missingWork(checker: Checker, facts: Facts, testsBefore: number): string | null {
+export function missingWork(
+	checker: Checker,
+	facts: Facts,
+	testsBefore: number,
+	{ isEndless }: { readonly isEndless: boolean },
+): string | null {
 	const { daemon, options, wasReset } = checker;
 	const { core } = daemon;
 	const { shared, node } = core;
@@ -23,10 +29,14 @@ export function missingWork(checker: Checker, facts: Facts, testsBefore: number)
 	}
 	if (daemon.isUp && (shared === null ? !core.isDone : !shared.isFinished)) return "its range is not done";
 	if (daemon.isUp && daemon.options.exitsWhenDone === true) return "it does not exit";
-	if (daemon.isUp && checker.isTesting) return "it is still testing";
-	for (const exponent of daemon.isUp ? checker.queuedChecks : []) {
+	if (daemon.isUp && checker.isTesting && !isEndless) return "it is still testing";
+	const checks = [...checker.queuedChecks].slice(0, isEndless ? MIN_TESTS : undefined);
+	for (const exponent of daemon.isUp ? checks : []) {
 		const { evidence } = shared!;
-		const isNeedless = evidence.checks.isTooFarAhead(exponent) || evidence.knowledge.state(exponent) === "factored";
+		const state = evidence.knowledge.state(exponent);
+		// A long test is not repeated once somebody has checked its proof.
+		const isProved = state === "double-checked" && isLongTest(exponent, daemon.secondsPerTest(exponent));
+		const isNeedless = evidence.checks.isTooFarAhead(exponent) || state === "factored" || isProved;
 		if (!isNeedless && !evidence.isTestedHere(exponent)) return `its check of ${exponent} was never done`;
 	}
 	for (const exponent of facts.exponents) {
@@ -57,7 +67,11 @@ export function missingWork(checker: Checker, facts: Facts, testsBefore: number)
 }
 
 /** Describes what is wrong between two running nodes; null if nothing is. */
-export function disagreement(one: Checker, other: Checker, isConfigured: boolean): string | null {
+export function disagreement(
+	one: Checker,
+	other: Checker,
+	{ isConfigured, isEndless }: { readonly isConfigured: boolean; readonly isEndless: boolean },
+): string | null {
 	const [a, b] = [one.daemon.core, other.daemon.core];
 	const link = a.node.links.linkTo(other.daemon.port);
 	if (link === undefined) return isConfigured ? "it has no link to its configured peer" : null;
@@ -74,7 +88,10 @@ export function disagreement(one: Checker, other: Checker, isConfigured: boolean
 	if (link.provedKey !== other.daemon.key) return "it has no proof of the key of its peer";
 	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true)
 		return "it leaves its peer out of the search";
-	const journal = a.shared.journals.table.find(other.daemon.key);
-	const isBehind = journal?.trust !== "rejected" && (journal?.seq ?? 0) < b.shared.journals.table.own.seq;
-	return isSettled && isBehind ? "it lacks batches of its peer" : null;
+	const { table } = a.shared.journals;
+	const isBehind = b.shared.journals.table.all().some(({ key, seq, trust }) => {
+		const journal = table.find(key);
+		return trust === "trusted" && journal?.trust !== "rejected" && (journal?.seq ?? 0) < seq;
+	});
+	return !isEndless && isBehind ? "it lacks batches of a key that its peer trusts" : null;
 }

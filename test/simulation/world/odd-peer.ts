@@ -26,6 +26,8 @@ export interface Visit {
 	readonly keys: readonly string[];
 	/** The addresses of the world's nodes. */
 	readonly addresses: readonly string[];
+	/** Whether its keys earn trust by copying the victim's results, and then lie together. */
+	readonly areAccomplices: boolean;
 }
 
 /**
@@ -69,7 +71,8 @@ export class OddPeer implements Host {
 		this.#visit = visit;
 		this.#simulation = simulation;
 		const { clock, connections, random } = simulation;
-		if (random.happens(0.2)) this.#addChain(random.pick([3, 30, 60]));
+		if (visit.areAccomplices) this.#addAccomplices(random);
+		else if (random.happens(0.2)) this.#addChain(random.pick([3, 30, 60]));
 		else for (let keys = random.integer(1, 3); keys > 0; keys--) this.#addJournal(this.#drawRecords(random));
 		connections.attach(this);
 		connections.dial(this, visit.victim);
@@ -148,12 +151,24 @@ export class OddPeer implements Host {
 	#addChain(length: number): void {
 		const three = (index: number): WireRecord[] =>
 			[0, 2, 4].map((step) => [1_000_000 + 6 * index + step, "L", "0123456789ABCDEF", 1]);
-		const copied = this.#visit.published
-			.flatMap(({ records }) => records)
-			.filter(([, kind]) => kind === "L" || kind === "R")
-			.slice(0, 4);
-		this.#addJournal([...copied, ...three(0)]);
+		this.#addJournal([...this.#victimsResidues.slice(0, 4), ...three(0)]);
 		for (let index = 0; index < length; index++) this.#addJournal([...three(index), ...three(index + 1)]);
+	}
+
+	/** Pairs of keys agree on a lie about one exponent, mostly one that the victim has tested. */
+	#addAccomplices(random: SeededRandom): void {
+		const copied = this.#victimsResidues.slice(-8);
+		const exponent = Math.max(3, copied.at(-1)?.[0] ?? random.pick(this.#visit.exponents));
+		for (let pairs = random.integer(1, 3); pairs > 0; pairs--) {
+			const lie = random.pick([RECORDS.falseResidue, RECORDS.prime, RECORDS.probablePrime])(exponent, random);
+			const records = random.happens(0.3) && copied.length > 0 ? copied : [...copied.slice(0, -1), lie];
+			this.#addJournal(records);
+			this.#addJournal(records);
+		}
+	}
+
+	get #victimsResidues(): WireRecord[] {
+		return this.#visit.published.flatMap(({ records }) => records).filter(([, kind]) => kind === "L" || kind === "R");
 	}
 
 	#addJournal(records: readonly WireRecord[]): void {
@@ -171,6 +186,7 @@ export class OddPeer implements Host {
 const RECORDS = {
 	falseResidue: (exponent, random) => [exponent, random.pick(["L", "R"]), falseResidue(exponent, random), 1],
 	prime: (exponent) => [exponent, "L", PRIME_RESIDUE, 0],
+	probablePrime: (exponent) => [exponent, "R", "1".padStart(16, "0"), 1],
 	falseFactor: (exponent) => [exponent, "F", String(2 * 1_000_003 * exponent + 1)],
 	falseList: (exponent) => [exponent, "K", exponent, "0 1000003"],
 	listBeyond32Bits,

@@ -30,11 +30,15 @@ const MAX_PROVED_EXPONENT = 220_000;
 const CALM_ROUND_MS = 15_000;
 const MAX_CALM_ROUNDS = 150;
 /**
- * How long links and gossip get to settle: a redial, an eviction, and a few rounds of anti-entropy.
+ * How long links and gossip get to settle: a redial, an eviction, and anti-entropy with each partner.
  */
-const SETTLE_MS = 300_000;
+const SETTLE_MS = 900_000;
 /** Until then, a node may still use links that the faults have broken or delayed. */
 const EXIT_AFTER_FAULTS_MS = 20_000;
+/** A node waits for others for a minute, which begins up to a batch before it reports the end. */
+const EXIT_TIMEOUT_MS = 55_000;
+/** The longest time for a message on a link that was opened while the network was clogged. */
+const MAX_DELIVERY_MS = 7_000;
 /** The faults that worlds share with the simulations of the protocol. */
 const NETWORK_FAULTS = [
 	"cut",
@@ -60,6 +64,7 @@ export class World {
 	/** The ports of the configured peers of each machine. */
 	readonly #peers = new Map<Checker, readonly number[]>();
 	readonly #log: (line: string) => void;
+	readonly #backups = new Map<Checker, { readonly key: string; readonly restore: () => void }>();
 	#visits = 0;
 
 	constructor(seed: number, log: (line: string) => void = () => {}) {
@@ -139,7 +144,7 @@ export class World {
 		);
 		this.#configure(machine, 0.1);
 		this.#makeFallible(machine.daemon);
-		machine.daemon.onExit = () => this.#onExit(machine.daemon);
+		machine.daemon.onExit = () => this.#onExit(machine);
 		return machine;
 	}
 
@@ -170,14 +175,15 @@ export class World {
 	}
 
 	/** A node that exits because it is done leaves its whole journal with the peers that stay. */
-	#onExit({ core, key, port }: SimulatedDaemon): void {
+	#onExit({ daemon: { core, key, port }, settledAt }: Checker): void {
+		if (this.clock.now >= settledAt + EXIT_TIMEOUT_MS) return;
 		if (core.shared === null || this.clock.now < this.#calmSince + EXIT_AFTER_FAULTS_MS) return;
 		const { seq } = core.shared.journals.table.own;
 		const ports = core.shared.journals.partners.active().map(({ peer }) => peer);
 		const partners = this.machines
 			.filter(({ daemon }) => ports.includes(daemon.port))
 			.map(({ daemon }) => [daemon, daemon.incarnation] as const);
-		this.clock.after(1_000, () => {
+		this.clock.after(MAX_DELIVERY_MS, () => {
 			for (const [daemon, incarnation] of partners) {
 				if (!daemon.isUp || daemon.incarnation !== incarnation || daemon.isStalled) continue;
 				const journal = daemon.core.shared?.journals.table.find(key);
@@ -234,11 +240,13 @@ export class World {
 			daemon.database.lose();
 			daemon.up();
 		},
+		"backup, and its restoration": (machine) => this.#backUpAndRestore(machine),
 		"failing engine": ({ daemon }) => void (daemon.isEngineFailing = !daemon.isEngineFailing),
 		"one wrong residue": ({ daemon }) =>
 			void (this.#facts.miscomputed.size + this.#aboutToErr.size === 0 && this.#aboutToErr.add(daemon)),
 		"odd peer": (machine) => this.#visit(machine),
 		"two odd peers": (machine) => [machine, this.random.pick(this.machines)].forEach((victim) => this.#visit(victim)),
+		accomplices: (machine) => this.#visit(machine, /* areAccomplices */ true),
 		"time passes": () => this.#skip(this.#hunt.testSeconds * 1_000 * this.random.between(0.1, 1.2)),
 		"absence longer than a lease": (machine) => {
 			machine.stop();
@@ -250,6 +258,19 @@ export class World {
 	#inject(fault: Fault, { daemon }: Checker): void {
 		const { clock, random, connections } = this;
 		injectFault(fault, { clock, random, connections, daemon, daemons: this.machines.map((machine) => machine.daemon) });
+	}
+
+	/** The first call makes a backup of the database, and the next one returns to it. */
+	#backUpAndRestore(machine: Checker): void {
+		const { daemon } = machine;
+		machine.stop();
+		const backup = this.#backups.get(machine);
+		if (backup?.key === daemon.key) {
+			this.#backups.delete(machine);
+			this.#facts.lostKeys.add(daemon.key);
+			backup.restore();
+		} else this.#backups.set(machine, { key: daemon.key, restore: daemon.database.backUp() });
+		daemon.up();
 	}
 
 	#startLater({ daemon }: Checker): void {
@@ -266,7 +287,7 @@ export class World {
 		return this.clock.now >= this.#calmSince;
 	}
 
-	#visit({ daemon }: Checker): void {
+	#visit({ daemon }: Checker, areAccomplices = false): void {
 		const { exponents, guiltyKeys, claimedPrimes } = this.#facts;
 		const primes = exponents.filter(isKnownMersenne);
 		const addresses = this.machines.map((machine) => this.#addressOf(machine.daemon.port));
@@ -274,18 +295,15 @@ export class World {
 		const keys = this.machines.map((machine) => machine.daemon.key);
 		const victim = this.#addressOf(daemon.port);
 		const peer = new OddPeer(
-			{ port: FIRST_LIAR + this.#visits++, victim, exponents, primes, published, keys, addresses },
+			{ port: FIRST_LIAR + this.#visits++, victim, exponents, primes, published, keys, addresses, areAccomplices },
 			this,
 		);
 		for (const { key, records } of peer.batches.values()) {
 			const isTrue = ([exponent, kind, res64]: (typeof records)[number]): boolean =>
 				res64 === (kind === "L" ? residueOf(exponent) : prpResidueOf(exponent));
 			if (!records.every(isTrue)) guiltyKeys.add(key);
-			this.#facts.hasCopies ||= records.some(
-				(record) => published.some((batch) => batch.records.includes(record)) && !isTrue(record),
-			);
 			for (const record of records) if (isKnownMersenne(record[0]) && isTrue(record)) claimedPrimes.add(record[0]);
-			if (peer.batches.size <= 3) this.#log(`  ${key.slice(0, 6)} ${JSON.stringify(records)}`);
+			if (peer.batches.size <= 6) this.#log(`  ${key.slice(0, 6)} ${JSON.stringify(records)}`);
 		}
 	}
 
@@ -322,6 +340,7 @@ export class World {
 					machine,
 					this.#facts,
 					daemon.incarnation === before[index]!.incarnation ? before[index]!.testsDone : 0,
+					{ isEndless: this.#isEndless },
 				);
 				return problem === null ? [] : `${daemon.port}: ${problem}`;
 			});
@@ -342,12 +361,23 @@ export class World {
 		assert.deepEqual(missing(), []);
 	}
 
+	get #isEndless(): boolean {
+		return this.machines.some(
+			({ options: { searchOptions } }) => searchOptions.to === null && searchOptions.workers > 0,
+		);
+	}
+
 	#disagreements(): string[] {
 		const running = this.machines.filter(({ daemon }) => daemon.isUp);
 		return running.flatMap((one) =>
 			running.flatMap((other) => {
 				const problem =
-					one === other ? null : disagreement(one, other, this.#peers.get(one)!.includes(other.daemon.port));
+					one === other
+						? null
+						: disagreement(one, other, {
+								isConfigured: this.#peers.get(one)!.includes(other.daemon.port),
+								isEndless: this.#isEndless,
+							});
 				return problem === null ? [] : `${one.daemon.port} and ${other.daemon.port}: ${problem}`;
 			}),
 		);

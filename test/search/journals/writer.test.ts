@@ -1,0 +1,22 @@
+// What becomes of the records that wait for a batch when the node stops or retires its key.
+import { expect, test } from "vitest";
+import type { WireRecord } from "../../../src/search/record.ts";
+import { JournalsUnderTest } from "./journals-under-test.ts";
+
+test("a wrong result that was saved during a recovery is not left for the next key", () => {
+	const node = new JournalsUnderTest({ needsRecovery: true });
+	const { writer } = node.journals;
+	writer.add(0, [5_003, "L", "2222222222222222", 1]);
+	writer.write(0);
+	writer.retire(0, () => false);
+	expect(node.outputsOfType("store").at(-1)?.change).toEqual({ unwritten: [] });
+});
+
+test("a stop writes the results that wait behind long lists of factors", () => {
+	const node = new JournalsUnderTest();
+	const list: WireRecord = [11, "K", 11, "0 1 ".repeat(7_000)];
+	const result: WireRecord = [5_003, "L", "1111111111111111", 1];
+	for (const record of [list, list, list, result]) node.journals.writer.add(0, record);
+	node.journals.writer.flush(0);
+	expect(node.outputsOfType("store").at(-1)?.change.batches?.[0]?.batch.records).toContain(result);
+});
