@@ -4,6 +4,8 @@
 // which hold the node's other state (primes, peers, forks, its reserved exponents, and named values
 // called notes), are copied as far as SQLite can read them.
 import type { DatabaseSync } from "node:sqlite";
+import { type Batch, recordsOf } from "../search/batch.ts";
+import { dividesMersenne } from "../search/exponents.ts";
 import { readSmallTables, type Row } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { isSqliteError, openSqlite, query, rowByRow } from "./sqlite.ts";
@@ -24,6 +26,7 @@ export function salvage(
 	unlessDamaged(() => database.exec("PRAGMA writable_schema = ON"));
 	/** The last batch copied for each key. */
 	const heads = new Map<string, typeof EMPTY_JOURNAL>();
+	const areNotesIntact = readUntilDamage(database, "notes").isIntact;
 	let batchCount = 0;
 	for (const row of readableBatchRows(database)) {
 		const [_id, _journal, _seq, _low, _high, sum, sig = "", text = ""] = row.map(String);
@@ -33,7 +36,9 @@ export function salvage(
 		if (batch.seq !== head.seq + 1 || batch.prev !== head.hash) continue;
 		const hash = hashText(text);
 		heads.set(batch.key, { seq: batch.seq, hash });
-		target.write([{ durable: false, batches: [toRow({ batch, hash })] }]);
+		// A node does not verify stored factors. It relies on the notes to name the keys that lied.
+		const rejection = !areNotesIntact && hasFalseFactor(batch) && { rejectedKey: batch.key };
+		target.write([{ durable: false, batches: [toRow({ batch, hash })], ...rejection }]);
 		batchCount++;
 	}
 	const { lease, lostKey, ...values } = readSmallTables((table) => readUntilDamage(database, table).rows);
@@ -47,8 +52,14 @@ export function salvage(
 	};
 	// The note `lostKey` is not empty if the damaged database was itself still recovering from an
 	// earlier loss.
-	const hadNoEarlierLoss = lostKey === "" && readUntilDamage(database, "notes").isIntact;
+	const hadNoEarlierLoss = lostKey === "" && areNotesIntact;
 	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && journals.rows.every(isCopiedToItsEnd) };
+}
+
+function hasFalseFactor(batch: Batch): boolean {
+	return recordsOf(batch).some(
+		(record) => record.kind === "factor" && !dividesMersenne(record.exponent, record.factor),
+	);
 }
 
 /** Returns undefined if SQLite reports an error. */

@@ -3,7 +3,9 @@
 // append-only chain of signed batches. The table of batches is called "pages".
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
-import type { WireRecord } from "../search/record.ts";
+import { fieldsOf } from "../search/batch.ts";
+import { isCount, isWireRecord, type WireRecord } from "../search/record.ts";
+import { CHECK_REASONS } from "../search/shared/checks.ts";
 import type { Fork, StoredLease } from "../search/shared/events.ts";
 import type { StoredState, StoredPrime } from "./types.ts";
 import { query } from "./sqlite.ts";
@@ -105,45 +107,76 @@ export function hasExpectedTables(database: DatabaseSync): boolean {
  */
 export type Row = readonly SQLOutputValue[];
 
+type Check = (value: unknown) => boolean;
+
+const isText: Check = (value) => typeof value === "string";
+const listOf =
+	(isItem: Check): Check =>
+	(value) =>
+		Array.isArray(value) && value.every(isItem);
+const withFields =
+	(checks: Readonly<Record<string, Check>>): Check =>
+	(value) =>
+		Object.entries(checks).every(([name, check]) => check(fieldsOf(value)[name]));
+
 /**
- * Reads all tables except journals and pages. If a value is not valid JSON, calls `onDamaged` with
- * the table's name, and treats the value as missing.
+ * The small tables have no checksums, and a flipped bit often leaves valid JSON. These are the parts
+ * without which the node would crash at every start, or sign a malformed batch.
+ */
+const SHAPES = {
+	standing: withFields({ known: listOf(isText), wrong: listOf(isText) }),
+	unwritten: listOf(isWireRecord),
+	agenda: withFields({
+		tests: listOf(withFields({ exponent: isCount })),
+		checks: listOf(
+			withFields({ exponent: isCount, reason: (reason) => CHECK_REASONS.some((each) => each === reason) }),
+		),
+		disputes: listOf(withFields({ exponent: isCount })),
+		mistakes: listOf(withFields({ key: isText })),
+	}),
+	lease: withFields({ number: isCount, cells: listOf(isCount) }),
+	prime: withFields({}),
+	fork: listOf(withFields({ key: isText })),
+} satisfies Readonly<Record<string, Check>>;
+
+/**
+ * Reads all tables except journals and pages. If a value is not JSON of the expected shape, calls
+ * `onDamaged` with the table's name, and treats the value as missing.
  */
 export function readSmallTables(
 	readRows: (table: string) => readonly Row[],
 	onDamaged: (table: string) => void = () => {},
 ): Omit<StoredState, "journals"> {
-	const parseJson = (table: string, text: SQLOutputValue | undefined): unknown => {
+	const parseJson = (table: string, text: SQLOutputValue | undefined, hasShape: Check): unknown => {
 		if (typeof text !== "string") return undefined;
-		try {
-			return JSON.parse(text);
-		} catch {
-			onDamaged(table);
-			return undefined;
-		}
+		const value = attempt((): unknown => JSON.parse(text), undefined);
+		if (value !== undefined && hasShape(value)) return value;
+		onDamaged(table);
+		return undefined;
 	};
 	const notes = new Map(readRows("notes").map(([name, text]) => [name, String(text)]));
-	const { known = [], wrong = [] } = (parseJson("notes", notes.get(NOTES.standing)) ?? {}) as Partial<
+	const { known = [], wrong = [] } = (parseJson("notes", notes.get(NOTES.standing), SHAPES.standing) ?? {}) as Partial<
 		StoredState["standing"]
 	>;
 	const rejected = [...notes.keys()].map(String).filter((name) => name.startsWith(REJECTED_PREFIX));
 	const allWrong = new Set([...wrong, ...rejected.map((name) => name.slice(REJECTED_PREFIX.length))]);
 	return {
 		standing: { known: known.filter((key) => !allWrong.has(key)), wrong: [...allWrong] },
-		unwritten: (parseJson("notes", notes.get(NOTES.unwritten)) ?? []) as readonly WireRecord[],
-		agenda: parseJson("notes", notes.get(NOTES.agenda)) as StoredState["agenda"],
+		unwritten: (parseJson("notes", notes.get(NOTES.unwritten), SHAPES.unwritten) ?? []) as readonly WireRecord[],
+		agenda: parseJson("notes", notes.get(NOTES.agenda), SHAPES.agenda) as StoredState["agenda"],
 		lostKey: notes.get(NOTES.lostKey) ?? "",
 		givenUpKey: notes.get(NOTES.givenUpKey) ?? "",
-		lease: (parseJson("leases", readRows("leases")[0]?.[1]) ?? null) as StoredLease | null,
+		lease: (parseJson("leases", readRows("leases")[0]?.[1], SHAPES.lease) ?? null) as StoredLease | null,
 		primes: readRows("primes").flatMap(([exponent, finder, text]) => {
-			const { message = null, isTested = false } = (parseJson("primes", text) ?? {}) as Partial<StoredPrime>;
+			const { message = null, isTested = false } = (parseJson("primes", text, SHAPES.prime) ??
+				{}) as Partial<StoredPrime>;
 			return typeof exponent === "number" && typeof finder === "number" ? { exponent, finder, message, isTested } : [];
 		}),
 		peers: readRows("peers").flatMap(([address, id]) =>
 			typeof address === "string" && typeof id === "number" ? { address, id } : [],
 		),
 		forks: readRows("forks").flatMap(([, text]) => {
-			const batches = parseJson("forks", text) as Fork["batches"] | undefined;
+			const batches = parseJson("forks", text, SHAPES.fork) as Fork["batches"] | undefined;
 			return batches === undefined ? [] : { key: batches[0].key, batches };
 		}),
 	};
