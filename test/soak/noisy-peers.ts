@@ -7,12 +7,14 @@ import { PlainPeer } from "../end-to-end/plain-peer.ts";
 /** The first id of these peers. */
 const FIRST_ID = 45_900;
 /**
- * The first ids of two ranges of invented originators. Those in the first range are valid port
- * numbers, on which nothing listens.
+ * Two ranges of invented originators. Those in the first are valid port numbers, on which nothing
+ * listens. Together they are more than a node remembers, so its peer list and its set of seen
+ * messages reach their final sizes at once. With fewer, that set would grow for half an hour.
  */
-const FIRST_ORIGINATORS = [61_000, 1_000_000] as const;
-/** More originators than fit into a peer list, so that it is always full. */
-const ORIGINATOR_COUNT = 1_000;
+const ORIGINATORS = [
+	{ first: 61_000, count: 1_000 },
+	{ first: 1_000_000, count: 10_000 },
+] as const;
 const TICK_MS = 100;
 /** A node accepts a sustained rate of 100 PRIMEs per second on each link. */
 const PINGS_PER_TICK = 20;
@@ -26,6 +28,7 @@ const STALL_INTERVAL_MS = 15_000;
 
 export class NoisyPeers {
 	readonly #ports: readonly number[];
+	readonly #slowdown: number;
 	readonly #peers = new Set<PlainPeer>();
 	#isClosed = false;
 	#messageId = Date.now();
@@ -33,9 +36,11 @@ export class NoisyPeers {
 
 	/**
 	 * Each port gets two peers that send continuously. The other peers connect to the ports in turn.
+	 * All pauses are multiplied by `slowdown`.
 	 */
-	constructor(ports: readonly number[]) {
+	constructor(ports: readonly number[], slowdown: number) {
 		this.#ports = ports;
+		this.#slowdown = slowdown;
 		for (const [index, port] of ports.entries())
 			for (const which of [0, 1]) void this.#repeat(() => this.#flood(port, FIRST_ID + 2 * index + which), TICK_MS);
 		void this.#repeat(() => this.#claimFalsePrime(), CLAIM_INTERVAL_MS);
@@ -49,7 +54,7 @@ export class NoisyPeers {
 	}
 
 	async #repeat(action: () => Promise<void>, pauseMs: number): Promise<void> {
-		for (; !this.#isClosed; await sleep(pauseMs)) await action();
+		for (; !this.#isClosed; await this.#pause(pauseMs)) await action();
 	}
 
 	/** Does nothing if the dial fails, because the node may just have been killed. */
@@ -64,7 +69,7 @@ export class NoisyPeers {
 
 	#flood(port: number, id: number): Promise<void> {
 		return this.#withConnection(port, id, async (peer) => {
-			for (; !peer.isClosed && !this.#isClosed; await sleep(TICK_MS)) {
+			for (; !peer.isClosed && !this.#isClosed; await this.#pause(TICK_MS)) {
 				for (let count = 0; count < PINGS_PER_TICK; count++) peer.send("PING");
 				for (let count = 0; count < PRIMES_PER_TICK; count++) peer.send("PRIME", this.#forgedPrime(TRUE_EXPONENTS));
 				// Discard the answers.
@@ -86,7 +91,7 @@ export class NoisyPeers {
 		return this.#withConnection(this.#nextPort(), FIRST_ID + 100 + (turn % 1_000), async (peer) => {
 			if (turn % 3 === 0) peer.write("GET / HTTP/1.1\r\n\r\n");
 			else if (turn % 3 === 1) peer.send("PING");
-			await sleep(TICK_MS);
+			await this.#pause(TICK_MS);
 		});
 	}
 
@@ -97,7 +102,7 @@ export class NoisyPeers {
 	#sendWithoutReading(): Promise<void> {
 		return this.#withConnection(this.#nextPort(), FIRST_ID + 60, async (peer) => {
 			peer.socket.pause();
-			for (let turn = 0; turn < 100 && !peer.isClosed && !this.#isClosed; turn++, await sleep(TICK_MS))
+			for (let turn = 0; turn < 100 && !peer.isClosed && !this.#isClosed; turn++, await this.#pause(TICK_MS))
 				for (let count = 0; count < 200; count++) peer.send("PING");
 		});
 	}
@@ -109,8 +114,13 @@ export class NoisyPeers {
 		msg_id: number;
 	} {
 		const turn = this.#turn++;
-		const msg_originator = FIRST_ORIGINATORS[turn % 10 === 0 ? 0 : 1] + (turn % ORIGINATOR_COUNT);
+		const { first, count } = ORIGINATORS[turn % 10 === 0 ? 0 : 1];
+		const msg_originator = first + (turn % count);
 		return { data: exponents[turn % exponents.length]!, ttl: 2, msg_originator, msg_id: this.#messageId++ };
+	}
+
+	#pause(ms: number): Promise<void> {
+		return sleep(ms * this.#slowdown);
 	}
 
 	#nextPort(): number {

@@ -25,7 +25,13 @@ const { values } = parseArgs({
 		 */
 		warmup: { type: "string", default: "16" },
 		from: { type: "string", default: "20000" },
-		/** A file for all samples, one per line. */
+		/**
+		 * For a busy machine: floods and kills are this many times rarer, and the nodes compute for
+		 * only `throttle` percent of the time.
+		 */
+		slowdown: { type: "string", default: "1" },
+		throttle: { type: "string", default: "100" },
+		/** A file for all samples, including those of the warm-up, one per line. */
 		samples: { type: "string" },
 	},
 });
@@ -80,19 +86,20 @@ const first = await freePorts(STABLE_NODES + CHURNING_NODES);
 const ports = Array.from({ length: STABLE_NODES + CHURNING_NODES }, (_, index) => first + index);
 const nodes = ports.map((port, index) => {
 	const peers = index === 0 ? [] : ["--peers", String(port - 1)];
-	return new SoakNode(port, folder, [...peers, "--from", values.from, "--generate-every", "0"]);
+	const search = ["--from", values.from, "--throttle", values.throttle, "--generate-every", "0"];
+	return new SoakNode(port, folder, [...peers, ...search]);
 });
 const stableNodes = nodes.slice(0, STABLE_NODES);
 const samples = new Map(stableNodes.map((node): [SoakNode, Sample[]] => [node, []]));
 let kills = 0;
 const stop = new AbortController();
-const noise = new NoisyPeers(ports);
+const noise = new NoisyPeers(ports, Number(values.slowdown));
 try {
 	await Promise.all(nodes.map(({ process: node }) => node.listening()));
 	const started = performance.now();
 	const churn = nodes.slice(STABLE_NODES).map(killAndRestart);
 	const end = started + 60_000 * (Number(values.warmup) + Number(values.minutes));
-	for (let next = started + 60_000 * Number(values.warmup); next < end; next += SAMPLE_INTERVAL_MS) {
+	for (let next = started + SAMPLE_INTERVAL_MS; next < end; next += SAMPLE_INTERVAL_MS) {
 		await sleep(Math.max(0, next - performance.now()));
 		for (const node of stableNodes) await takeSample(node, (performance.now() - started) / 1_000);
 		if (process.stdout.isTTY)
@@ -110,14 +117,14 @@ try {
 
 async function takeSample(node: SoakNode, at: number): Promise<void> {
 	const sample = await node.sample(at);
-	samples.get(node)!.push(sample);
+	if (at >= 60 * Number(values.warmup)) samples.get(node)!.push(sample);
 	if (values.samples !== undefined)
 		appendFileSync(values.samples, `${JSON.stringify({ node: node.port, ...sample })}\n`);
 }
 
 async function killAndRestart(node: SoakNode): Promise<void> {
 	while (!stop.signal.aborted) {
-		await sleep(Math.random() * MAX_LIFETIME_MS);
+		await sleep(Math.random() * MAX_LIFETIME_MS * Number(values.slowdown));
 		await node.kill();
 		kills++;
 		node.restart();
