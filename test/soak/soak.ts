@@ -87,7 +87,8 @@ const ports = Array.from({ length: STABLE_NODES + CHURNING_NODES }, (_, index) =
 const nodes = ports.map((port, index) => {
 	const peers = index === 0 ? [] : ["--peers", String(port - 1)];
 	const search = ["--from", values.from, "--throttle", values.throttle, "--generate-every", "0"];
-	return new SoakNode(port, folder, [...peers, ...search]);
+	// At the default priority, throttled tests would hardly advance on a busy machine.
+	return new SoakNode(port, folder, [...peers, ...search, ...(values.throttle === "100" ? [] : ["--nice", "0"])]);
 });
 const stableNodes = nodes.slice(0, STABLE_NODES);
 const samples = new Map(stableNodes.map((node): [SoakNode, Sample[]] => [node, []]));
@@ -99,8 +100,8 @@ try {
 	const started = performance.now();
 	const churn = nodes.slice(STABLE_NODES).map(killAndRestart);
 	const end = started + 60_000 * (Number(values.warmup) + Number(values.minutes));
-	for (let next = started + SAMPLE_INTERVAL_MS; next < end; next += SAMPLE_INTERVAL_MS) {
-		await sleep(Math.max(0, next - performance.now()));
+	while (performance.now() < end) {
+		await sleep(SAMPLE_INTERVAL_MS * Math.sqrt(Number(values.slowdown)));
 		for (const node of stableNodes) await takeSample(node, (performance.now() - started) / 1_000);
 		if (process.stdout.isTTY)
 			process.stdout.write(`\r${Math.round((end - performance.now()) / 1_000)} s to go, ${kills} kills `);
