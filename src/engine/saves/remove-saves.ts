@@ -25,15 +25,15 @@ const MAX_WRITE_MS = 60_000;
  */
 export async function removeOldSaves(folder: string): Promise<void> {
 	const names = await namesIn(folder);
-	// The second run of a prime can take months, and the finished first run is needed until then.
-	const isBeingConfirmed = (name: string): boolean =>
-		names.some((other) => other.startsWith(`${name.split(".")[0]}-confirm`));
+	// A finished run is needed until its proof is made, and that of a prime until its second run ends.
+	const isStillNeeded = (name: string): boolean =>
+		names.some((other) => ["-residues", "-confirm"].some((suffix) => other.startsWith(name.split(".")[0] + suffix)));
 	for (const name of names) {
 		const path = join(folder, name);
 		const writer = writerPidOf(name);
 		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS))
 			await rm(path, { force: true });
-		if (name.endsWith(".save") && !isBeingConfirmed(name) && (await ageMs(path)) >= MAX_RETENTION_MS)
+		if (name.endsWith(".save") && !isStillNeeded(name) && (await ageMs(path)) >= MAX_RETENTION_MS)
 			await removeIfFinished(path);
 	}
 }

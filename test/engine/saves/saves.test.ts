@@ -125,6 +125,14 @@ describe("the saves of a test", () => {
 		expect(await savedTests(folder)).toEqual([{ exponent: EXPONENT, done: 1 }]);
 	});
 
+	it("of a finished test stay until its proof is made, however long the machine is off", async () => {
+		await open().write(save(EXPONENT));
+		await utimes(path("M521-prp.save"), 1, 1);
+		await mkdir(path("M521-prp-residues"));
+		await removeOldSaves(folder);
+		expect(await readIteration()).toBe(EXPONENT);
+	});
+
 	it("leave no temporary files of killed processes, but files that may still be written stay", async () => {
 		await open().write(save(10));
 		const { pid: dead } = spawnSync(process.execPath, ["-e", ""]);
