@@ -15,13 +15,14 @@ import type { Engine } from "../engine/engine.ts";
 import type { SwarmOptions } from "../net/swarm/swarm.ts";
 import { Transport } from "../net/transport.ts";
 import { type CoreOptions, createCore } from "../node/create-core.ts";
-import { Driver } from "../node/driver.ts";
+import { type Done, Driver, type Records } from "../node/driver.ts";
 import type { Input } from "../node/events.ts";
 import { TIMING } from "../protocol/base/routines.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import { wireForm } from "../protocol/messages/kinds.ts";
 import { mistakeIn, mistakeInRest, parseMessage } from "../protocol/messages/parse.ts";
 import type { Respond } from "../protocol/respond.ts";
+import { recordsOf } from "../search/batch.ts";
 import { dividesMersenne, failsQuickCheck } from "../search/exponents.ts";
 import type { Want } from "../search/payloads.ts";
 import type { Identity } from "../storage/identity.ts";
@@ -196,6 +197,17 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		feed({ type: "batches-read", id: requestId, ...result });
 	};
 
+	const write = async (records: Records, durable: boolean, done: Done): Promise<void> => {
+		const error = await database.write(records, { durable }).then(
+			() => null,
+			(reason: Error) => reason,
+		);
+		done(error);
+		if (error !== null) return;
+		for (const { batch } of records.batches ?? [])
+			if (batch.key === identity.publicKey) await tests.forget(recordsOf(batch).map(({ exponent }) => exponent));
+	};
+
 	// The handlers that perform the outputs of the core. node/events.ts describes the outputs.
 	const driver: Driver = new Driver(core, {
 		clock,
@@ -210,8 +222,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),
 		},
 		storage: {
-			write: (records, durable, onStored) =>
-				void database.write(records, { durable }).then(() => onStored(null), onStored),
+			write: (records, durable, done) => void write(records, durable, done),
 			"read-batches": (output) => void readBatches(output.id, output.wants),
 		},
 		signatures: createVerifier(feed),

@@ -186,11 +186,13 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers): Promise<voi
 	node.tests.cancelAll();
 	await Promise.all([node.transport.stop(), httpServers.close(), ...node.engines.map((engine) => engine.close())]);
 	await node.database.close();
+	// The next key must not publish the result that showed a mistake, since it may be the wrong one.
+	if (node.core.needsNewKey || node.core.hasGivenUp) await node.tests.forget();
 	node.recorder.write("stopped", {});
 }
 
 function maintain(
-	{ core, clock, engines, database, tests, recorder, workDone }: DaemonNode,
+	{ core, clock, engines, database, tests, proofs, recorder, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
@@ -199,6 +201,7 @@ function maintain(
 		engine
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
+	if (core.unpublishedRecords === 0) void proofs.removeNew((exponent) => core.isSuperseded(exponent));
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
 	database.write({ peers: core.addressesToStore() }, { durable: false }).catch(() => {});
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);

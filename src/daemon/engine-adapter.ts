@@ -61,9 +61,9 @@ interface SearchTest extends RunningTest {
 
 interface Dependencies {
 	readonly config: Pick<NodeConfig, "kind" | "search" | "prove-above">;
-	readonly searchEngine: Pick<Engine, "test" | "resumableKinds" | "estimateSeconds">;
+	readonly searchEngine: Pick<Engine, "test" | "resumableKinds" | "estimateSeconds" | "forgetFinishedTests">;
 	readonly checkEngine: Pick<Engine, "test">;
-	readonly proofs: Pick<ProofFiles, "plan" | "addOwn" | "drop">;
+	readonly proofs: Pick<ProofFiles, "plan" | "isBegun" | "addOwn" | "removeNew" | "drop">;
 	readonly feed: (input: Input) => void;
 	/**
 	 * How far others have already looked for factors, according to imported lists of GIMPS results.
@@ -84,6 +84,11 @@ export class EngineAdapter {
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
 	readonly #failurePause = new FailurePause();
+	/**
+	 * The exponents of answered tests that have left their last save or their proof behind, so that a
+	 * crash before the result is stored loses neither.
+	 */
+	readonly #answered = new Set<number>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -107,6 +112,21 @@ export class EngineAdapter {
 
 	cancelAll(): void {
 		for (const exponent of this.#searchTests.keys()) this.cancel(exponent);
+	}
+
+	/**
+	 * Deletes what the tests of these exponents have left behind; by default, what all have. Call it
+	 * once their results are stored. Otherwise the last save would answer a later test of the
+	 * exponent, and a wrong residue would confirm itself.
+	 */
+	async forget(exponents: Iterable<number> = this.#answered): Promise<void> {
+		const { searchEngine, proofs, onFailure } = this.#dependencies;
+		for (const exponent of exponents) {
+			if (!this.#answered.has(exponent)) continue;
+			await searchEngine.forgetFinishedTests(exponent).catch((error: Error) => onFailure("search-failed", error));
+			await proofs.removeNew((other) => other === exponent);
+			this.#answered.delete(exponent);
+		}
 	}
 
 	/** Answers with the input "verdict". */
@@ -141,7 +161,7 @@ export class EngineAdapter {
 	}
 
 	async #runSearchTest(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<void> {
-		const { proofs, feed, onResidue, onFailure } = this.#dependencies;
+		const { searchEngine, proofs, feed, onResidue, onFailure } = this.#dependencies;
 		const { exponent } = test;
 		try {
 			// Assigned before the first await, so that a claim of the same exponent can wait for this
@@ -152,14 +172,16 @@ export class EngineAdapter {
 			this.testsDone++;
 			const proof =
 				"proof" in result && result.proof !== undefined
-					? await proofs.addOwn(result.proof, result.prime ? exponent : undefined, test.abort.signal)
+					? await proofs.addOwn(result.proof, result.prime ? exponent : undefined)
 					: undefined;
 			const outcome = outcomeOf(result, proof);
 			if (outcome.kind !== "factor") onResidue(exponent, outcome);
-			if (this.#removeIfCurrent(test)) feed({ type: "tested", exponent, outcome });
-			// The test was cancelled, so its result will not be published, and no node will ask for its
-			// proof.
-			else if (proof !== undefined) proofs.drop(proof.hash);
+			// The result of a cancelled test is not published, so no node will ask for its proof.
+			if (!this.#removeIfCurrent(test)) return proof && proofs.drop(proof.hash);
+			const hasLeftFiles = proof !== undefined || searchEngine.resumableKinds(exponent).length > 0;
+			// The second run of a prime needs the save of the first.
+			if (hasLeftFiles && !result.prime) this.#answered.add(exponent);
+			feed({ type: "tested", exponent, outcome });
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
 			if (this.#searchTests.get(exponent) !== test) return;
@@ -193,6 +215,7 @@ export class EngineAdapter {
 				...request,
 			});
 		if (isConfirmation) return run({ kind: kind ?? "PRP", factorFirst: false });
+		if (this.#answered.has(exponent)) await this.forget([exponent]);
 		const plan = await this.#chooseKindAndProof(exponent, kind);
 		if (plan.proof === undefined) return run(plan);
 		const result = await run({ ...plan, confirm: false });
@@ -215,13 +238,15 @@ export class EngineAdapter {
 		requestedKind: TestKind | undefined,
 	): Promise<Pick<TestOptions, "kind" | "proof">> {
 		const { config, searchEngine, proofs } = this.#dependencies;
-		// Proofs are for other nodes, so a node that searches alone makes none.
-		const isProofUseful = config.search === "shared" && searchEngine.estimateSeconds(exponent) > config["prove-above"];
+		const seconds = searchEngine.estimateSeconds(exponent);
+		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the
+		// estimate is only a guess, which must not cost a begun proof.
+		const isProofUseful = config.search === "shared" && (seconds > config["prove-above"] || proofs.isBegun(exponent));
 		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
 		const resumableKinds = searchEngine.resumableKinds(exponent);
 		const resumableKind = resumableKinds.includes(preferredKind) ? preferredKind : resumableKinds[0];
 		const kind = requestedKind ?? resumableKind ?? preferredKind;
-		const proof = kind === "PRP" && isProofUseful ? await proofs.plan(exponent) : undefined;
+		const proof = kind === "PRP" && isProofUseful ? await proofs.plan(exponent, seconds) : undefined;
 		return { kind, ...(proof && { proof }) };
 	}
 

@@ -2,18 +2,18 @@
 // fraction of its time; they download it in pieces, by its SHA-256 hash. When the proofs take too
 // much space, the oldest are deleted, those of other nodes first. That does not affect the results.
 // The files are:
-//   M<exponent>-<power>.new   being written by a test of this node
+//   M<exponent>-<power>.new   made by a test of this node whose result is not stored yet
 //   <hash>.part               being downloaded from a peer; the download continues after a restart
 //   <hash>.proof              complete, and either our own or verified; offered to peers
 //   <hash>.own                empty; marks a proof of this node, which its user may want to send to GIMPS
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
 import { createHash } from "node:crypto";
-import { createReadStream, mkdirSync, readdirSync, statSync } from "node:fs";
-import { copyFile, mkdir, readdir, stat, statfs, writeFile } from "node:fs/promises";
+import { createReadStream, existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
+import { copyFile, link, mkdir, readdir, stat, statfs, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { EngineError, type Engine, type ProofOptions, type ProofSummary } from "../engine/engine.ts";
-import { defaultPower, powerWithin, residueDiskBytes } from "../engine/proof-power.ts";
+import { powerForSpeed, powerWithin, residueDiskBytes, residueFolder } from "../engine/proof-power.ts";
 import { proofSpace } from "../engine/proof-space.ts";
 import type { Input } from "../node/events.ts";
 import { isSystemError } from "../platform/file-error.ts";
@@ -73,9 +73,9 @@ export class ProofFiles {
 	 * Plans the proof of a new test. With power n it is verified about 2^n times faster than the
 	 * test; a higher n needs more disk. Undefined if none fits.
 	 */
-	async plan(exponent: number): Promise<ProofOptions | undefined> {
+	async plan(exponent: number, testSeconds: number): Promise<ProofOptions | undefined> {
 		const { folder, maxBytes, workers = 1, onPlan } = this.#options;
-		const wanted = defaultPower(exponent);
+		const wanted = powerForSpeed(exponent, testSeconds);
 		const power = powerWithin(
 			exponent,
 			wanted,
@@ -90,23 +90,40 @@ export class ProofFiles {
 		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
 	}
 
+	/** Whether an interrupted test has stored residues for its proof. */
+	isBegun(exponent: number): boolean {
+		return existsSync(residueFolder(dirname(this.#options.folder), exponent));
+	}
+
 	/**
 	 * Stores the finished proof of one of our tests under its hash. Returns undefined if that fails.
-	 * `prime` is the exponent, if it gives one. If the test is aborted meanwhile, this also returns
-	 * undefined, and leaves the file in place: a test that continues from its last save looks there.
+	 * `prime` is the exponent, if it gives one. The file also keeps its old name until removeNew(),
+	 * because after a crash the test continues from its last save and looks there.
 	 */
-	async addOwn({ file, power }: ProofSummary, prime?: number, signal?: AbortSignal): Promise<Proof | undefined> {
+	async addOwn({ file, power }: ProofSummary, prime?: number): Promise<Proof | undefined> {
 		try {
 			const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
 			// The proof can be published even if the disk has no room for its copy or its marker.
 			if (prime !== undefined) await this.#keepForever(file, prime).catch((error: unknown) => this.#report(error));
-			if (signal?.aborted === true) return undefined;
-			await rename(file, this.#path(hash, "proof"));
+			await addName(file, this.#path(hash, "proof"));
 			await writeFile(this.#path(hash, "own"), "").catch((error: unknown) => this.#report(error));
 			await this.#deleteOldest().catch((error: unknown) => this.#report(error));
 			return { power, bytes: size, hash };
 		} catch (error) {
 			return this.#report(error);
+		}
+	}
+
+	/** Removes the .new files of the exponents whose tests will not be continued. */
+	async removeNew(isOver: (exponent: number) => boolean): Promise<void> {
+		const { folder } = this.#options;
+		try {
+			for (const name of await readdir(folder)) {
+				const exponent = /^M(\d+)-\d+\.new$/.exec(name)?.[1];
+				if (exponent !== undefined && isOver(Number(exponent))) await rm(join(folder, name), { force: true });
+			}
+		} catch (error) {
+			this.#report(error);
 		}
 	}
 
@@ -207,6 +224,15 @@ export class ProofFiles {
 		if (!(error instanceof EngineError || isSystemError(error))) throw error;
 		this.#options.onFailure(error);
 	}
+}
+
+/** Gives a file a second name. A file system without hard links, such as FAT, gets a copy. */
+async function addName(file: string, path: string): Promise<void> {
+	await rm(path, { force: true });
+	await link(file, path)
+		.catch(() => copyFile(file, path))
+		// If there is no room for the copy, the new name matters more.
+		.catch(() => rename(file, path));
 }
 
 function markerOf(path: string): string {

@@ -14,6 +14,15 @@ const POWER_THRESHOLDS = [420_000, 1_700_000, 6_700_000, 26_600_000, 106_500_000
 export const MAX_PROOF_POWER = 12;
 /** Each residue is stored with its SHA-256. */
 const DIGEST_BYTES = 32;
+/**
+ * A worker writes less than 5 GB a day. Saves normally have 3 GB of that and proofs `own`. Proofs
+ * may take up to `max`, and what exceeds `own` is taken from the saves.
+ */
+const PROOF_BYTES_PER_DAY = { own: 1.8e9, max: 4.3e9 };
+/** Saves keep at least this share of their bytes, even if the user asks for a very high power. */
+const MIN_SHARE_FOR_SAVES = 1 / 20;
+/** Shorter tests have a proof only on request, which the limits per day should not overrule. */
+const MIN_COUNTED_SECONDS = 60;
 
 /** The default power for this exponent, or 0 if a proof is not worthwhile. */
 export function defaultPower(exponent: number): number {
@@ -50,4 +59,30 @@ export function proofFileBytes(exponent: number, power: number): number {
 export function powerWithin(exponent: number, power: number, diskBytes: number): number {
 	while (power > 0 && residueDiskBytes(exponent, power) + proofFileBytes(exponent, power) > diskBytes) power--;
 	return power;
+}
+
+/**
+ * The default power, or a lower one if tests of this duration would wear the disk too fast. Other
+ * nodes ignore a proof below power 5 whose check takes them over a minute, so this stays well clear.
+ */
+export function powerForSpeed(exponent: number, testSeconds: number): number {
+	let power = defaultPower(exponent);
+	const lowest = Math.min(5, Math.max(1, Math.ceil(Math.log2(testSeconds / 20))));
+	while (power > lowest && proofBytesPerDay(exponent, power, testSeconds) > PROOF_BYTES_PER_DAY.max) power--;
+	return power;
+}
+
+/** What is left for the saves of a test with a proof, of the bytes per day that others may write. */
+export function saveBytesBesideProof(usual: number, exponent: number, power: number, testSeconds: number): number {
+	const excess = Math.max(0, proofBytesPerDay(exponent, power, testSeconds) - PROOF_BYTES_PER_DAY.own);
+	return Math.max(usual * MIN_SHARE_FOR_SAVES, usual - excess);
+}
+
+/**
+ * Each test writes its residues, its proof and a last save of four residues. A node also downloads
+ * about one proof for each that it makes.
+ */
+function proofBytesPerDay(exponent: number, power: number, testSeconds: number): number {
+	const bytes = residueDiskBytes(exponent, power) + 2 * proofFileBytes(exponent, power) + 4 * Math.ceil(exponent / 8);
+	return (bytes * 86_400) / Math.max(testSeconds, MIN_COUNTED_SECONDS);
 }

@@ -15,6 +15,8 @@ function start(
 	const proof = { power: 7, bytes: 1_000, hash: "its hash" };
 	const proofs = {
 		plan: () => Promise.resolve(undefined),
+		isBegun: () => false,
+		removeNew: () => Promise.resolve(),
 		addOwn: () => Promise.resolve(proof),
 		drop: (hash: string) => inputs.push(`dropped ${hash}`),
 	};

@@ -1,7 +1,7 @@
 // Proof files on a real disk: they are sent and received in pieces, and accepted only after a
 // check.
 import { createHash } from "node:crypto";
-import { mkdtemp, readdir, rm, symlink, utimes, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, symlink, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -63,6 +63,7 @@ async function addOwnProof(files: ProofFiles, content = CONTENT): Promise<string
 	const file = join(folder, `M${EXPONENT}-1.new`);
 	await writeFile(file, content);
 	const proof = await files.addOwn({ ...SUMMARY, file });
+	await files.removeNew(() => true);
 	return proof!.hash;
 }
 
@@ -160,12 +161,13 @@ test("a file with an unexpected hash is refused, even if it is valid; it can be 
 
 test("if there is no space, the proofs of others are deleted first, then the oldest, but never the copy of a prime's", async () => {
 	const files = open({}, 2.5 * CONTENT.length);
-	const file = join(folder, "M1.new");
+	const file = join(folder, "M1-1.new");
 	const hashes: string[] = [];
 	await writeFile(join(folder, "newer and checked.proof"), CONTENT);
 	for (const byte of [1, 2, 3]) {
 		await writeFile(file, Buffer.from(CONTENT).fill(byte));
 		hashes.push((await files.addOwn({ ...SUMMARY, file }, byte === 1 ? EXPONENT : undefined))!.hash);
+		await files.removeNew(() => true);
 		await utimes(join(folder, `${hashes.at(-1)}.proof`), byte, byte);
 	}
 	const kept = hashes.slice(1).flatMap((hash) => [`${hash}.proof`, `${hash}.own`]);
@@ -182,11 +184,16 @@ test("the unfinished downloads of an earlier run are listed, and can be dropped"
 	await expect.poll(() => readdir(folder), { timeout: 30_000 }).toEqual([]);
 });
 
-test("the proof of a test that is stopped during the hashing stays where the continued test looks for it", async () => {
-	const file = join(folder, `M${EXPONENT}-1.new`);
-	await writeFile(file, CONTENT);
-	const stop = new AbortController();
-	const adding = open().addOwn({ ...SUMMARY, file }, undefined, stop.signal);
-	stop.abort();
-	expect([await adding, await readdir(folder), failures]).toEqual([undefined, [`M${EXPONENT}-1.new`], []]);
+test("a proof also stays where a continued test looks for it, until that test is over", async () => {
+	const name = `M${EXPONENT}-1.new`;
+	const files = open();
+	await writeFile(join(folder, name), CONTENT);
+	// The second time stands for a test that continues after a crash.
+	for (let time = 0; time < 2; time++)
+		expect(await files.addOwn({ ...SUMMARY, file: join(folder, name) })).toMatchObject({ hash: HASH });
+	await files.removeNew((exponent) => exponent !== EXPONENT);
+	expect(CONTENT.equals(await readFile(join(folder, name)))).toBe(true);
+	await files.removeNew((exponent) => exponent === EXPONENT);
+	expect([(await readdir(folder)).toSorted(), failures]).toEqual([[`${HASH}.own`, `${HASH}.proof`], []]);
+	expect(CONTENT.equals(await readFile(join(folder, `${HASH}.proof`)))).toBe(true);
 });

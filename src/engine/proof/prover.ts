@@ -12,7 +12,7 @@ import { EngineError, type ProofOptions, type ProofSummary } from "../engine.ts"
 import { now } from "../host/machine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { divideByNine } from "../integers/residue-bytes.ts";
-import { proofFileBytes, residueFolder } from "../proof-power.ts";
+import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
 import { sync, syncFolder, writeAtomically } from "../../platform/atomic-file.ts";
 import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { open, rename, rm } from "../../platform/retrying-files.ts";
@@ -178,10 +178,9 @@ export class Prover {
 		};
 	}
 
-	/** Looks for a proof of this test that an earlier process wrote. */
+	/** Looks for a proof of this test that an earlier process wrote, perhaps with another power. */
 	async #findEarlierProof(residue: Uint8Array): Promise<ProofSummary | undefined> {
-		const { power } = this.#options;
-		const files = Array.from({ length: power }, (_, i) => this.#pathFor(power - i));
+		const files = Array.from({ length: MAX_PROOF_POWER }, (_, i) => this.#pathFor(MAX_PROOF_POWER - i));
 		const existing = files.find((path) => existsSync(path));
 		if (existing === undefined)
 			return this.#isLossLogged ? undefined : this.#log("too few residues are left: no proof");

@@ -17,7 +17,7 @@ import {
 import type { FactoringContext } from "../factoring/factor-search.ts";
 import { firstUntriedK } from "../factoring/factoring.ts";
 import { now } from "../host/machine.ts";
-import { residueFolder } from "../proof-power.ts";
+import { residueFolder, saveBytesBesideProof } from "../proof-power.ts";
 import type { Prover } from "../proof/prover.ts";
 import { saveName, type SaveStore, SHORT_TEST_SECONDS, saveStoreFor } from "../saves/saves.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
@@ -210,6 +210,7 @@ export class ExponentTest {
 		const sequence = kind === "LL" ? new LucasLehmer(start) : new ProbablePrime({ ...start, residues });
 		const { history, save } = await runSequence(sequence, {
 			...this.#context,
+			...(residues && { saveBytesPerDay: this.#saveBytesPerDay(residues.power) }),
 			store: store && {
 				write: async (state) => {
 					// A test that resumes from this save will not compute the proof's earlier residues again.
@@ -228,6 +229,12 @@ export class ExponentTest {
 		if (result.prime || result.seconds >= SHORT_TEST_SECONDS) await save();
 		sequence.squarer.close();
 		return { result, residue: last.residue };
+	}
+
+	#saveBytesPerDay(power: number): number {
+		const { exponent } = this.#order;
+		const { factoring, saveBytesPerDay = Number.POSITIVE_INFINITY } = this.#context;
+		return saveBytesBesideProof(saveBytesPerDay, exponent, power, factoring.costs.testSeconds(exponent));
 	}
 
 	/** Returns undefined if no proof was requested or none can be made. */
