@@ -88,7 +88,7 @@ const nodes = ports.map((port, index) => {
 	const peers = index === 0 ? [] : ["--peers", String(port - 1)];
 	const search = ["--from", values.from, "--throttle", values.throttle, "--generate-every", "0"];
 	// At the default priority, throttled tests would hardly advance on a busy machine.
-	return new SoakNode(port, folder, [...peers, ...search, ...(values.throttle === "100" ? [] : ["--nice", "0"])]);
+	return new SoakNode(port, folder, [...peers, ...search, ...(values.throttle === "100" ? [] : ["--nice", "8"])]);
 });
 const stableNodes = nodes.slice(0, STABLE_NODES);
 const samples = new Map(stableNodes.map((node): [SoakNode, Sample[]] => [node, []]));
