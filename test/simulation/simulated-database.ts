@@ -8,7 +8,7 @@ import type { PackedRecords } from "../../src/search/knowledge/table.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import type { Clock } from "../../src/simulation/clock.ts";
 import { readState } from "../../src/storage/database.ts";
-import { migrate, NOTES } from "../../src/storage/schema.ts";
+import { migrate, NOTES, readSmallTables } from "../../src/storage/schema.ts";
 import { query } from "../../src/storage/sqlite.ts";
 import { Store, toBatch, toRow } from "../../src/storage/store.ts";
 import type { StoredState } from "../../src/storage/types.ts";
@@ -85,6 +85,11 @@ export class SimulatedDatabase {
 	/** What a node would read if it started now, apart from the records. */
 	get state(): StoredState {
 		return readState(this.#disk);
+	}
+
+	/** The stored lists of keys. This is much faster than `state`. */
+	get standing(): StoredState["standing"] {
+		return readSmallTables((table) => (table === "notes" ? query(this.#disk, "SELECT * FROM notes") : [])).standing;
 	}
 
 	/** Opens the database at a start of the node. `answer` receives the batches that are read. */

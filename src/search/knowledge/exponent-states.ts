@@ -78,15 +78,16 @@ export class Chunk {
 	}
 
 	/**
-	 * Tries all UNCHECKED exponents for small factors, which takes about 2 us each. Returns how many
-	 * there were.
+	 * Tries the UNCHECKED exponents in the interval for small factors, which takes about 2 us each.
+	 * Returns how many there were.
 	 */
-	trySmallFactors(): number {
+	trySmallFactors({ start, end }: Block): number {
 		const count = this.counts[UNCHECKED]!;
 		if (count === 0) return 0;
-		for (let index = this.states.indexOf(UNCHECKED); index >= 0; index = this.states.indexOf(UNCHECKED, index + 1))
+		let index = this.states.indexOf(UNCHECKED, Math.max(0, this.index(start)));
+		for (; index >= 0 && index < this.index(end); index = this.states.indexOf(UNCHECKED, index + 1))
 			this.set(index, hasSmallFactor(this.exponent(index)) ? SMALL_FACTOR : OPEN);
-		return count;
+		return count - this.counts[UNCHECKED]!;
 	}
 
 	/** How many exponents may need a test. */

@@ -57,6 +57,8 @@ export class Knowledge {
 	readonly states = new ExponentStates();
 	readonly #from: number;
 	readonly #to: number;
+	/** The range, widened to whole blocks. */
+	readonly #blocksOfRange: Block;
 	/** No exponent of the search below this one needs a test, so `frontier` starts its scan here. */
 	#resolvedBelow: number;
 	readonly table = new RecordTable();
@@ -76,6 +78,7 @@ export class Knowledge {
 	constructor({ from = 2, to = null, evaluator }: KnowledgeOptions) {
 		this.#from = this.#resolvedBelow = from;
 		this.#to = Math.min(to ?? LARGEST_EXPONENT, LARGEST_EXPONENT);
+		this.#blocksOfRange = { start: blockOf(from).start, end: blockOf(this.#to).end };
 		const isTrusted = ({ key, kind }: Pick<Entry, "key" | "kind">): boolean =>
 			this.#trusted.has(key) || (kind === FACTOR && !this.#rejected.has(key));
 		this.#evaluator = { ownKey: NOBODY, isShortTest: () => true, isReproduced: () => true, ...evaluator, isTrusted };
@@ -227,7 +230,7 @@ export class Knowledge {
 	get frontier(): number | null {
 		while (this.#resolvedBelow <= this.#to) {
 			const chunk = this.states.chunkOf(this.#resolvedBelow);
-			chunk.trySmallFactors();
+			chunk.trySmallFactors(this.#blocksOfRange);
 			if (this.states.state(this.#resolvedBelow)! >= OPEN) return this.#resolvedBelow;
 			this.#resolvedBelow = chunk.openCount === 0 ? chunk.start + CHUNK_WIDTH : this.#resolvedBelow + 1;
 		}
@@ -246,7 +249,7 @@ export class Knowledge {
 		for (let start = this.states.chunkOf(frontier).start; start <= this.#to; start += CHUNK_WIDTH) {
 			if (blocks.length === limit || quickChecks >= MAX_QUICK_CHECKS_PER_CALL) break;
 			const chunk = this.states.chunkOf(start);
-			quickChecks += chunk.trySmallFactors();
+			quickChecks += chunk.trySmallFactors(this.#blocksOfRange);
 			// There may be very many finished chunks above the frontier. Reading all their states would
 			// block the node for a long time.
 			if (chunk.openCount === 0) continue;

@@ -141,7 +141,11 @@ export class Checker {
 		const isKeyChanged = key !== this.#announced.key;
 		// A wrong residue that the node has not noticed may still wait to be signed.
 		const { guiltyKeys } = this.#facts;
-		if (guiltyKeys.has(this.#announced.key) && whyRetired(database.state, this.#announced.key) !== "mistaken")
+		if (
+			isKeyChanged &&
+			guiltyKeys.has(this.#announced.key) &&
+			whyRetired(database.state, this.#announced.key) !== "mistaken"
+		)
 			guiltyKeys.add(key);
 		if (database.losses !== this.#announced.losses)
 			this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };

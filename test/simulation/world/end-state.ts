@@ -61,7 +61,7 @@ export function missingWork(
 			return `nobody announced the prime ${exponent}`;
 	}
 	if (shared === null || !daemon.isUp) return null;
-	const { known } = daemon.database.state.standing;
+	const { known } = daemon.database.standing;
 	const isStored = (number: number): boolean => known.includes(shared.journals.table.get(number).key);
 	return shared.evidence.trust.trustedKeys.every(isStored) ? null : "it has not stored whom it trusts";
 }

@@ -333,17 +333,11 @@ export class World {
 		const testMs = 2_000 * this.#hunt.testSeconds;
 		const before = this.machines.map(({ testsDone, daemon }) => ({ testsDone, incarnation: daemon.incarnation }));
 		const testsDone = (): number => this.machines.reduce((sum, { daemon }) => sum + daemon.tests, 0);
-		const missing = (): string[] =>
-			this.machines.flatMap((machine, index) => {
-				const { daemon } = machine;
-				const problem = missingWork(
-					machine,
-					this.#facts,
-					daemon.incarnation === before[index]!.incarnation ? before[index]!.testsDone : 0,
-					{ isEndless: this.#isEndless },
-				);
-				return problem === null ? [] : `${daemon.port}: ${problem}`;
-			});
+		const missingOf = (machine: Checker, index: number): string | null => {
+			const testsBefore = machine.daemon.incarnation === before[index]!.incarnation ? before[index]!.testsDone : 0;
+			const problem = missingWork(machine, this.#facts, testsBefore, { isEndless: this.#isEndless });
+			return problem && `${machine.daemon.port}: ${problem}`;
+		};
 		// A node may rightly wait for many times the length of a test, for example for an absent peer.
 		// So the skips grow while nothing is tested.
 		let idleRounds = 0;
@@ -351,14 +345,17 @@ export class World {
 			const testsBefore = testsDone();
 			for (let ms = 0; ms < CALM_ROUND_MS; ms += 1_000) {
 				this.#runFor(1_000);
-				if (missing().length === 0) return;
+				if (this.machines.every((machine, index) => missingOf(machine, index) === null)) return;
 			}
 			const isTesting = this.machines.some((machine) => machine.daemon.isUp && machine.isTesting);
 			idleRounds = isTesting || testsDone() > testsBefore ? 0 : idleRounds + 1;
 			if (isTesting && testMs > CALM_ROUND_MS) this.#skip(testMs / 2);
 			else if (idleRounds > 4) this.#skip(Math.max(testMs, CALM_ROUND_MS) * 2 ** (idleRounds - 5));
 		}
-		assert.deepEqual(missing(), []);
+		assert.deepEqual(
+			this.machines.flatMap((machine, index) => missingOf(machine, index) ?? []),
+			[],
+		);
 	}
 
 	get #isEndless(): boolean {
