@@ -1,75 +1,98 @@
-// Runs each test once as it is, and then again with each mutant that it has reached and that no
-// test has noticed yet. After each test it writes the mutants that are left to dist/mutants.txt.
-import { writeFileSync } from "node:fs";
+// Runs each test once as it is, and then again with each mutant that would have changed a value in
+// that run and that no test has noticed yet. Writes the survivors to dist/mutants.txt, and the test
+// that noticed each of the others to dist/mutants.json.
+import { readFileSync, writeFileSync } from "node:fs";
 import { type RunnerTestCase, TestRunner } from "vitest";
+import { CHANGES } from "./changes.ts";
 import type { Mutant } from "./mutate.ts";
 
-const REPORT = new URL("../../dist/mutants.txt", import.meta.url);
-
-interface Run {
+export interface Plan {
 	readonly mutants: readonly Mutant[];
-	readonly noticed: Set<number>;
-	readonly everReached: Set<number>;
-	/** How often the current test has reached each mutant. */
-	readonly hits: Map<number, number>;
-	active: number | null;
-	/** A mutant that is reached more often than this has caused an endless loop. */
-	hitsLeft: number;
+	/** The name of a test, by the id of the mutant that it has noticed. */
+	readonly noticedBy: Record<string, string>;
+	/** Tests that take more processor time are not tried with mutants. */
+	readonly maxTestMs: number;
+}
+
+const inDist = (file: string): URL => new URL(`../../dist/${file}`, import.meta.url);
+
+const processorMs = (): number => process.threadCpuUsage().user / 1_000;
+
+function createRun() {
+	const plan = JSON.parse(readFileSync(inDist("mutants-plan.json"), "utf8")) as Plan;
+	const changes = plan.mutants.map(({ change }) => CHANGES[change]);
+	const run = {
+		...plan,
+		everTried: new Set<number>(),
+		/** For each mutant, whether it would have changed a value in the current test. */
+		differs: new Uint8Array(changes.length),
+		active: -1,
+		steps: 0,
+		maxSteps: Infinity,
+	};
+	const step = (): void => {
+		if (++run.steps > run.maxSteps) throw new Error("an endless loop");
+	};
+	const mutant = (number: number, left: number, right: number): unknown => {
+		const change = changes[number]!;
+		step();
+		if (run.active === number) return change[1](left, right);
+		const value = change[0](left, right);
+		if (run.active < 0 && run.differs[number] === 0 && change[1](left, right) !== value) run.differs[number] = 1;
+		return value;
+	};
+	Object.assign(globalThis, { mutant, step });
+	return run;
 }
 
 // Vitest makes a runner for each file, so the state is global.
-const shared = globalThis as { mutationRun?: Run; isOn?: (number: number) => boolean };
-const run = (shared.mutationRun ??= {
-	mutants: JSON.parse(process.env["GIMPS_MUTANT_LIST"]!) as Mutant[],
-	noticed: new Set(),
-	everReached: new Set(),
-	hits: new Map(),
-	active: null,
-	hitsLeft: 0,
-});
-
-shared.isOn = (number) => {
-	if (run.active === null) run.hits.set(number, (run.hits.get(number) ?? 0) + 1);
-	else if (run.active === number && --run.hitsLeft < 0) throw new Error("an endless loop");
-	return run.active === number;
-};
+const run = ((globalThis as { mutationRun?: ReturnType<typeof createRun> }).mutationRun ??= createRun());
 
 export default class MutantRunner extends TestRunner {
 	async runTask(test: RunnerTestCase): Promise<void> {
 		const body = TestRunner.getTestFn(test);
-		const passes = async (): Promise<boolean> => {
+		const passesWith = async (active: number): Promise<boolean> => {
+			Object.assign(run, { active, steps: 0 });
 			try {
 				await body();
 				return true;
 			} catch {
 				return false;
+			} finally {
+				run.active = -1;
 			}
 		};
-		run.hits.clear();
+		const startedAt = processorMs();
+		Object.assign(run, { steps: 0, maxSteps: Infinity }).differs.fill(0);
 		await body();
-		const failing: number[] = [];
-		for (const [number, hits] of new Map(run.hits)) {
-			run.everReached.add(number);
-			if (run.noticed.has(number)) continue;
-			Object.assign(run, { active: number, hitsLeft: 10_000 + 100 * hits });
-			if (!(await passes())) failing.push(number);
-			run.active = null;
+		if (processorMs() - startedAt > run.maxTestMs) return;
+		run.maxSteps = 20 * run.steps + 100_000;
+		const failing: string[] = [];
+		for (const [number, { id }] of run.mutants.entries()) {
+			if (run.differs[number] === 0 || id in run.noticedBy) continue;
+			run.everTried.add(number);
+			if (!(await passesWith(number))) failing.push(id);
 		}
-		// A test that cannot run twice says nothing about the mutants.
-		if (failing.length > 0 && (await passes())) for (const number of failing) run.noticed.add(number);
-		writeReport(test);
+		const isRepeatable = failing.length === 0 || (await passesWith(-1));
+		run.maxSteps = Infinity;
+		if (!isRepeatable) throw new Error("this test cannot run twice, so it says nothing about the mutants");
+		for (const id of failing) run.noticedBy[id] = `${test.file.name}: ${test.name}`;
+		// A run may be interrupted.
+		if (processorMs() - startedAt > 3_000) writeReport();
+	}
+
+	override onAfterRunFiles(): void {
+		super.onAfterRunFiles();
+		writeReport();
 	}
 }
 
-function writeReport({ file }: RunnerTestCase): void {
-	const lines = run.mutants.flatMap(({ file: source, line, original, replacement }, number) => {
-		const change = `${original}  ->  ${replacement || "(left out)"}`.replaceAll(/\s+/g, " ");
-		return run.noticed.has(number)
-			? []
-			: `${source}:${line}${run.everReached.has(number) ? "" : " (not reached)"}: ${change}\n`;
-	});
-	writeFileSync(
-		REPORT,
-		`${lines.sort().join("")}${run.noticed.size} of ${run.mutants.length} mutants were noticed, up to ${file.name}\n`,
+function writeReport(): void {
+	const { mutants, noticedBy, everTried } = run;
+	const lines = mutants.flatMap(({ id, file, line, original, change }, number) =>
+		id in noticedBy ? [] : `${file}:${line}: ${original}: ${change}${everTried.has(number) ? "" : " (not reached)"}\n`,
 	);
+	const summary = `${mutants.length - lines.length} of ${mutants.length} mutants were noticed\n`;
+	writeFileSync(inDist("mutants.txt"), lines.join("") + summary);
+	writeFileSync(inDist("mutants.json"), JSON.stringify(noticedBy, null, "\t"));
 }

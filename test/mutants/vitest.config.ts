@@ -1,35 +1,38 @@
 // `npm run mutants` measures the tests of the core by the mistakes that they do not notice. It
-// draws GIMPS_MUTANTS mutants (default: 200) of the protocol, the search and the node with
-// GIMPS_MUTANT_SEED, runs each test again for every mutant that it reaches (runner.ts), and lists
-// those that survive in dist/mutants.txt. Arguments select test files, as for `npm test`.
-import { globSync, readFileSync } from "node:fs";
+// plants mutants in the protocol, the search and the node (mutate.ts), tries them (runner.ts), and
+// lists those that survive in dist/mutants.txt. Arguments select test files, as for `npm test`.
+//   GIMPS_MUTANTS         how many are drawn (default: 200), or "all"
+//   GIMPS_MUTANT_SEED     the seed of that draw
+//   GIMPS_MUTANT_FILES    a regular expression that selects source files
+//   GIMPS_MUTANT_TEST_MS  tests that take longer are not tried
+//   GIMPS_MUTANT_RESUME   if set, leaves out the mutants that the last run lists as noticed
+import { hash } from "node:crypto";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { SeededRandom } from "../../src/simulation/random.ts";
-import { type Mutant, mutantsOf, withSwitches } from "./mutate.ts";
+import { constantsOf, mutantsOf, withSwitches } from "./mutate.ts";
+import type { Plan } from "./runner.ts";
 
+const { GIMPS_MUTANTS = "200", GIMPS_MUTANT_SEED = "1", GIMPS_MUTANT_FILES = "" } = process.env;
+const { GIMPS_MUTANT_TEST_MS = "1e9", GIMPS_MUTANT_RESUME } = process.env;
 const root = new URL("../..", import.meta.url).pathname;
+const read = (file: string): string => readFileSync(root + file, "utf8");
+
 /** The simulator caches the answers of exponents.ts, so a mutant there would outlive its turn. */
-const files = globSync("src/{protocol,search,node}/**/*.ts", { cwd: root }).filter(
-	(file) => !file.endsWith("/exponents.ts"),
-);
-
-function draw(count: number, random: SeededRandom): Mutant[] {
-	const pool = files.toSorted().flatMap((file) => mutantsOf(file, readFileSync(root + file, "utf8")));
-	const drawn: Mutant[] = [];
-	while (drawn.length < count && pool.length > 0) {
-		const mutant = pool.splice(random.integer(0, pool.length - 1), 1)[0]!;
-		if (!drawn.some(({ file, start, end }) => file === mutant.file && start < mutant.end && mutant.start < end))
-			drawn.push(mutant);
-	}
-	return drawn;
-}
-
-const { GIMPS_MUTANTS = "200", GIMPS_MUTANT_SEED = "1" } = process.env;
-const mutants = draw(Number(GIMPS_MUTANTS), new SeededRandom(Number(GIMPS_MUTANT_SEED))).map((mutant, number) => ({
-	...mutant,
-	number,
-}));
+const files = globSync("src/{protocol,search,node}/**/*.ts", { cwd: root })
+	.filter((file) => !file.endsWith("/exponents.ts"))
+	.sort();
+const constants = new Set(files.map(read).flatMap(constantsOf));
+const pool = files
+	.filter((file) => new RegExp(GIMPS_MUTANT_FILES).test(file))
+	.flatMap((file) => mutantsOf(file, read(file), constants));
+// With a hash as its lot, a mutant stays drawn when other code changes.
+const lots = pool.map(({ id }) => hash("sha256", `${GIMPS_MUTANT_SEED} ${id}`));
+const drawn = new Set(GIMPS_MUTANTS === "all" ? lots : lots.toSorted().slice(0, Number(GIMPS_MUTANTS)));
+const noticedBy = GIMPS_MUTANT_RESUME === undefined ? {} : JSON.parse(read("dist/mutants.json"));
+const mutants = pool.filter((_, index) => drawn.has(lots[index]!)).map((mutant, number) => ({ ...mutant, number }));
+const plan: Plan = { mutants, noticedBy, maxTestMs: Number(GIMPS_MUTANT_TEST_MS) };
+writeFileSync(`${root}dist/mutants-plan.json`, JSON.stringify(plan));
 
 /**
  * The cheap tests come first, so that few mutants are left for the simulations. Of those, the
@@ -43,24 +46,21 @@ class CheapFirst extends BaseSequencer {
 	}
 }
 
+function transform(source: string, path: string): string {
+	const file = path.slice(root.length);
+	const planted = mutants.filter((mutant) => mutant.file === file && !(mutant.id in noticedBy));
+	if (!files.includes(file)) return source;
+	// A mutant must not leave anything behind in a shared empty list.
+	return withSwitches(source, planted).replace(/^(export const .* = )\[\];$/m, "$1Object.freeze([]);");
+}
+
 export default defineConfig({
-	plugins: [
-		{
-			name: "mutants",
-			enforce: "pre",
-			transform: (source, id) =>
-				withSwitches(
-					source,
-					mutants.filter(({ file }) => root + file === id),
-				),
-		},
-	],
+	plugins: [{ name: "mutants", enforce: "pre", transform }],
 	test: {
 		root,
 		include: ["test/{protocol,search,node,simulation}/**/*.test.ts"],
-		tags: [{ name: "long" }],
+		tags: [{ name: "long" }, { name: "rounds" }],
 		runner: "test/mutants/runner.ts",
-		env: { GIMPS_MUTANT_LIST: JSON.stringify(mutants) },
 		sequence: { sequencer: CheapFirst },
 		isolate: false,
 		maxWorkers: 1,
