@@ -1,0 +1,93 @@
+// Tests how a node finds out that a key has signed two batches with the same number.
+import { expect, it } from "vitest";
+import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { Author, type Peer, times } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const wantsAt = (peer: Peer): unknown[] => peer.got("WANT").flatMap(({ data }) => data);
+
+/** The node has the first batch of a key. A partner has another version of it. */
+function twoVersions() {
+	const node = new ScriptedNode({ workers: 0 });
+	const eve = node.author("eve");
+	eve.publish([3, "X"]);
+	const twin = new Author(node, eve.key);
+	twin.sign([[5, "X"]]);
+	const peer = node.partner();
+	peer.servesBatches = false;
+	return { node, eve, twin, peer };
+}
+
+it("a head with another hash is requested once, and proves a fork, which the node then serves", () => {
+	const { node, eve, twin, peer } = twoVersions();
+	peer.have({ heads: [eve.head] });
+	expect(wantsAt(peer)).toEqual([]);
+	times(2, () => peer.have({ heads: [twin.head] }));
+	expect(wantsAt(peer)).toEqual([[eve.key, 1, 1]]);
+	peer.send("RESULT", twin.batches);
+	expect(eve.trust).toBe("forked");
+	node.restart();
+	eve.sign();
+	const late = node.partner({ heads: [eve.head], forks: [eve.key] });
+	late.send("WANT", [
+		[keyOf("other"), 0, 1],
+		[eve.key, 0, 1],
+		[eve.key, 1, 1],
+	]);
+	node.pass(SECOND);
+	expect(late.got("RESULT").map(({ data }) => data)).toEqual([[eve.batches[0], twin.batches[0]], [eve.batches[0]]]);
+	expect(wantsAt(late)).toEqual([]);
+});
+
+it("a batch that does not continue the journal is refused without a penalty, and the one before it is requested", () => {
+	const { node, eve, twin, peer } = twoVersions();
+	twin.sign();
+	peer.have({ heads: [twin.head] });
+	node.pass(SECOND);
+	peer.send("RESULT", twin.batches.slice(1));
+	expect(node.events("page-refused")).toEqual([{ peer: peer.id, key: eve.key, seq: 2 }]);
+	expect([wantsAt(peer), node.of("fault")]).toEqual([
+		[
+			[eve.key, 2, 1],
+			[eve.key, 1, 1],
+		],
+		[],
+	]);
+	peer.send("RESULT", twin.batches.slice(0, 1));
+	expect(eve.status).toMatchObject({ trust: "forked", batches: 1 });
+});
+
+it("two batches prove nothing unless they were requested, differ, and are both signed", () => {
+	const { node, eve, twin } = twoVersions();
+	const [real, other] = [eve.batches[0]!, twin.batches[0]!];
+	node.partner().send("RESULT", [real, other]);
+	node.partner().send("RESULT", [other]);
+	for (const second of [real, { ...other, sig: real.sig }, { ...other, key: keyOf("ann") }, eve.sign()]) {
+		const peer = node.partner({ forks: [eve.key] });
+		peer.send("RESULT", [real, second]);
+		if (second === real) peer.send("RESULT", [real, other]);
+	}
+	expect(eve.trust).toBe("trusted");
+});
+
+it("a fork that two partners prove at once is stored once, and ends the download of that journal", () => {
+	const { node, eve, twin, peer } = twoVersions();
+	eve.sign();
+	peer.have({ heads: [eve.head] });
+	node.pass(SECOND);
+	node.delayed.add("verify-batches");
+	const partners = times(3, () => node.partner({ forks: [eve.key] }));
+	const prove = (partner: Peer): object => partner.send("RESULT", [eve.batches[0], twin.batches[0]]);
+	partners.slice(1).forEach(prove);
+	node.release();
+	expect([node.stores("forks").length, node.events("key-forked").length]).toEqual([1, 1]);
+	node.clear();
+	prove(partners[0]!);
+	peer.send("RESULT", eve.batches.slice(1));
+	expect(node.of("verify-batches")).toEqual([]);
+});
+
+it("a partner is asked for the proofs of at most 64 forks", () => {
+	const peer = new ScriptedNode({ workers: 0 }).partner({ forks: times(65, (index) => keyOf(`key ${index}`)) });
+	expect(wantsAt(peer)).toEqual(times(64, (index) => [keyOf(`key ${index}`), 0, 1]));
+});

@@ -1,0 +1,409 @@
+// Tests that begun tests continue, and how long ones are reserved and given up.
+import { describe, expect, it } from "vitest";
+import { fnv1a, weight } from "../../../src/search/blocks.ts";
+import type { WireRecord } from "../../../src/search/record.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const [A, B, C] = OPEN as [number, number, number];
+const reserve = (exponent: number, done = 0): WireRecord => [exponent, "A", Math.round(done * 1e6)];
+const reservations = (node: ScriptedNode): WireRecord[] => node.published.filter(([, kind]) => kind === "A");
+const stored = (node: ScriptedNode) => node.stores("agenda").at(-1)?.change.agenda!.tests ?? [];
+
+/** A node that has done this share of its only test, by default one of 1,000 s. */
+function testing(done: number, options: Options = {}): ScriptedNode {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, ...options });
+	node.pass(0);
+	node.progress.set(node.tests[0]!, done);
+	return node;
+}
+
+describe("a begun test", () => {
+	it("is remembered after 3 s, with one digit of its progress, and exactly and durably at a stop", () => {
+		const node = testing(0.375, { secondsPerTest: 10 });
+		node.expectFrom(node.now + 3 * SECOND, () => stored(node).length > 0);
+		expect(stored(node)).toMatchObject([{ exponent: A, reason: "own-block", done: expect.closeTo(0.3) }]);
+		node.progress.set(A, 0.39);
+		node.pass(2 * SECOND);
+		node.progress.set(A, 0.395);
+		node.feed({ type: "stop" });
+		expect(node.stores("agenda").map(({ isDurable }) => isDurable)).toEqual([false, true]);
+		expect([stored(node), node.tests]).toMatchObject([[{ done: 0.395 }], []]);
+	});
+
+	it("is remembered at once if it is long or a check, and until it ends", () => {
+		const node = testing(0);
+		expect(stored(node)).toMatchObject([{ exponent: A, done: 0 }]);
+		node.finish();
+		node.pass(SECOND);
+		expect(stored(node)).toEqual([]);
+		node.restart({ secondsPerTest: 10 });
+		node.author("ann").publish(ll(B, PRIME_RESIDUE));
+		node.feed({ type: "stop" });
+		expect(stored(node)).toMatchObject([{ exponent: B, reason: "prime", kind: "LL" }]);
+	});
+
+	it("is forgotten at a stop if it is short and has only just begun", () => {
+		const node = testing(0.1, { secondsPerTest: 10 });
+		node.feed({ type: "sleep" });
+		node.now += MINUTE;
+		node.feed({ type: "stop" });
+		expect(stored(node)).toEqual([]);
+	});
+
+	it.for(["a restart", "Sleep"])("continues after %s, although another key has leased its block", (cause) => {
+		const node = testing(0.25);
+		if (cause === "Sleep") node.feed({ type: "sleep" });
+		else node.restart({ afterMs: DAY });
+		expect(node.tests).toEqual([]);
+		node.feed({ type: "wake-up" });
+		node.clear();
+		times(2, () => node.author("ann").lease([A]));
+		node.pass(0);
+		expect([node.tests, node.events("test-continued")]).toEqual([[A], [{ exponent: A, done: 0.25 }]]);
+		expect(node.carrier.got("LEASE")).toMatchObject([{ data: [{ cells: [300_000] }] }]);
+		node.progress.clear();
+		node.author("ann").lease([A]);
+		expect(node.tests).toEqual([A]);
+	});
+
+	it("continues before those that are less advanced, and only within the range", () => {
+		const node = testing(0, { to: C, workers: 3 });
+		for (const [exponent, done] of [
+			[A, 0.2],
+			[B, 0.3],
+			[C, 0.1],
+		] as const)
+			node.progress.set(exponent, done);
+		const after = (options: Options): number[] => {
+			node.restart({ afterMs: HOUR, ...options });
+			node.pass(0);
+			return node.tests;
+		};
+		expect(after({ workers: 3 })).toEqual([B, A, C]);
+		expect(after({ from: B, to: B })).toEqual([B]);
+		expect(after({ workers: 0 })).toEqual([]);
+		expect(after({ from: A, to: null, workers: 2 })).toEqual([B, A]);
+	});
+
+	it("does not continue once its exponent is resolved, and its save is no longer needed", () => {
+		const node = testing(0.25);
+		node.restart({ searches: false });
+		expect(node.core.isSuperseded(A)).toBe(false);
+		node.author("ann").publish(factor(A));
+		node.search();
+		node.pass(SECOND);
+		expect([node.tests, node.core.isSuperseded(A), node.core.isSuperseded(B)]).toEqual([[], true, false]);
+	});
+
+	it("is cancelled by the result of a trusted key, which is logged if a second of work is lost", () => {
+		const node = testing(0, { to: B, workers: 2, secondsPerTest: 10 });
+		node.progress.set(A, 0.1).set(B, 0.099);
+		node.trusted("ann").publish(ll(A), ll(B));
+		expect([node.tests, node.blocks]).toEqual([[], []]);
+		expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.1, why: "settled" }]);
+		node.feed({ type: "tested", exponent: A, outcome: { kind: "LL", res64: PRIME_RESIDUE, shift: 1 } });
+		expect(node.published.map(([exponent]) => exponent)).not.toContain(A);
+	});
+
+	it("is cancelled when the key that has its result becomes trusted", () => {
+		const node = testing(0, { to: B, workers: 2 });
+		node.author("ann").publish(ll(A));
+		node.trusted("ann");
+		expect(node.tests).toEqual([B]);
+	});
+
+	it("continues from a save that only the disk knows, unless another key has reserved it or it is small", () => {
+		const node = testing(0.1, { from: B, to: B, secondsPerTest: 100 });
+		node.author("ann").publish(reserve(C), ll(OPEN[3]!));
+		node.restart({ from: 4_093, to: OPEN[3]!, workers: 5, loadsLate: true, searches: false, afterMs: MINUTE });
+		const saves = [4_093, A, B, C, OPEN[3]!].map((exponent) => ({ exponent, done: 0.5 }));
+		node.feed({ type: "files-found", saves, downloads: [] });
+		node.load();
+		node.search();
+		node.finish(4_093);
+		expect(node.events("test-continued")).toEqual([B, A].map((exponent) => ({ exponent, done: 0.5 })));
+	});
+
+	it("with 30 s of work in it is tried again an hour after it has failed", () => {
+		const node = testing(0.03, { to: null });
+		const exponent = node.tests[0]!;
+		node.pass(SECOND);
+		const failedAt = node.now;
+		node.author("ann").lease([exponent], 3_600);
+		node.fail();
+		for (const at of [failedAt + HOUR - 1, failedAt + HOUR]) {
+			expect(node.tests).not.toEqual([exponent]);
+			node.now = at;
+			node.finish();
+		}
+		expect(node.tests).toEqual([exponent]);
+	});
+});
+
+describe("a begun check", () => {
+	function checking(exponent = FACTORABLE[1]!): ScriptedNode {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+		node.trusted("ann").publish(ll(exponent));
+		expect(node.tests).toEqual([exponent]);
+		return node;
+	}
+
+	it("continues after a failure and after a restart, and keeps its save", () => {
+		const node = checking();
+		const exponent = node.fail();
+		expect([node.tests, node.core.status().checksDone]).toEqual([[exponent], 0]);
+		node.restart();
+		node.pass(0);
+		expect([node.tests, node.blocks, node.core.isSuperseded(exponent)]).toEqual([[exponent], [], false]);
+	});
+
+	it("is not cancelled by another key's result", () => {
+		const node = checking();
+		node.trusted("bob").publish(ll(node.tests[0]!));
+		expect(node.tests).toHaveLength(1);
+	});
+
+	it.for(["a factor", "an own result"])("does not continue once there is %s", (cause) => {
+		const node = checking();
+		node.restart({ searches: false });
+		if (cause === "a factor") node.author("bob").publish(factor(FACTORABLE[1]!));
+		else node.learn(FACTORABLE[1]!);
+		node.search();
+		expect(node.tests).toEqual([]);
+	});
+});
+
+describe("a node reserves", () => {
+	const [BELOW, ABOVE] = [openFrom(749_900, 1)[0]!, openFrom(750_000, 1)[0]!];
+
+	it.for([
+		[BELOW, 60, false],
+		[BELOW, 61, true],
+		[ABOVE, 10, false],
+		[ABOVE, 11, true],
+	] as const)("the exponent %i for a test of %i s: %s", ([exponent, secondsPerTest, isReserved]) => {
+		const node = testing(0, { from: exponent, to: exponent, secondsPerTest });
+		expect(reservations(node)).toEqual(isReserved ? [reserve(exponent)] : []);
+		node.finish();
+		node.pass(SECOND);
+		expect([reservations(node).length, node.shared.reservations]).toEqual([Number(isReserved), []]);
+	});
+
+	it.for([
+		[0.04, 0.08, 7 * DAY],
+		[0.04, 0.081, HOUR],
+		[0.5, 0.549, 7 * DAY],
+		[0.5, 0.551, HOUR],
+	] as const)("again from %f to %f of its test after %i ms", ([written, done, ms]) => {
+		const node = testing(written);
+		node.jump(HOUR);
+		node.progress.set(A, done);
+		node.expectFrom(node.now + ms, () => reservations(node).length > 2);
+		expect(reservations(node)).toEqual([reserve(A), reserve(A, written), reserve(A, done)]);
+		expect(node.shared.reservations).toEqual([{ exponent: A, key: node.key, done, lastSeenAt: node.now }]);
+	});
+
+	it("nothing anew after a restart, and nothing without workers", () => {
+		const node = testing(0);
+		node.restart();
+		node.pass(SECOND);
+		node.restart({ workers: 0, afterMs: 8 * DAY });
+		node.pass(SECOND);
+		expect(reservations(node)).toEqual([reserve(A)]);
+	});
+
+	it("with Unix time, also after the machine was suspended", () => {
+		const node = testing(0);
+		node.clockLagMs = 7 * DAY;
+		node.pass(2 * SECOND);
+		expect(reservations(node)).toHaveLength(2);
+		expect(node.stores("batches").at(-1)!.change.batches![0]!.batch.time).toBe((node.now + 7 * DAY) / 1_000 - 1);
+	});
+});
+
+describe("of two keys that have reserved an exponent", () => {
+	const weightOf = (name: string): number => weight(fnv1a(keyOf(name)), A);
+	const NAMES = times(40, (index) => `key ${index}`);
+	const HIGHER = NAMES.find((name) => weightOf(name) > weightOf("own"))!;
+	const LOWER = NAMES.find((name) => weightOf(name) < weightOf("own"))!;
+
+	it.for([
+		["has done less", 0.1, 0.2, 5, LOWER, false],
+		["has done more", 0.2, 0.1, -5, HIGHER, true],
+		["has done under 30 s, and came later", 0.029, 0, -5, LOWER, false],
+		["has done 30 s, and came later", 0.03, 0, -5, HIGHER, true],
+		["came earlier", 0, 0, 5, HIGHER, true],
+		["has the lower weight", 0, 0, 0, HIGHER, false],
+		["has the higher weight", 0, 0, 0, LOWER, true],
+	] as const)("this node, which %s, acts as the other expects", ([, own, others, laterBy, name, continues]) => {
+		const node = testing(own);
+		node.author(name).sign([reserve(A, others)], { time: node.now / 1_000 + laterBy });
+		node.author(name).deliver();
+		expect([node.tests, node.blocks]).toEqual(continues ? [[A], [300_000]] : [[], []]);
+		const answer = continues ? (own > others ? [reserve(A, own)] : []) : [[A, "A"]];
+		expect(reservations(node)).toEqual([reserve(A), ...answer]);
+	});
+
+	it("this node answers with its progress only once", () => {
+		const node = testing(0.2);
+		node.author("ann").publish(reserve(A, 0.1));
+		node.progress.set(A, 0.4);
+		node.restart();
+		node.author("ann").publish(reserve(A, 0.3));
+		expect([node.tests, reservations(node)]).toEqual([[], [reserve(A), reserve(A, 0.2), [A, "A"]]]);
+	});
+
+	it.for([0.1, 0.01])("this node continues from %f if the other's reservation ends", (done) => {
+		const node = testing(done);
+		node.author("ann").publish(reserve(A, 0.2));
+		expect(node.stores("lease").at(-1)!.change.lease!.cells).toEqual([]);
+		expect(stored(node)).toMatchObject(done > 0.03 ? [{ isLeft: true }] : []);
+		node.restart();
+		node.pass(SECOND);
+		expect(node.tests).toEqual([]);
+		node.author("ann").publish([A, "A"]);
+		node.pass(SECOND);
+		expect([node.tests, node.events("test-continued").length]).toEqual([[A], Number(done > 0.03)]);
+		expect(reservations(node)).toEqual([reserve(A), [A, "A"], reserve(A, done > 0.03 ? done : 0)]);
+	});
+
+	it.for([
+		[0.499, "untrusted", false],
+		[0.5, "untrusted", true],
+		[0.5, "trusted", false],
+	] as const)("this node, at %f, continues against a key that is %s and further: %s", ([done, trust, continues]) => {
+		const node = testing(done);
+		(trust === "trusted" ? node.trusted("ann") : node.author("ann")).publish(reserve(A, 0.9));
+		expect(node.running.has(A)).toBe(continues);
+	});
+
+	it("this node stops giving way once it has left half a test to others, until it has a result", () => {
+		const node = testing(0, { to: null });
+		const givesWay = (done: number): boolean => {
+			const exponent = node.tests[0]!;
+			node.progress.set(exponent, done);
+			node.author("ann").publish(reserve(exponent, 0.9));
+			return !node.running.has(exponent);
+		};
+		expect([givesWay(0.25), givesWay(0.25 - 2 / 256), givesWay(0), givesWay(0)]).toEqual([true, true, true, true]);
+		node.restart();
+		node.pass(0);
+		expect(givesWay(0)).toBe(false);
+		node.finish();
+		expect(givesWay(0)).toBe(true);
+	});
+});
+
+describe("the reservation of another key", () => {
+	function waiting(options: Options = {}): ScriptedNode {
+		return new ScriptedNode({ from: A, to: A, secondsPerTest: 100, searches: false, ...options });
+	}
+
+	it.for([
+		["untrusted", 100, 5 * MINUTE + 8 * 100 * SECOND],
+		["trusted", 100, 5 * MINUTE + 25 * 100 * SECOND],
+		["trusted", 10, 5 * MINUTE + 25 * MINUTE],
+		["trusted", 30 * 86_400, 60 * DAY],
+	] as const)("that is %s keeps a test of %i s waiting for %i ms", ([trust, secondsPerTest, ms]) => {
+		const node = waiting({ secondsPerTest });
+		const ann = trust === "trusted" ? node.trusted("ann") : node.author("ann");
+		ann.publish(reserve(A));
+		node.search();
+		node.expectFrom(1_000 * ann.batches.at(-1)!.time + ms, () => node.running.has(A));
+	});
+
+	it("times out no later if it is repeated, or if the node restarts", () => {
+		const node = waiting();
+		const end = node.now + 1_100 * SECOND;
+		for (const name of ["ann", "ann", "bob"]) {
+			node.author(name).publish(reserve(A));
+			node.jump(2 * MINUTE);
+		}
+		node.restart();
+		node.search();
+		node.expectFrom(end, () => node.running.has(A));
+	});
+
+	it("of a trusted key has its full time, even if an untrusted key reserved the exponent long before", () => {
+		const node = waiting();
+		node.author("eve").publish(reserve(A));
+		node.jump(DAY);
+		node.trusted("ann").publish(reserve(A));
+		node.search();
+		expect(node.tests).toEqual([]);
+	});
+
+	it("of an untrusted key holds up a short test only from the exponent 750,000", () => {
+		const held = [A, openFrom(750_000, 1)[0]!].map((exponent) => {
+			const node = waiting({ from: exponent, to: exponent, secondsPerTest: 5 });
+			node.author("ann").publish(reserve(exponent));
+			node.search();
+			return node.tests.length === 0;
+		});
+		expect(held).toEqual([false, true]);
+	});
+
+	it("is shown with its progress and the last sign of its holder, by ascending exponent", () => {
+		const node = waiting({ to: B });
+		const { key } = node.author("ann");
+		const writtenAt = node.now;
+		node.author("ann").publish(reserve(B, 1), reserve(A, 0.25));
+		node.jump(MINUTE);
+		node.author("ann").lease([]);
+		const shown = (lastSeenAt: number): object[] => [
+			{ exponent: A, key, done: 0.25, lastSeenAt },
+			{ exponent: B, key, done: 1, lastSeenAt },
+		];
+		expect(node.shared.reservations).toEqual(shown(node.now));
+		node.restart();
+		node.clockLagMs = writtenAt + 1;
+		node.now = 0;
+		expect(node.shared.reservations).toEqual(shown(writtenAt));
+	});
+
+	it.for<[string, WireRecord[], number?]>([
+		["is below the range", [reserve(299_993)]],
+		["is above the range", [reserve(C)]],
+		["is not of a prime", [reserve(A + 2)]],
+		["has more than all done", [[A, "A", 1_000_001]]],
+		["has no number", [[A, "A", "1"]]],
+		["is of a key with a result", [ll(A), reserve(A)]],
+		["is of a resolved exponent", [reserve(A), factor(A)]],
+		["is of a rejected key", [reserve(A), LIE]],
+		["is dated over a day ahead", [reserve(A)], 86_402],
+	])("is ignored if it %s", ([, records, aheadSeconds = 0]) => {
+		const node = waiting({ to: B });
+		node.author("ann").sign(records, { time: node.now / 1_000 + aheadSeconds });
+		node.author("bob").sign([reserve(B)], { time: node.now / 1_000 + 86_400 });
+		for (const name of ["ann", "bob"]) node.author(name).deliver();
+		expect(node.shared.reservations).toMatchObject([{ exponent: B }]);
+	});
+
+	it("is one of at most 128, the latest", () => {
+		const node = waiting({ to: null });
+		node.author("ann").publish(...OPEN.slice(0, 129).map((exponent) => reserve(exponent)));
+		expect(node.shared.reservations.map(({ exponent }) => exponent)).toEqual(OPEN.slice(1, 129));
+	});
+
+	it("counts if it arrives while the node is loading, after the stored ones", () => {
+		const node = waiting({ to: B });
+		node.author("ann").publish(reserve(A));
+		node.restart({ loadsLate: true, afterMs: MINUTE });
+		node.author("ann").sign([[A, "A"], reserve(B)]);
+		node.carrier.have({ heads: [node.author("ann").head] });
+		node.partner().close();
+		node.load();
+		expect(node.shared.reservations).toMatchObject([{ exponent: B }]);
+	});
+
+	it("keeps a restarted node from taking up that block of its lease", () => {
+		const node = new ScriptedNode({ from: 2_000_000, secondsPerTest: 1 });
+		node.pass(0);
+		const { blocks } = node;
+		node.author("ann").publish(reserve(openFrom(blocks.at(-1)!, 1)[0]!));
+		node.restart();
+		expect(node.blocks).toEqual(blocks.slice(0, -1));
+	});
+});

@@ -1,0 +1,250 @@
+// Tests which results of other keys a node tests again, how often, and in which order.
+import { describe, expect, it } from "vitest";
+import { exponentsToEvict } from "../../../src/search/shared/checks.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import {
+	checked,
+	factor,
+	LIE,
+	ll,
+	OPEN,
+	openFrom,
+	PRIME_RESIDUE,
+	prp,
+	times,
+	WRONG,
+} from "../../node/scripted-peers.ts";
+
+const [A, B, C, D, E] = OPEN as [number, number, number, number, number];
+const results = (from: number, count: number) => OPEN.slice(from, from + count).map((exponent) => ll(exponent));
+const primes = (...exponents: number[]) => exponents.map((exponent) => ll(exponent, PRIME_RESIDUE));
+
+describe("a result of a trusted key", () => {
+	it.for([
+		[1, 0.199, true],
+		[1, 0.2, false],
+		[4, 0.049, true],
+		[4, 0.05, false],
+	] as const)(
+		"among %i working keys, with a share of 0.2 and a lot of %f, is checked: %s",
+		([keys, lot, isChecked]) => {
+			const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 0.2 });
+			const [ann] = times(keys, (index) => node.trusted(`key ${index}`));
+			node.pass(SECOND);
+			node.random = () => lot;
+			ann!.publish(prp(A));
+			expect([...node.running.values()]).toEqual(isChecked ? [{ type: "test", exponent: A, kind: "PRP" }] : []);
+		},
+	);
+
+	it("is checked more often once the node knows, after a minute, that few keys are working", () => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 0.9 });
+		const start = node.now;
+		const [ann] = times(3, (index) => node.trusted(`key ${index}`));
+		for (const author of [ann!, node.author("eve")]) author.lease([400_000], 600);
+		while (node.now < start + 50 * SECOND) node.jump(8 * SECOND);
+		ann!.publish(ll(A));
+		node.pass(3 * SECOND);
+		ann!.publish(ll(B));
+		expect(node.tests).toEqual([B]);
+	});
+
+	it("is not checked if it is a factor, comes from a proof, or is of no use", () => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+		const ann = node.trusted("ann");
+		ann.publish(factor(A), ll(A), checked(B), checked(B), ll(300_001));
+		expect(node.tests).toEqual([]);
+	});
+
+	it("is checked after a crash too", () => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, searches: false });
+		node.trusted("ann").publish(ll(A), ...primes(B));
+		node.restart({ isCrash: true, workers: 3 });
+		node.search();
+		expect(node.tests).toEqual([B, A]);
+	});
+
+	it.for([
+		[60, 600_000, true],
+		[61, 600_000, false],
+		[61, 599_900, true],
+	] as const)("with a test of %i s at %i, twice the frontier, is checked: %s", ([secondsPerTest, from, isChecked]) => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest });
+		node.trusted("ann").publish(ll(openFrom(from, 1)[0]!));
+		expect(node.tests).toHaveLength(Number(isChecked));
+	});
+
+	it.for([
+		[60, [A]],
+		[61, []],
+	] as const)(
+		"with a test of %i s that another key has checked meanwhile leads to the tests %j",
+		([secondsPerTest, tests]) => {
+			const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest, searches: false });
+			node.trusted("ann").publish(prp(A));
+			node.trusted("bob").publish(checked(A));
+			node.search();
+			expect(node.tests).toEqual(tests);
+		},
+	);
+
+	it("is not checked for each check of an untrusted key", () => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: 1 });
+		const ann = node.author("ann");
+		ann.publish(...results(0, 3));
+		node.pass(5 * SECOND);
+		times(3, () => node.finish());
+		ann.publish(...results(3, 4));
+		expect([node.finish(), node.tests]).toEqual([OPEN[6], []]);
+	});
+});
+
+describe("an untrusted key", () => {
+	it("has 3 results checked after the time of 4 tests, and the next key 10 s and 3 tests later", () => {
+		const node = new ScriptedNode({ ...NO_WORK, workers: 9 });
+		node.author("ann").publish(...results(0, 4));
+		const start = node.now;
+		node.author("bob").publish(...results(4, 3));
+		node.expectFrom(start + 40 * SECOND, () => node.tests.length > 0);
+		expect(times(3, () => node.finish())).toEqual([A, B, C]);
+		expect([node.author("ann").trust, node.tests]).toEqual(["trusted", []]);
+		node.expectFrom(start + 80 * SECOND, () => node.tests.length > 0);
+		expect(node.tests).toEqual(OPEN.slice(4, 7));
+	});
+
+	it("that is closest to trust comes first, and has only the missing checks done", () => {
+		const node = new ScriptedNode({ ...NO_WORK, workers: 9 });
+		node.author("ann").publish(...results(0, 3));
+		node.learn(OPEN[20]!);
+		node.author("bob").publish(...results(10, 2), ll(OPEN[20]!));
+		node.jump(MINUTE);
+		expect(node.tests).toEqual(OPEN.slice(10, 12));
+	});
+
+	it("with too few results is looked at again after 5 s", () => {
+		const node = new ScriptedNode(NO_WORK);
+		node.author("ann").publish(...results(0, 2));
+		node.jump(MINUTE);
+		const start = node.now;
+		node.author("ann").publish(...results(2, 1));
+		node.expectFrom(start + 5 * SECOND, () => node.tests.length > 0);
+	});
+
+	it("has its later results checked as likely as its first six", () => {
+		const chosen = (lot: number): number[] => {
+			const node = new ScriptedNode({ ...NO_WORK, workers: 9 });
+			node.random = () => lot;
+			node.author("ann").publish(...results(0, 10));
+			node.jump(MINUTE);
+			return node.tests;
+		};
+		expect([chosen(0), chosen(0.29), chosen(0.9)]).toEqual([
+			[OPEN[9], B, C],
+			[A, B, OPEN[9]],
+			[A, B, C],
+		]);
+	});
+
+	it("whose checks bring no result is tried with the rest of its sample of 6", () => {
+		const node = new ScriptedNode({ ...NO_WORK, workers: 12 });
+		node.random = () => 0.99;
+		node.author("ann").publish(...results(0, 12));
+		times(4, () => node.jump(MINUTE));
+		expect(node.tests).toEqual(OPEN.slice(0, 6));
+	});
+
+	it("does not share a round with another key while its checks wait for a worker", () => {
+		const node = new ScriptedNode({ ...NO_WORK, workers: 1 });
+		node.author("ann").publish(...results(0, 3));
+		node.author("bob").publish(...results(3, 3));
+		node.jump(MINUTE);
+		node.jump(MINUTE);
+		node.author("bob").publish(LIE);
+		node.finish(A, { res64: WRONG });
+		expect(node.tests).toEqual([B]);
+	});
+
+	it.for(["trusted", "rejected"])("is checked no further once it is %s", (trust) => {
+		const node = new ScriptedNode(NO_WORK);
+		node.author("ann").publish(...results(0, 6));
+		node.jump(MINUTE);
+		if (trust === "trusted") node.trusted("ann");
+		else node.author("ann").publish(LIE);
+		node.finish(A);
+		node.jump(MINUTE);
+		expect(node.tests).toEqual([]);
+	});
+
+	it.for([
+		[60, 1],
+		[61, 0],
+	] as const)("with tests of %i s has %i checks running", ([secondsPerTest, count]) => {
+		const node = new ScriptedNode({ ...NO_WORK, secondsPerTest });
+		node.author("ann").publish(...results(0, 3));
+		node.jump(10 * MINUTE);
+		expect(node.tests).toHaveLength(count);
+	});
+
+	it.for([
+		[0.499, 1],
+		[0.5, 0],
+	] as const)("is checked by 2 of 4 nodes that trust each other: a lot of %f starts %i checks", ([lot, count]) => {
+		const node = new ScriptedNode(NO_WORK);
+		times(3, (index) => node.trusted(`key ${index}`));
+		node.author("ann").publish(...results(0, 3));
+		node.random = () => lot;
+		node.jump(MINUTE);
+		expect(node.tests).toHaveLength(count);
+	});
+});
+
+describe("a claimed prime", () => {
+	it("of a trusted key is tested at once, taking the keys in turn, unless the test is long", () => {
+		const node = new ScriptedNode({
+			...NO_WORK,
+			workers: 9,
+			searches: false,
+			secondsPerTest: (p) => (p === E ? 61 : 60),
+		});
+		node.trusted("ann").publish(...primes(A, B, C, E));
+		node.trusted("bob").publish(...primes(D));
+		node.search();
+		expect(node.tests).toEqual([A, D, B, C]);
+	});
+
+	it("of an untrusted key is tested once in the time of 8 tests", () => {
+		const node = new ScriptedNode({ ...NO_WORK, workers: 9 });
+		node.author("ann").publish(...primes(A, B));
+		node.expectFrom(node.now + 80 * SECOND, () => node.running.has(B));
+	});
+
+	it("is one of at most 64 of its key, and of 64 that a restart remembers", () => {
+		const node = new ScriptedNode({ ...NO_WORK, workers: 200, searches: false });
+		node.trusted("ann").publish(...primes(...OPEN.slice(0, 63)));
+		node.trusted("bob").publish(...primes(...OPEN.slice(100, 165)));
+		expect(node.stores("agenda").at(-1)!.change.agenda!.checks).toHaveLength(64);
+		node.search();
+		expect(node.tests).toHaveLength(63 + 64);
+	});
+
+	it("comes before a dispute, a double check and the node's own work", () => {
+		const node = new ScriptedNode({ from: E, to: E, doubleCheck: 1, searches: false, workers: 9 });
+		const ann = node.trusted("ann");
+		ann.publish(ll(A), ll(B), ...primes(C));
+		node.trusted("bob").publish(ll(B, WRONG));
+		node.random = () => 0;
+		ann.publish(ll(D));
+		node.pass(SECOND);
+		node.search();
+		expect([node.tests.slice(0, 2), node.tests.slice(-2)]).toEqual([
+			[C, B],
+			[D, E],
+		]);
+	});
+});
+
+it("a queue of over 4,096 exponents loses its highest 256", () => {
+	const queue = new Set(times(4_096, (index) => index));
+	expect(exponentsToEvict(queue)).toEqual([]);
+	expect(exponentsToEvict(queue.add(4_096))).toEqual(times(256, (index) => 4_096 - index));
+});

@@ -1,0 +1,185 @@
+// Tests who repeats a test on which keys disagree, and when.
+import { describe, expect, it } from "vitest";
+import { fnv1a, weight } from "../../../src/search/blocks.ts";
+import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const [A, B] = FACTORABLE as [number, number];
+const weightOf = (name: string, exponent = A): number => weight(fnv1a(keyOf(name)), exponent);
+const NAMES = times(40, (index) => `key ${index}`);
+/** Keys that come before and after this node in the order of who decides A. */
+const BEFORE = NAMES.find((name) => weightOf(name) > weightOf("own"))!;
+const AFTER = NAMES.find((name) => weightOf(name) < weightOf("own"))!;
+
+/** Two trusted keys disagree about A, while `working` holds a lease. */
+function dispute({ working, ...options }: Options & { working?: string } = {}) {
+	const node = new ScriptedNode({ ...NO_WORK, workers: 4, ...options });
+	const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
+	if (working !== undefined) node.trusted(working).lease([400_000], 3_600);
+	ann.publish(ll(A));
+	eve.publish(ll(A, WRONG));
+	return { node, ann, eve };
+}
+
+const storedDisputes = (node: ScriptedNode): unknown => {
+	node.pass(SECOND);
+	return node.database.state.agenda?.disputes.map(({ exponent, kind }) => [exponent, kind]) ?? [];
+};
+
+describe("a dispute between two trusted keys", () => {
+	it("is decided by one test of the working node with the highest weight", () => {
+		const { node, ann, eve } = dispute({ working: AFTER });
+		expect([node.events("disputed"), node.core.isResolved(A)]).toEqual([[{ exponent: A }], false]);
+		node.pass(SECOND);
+		expect([...node.running.values()]).toEqual([{ type: "test", exponent: A, kind: "LL" }]);
+		expect(node.core.isCheck(A)).toBe(true);
+		node.pass(2 * SECOND);
+		node.finish(A);
+		expect([ann.trust, eve.trust, node.core.isResolved(A)]).toEqual(["trusted", "rejected", true]);
+		expect([storedDisputes(node), node.tests, node.core.status().checksDone]).toEqual([[], [], 1]);
+	});
+
+	it.for([
+		[10, 2 * MINUTE],
+		[100, 2 * MINUTE + 400 * SECOND],
+	] as const)("about a test of %i s is left to that node for %i ms, also after a restart", ([secondsPerTest, ms]) => {
+		const { node } = dispute({ working: BEFORE, secondsPerTest });
+		const since = node.now;
+		node.restart();
+		node.author(BEFORE).lease([400_000], 3_600);
+		node.expectFrom(since + ms, () => node.running.has(A));
+	});
+
+	it("is left neither to an untrusted key nor to one of the two", () => {
+		const node = new ScriptedNode(NO_WORK);
+		const other = NAMES.findLast((name) => weightOf(name) > weightOf("own"))!;
+		for (const author of [node.author(other), node.trusted(BEFORE)]) author.lease([400_000]);
+		node.author(BEFORE).publish(ll(A));
+		node.trusted("eve").publish(ll(A, WRONG));
+		node.pass(SECOND);
+		expect(node.tests).toEqual([A]);
+	});
+
+	it("is decided by every node at once if a third trusted key takes sides", () => {
+		const { node } = dispute({ working: BEFORE });
+		node.author("bob").publish(ll(A));
+		expect([storedDisputes(node), node.tests]).toEqual([[[A, "two-trusted"]], []]);
+		node.trusted("dan").publish(ll(A));
+		expect([storedDisputes(node), node.tests]).toEqual([[[A, "many-trusted"]], [A]]);
+		expect(node.events("disputed")).toHaveLength(1);
+	});
+
+	it("is not rate-limited", () => {
+		const { node, ann, eve } = dispute();
+		ann.publish(ll(B));
+		eve.publish(ll(B, WRONG));
+		node.pass(SECOND);
+		expect(node.tests).toEqual([A, B]);
+	});
+
+	it.for(["a factor", "a rejection"])("ends with %s, even if its check is waiting for a worker", (cause) => {
+		const { node, eve } = dispute({ searches: false });
+		node.pass(SECOND);
+		if (cause === "a factor") node.author("bob").publish(factor(A));
+		else eve.publish(LIE);
+		node.search();
+		expect([storedDisputes(node), node.tests]).toEqual([[], []]);
+	});
+
+	it("does not end if one side repeats its result, or another key is rejected", () => {
+		const { node, eve } = dispute({ searches: false });
+		eve.publish(ll(A, WRONG));
+		node.author("bob").publish(LIE);
+		expect(storedDisputes(node)).toEqual([[A, "two-trusted"]]);
+	});
+
+	it("is decided with the kind of test in which the trusted keys differ", () => {
+		const node = new ScriptedNode({ ...NO_WORK, searches: false });
+		node.author("bob").publish(ll(A, WRONG));
+		node.trusted("ann").publish(ll(A), prp(A));
+		node.trusted("eve").publish(prp(A, WRONG));
+		node.search();
+		node.pass(SECOND);
+		expect(node.running.get(A)?.kind).toBe("PRP");
+	});
+
+	it("is decided with that kind also if the node comes to the exponent in its own search", () => {
+		const node = new ScriptedNode({ from: A, to: A, searches: false });
+		node.trusted(BEFORE).lease([400_000]);
+		node.trusted("ann").publish(prp(A));
+		node.trusted("eve").publish(prp(A, WRONG));
+		node.search();
+		expect([node.running.get(A)?.kind, node.core.isCheck(A)]).toEqual(["PRP", false]);
+	});
+
+	it("about a long test far above the search waits", () => {
+		const { node } = dispute({ from: 150_000, to: 150_000, secondsPerTest: 61 });
+		node.jump(10 * MINUTE);
+		expect(node.tests).toEqual([]);
+	});
+});
+
+describe("a dispute with an untrusted key", () => {
+	it("is checked at most once in the time of 8 tests", () => {
+		const node = new ScriptedNode({ ...NO_WORK, workers: 2 });
+		node.trusted("ann").publish(ll(A), ll(B));
+		node.author("eve").publish(ll(A, WRONG), ll(B, WRONG));
+		node.msUntil(() => node.running.has(A));
+		node.finish(A);
+		expect(node.author("eve").trust).toBe("rejected");
+		node.author("mal").publish(ll(B, WRONG));
+		expect(node.msUntil(() => node.running.has(B), 2 * MINUTE)).toBeCloseTo(80 * SECOND, -3.3);
+	});
+
+	it("is reported again when a trusted key joins it", () => {
+		const node = new ScriptedNode({ searches: false });
+		node.author("eve").publish(ll(A, WRONG));
+		node.trusted("ann").publish(ll(A));
+		node.author("mal").publish(ll(A, WRONG));
+		expect([storedDisputes(node), node.events("disputed").length]).toEqual([[[A, "untrusted"]], 1]);
+		node.trusted("bob").publish(ll(A, WRONG));
+		expect([storedDisputes(node), node.events("disputed").length]).toEqual([[[A, "two-trusted"]], 2]);
+	});
+
+	it("about a result of this node is left to others for 2 minutes; then a second test decides, once", () => {
+		const node = new ScriptedNode(NO_WORK);
+		node.learn(A);
+		node.author("eve").publish(ll(A, WRONG));
+		node.expectFrom(node.now + 2 * MINUTE, () => node.running.has(A));
+		node.restart();
+		node.pass(0);
+		node.finish(A);
+		expect([node.author("eve").trust, node.published.length]).toEqual(["rejected", 1]);
+		node.author("mal").publish(ll(A, WRONG));
+		expect(storedDisputes(node)).toEqual([]);
+		node.trusted("ann").publish(ll(A, WRONG));
+		expect(storedDisputes(node)).toHaveLength(1);
+	});
+
+	it("does not arise with a rejected key, or about a number with a factor", () => {
+		const node = new ScriptedNode({ searches: false });
+		node.author("eve").publish(ll(A, WRONG), LIE);
+		node.author("mal").publish(ll(B, WRONG), factor(B));
+		node.trusted("ann").publish(ll(A), ll(B));
+		expect(node.events("disputed")).toEqual([]);
+	});
+
+	it.for([
+		["both call it composite", [ll(A), prp(A)], []],
+		["both call it prime", [ll(A, PRIME_RESIDUE), prp(A, "0000000000000001")], []],
+		["one calls it prime", [ll(A, PRIME_RESIDUE), prp(A)], [[A, "untrusted"]]],
+	] as const)("remains after its rejection only if the others disagree: %s", ([, records, disputes]) => {
+		const node = new ScriptedNode({ searches: false });
+		for (const [index, record] of records.entries()) node.author(`key ${index}`).publish(record);
+		node.author("eve").publish(ll(A, WRONG), LIE);
+		expect(storedDisputes(node)).toEqual(disputes);
+	});
+
+	it("is among at most 256 that are stored", () => {
+		const node = new ScriptedNode({ searches: false });
+		node.author("ann").publish(...OPEN.slice(0, 257).map((exponent) => ll(exponent)));
+		node.author("eve").publish(...OPEN.slice(0, 257).map((exponent) => ll(exponent, WRONG)));
+		expect(node.stores("agenda").at(-1)!.change.agenda!.disputes).toHaveLength(256);
+	});
+});

@@ -1,0 +1,82 @@
+// Tests what a node does when it finds that it has computed a wrong residue.
+import { expect, it } from "vitest";
+import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { factor, FACTORABLE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
+import { residueOf } from "../../simulation/residues.ts";
+
+/** The node has a wrong residue, which another key disputes. Its second test is running. */
+function retest(node: ScriptedNode, exponent: number): void {
+	node.pass(0);
+	node.learn(exponent, WRONG);
+	node.author(`witness of ${exponent}`).publish(ll(exponent));
+	node.jump(2 * MINUTE);
+}
+
+it("a node that contradicts itself stops its tests, and continues under a new key", () => {
+	const node = new ScriptedNode({ from: OPEN[100]!, workers: 3 });
+	const [exponent, { key }] = [OPEN[0]!, node];
+	retest(node, exponent);
+	const earlier = node.finish();
+	node.pass(5 * SECOND);
+	const waiting = node.finish();
+	node.finish(exponent);
+	expect(node.events("own-mistake")).toEqual([{ exponent, key, hint: expect.stringContaining("torture") }]);
+	expect([node.core.needsNewKey, node.core.hasGivenUp, node.events("search-abandoned")]).toEqual([true, false, []]);
+	node.feed({ type: "reset" });
+	node.pass(10 * SECOND);
+	expect([node.tests, node.published.map(([tested]) => tested)]).toEqual([[], [exponent, earlier]]);
+
+	node.published.length = 0;
+	node.restart({ isCrash: true });
+	expect(node.key).not.toBe(key);
+	expect(node.stores("rejectedKey")).toMatchObject([{ change: { rejectedKey: key } }]);
+	expect(node.shared.keys).toContainEqual(expect.objectContaining({ key, trust: "rejected" }));
+	expect([node.core.isResolved(earlier), node.core.isResolved(waiting)]).toEqual([false, true]);
+	node.pass(0);
+	expect(node.published).toEqual([waiting, exponent].map((tested) => [tested, "L", residueOf(tested), 1]));
+	node.restart();
+	expect([node.core.needsNewKey, node.stores("rejectedKey")]).toEqual([false, []]);
+});
+
+it("a residue that no other key shares is not published under the new key", () => {
+	const node = new ScriptedNode(NO_WORK);
+	retest(node, OPEN[0]!);
+	node.finish(OPEN[0], { res64: "00000001DEADBEEF" });
+	expect([node.core.needsNewKey, node.core.unpublishedRecords]).toEqual([true, 0]);
+});
+
+it("a factor of a number that the node has called prime is a mistake, and any other factor is not", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [first, second] = FACTORABLE as [number, number];
+	node.learn(first);
+	node.learn(second, PRIME_RESIDUE);
+	node.author("ann").publish(factor(first));
+	expect(node.core.needsNewKey).toBe(false);
+	node.author("ann").publish(factor(second));
+	expect(node.events("own-mistake")).toMatchObject([{ exponent: second }]);
+});
+
+it.for([
+	[-SECOND, true],
+	[0, false],
+] as const)("at the third mistake after a month plus 12 tests %i ms, the node gives up: %s", ([offsetMs, givesUp]) => {
+	const node = new ScriptedNode(NO_WORK);
+	const start = node.now;
+	// The first of these is too long ago to count.
+	for (const [index, at] of [DAY, 40 * DAY, 50 * DAY, 70 * DAY + 120 * SECOND + offsetMs].entries()) {
+		expect(node.core.hasGivenUp).toBe(false);
+		node.restart();
+		retest(node, OPEN[index]!);
+		node.now = start + at;
+		node.finish(OPEN[index]);
+	}
+	expect([node.core.hasGivenUp, node.core.needsNewKey]).toEqual([givesUp, !givesUp]);
+	expect(node.events("search-abandoned")).toMatchObject(givesUp ? [{ mistakes: 3 }] : []);
+});
+
+it("a mistake in the stored journal of an earlier release is found at the start", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.author("own").publish(ll(OPEN[0]!), ll(OPEN[0]!, WRONG));
+	node.restart();
+	expect(node.events("own-mistake")).toMatchObject([{ exponent: OPEN[0] }]);
+});

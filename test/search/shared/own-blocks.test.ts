@@ -1,0 +1,271 @@
+// Tests how much work a node leases, for how long, and when it leaves blocks to others.
+import { describe, expect, it } from "vitest";
+import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
+import type { StoredLease } from "../../../src/search/shared/events.ts";
+import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { checked, ll, OPEN, times } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const startOf = (exponent: number): number => blockOf(exponent).start;
+const BLOCKS = [...new Set(OPEN.map(startOf))];
+const [A, B] = OPEN as [number, number];
+const leasesOf = (node: ScriptedNode): StoredLease[] => node.stores("lease").map(({ change }) => change.lease!);
+const taken = (node: ScriptedNode) => node.events("run-taken") as { from: number; to: number; exponents: number }[];
+
+function searching(options: Options): ScriptedNode {
+	const node = new ScriptedNode(options);
+	node.pass(0);
+	return node;
+}
+
+/** The name of a key whose weight for these blocks is higher, or lower, than the node's. */
+function rival(isHigher: boolean, ...exponents: number[]): string {
+	const weightOf = (name: string, exponent: number): number => weight(fnv1a(keyOf(name)), startOf(exponent));
+	const fits = (name: string) => exponents.every((each) => weightOf(name, each) > weightOf("own", each) === isHigher);
+	return times(100, (index) => `key ${index}`).find(fits)!;
+}
+
+describe("a node takes", () => {
+	it.for([1, 2])("7 s of work at first, and 20 s when less than 5 s is waiting (%i workers)", (workers) => {
+		// Only one exponent of each block is left.
+		const isListedComposite = (exponent: number): boolean => exponent % 8 !== 1;
+		const node = searching({ workers, secondsPerTest: 1, isListedComposite });
+		const { blocks } = node;
+		expect(taken(node)).toEqual([{ from: blocks[0], to: blocks.at(-1)! + 8, exponents: 7 * workers }]);
+		for (let test = 0; test <= workers; test++) node.finish();
+		expect(taken(node)).toHaveLength(1);
+		node.finish();
+		expect(taken(node)[1]!.exponents).toBe(20 * workers);
+	});
+
+	it("at most 64 blocks, counting those that it has just finished", () => {
+		const node = searching({ secondsPerTest: 0.01 });
+		while (node.tests.length > 0) node.finish();
+		expect(leasesOf(node).at(-1)!.cells).toHaveLength(64);
+		expect(taken(node).reduce((sum, { exponents }) => sum + exponents, 0)).toBe(node.published.length);
+		node.expectFrom(node.now + 15 * SECOND, () => node.tests.length > 0);
+	});
+
+	it("a quarter of its share of the work that is left at the end of a range", () => {
+		const node = new ScriptedNode({ from: 2_000_000, to: 2_000_420, secondsPerTest: 1, workers: 4, searches: false });
+		node.author("ann").lease([400_000]);
+		node.pass(SECOND);
+		node.search();
+		const { open } = node.core.countStates([2_000_000, 2_000_421])[0]!;
+		expect(taken(node)[0]!.exponents).toBe(Math.ceil(open / 4 / 2));
+	});
+
+	it("a random one of the lowest blocks, however high, if a test takes over an hour", () => {
+		const chosen = (secondsPerTest: number, random: number): number => {
+			const node = new ScriptedNode({ to: OPEN.at(-1)!, secondsPerTest, searches: false });
+			node.random = () => random;
+			node.search();
+			return BLOCKS.indexOf(node.blocks[0]!);
+		};
+		expect([chosen(3_601, 0), chosen(3_601, 0.9999)]).toEqual([0, BLOCKS.length - 1]);
+		expect(chosen(3_600, 0.9999)).toBeLessThan(30);
+	});
+
+	it("exponents that a list calls composite only when nothing else is left", () => {
+		const node = searching({ from: A, to: B, isListedComposite: (exponent) => exponent === A });
+		expect([node.finish(), node.finish()]).toEqual([B, A]);
+	});
+
+	it("no blocks for half a second after it has found none", () => {
+		const node = new ScriptedNode({ from: A, to: A, searches: false });
+		node.author("ann").lease([A]);
+		node.search();
+		node.now += 499;
+		node.author("ann").lease([]);
+		expect(node.tests).toEqual([]);
+		node.jump(1);
+		expect(node.tests).toEqual([A]);
+	});
+});
+
+describe("the lease of a node", () => {
+	it.for([
+		[10, MINUTE],
+		[300, 100 * SECOND],
+		[86_400, HOUR],
+	] as const)("with tests of %i s lasts %i ms, and is renewed after half of that", ([secondsPerTest, ms]) => {
+		const node = searching({ from: A, to: A, secondsPerTest });
+		expect(leasesOf(node)).toEqual([{ number: node.now, cells: [startOf(A)], until: node.now + ms, from: A }]);
+		node.expectFrom(node.now + ms / 2, () => leasesOf(node).length > 1);
+	});
+
+	it("keeps a finished block for 15 s, and is not renewed once it is empty", () => {
+		const node = new ScriptedNode({ from: A, to: B, searches: false });
+		node.trusted("ann").lease([B], 600);
+		node.search();
+		node.finish(A);
+		node.expectFrom(node.now + 15 * SECOND, () => leasesOf(node).at(-1)!.cells.length === 0);
+		node.jump(MINUTE);
+		expect(leasesOf(node)).toHaveLength(2);
+	});
+
+	it("has a higher number than before a restart, even if the clock was set back", () => {
+		const node = searching({});
+		const { number } = leasesOf(node).at(-1)!;
+		node.restart({ afterMs: -HOUR });
+		expect(leasesOf(node)[0]!.number).toBe(number + 1);
+	});
+
+	it.for([
+		[MINUTE - 1, true],
+		[MINUTE, false],
+	] as const)("is taken up again after a restart %i ms later: %s", ([afterMs, isKept]) => {
+		const node = searching({ secondsPerTest: 1 });
+		const finished = node.finish();
+		const { blocks } = node;
+		node.restart({ afterMs });
+		expect(node.blocks).toEqual(isKept ? blocks : []);
+		expect(leasesOf(node)).toHaveLength(Number(isKept));
+		expect(node.core.isResolved(finished)).toBe(true);
+	});
+
+	it("is not offered to new partners while the node is not searching", () => {
+		const node = searching({ generateEveryMs: 10_000 });
+		node.pass(2 * SECOND);
+		node.feed({ type: "reset" });
+		expect([node.tests, node.blocks, node.partner().got("LEASE")]).toEqual([[], [], []]);
+	});
+
+	it("loses the block of a test that has failed", () => {
+		const node = new ScriptedNode({ from: A, to: A });
+		node.pass(0);
+		node.fail();
+		expect(leasesOf(node).map(({ cells }) => cells)).toEqual([[startOf(A)], [], [startOf(A)]]);
+		expect(node.core.status().checksDone).toBe(0);
+	});
+
+	it.for([
+		["trusted", 2_001_000, 3],
+		["untrusted", 2_001_000, 0],
+		["trusted", null, 0],
+	] as const)("loses half of its waiting blocks to an idle key that is %s, up to %s: %i", ([trust, to, lost]) => {
+		const node = searching({ from: 2_000_000, to, secondsPerTest: 1 });
+		const { blocks } = node;
+		const ann = trust === "trusted" ? node.trusted("ann") : node.author("ann");
+		ann.lease([400_000]);
+		expect(node.blocks).toEqual(blocks);
+		ann.lease([]);
+		expect(node.blocks).toEqual(blocks.slice(0, blocks.length - lost));
+		expect(leasesOf(node).at(-1)!.cells).toEqual(node.blocks);
+	});
+});
+
+describe("a block that another key leases too", () => {
+	it.for([
+		[true, 0.333, true],
+		[true, 1 / 3, false],
+		[false, 0, false],
+	] as const)("with a higher weight (%s), at %f of a test of 30 s, is given up: %s", ([isHigher, done, isGivenUp]) => {
+		const node = searching({ from: A, to: A, secondsPerTest: 30 });
+		node.progress.set(A, done);
+		node.author(rival(isHigher, A)).lease([A]);
+		expect(node.tests).toEqual(isGivenUp ? [] : [A]);
+		expect(node.events("test-given-up")).toEqual(isGivenUp ? [{ exponent: A, done, why: "leased" }] : []);
+	});
+
+	it("is given up to a key with a lower weight that insists on it", () => {
+		const node = searching({ from: A, to: A });
+		times(2, () => node.author(rival(false, A)).lease([A]));
+		expect([node.tests, node.events("test-given-up")]).toEqual([[], []]);
+	});
+
+	it.for([
+		[2_999, 1],
+		[3_000, 2],
+	] as const)("and that the node keeps %i ms after its lease is in %i leases", ([ms, count]) => {
+		const node = searching({ from: A, to: A });
+		node.pass(ms);
+		node.author("bob").lease([B]);
+		node.author(rival(false, A)).lease([A]);
+		expect(leasesOf(node)).toHaveLength(count);
+	});
+
+	it("is announced again when that key becomes trusted", () => {
+		const node = searching({ from: A, to: A });
+		node.author(rival(false, A)).lease([A]);
+		node.trusted("bob");
+		expect(leasesOf(node)).toHaveLength(1);
+		node.trusted(rival(false, A));
+		expect(leasesOf(node)).toHaveLength(2);
+	});
+
+	it("is kept if it lies beyond that key's quota", () => {
+		const node = searching({ from: A, to: A, secondsPerTest: 30 });
+		node.author(rival(true, A)).lease([...times(16, (index) => 200_000 + 8 * index), A]);
+		expect(node.tests).toEqual([A]);
+	});
+
+	it("costs the node one running test between two results, and any number of waiting blocks", () => {
+		const node = searching({ from: 2_000_000, workers: 3, secondsPerTest: 2 });
+		const [first, second, third] = node.tests as [number, number, number];
+		const waiting = node.blocks.at(-1)!;
+		for (const exponent of [first, second, waiting]) node.author(rival(true, exponent)).lease([exponent]);
+		expect([node.running.has(first), node.running.has(second)]).toEqual([false, true]);
+		expect(node.blocks).not.toContain(waiting);
+		node.finish(third);
+		node.author(rival(true, second)).lease([second]);
+		expect(node.running.has(second)).toBe(false);
+	});
+});
+
+describe("the last block of a range that another key holds", () => {
+	it.for([
+		["untrusted", 15 * SECOND],
+		["trusted", 2 * MINUTE + 25 * 10 * SECOND],
+	] as const)("is taken from a key that is %s after %i ms", ([trust, ms]) => {
+		const node = new ScriptedNode({ from: A, to: A, searches: false });
+		(trust === "trusted" ? node.trusted("ann") : node.author("ann")).lease([A], 3_600);
+		node.search();
+		node.expectFrom(node.now + ms + SECOND, () => node.running.has(A));
+	});
+
+	it("is left to an untrusted key as long as to a trusted one, if the node has given up a test for it", () => {
+		const node = searching({ from: A, to: A });
+		node.author(rival(true, A)).lease([A], 3_600);
+		node.expectFrom(node.now + 2 * MINUTE + 251 * SECOND, () => node.running.has(A));
+	});
+});
+
+describe("the quota of a key", () => {
+	/** How many blocks of the key's lease the node leaves alone. */
+	function quota(secondsPerTest: number, prepare: (node: ScriptedNode, renew: () => void) => void = () => {}): number {
+		const leased = BLOCKS.slice(0, 40);
+		const node = new ScriptedNode({ to: leased.at(-1)! + 7, secondsPerTest, workers: 64, searches: false });
+		const ann = node.trusted("ann");
+		ann.lease(leased, 3_600);
+		prepare(node, () => ann.lease(leased, 3_600));
+		node.search();
+		return leased.length - node.blocks.length;
+	}
+
+	it("is at first a block for each test that fits into 20 s, at least 8, and 16 for longer tests", () => {
+		expect([1, 10, 19, 20].map((seconds) => quota(seconds))).toEqual([20, 8, 8, 16]);
+	});
+
+	it("falls below 8 once results are due, after 10 s and one test", () => {
+		expect([14_999, 15_000].map((ms) => quota(5, (node) => node.jump(ms)))).toEqual([8, 4]);
+	});
+
+	it("falls to 2 after a minute and 25 tests, however often it renews its lease, but not after a break", () => {
+		const renewed = (...gapsMs: number[]): number =>
+			quota(2, (node, renew) => gapsMs.forEach((ms) => [node.jump(ms), renew()]));
+		expect([renewed(60_000, 50_000), renewed(60_000, 50_001)]).toEqual([10, 2]);
+		expect([renewed(1, 110_000), renewed(1, 110_001)]).toEqual([2, 10]);
+	});
+
+	it("grows by 2 for each recent result that is new to the node", () => {
+		const after = (ms: number): number =>
+			quota(2, (node) => {
+				node.jump(200 * SECOND);
+				node.learn(OPEN[200]!);
+				node.author("ann").publish(ll(OPEN[200]!), ll(OPEN[201]!), checked(OPEN[202]!));
+				node.jump(ms);
+			});
+		expect([after(110_000), after(110_001)]).toEqual([6, 2]);
+	});
+});

@@ -1,0 +1,553 @@
+// Tests when a node checks the proof of another key, and what it concludes from the verdict.
+import { describe, expect, it } from "vitest";
+import { batchText } from "../../../src/search/batch.ts";
+import { fnv1a, weight } from "../../../src/search/blocks.ts";
+import { base64Length } from "../../../src/search/payloads.ts";
+import type { WireRecord } from "../../../src/search/record.ts";
+import type { ProofVerdict } from "../../../src/search/shared/events.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { type Author, checked, factor, FACTORABLE, LIE, ll, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { prpResidueOf } from "../../simulation/residues.ts";
+import { hashOf, keyOf } from "../../simulation/simulated-crypto.ts";
+
+const [A, B, C] = FACTORABLE as [number, number, number];
+const PRIME = 216_091;
+/** With these tests, the check of a proof takes 1/32 of a test: about 3 s, and 1,000 s. */
+const QUICK = { secondsPerTest: 96 };
+const SLOW = { secondsPerTest: 32_000 };
+const TEST_MS = 1_000 * SLOW.secondsPerTest;
+const bytesOf = (exponent: number, power = 5): number => (power + 1) * Math.ceil(exponent / 8) + 100;
+const slowCheckMs = TEST_MS / 32 + bytesOf(A) / 1_000;
+
+/** A node with a partner that serves the files of all offers. */
+class Checker extends ScriptedNode {
+	readonly #sizes = new Map<string, number>();
+	/** all: the whole file. first: its first piece, and then nothing. none: it has no files. */
+	serves: "all" | "first" | "none" = "all";
+
+	constructor(options: Options) {
+		super({ ...NO_WORK, ...options });
+		this.connectSource();
+	}
+
+	connectSource(): void {
+		const source = this.partner();
+		source.listen = ({ msg_type, data }) => {
+			if (msg_type !== "PIECE" || (this.serves === "first" && data.at > 0)) return;
+			const length = this.serves === "none" ? 0 : Math.min(24_576, this.#sizes.get(data.hash)! - data.at);
+			source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(length)) });
+		};
+	}
+
+	/** The records of a test and its proof. */
+	proof(author: Author, exponent = A, { res64 = prpResidueOf(exponent), power = 5 } = {}): WireRecord[] {
+		const hash = keyOf(`${author.key} ${exponent}`);
+		this.#sizes.set(hash, bytesOf(exponent, power));
+		return [prp(exponent, res64), [exponent, "P", power, bytesOf(exponent, power), hash]];
+	}
+
+	/** Returns the hash of the file. */
+	offer(...args: Parameters<Checker["proof"]>): string {
+		const records = this.proof(...args);
+		args[0].publish(...records);
+		return records[1]![4] as string;
+	}
+
+	/** The exponents whose files the engine was asked to check. */
+	get checks(): number[] {
+		return this.of("check-proof").map(({ exponent }) => exponent);
+	}
+
+	/** How often the first piece of a file was requested. */
+	get downloads(): number {
+		return this.of("send").filter(({ message }) => message.msg_type === "PIECE" && message.data.at === 0).length;
+	}
+
+	get dropped(): string[] {
+		return this.of("drop-proof").map(({ hash }) => hash);
+	}
+
+	get turns(): WireRecord[] {
+		return this.published.filter(([, kind]) => kind === "T");
+	}
+
+	judge(type: ProofVerdict["type"], exponent = A, res64 = prpResidueOf(exponent)): void {
+		this.feed({ type: "proof-checked", exponent, verdict: { type, res64 } as ProofVerdict });
+	}
+}
+
+/** A node whose engine is checking the proof of a key. */
+function checking(options: Options, exponent = A) {
+	const node = new Checker(options);
+	const ann = node.trusted("ann");
+	const hash = node.offer(ann, exponent);
+	node.jump(5 * SECOND);
+	expect(node.checks).toEqual([exponent]);
+	return { node, ann, hash };
+}
+
+/** Names of keys that come before, or after, the node in the order of a rendezvous hash. */
+function namesThatCome(when: "before" | "after", count: number, place: number, salt = 0): string[] {
+	const weightOf = (name: string): number => weight(fnv1a(keyOf(name)) ^ salt, place);
+	const names = times(1_000, (index) => `key ${index}`);
+	return names.filter((name) => weightOf(name) > weightOf("own") === (when === "before")).slice(0, count);
+}
+
+describe("a proof", () => {
+	it("that holds is published as checked, is kept, and is not checked again", () => {
+		const { node, ann } = checking(QUICK);
+		expect(node.core.isDone).toBe(false);
+		node.judge("holds");
+		node.pass(2 * SECOND);
+		expect(node.events("proof-verified")).toEqual([{ key: ann.key, exponent: A }]);
+		expect([node.published.at(-1), node.dropped, node.checks]).toEqual([checked(A), [], [A]]);
+		expect([node.core.status().largest.exponent, node.events("prime-confirmed")]).toEqual([2, []]);
+		node.carrier.close();
+		expect(node.core.isDone).toBe(true);
+	});
+
+	it("that is invalid gets its key rejected, and is deleted", () => {
+		const { node, ann, hash } = checking(QUICK);
+		node.judge("false");
+		expect(node.events("proof-refused")).toEqual([{ key: ann.key, exponent: A }]);
+		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "false-proof", exponent: A }]);
+		expect([node.dropped, node.core.isResolved(A), node.published.length]).toEqual([[hash], false, 3]);
+	});
+
+	it("of another residue gets its key rejected, and that residue counts against all others", () => {
+		const { node, ann } = checking(QUICK);
+		node.author("eve").publish(prp(A));
+		node.author("bob").publish(prp(A, WRONG));
+		node.judge("holds", A, WRONG);
+		expect([ann, node.author("eve"), node.author("bob")].map(({ trust }) => trust)).toEqual([
+			"rejected",
+			"rejected",
+			"untrusted",
+		]);
+		expect([node.published.at(-1), node.dropped]).toEqual([checked(A, WRONG), []]);
+	});
+
+	it("of a prime confirms it, however many others have checked it", () => {
+		const node = new Checker(SLOW);
+		for (const name of namesThatCome("before", 2, 0)) node.author(name).lease([400_000]);
+		node.offer(node.author("ann"), PRIME);
+		node.trusted("bob").publish(checked(PRIME));
+		node.jump(5 * SECOND);
+		node.judge("holds", PRIME);
+		expect([node.core.status().largest.exponent, node.events("prime-found")]).toEqual([PRIME, []]);
+	});
+
+	it("whose file has a wrong hash is fetched from the next partner, and costs its key nothing", () => {
+		const node = new Checker(QUICK);
+		node.connectSource();
+		node.offer(node.trusted("ann"));
+		node.jump(5 * SECOND);
+		node.judge("wrong-file");
+		expect([node.checks, node.author("ann").trust]).toEqual([[A, A], "trusted"]);
+	});
+
+	it("that the engine fails to check is replaced by a test if it is quick, and fetched again if it is slow", () => {
+		for (const [options, tests, checks] of [
+			[QUICK, [A], [A]],
+			[SLOW, [], [A, A]],
+		] as const) {
+			const { node, hash } = checking(options);
+			node.judge("failed");
+			node.jump(30 * SECOND);
+			expect([node.tests, node.checks, node.dropped]).toEqual([tests, checks, [hash]]);
+		}
+	});
+
+	it.for<[string, (node: Checker) => unknown]>([
+		["a trusted key has checked it", (node) => node.trusted("bob").publish(checked(A))],
+		["a factor is known", (node) => node.author("bob").publish(factor(A))],
+		["its key is rejected", (node) => node.author("ann").publish(LIE)],
+		["the node has tested the exponent", (node) => node.learn(A)],
+	])("is not fetched, or no longer, once %s", ([, act]) => {
+		for (const isBegun of [false, true]) {
+			const node = new Checker(QUICK);
+			node.serves = "first";
+			const hash = node.offer(node.trusted("ann"));
+			if (isBegun) node.jump(5 * SECOND);
+			act(node);
+			node.jump(5 * SECOND);
+			expect([node.downloads, node.dropped]).toEqual(isBegun ? [1, [hash]] : [0, []]);
+			node.carrier.close();
+			node.pass(SECOND);
+			expect(node.core.isDone).toBe(true);
+		}
+	});
+
+	it("is checked to the end once the engine has the file", () => {
+		const { node } = checking(QUICK);
+		node.trusted("bob").publish(checked(A));
+		node.pass(SECOND);
+		node.judge("holds");
+		expect([node.events("proof-verified").length, node.dropped]).toEqual([1, []]);
+	});
+
+	it("is ignored without its key's PRP residue, and by a node without workers", () => {
+		const node = new Checker(QUICK);
+		node.author("bob").publish(prp(A));
+		node.author("ann").publish(ll(A), node.proof(node.author("ann"))[1]!);
+		const idle = new Checker({ ...QUICK, workers: 0 });
+		idle.offer(idle.author("ann"));
+		idle.jump(MINUTE);
+		expect(idle.downloads).toBe(0);
+		idle.restart();
+		idle.connectSource();
+		for (const each of [node, idle]) each.pass(10 * SECOND);
+		expect([node.downloads, idle.downloads]).toEqual([0, 0]);
+	});
+
+	it.for([
+		[960, 4, 100_000, 1],
+		[961, 4, 200_000, 0],
+		[SLOW.secondsPerTest, 5, 149_993, 0],
+		[SLOW.secondsPerTest, 5, 150_041, 1],
+	] as const)(
+		"of a test of %i s, with power %i and a search at %i, is fetched %i times",
+		([secondsPerTest, power, from, count]) => {
+			const node = new Checker({ secondsPerTest, from, to: null, searches: false });
+			node.offer(node.trusted("ann"), A, { power });
+			node.jump(5 * SECOND);
+			expect(node.downloads).toBe(count);
+		},
+	);
+
+	it("is checked after a restart, once the node has had partners for 3 s, from where its download had ended", () => {
+		const node = new Checker(QUICK);
+		const [wanted, settled] = [A, B].map((exponent) => node.offer(node.trusted("ann"), exponent)) as [string, string];
+		node.learn(B);
+		node.restart({ loadsLate: true });
+		node.feed({
+			type: "files-found",
+			saves: [],
+			downloads: [wanted, settled].map((hash) => ({ hash, bytes: 30_000 })),
+		});
+		node.load();
+		node.pass(20 * SECOND);
+		node.connectSource();
+		expect(node.msUntil(() => node.checks.length > 0)).toBe(8 * SECOND);
+		expect([node.carrier.got("PIECE")[0]!.data, node.dropped]).toEqual([{ hash: wanted, at: 24_576 }, [settled]]);
+	});
+});
+
+describe("the turn of a node", () => {
+	it("at a quick check comes after 5 s, and 30 s for each trusted working key before it", () => {
+		const node = new Checker(QUICK);
+		const ann = node.trusted("ann");
+		const salt = fnv1a(hashOf(batchText(ann.sign(node.proof(ann)))));
+		const [untrusted, ...before] = namesThatCome("before", 3, A, salt) as [string, string];
+		const trusted = [...before, ...namesThatCome("after", 1, A, salt)].map((name) => node.trusted(name));
+		for (const author of [ann, node.author(untrusted), ...trusted]) author.lease([400_000]);
+		ann.deliver();
+		node.expectFrom(node.now + 65 * SECOND, () => node.downloads > 0);
+		expect(node.turns).toEqual([]);
+	});
+
+	it.for([
+		[2, 1, 2],
+		[10, 9, 5],
+	] as const)("at a slow check, with %i keys before it and %i after, comes after %i quarters of a check", (row) => {
+		const node = new Checker(SLOW);
+		const names = [...namesThatCome("before", row[0], 0), ...namesThatCome("after", row[1], 0)];
+		for (const name of [...names, "ann"]) node.author(name).lease([400_000]);
+		node.offer(node.author("ann"));
+		node.expectFrom(node.now + 5 * SECOND + Math.ceil((row[2] * slowCheckMs) / 4), () => node.downloads > 0);
+	});
+
+	it.for([
+		[472, []],
+		[473, [[A, "T", 61]]],
+	] as const)(
+		"with tests of %i s, at the limit of 15 s for a quick check, is announced as %j",
+		([secondsPerTest, turns]) => {
+			const { node } = checking({ secondsPerTest });
+			node.pass(2 * SECOND);
+			expect(node.turns).toEqual(turns);
+		},
+	);
+
+	it("is announced for all proofs of a key once a file arrives, and again when half a check is left", () => {
+		const node = new Checker(SLOW);
+		node.serves = "none";
+		node.author("ann").publish(...[A, B].flatMap((exponent) => node.proof(node.author("ann"), exponent)));
+		node.pass(7 * SECOND);
+		expect(node.turns).toEqual([]);
+		node.serves = "all";
+		node.jump(MINUTE);
+		node.pass(SECOND);
+		expect([node.checks, node.turns]).toEqual([
+			[A],
+			[
+				[A, "T", 2_031],
+				[B, "T", 3_031],
+			],
+		]);
+		node.expectFrom(Math.floor(node.now / 1_000) * 1_000 + 1_531 * SECOND, () => node.turns.length > 2);
+	});
+
+	it.for([
+		[600, 600 * SECOND],
+		[1e9, 3 * TEST_MS],
+	] as const)(
+		"at a slow check waits for a key that says that it needs %i s, for %i ms, also after a restart",
+		([seconds, ms]) => {
+			const node = new Checker(SLOW);
+			const start = node.now;
+			node.offer(node.author("ann"));
+			node.author("bob").sign([[A, "T", seconds]], { time: start / 1_000 });
+			node.author("bob").deliver();
+			node.restart();
+			node.connectSource();
+			node.pass(10 * SECOND);
+			node.expectFrom(start + ms + 5 * SECOND, () => node.downloads > 0);
+		},
+	);
+
+	it.for<[string, Options, string, WireRecord[]]>([
+		["the prover", SLOW, "ann", []],
+		["a rejected key", SLOW, "eve", [checked(A), LIE]],
+		["any key, if the check is quick", QUICK, "bob", [checked(A)]],
+	])("does not wait for %s", ([, options, name, records]) => {
+		const node = new Checker(options);
+		node.offer(node.author("ann"));
+		node.author(name).publish([A, "T", 600], ...records);
+		node.jump(5 * SECOND);
+		expect(node.downloads).toBe(1);
+	});
+
+	it.for([
+		[-1, "after", true],
+		[0, "before", true],
+		[0, "after", false],
+		[1, "before", false],
+	] as const)("is given up to a key that began %i s later and comes %s it: %s", ([laterBy, when, isGivenUp]) => {
+		const node = new Checker(SLOW);
+		node.serves = "first";
+		node.offer(node.author("ann"));
+		node.jump(5 * SECOND);
+		node.pass(SECOND);
+		const other = node.author(namesThatCome(when, 1, A)[0]!);
+		const time = Math.floor(node.now / 1_000) + laterBy;
+		// A statement that is repeated in time counts from the first one.
+		other.sign([[A, "T", 2]], { time });
+		other.sign([[A, "T", 600]], { time: time + 2 });
+		other.deliver();
+		node.pass(SECOND);
+		expect(node.dropped).toHaveLength(Number(isGivenUp));
+	});
+
+	it("comes after 1 to 3 tests if an untrusted key has done the slow check, for one such proof at a time", () => {
+		const node = new Checker(SLOW);
+		node.offer(node.trusted("ann"));
+		const start = 1_000 * node.author("ann").batches.at(-1)!.time;
+		node.author("bob").publish(checked(A), checked(B));
+		node.jump(5 * SECOND);
+		const dueAt = start + TEST_MS * (1 + 2 * weight(fnv1a(node.key), A)) + 5 * SECOND;
+		node.expectFrom(Math.ceil(dueAt), () => node.checks.includes(A));
+		node.offer(node.trusted("dan"), B);
+		node.jump(4 * TEST_MS);
+		expect(node.checks).toEqual([A]);
+	});
+});
+
+describe("downloads", () => {
+	it.for([
+		["trusted", 4],
+		["untrusted", 2],
+	] as const)("from keys that are %s are at most %i at a time, and one for each key", ([trust, count]) => {
+		const node = new Checker(QUICK);
+		node.serves = "first";
+		const authors = times(5, (index) => (trust === "trusted" ? node.trusted(`${index}`) : node.author(`${index}`)));
+		node.offer(authors[0]!, FACTORABLE[5]);
+		for (const [index, author] of authors.entries()) node.offer(author, FACTORABLE[index]);
+		node.jump(5 * SECOND);
+		const hashes = new Set(node.carrier.got("PIECE").map(({ data }) => data.hash));
+		expect([hashes.size, hashes.has(keyOf(`${authors[0]!.key} ${A}`))]).toEqual([count, false]);
+	});
+
+	it("that fail are repeated after 30 s, then twice as late up to 6 hours, and when a partner connects", () => {
+		const node = new Checker(SLOW);
+		node.serves = "none";
+		node.offer(node.trusted("ann"));
+		node.jump(5 * SECOND);
+		for (let failures = 1; failures < 13; failures++)
+			node.expectFrom(node.now + Math.min(15 * SECOND * 2 ** failures, 6 * HOUR), () => node.downloads > failures);
+		node.serves = "all";
+		node.connectSource();
+		node.expectFrom(node.now + 5 * SECOND, () => node.checks.length > 0);
+	});
+
+	it.for([
+		[10 * MINUTE + 8 * 96 * SECOND - 1, 4],
+		[10 * MINUTE + 8 * 96 * SECOND, 3],
+	] as const)(
+		"end with the third failure once the offer is 10 minutes and 8 tests old: at %i ms, %i in all",
+		([ms, count]) => {
+			const node = new Checker(QUICK);
+			node.serves = "none";
+			const start = node.now;
+			node.offer(node.trusted("ann"));
+			for (const at of [MINUTE, 2 * MINUTE, ms, DAY, 2 * DAY]) node.jump(start + at - node.now);
+			expect(node.downloads).toBe(count);
+		},
+	);
+
+	it("are tried three times, however old the offer is", () => {
+		const node = new Checker(QUICK);
+		node.serves = "none";
+		node.offer(node.trusted("ann"));
+		times(5, () => node.jump(DAY));
+		expect(node.downloads).toBe(3);
+	});
+
+	it("prefer the proof of a trusted key, and otherwise the one that has failed least often", () => {
+		const node = new Checker(QUICK);
+		node.serves = "none";
+		const hashes = ["eve", "bob"].map((name) => node.offer(node.author(name)));
+		node.offer(node.author("eve"));
+		node.pass(7 * SECOND);
+		hashes.push(node.offer(node.trusted("ann")));
+		node.pass(7 * SECOND);
+		expect(node.carrier.got("PIECE").map(({ data }) => data.hash)).toEqual(hashes);
+	});
+});
+
+describe("a double check", () => {
+	const options = { doubleCheck: 1 };
+
+	it("is replaced by the check of a proof at once, also after a crash", () => {
+		const node = new Checker({ ...QUICK, ...options });
+		const ann = node.trusted("ann");
+		node.offer(ann);
+		node.pass(SECOND);
+		expect([node.checks, node.tests]).toEqual([[A], []]);
+		node.restart({ isCrash: true, doubleCheck: 0 });
+		node.connectSource();
+		node.pass(SECOND);
+		expect([node.checks, node.tests]).toEqual([[A], []]);
+		node.offer(ann, B);
+		node.pass(7 * SECOND);
+		node.judge("holds");
+		node.pass(SECOND);
+		expect(node.checks).toEqual([A, B]);
+	});
+
+	it("is a test after all if a quick proof cannot be fetched", () => {
+		const node = new Checker({ ...QUICK, ...options });
+		node.serves = "none";
+		node.offer(node.trusted("ann"));
+		node.pass(SECOND);
+		expect([node.downloads, node.tests]).toEqual([1, [A]]);
+	});
+
+	it("waits for a slow proof until that is lost", () => {
+		const node = new Checker({ ...SLOW, ...options });
+		node.serves = "none";
+		node.offer(node.trusted("ann"));
+		node.pass(3 * SECOND);
+		expect([node.downloads, node.tests]).toEqual([1, []]);
+		node.jump(8 * TEST_MS + HOUR);
+		expect([node.downloads, node.tests]).toEqual([2, []]);
+		node.jump(HOUR);
+		expect([node.downloads, node.tests]).toEqual([3, [A]]);
+	});
+
+	it.for([
+		[QUICK, 0],
+		[SLOW, 1],
+	] as const)("with %j that a trusted key has done meanwhile drops %i downloads", ([speed, count]) => {
+		const node = new Checker({ ...speed, ...options });
+		node.serves = "first";
+		node.offer(node.trusted("ann"));
+		node.pass(SECOND);
+		node.trusted("bob").publish(checked(A));
+		node.pass(SECOND);
+		expect(node.dropped).toHaveLength(count);
+		node.learn(A);
+		node.pass(SECOND);
+		expect(node.dropped).toHaveLength(1);
+	});
+});
+
+it("a dispute about a result of the node is decided by the other key's proof", () => {
+	const node = new Checker(QUICK);
+	node.feed({ type: "verdict", exponent: C, verdict: "composite", outcome: { kind: "PRP", res64: WRONG, shift: 1 } });
+	node.offer(node.trusted("ann"), C);
+	node.jump(HOUR);
+	node.pass(SECOND);
+	node.judge("holds", C);
+	expect([node.checks, node.of("test"), node.events("own-mistake")]).toMatchObject([[C], [], [{ exponent: C }]]);
+	node.restart();
+	node.pass(0);
+	expect(node.published.at(-1)).toEqual(checked(C));
+});
+
+it("a quick claim of a prime is tested, even if it has a proof", () => {
+	const node = new Checker({});
+	node.offer(node.trusted("ann"), PRIME);
+	expect(node.tests).toEqual([PRIME]);
+});
+
+describe("the node's own proof", () => {
+	const proof = { power: 5, bytes: bytesOf(A), hash: keyOf("own proof") };
+
+	function proving(exponent = A, outcome: object = {}): Checker {
+		const node = new Checker({ from: exponent, to: exponent, ...QUICK });
+		node.pass(0);
+		node.finish(exponent, { kind: "PRP", proof, ...outcome });
+		node.carrier.send("WANT", [[node.key, 1, 8]]);
+		return node;
+	}
+
+	it("is offered after its residue, and keeps the node for a minute if it has partners", () => {
+		const node = proving();
+		expect(node.published.slice(1)).toEqual([
+			[A, "R", prpResidueOf(A), 1],
+			[A, "P", 5, proof.bytes, proof.hash],
+		]);
+		node.expectFrom(node.now + MINUTE, () => node.core.isDone);
+		const alone = proving();
+		alone.carrier.close();
+		expect(alone.core.isDone).toBe(true);
+	});
+
+	it("does not keep the node once a trusted key has checked it", () => {
+		const node = proving();
+		node.trusted("ann").publish(checked(A));
+		node.carrier.send("WANT", [[node.key, 1, 8]]);
+		node.pass(SECOND);
+		expect([node.core.isDone, node.dropped]).toEqual([true, []]);
+	});
+
+	it("is deleted, once, when a factor is found", () => {
+		const node = proving();
+		node.author("ann").publish(factor(A));
+		node.pass(2 * SECOND);
+		expect(node.dropped).toEqual([proof.hash]);
+	});
+
+	it("of a prime is published at once; the second run follows, also after a crash, and the node waits for it", () => {
+		const node = proving(PRIME, { isUnconfirmed: true });
+		expect(node.events("prime-proved")).toEqual([{ exponent: PRIME }]);
+		expect(node.published.map(([, kind]) => kind).join("")).toBe("ARPC");
+		expect(node.stores("agenda")).toContainEqual(expect.objectContaining({ isDurable: true }));
+		node.restart({ isCrash: true });
+		node.pass(0);
+		node.jump(HOUR);
+		expect([...node.running.values()]).toEqual([{ type: "test", exponent: PRIME, kind: "PRP", isConfirmation: true }]);
+		expect([node.core.isDone, node.core.isCheck(PRIME)]).toEqual([false, false]);
+		node.finish(PRIME, { kind: "LL" });
+		expect([node.events("second-run-agrees"), node.core.isDone]).toEqual([[{ exponent: PRIME }], true]);
+		expect([node.tests, node.core.needsNewKey]).toEqual([[], false]);
+	});
+
+	it("of a prime whose second run disagrees is a mistake", () => {
+		const node = proving(PRIME, { isUnconfirmed: true });
+		node.finish(PRIME, { kind: "LL", res64: WRONG });
+		expect([node.events("own-mistake"), node.events("second-run-agrees")]).toMatchObject([[{ exponent: PRIME }], []]);
+		expect(node.core.isResolved(PRIME)).toBe(false);
+	});
+});

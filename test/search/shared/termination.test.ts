@@ -1,0 +1,102 @@
+// Tests when a node may exit at the end of its range.
+import { expect, it } from "vitest";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { LIE, ll, OPEN, PRIME_RESIDUE } from "../../node/scripted-peers.ts";
+
+const [A, B] = OPEN as [number, number];
+
+function lastTest(): ScriptedNode {
+	const node = new ScriptedNode({ from: A, to: A });
+	node.pass(0);
+	return node;
+}
+
+it("a node without peers is done with its last test, and reports that once", () => {
+	const node = lastTest();
+	expect([node.core.isDone, node.events("range-settled")]).toEqual([false, []]);
+	node.finish();
+	expect([node.core.isDone, node.published.length]).toEqual([true, 1]);
+	node.pass(2 * SECOND);
+	expect(node.events("range-settled")).toEqual([{ from: A, to: A }]);
+});
+
+it("a node is not done before it has loaded its results", () => {
+	const node = new ScriptedNode({ ...NO_WORK, loadsLate: true });
+	node.jump(SECOND);
+	expect([node.core.isDone, node.events("range-settled")]).toEqual([false, []]);
+	node.load();
+	expect(node.core.isDone).toBe(true);
+});
+
+it("a node gives up its lease, sends its checksum at once, and waits until its partners have its results", () => {
+	const node = lastTest();
+	const [ann, bob] = [node.partner(), node.partner()];
+	node.clear();
+	node.finish();
+	expect(ann.got("LEASE").at(-1)?.data).toMatchObject([{ cells: [] }]);
+	expect(node.msUntil(() => ann.got("HAVE").length > 0)).toBeLessThanOrEqual(250);
+	ann.send("WANT", [[node.key, 1, 1]]);
+	expect(node.core.isDone).toBe(false);
+	bob.have({ sum: bob.got("HAVE")[0]!.data.sum });
+	expect(node.core.isDone).toBe(true);
+});
+
+const REASONS: Record<string, (node: ScriptedNode) => void> = {
+	"a partner that lacks its results": (node) => void node.partner(),
+	"a key that holds a lease": (node) => {
+		node.author("ann").lease([B], 600);
+		node.carrier.close();
+	},
+	"a check of its own": (node) => {
+		node.author("ann").publish(ll(B, PRIME_RESIDUE));
+		node.carrier.close();
+	},
+};
+
+it.for(Object.keys(REASONS))("a node waits for %s for a minute", (reason) => {
+	const node = lastTest();
+	REASONS[reason]!(node);
+	node.finish(A);
+	node.expectFrom(node.now + MINUTE, () => node.core.isDone);
+});
+
+it("a node waits for the batches that a partner has announced", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, partner] = [node.author("ann"), node.partner()];
+	partner.servesBatches = false;
+	ann.sign();
+	partner.have({ heads: [ann.head] });
+	expect(node.core.isDone).toBe(false);
+	node.pass(SECOND);
+	expect(node.core.isDone).toBe(false);
+	partner.send("RESULT", ann.batches);
+	expect(node.core.isDone).toBe(true);
+});
+
+it("a node does not report the end, or exit, while a result waits to be signed", () => {
+	const node = new ScriptedNode({ from: A, to: A, workers: 2, secondsPerTest: 1 });
+	node.author("ann").publish(ll(B, PRIME_RESIDUE));
+	node.carrier.close();
+	node.finish(A);
+	expect([node.core.unpublishedRecords, node.core.isDone, node.events("range-settled")]).toEqual([1, false, []]);
+	node.pass(SECOND);
+	expect(node.events("range-settled")).toHaveLength(1);
+});
+
+it("a node is no longer done if an exponent is open again", () => {
+	const node = new ScriptedNode({ from: A, to: A, workers: 0 });
+	node.author("eve").publish(ll(A));
+	node.jump(MINUTE);
+	expect(node.core.isDone).toBe(true);
+	node.author("eve").publish(LIE);
+	expect(node.core.isDone).toBe(false);
+});
+
+it("a node whose journal has forked does not exit", () => {
+	const node = lastTest();
+	node.finish();
+	node.author("own").fork();
+	node.jump(2 * MINUTE);
+	expect([node.core.isDone, node.core.needsNewKey]).toEqual([false, true]);
+	expect([node.events("own-journal-forked"), node.events("key-wrong")]).toEqual([[{ seq: 1 }], []]);
+});

@@ -1,0 +1,242 @@
+// Tests whom a node trusts, and what it concludes from the results of other keys.
+import { describe, expect, it } from "vitest";
+import { OWN, Trust } from "../../../src/search/shared/trust.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { checked, factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+
+const [A, B, C, D, E, F] = OPEN as [number, number, number, number, number, number];
+
+describe("a key", () => {
+	it("becomes trusted with its third confirmed result, and then all its results count", () => {
+		const node = new ScriptedNode({ searches: false });
+		const [ann, bob] = [node.trusted("ann"), node.author("bob")];
+		bob.publish(ll(B), ll(C), ll(D), ll(A));
+		ann.publish(ll(B), ll(C));
+		expect(bob.status).toEqual({ key: bob.key, trust: "untrusted", batches: 1, records: 4, confirmed: 2 });
+		expect(node.core.isResolved(A)).toBe(false);
+		node.clear();
+		ann.publish(ll(D));
+		expect(bob.status).toMatchObject({ trust: "trusted", confirmed: 0 });
+		expect(node.events("key-known")).toEqual([{ key: bob.key }]);
+		expect(node.core.isResolved(A)).toBe(true);
+	});
+
+	it("is not confirmed by untrusted keys", () => {
+		const node = new ScriptedNode({ searches: false });
+		const authors = ["ann", "bob"].map((name) => node.author(name));
+		for (const author of authors) author.publish(ll(A), ll(B), ll(C));
+		expect(authors.map(({ status }) => status)).toMatchObject(times(2, () => ({ trust: "untrusted", confirmed: 0 })));
+	});
+
+	it("passes its trust on to the keys that it has confirmed, which lose it when it is rejected", () => {
+		const node = new ScriptedNode({ searches: false });
+		const [ann, bob, eve] = [node.trusted("ann"), node.author("bob"), node.author("eve")];
+		const dan = node.trusted("dan");
+		eve.publish(ll(D), ll(E), ll(F));
+		bob.publish(...OPEN.slice(0, 6).map((exponent) => ll(exponent)));
+		ann.publish(ll(A), ll(B), ll(C));
+		expect([bob.trust, eve.trust, node.core.isResolved(F)]).toEqual(["trusted", "trusted", true]);
+		node.pass(SECOND);
+		ann.publish(LIE);
+		const trust = (): unknown[] => [ann.trust, bob.trust, eve.trust, dan.trust, node.core.isResolved(F)];
+		expect(trust()).toEqual(["rejected", "untrusted", "untrusted", "trusted", false]);
+		node.restart({ isCrash: true });
+		expect(trust()).toEqual(["rejected", "untrusted", "untrusted", "trusted", false]);
+	});
+
+	it("resolves an exponent with a true factor while it is untrusted, until it is rejected", () => {
+		const node = new ScriptedNode({ searches: false });
+		const [ann, exponent] = [node.author("ann"), FACTORABLE[1]!];
+		ann.publish(factor(exponent));
+		expect(node.core.isResolved(exponent)).toBe(true);
+		ann.publish(LIE, factor(FACTORABLE[2]!), LIE);
+		expect(node.events("factor-refused")).toEqual([{ key: ann.key, exponent: LIE[0] }]);
+		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "false-factor", exponent: LIE[0] }]);
+		expect(ann.status!.records).toBe(1);
+		expect(node.core.isResolved(exponent)).toBe(false);
+		node.restart({ isCrash: true });
+		expect([ann.trust, node.core.isResolved(exponent)]).toEqual(["rejected", false]);
+	});
+
+	it("is rejected if it has called a number prime that has a factor", () => {
+		const node = new ScriptedNode({ searches: false });
+		const [ann, exponent] = [node.trusted("ann"), FACTORABLE[1]!];
+		ann.publish(ll(exponent, PRIME_RESIDUE));
+		node.author("bob").publish(factor(exponent));
+		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "false-residue", exponent }]);
+	});
+
+	it("is rejected when a key that agrees with this node against it becomes trusted", () => {
+		const node = new ScriptedNode({ searches: false });
+		const [ann, eve] = [node.author("ann"), node.author("eve")];
+		node.learn(A);
+		ann.publish(ll(A));
+		eve.publish(ll(A, WRONG));
+		expect(eve.trust).toBe("untrusted");
+		node.trusted("ann");
+		expect(eve.trust).toBe("rejected");
+	});
+
+	it("is rejected for a fork, also after a restart", () => {
+		const node = new ScriptedNode({ searches: false });
+		const ann = node.trusted("ann");
+		ann.publish(ll(A));
+		ann.fork();
+		expect(node.events("key-forked")).toEqual([{ key: ann.key }]);
+		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "two-histories", exponent: null }]);
+		expect([ann.trust, node.core.isResolved(A)]).toEqual(["forked", false]);
+		node.restart({ isCrash: true });
+		expect([ann.trust, node.core.isResolved(A)]).toEqual(["forked", false]);
+	});
+
+	it("is trusted at once by a node without workers, until it is rejected", () => {
+		const node = new ScriptedNode({ workers: 0 });
+		const [ann, eve] = [node.author("ann"), node.author("eve")];
+		ann.publish(ll(A));
+		eve.publish(ll(B));
+		node.restart();
+		eve.publish(LIE);
+		node.pass(SECOND);
+		expect([ann.trust, node.core.isResolved(A), node.core.isResolved(B)]).toEqual(["trusted", true, false]);
+		node.restart();
+		expect([ann.trust, eve.trust, node.core.isResolved(B)]).toEqual(["trusted", "rejected", false]);
+		node.restart({ workers: 1 });
+		expect([ann.trust, eve.trust, node.core.isResolved(A)]).toEqual(["untrusted", "rejected", false]);
+	});
+
+	it.for([
+		["within a second", (node: ScriptedNode) => node.pass(SECOND)],
+		["when the node stops", (node: ScriptedNode) => node.feed({ type: "stop" })],
+	] as const)("is stored as trusted %s, and only once", ([, act]) => {
+		const node = new ScriptedNode({ searches: false });
+		const ann = node.trusted("ann");
+		act(node);
+		expect(node.stores("standing").map(({ change }) => change.standing)).toEqual([{ known: [ann.key], wrong: [] }]);
+		node.pass(2 * SECOND);
+		expect(node.stores("standing")).toHaveLength(1);
+		node.restart({ loadsLate: true });
+		expect(ann.trust).toBe("trusted");
+		node.load();
+		node.pass(2 * SECOND);
+		expect(node.stores("standing")).toEqual([]);
+	});
+
+	it("that was confirmed just before a crash is trusted after it, without a second report", () => {
+		const node = new ScriptedNode({ searches: false });
+		const ann = node.trusted("ann");
+		ann.publish(ll(A));
+		node.restart({ isCrash: true });
+		expect([ann.trust, node.core.isResolved(A), node.events("key-known")]).toEqual(["trusted", true, []]);
+	});
+
+	it("earns credit for the link that delivers its batches only if it is trusted", () => {
+		const node = new ScriptedNode({ searches: false });
+		const useful = (): object[] => node.of("credit").filter(({ credit }) => credit.kind === "useful");
+		node.author("eve").publish(ll(A));
+		expect(useful()).toEqual([]);
+		node.trusted("ann");
+		expect(useful()).toMatchObject([{ link: node.carrier.link }]);
+	});
+});
+
+it("a fetched batch is reported with its results, and the squarings of its tests", () => {
+	const node = new ScriptedNode({ searches: false });
+	const ann = node.author("ann");
+	ann.publish(ll(B), ll(C), checked(D), factor(A), [E, "X"]);
+	const { time: written } = ann.batches[0]!;
+	expect(node.events("page-taken")).toEqual([{ key: ann.key, seq: 1, written, records: 4, squarings: B + C }]);
+});
+
+it("residues below the exponent 4,096 are ignored, also after a restart, but factors are not", () => {
+	const node = new ScriptedNode({ from: 2, workers: 1, searches: false });
+	const ann = node.author("ann");
+	ann.publish(ll(4_093), ll(4_096), [11, "F", "23"]);
+	expect(ann.status!.records).toBe(2);
+	node.restart();
+	expect(ann.status!.records).toBe(2);
+});
+
+describe("the result of an untrusted key", () => {
+	// The tests are too long to be repeated for the sake of trust.
+	const options = { from: A, secondsPerTest: 100, searches: false };
+
+	it("postpones the test by 15 s plus the time of 15 tests if nothing else is left", () => {
+		const node = new ScriptedNode({ ...options, to: A });
+		node.author("ann").publish(ll(A));
+		node.search();
+		node.expectFrom(node.now + 15 * SECOND + 15 * 100 * SECOND, () => node.tests.length > 0);
+	});
+
+	it("takes the exponent out of the node's own work, unless its test is running", () => {
+		const node = new ScriptedNode({ from: 300_149, to: 300_151 });
+		node.pass(0);
+		node.author("ann").publish(ll(300_149), ll(300_151));
+		expect(node.tests).toEqual([300_149]);
+		expect(node.blocks).toEqual([300_144]);
+		node.finish();
+		expect(node.tests).toEqual([]);
+	});
+
+	it("still postpones the test after a restart", () => {
+		const node = new ScriptedNode({ ...options, to: B });
+		node.author("ann").publish(ll(A));
+		node.restart({ workers: 2 });
+		node.search();
+		expect(node.tests).toEqual([B]);
+	});
+
+	it("postpones nothing once the key is rejected", () => {
+		const node = new ScriptedNode({ ...options, to: A });
+		node.author("ann").publish(ll(A), LIE);
+		node.search();
+		expect(node.tests).toEqual([A]);
+	});
+
+	it("is checked after a restart too", () => {
+		const node = new ScriptedNode(NO_WORK);
+		node.author("ann").publish(factor(A), ll(300_001), ll(B), ll(C), ll(D));
+		node.restart({ workers: 8 });
+		node.pass(MINUTE);
+		expect(node.tests.toSorted((a, b) => a - b)).toEqual([B, C, D]);
+	});
+});
+
+describe("the number of trusted keys", () => {
+	/** Keys from 1 up that have copied three results of this node. */
+	function copiers(count: number): Trust {
+		const trust = new Trust();
+		for (let key = 1; key <= count; key++) for (const exponent of [A, B, C]) trust.addAgreement(key, OWN, exponent);
+		return trust;
+	}
+
+	it("is 16, plus 32 for each exponent that this node has checked", () => {
+		const trust = copiers(100);
+		expect([trust.trustedKeys.length, trust.confirmed(100)]).toEqual([16, 2]);
+		expect(trust.addAgreement(OWN, 100, D)).toHaveLength(32);
+		expect([trust.isTrusted(100), trust.confirmed(100)]).toEqual([true, 3]);
+		expect(trust.addAgreement(OWN, 99, D)).toEqual([]);
+		expect(trust.addAgreement(OWN, 99, E)).toHaveLength(32);
+	});
+
+	it("does not shrink further when a key is rejected, and the keys that wait stay untrusted", () => {
+		const trust = copiers(18);
+		expect(trust.reject(1)).toEqual([1]);
+		expect([trust.reject(1), trust.reject(17), trust.reject(OWN)]).toEqual([[], [], []]);
+		expect([trust.trustedKeys.length, trust.rejectedKeys]).toEqual([15, [1, 17]]);
+	});
+
+	it("owes nothing to a forgotten key whose number another key gets", () => {
+		const trust = copiers(18);
+		trust.reject(17);
+		for (const key of [17, 18]) trust.forget(key);
+		expect([17, 18].map((key) => [trust.levelOf(key), trust.confirmed(key)])).toEqual(times(2, () => ["untrusted", 0]));
+		trust.addAgreement(18, OWN, D);
+		expect(trust.confirmed(18)).toBe(1);
+	});
+
+	it("does not grow if two keys agree on one exponent again and again", () => {
+		const trust = new Trust();
+		for (const exponent of [A, A, A, B]) trust.addAgreement(1, OWN, exponent);
+		expect(trust.addAgreement(1, OWN, C)).toEqual([1]);
+	});
+});
