@@ -9,7 +9,7 @@ import type { Records } from "../../src/node/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import type { UserRespond } from "../../src/protocol/custom-respond.ts";
-import type { LinkOpened } from "../../src/protocol/events.ts";
+import type { LinkOpened, RestoredNode } from "../../src/protocol/events.ts";
 import { batchText, byteLength } from "../../src/search/batch.ts";
 import { leaseText } from "../../src/search/payloads.ts";
 import type { WireRecord } from "../../src/search/record.ts";
@@ -30,6 +30,7 @@ export interface Options extends Partial<Omit<CoreOptions, "searchOptions">>, Pa
 	readonly generateEveryMs?: number;
 	readonly isListedComposite?: (exponent: number) => boolean;
 	readonly respond?: UserRespond;
+	readonly restoredPeers?: RestoredNode["peers"];
 	/** Whether the test calls load() itself. */
 	readonly loadsLate?: boolean;
 }
@@ -103,7 +104,11 @@ export class ScriptedNode {
 			...(respond && { respond }),
 		});
 		const { node, search } = stored === undefined ? FIRST_START : restoreCore(stored, this.key);
-		this.feed({ type: "start", restored: { node, search: options.search === "alone" ? null : search } });
+		const peers = this.options.restoredPeers ?? node.peers;
+		this.feed({
+			type: "start",
+			restored: { node: { ...node, peers }, search: options.search === "alone" ? null : search },
+		});
 		if (this.options.loadsLate !== true) this.load();
 	}
 
@@ -302,11 +307,11 @@ export class ScriptedNode {
 	// Others
 
 	/** Opens a link on which nothing is said yet. The peer's id is 6000 plus the link's number. */
-	open({ id, ...given }: Partial<LinkOpened> & { readonly id?: number } = {}): Peer {
+	open({ id, answersPings = true, ...given }: Partial<LinkOpened & Pick<Peer, "id" | "answersPings">> = {}): Peer {
 		const link = ++this.#lastLink;
 		const { host = `203.0.113.${link % 256}` } = given;
 		const opened = { link, direction: "accepted", address: `${host}:40000`, host, loopback: false, ...given } as const;
-		const peer = new Peer(this, link, id ?? 6000 + link);
+		const peer = Object.assign(new Peer(this, link, id ?? 6000 + link), { answersPings });
 		this.peers.set(link, peer);
 		this.feed({ type: "opened", opened });
 		return peer;

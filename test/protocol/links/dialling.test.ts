@@ -1,0 +1,355 @@
+// Tests which addresses a node learns, dials and stores, with the numbers of docs/PROTOCOL.md.
+import { describe, expect, it } from "vitest";
+import { addressOfKey } from "../../../src/common/address.ts";
+import { DHT_LINKS, QUIET_DHT_LINKS } from "../../../src/protocol/limits.ts";
+import { DhtAddresses } from "../../../src/protocol/links/dht-addresses.ts";
+import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
+import { TcpAddresses } from "../../../src/protocol/links/tcp-addresses.ts";
+import { MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { type Peer, times } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const plain = (options: Options = {}): ScriptedNode =>
+	new ScriptedNode({ search: "alone", searches: false, ...options });
+
+/** The addresses that the node dials now. */
+function dials(node: ScriptedNode): string[] {
+	node.pass(0);
+	const addresses = node.of("dial").map(({ address }) => address);
+	node.clear();
+	return addresses;
+}
+
+/** Its id is no port, so the node does not guess an address for it. */
+const informer = (node: ScriptedNode, opened: object = {}): Peer => node.connect({ id: 70_000, ...opened });
+const tell = (peer: Peer, id: number, address?: string): unknown =>
+	peer.send("PRIME", 2, { msg_originator: id, msg_originator_addr: address });
+const answer = (node: ScriptedNode, address: string, id: number): Peer =>
+	node.open({ direction: "dialled", address, id });
+
+describe("a node guesses", () => {
+	it.for([
+		[0, []],
+		[1, ["198.51.100.1:1"]],
+		[65_535, ["198.51.100.1:65535"]],
+		[65_536, []],
+	] as const)("that a peer with the id %i that has left listens at %j", ([id, addresses]) => {
+		const node = plain();
+		node.connect({ id, host: "198.51.100.1" }).close();
+		expect(dials(node)).toEqual(addresses);
+	});
+
+	it("both loopback addresses for a node on this machine, one at a time, and gives up after 4 failures", () => {
+		const node = plain();
+		node.random = () => 0;
+		tell(informer(node, { host: "::1", loopback: true }), 7000);
+		const tried: string[] = [];
+		for (let round = 0; round < 12; round++, node.pass(SECOND))
+			for (const address of dials(node)) {
+				tried.push(address);
+				node.feed({ type: "dial-failed", address, reason: "refused" });
+			}
+		expect(tried.toSorted()).toEqual([...times(4, () => "127.0.0.1:7000"), ...times(4, () => "[::1]:7000")]);
+	});
+
+	it("no longer once the peer itself has advertised an address, whatever others say", () => {
+		for (const isItself of [true, false]) {
+			const node = plain();
+			const [ann, bob] = [node.connect({ id: 7001 }), node.connect({ id: 7002 })];
+			tell(isItself ? ann : bob, ann.id, "198.51.100.1:1");
+			for (const peer of [ann, bob]) peer.close();
+			expect(dials(node).toSorted()).toEqual([isItself ? "198.51.100.1:1" : "203.0.113.1:7001", "203.0.113.2:7002"]);
+		}
+	});
+});
+
+describe("a node stores the addresses at which nodes have answered", () => {
+	it("except names from the internet, and dials them after a restart", () => {
+		const node = plain({ peers: ["configured.example:1"] });
+		const addresses = ["configured.example:1", "198.51.100.1:1", "learned.example:1", "198.51.100.2:1"];
+		const peer = informer(node);
+		for (const [index, address] of addresses.entries()) tell(peer, 7000 + index, address);
+		dials(node);
+		for (const [index, address] of addresses.slice(0, 3).entries()) answer(node, address, 7000 + index);
+		const peers = node.core.addressesToStore();
+		expect(peers).toEqual([
+			{ address: addresses[0], id: 7000 },
+			{ address: addresses[1], id: 7001 },
+		]);
+
+		const next = plain({ restoredPeers: peers });
+		expect(next.of("dial")).toEqual(peers.map(({ address }) => ({ type: "dial", address, learnedFrom: "private" })));
+		answer(next, addresses[1]!, 7001);
+		expect(next.core.addressesToStore()).toEqual(peers.slice(1));
+	});
+});
+
+it("a node with enough links closes the oldest when a new one has answered", () => {
+	const node = plain({ links: 2 });
+	const peer = informer(node);
+	const links = times(3, (index) => {
+		tell(peer, 7000 + index, `198.51.100.${index}:1`);
+		node.now += 1;
+		return answer(node, dials(node)[0]!, 7000 + index);
+	});
+	expect(node.of("close-link")).toEqual([{ type: "close-link", link: links[0]!.link, reason: "moved on" }]);
+});
+
+it("a learned address that leads to the node itself is dropped", () => {
+	const node = plain();
+	tell(informer(node), 7000, "198.51.100.1:1");
+	answer(node, dials(node)[0]!, 5000);
+	node.jump(11 * MINUTE);
+	expect(dials(node)).toEqual([]);
+});
+
+it("a node dials as soon as it wakes up, and a reset forgets all learned addresses", () => {
+	const node = plain({ peers: ["a.example:1"] });
+	node.feed({ type: "sleep" });
+	node.feed({ type: "dial-failed", address: "a.example:1", reason: "refused" });
+	node.clear();
+	node.jump(MINUTE);
+	expect(node.of("dial")).toEqual([]);
+	node.feed({ type: "wake-up" });
+	expect(node.of("dial")).toHaveLength(1);
+	tell(informer(node), 7000, "198.51.100.1:1");
+	node.feed({ type: "addresses-found", addresses: [addressOfKey(keyOf("ann"))], isBack: false });
+	expect(dials(node)).toHaveLength(3);
+	node.feed({ type: "reset" });
+	for (const address of ["198.51.100.1:1", addressOfKey(keyOf("ann"))])
+		node.feed({ type: "dial-failed", address, reason: "" });
+	node.jump(MINUTE);
+	expect(dials(node)).toEqual([]);
+});
+
+it("a node does not dial a key in the DHT that a peer has proved over TCP", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	informer(node).proveKey(keyOf("ann"));
+	node.feed({
+		type: "addresses-found",
+		addresses: ["ann", "bob"].map((name) => addressOfKey(keyOf(name))),
+		isBack: false,
+	});
+	expect(dials(node)).toEqual([addressOfKey(keyOf("bob"))]);
+});
+
+it("a node with a link over the DHT needs none over TCP, and exchanges a link at its maximum", () => {
+	const node = plain({ links: 0, dhtLinks: { min: 1, max: 1 } });
+	const [ann] = ["ann", "bob"].map((name) => node.connect({ swarmKey: keyOf(name), id: idOfKey(keyOf(name)) }));
+	expect(node.of("close-link")).toEqual([{ type: "close-link", link: ann!.link, reason: "exchanged for another" }]);
+	tell(node.peers.get(2)!, 7000, "198.51.100.1:1");
+	expect(dials(node)).toEqual([]);
+});
+
+describe("the list of TCP addresses", () => {
+	const LEARNED = { id: null, wasLinked: false, learnedFrom: "public" } as const;
+	const none = (): boolean => false;
+
+	/** With the longest pauses. */
+	function listOf(...addresses: string[]): TcpAddresses {
+		const list = new TcpAddresses(() => 1);
+		for (const address of addresses) list.addLearned(0, address, LEARNED);
+		return list;
+	}
+	const take = (list: TcpAddresses, now: number, wanted = 8): string[] => list.takeDue(now, now + 1, wanted, none);
+
+	/** Lets the next dial fail. Returns the pause that follows. */
+	function pauseAfterFailure(list: TcpAddresses, now = list.nextDueAt): number {
+		list.onLost(now, take(list, now)[0]!);
+		return list.nextDueAt - now;
+	}
+
+	function link(list: TcpAddresses, now: number, address: string): string | null {
+		list.onOpened(now, address);
+		return list.onAnswered(address, Number(address));
+	}
+
+	it("pauses four times as long after each failure at a new address, and 10 minutes after every fourth", () => {
+		const list = listOf("1");
+		const pauses = [4 * SECOND, 16 * SECOND, 30 * SECOND, 10 * MINUTE];
+		expect(times(8, () => pauseAfterFailure(list))).toEqual([...pauses, ...pauses]);
+	});
+
+	it.for(["has answered", "has dialled this node", "was stored"])("tries a node that %s for 10 minutes", (reason) => {
+		const list = listOf();
+		const start = 5 * MINUTE;
+		if (reason === "was stored") list.addRestored(start, "1", 1);
+		else list.addLearned(start, "1", LEARNED);
+		if (reason === "has answered") list.onAnswered("1", 1);
+		if (reason === "has dialled this node") list.addLearned(start, "1", { ...LEARNED, wasLinked: true });
+		const pauses = [0, 80 * SECOND, 10 * MINUTE - 31 * SECOND, 10 * MINUTE].map((ms) =>
+			pauseAfterFailure(list, start + ms),
+		);
+		expect(pauses).toEqual([SECOND, 10 * SECOND, 30 * SECOND, 10 * MINUTE]);
+	});
+
+	it.for([
+		[14_999, 30 * SECOND],
+		[15_000, SECOND],
+	] as const)("after a link of %i ms to a node that was long absent, pauses %i ms", ([ms, pause]) => {
+		const list = listOf("1");
+		link(list, 5 * MINUTE, take(list, 5 * MINUTE)[0]!);
+		list.onLost(5 * MINUTE + ms, "1");
+		expect(list.nextDueAt - 5 * MINUTE - ms).toBe(pause);
+	});
+
+	it("does not count a node as absent while it has another link", () => {
+		const list = listOf();
+		list.addConfigured(0, "1");
+		list.takeDue(5 * MINUTE, 5 * MINUTE, 8, () => true);
+		expect(pauseAfterFailure(list)).toBe(SECOND);
+	});
+
+	it("never puts a dial off because the address is supplied again", () => {
+		const list = listOf("1");
+		pauseAfterFailure(list);
+		list.addLearned(1, "1", LEARNED);
+		expect(list.nextDueAt).toBe(4 * SECOND);
+	});
+
+	it("remembers the nearest source of an address, and the latest id until a node has answered", () => {
+		const list = listOf("1", "2");
+		list.onAnswered("2", 2);
+		for (const address of ["1", "2"]) {
+			list.addLearned(0, address, { ...LEARNED, id: 7, learnedFrom: "private" });
+			list.addLearned(0, address, { ...LEARNED, id: 8 });
+		}
+		list.onIdTaken("2", 9);
+		list.onIdTaken("unknown", 9);
+		expect([...list.entries.values()]).toMatchObject([{ id: 8, learnedFrom: "private" }, { id: 2 }]);
+	});
+
+	it("drops only idle guesses for that id when an address is advertised", () => {
+		const list = listOf();
+		list.addConfigured(0, "configured:7");
+		for (const address of ["dialling", "configured:7"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
+		list.entries.get("dialling")!.state = "dialling";
+		for (const address of ["guess", "answered", "advertised"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
+		list.addLearned(0, "other", LEARNED);
+		list.onAnswered("answered", 7);
+		list.dropGuesses(7, "advertised");
+		expect([...list.entries.keys()]).toEqual(["configured:7", "dialling", "answered", "advertised", "other"]);
+	});
+
+	it("has 256 learned addresses, and drops an idle one: first without an answer, then the one that is due last", () => {
+		const list = listOf();
+		for (let index = 0; index < 257; index++) list.addRestored(index, String(index), index);
+		list.onAnswered("255", 255);
+		list.onOpened(0, "254");
+		list.addLearned(0, "new", LEARNED);
+		const has = (address: string): boolean => list.entries.has(address);
+		expect([list.entries.size, ...["253", "254", "255", "256", "new"].map(has)]).toEqual([
+			256,
+			false,
+			true,
+			true,
+			false,
+			true,
+		]);
+		for (const address of list.entries.keys()) list.onOpened(0, address);
+		list.addLearned(0, "too many", LEARNED);
+		expect(list.entries.size).toBe(256);
+	});
+
+	it("dials what has been due longest first, and where a node has once answered without a limit", () => {
+		const list = listOf();
+		for (let index = 0; index < 30; index++) list.addLearned(100 - index, String(index), LEARNED);
+		list.onAnswered("0", 0);
+		expect(take(list, 100, 30)).toEqual([...times(20, (index) => String(29 - index)), "0"]);
+	});
+
+	it("rotates only with exactly enough links: at once, then after 2 s and 4 s, and afresh after a reset", () => {
+		const list = new TcpAddresses(() => 0);
+		for (let round = 0; round < 2; round++, list.clear()) {
+			const start = round * 7_000;
+			list.addLearned(start, "1", LEARNED);
+			link(list, start, take(list, start, 1)[0]!);
+			list.addLearned(start, "2", LEARNED);
+			expect(take(list, start, 0)).toEqual([]);
+			const rotated = [1, 2_000, 2_001, 6_000, 6_001].map((ms) => {
+				const [address] = take(list, start + ms, 1);
+				if (address !== undefined) list.onLost(start + ms, link(list, start + ms, address)!);
+				return address;
+			});
+			expect(rotated).toEqual(["2", undefined, "1", undefined, "2"]);
+		}
+	});
+});
+
+describe("the list of nodes in the DHT", () => {
+	/** With the longest pauses, and a rotation after 15 minutes less a moment. */
+	function listOf(limits: { min: number; max: number }, ...addresses: string[]): DhtAddresses {
+		const list = new DhtAddresses(limits, () => 1 - 1e-12);
+		list.onFound(0, addresses, false);
+		return list;
+	}
+	const take = (list: DhtAddresses, now: number): string[] => list.takeDue(now, now + SECOND, () => false);
+	const pauseAfterLoss = (list: DhtAddresses, now: number): number => {
+		list.onLost(now, "a");
+		return Math.round(list.nextDueAt - now);
+	};
+
+	it.for([
+		[DHT_LINKS, 8, 16],
+		[QUIET_DHT_LINKS, 2, 3],
+	] as const)("with the limits %j dials until it has %i links, and accepts %i", ([limits, min, max]) => {
+		const list = listOf(limits, ...times(30, String));
+		let links = 0;
+		for (let due = take(list, 0); due.length > 0; due = take(list, 0))
+			for (const address of due) [list.onLinked(0, address), links++];
+		expect(links).toBe(min);
+		const closed = times(max - min + 1, (index) => list.onLinked(0, `inbound ${index}`));
+		expect(closed).toEqual([...times(max - min, () => null), `inbound ${max - min - 1}`]);
+		expect([list.onLinked(0, "inbound 0"), list.onLinked(0, "29")]).toEqual([null, null]);
+	});
+
+	it("pauses as long as a node has been absent, from 5 s to 10 minutes, but only 5 s once it is found again", () => {
+		const list = listOf(DHT_LINKS, "a");
+		const pauses = [0, MINUTE, 60 * MINUTE].map((now) => [take(list, now), pauseAfterLoss(list, now)][1]);
+		expect(pauses).toEqual([5 * SECOND, MINUTE, 10 * MINUTE]);
+		list.onFound(60 * MINUTE, ["a"], false);
+		expect(list.nextDueAt).toBe(60 * MINUTE + 5 * SECOND);
+		list.onFound(60 * MINUTE, [], true);
+		expect([take(list, 60 * MINUTE), pauseAfterLoss(list, 60 * MINUTE)]).toEqual([["a"], 5 * SECOND]);
+	});
+
+	it.for([
+		[14_999, true, 74_999],
+		[15_000, true, 5_000],
+		[15_000, false, 5_000],
+	] as const)(
+		"after a link of %i ms (dialled: %s) to a node that was absent, pauses %i ms",
+		([ms, isDialled, pause]) => {
+			const list = listOf(DHT_LINKS, "a");
+			take(list, 0);
+			list.onLost(0, "a");
+			if (isDialled) take(list, MINUTE);
+			list.onLinked(MINUTE, "a");
+			expect(pauseAfterLoss(list, MINUTE + ms)).toBe(pause);
+		},
+	);
+
+	it("rotates on time whatever is found or connects meanwhile, and only if it has enough links", () => {
+		const list = listOf({ min: 1, max: 9 }, "a");
+		list.onLinked(0, take(list, 0)[0]!);
+		list.onFound(MINUTE, ["b"], false);
+		list.onLinked(MINUTE, "inbound");
+		expect(Math.round(list.nextDueAt)).toBe(15 * MINUTE);
+		expect(list.onLinked(15 * MINUTE, "later inbound")).toBeNull();
+		expect(list.onLinked(15 * MINUTE, take(list, 15 * MINUTE)[0]!)).toBe("later inbound");
+		const alone = listOf({ min: 2, max: 9 }, "a", "b");
+		expect(take(alone, 20 * MINUTE).map((address) => alone.onLinked(20 * MINUTE, address))).toEqual([null, null]);
+	});
+
+	it("takes 64 nodes from a search, and keeps those that were found again", () => {
+		const list = listOf(DHT_LINKS, ...times(65, String));
+		list.onFound(0, ["0", "new"], false);
+		expect(["0", "1", "2", "64", "new"].map((address) => list.entries.has(address))).toEqual([
+			true,
+			false,
+			true,
+			false,
+			true,
+		]);
+	});
+});

@@ -1,0 +1,323 @@
+// Tests who is blamed for violations, which links earn credit, and what happens on a link before
+// its peer has proved a key.
+import { describe, expect, it } from "vitest";
+import { addressOfKey } from "../../../src/common/address.ts";
+import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
+import { HOUR, MINUTE, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { OPEN, type Peer, times } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const PLAIN = { search: "alone", searches: false } as const;
+const [ANN, EVE] = [keyOf("ann"), keyOf("eve")];
+const HOST = "198.51.100.1";
+const reasons = (node: ScriptedNode): unknown[] => node.of("close-link").map(({ link, reason }) => [link, reason]);
+/** Each such line costs 20 points. */
+const offend = (peer: Peer, count: number): unknown => times(count, () => peer.sendLine("?"));
+
+describe("100 penalty points", () => {
+	it("close the link and ban the host for an hour; points are halved every 10 minutes", () => {
+		const node = new ScriptedNode(PLAIN);
+		const [first, second] = times(2, () => node.connect({ host: HOST })) as [Peer, Peer];
+		offend(first, 4);
+		node.now += 10 * MINUTE;
+		offend(second, 2);
+		expect(second.isOpen).toBe(true);
+		offend(second, 1);
+		expect([reasons(node), node.of("ban")]).toEqual([
+			[[2, "too many faults"]],
+			[{ type: "ban", host: HOST, forMs: HOUR }],
+		]);
+	});
+
+	it.for([
+		["this machine", { loopback: true }, false],
+		["a relay", { isRelayed: true }, false],
+		["the router of a room", { isInRoom: true }, false],
+		["any other host", {}, true],
+	] as const)("of one of two nodes behind %s lead to a ban: %j %s", ([, opened, isBanned]) => {
+		const node = new ScriptedNode(PLAIN);
+		const [, eve] = times(2, () => node.connect({ host: HOST, ...opened })) as [Peer, Peer];
+		offend(eve, 4);
+		eve.close();
+		offend(node.connect({ host: HOST, id: eve.id, ...opened }), 1);
+		expect([reasons(node), node.of("ban").length]).toEqual([[[3, "too many faults"]], Number(isBanned)]);
+	});
+
+	it("of a visitor who is alone at an address in a room lead to a ban", () => {
+		const node = new ScriptedNode(PLAIN);
+		node.connect({ isInRoom: true });
+		offend(node.connect({ isInRoom: true }), 5);
+		expect(node.of("ban")).toHaveLength(1);
+	});
+
+	it.for([
+		["configured", "dialled", 1],
+		["learned", "dialled", 0],
+		["learned", "accepted", 1],
+	] as const)("at an address that is %s and %s lead to %i bans", ([source, direction, bans]) => {
+		const address = `${HOST}:7000`;
+		const node = new ScriptedNode({ ...PLAIN, peers: source === "configured" ? [address] : [] });
+		node.connect().send("PRIME", 2, { msg_originator: 7000, msg_originator_addr: address });
+		offend(node.connect({ host: HOST, address, direction }), 5);
+		expect([reasons(node).length, node.of("ban").length]).toEqual([1, bans]);
+	});
+});
+
+it("an invalid first line ends a dialled link over TCP, with its hint, but not one over the DHT", () => {
+	const node = new ScriptedNode(PLAIN);
+	const fault = { code: "not-json", hint: "it speaks HTTP" } as const;
+	for (const swarmKey of [undefined, ANN]) {
+		const { link } = node.open({ direction: "dialled", swarmKey, answersPings: false });
+		node.feed({ type: "received", link, received: { kind: "fault", fault } });
+	}
+	expect(reasons(node)).toEqual([[1, "no node there: it speaks HTTP"]]);
+});
+
+it("a link earns credit with each faster answer to a PING, and with news of the largest prime", () => {
+	const node = new ScriptedNode(PLAIN);
+	const ann = node.open({ direction: "dialled" });
+	const credits = (): unknown[] => node.of("credit").map(({ link, credit }) => ({ link, ...credit }));
+	expect(credits()).toEqual([{ link: ann.link, kind: "answers", afterMs: 0 }]);
+	const bob = node.connect();
+	bob.answersPings = false;
+	for (const afterMs of [30, 30, 20]) {
+		node.clear();
+		node.msUntil(() => bob.got("PING").length > 0);
+		node.now += 5;
+		bob.send("PING");
+		node.now += afterMs - 5;
+		times(2, () => bob.send("PONG"));
+	}
+	expect(credits()).toEqual([{ link: bob.link, kind: "answers", afterMs: 20 }]);
+	node.clear();
+	bob.send("PRIME", 13);
+	node.feed({ type: "verdict", exponent: 13, verdict: "prime", outcome: null });
+	ann.send("PRIME", 13);
+	expect(credits()).toEqual([bob, ann].map(({ link }) => ({ link, kind: "useful" })));
+});
+
+it("an answer that is no faster, or that answers no PING, earns nothing", () => {
+	const node = new ScriptedNode(PLAIN);
+	const ann = node.connect();
+	ann.send("PONG");
+	expect(node.of("credit")).toEqual([]);
+	node.pass(11 * SECOND);
+	expect(node.of("credit")).toHaveLength(1);
+});
+
+it("a peer is evicted after more than 10 s of silence, and its link is closed", () => {
+	const node = new ScriptedNode(PLAIN);
+	node.pass(500);
+	const ann = node.connect();
+	ann.answersPings = false;
+	expect(node.msUntil(() => !ann.isOpen)).toBe(11 * SECOND);
+	expect(node.events("peer-evicted")).toEqual([{ peer: ann.id, silent_seconds: 11 }]);
+});
+
+it.for([
+	[500, false],
+	[501, true],
+] as const)("a delay of %i ms of the node itself is added to that time: %s", ([lateMs, isAdded]) => {
+	const node = new ScriptedNode(PLAIN);
+	const ann = node.connect();
+	ann.answersPings = false;
+	node.pass(3_499);
+	node.jump(1 + lateMs);
+	node.pass(10_500 - 3_500 - lateMs);
+	expect(ann.isOpen).toBe(isAdded);
+});
+
+it("time asleep does not count as silence, but the time before and after it does", () => {
+	const node = new ScriptedNode(PLAIN);
+	const ann = node.connect();
+	ann.answersPings = false;
+	node.pass(6 * SECOND);
+	node.feed({ type: "sleep" });
+	node.now += HOUR;
+	node.feed({ type: "wake-up" });
+	expect(node.msUntil(() => !ann.isOpen)).toBe(4_500);
+});
+
+it("a link is refused if the peer list is full", () => {
+	const node = new ScriptedNode({ ...PLAIN, peers: times(896, (index) => `127.0.0.1:${10_000 + index}`) });
+	for (let count = 0; count < 128; count++) node.connect({ id: 70_000 + count }).close();
+	expect([node.connect({ id: 70_000 }).isOpen, node.connect({ id: 80_000 }).isOpen]).toEqual([true, false]);
+	expect(reasons(node)).toEqual([[130, "no room"]]);
+});
+
+describe("a second link to a peer", () => {
+	it("is reported as closed with the note that the peer is still linked", () => {
+		const node = new ScriptedNode(PLAIN);
+		const first = node.connect();
+		node.connect({ id: first.id });
+		first.close();
+		expect(node.events("link-closed")).toEqual([
+			{ peer: first.id, reason: "its id is taken", faults: 0, still_linked: true },
+			{ peer: first.id, reason: "ended", faults: 0 },
+		]);
+	});
+
+	it("gets the answers to its own messages, and replaces the first one after 2 s of silence", () => {
+		const node = new ScriptedNode(PLAIN);
+		const first = node.connect();
+		first.send("PRIME", 13, { msg_originator: 7000 });
+		node.feed({ type: "verdict", exponent: 13, verdict: "prime", outcome: null });
+		first.answersPings = false;
+		node.pass(4_500);
+		const second = node.connect({ id: first.id });
+		expect([second.got("PONG").length, second.got("PRIME").map(({ data }) => data)]).toEqual([1, [13, 2]]);
+		expect(node.msUntil(() => !first.isOpen)).toBe(2 * SECOND);
+		expect(reasons(node)).toEqual([[first.link, "gave way"]]);
+	});
+
+	it("that proves a key takes the place of one that has not, and keeps it", () => {
+		const node = new ScriptedNode({ workers: 0 });
+		const first = node.connect({ id: 1, answersPings: false });
+		const second = node.connect({ id: first.id });
+		second.proveKey(ANN);
+		node.clear();
+		node.feed({ type: "rumour" });
+		expect([first.got("PRIME").length, second.got("PRIME").length]).toEqual([0, 1]);
+		node.pass(3 * SECOND);
+		expect(reasons(node)).toEqual([[first.link, "its id is taken"]]);
+	});
+
+	it("over the DHT keeps the node from dialling that key while either link is open", () => {
+		const node = new ScriptedNode({ workers: 0 });
+		const opened = { swarmKey: ANN, id: idOfKey(ANN), address: "udp:a:1" };
+		node.feed({ type: "addresses-found", addresses: [addressOfKey(ANN)], isBack: false });
+		node.pass(0);
+		const links = (["dialled", "accepted"] as const).map((direction) => node.connect({ ...opened, direction }));
+		node.pass(20 * SECOND);
+		expect([links.map(({ isOpen }) => isOpen), node.of("dial").length, links[0]!.got("KEY")]).toEqual([
+			[true, false],
+			1,
+			[],
+		]);
+		links[0]!.close();
+		expect(node.msUntil(() => node.of("dial").length > 1)).toBe(3_750);
+	});
+});
+
+describe("while another link has proved its id, a link", () => {
+	function taken() {
+		const node = new ScriptedNode({ workers: 0 });
+		const first = node.connect();
+		first.proveKey(ANN);
+		first.answersPings = false;
+		return { node, first, second: node.open({ id: first.id }) };
+	}
+
+	it("has its first 32 messages handled once it proves the same key, except PING and PONG", () => {
+		const { node, second } = taken();
+		second.send("NEW");
+		second.send("PING");
+		second.send("PONG");
+		second.have({ forks: [EVE] });
+		times(40, (index) => second.send("PRIME", 2, { msg_originator: 7000 + index }));
+		expect([node.core.status().peers.length, second.got("WANT")]).toEqual([1, []]);
+		node.clear();
+		second.proveKey(ANN);
+		expect([node.core.status().peers.length, second.got("WANT").length, second.got("PONG")]).toEqual([30, 1, []]);
+		expect(node.of("message-received").filter(({ message }) => message.msg_type === "PONG")).toEqual([]);
+	});
+
+	it("is closed if it proves another key, and its messages have no effect", () => {
+		const { node, second } = taken();
+		second.send("PRIME", 2, { msg_originator: 7000 });
+		node.pass(3 * SECOND);
+		second.proveKey(EVE);
+		expect([reasons(node), node.core.status().peers.length]).toEqual([[[second.link, "its id is taken"]], 1]);
+	});
+});
+
+describe("a proof of a key", () => {
+	const PROOF = { sig: "s".repeat(86) };
+
+	it("is verified only if it was asked for and is still needed", () => {
+		for (const options of [PLAIN, { workers: 0 }]) {
+			const node = new ScriptedNode(options);
+			node.connect().send("PROOF", PROOF);
+			node.partner().send("PROOF", PROOF);
+			const ann = node.connect();
+			ann.proveKey();
+			ann.send("PROOF", PROOF);
+			expect([node.of("verify").length, node.of("fault")]).toEqual([options === PLAIN ? 0 : 1, []]);
+		}
+	});
+
+	it("is not given to a peer that echoes the node's key, and is ignored once its link has closed", () => {
+		const node = new ScriptedNode({ workers: 0 });
+		const [echo, ann] = [node.connect(), node.connect()];
+		echo.proveKey(node.key);
+		node.delayed.add("verify");
+		ann.proveKey();
+		ann.close();
+		node.release();
+		expect([echo.got("PROOF"), node.events("key-proved")]).toEqual([[], []]);
+	});
+
+	it("is verified at most twice, however often it is sent", () => {
+		const node = new ScriptedNode({ workers: 0 });
+		node.delayed.add("verify");
+		const ann = node.connect();
+		times(3, () => ann.proveKey());
+		expect(node.of("verify")).toHaveLength(2);
+	});
+
+	it.for(["stays", "is evicted", "is forgotten in a reset"])(
+		"counts against unsigned PRIMEs in its name unless the peer is gone: it %s",
+		(fate) => {
+			const node = new ScriptedNode({ workers: 0 });
+			const ann = node.connect({ id: 70_000 });
+			ann.proveKey(ANN);
+			ann.close();
+			if (fate === "is evicted") node.pass(11 * SECOND);
+			if (fate === "is forgotten in a reset") node.feed({ type: "reset" });
+			node.connect().send("PRIME", 2, { msg_originator: ann.id, msg_originator_addr: `${HOST}:1` });
+			node.pass(0);
+			expect(node.of("dial").some(({ address }) => address === `${HOST}:1`)).toBe(fate !== "stays");
+		},
+	);
+});
+
+it("a HAVE that is the first message on a link is handled once, and a closed link is no partner", () => {
+	const node = new ScriptedNode({ searches: false });
+	const ann = node.open();
+	ann.have({ forks: [EVE] });
+	expect([ann.got("WANT").length, node.of("message-received")]).toMatchObject([1, [{ duplicate: false }]]);
+	ann.close();
+	node.learn(OPEN[0]!);
+	node.clear();
+	node.pass(SECOND);
+	expect(node.of("send")).toEqual([]);
+});
+
+it("a peer of version 1 gets one lease, request or batch in each message, except for a fork", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	for (const name of ["ann", "bob"]) {
+		node.author(name).publish([3, "X"]);
+		node.author(name).publish([3, "X"]);
+		node.author(name).lease([300_000]);
+	}
+	node.author("eve").fork();
+	node.pass(2 * SECOND);
+	const old = node.partner({
+		version: undefined,
+		leases: undefined,
+		heads: ["a", "b"].map((name) => [keyOf(name), 1, "abcdef"]),
+	});
+	old.send("WANT", { key: ANN, from: 1, pages: 2 });
+	old.send("WANT", [
+		[ANN, 1, 1],
+		[keyOf("bob"), 1, 1],
+	]);
+	old.send("WANT", { key: EVE, from: 0, pages: 1 });
+	old.send("LEASE", node.author("dan").signLease([]), { msg_originator: 7000, ttl: 8 });
+	node.pass(SECOND);
+	expect(old.got("LEASE")).toMatchObject(times(2, () => ({ data: [{}], ttl: 8, version: 1 })));
+	expect(old.got("WANT")).toMatchObject(times(2, () => ({ data: [expect.anything()], version: 1 })));
+	expect(old.got("RESULT").map(({ data }) => data.length)).toEqual([1, 1, 1, 1, 2]);
+	const [first, second] = old.got("LEASE").map(({ msg_id }) => msg_id);
+	expect([second! - first!, node.of("fault")]).toEqual([1, []]);
+});

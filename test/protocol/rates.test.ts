@@ -1,0 +1,70 @@
+// Tests the rates that docs/PROTOCOL.md and docs/EXTENSIONS.md give for each link.
+import { expect, it } from "vitest";
+import { ScriptedNode, SECOND } from "../node/scripted-node.ts";
+import { times } from "../node/scripted-peers.ts";
+import { keyOf } from "../simulation/simulated-crypto.ts";
+
+const KEY = keyOf("key");
+const SIG = "s".repeat(86);
+
+it.for([
+	["PRIME", 1_000, 100, 2, "message-received"],
+	["HAVE", 200, 5, { heads: [], forks: [KEY] }, null],
+	["LEASE", 100, 5, [{ key: KEY, number: 1, cells: [], seconds: 1, sig: SIG }], "verify-leases"],
+	["WANT", 100, 50, [[KEY, 1, 1]], null],
+	["PIECE", 100, 50, { hash: KEY, at: 0, bytes: "" }, null],
+	["KEY", 2, 0.1, { key: KEY, challenge: KEY }, null],
+	["PROOF", 2, 0.1, { sig: SIG }, null],
+] as const)("a link may carry %s in a burst of %i, and then %f a second", ([type, burst, perSecond, data, effect]) => {
+	const node = new ScriptedNode({ workers: 0 });
+	const peer = node.connect();
+	node.delayed.add("verify-leases");
+	for (const allowed of [burst, 1]) {
+		node.clear();
+		times(allowed + 1, () => peer.send(type, data));
+		expect([node.of("dropped"), node.of("fault")]).toEqual([
+			[{ type: "dropped", link: peer.link, msg_type: type }],
+			[],
+		]);
+		if (effect !== null) expect(node.of(effect)).toHaveLength(allowed);
+		node.now += (1.5 * SECOND) / perSecond;
+	}
+});
+
+it("duplicates of a PRIME do not count towards the rate", () => {
+	const node = new ScriptedNode({ search: "alone", searches: false });
+	const peer = node.connect();
+	const line = JSON.stringify(peer.send("PRIME", 2));
+	times(1_001, () => peer.sendLine(line));
+	expect(node.of("dropped")).toEqual([]);
+});
+
+it("at most 256 signed PRIMEs wait for their verification", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const peer = node.connect();
+	const send = (): object => peer.send("PRIME", 2, { msg_originator_key: KEY, msg_originator_sig: SIG });
+	node.delayed.add("verify");
+	times(257, send);
+	expect([node.of("verify").length, node.of("dropped").length]).toEqual([256, 1]);
+	node.release();
+	send();
+	expect(node.of("verify")).toHaveLength(257);
+});
+
+it("users can start 4 test broadcasts at once, and then 2 a second", () => {
+	const node = new ScriptedNode({ search: "alone", searches: false });
+	times(5, () => node.feed({ type: "rumour" }));
+	node.now += SECOND;
+	times(5, () => node.feed({ type: "rumour" }));
+	expect(node.events("rumour-started")).toHaveLength(6);
+});
+
+it("a peer of a later version may send messages of the search that cannot be read, within their rates", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const peer = node.partner({ version: 3 });
+	times(101, () => peer.send("WANT", "new"));
+	expect([node.events("unknown-type").length, node.of("dropped").length, node.of("fault")]).toEqual([100, 1, []]);
+	peer.send("PRIME", "new");
+	peer.send("WANT", "new", { msg_forwarder: 1, msg_originator: 1 });
+	expect(node.of("fault").map(({ fault }) => fault.code)).toEqual(["bad-field", "bad-field"]);
+});
