@@ -82,7 +82,7 @@ export function mutantsOf(file: string, source: string, constants: ReadonlySet<s
 			if (!textOf(expression).startsWith("super")) add(expression, "left out");
 		},
 		ReturnStatement: ({ argument }) => {
-			const { returnType } = scopes.at(-1)!;
+			const { returnType } = scopes.at(-1);
 			if (argument && returnType && textOf(returnType) === ": void") add(argument, "left out");
 		},
 		Property: ({ key, value }) => {

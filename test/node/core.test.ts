@@ -258,7 +258,7 @@ it("a node that searches alone has no shared state, and signs nothing", () => {
 		false,
 		0,
 	]);
-	expect([node.carrier.got("KEY"), node.carrier.got("PRIME").at(-1)!.msg_originator_sig]).toEqual([[], undefined]);
+	expect([node.carrier.got("KEY"), node.carrier.got("PRIME").at(-1).msg_originator_sig]).toEqual([[], undefined]);
 });
 
 it("the status lists the links whose peers are known, with their fastest answer", () => {

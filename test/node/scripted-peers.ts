@@ -109,17 +109,17 @@ export class Author {
 	}
 
 	get head(): Head {
-		return [this.key, this.batches.length, hashOf(batchText(this.batches.at(-1)!)).slice(0, 6)];
+		return [this.key, this.batches.length, hashOf(batchText(this.batches.at(-1))).slice(0, 6)];
 	}
 
 	/** Adds a batch to its journal, without telling anybody. */
 	sign(records: readonly WireRecord[] = [[3, "X"]], fields: Partial<Batch> = {}): Batch {
 		const { key, batches } = this;
-		const prev = batches.length === 0 ? "" : hashOf(batchText(batches.at(-1)!));
+		const prev = batches.length === 0 ? "" : hashOf(batchText(batches.at(-1)));
 		const time = Math.floor((this.#node.now + this.#node.clockLagMs) / 1_000);
 		const batch = { key, seq: batches.length + 1, prev, time, records, ...fields };
 		batches.push({ sig: signature(key, batchText(batch)), ...batch });
-		return batches.at(-1)!;
+		return batches.at(-1);
 	}
 
 	/** Signs a batch, and lets time pass until the node has fetched it. */

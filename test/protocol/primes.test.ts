@@ -263,7 +263,7 @@ describe("a node passes on", () => {
 		const node = new ScriptedNode({ ...PLAIN, primeTtl });
 		const bob = node.connect();
 		node.connect().send("PRIME", 2, { ttl });
-		expect(bob.got("PRIME").at(-1)!.ttl).toBe(forwarded);
+		expect(bob.got("PRIME").at(-1).ttl).toBe(forwarded);
 	});
 
 	it("its largest prime every 30 s to a linked peer that has not sent it with the same finder", () => {

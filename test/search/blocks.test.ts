@@ -15,7 +15,9 @@ describe("blocks", () => {
 		let block = blockOf(0);
 		expect(block.start).toBe(0);
 		while (block.end < 300_000) {
-			for (let exponent = block.start; exponent < block.end; exponent++) expect(blockOf(exponent)).toEqual(block);
+			const { start, end } = block;
+			const ofEach = Array.from({ length: end - start }, (_, index) => blockOf(start + index));
+			expect(ofEach.every((each) => each.start === start && each.end === end)).toBe(true);
 			const next = blockOf(block.end);
 			expect(next.start).toBe(block.end);
 			expect(next.end).toBeGreaterThan(next.start);

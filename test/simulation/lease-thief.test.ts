@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Tests an attacker that takes every block from the nodes that work on it.
 import { expect, it } from "vitest";
 import { SharedNetwork } from "./shared-network.ts";

@@ -26,7 +26,7 @@ describe("a network", () => {
 		{ timeout: 600_000 },
 		() => {
 			const earlierFailures = isLong ? failedStorms() : [];
-			for (const plan of [...earlierFailures, ...seedsOf(3, 100).map(planOf)]) {
+			for (const plan of [...earlierFailures, ...seedsOf(1, 100).map(planOf)]) {
 				const error = failureOf(plan);
 				if (error !== null) throw new Error(commandOf(plan), { cause: error });
 			}

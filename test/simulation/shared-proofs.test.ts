@@ -67,7 +67,7 @@ describe("tests with proofs", () => {
 		}
 	});
 
-	it("reveal a node that publishes false results", () => {
+	it("reveal a node that publishes false results", { tags: "long" }, () => {
 		for (const seed of seeds) {
 			const network = new SharedNetwork({ seed, nodes: NODES + 1, ...RANGE, isProving: () => true });
 			const honest = network.daemons.slice(0, NODES);
@@ -90,7 +90,7 @@ describe("tests with proofs", () => {
 		}
 	});
 
-	it("are repeated as usual if the proof files are not delivered", () => {
+	it("are repeated as usual if the proof files are not delivered", { tags: "long" }, () => {
 		for (const seed of seeds) {
 			const network = new SharedNetwork({ seed, nodes: NODES, ...RANGE, isProving: (index) => index % 2 === 0 });
 			for (const [index, daemon] of network.daemons.entries()) if (index % 2 === 0) daemon.withholds = "PIECE";

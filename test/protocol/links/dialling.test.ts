@@ -294,10 +294,8 @@ describe("the list of nodes in the DHT", () => {
 		[QUIET_DHT_LINKS, 2, 3],
 	] as const)("with the limits %j dials until it has %i links, and accepts %i", ([limits, min, max]) => {
 		const list = listOf(limits, ...times(30, String));
-		let links = 0;
-		for (let due = take(list, 0); due.length > 0; due = take(list, 0))
-			for (const address of due) [list.onLinked(0, address), links++];
-		expect(links).toBe(min);
+		const opened = times(9, () => take(list, 0).map((address) => list.onLinked(0, address)));
+		expect(opened.flat()).toHaveLength(min);
 		const closed = times(max - min + 1, (index) => list.onLinked(0, `inbound ${index}`));
 		expect(closed).toEqual([...times(max - min, () => null), `inbound ${max - min - 1}`]);
 		expect([list.onLinked(0, "inbound 0"), list.onLinked(0, "29")]).toEqual([null, null]);

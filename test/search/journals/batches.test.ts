@@ -78,7 +78,7 @@ it.for<[string, WireRecord[], number[]]>([
 	expect(node.outputsOfType("store").map(({ change }) => change.unwritten?.length)).toEqual([counts[1], 0]);
 	node.run(() => node.journals.writer.add(node.now, [5, "X"]));
 	node.advance(5_000, 5_000);
-	expect(node.outputsOfType("store").at(-1)!.change).not.toHaveProperty("unwritten");
+	expect(node.outputsOfType("store").at(-1).change).not.toHaveProperty("unwritten");
 });
 
 it("while the journal is being recovered, each new result is saved durably, once", () => {

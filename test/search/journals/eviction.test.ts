@@ -82,7 +82,7 @@ function needRoom(node: ScriptedNode, bytes = 99 * MIB): void {
 	peer.send("RESULT", [flood.sign(), { ...flood.batches[0], time: 0 }]);
 	node.feed({
 		type: "batches-verified",
-		id: node.of("verify-batches").at(-1)!.id,
+		id: node.of("verify-batches").at(-1).id,
 		answers: [{ hash: "", bytes }, null],
 	});
 	node.release();

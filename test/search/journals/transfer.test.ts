@@ -254,7 +254,7 @@ describe("a node answers", () => {
 		for (let index = 0; index < 6; index++) ann.send("PIECE", { hash, at: 24_576 * index });
 		ann.send("WANT", [want(1)]);
 		for (let index = 0; index < 6; index++) {
-			const { id } = node.of("read-piece").at(-1)!;
+			const { id } = node.of("read-piece").at(-1);
 			node.feed({ type: "piece-read", id, bytes: "abc" });
 			expect(seqsAt(ann)).toEqual([[1]]);
 		}
@@ -262,7 +262,7 @@ describe("a node answers", () => {
 		expect(ann.got("PIECE").map(({ data }) => data)).toEqual(pieces);
 		for (const peer of [bob, ann]) peer.send("PIECE", { hash, at: 0 });
 		bob.close();
-		node.feed({ type: "piece-read", id: node.of("read-piece").at(-1)!.id, bytes: "" });
+		node.feed({ type: "piece-read", id: node.of("read-piece").at(-1).id, bytes: "" });
 		expect([bob.got("PIECE"), node.of("read-piece").length]).toEqual([[], 7]);
 	});
 

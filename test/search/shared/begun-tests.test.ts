@@ -219,7 +219,7 @@ describe("a node reserves", () => {
 		node.clockLagMs = 7 * DAY;
 		node.pass(2 * SECOND);
 		expect(reservations(node)).toHaveLength(2);
-		expect(node.stores("batches").at(-1)!.change.batches![0]!.batch.time).toBe((node.now + 7 * DAY) / 1_000 - 1);
+		expect(node.stores("batches").at(-1).change.batches![0]!.batch.time).toBe((node.now + 7 * DAY) / 1_000 - 1);
 	});
 });
 
@@ -258,7 +258,7 @@ describe("of two keys that have reserved an exponent", () => {
 	it.for([0.1, 0.01])("this node continues from %f if the other's reservation ends", (done) => {
 		const node = testing(done);
 		node.author("ann").publish(reserve(A, 0.2));
-		expect(node.stores("lease").at(-1)!.change.lease!.cells).toEqual([]);
+		expect(node.stores("lease").at(-1).change.lease!.cells).toEqual([]);
 		expect(stored(node)).toMatchObject(done > 0.03 ? [{ isLeft: true }] : []);
 		node.restart();
 		node.pass(SECOND);
@@ -311,7 +311,7 @@ describe("the reservation of another key", () => {
 		const ann = trust === "trusted" ? node.trusted("ann") : node.author("ann");
 		ann.publish(reserve(A));
 		node.search();
-		node.expectFrom(1_000 * ann.batches.at(-1)!.time + ms, () => node.running.has(A));
+		node.expectFrom(1_000 * ann.batches.at(-1).time + ms, () => node.running.has(A));
 	});
 
 	it("times out no later if it is repeated, or if the node restarts", () => {

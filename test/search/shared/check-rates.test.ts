@@ -222,7 +222,7 @@ describe("a claimed prime", () => {
 		const node = new ScriptedNode({ ...NO_WORK, workers: 200, searches: false });
 		node.trusted("ann").publish(...primes(...OPEN.slice(0, 63)));
 		node.trusted("bob").publish(...primes(...OPEN.slice(100, 165)));
-		expect(node.stores("agenda").at(-1)!.change.agenda!.checks).toHaveLength(64);
+		expect(node.stores("agenda").at(-1).change.agenda!.checks).toHaveLength(64);
 		node.search();
 		expect(node.tests).toHaveLength(63 + 64);
 	});

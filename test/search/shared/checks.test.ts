@@ -1,6 +1,5 @@
-// Tests which results of other keys a node tests again.
+// Tests the queues of checks in floods. check-rates.test.ts has the ordinary cases.
 import { expect, test } from "vitest";
-import { CONFIRMATIONS_FOR_TRUST, BATCH_INTERVAL_MS } from "../../../src/search/limits.ts";
 import { Checks } from "../../../src/search/shared/checks.ts";
 import { Disputes } from "../../../src/search/shared/disputes.ts";
 import { Trust } from "../../../src/search/shared/trust.ts";
@@ -8,7 +7,7 @@ import { Trust } from "../../../src/search/shared/trust.ts";
 /** This key and all higher ones are untrusted. */
 const UNTRUSTED = 7;
 
-function newChecks(activeTrustedCount = 0, search = { frontier: 5_000 }): Checks {
+function newChecks(search = { frontier: 5_000 }): Checks {
 	return new Checks({
 		random: () => 0.5,
 		secondsPerTest: (exponent) => (exponent / 100_000) ** 2,
@@ -16,7 +15,7 @@ function newChecks(activeTrustedCount = 0, search = { frontier: 5_000 }): Checks
 		trust: { isUntrusted: (key) => key >= UNTRUSTED, confirmed: () => 0 },
 		frontier: () => search.frontier,
 		isTestedHere: () => false,
-		activeTrustedCount: () => activeTrustedCount,
+		activeTrustedCount: () => 0,
 	});
 }
 
@@ -37,31 +36,9 @@ function publish(checks: Checks, key: number, exponent: number, res64 = "A".repe
 	checks.onResult(0, key, { kind: "LL", exponent, res64, shift: 0 });
 }
 
-test("tests of an untrusted key replace double checks of trusted keys", () => {
-	const checks = newChecks();
-	for (let exponent = 0; exponent < 10; exponent++) publish(checks, UNTRUSTED, 5_003 + exponent);
-	const later = 10 * BATCH_INTERVAL_MS;
-	const queued = [];
-	for (let next = checks.next(later); next !== undefined; next = checks.next(later)) queued.push(next);
-	expect(queued.map(({ reason }) => reason)).toEqual(Array(CONFIRMATIONS_FOR_TRUST).fill("untrusted"));
-	for (let index = 0; index < CONFIRMATIONS_FOR_TRUST; index++) publish(checks, 1, 6_007 + index);
-	expect(checks.next(later)).toBeUndefined();
-	publish(checks, 1, 7_001);
-	expect(checks.next(later)).toEqual({ exponent: 7_001, reason: "double-check" });
-});
-
-test("the more nodes trust each other, the fewer of them test an untrusted key at the same time", () => {
-	const checked = [0, 1, 2, 3, 100].filter((trustedCount) => {
-		const checks = newChecks(trustedCount);
-		for (let exponent = 0; exponent < 10; exponent++) publish(checks, UNTRUSTED, 5_003 + exponent);
-		return checks.next(10 * BATCH_INTERVAL_MS) !== undefined;
-	});
-	expect(checked).toEqual([0, 1, 2]);
-});
-
 test("results far above the search are checked only when the search approaches them", () => {
 	const search = { frontier: 1_000_000 };
-	const checks = newChecks(0, search);
+	const checks = newChecks(search);
 	for (let index = 0; index < 10_000; index++) publish(checks, 1, 200_000_000 + index);
 	publish(checks, 1, 1_000_003);
 	expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "double-check" });
@@ -73,7 +50,7 @@ test("results far above the search are checked only when the search approaches t
 test.each(["two-trusted", "untrusted"] as const)(
 	"disputes far above the search do not delay other disputes: %o",
 	(dispute) => {
-		const checks = newChecks(0, { frontier: 1_000_000 });
+		const checks = newChecks({ frontier: 1_000_000 });
 		const disputes = newDisputes(checks);
 		for (let disputed = 0; disputed < 10_000; disputed++) disputes.add(0, 200_000_000 + disputed, dispute);
 		expect(disputes.add(0, 1_000_003, dispute)).toBe(true);
@@ -89,23 +66,6 @@ test("a dispute among many trusted keys is reported once, however many records f
 		(dispute) => disputes.add(0, 5_003, dispute),
 	);
 	expect(reported).toEqual([true, true, false, false, false]);
-});
-
-test("false primes and contradicting results of new keys take only a small part of a node's time", () => {
-	const checks = newChecks(0, { frontier: 1_000_000 });
-	const disputes = newDisputes(checks);
-	const TEST_MS = 100_000;
-	let tested = 0;
-	for (let key = UNTRUSTED; key < 1_000; key++) {
-		publish(checks, key, 1_000_003 + key, "0".repeat(16));
-		disputes.add(0, 1_010_003 + key, "untrusted");
-	}
-	for (let now = 0; now < 100 * TEST_MS; now += 1_000) {
-		disputes.queueChecks(now);
-		while (checks.next(now) !== undefined) tested++;
-	}
-	expect(tested).toBeGreaterThan(10);
-	expect(tested).toBeLessThan(30);
 });
 
 test("claimed primes of a rejected key are not tested", () => {

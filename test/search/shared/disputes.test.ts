@@ -180,6 +180,6 @@ describe("a dispute with an untrusted key", () => {
 		const node = new ScriptedNode({ searches: false });
 		node.author("ann").publish(...OPEN.slice(0, 257).map((exponent) => ll(exponent)));
 		node.author("eve").publish(...OPEN.slice(0, 257).map((exponent) => ll(exponent, WRONG)));
-		expect(node.stores("agenda").at(-1)!.change.agenda!.disputes).toHaveLength(256);
+		expect(node.stores("agenda").at(-1).change.agenda!.disputes).toHaveLength(256);
 	});
 });

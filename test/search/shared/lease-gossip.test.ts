@@ -119,7 +119,11 @@ describe("signature checks", () => {
 		const lease = { key, number: 1, cells: [], seconds: 60, sig: "s".repeat(86) };
 		node.clear();
 		node.delayed.add("verify-leases");
-		for (let left = count; left > 0; left -= 64) peer.send("LEASE", Array(Math.min(64, left)).fill(lease));
+		for (let left = count; left > 0; left -= 64)
+			peer.send(
+				"LEASE",
+				times(Math.min(64, left), () => lease),
+			);
 		return verified(node);
 	}
 

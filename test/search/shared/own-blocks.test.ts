@@ -41,7 +41,7 @@ describe("a node takes", () => {
 	it("at most 64 blocks, counting those that it has just finished", () => {
 		const node = searching({ secondsPerTest: 0.01 });
 		while (node.tests.length > 0) node.finish();
-		expect(leasesOf(node).at(-1)!.cells).toHaveLength(64);
+		expect(leasesOf(node).at(-1).cells).toHaveLength(64);
 		expect(taken(node).reduce((sum, { exponents }) => sum + exponents, 0)).toBe(node.published.length);
 		node.expectFrom(node.now + 15 * SECOND, () => node.tests.length > 0);
 	});
@@ -57,7 +57,7 @@ describe("a node takes", () => {
 
 	it("a random one of the lowest blocks, however high, if a test takes over an hour", () => {
 		const chosen = (secondsPerTest: number, random: number): number => {
-			const node = new ScriptedNode({ to: OPEN.at(-1)!, secondsPerTest, searches: false });
+			const node = new ScriptedNode({ to: OPEN.at(-1), secondsPerTest, searches: false });
 			node.random = () => random;
 			node.search();
 			return BLOCKS.indexOf(node.blocks[0]!);
@@ -99,14 +99,14 @@ describe("the lease of a node", () => {
 		node.trusted("ann").lease([B], 600);
 		node.search();
 		node.finish(A);
-		node.expectFrom(node.now + 15 * SECOND, () => leasesOf(node).at(-1)!.cells.length === 0);
+		node.expectFrom(node.now + 15 * SECOND, () => leasesOf(node).at(-1).cells.length === 0);
 		node.jump(MINUTE);
 		expect(leasesOf(node)).toHaveLength(2);
 	});
 
 	it("has a higher number than before a restart, even if the clock was set back", () => {
 		const node = searching({});
-		const { number } = leasesOf(node).at(-1)!;
+		const { number } = leasesOf(node).at(-1);
 		node.restart({ afterMs: -HOUR });
 		expect(leasesOf(node)[0]!.number).toBe(number + 1);
 	});
@@ -151,7 +151,7 @@ describe("the lease of a node", () => {
 		expect(node.blocks).toEqual(blocks);
 		ann.lease([]);
 		expect(node.blocks).toEqual(blocks.slice(0, blocks.length - lost));
-		expect(leasesOf(node).at(-1)!.cells).toEqual(node.blocks);
+		expect(leasesOf(node).at(-1).cells).toEqual(node.blocks);
 	});
 });
 
@@ -235,7 +235,7 @@ describe("the quota of a key", () => {
 	/** How many blocks of the key's lease the node leaves alone. */
 	function quota(secondsPerTest: number, prepare: (node: ScriptedNode, renew: () => void) => void = () => {}): number {
 		const leased = BLOCKS.slice(0, 40);
-		const node = new ScriptedNode({ to: leased.at(-1)! + 7, secondsPerTest, workers: 64, searches: false });
+		const node = new ScriptedNode({ to: leased.at(-1) + 7, secondsPerTest, workers: 64, searches: false });
 		const ann = node.trusted("ann");
 		ann.lease(leased, 3_600);
 		prepare(node, () => ann.lease(leased, 3_600));

@@ -342,7 +342,7 @@ describe("the turn of a node", () => {
 	it("comes after 1 to 3 tests if an untrusted key has done the slow check, for one such proof at a time", () => {
 		const node = new Checker(SLOW);
 		node.offer(node.trusted("ann"));
-		const start = 1_000 * node.author("ann").batches.at(-1)!.time;
+		const start = 1_000 * node.author("ann").batches.at(-1).time;
 		node.author("bob").publish(checked(A), checked(B));
 		node.jump(5 * SECOND);
 		const dueAt = start + TEST_MS * (1 + 2 * weight(fnv1a(node.key), A)) + 5 * SECOND;
