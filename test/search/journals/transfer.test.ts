@@ -172,13 +172,14 @@ describe("a batch", () => {
 		expect(node.stores("batches")).toMatchObject([{ isDurable: false }]);
 	});
 
-	it("is dropped if its link closes while its signature is checked", () => {
-		const { node, ann, peer } = requested(1);
+	it("is kept if its link closes while its signature is checked, and another partner is asked for the rest", () => {
+		const { node, ann, peer } = requested(2);
+		const other = announcing(node, ann);
 		node.delayed.add("verify-batches");
-		peer.send("RESULT", ann.batches);
+		peer.send("RESULT", ann.batches.slice(0, 1));
 		peer.close();
 		node.release();
-		expect(ann.status).toBeUndefined();
+		expect([ann.status?.batches, wantsAt(other)]).toEqual([1, [[ann.key, 2, 1]]]);
 	});
 
 	it("with a wrong signature is a violation, and is requested from another partner", () => {

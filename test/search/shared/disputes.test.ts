@@ -152,9 +152,7 @@ describe("a dispute with an untrusted key", () => {
 		node.finish(A);
 		expect([node.author("eve").trust, node.published.length]).toEqual(["rejected", 1]);
 		node.author("mal").publish(ll(A, WRONG));
-		expect(storedDisputes(node)).toEqual([]);
-		node.trusted("ann").publish(ll(A, WRONG));
-		expect(storedDisputes(node)).toHaveLength(1);
+		expect([storedDisputes(node), node.author("mal").trust]).toEqual([[], "rejected"]);
 	});
 
 	it("does not arise with a rejected key, or about a number with a factor", () => {

@@ -1,8 +1,10 @@
 // Tests what a node does when it finds that it has computed a wrong residue.
 import { expect, it } from "vitest";
+import { batchText } from "../../../src/search/batch.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { factor, FACTORABLE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
 import { residueOf } from "../../simulation/residues.ts";
+import { hashOf } from "../../simulation/simulated-crypto.ts";
 
 /** The node has a wrong residue, which another key disputes. Its second test is running. */
 function retest(node: ScriptedNode, exponent: number): void {
@@ -76,7 +78,8 @@ it.for([
 
 it("a mistake in the stored journal of an earlier release is found at the start", () => {
 	const node = new ScriptedNode(NO_WORK);
-	node.author("own").publish(ll(OPEN[0]!), ll(OPEN[0]!, WRONG));
+	const batch = node.author("own").sign([ll(OPEN[0]!), ll(OPEN[0]!, WRONG)]);
+	node.database.write({ batches: [{ batch, hash: hashOf(batchText(batch)) }] }, true, () => {});
 	node.restart();
 	expect(node.events("own-mistake")).toMatchObject([{ exponent: OPEN[0] }]);
 });

@@ -69,8 +69,8 @@ describe("a key", () => {
 	it("is rejected when a key that agrees with this node against it becomes trusted", () => {
 		const node = new ScriptedNode({ searches: false });
 		const [ann, eve] = [node.author("ann"), node.author("eve")];
-		node.learn(A);
 		ann.publish(ll(A));
+		node.learn(A);
 		eve.publish(ll(A, WRONG));
 		expect(eve.trust).toBe("untrusted");
 		node.trusted("ann");
