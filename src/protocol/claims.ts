@@ -104,8 +104,10 @@ export class Claims {
 		return claim;
 	}
 
+	/** Whether the exponent is claimed, but neither a test nor the list will decide that claim. */
 	isUnverified(exponent: number): boolean {
-		return this.#byExponent.get(exponent)?.state === "unverified";
+		const state = this.#byExponent.get(exponent)?.state;
+		return state === "unverified" || (state === "remembered" && !isKnownMersenne(exponent));
 	}
 
 	clear(): void {

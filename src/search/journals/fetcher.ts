@@ -147,6 +147,8 @@ export class Fetcher {
 		};
 		for (const request of this.#requests.values()) countInFlight(request);
 
+		// If this round requests nothing, no answer would start the next one.
+		if (this.#queue.size > MAX_JOURNALS_PER_ROUND && this.isStorageWorking) this.rounds.request(now);
 		const wants = new Map<PartnerState, Want[]>();
 		for (const key of [...this.#queue].slice(0, MAX_JOURNALS_PER_ROUND)) {
 			if (totalInFlight >= MAX_IN_FLIGHT || !this.isStorageWorking) break;

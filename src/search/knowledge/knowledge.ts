@@ -99,7 +99,7 @@ export class Knowledge {
 		const wasFactored = this.states.state(exponent) === FACTORED;
 		const count = this.table.insert(exponent, entry);
 		if (count === 0) return DUPLICATE;
-		if (this.#evaluator.isTrusted(entry)) this.#onTrustedResult(exponent, entry, count);
+		this.#onInserted(exponent, entry, count);
 		const state = this.state(exponent);
 		const isIrrelevant = wasFactored || this.#smallResults.has(exponent) || state === "none" || state === "refuted";
 		if (count === 1) return isIrrelevant ? IRRELEVANT : FIRST;
@@ -135,7 +135,7 @@ export class Knowledge {
 			const entry = { key, kind: rows[row + 2]!, high: rows[row + 3]!, low: rows[row + 4]!, shift: rows[row + 5]! };
 			const count = this.table.insert(exponent, entry);
 			if (count > 1) onAgreement?.(key, agreeing(entry, this.table.of(exponent)), exponent);
-			if (count > 0 && this.#evaluator.isTrusted(entry)) this.#onTrustedResult(exponent, entry, count);
+			if (count > 0) this.#onInserted(exponent, entry, count);
 		}
 	}
 
@@ -201,8 +201,10 @@ export class Knowledge {
 
 	/**
 	 * `count` is the number of results that the exponent has now. The first one needs no evaluation.
+	 * The second counts even if it is untrusted, since it may be the test whose proof was checked here.
 	 */
-	#onTrustedResult(exponent: number, entry: Entry, count: number): void {
+	#onInserted(exponent: number, entry: Entry, count: number): void {
+		if (count !== 2 && !this.#evaluator.isTrusted(entry)) return;
 		if (count === 1) this.#setState(exponent, stateOf(entry));
 		else this.#update(exponent);
 	}

@@ -191,7 +191,7 @@ export class Evidence {
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
 		}
-		if (reason === "untrusted")
+		if (reason === "untrusted" && result.kind !== "factor")
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed: this.trust.hasChecked(exponent) });
 		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound });
 		return this.#takeConsequences();

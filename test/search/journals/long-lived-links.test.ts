@@ -34,6 +34,17 @@ test("announcements that the partner could not deliver do not crowd out later on
 	expect(node.journals.table.find("new")?.seq).toBe(1);
 });
 
+test("announcements of a partner that has left do not hold up those of another", () => {
+	const node = new JournalsUnderTest();
+	const [leaver, honest] = [node.connect(1), node.connect(2)];
+	node.announce(leaver, keysOf("gone", 2_000));
+	node.run(() => node.journals.onUnlinked(node.now, leaver.link));
+	node.deliverOnRequest();
+	node.announce(honest, ["new"]);
+	node.advance(10_000);
+	expect(node.journals.table.find("new")?.seq).toBe(1);
+});
+
 test("batches that arrive just before their link closes are kept", () => {
 	const node = new JournalsUnderTest();
 	const partner = node.connect(1);

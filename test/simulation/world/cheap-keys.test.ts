@@ -103,17 +103,21 @@ test("false results for slow tests leave the search three quarters of its speed"
 		Array.from({ length: 20 }, (_, key) => journalOf(key)),
 		1_000_000,
 	);
-	expect(victim.daemon.tests - before).toBeGreaterThan(0.7 * 500);
+	expect(victim.daemon.tests - before).toBeGreaterThan(0.75 * 500);
 });
 
-test("a thousand keys with the same results do not stall the node, and an honest key among them is confirmed", () => {
-	const victim = new Victim(5_200);
-	const results = candidates(7_000, 7_100).map((exponent): WireRecord => [exponent, "L", residueOf(exponent), 1]);
-	const keys = victim.receive(Array.from({ length: 1_000 }, () => results.slice(0, 3)));
-	const { evidence, journals } = victim.daemon.core.shared!;
-	const confirmed = keys.map((key) => evidence.trust.confirmed(journals.table.find(key)!.number));
-	expect(Math.min(...confirmed)).toBeGreaterThan(0);
-});
+test(
+	"a thousand keys with the same results do not stall the node, and its check confirms each of them",
+	{ tags: "long" },
+	() => {
+		const victim = new Victim(5_200);
+		const results = candidates(7_000, 7_100).map((exponent): WireRecord => [exponent, "L", residueOf(exponent), 1]);
+		const keys = victim.receive(Array.from({ length: 1_000 }, () => results.slice(0, 3)));
+		const { evidence, journals } = victim.daemon.core.shared!;
+		const confirmed = keys.map((key) => evidence.trust.confirmed(journals.table.find(key)!.number));
+		expect(Math.min(...confirmed)).toBeGreaterThan(0);
+	},
+);
 
 test("a node without workers leaves room in its table of journals for keys that it does not trust", () => {
 	const trust = new Trust();

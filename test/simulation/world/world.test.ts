@@ -5,4 +5,9 @@ import { test } from "vitest";
 import { seedsOf } from "../seeds.ts";
 import { World } from "./world.ts";
 
-test.for(seedsOf(60, 300))("the world of seed %i keeps all promises", (seed) => new World(seed).run());
+/** Seeds that once found a rare fault. They do so only as long as the worlds are drawn as they are now. */
+const REGRESSIONS = [1_414];
+
+test.for([...seedsOf(60, 300), ...REGRESSIONS])("the world of seed %i keeps all promises", (seed) =>
+	new World(seed).run(),
+);
