@@ -6,6 +6,7 @@ import type { Evidence } from "./evidence.ts";
 import type { Mistakes } from "./mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { Proofs } from "./proofs.ts";
+import type { Reservations } from "./reservations.ts";
 import type { StoredAgenda } from "./stored-agenda.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit"> {
@@ -13,6 +14,7 @@ interface Dependencies extends Pick<PartDependencies, "emit"> {
 	readonly evidence: Pick<Evidence, "checks" | "disputes">;
 	readonly mistakes: Mistakes;
 	readonly proofs: Pick<Proofs, "replacedChecks">;
+	readonly reservations: Pick<Reservations, "passedOn" | "restore">;
 }
 
 const EMPTY: StoredAgenda = { tests: [], lostShare: 0, checks: [], disputes: [], mistakes: [] };
@@ -30,13 +32,14 @@ export class Agenda {
 	}
 
 	restore(stored: StoredAgenda = EMPTY): void {
-		const { begun, evidence, mistakes } = this.#dependencies;
+		const { begun, evidence, mistakes, reservations } = this.#dependencies;
 		this.#storedText = JSON.stringify(stored);
 		begun.restore(stored.tests);
 		begun.lostShare = stored.lostShare;
 		for (const { exponent, reason } of stored.checks) evidence.checks.add(exponent, reason);
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
 		mistakes.recent = stored.mistakes;
+		reservations.restore(stored.firstReserved ?? []);
 	}
 
 	/**
@@ -44,13 +47,14 @@ export class Agenda {
 	 * durably.
 	 */
 	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
-		const { begun, emit, evidence, mistakes, proofs } = this.#dependencies;
+		const { begun, emit, evidence, mistakes, proofs, reservations } = this.#dependencies;
 		const agenda: StoredAgenda = {
 			tests: begun.toStore(now, isUrgent),
 			lostShare: begun.lostShare,
 			checks: [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED),
 			disputes: evidence.disputes.all.slice(0, MAX_STORED),
 			mistakes: mistakes.recent,
+			firstReserved: reservations.passedOn.length > 0 ? reservations.passedOn : undefined,
 		};
 		const text = JSON.stringify(agenda);
 		if (text !== this.#storedText) emit({ type: "store", change: { agenda }, isDurable: isUrgent });

@@ -7,7 +7,7 @@
 // old, so a node that is further than the other's record first publishes its progress, but only
 // once: otherwise two nodes that work in shifts would overtake each other forever.
 import { weight } from "../blocks.ts";
-import { DAY_MS, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { DAY_MS, isLongTest, MAX_CHECK_FRONTIER_RATIO, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { reservationToWire } from "../notices.ts";
 import { event, type SavedTest } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
@@ -34,6 +34,8 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
 	isRunning: boolean;
 	/** Set after a failure of the engine. */
 	retryAt?: number;
+	/** When the engine first failed in this check at its present progress. */
+	firstFailure?: { readonly at: number; readonly done: number };
 };
 
 /**
@@ -43,7 +45,7 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
 const REMEMBER_AFTER_MS = 3_000;
 /**
  * If the engine fails in a test with much work in it, the test is tried again when a worker is
- * free, but not before this time.
+ * free, but not before this time. A check waits at most as long.
  */
 const RETRY_AFTER_MS = 3_600_000;
 /**
@@ -81,9 +83,15 @@ export class BegunTests {
 
 	/**
 	 * Adds the saves on the disk. One that the agenda does not list, as after an upgrade, continues
-	 * unless another key has taken its exponent.
+	 * unless another key has taken its exponent. A test outside the range ends if it has no save, so
+	 * that a user can get rid of it.
 	 */
 	addSaves(saves: readonly SavedTest[]): void {
+		const { from, to } = this.#dependencies.options;
+		for (const { exponent, reason } of this.#entries.values()) {
+			const isOutside = reason === "own-block" && (exponent < from || exponent > (to ?? exponent));
+			if (isOutside && !saves.some((save) => save.exponent === exponent)) this.#entries.delete(exponent);
+		}
 		for (const { exponent, done } of saves) {
 			const entry = this.#entries.get(exponent);
 			if (entry !== undefined) entry.done = Math.max(entry.done, done);
@@ -110,6 +118,11 @@ export class BegunTests {
 
 	has(exponent: number): boolean {
 		return this.#entries.has(exponent);
+	}
+
+	/** Whether the test has to wait, because the engine has failed in it. */
+	isPaused(now: number, exponent: number): boolean {
+		return now < (this.#entries.get(exponent)?.retryAt ?? now);
 	}
 
 	get isConfirmingPrime(): boolean {
@@ -149,14 +162,17 @@ export class BegunTests {
 
 	/**
 	 * A check or a second run is tried again, since nothing else would bring the node back to it. So
-	 * is a test with much work in it.
+	 * is a test with much work in it. A check that keeps failing leaves its worker to other tests for
+	 * as long as its failures have lasted.
 	 */
 	onFailed(now: number, exponent: number): void {
 		const entry = this.#entries.get(exponent);
 		if (entry === undefined) return;
 		entry.isRunning = false;
-		if (entry.reason !== "own-block") return;
-		if (this.#countedShare(entry) > 0) entry.retryAt = now + RETRY_AFTER_MS;
+		if (entry.reason !== "own-block") {
+			if (entry.done > (entry.firstFailure?.done ?? -1)) entry.firstFailure = { at: now, done: entry.done };
+			entry.retryAt = now + Math.min(RETRY_AFTER_MS, now - entry.firstFailure!.at);
+		} else if (this.#countedShare(entry) > 0) entry.retryAt = now + RETRY_AFTER_MS;
 		else this.#entries.delete(exponent);
 	}
 
@@ -218,12 +234,17 @@ export class BegunTests {
 		return reason === "confirmation" || !evidence.isTestedHere(exponent);
 	}
 
-	/** A test outside the range waits until a later start has it in its range again. */
-	#mayContinue(now: number, { exponent, reason, isLeft = false, retryAt = now }: Entry): boolean {
-		const { evidence, options, reservations } = this.#dependencies;
-		if (now < retryAt) return false;
+	/**
+	 * A test continues even outside the range. But a long one far above it waits until the range is
+	 * done, which might otherwise take months instead of minutes.
+	 */
+	#mayContinue(now: number, { exponent, reason, isLeft = false }: Entry): boolean {
+		const { evidence, options, reservations, secondsPerTest } = this.#dependencies;
+		if (this.isPaused(now, exponent)) return false;
 		if (reason !== "own-block") return true;
-		if (exponent < options.from || exponent > (options.to ?? exponent)) return false;
+		const isFarAbove = exponent > MAX_CHECK_FRONTIER_RATIO * (options.to ?? exponent);
+		if (isFarAbove && isLongTest(exponent, secondsPerTest(exponent)) && evidence.knowledge.frontier !== null)
+			return false;
 		return !isLeft || (reservations.rivalsOf(now, exponent).length === 0 && !evidence.postponed.has(now, exponent));
 	}
 

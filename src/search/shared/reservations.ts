@@ -12,10 +12,22 @@ import { DAY_MS, EVICTION_FRACTION, isLongTest, MAX_BLOCKS_PER_LEASE, MIN_ORDINA
 import { type Notice, reservationIn } from "../notices.ts";
 import type { Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
+import type { FirstReserved } from "./stored-agenda.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "options" | "secondsPerTest" | "unixMs"> {
 	readonly evidence: Pick<Evidence, "knowledge" | "trust">;
+	/** Whether this node has begun to test the exponent. */
+	readonly isBegun: (exponent: number) => boolean;
+}
+
+interface FirstTimes {
+	readonly byAny: number;
+	byTrusted?: number | undefined;
+	/** The only key that has reserved the exponent; null if there have been several. */
+	key: number | null;
+	/** Set if the times are those that the key has stated itself, and so say nothing about others. */
+	readonly isStated?: boolean;
 }
 
 export interface Reservation {
@@ -44,9 +56,10 @@ const TIMEOUT = { ms: 300_000, untrustedTests: 8, trustedTests: 25, minTestMs: 6
  * machines.
  */
 const MAX_UNTRUSTED_BLOCKS = 1_024;
-const MAX_PER_KEY = 2 * MAX_BLOCKS_PER_LEASE;
+export const MAX_RESERVATIONS_PER_KEY = 2 * MAX_BLOCKS_PER_LEASE;
 const MAX_UNTRUSTED_RESERVATIONS = 16_384;
 const MAX_REMEMBERED_EXPONENTS = 65_536;
+const MAX_STORED_EXPONENTS = 128;
 /** A reservation from further in the future is ignored, because it would not expire in time. */
 const MAX_CLOCK_ERROR_MS = DAY_MS;
 const PRUNE_INTERVAL_MS = 60_000;
@@ -61,7 +74,9 @@ export class Reservations {
 	 * When any key, and when a trusted key, first reserved each exponent: Unix milliseconds. The
 	 * timeouts of untrusted and of trusted keys count from there.
 	 */
-	readonly #firstReservedAt = new Map<number, { readonly byAny: number; byTrusted?: number }>();
+	readonly #firstReservedAt = new Map<number, FirstTimes>();
+	/** The value of `passedOn`, until the times change. */
+	#passedOn: FirstReserved[] | null = null;
 	#count = 0;
 	#pruneAt = Number.NEGATIVE_INFINITY;
 
@@ -71,8 +86,8 @@ export class Reservations {
 
 	/**
 	 * Applies a notice from a journal, this node's included. Notices of other kinds are ignored. A
-	 * notice can be backdated, so for the timeouts of other keys it counts from its arrival. That
-	 * time is not stored, so a restored one counts from its own date.
+	 * notice can be backdated, so for the timeouts of other keys it counts from its arrival. After a
+	 * restart that time is known only from `passedOn`; otherwise the notice counts for its own key.
 	 */
 	onNotice(now: number, { key, time, record }: Notice, { isRestored = false } = {}): void {
 		const { evidence, unixMs } = this.#dependencies;
@@ -83,23 +98,46 @@ export class Reservations {
 		const since = this.of(key, exponent)?.since ?? writtenAt;
 		this.#delete(key, exponent);
 		const age = unixMs(now) - writtenAt;
-		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent) || !isPrime(exponent)) return;
+		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent)) return;
+		const earlier = this.#firstReservedAt.get(exponent);
+		if (earlier === undefined && !isPrime(exponent)) return;
 		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
 		this.#add({ key, exponent, done, since, writtenAt });
 		const reservedAt = isRestored ? writtenAt : Math.max(writtenAt, unixMs(now));
-		const first = this.#firstReservedAt.get(exponent) ?? { byAny: reservedAt };
+		const isFirst = earlier === undefined || (earlier.isStated === true && earlier.key !== key);
+		const first: FirstTimes = isFirst ? { byAny: reservedAt, key, isStated: isRestored } : earlier;
+		if (earlier !== undefined && earlier.key !== key && first.isStated !== true) first.key = null;
 		if (evidence.trust.isTrusted(key)) first.byTrusted ??= reservedAt;
+		if (first.key === null) this.#passedOn = null;
 		this.#firstReservedAt.set(exponent, first);
 		if (this.#firstReservedAt.size > MAX_REMEMBERED_EXPONENTS) this.#evictTimeouts();
 	}
 
 	/**
-	 * Whether the exponent is in this node's range and is not resolved, and the key has no result for
-	 * it.
+	 * The first times of the lowest exponents that several keys have reserved. The agenda stores them,
+	 * so that a new key after each restart cannot hold an exponent forever.
+	 */
+	get passedOn(): readonly FirstReserved[] {
+		this.#passedOn ??= [...this.#firstReservedAt]
+			.flatMap(([exponent, { key, byAny, byTrusted }]) => (key === null ? { exponent, byAny, byTrusted } : []))
+			.sort((a, b) => a.exponent - b.exponent)
+			.slice(0, MAX_STORED_EXPONENTS);
+		return this.#passedOn;
+	}
+
+	/** Call this before the stored notices are applied. */
+	restore(passedOn: readonly FirstReserved[]): void {
+		for (const { exponent, ...times } of passedOn) this.#firstReservedAt.set(exponent, { ...times, key: null });
+		this.#passedOn = null;
+	}
+
+	/**
+	 * Whether the exponent is in this node's range or begun here, it is not resolved, and the key has
+	 * no result for it.
 	 */
 	isReservable(key: number, exponent: number): boolean {
-		const { evidence, options } = this.#dependencies;
-		if (exponent < options.from || exponent > (options.to ?? exponent)) return false;
+		const { evidence, isBegun, options } = this.#dependencies;
+		if ((exponent < options.from || exponent > (options.to ?? exponent)) && !isBegun(exponent)) return false;
 		if (evidence.trust.isRejected(key) || evidence.knowledge.states.hasResult(exponent)) return false;
 		return !evidence.knowledge.records(exponent).some((record) => record.key === key);
 	}
@@ -155,7 +193,7 @@ export class Reservations {
 			for (const reservation of reservations.values())
 				if (this.#hasEnded(now, reservation)) this.#delete(reservation.key, reservation.exponent);
 		for (const exponent of this.#firstReservedAt.keys())
-			if (this.#dependencies.evidence.knowledge.states.hasResult(exponent)) this.#firstReservedAt.delete(exponent);
+			if (this.#dependencies.evidence.knowledge.states.hasResult(exponent)) this.#forgetFirst(exponent);
 	}
 
 	forget(key: number): void {
@@ -170,9 +208,14 @@ export class Reservations {
 		const { states } = this.#dependencies.evidence.knowledge;
 		const kept = MAX_REMEMBERED_EXPONENTS * (1 - EVICTION_FRACTION);
 		for (const exponent of this.#firstReservedAt.keys())
-			if ((states.state(exponent) ?? UNCHECKED) < UNCHECKED) this.#firstReservedAt.delete(exponent);
+			if ((states.state(exponent) ?? UNCHECKED) < UNCHECKED) this.#forgetFirst(exponent);
 		for (const exponent of [...this.#firstReservedAt.keys()].sort((a, b) => a - b).slice(kept))
-			this.#firstReservedAt.delete(exponent);
+			this.#forgetFirst(exponent);
+	}
+
+	#forgetFirst(exponent: number): void {
+		if (this.#firstReservedAt.get(exponent)?.key === null) this.#passedOn = null;
+		this.#firstReservedAt.delete(exponent);
 	}
 
 	/**
@@ -222,7 +265,7 @@ export class Reservations {
 			(this.#byExponent.get(exponent) ?? new Map<number, Reservation>()).set(key, reservation),
 		);
 		this.#count++;
-		if (ofKey.size > MAX_PER_KEY) this.#delete(key, ofKey.keys().next().value!);
+		if (ofKey.size > MAX_RESERVATIONS_PER_KEY) this.#delete(key, ofKey.keys().next().value!);
 	}
 
 	#delete(key: number, exponent: number): void {

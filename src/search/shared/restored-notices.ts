@@ -1,7 +1,8 @@
 // Holds the notices (../notices.ts) of the stored journals during a start, because they can be
 // applied only once all results are known. A notice takes 8 bytes in a journal and 300 in memory,
 // so the journals of untrusted keys alone could fill the heap, at every start. Hence the limit.
-import type { Notice } from "../notices.ts";
+import { type Notice, reservationIn } from "../notices.ts";
+import { MAX_RESERVATIONS_PER_KEY } from "./reservations.ts";
 
 export const MAX_RESTORED_NOTICES = 131_072;
 
@@ -10,22 +11,61 @@ export class RestoredNotices {
 	 * By public key, since a journal's number may pass to another key meanwhile; the oldest first.
 	 */
 	readonly byKey = new Map<string, Notice[]>();
+	readonly #trustedKeys: ReadonlySet<string>;
 	#count = 0;
+	#maxCount = MAX_RESTORED_NOTICES;
+
+	constructor(trustedKeys: readonly string[] = []) {
+		this.#trustedKeys = new Set(trustedKeys);
+	}
 
 	add(key: string, notice: Notice): void {
 		const notices = this.byKey.get(key) ?? [];
 		notices.push(notice);
 		this.byKey.set(key, notices);
-		if (++this.#count > MAX_RESTORED_NOTICES) this.#dropOlderHalves();
+		if (++this.#count > this.#maxCount) this.#shorten();
 	}
 
 	/**
-	 * Spares the keys that have less than half of the average, and so frees about a quarter or more.
+	 * Cuts all lists to the same length, so that half of the room is free. A key keeps its current
+	 * reservations first, and a trusted key keeps them even beyond that length.
 	 */
-	#dropOlderHalves(): void {
-		const spared = this.#count / this.byKey.size / 2;
-		for (const notices of this.byKey.values()) {
-			if (notices.length >= spared) this.#count -= notices.splice(0, Math.ceil(notices.length / 2)).length;
+	#shorten(): void {
+		const share = fairShare([...this.byKey.values()].map(({ length }) => length));
+		this.#count = 0;
+		for (const [key, notices] of this.byKey) {
+			const current = currentReservations(notices);
+			const length = this.#trustedKeys.has(key) ? Math.max(share, current.length) : share;
+			const kept = new Set([...new Set([...current, ...notices.toReversed()])].slice(0, length));
+			this.byKey.set(
+				key,
+				notices.filter((notice) => kept.has(notice)),
+			);
+			this.#count += kept.size;
 		}
+		this.#maxCount = Math.max(MAX_RESTORED_NOTICES, this.#count + MAX_RESTORED_NOTICES / 2);
 	}
+}
+
+/** The greatest length to which lists of these lengths can be cut to fit into half of the room. */
+function fairShare(lengths: readonly number[]): number {
+	let room = MAX_RESTORED_NOTICES / 2;
+	for (const [index, length] of lengths.toSorted((a, b) => a - b).entries()) {
+		const share = Math.floor(room / (lengths.length - index));
+		if (length > share) return share;
+		room -= length;
+	}
+	return Number.POSITIVE_INFINITY;
+}
+
+/** The reservations that no later notice has replaced or ended, the newest first. */
+function currentReservations(notices: readonly Notice[]): Notice[] {
+	const latest = new Map<number, Notice>();
+	for (const notice of notices) {
+		const [exponent, kind] = notice.record;
+		// The offer of a proof follows the result.
+		if (kind !== "T") latest.delete(exponent);
+		if (typeof reservationIn(notice.record)?.done === "number") latest.set(exponent, notice);
+	}
+	return [...latest.values()].toReversed().slice(0, MAX_RESERVATIONS_PER_KEY);
 }

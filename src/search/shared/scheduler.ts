@@ -97,7 +97,7 @@ export class Scheduler {
 		this.#dependencies = dependencies;
 		this.own = new OwnBlocks({ ...dependencies, announce: (lease) => this.gossip.announce(lease) });
 		this.leases = new Leases(dependencies.secondsPerTest);
-		this.reservations = new Reservations(dependencies);
+		this.reservations = new Reservations({ ...dependencies, isBegun: (exponent) => this.begun.has(exponent) });
 		const common = { ...dependencies, leases: this.leases, own: this.own, reservations: this.reservations };
 		this.begun = new BegunTests(common);
 		this.gossip = new LeaseGossip({ ...common, accept: (now, lease) => this.#acceptLease(now, lease) });

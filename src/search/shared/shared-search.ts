@@ -129,7 +129,8 @@ export class SharedSearch {
 		this.proofs = new Proofs({ ...common, evidence: this.evidence });
 		this.mistakes = new Mistakes({ ...common, evidence: this.evidence });
 		const { evidence, mistakes, proofs } = this;
-		this.#agenda = new Agenda({ ...common, begun: this.scheduler.begun, evidence, mistakes, proofs });
+		const { begun, reservations } = this.scheduler;
+		this.#agenda = new Agenda({ ...common, begun, evidence, mistakes, proofs, reservations });
 		const smallRange = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT) };
 		this.#smallDoneUpTo = smallRange.from - 1;
 		this.small = new SoloSearch({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
@@ -314,7 +315,7 @@ export class SharedSearch {
 
 	#restore(now: number, restored: RestoredSearch): void {
 		const { evidence, journals, options, small } = this;
-		this.#restored = { ...restored, notices: new RestoredNotices(), downloads: [] };
+		this.#restored = { ...restored, notices: new RestoredNotices([options.key, ...restored.known]), downloads: [] };
 		this.#agenda.restore(restored.agenda);
 		// A node takes new blocks only after testing the small exponents. So if the stored lease's
 		// range included them, the list of known primes decides them.
@@ -421,10 +422,12 @@ export class SharedSearch {
 	}
 
 	#nextCheck(now: number, { skipsDoubleChecks }: { readonly skipsDoubleChecks: boolean }): Test | undefined {
-		const { evidence, proofs, tests } = this;
+		const { evidence, proofs, scheduler, tests } = this;
 		// A running test of the exponent may still be cancelled, so the check stays queued.
 		const mustWait = ({ exponent, reason }: QueuedCheck): boolean =>
-			tests.has(exponent) || (skipsDoubleChecks && reason === "double-check");
+			tests.has(exponent) ||
+			scheduler.begun.isPaused(now, exponent) ||
+			(skipsDoubleChecks && reason === "double-check");
 		for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
 			const { exponent, reason } = check;
 			// A double check waits for a free worker. If tests are long, somebody has usually checked the

@@ -9,6 +9,15 @@ export interface StoredAgenda {
 	readonly checks: readonly QueuedCheck[];
 	readonly disputes: readonly Dispute[];
 	readonly mistakes: readonly Mistake[];
+	/** Of the exponents that several keys have reserved (reservations.ts). */
+	readonly firstReserved?: readonly FirstReserved[] | undefined;
+}
+
+/** When any key, and when a trusted key, first reserved an exponent: Unix milliseconds. */
+export interface FirstReserved {
+	readonly exponent: number;
+	readonly byAny: number;
+	readonly byTrusted?: number | undefined;
 }
 
 /** Why a result of another key is tested again; checks.ts explains each. */

@@ -68,7 +68,7 @@ describe("a begun test", () => {
 		expect(node.tests).toEqual([A]);
 	});
 
-	it("continues before those that are less advanced, and only within the range", () => {
+	it("continues before those that are less advanced, whatever the range", () => {
 		const node = testing(0, { to: C, workers: 3 });
 		for (const [exponent, done] of [
 			[A, 0.2],
@@ -82,7 +82,7 @@ describe("a begun test", () => {
 			return node.tests;
 		};
 		expect(after({ workers: 3 })).toEqual([B, A, C]);
-		expect(after({ from: B, to: B })).toEqual([B]);
+		expect(after({ from: B, to: B })).toEqual([B, A, C]);
 		expect(after({ workers: 0 })).toEqual([]);
 		expect(after({ from: A, to: null, workers: 2 })).toEqual([B, A]);
 	});
@@ -316,10 +316,11 @@ describe("the reservation of another key", () => {
 
 	it("times out no later if it is repeated, or if the node restarts", () => {
 		const node = waiting();
+		node.author("ann").publish(reserve(A));
 		const end = node.now + 1_100 * SECOND;
-		for (const name of ["ann", "ann", "bob"]) {
-			node.author(name).publish(reserve(A));
+		for (const name of ["ann", "bob"]) {
 			node.jump(2 * MINUTE);
+			node.author(name).publish(reserve(A));
 		}
 		node.restart();
 		node.search();

@@ -82,9 +82,10 @@ describe("a begun test", () => {
 			"a run with fewer workers",
 			(world, machine) => [1, 3].forEach((workers) => restart(world, machine, DAY_MS, { workers })),
 		],
+		["a restart with a higher range", (world, machine) => restart(world, machine, DAY_MS, { from: 5_900_000 })],
 		[
-			"a run in another range",
-			(world, machine) => [5_900_000, FROM].forEach((from) => restart(world, machine, DAY_MS, { from })),
+			"a restart with a lower range",
+			(world, machine) => restart(world, machine, DAY_MS, { from: 4_000_000, to: 4_900_000 }),
 		],
 	])("continues after %s", (_, interrupt) => {
 		const world = new Volunteers(1);
@@ -94,6 +95,57 @@ describe("a begun test", () => {
 		interrupt(world, machine);
 		expect([begun.length, runningOn(machine)]).toEqual([3, begun]);
 	});
+
+	it("stays reserved outside a new range, and its result is published", () => {
+		const world = new Volunteers(1);
+		const options = { ...SINGLE, testMs: 70 * DAY_MS, power: 0 };
+		const machine = start(world, options);
+		world.run(HOUR_MS);
+		restart(world, machine, HOUR_MS, { from: 5_900_000, to: 6_000_000 });
+		world.run(65 * DAY_MS);
+		machine.stop();
+		world.run(MINUTE_MS);
+		const server = start(world, { ...options, workers: 0 });
+		machine.start();
+		world.run(MINUTE_MS);
+		expect(server.search.scheduler.reservations.rivalsOf(world.clock.now, ONLY)).toHaveLength(1);
+		world.run(6 * DAY_MS);
+		expect(server.search.evidence.isResolved(ONLY)).toBe(true);
+	});
+
+	it("waits for the end of a new range far below it, and ends if its save is deleted", () => {
+		const world = new Volunteers(1);
+		const machine = start(world, { ...SINGLE, power: 0 });
+		world.run(HOUR_MS);
+		restart(world, machine, HOUR_MS, { from: 216_091, to: 216_091 });
+		expect(runningOn(machine)).toEqual([216_091]);
+		world.run(WIDE.testMs);
+		expect(runningOn(machine)).toEqual([ONLY]);
+		machine.stop();
+		machine.saves.clear();
+		restart(world, machine, HOUR_MS);
+		expect(runningOn(machine)).toEqual([]);
+	});
+
+	it.each(["double-check", "dispute"] as const)(
+		"that is a %s and always fails leaves its worker to others",
+		(reason) => {
+			const world = new Volunteers(1);
+			const machine = start(world, { ...WIDE, testMs: HOUR_MS, power: 0 });
+			const { checks, disputes } = machine.search.evidence;
+			const exponent = 5_999_993;
+			if (reason === "dispute") disputes.add(0, exponent, "two-trusted");
+			else checks.add(exponent, reason);
+			let failures = 0;
+			for (let minute = 0; minute < 4 * 60; minute++) {
+				world.run(MINUTE_MS);
+				if (!machine.running.has(exponent)) continue;
+				machine.fail(exponent, { losesWork: true });
+				failures++;
+			}
+			expect([machine.tested.length, failures > 2]).toEqual([3, true]);
+		},
+	);
 
 	it("continues when a worker is free again, if the engine has failed in it", () => {
 		const world = new Volunteers(1);

@@ -73,7 +73,7 @@ export class Machine {
 	/** The size of each proof file on its disk, by hash. */
 	readonly proofs = new Map<string, number>();
 	/** The processor time in the save of each unfinished test. */
-	readonly #saves = new Map<number, number>();
+	readonly saves = new Map<number, number>();
 	/** The tests that are running, and when each was started or continued. */
 	readonly running = new Map<number, { readonly since: number }>();
 	/** All processor time that it has spent on each exponent, up to the latest interruption. */
@@ -129,6 +129,8 @@ export class Machine {
 		this.#newsAt = this.#timerFiredAt = clock.now;
 		this.feed({ type: "start", restored: restoreCore(stored, this.key).search! });
 		for (const records of this.#database.records()) this.feed({ type: "restored-records", records });
+		const saves = [...this.saves].map(([exponent, ms]) => ({ exponent, done: ms / testMs }));
+		this.feed({ type: "files-found", saves, downloads: [] });
 		this.feed({ type: "loaded" });
 		this.feed({ type: "search" });
 		this.#later(LINK_AFTER_MS, () => this.connect());
@@ -145,8 +147,9 @@ export class Machine {
 	}
 
 	/** The engine fails in this test. */
-	fail(exponent: number): void {
+	fail(exponent: number, { losesWork = false } = {}): void {
 		this.#interrupt(exponent);
+		if (losesWork) this.saves.delete(exponent);
 		this.feed({ type: "test-failed", exponent });
 	}
 
@@ -266,7 +269,7 @@ export class Machine {
 	// The engine
 
 	#progressMs(exponent: number): number {
-		return (this.#saves.get(exponent) ?? 0) + this.workOn(exponent) - (this.work.get(exponent) ?? 0);
+		return (this.saves.get(exponent) ?? 0) + this.workOn(exponent) - (this.work.get(exponent) ?? 0);
 	}
 
 	#test(exponent: number): void {
@@ -276,7 +279,7 @@ export class Machine {
 		this.#later(this.options.testMs - this.#progressMs(exponent), () => {
 			if (this.running.get(exponent) !== test) return;
 			this.#interrupt(exponent);
-			this.#saves.delete(exponent);
+			this.saves.delete(exponent);
 			this.tested.push({ exponent, at: clock.now });
 			const outcome = this.outcomeOf(exponent) ?? { kind: "PRP", res64: prpResidueOf(exponent), shift: this.#id };
 			const proof = outcome.kind === "PRP" && this.options.power !== 0 ? { proof: this.#keepProof(exponent) } : {};
@@ -285,7 +288,7 @@ export class Machine {
 	}
 
 	#interrupt(exponent: number): void {
-		this.#saves.set(exponent, this.#progressMs(exponent));
+		this.saves.set(exponent, this.#progressMs(exponent));
 		this.work.set(exponent, this.workOn(exponent));
 		this.running.delete(exponent);
 	}
