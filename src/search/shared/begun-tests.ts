@@ -87,11 +87,9 @@ export class BegunTests {
 	 * that a user can get rid of it.
 	 */
 	addSaves(saves: readonly SavedTest[]): void {
-		const { from, to } = this.#dependencies.options;
-		for (const { exponent, reason } of this.#entries.values()) {
-			const isOutside = reason === "own-block" && (exponent < from || exponent > (to ?? exponent));
-			if (isOutside && !saves.some((save) => save.exponent === exponent)) this.#entries.delete(exponent);
-		}
+		for (const { exponent, reason } of this.#entries.values())
+			if (reason === "own-block" && this.#isOutsideRange(exponent) && !saves.some((save) => save.exponent === exponent))
+				this.#entries.delete(exponent);
 		for (const { exponent, done } of saves) {
 			const entry = this.#entries.get(exponent);
 			if (entry !== undefined) entry.done = Math.max(entry.done, done);
@@ -226,9 +224,18 @@ export class BegunTests {
 		return isLongTest(exponent, this.#dependencies.secondsPerTest(exponent));
 	}
 
+	#isOutsideRange(exponent: number): boolean {
+		const { from, to } = this.#dependencies.options;
+		return exponent < from || exponent > (to ?? exponent);
+	}
+
 	#isNeeded({ exponent, reason }: Entry): boolean {
-		const { evidence } = this.#dependencies;
-		if (reason === "own-block") return !evidence.isResolved(exponent);
+		const { evidence, secondsPerTest } = this.#dependencies;
+		if (reason === "own-block") {
+			// Such a test is not worth a result that the user has not asked for.
+			const isTrifling = this.#isOutsideRange(exponent) && 1_000 * secondsPerTest(exponent) < REMEMBER_AFTER_MS;
+			return !isTrifling && !evidence.isResolved(exponent);
+		}
 		if (evidence.knowledge.state(exponent) === "factored") return false;
 		if (reason === "dispute") return !evidence.isTestedHere(exponent) || evidence.disputes.has(exponent);
 		return reason === "confirmation" || !evidence.isTestedHere(exponent);

@@ -113,6 +113,14 @@ describe("a begun test", () => {
 		expect(server.search.evidence.isResolved(ONLY)).toBe(true);
 	});
 
+	it("is dropped outside a new range if it takes only a moment", () => {
+		const world = new Volunteers(1);
+		const machine = start(world, { ...SINGLE, testMs: 2_000, power: 0 });
+		world.run(1_000);
+		restart(world, machine, HOUR_MS, { from: 216_103, to: 216_104 });
+		expect(machine.workOn(ONLY)).toBe(1_000);
+	});
+
 	it("waits for the end of a new range far below it, and ends if its save is deleted", () => {
 		const world = new Volunteers(1);
 		const machine = start(world, { ...SINGLE, power: 0 });
