@@ -62,6 +62,8 @@ export default defineConfig({
 		tags: [{ name: "long" }, { name: "rounds" }],
 		runner: "test/mutants/runner.ts",
 		sequence: { sequencer: CheapFirst },
+		// A cached file would have the switches of an earlier run.
+		fsModuleCache: false,
 		isolate: false,
 		maxWorkers: 1,
 		testTimeout: 0,
