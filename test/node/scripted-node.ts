@@ -42,7 +42,7 @@ export const NO_WORK = { from: 300_000, to: 300_000 };
 export class ScriptedNode {
 	options: Options;
 	core!: Core;
-	key = keyOf("own");
+	key: string;
 	now = 1_790_000_000_000;
 	/** How far Unix time is ahead of `now`. */
 	clockLagMs = 0;
@@ -68,6 +68,7 @@ export class ScriptedNode {
 
 	constructor(options: Options = {}) {
 		this.options = options;
+		this.key = options.key ?? keyOf("own");
 		this.#start();
 	}
 

@@ -91,3 +91,14 @@ it("a partner is asked for the proofs of at most 64 forks", () => {
 	const peer = new ScriptedNode({ workers: 0 }).partner({ forks: times(65, (index) => keyOf(`key ${index}`)) });
 	expect(wantsAt(peer)).toEqual(times(64, (index) => [keyOf(`key ${index}`), 0, 1]));
 });
+
+it("a request that got no answer is repeated after 2 minutes", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const peer = node.partner({ forks: [keyOf("eve")] });
+	const counts = [119_999, 1].map((ms) => {
+		node.now += ms;
+		peer.have({ forks: [keyOf("eve")] });
+		return wantsAt(peer).length;
+	});
+	expect(counts).toEqual([1, 2]);
+});

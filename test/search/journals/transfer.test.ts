@@ -326,3 +326,27 @@ describe("a node that has lost its database", () => {
 		expect(node.now - start).toBe(2 * MINUTE + 10 * SECOND);
 	});
 });
+
+it("each of several requests times out after its own 10 s", () => {
+	const node = new JournalsUnderTest();
+	const { journals } = node;
+	const slow = node.connect(1);
+	for (const key of ["ann", "bob", "dan"]) {
+		node.announce(slow, [key]);
+		node.advance(SECOND);
+	}
+	const timeouts = times(3, () => {
+		node.advance(journals.fetcher.timerAt - node.now, MINUTE);
+		return node.now;
+	});
+	expect([timeouts, journals.fetcher.timerAt]).toEqual([[10_100, 11_100, 12_100], Infinity]);
+});
+
+it("a batch of another key that a partner has been sent is announced to it all the same", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const [, peer] = [node.partner(), node.partner()];
+	node.author("ann").publish([3, "X"]);
+	peer.send("WANT", [[node.author("ann").key, 1, 1]]);
+	node.pass(SECOND);
+	expect(peer.got("HAVE").at(-1)!.data.heads).toEqual([node.author("ann").head]);
+});

@@ -6,7 +6,19 @@ import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { ProofVerdict } from "../../../src/search/shared/events.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { type Author, checked, factor, FACTORABLE, LIE, ll, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import {
+	type Author,
+	checked,
+	factor,
+	FACTORABLE,
+	LIE,
+	ll,
+	OPEN,
+	openFrom,
+	prp,
+	times,
+	WRONG,
+} from "../../node/scripted-peers.ts";
 import { prpResidueOf } from "../../simulation/residues.ts";
 import { hashOf, keyOf } from "../../simulation/simulated-crypto.ts";
 
@@ -550,4 +562,180 @@ describe("the node's own proof", () => {
 		expect([node.events("own-mistake"), node.events("second-run-agrees")]).toMatchObject([[{ exponent: PRIME }], []]);
 		expect(node.core.isResolved(PRIME)).toBe(false);
 	});
+});
+
+describe("a piece of a proof", () => {
+	/** A node that has the first piece of a file, and has asked for the second. */
+	function waiting() {
+		const node = new Checker(QUICK);
+		node.serves = "first";
+		const hash = node.offer(node.trusted("ann"));
+		node.jump(5 * SECOND);
+		return { node, piece: { hash, at: 24_576, bytes: "A".repeat(32_768) } };
+	}
+	const requests = (node: Checker): number =>
+		node.of("send").filter(({ message }) => message.msg_type === "PIECE").length;
+
+	it("is stored only if it is the one that was requested from its sender", () => {
+		const { node, piece } = waiting();
+		node.partner().send("PIECE", piece);
+		for (const other of [{ at: 0 }, { hash: node.key }, {}]) node.carrier.send("PIECE", { ...piece, ...other });
+		expect(node.of("store-piece").map(({ at }) => at)).toEqual([0, 24_576]);
+		expect(node.of("store-piece")[1]).toEqual({ type: "store-piece", ...piece });
+	});
+
+	it("is requested again after 10 s, and the download is kept for later when that fails too", () => {
+		const { node } = waiting();
+		node.expectFrom(node.now + 10 * SECOND, () => requests(node) === 3);
+		node.serves = "all";
+		node.pass(2 * SECOND);
+		node.expectFrom(node.now + 30 * SECOND, () => node.checks.length > 0);
+		expect([node.downloads, node.dropped]).toEqual([1, []]);
+	});
+
+	it("is requested from the next partner that is still there, within a second after its source has left", () => {
+		const node = new Checker(QUICK);
+		node.random = () => 0;
+		node.serves = "first";
+		times(2, () => node.connectSource());
+		node.offer(node.trusted("ann"));
+		node.jump(5 * SECOND);
+		for (const link of [3, 2]) node.peers.get(link)!.close();
+		node.serves = "all";
+		node.pass(SECOND);
+		expect(node.checks).toEqual([A]);
+	});
+
+	it("is requested 48 times a second after a burst of 0.8 s, or 24 times for 2 s after a request of the partner", () => {
+		const exponent = openFrom(10_000_000, 1)[0]!;
+		const node = new Checker(QUICK);
+		const hash = node.offer(node.trusted("ann"), exponent);
+		node.jump(5 * SECOND);
+		const counts = [requests(node)];
+		node.carrier.send("PIECE", { hash, at: 0 });
+		for (let second = 0; second < 4; second++) {
+			node.clear();
+			node.pass(SECOND);
+			counts.push(requests(node));
+		}
+		expect(counts).toEqual([39, 24, 30, 48, 48]);
+	});
+
+	it("that is left from an interrupted download is deleted when its check is no longer needed", () => {
+		const { node, piece } = waiting();
+		node.carrier.close();
+		node.pass(SECOND);
+		node.learn(A);
+		expect(node.dropped).toEqual([]);
+		node.jump(MINUTE);
+		expect(node.dropped).toEqual([piece.hash]);
+	});
+
+	it("is kept for at most 4 interrupted downloads", () => {
+		const node = new Checker(QUICK);
+		const hashes = times(5, (index) => node.offer(node.author("ann"), FACTORABLE[index]));
+		node.restart({ loadsLate: true });
+		node.feed({ type: "files-found", saves: [], downloads: hashes.map((hash) => ({ hash, bytes: bytesOf(A) })) });
+		node.load();
+		expect(node.dropped).toEqual(hashes.slice(0, 1));
+	});
+
+	it("is fetched once more if it is the last one of a file that is complete", () => {
+		const node = new Checker(QUICK);
+		const hash = node.offer(node.author("ann"));
+		node.restart({ loadsLate: true });
+		node.feed({ type: "files-found", saves: [], downloads: [{ hash, bytes: 1e9 }] });
+		node.load();
+		node.connectSource();
+		node.pass(10 * SECOND);
+		expect([requests(node), node.checks]).toEqual([1, [A]]);
+	});
+});
+
+describe("at the end of its range a node stays", () => {
+	function alone(prepare: (node: Checker) => void): Checker {
+		const node = new Checker(QUICK);
+		prepare(node);
+		node.carrier.close();
+		return node;
+	}
+
+	it("while it checks a proof", () => {
+		const { node } = checking(QUICK);
+		node.carrier.close();
+		node.pass(SECOND);
+		expect(node.core.isDone).toBe(false);
+	});
+
+	it.for([
+		[0, 0, false],
+		[1, 4_999, true],
+		[1, 5_000, false],
+	] as const)("for a turn within 30 s: with %i keys before it, after %i ms, it is done: %s", ([keys, ms, isDone]) => {
+		const node = alone((each) => {
+			const ann = each.author("ann");
+			const salt = fnv1a(hashOf(batchText(ann.sign(each.proof(ann)))));
+			for (const name of namesThatCome("before", keys, A, salt)) each.trusted(name).lease([400_000], 2);
+			ann.deliver();
+		});
+		node.jump(ms);
+		expect(node.core.isDone).toBe(isDone);
+	});
+
+	it("for at most a minute after its own proof", () => {
+		const node = new Checker({ from: A, to: OPEN[1]!, workers: 2, ...QUICK });
+		node.pass(0);
+		node.finish(A, { kind: "PRP", proof: { power: 5, bytes: bytesOf(A), hash: node.key } });
+		const end = node.now + MINUTE;
+		node.jump(MINUTE / 2);
+		node.finish();
+		node.carrier.send("WANT", [[node.key, 1, 8]]);
+		node.expectFrom(end, () => node.core.isDone);
+	});
+});
+
+it("the check of a proof that replaces a test comes before one whose turn it is, and has all 4 places", () => {
+	const node = new Checker({ ...QUICK, searches: false });
+	node.serves = "first";
+	const [ann, bob] = [node.author("ann"), node.author("bob")];
+	for (const [index, author] of [ann, bob, node.author("dan")].entries()) node.offer(author, FACTORABLE[index]);
+	node.jump(5 * SECOND);
+	expect(node.downloads).toBe(2);
+	const disputed = node.offer(node.author("eve"), FACTORABLE[4], { res64: WRONG });
+	node.trusted("joe").publish(prp(FACTORABLE[4]!));
+	node.search();
+	node.pass(2 * SECOND);
+	expect([node.downloads, node.carrier.got("PIECE").at(-1)!.data.hash]).toEqual([3, disputed]);
+});
+
+it("a proof of an untrusted key that has held is not checked again, and the next one of that key follows", () => {
+	const node = new Checker(QUICK);
+	for (const exponent of [A, B]) node.offer(node.author("ann"), exponent);
+	node.jump(6 * SECOND);
+	node.judge("holds");
+	node.judge("false");
+	node.pass(SECOND);
+	expect([node.checks, node.author("ann").trust]).toEqual([[A, B], "untrusted"]);
+});
+
+it("two keys cannot make the node fetch one file twice at a time", () => {
+	const node = new Checker(QUICK);
+	node.serves = "first";
+	const hash = node.offer(node.trusted("ann"));
+	node.trusted("bob").publish(prp(B), [B, "P", 5, bytesOf(B), hash]);
+	node.jump(6 * SECOND);
+	expect(node.downloads).toBe(1);
+});
+
+it("a new partner does not delay a turn, and an offer that is dated ahead counts from its arrival", () => {
+	const node = new Checker(QUICK);
+	node.serves = "none";
+	node.author("ann").sign(node.proof(node.author("ann")), { time: 2e9 });
+	node.author("ann").deliver();
+	node.pass(3 * SECOND);
+	node.partner().close();
+	node.pass(2_750);
+	expect(node.downloads).toBe(1);
+	times(4, () => node.jump(DAY));
+	expect(node.downloads).toBe(3);
 });

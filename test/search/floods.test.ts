@@ -1,0 +1,165 @@
+// Tests the limits of what a node remembers about other keys, which anybody can create. To reach
+// them quickly, the tests call the parts of a real search directly.
+import { describe, expect, it } from "vitest";
+import type { Notice } from "../../src/search/notices.ts";
+import { Postponed } from "../../src/search/shared/postponed.ts";
+import { type Offer, ProofOffers } from "../../src/search/shared/proof-offers.ts";
+import { ProofTurns } from "../../src/search/shared/proof-turns.ts";
+import { RestoredNotices } from "../../src/search/shared/restored-notices.ts";
+import { SharedSearch } from "../../src/search/shared/shared-search.ts";
+import { OWN, Trust } from "../../src/search/shared/trust.ts";
+import { times } from "../node/scripted-peers.ts";
+import { primesBetween } from "./primes.ts";
+
+/** A search with a journal for each of the keys 1 to `keys`, of which only the first is trusted. */
+function searchWith(keys: number) {
+	const options = { key: "own", from: 1e6, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
+	const [secondsPerTest, unixMs] = [(): number => 1e6, (now: number): number => now];
+	const pure = { random: () => 0, sign: () => "", hash: () => "", shareDone: () => 0, isFactor: () => true };
+	const search = new SharedSearch(options, { ...pure, secondsPerTest });
+	const { evidence, journals } = search;
+	for (let key = 1; key <= keys; key++) journals.table.admit(0, `key ${key}`);
+	if (keys > 0) evidence.trustUnchecked([1]);
+	return { search, evidence, journals, secondsPerTest, unixMs, activeKeys: () => [] };
+}
+
+describe("a node remembers at most", () => {
+	it("the leases of 4,096 keys; then the 256 that end first are dropped", () => {
+		const { leases } = searchWith(0).search.scheduler;
+		const add = (key: number): boolean =>
+			leases.add(0, key, { key: "", number: 1, cells: [key], seconds: 5_000 - key, sig: "" });
+		times(4_096, add);
+		expect(leases.active.size).toBe(4_096);
+		add(4_096);
+		expect([leases.active.size, leases.active.has(3_839), leases.active.has(3_840)]).toEqual([3_841, true, false]);
+	});
+
+	it("32 results of a key, which earn it a full lease", () => {
+		const { leases } = searchWith(0).search.scheduler;
+		leases.add(0, 1, { key: "", number: 1, cells: times(99, (index) => index), seconds: 60, sig: "" });
+		leases.onResults(0, 1, 99);
+		expect([leases.reserves(0, 1, 79), leases.reserves(0, 1, 80)]).toEqual([true, false]);
+	});
+
+	it("16,384 reservations, of which those of untrusted keys keep 1,024 blocks from being chosen", () => {
+		const { reservations } = searchWith(130).search.scheduler;
+		const exponents = primesBetween(1e6, 1.02e6);
+		const reserve = (key: number, exponent: number): void =>
+			reservations.onNotice(0, { key, time: 0, record: [exponent, "A", 0] });
+		for (let count = 0; count < 16_384; count++) reserve(2 + (count >> 7), exponents[count % exponents.length]!);
+		for (const key of [1, 130]) reserve(key, 2_000_003);
+		expect([1, 130].map((key) => reservations.of(key, 2_000_003) !== undefined)).toEqual([true, false]);
+		expect(reservations.blocksOfOthers(0).size).toBe(1_025);
+		reservations.forget(2);
+		reserve(130, 2_000_003);
+		expect(reservations.of(130, 2_000_003)).toBeDefined();
+	});
+
+	it("a reservation for a minute after it has ended", () => {
+		const { search, evidence } = searchWith(2);
+		const { reservations } = search.scheduler;
+		reservations.onNotice(0, { key: 2, time: 0, record: [2_000_003, "A", 0] });
+		reservations.onTick(0);
+		evidence.trust.reject(2);
+		const isKept = (now: number): boolean => [reservations.onTick(now), reservations.of(2, 2_000_003)][1] !== undefined;
+		expect([59_999, 60_000].map(isKept)).toEqual([true, false]);
+	});
+
+	it("65,536 postponed exponents, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
+		const postponed = new Postponed(() => 2);
+		postponed.add(0, -1, 1, 1_025);
+		for (let exponent = 0; exponent <= 65_536; exponent++) postponed.add(0, exponent, 1, 1_024);
+		expect([-1, 65_535, 65_536].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
+		postponed.cancel(2, [0]);
+		expect([postponed.has(0, 0), postponed.has(330_000, 0)]).toEqual([true, false]);
+	});
+
+	it("who held the lease for 4,096 claimed primes, and a key's statements about its 4 highest", () => {
+		const { finders } = searchWith(2).search;
+		for (let exponent = 5_000; exponent < 5_000 + 4_097; exponent++) finders.onPrimeClaimed(0, exponent);
+		expect([finders.onPrimeProved(5_001, true), finders.onPrimeProved(5_000, true)]).toEqual([
+			null,
+			[5_000, "C", "own"],
+		]);
+		for (const exponent of [5, 1, 4, 4, 3, 2]) finders.addStatement(1, { exponent, keys: ["key 2"] });
+		expect([1, 2, 5].map((exponent) => finders.scoreOf(exponent, "key 2"))).toEqual([0, 6, 6]);
+		finders.forget(1);
+		expect(finders.scoreOf(5, "key 2")).toBe(0);
+	});
+
+	it("8 announced checks for each of 4,096 exponents", () => {
+		const parts = searchWith(10);
+		const turns = new ProofTurns(parts);
+		const say = (key: number, exponent: number, seconds: number): void =>
+			turns.onNotice({ key, time: 0, record: [exponent, "T", seconds] });
+		const leftMs = (exponent: number): number =>
+			turns.leftToOthersMs(0, {
+				exponent,
+				power: 5,
+				bytes: 1,
+				hash: "",
+				res64: "",
+				offeredAt: 0,
+				journal: parts.journals.table.get(10),
+			});
+		for (const key of [1, 2, 3, 4, 5, 6, 7, 8, 1, 9]) say(key, 0, 10 - key);
+		expect(leftMs(0)).toBe(9_000);
+		turns.forget(1);
+		expect(leftMs(0)).toBe(7_000);
+		for (let exponent = 1; exponent <= 4_096; exponent++) say(1, exponent, 1);
+		expect([leftMs(0), leftMs(1)]).toEqual([0, 1_000]);
+	});
+
+	it("1,024 offers of proofs: needless ones go first, then the oldest of the untrusted key that has most", () => {
+		const parts = searchWith(3);
+		const offers = new ProofOffers(parts);
+		const offersOf = (key: number, count: number): Offer[] =>
+			times(count, (exponent) => ({ exponent, journal: parts.journals.table.get(key), turnAt: 0 }) as Offer);
+		const [trusted, few, many] = [offersOf(1, 1_020), offersOf(2, 2), offersOf(3, 3)] as [Offer[], Offer[], Offer[]];
+		expect(offers.toKeep([...many, ...few, ...trusted])).toEqual([...many.slice(1), ...few, ...trusted]);
+		for (const offer of [...few, ...many, ...trusted]) offers.all.add(offer);
+		expect(offers.toEvict()).toBe(many[0]);
+		trusted[5]!.turnAt = "never";
+		expect(offers.toEvict()).toBe(trusted[5]);
+	});
+
+	it("the last batches of 16,384 deleted journals", () => {
+		const { table } = searchWith(0).journals;
+		for (let index = 0; index <= 16_384; index++) {
+			const journal = table.admit(0, String(index))!;
+			table.advance(0, journal, 1, "", 0);
+			table.delete(journal);
+		}
+		expect(["0", "1"].map((key) => table.wantsBatch(0, key, 1))).toEqual([true, false]);
+	});
+
+	it.for([
+		[1, 10_000],
+		[5, 2_048],
+	] as const)("with %i partners, %i unknown journals of each", ([count, limit]) => {
+		const { partners } = searchWith(0).journals;
+		const [partner] = times(count, (link) => partners.add({ link, peer: link }));
+		partners.onHave(partner!, { heads: times(limit + 1, (index) => [String(index), 1, ""]), forks: [] });
+		partners.onHave(partner!, { heads: [["0", 2, ""]], forks: [] });
+		expect([0, limit - 1, limit].map((index) => partner!.heads.get(String(index)))).toEqual([2, 1, 0]);
+	});
+
+	it("131,072 notices during a start; then keys with many lose their older half", () => {
+		const notices = new RestoredNotices();
+		const add = (key: string, count: number): unknown => times(count, (time) => notices.add(key, { time } as Notice));
+		const counts = (): number[] => [...notices.byKey.values()].map(({ length }) => length);
+		add("few", 21_000);
+		add("some", 22_000);
+		add("many", 88_072);
+		expect(counts()).toEqual([21_000, 22_000, 88_072]);
+		add("many", 1);
+		expect(counts()).toEqual([21_000, 11_000, 44_036]);
+	});
+
+	it("7,500 trusted keys", () => {
+		const trust = new Trust();
+		expect(times(7_500, (index) => trust.trustUnchecked(index + 1)).slice(-2)).toEqual([true, false]);
+		for (const exponent of [3, 5, 7]) trust.addAgreements(OWN, [9_000], exponent);
+		expect(trust.isTrusted(9_000)).toBe(false);
+	});
+});

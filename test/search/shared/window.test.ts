@@ -1,0 +1,114 @@
+// Tests which blocks a node considers when it takes work.
+import { expect, it } from "vitest";
+import { blockOf } from "../../../src/search/blocks.ts";
+import { chooseAtRandom } from "../../../src/search/shared/free-blocks.ts";
+import { MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { OPEN, times } from "../../node/scripted-peers.ts";
+
+const BLOCKS = [...new Set(OPEN.map((exponent) => blockOf(exponent).start))];
+const farAway = (count: number, from = 400_000): number[] => times(count, (index) => from + 8 * index);
+
+/** A node looks up each exponent that it considers in the imported lists. */
+class Chooser extends ScriptedNode {
+	readonly #considered: Set<number>;
+
+	constructor(options: Options = {}) {
+		const considered = new Set<number>();
+		const isListedComposite = (exponent: number): boolean => !considered.add(blockOf(exponent).start);
+		super({ secondsPerTest: 30, searches: false, isListedComposite, ...options });
+		this.#considered = considered;
+	}
+
+	/** The blocks that the node considers for its next test. */
+	window(): number[] {
+		this.#considered.clear();
+		this.search();
+		while (this.#considered.size === 0) this.finish();
+		return [...this.#considered];
+	}
+}
+
+it("at its start a node considers 4 times as many blocks as it may need, and takes one of the first quarter if that is enough", () => {
+	for (const name of ["ann", "bob", "dan", "eve"]) {
+		const node = new Chooser({ key: name.padEnd(43, "k") });
+		expect(node.window()).toEqual(BLOCKS.slice(0, 80));
+		expect(node.blocks[0]).toBeLessThan(BLOCKS[20]!);
+	}
+	const node = new Chooser({ secondsPerTest: 1 });
+	node.window();
+	expect(node.blocks.at(-1)).toBeGreaterThan(BLOCKS[20]!);
+});
+
+it("after a restart it expects to need as many blocks as it had", () => {
+	const node = new Chooser();
+	node.window();
+	node.finish();
+	const { length } = node.stores("lease").at(-1)!.change.lease!.cells;
+	node.restart({ afterMs: 10 * MINUTE, workers: 3 });
+	expect([length, node.window().length]).toEqual([2, 32]);
+});
+
+it.for<[string, number, (node: Chooser) => unknown]>([
+	["alone", 8, () => {}],
+	["with 9 partners", 10, (node) => times(9, () => node.partner())],
+	["if a key holds 10 blocks", 11, (node) => node.author("ann").lease(farAway(10))],
+	["if a key holds 30 blocks", 17, (node) => node.author("ann").lease(farAway(30))],
+	[
+		"if two keys, one of them trusted, hold 60 blocks",
+		25,
+		(node) => [node.trusted("ann").lease(farAway(30)), node.author("bob").lease(farAway(30, 500_000))],
+	],
+])("later, %s, it considers %i blocks", ([, count, prepare]) => {
+	const node = new Chooser();
+	node.window();
+	prepare(node);
+	node.pass(SECOND);
+	expect(node.window()).toHaveLength(count);
+});
+
+it("a node that needs more than 8 blocks counts on as many for each other node", () => {
+	const node = new Chooser({ secondsPerTest: 1 });
+	node.window();
+	node.author("ann").lease(farAway(60));
+	node.pass(SECOND);
+	expect(node.window().length).toBeGreaterThan(3 * 16);
+});
+
+it.for([
+	["trusted", 96],
+	["untrusted", 80],
+] as const)(
+	"of 96 blocks that %s keys hold, it passes over %i in a window of 160, and takes none",
+	([trust, count]) => {
+		const node = new Chooser();
+		for (const index of [0, 1, 2, 3, 4, 5]) {
+			const author = trust === "trusted" ? node.trusted(`${index}`) : node.author(`${index}`);
+			author.lease(BLOCKS.slice(16 * index, 16 * index + 16));
+		}
+		const window = node.window();
+		expect([window[0], node.blocks[0]! >= BLOCKS[96]!]).toEqual([BLOCKS[count], true]);
+	},
+);
+
+it("a block that others have held for 10 minutes and 100 tests is free, and is not given up to them", () => {
+	const node = new Chooser({ secondsPerTest: 20 });
+	const ann = node.trusted("ann");
+	ann.lease([BLOCKS[0]!], 3_600);
+	node.window();
+	node.jump(10 * MINUTE + 100 * 20 * SECOND);
+	expect(node.window()).not.toContain(BLOCKS[0]);
+	node.jump(1);
+	expect(node.window()).toContain(BLOCKS[0]);
+	node.jump(MINUTE);
+	while (!node.running.has(OPEN[0]!)) node.window();
+	times(2, () => ann.lease([BLOCKS[0]!], 3_600));
+	expect(node.tests).toEqual([OPEN[0]]);
+});
+
+it("for very long tests it chooses a block of an untrusted key only if there is no other", () => {
+	const [free, contested] = [0, null].map((age, index) => ({ start: index, end: 0, open: [], age }));
+	expect([chooseAtRandom([contested!, free!], () => 0), chooseAtRandom([contested!], () => 0)]).toEqual([
+		free,
+		contested,
+	]);
+});
