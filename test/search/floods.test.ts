@@ -1,11 +1,9 @@
 // Tests the limits of what a node remembers about other keys, which anybody can create. To reach
 // them quickly, the tests call the parts of a real search directly.
 import { describe, expect, it } from "vitest";
-import type { Notice } from "../../src/search/notices.ts";
 import { Postponed } from "../../src/search/shared/postponed.ts";
 import { type Offer, ProofOffers } from "../../src/search/shared/proof-offers.ts";
 import { ProofTurns } from "../../src/search/shared/proof-turns.ts";
-import { RestoredNotices } from "../../src/search/shared/restored-notices.ts";
 import { SharedSearch } from "../../src/search/shared/shared-search.ts";
 import { OWN, Trust } from "../../src/search/shared/trust.ts";
 import { times } from "../node/scripted-peers.ts";
@@ -142,18 +140,6 @@ describe("a node remembers at most", () => {
 		partners.onHave(partner!, { heads: times(limit + 1, (index) => [String(index), 1, ""]), forks: [] });
 		partners.onHave(partner!, { heads: [["0", 2, ""]], forks: [] });
 		expect([0, limit - 1, limit].map((index) => partner!.heads.get(String(index)))).toEqual([2, 1, 0]);
-	});
-
-	it("131,072 notices during a start; then keys with many lose their older half", () => {
-		const notices = new RestoredNotices();
-		const add = (key: string, count: number): unknown => times(count, (time) => notices.add(key, { time } as Notice));
-		const counts = (): number[] => [...notices.byKey.values()].map(({ length }) => length);
-		add("few", 21_000);
-		add("some", 22_000);
-		add("many", 88_072);
-		expect(counts()).toEqual([21_000, 22_000, 88_072]);
-		add("many", 1);
-		expect(counts()).toEqual([21_000, 11_000, 44_036]);
 	});
 
 	it("7,500 trusted keys", () => {

@@ -1,0 +1,113 @@
+// Tests the order in which the driver performs the outputs of a core that the test scripts.
+import { expect, it } from "vitest";
+import { type Done, Driver } from "../../src/node/driver.ts";
+import type { Input, Output } from "../../src/node/events.ts";
+import { Clock } from "../../src/simulation/clock.ts";
+import { times } from "./scripted-peers.ts";
+
+const store = (name: string, isDurable = false): object => ({
+	type: "store",
+	change: { rejectedKey: name },
+	isDurable,
+});
+const send = (msg_type: string): object => ({ type: "send", to: [], message: { msg_type } });
+const READ = { type: "read-batches" };
+
+function createDriver({ hasStorage = true } = {}) {
+	const clock = new Clock();
+	const log: string[] = [];
+	const observed: string[] = [];
+	const writes: Done[] = [];
+	const core = {
+		handle: (_now: number, input: Input & { outputs?: Output[] }): Output[] => {
+			if (input.type === "storage") log.push(`works: ${input.works}`);
+			return input.outputs ?? [];
+		},
+		timerAt: () => Infinity,
+	};
+	const storage = {
+		write: ({ rejectedKey = "prime" }, isDurable: boolean, done: Done) => {
+			log.push(isDurable ? `${rejectedKey}, durably` : rejectedKey);
+			writes.push(done);
+		},
+		"read-batches": () => log.push("read"),
+	};
+	const driver = new Driver(core, {
+		clock: { now: () => clock.now, after: (ms, callback) => clock.after(ms, callback), setTimer: () => {} },
+		connections: { send: ({ message }) => log.push(message.msg_type), ban: () => log.push("ban") } as never,
+		observer: {
+			performed: ({ type }) => observed.push(type),
+			write: (name, facts) => log.push(`${name} ${Object.values(facts)[0]}`),
+		},
+		...(hasStorage && { storage }),
+	});
+	return {
+		driver,
+		clock,
+		observed,
+		/** Each of these returns what the driver has done since the last call. */
+		emit: (...outputs: object[]): string[] => [driver.feed({ type: "timer", outputs } as Input), log.splice(0)][1]!,
+		endWrite: (error: string | null = null): string[] =>
+			[writes.shift()!(error === null ? null : new Error(error)), log.splice(0)][1]!,
+	};
+}
+
+it("writes run one at a time; reads and messages that depend on them wait, and nothing else does", () => {
+	const { emit, endWrite, observed } = createDriver();
+	const outputs = [
+		{ type: "record" },
+		send("HAVE"),
+		store("b"),
+		READ,
+		send("RESULT"),
+		{ type: "ban" },
+		{ type: "test" },
+	];
+	expect(emit(...outputs)).toEqual(["prime, durably", "RESULT", "ban"]);
+	expect([endWrite(), endWrite()]).toEqual([["HAVE", "b"], ["read"]]);
+	expect(observed).toEqual(["record", "store", "read-batches", "send", "ban", "test", "send"]);
+});
+
+it("without storage nothing waits", () => {
+	expect(createDriver({ hasStorage: false }).emit(store("a"), READ, send("HAVE"))).toEqual(["HAVE"]);
+});
+
+it("a failed write is repeated every 5 s and reported once; meanwhile reads are served", () => {
+	const { emit, endWrite, clock } = createDriver();
+	for (let round = 0; round < 2; round++) {
+		emit(store("a", true), READ, store("b"));
+		expect([endWrite("full"), emit(READ)]).toEqual([["keeping-failed full", "read", "works: false"], ["read"]]);
+		for (const error of ["full", null]) {
+			clock.runUntil(clock.now + 4_999);
+			expect(emit()).toEqual([]);
+			clock.runUntil(clock.now + 1);
+			expect(endWrite(error)).toEqual(error === null ? ["a, durably", "b"] : ["a, durably"]);
+		}
+		expect(endWrite()).toEqual(["keeping-recovered 0", "works: true"]);
+	}
+});
+
+it("at most 10,000 messages wait, and the others are counted for each failure", () => {
+	const { emit, endWrite, clock } = createDriver();
+	for (const count of [10_002, 0]) {
+		emit(store("a"), ...times(count, () => send("HAVE")));
+		endWrite("full");
+		clock.runUntil(clock.now + 5_000);
+		expect(endWrite().at(-2)).toBe(`keeping-recovered ${Math.max(0, count - 10_000)}`);
+	}
+});
+
+it.for([
+	["is running", ["b, durably"]],
+	["has failed", ["a", "b, durably"]],
+	["is running again", ["b, durably"]],
+] as const)("a node that stops while a write %s hands over %j, and then does nothing", ([state, handed]) => {
+	const { driver, emit, endWrite, clock } = createDriver();
+	emit(store("a"), send("HAVE"), store("b", true));
+	if (state !== "is running") endWrite("full");
+	if (state === "is running again") clock.runUntil(5_000);
+	emit();
+	times(2, () => driver.stop());
+	clock.runUntil(20_000);
+	expect(emit(send("PING"), { type: "ban" })).toEqual(handed);
+});
