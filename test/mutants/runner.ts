@@ -23,7 +23,7 @@ function createRun() {
 	const changes = plan.mutants.map(({ change }) => CHANGES[change]);
 	const run = {
 		...plan,
-		everTried: new Set<number>(),
+		reached: new Set<number>(),
 		/** For each mutant, whether it would have changed a value in the current test. */
 		differs: new Uint8Array(changes.length),
 		active: -1,
@@ -65,13 +65,13 @@ export default class MutantRunner extends TestRunner {
 		const startedAt = processorMs();
 		Object.assign(run, { steps: 0, maxSteps: Infinity }).differs.fill(0);
 		await body();
-		if (processorMs() - startedAt > run.maxTestMs) return;
+		const isCheap = processorMs() - startedAt <= run.maxTestMs;
 		run.maxSteps = 20 * run.steps + 100_000;
 		const failing: string[] = [];
 		for (const [number, { id }] of run.mutants.entries()) {
 			if (run.differs[number] === 0 || id in run.noticedBy) continue;
-			run.everTried.add(number);
-			if (!(await passesWith(number))) failing.push(id);
+			run.reached.add(number);
+			if (isCheap && !(await passesWith(number))) failing.push(id);
 		}
 		const isRepeatable = failing.length === 0 || (await passesWith(-1));
 		run.maxSteps = Infinity;
@@ -88,9 +88,9 @@ export default class MutantRunner extends TestRunner {
 }
 
 function writeReport(): void {
-	const { mutants, noticedBy, everTried } = run;
+	const { mutants, noticedBy, reached } = run;
 	const lines = mutants.flatMap(({ id, file, line, original, change }, number) =>
-		id in noticedBy ? [] : `${file}:${line}: ${original}: ${change}${everTried.has(number) ? "" : " (not reached)"}\n`,
+		id in noticedBy ? [] : `${file}:${line}: ${original}: ${change}${reached.has(number) ? "" : " (not reached)"}\n`,
 	);
 	const summary = `${mutants.length - lines.length} of ${mutants.length} mutants were noticed\n`;
 	writeFileSync(inDist("mutants.txt"), lines.join("") + summary);

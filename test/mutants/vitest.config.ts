@@ -4,7 +4,7 @@
 //   GIMPS_MUTANTS         how many are drawn (default: 200), or "all"
 //   GIMPS_MUTANT_SEED     the seed of that draw
 //   GIMPS_MUTANT_FILES    a regular expression that selects source files
-//   GIMPS_MUTANT_TEST_MS  tests that take longer are not tried
+//   GIMPS_MUTANT_TEST_MS  tests that take longer are not tried; 0 shows quickly what no test reaches
 //   GIMPS_MUTANT_RESUME   if set, leaves out the mutants that the last run lists as noticed
 import { hash } from "node:crypto";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
