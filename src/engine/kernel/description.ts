@@ -65,11 +65,11 @@ type LaneMove =
 	/** L = 4: (b[0], a[1], a[2], a[3]) */
 	| "replaceFirstLane";
 
-export type MaskedOperation = "sub" | "addIntegers" | "subIntegers" | "copy";
+export type MaskedOperation = "sub" | "copy";
 
 /**
- * `pointer` is the name of a variable, or in machine code also the sum of two, one of which may be
- * scaled by 2, 4 or 8. `offset` is in bytes.
+ * `pointer` is the name of a variable, or in machine code also the sum of a variable and an index,
+ * which may be scaled by 2, 4 or 8. `offset` is in bytes.
  */
 interface Address {
 	readonly pointer: string;

@@ -49,12 +49,12 @@ export const FIELDS = {
 	rowWeights:
 		"address of the rows' factors of the weights: a vector and its inverse for each row of a band and each band",
 	columnWeights:
-		"address of the columns' factors of the weights: weight and 2 / (N weight) for the even and the odd word of each column",
+		"address of the columns' factors of the weights: COLUMN_WEIGHTS for the even and the odd word of each column",
 	wordWeights:
-		"address of the complete weights, in short transforms: weight and 2 / (N weight) for all words, in the order of the flags",
+		"address of the complete weights, in short transforms: 2^b weight and 2 / (N weight) for all words, in the order of the flags",
 	constants: "address of the table that CONSTANTS describes",
 	flags: "address of the words' flags: FLAG_BYTES for each group, row of a band, column of the group, and band",
-	flagTables: "address of the tables that flagTables() describes",
+	flagTable: "address of the FLAGGED_VALUES for each of flagPatterns()",
 	points: "T",
 	oddRadix: "F",
 	chunks: "T * F; each chunk has 4^columnStages rows",
@@ -215,12 +215,22 @@ export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
 export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } as const;
 
 /**
- * The carry needs two flags for each word: whether the product of its row's and its column's weight
- * reaches 2 (overflows), and whether the word has the larger of the two sizes. A flag byte has a
- * bit for each lane. A complex vector has two such bytes for its even words and two for its odd
- * ones.
+ * Offsets of the flag bytes of a complex vector, each of which has a bit for each lane. `overflows`:
+ * whether the product of the row's and the column's weight reaches 2, for the even words, the odd
+ * words and the next column's even words. With a table of weights, `big` follows instead of the
+ * third: whether the even and the odd words have the larger of the two sizes.
  */
+export const FLAGS = { overflows: 0, big: 2 } as const;
 export const FLAG_BYTES = 4;
+
+/** The vectors that a flag selects: the carry's magic number, and 2^-b. A bit halves its lane. */
+export const FLAGGED_VALUES = ["magic", "inverseBase"] as const;
+export type FlaggedValue = (typeof FLAGGED_VALUES)[number];
+
+/** The bits of the entries of `flagTable`. With 8 lanes a flag is a mask that selects from two. */
+export function flagPatterns(lanes: number): number[] {
+	return isWide(lanes) ? [0, 2 ** lanes - 1] : Array.from({ length: 2 ** lanes }, (_, pattern) => pattern);
+}
 
 /**
  * With fewer than 8 lanes, a flag byte indexes a table of vectors. It is stored multiplied by this,
@@ -234,30 +244,22 @@ export const FLAG_STEP = 8;
  */
 export const NARROW_GROUP_COLUMNS = 4;
 
-/**
- * Describes two tables by their offsets in doubles. An entry of `overflow` is a vector that
- * corrects the weights; one of `bases` is the vectors 2^-b and 2^b for words of b bits. There is an
- * entry for each pattern of flag bits or, with 8 lanes, just two that masks select from: all lanes
- * flagged, and none.
- */
-export function flagTables(lanes: number) {
-	const patterns = isWide(lanes) ? [2 ** lanes - 1, 0] : Array.from({ length: 2 ** lanes }, (_, pattern) => pattern);
-	return { patterns, overflow: 0, bases: patterns.length * lanes, length: 3 * patterns.length * lanes };
-}
-
 type Lanes = Pick<Variant, "lanes" | "independentLanes">;
 
 /**
- * Doubles for a column in `columnWeights`: four numbers or, if each lane holds a separate residue,
- * four vectors.
+ * The numbers for a word in `columnWeights`: 2^b weight, 2 / (N weight) and 2^-b, where b is the
+ * word's size in the rows whose weights do not overflow.
  */
+export const COLUMN_WEIGHTS = { weight: 0, inverseWeight: 1, inverseBase: 2, length: 3 } as const;
+
+/** Doubles for a column in `columnWeights`. If each lane holds a separate residue, each number is a vector. */
 export function columnWeightDoubles({ lanes, independentLanes }: Lanes): number {
-	return independentLanes ? 4 * lanes : 4;
+	return 2 * COLUMN_WEIGHTS.length * (independentLanes ? lanes : 1);
 }
 
 /**
  * The largest N for which the carry reads complete weights from `wordWeights`, or 0 if it never
- * does. That table saves a third of the carry's operations, but it is twice as large as the data.
+ * does. That table saves a quarter of the carry's operations, but it is twice as large as the data.
  */
 export function maxLengthWithWeightTable({ lanes, independentLanes }: Lanes): number {
 	return lanes >= 4 && !independentLanes ? 16_384 : 0;

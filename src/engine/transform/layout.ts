@@ -15,7 +15,8 @@ import {
 	columnWeightDoubles,
 	CONSTANTS,
 	FLAG_BYTES,
-	flagTables,
+	FLAGGED_VALUES,
+	flagPatterns,
 	laneRootVectors,
 	maxLengthWithWeightTable,
 } from "../kernel/kernel.ts";
@@ -183,7 +184,7 @@ function tableSizes(shape: Shape) {
 		wordWeights: shape.length <= maxLengthWithWeightTable(shape) ? 2 * shape.length : 0,
 		constants: CONSTANTS.length,
 		flags: rows * columns * FLAG_BYTES,
-		flagTables: flagTables(lanes).length,
+		flagTable: flagPatterns(lanes).length * FLAGGED_VALUES.length * lanes,
 		pointRoots: 2 * points * points,
 	};
 }

@@ -11,16 +11,24 @@
 // number), and the columns form groups. To keep the tables small, j is split into the first word of
 // its lane and row, plus an offset for its column. Then s(j) = s(first) + s(offset) modulo N, and
 // the weight is the product of a row's and a column's weight. If that sum reaches N, the weight
-// "overflows": the product must be halved. So each word has two flags: whether its weight
-// overflows, and whether it is big.
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables, isWide } from "../kernel/kernel.ts";
+// "overflows": the product is twice the true weight.
+import {
+	COLUMN_WEIGHTS,
+	columnWeightDoubles,
+	CONSTANTS,
+	FLAG_BYTES,
+	FLAG_STEP,
+	FLAGGED_VALUES,
+	flagPatterns,
+	FLAGS,
+	isWide,
+} from "../kernel/kernel.ts";
 import type { TableViews } from "./layout.ts";
 import type { Shape } from "./shape.ts";
 
 const MAX_WORD_BITS = 24;
-const MANTISSA_BITS = 52;
 /** Adding this to a double rounds it to an integer. */
-const ROUNDING = 1.5 * 2 ** MANTISSA_BITS;
+const ROUNDING = 1.5 * 2 ** 52;
 /** A complex vector has even and odd words, each with a weight and its inverse. */
 const WEIGHTS_PER_VECTOR = 4;
 
@@ -29,7 +37,7 @@ export function fillCarryTables(views: TableViews, shape: Shape, exponents: read
 	fillConstants(views.constants, shape);
 	fillLaneConstants(views.constants, shape.lanes);
 	const laneExponents = Array.from({ length: shape.lanes }, (_, lane) => exponents[lane % exponents.length] ?? 0);
-	fillFlagTables(views.flagTables, shape, laneExponents);
+	fillFlagTable(views.flagTable, shape, laneExponents);
 	laneExponents.forEach((exponent, lane) => {
 		fillWords(views, shape, exponent, lane);
 		fillWeightFactors(views, shape, exponent, lane);
@@ -79,52 +87,42 @@ function integersOf(view: Float64Array): BigInt64Array {
 	return new BigInt64Array(view.buffer, view.byteOffset, view.length);
 }
 
-/**
- * A flag byte has a bit for each lane. For the patterns of bits that flagTables() lists, this
- * stores a vector of integers that add 1 to the exponents of the doubles in the flagged lanes (for
- * overflows), and the vectors 2^-b and 2^b, for a big word of b bits in those lanes and a small one
- * in the others.
- */
-function fillFlagTables(view: Float64Array, { lanes, length }: Shape, exponents: readonly number[]): void {
-	const { patterns, overflow, bases } = flagTables(lanes);
-	for (const [i, pattern] of patterns.entries()) {
-		for (const [lane, exponent] of exponents.entries()) {
-			const bit = (pattern >> lane) & 1;
-			const bits = Math.floor(exponent / length) + bit;
-			integersOf(view)[overflow + i * lanes + lane] = BigInt(bit) << BigInt(MANTISSA_BITS);
-			view[bases + 2 * i * lanes + lane] = 2 ** -bits;
-			view[bases + (2 * i + 1) * lanes + lane] = 2 ** bits;
-		}
-	}
+function fillFlagTable(view: Float64Array, { lanes, length }: Shape, exponents: readonly number[]): void {
+	const valuesOf = (exponent: number) => ({ magic: ROUNDING, inverseBase: 2 ** -Math.floor(exponent / length) });
+	const vectorsOf = (pattern: number): number[] =>
+		FLAGGED_VALUES.flatMap((value) =>
+			exponents.map((exponent, lane) => valuesOf(exponent)[value] / 2 ** ((pattern >> lane) & 1)),
+		);
+	view.set(flagPatterns(lanes).flatMap(vectorsOf));
 }
 
-/**
- * Sets a lane's bit in the two flags of each word: whether its weight overflows, and whether it is
- * big. Also fills `wordWeights`, if the shape has it.
- */
+/** Sets a lane's bit in the flags. Also fills `wordWeights`, if the shape has it. */
 function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: number, lane: number): void {
 	const { lanes, length, rows, columns } = shape;
 	// With 8 lanes the kernel uses a flag byte as a mask. Otherwise it is an index into a table, and
 	// is stored multiplied by FLAG_STEP.
 	const laneBit = 2 ** lane * (isWide(lanes) ? 1 : FLAG_STEP);
-	const columnNumerators = Array.from({ length: 2 * columns }, (_, word) => weightNumerator(exponent, length, word));
+	const columnNumerators = Array.from({ length: 2 * columns + 1 }, (_, word) =>
+		weightNumerator(exponent, length, word),
+	);
+	const setFlag = (index: number, isSet: boolean): void => {
+		if (isSet) flags[index] = (flags[index] ?? 0) + laneBit;
+	};
+	const isTabled = wordWeights.length > 0;
 	for (let row = 0; row < rows; row++) {
 		const rowNumerator = weightNumerator(exponent, length, firstWord(shape, row, lane));
 		for (let column = 0; column < columns; column++) {
 			const vector = carryIndex(shape, row, column);
-			// A column has an even word (part 0) and an odd one.
-			for (let part = 0; part < 2; part++) {
+			// A column has an even word (part 0) and an odd one. Part 2 is the next column's even word.
+			for (let part = 0; part < (isTabled ? 2 : 3); part++) {
 				const sum = rowNumerator + (columnNumerators[2 * column + part] ?? 0);
-				const overflow = sum >= length ? 1 : 0;
-				const numerator = sum - overflow * length;
-				const big = numerator < exponent % length ? 1 : 0;
-				const flag = vector * FLAG_BYTES + 2 * part;
-				flags[flag] = (flags[flag] ?? 0) + overflow * laneBit;
-				flags[flag + 1] = (flags[flag + 1] ?? 0) + big * laneBit;
-				if (wordWeights.length === 0) continue;
+				setFlag(vector * FLAG_BYTES + FLAGS.overflows + part, sum >= length);
+				if (!isTabled) continue;
+				const numerator = sum % length;
+				setFlag(vector * FLAG_BYTES + FLAGS.big + part, numerator < exponent % length);
 				const weight = 2 ** (numerator / length);
 				const index = (vector * WEIGHTS_PER_VECTOR + 2 * part) * lanes + lane;
-				wordWeights[index] = weight;
+				wordWeights[index] = weight * baseOf(exponent, length, numerator);
 				wordWeights[index + lanes] = 1 / weight / (length / 2);
 			}
 		}
@@ -146,12 +144,21 @@ function fillWeightFactors(views: TableViews, shape: Shape, exponent: number, la
 	}
 	// The lanes of a single residue share the columns' weights.
 	if (lane > 0 && !shape.independentLanes) return;
-	const stride = columnWeightDoubles(shape) / WEIGHTS_PER_VECTOR;
+	const stride = columnWeightDoubles(shape) / (2 * COLUMN_WEIGHTS.length);
 	for (let word = 0; word < 2 * columns; word++) {
-		const weight = 2 ** (weightNumerator(exponent, length, word) / length);
-		views.columnWeights[2 * word * stride + lane] = weight;
-		views.columnWeights[(2 * word + 1) * stride + lane] = 1 / weight / (length / 2);
+		const numerator = weightNumerator(exponent, length, word);
+		const weight = 2 ** (numerator / length);
+		const base = baseOf(exponent, length, numerator);
+		const indexOf = (entry: number): number => (word * COLUMN_WEIGHTS.length + entry) * stride + lane;
+		views.columnWeights[indexOf(COLUMN_WEIGHTS.weight)] = weight * base;
+		views.columnWeights[indexOf(COLUMN_WEIGHTS.inverseWeight)] = 1 / weight / (length / 2);
+		views.columnWeights[indexOf(COLUMN_WEIGHTS.inverseBase)] = 1 / base;
 	}
+}
+
+/** Returns 2^b for a word of b bits, given its s(j). */
+function baseOf(exponent: number, length: number, numerator: number): number {
+	return 2 ** (Math.floor(exponent / length) + (numerator < exponent % length ? 1 : 0));
 }
 
 /** Returns s(j) for the word j. */

@@ -1,138 +1,143 @@
 // Emits the carry for one vector of words, the last step of a squaring by the weighted FFT of
 // Crandall and Fagin (1994). turn.ts calls it between the inverse FFT and the next forward one. The
-// inverse FFT yields x, which is a weight times nearly an integer. For a word of b bits with the
-// incoming carry c:
+// inverse FFT yields x, which is a weight times nearly an integer. With the incoming carry c:
 //
-//   v      = (x * inverse weight + (c + M)) - M     removes the weight, adds the carry, and rounds to an integer
-//   c' + M = v * 2^-b + M                           the outgoing carry
-//   digit  = v - c' * 2^b                           the new word, which the caller multiplies by the weight again
+//   -v       = ((M - c) - x * inverse weight) - M    removes the weight, adds the carry, and rounds
+//   M' - c'  = M' - v * 2^-b                         the outgoing carry
+//   fraction = v * 2^-b - c'                         the new word, divided by 2^b
 //
-// M = 1.5 * 2^52 ("magic") rounds any much smaller number added to it. Carries are stored as c + M,
-// so that one fused multiply-add both adds and rounds.
+// The caller multiplies the fraction by the weight, which has the factor 2^b built in. M ("magic")
+// is 1.5 * 2^52, and rounds any much smaller number added to it to an integer. Carries are stored
+// as M - c, so that one fused multiply-add both adds and rounds.
 //
-// Except in some short transforms, a weight is the product of a row's and a column's factor, both
-// in [1, 2). If it reaches 2 ("overflows"), it is halved and its inverse doubled, by integer
-// arithmetic on the double's exponent. Two precomputed flag bytes have a bit for each lane: whether
-// the weight overflows, and whether b is the larger of its two values. With AVX-512 these bytes are
-// masks; otherwise they index tables (flagTables() in ../kernel.ts).
-import { CONSTANTS, FLAG_BYTES, FLAG_STEP, flagTables } from "../kernel.ts";
-import { at, type Emitter, range, type Vector } from "./emitter.ts";
+// Except in some short transforms, a weight is the product of a row's and a column's factor, both in
+// [1, 2), and b depends only on the column. If the product reaches 2 ("overflows"), it is twice the
+// true weight, so v and c are half of the true integers. For such a word M is halved, too, and rounds
+// to multiples of 1/2. This gives exactly the results of the true weights and sizes of the words,
+// with fewer operations. M' is the next word's M.
+import { CONSTANTS, FLAG_STEP, type FlaggedValue, FLAGGED_VALUES } from "../kernel.ts";
+import type { Emitter, Vector } from "./emitter.ts";
+
+/** As a double, the 52 bits of the mantissa are the largest denormal number. */
+const MANTISSA_MASK = (2 ** 52 - 1) * Number.MIN_VALUE;
 
 export type CarryConstants = ReturnType<typeof loadCarryConstants>;
 
 export function loadCarryConstants(e: Emitter) {
+	const selectable = e.avx512 ? { magic: loadBoth(e, "magic"), inverseBase: loadBoth(e, "inverseBase") } : undefined;
 	return {
-		magic: e.broadcast("g_constants", CONSTANTS.magic),
+		magic: selectable?.magic[0] ?? e.broadcast("g_constants", CONSTANTS.magic),
+		/** With AVX-512: what the flags select in the lanes without and with a bit. */
+		selectable,
 		absoluteMask: e.broadcast("g_constants", CONSTANTS.absoluteMask),
 		readScale: e.broadcast("g_constants", CONSTANTS.readScale),
-		selectable: e.avx512 ? loadSelectable(e) : undefined,
 	};
 }
 
-/**
- * For AVX-512: loads the vectors that the flags select: the correction for an overflow, and 2^-b
- * and 2^b, which the table has for big words first.
- */
-function loadSelectable(e: Emitter) {
-	const { overflow, bases } = flagTables(e.lanes);
-	const load = (table: number, index: number) => e.load("g_flagTables", table + index * e.lanes);
-	const loadBases = (index: number) => ({ inverse: load(bases, index), base: load(bases, index + 1) });
-	return { overflow: load(overflow, 0), small: loadBases(2), big: loadBases(0) };
+function loadBoth(e: Emitter, value: FlaggedValue): readonly [Vector, Vector] {
+	const load = (entry: number) =>
+		e.load("g_flagTable", (entry * FLAGGED_VALUES.length + FLAGGED_VALUES.indexOf(value)) * e.lanes);
+	return [load(0), load(1)];
 }
 
 /**
- * The weights of a vector of words and their inverses: either complete, from a table, or as factors
- * for the row and the column.
+ * Returns M or 2^-b for the words whose flag byte is `offset` bytes after the emitted pointer `flag`.
+ * With AVX-512 the byte is a mask, otherwise an index into the emitted `flagTable`.
  */
-export type Weights = Readonly<
-	Record<"weight" | "inverse", Vector> | Record<"row" | "rowInverse" | "column" | "columnInverse", Vector>
->;
+export function selectByFlag(e: Emitter, { selectable }: CarryConstants, value: FlaggedValue, offset: number): Vector {
+	if (selectable !== undefined)
+		return e.where(e.mask("flag", offset), selectable[value][0], "copy", selectable[value][1]);
+	const shift = Math.log2((FLAGGED_VALUES.length * e.vectorBytes) / FLAG_STEP);
+	const entry = `flagTable + (usize(load<u8>(flag, ${offset})) << ${shift})`;
+	return e.load(e.native ? entry : e.pointer(entry), FLAGGED_VALUES.indexOf(value) * e.lanes);
+}
 
 /**
- * Returns functions that emit the steps for one vector of words. Its two flag bytes are
- * `flagOffset` bytes after the emitted pointer `flag`.
+ * The first word of a lane never overflows. This converts the carry that it gets from the end of
+ * the previous lane: the mantissa is the same for both values of M.
  */
-export function carrySteps(e: Emitter, constants: CarryConstants, weights: Weights, flagOffset: number) {
-	const { magic, absoluteMask, selectable } = constants;
-	const { weight, inverseWeight } = weightSteps(e, constants, weights, flagOffset);
+export function carryForFirstColumn(e: Emitter, carry: Vector): Vector {
+	return e.operation("addIntegers", e.operation("and", carry, e.constant(MANTISSA_MASK)), e.constant(2 ** 52));
+}
 
-	/** Returns 2^-b and 2^b. */
-	const loadBases = (): Vector[] => {
-		if (selectable === undefined) return lookUp(e, flagOffset + 1, flagTables(e.lanes).bases, 2);
-		const { small, big } = selectable;
-		const isBig = e.mask("flag", flagOffset + 1);
-		return [e.where(isBig, small.inverse, "copy", big.inverse), e.where(isBig, small.base, "copy", big.base)];
+/** A vector of words. The functions emit their result where it is needed. */
+export interface Words {
+	/** The weight times 2^b, and the inverse of the weight. */
+	readonly weight: () => Vector;
+	readonly inverseWeight: () => Vector;
+	/** 2^-b */
+	readonly inverseBase: () => Vector;
+	readonly magic: Vector;
+	readonly nextMagic: () => Vector;
+}
+
+export interface Carried {
+	readonly fraction: Vector;
+	/** M' - c', and M'. */
+	readonly carry: Vector;
+	readonly nextMagic: Vector;
+}
+
+/** Adding this as an integer doubles the lanes that overflow, and subtracting it halves them. */
+function overflowsOf(e: Emitter, constants: CarryConstants, magic: Vector): Vector {
+	return e.operation("subIntegers", constants.magic, magic);
+}
+
+/** The weight for words that are plain integers. */
+export function trueWeight(
+	e: Emitter,
+	constants: CarryConstants,
+	words: Pick<Words, "weight" | "inverseBase" | "magic">,
+): Vector {
+	return e.operation("subIntegers", e.mul(words.weight(), words.inverseBase()), overflowsOf(e, constants, words.magic));
+}
+
+/** Returns functions that emit the steps for one vector of words. */
+export function carrySteps(e: Emitter, constants: CarryConstants, words: Words) {
+	const { magic } = words;
+	const doubled = (value: Vector): Vector =>
+		magic === constants.magic ? value : e.operation("addIntegers", value, overflowsOf(e, constants, magic));
+
+	/** Splits -v into the fraction and the outgoing carry. */
+	const split = (negated: Vector): Carried => {
+		const inverseBase = words.inverseBase();
+		const nextMagic = words.nextMagic();
+		const carry = e.addProduct(nextMagic, negated, inverseBase);
+		return { fraction: e.subProduct(e.sub(carry, nextMagic), negated, inverseBase), carry, nextMagic };
 	};
 
-	/** Splits the integer v into the digit and c' + M. */
-	const split = (v: Vector): { readonly digit: Vector; readonly carry: Vector } => {
-		const [inverseBase = "", base = ""] = loadBases();
-		const carry = e.addProduct(magic, v, inverseBase);
-		return { digit: e.subProduct(v, e.sub(carry, magic), base), carry };
-	};
-
-	/** Updates the largest round-off error with |rounded - x * inverse|. */
-	const measure = (roundOff: Vector, rounded: Vector, x: Vector, inverse: Vector): void => {
-		const distance = e.operation("and", e.subProduct(rounded, x, inverse), absoluteMask);
-		e.assign(roundOff, e.operation("max", roundOff, distance));
+	/** Updates the largest round-off error with the distance of a result from its rounded value. */
+	const measure = (roundOff: Vector, distance: Vector): void => {
+		const error = doubled(e.operation("and", distance, constants.absoluteMask));
+		e.assign(roundOff, e.operation("max", roundOff, error));
 	};
 
 	return {
-		weight,
-		/** Returns x / weight, rounded to the nearest integer. */
-		round: (x: Vector) => e.sub(e.addProduct(magic, x, inverseWeight()), magic),
+		/** Returns x / true weight, rounded to the nearest integer. */
+		round: (x: Vector) => e.sub(e.addProduct(constants.magic, x, doubled(words.inverseWeight())), constants.magic),
 		/**
-		 * Returns the digit and the outgoing carry for x / weight * factor + c. The variable
-		 * `roundOff`, if given, collects the largest round-off error.
+		 * Carries x / weight * factor + c. The variable `roundOff`, if given, collects the largest
+		 * round-off error.
 		 */
-		carry: (x: Vector, carry: Vector, roundOff: Vector | undefined, factor?: Vector) => {
-			const inverse = inverseWeight();
+		carry: (x: Vector, carry: Vector, roundOff: Vector | undefined, factor?: Vector): Carried => {
+			const inverse = words.inverseWeight();
 			if (factor !== undefined) {
 				// The number is rounded first, because the factor would also multiply its round-off error.
-				const rounded = e.sub(e.addProduct(magic, x, inverse), magic);
-				if (roundOff !== undefined) measure(roundOff, rounded, x, inverse);
-				return split(e.sub(e.addProduct(carry, rounded, factor), magic));
+				const negated = e.sub(e.subProduct(magic, x, inverse), magic);
+				if (roundOff !== undefined) measure(roundOff, e.addProduct(negated, x, inverse));
+				return split(e.sub(e.addProduct(carry, negated, factor), magic));
 			}
-			const v = e.sub(e.addProduct(carry, x, inverse), magic);
-			if (roundOff !== undefined) measure(roundOff, e.sub(v, e.sub(carry, magic)), x, inverse);
-			return split(v);
+			const sum = e.subProduct(carry, x, inverse);
+			if (roundOff !== undefined) measure(roundOff, e.subProduct(e.sub(carry, sum), x, inverse));
+			return split(e.sub(sum, magic));
 		},
-		/** The same for a word that is already an integer without a weight. */
-		addCarry: (digit: Vector, carry: Vector) => split(e.sub(e.add(digit, carry), magic)),
+		/** Adds a carry to a fraction. */
+		absorb: (fraction: Vector, carry: Vector) => e.subProduct(fraction, e.sub(carry, magic), words.inverseBase()),
+		/** Carries out of a fraction that may be beyond 1/2. */
+		normalize: (fraction: Vector): Carried => {
+			const nextMagic = words.nextMagic();
+			const carry = e.sub(nextMagic, fraction);
+			return { fraction: e.add(fraction, e.sub(carry, nextMagic)), carry, nextMagic };
+		},
 	};
-}
-
-/** Returns functions that emit the weight and its inverse. */
-function weightSteps(e: Emitter, { selectable }: CarryConstants, weights: Weights, flagOffset: number) {
-	if ("weight" in weights) return { weight: () => weights.weight, inverseWeight: () => weights.inverse };
-	const mask = selectable && e.mask("flag", flagOffset);
-	const lookUpCorrection = () => at(lookUp(e, flagOffset, flagTables(e.lanes).overflow, 1), 0);
-	// Machine code for AVX2 looks the correction up for each use, because it has no register to
-	// spare.
-	const correction = e.native ? selectable?.overflow : lookUpCorrection();
-	/** Halves ("subIntegers") or doubles the product in the lanes where the weight overflows. */
-	const correct = (operation: "addIntegers" | "subIntegers", product: Vector): Vector => {
-		const operands = [product, correction ?? lookUpCorrection()];
-		return mask === undefined ? e.operation(operation, ...operands) : e.where(mask, product, operation, ...operands);
-	};
-	return {
-		weight: () => correct("subIntegers", e.mul(weights.row, weights.column)),
-		inverseWeight: () => correct("addIntegers", e.mul(weights.rowInverse, weights.columnInverse)),
-	};
-}
-
-/**
- * Without AVX-512: uses a flag byte as an index into a table whose entries have `count` vectors.
- * `table` is the table's offset in flagTables.
- */
-function lookUp(e: Emitter, flagOffset: number, table: number, count: number): Vector[] {
-	const scale = (count * e.vectorBytes) / FLAG_STEP;
-	const flag = `load<u8>(flag, ${flagOffset})`;
-	const loadEntry = (entry: string) => range(count).map((i) => e.load(entry, table + i * e.lanes));
-	if (!e.native) return loadEntry(e.pointer(`flagTables + (usize(${flag}) << ${Math.log2(scale)})`));
-	// All four flag bytes of a complex vector use the same variable, to save registers. Our compiler
-	// for machine code needs no declarations.
-	const index = `index${Math.floor(flagOffset / FLAG_BYTES)}`;
-	e.line(`${index} = ${flag};`);
-	return loadEntry(`flagTables + ${scale} * ${index}`);
 }

@@ -15,15 +15,17 @@
 // In the emitted AssemblyScript, g is a group, s a segment, and `buffer` the address of a group.
 // g_NAME is the field NAME of FIELDS in ../kernel.ts; g_points is T. turn.ts emits turnShort() and
 // all functions named ...Columns, and explains their parameters.
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, maxLengthWithWeightTable } from "../kernel.ts";
+import { columnWeightDoubles, FLAG_BYTES, maxLengthWithWeightTable } from "../kernel.ts";
 import { ODD_RADICES } from "../points.ts";
-import { type Direction, transformAt, TWIDDLES_BYTES } from "./dft.ts";
-import { BYTES_PER_DOUBLE, type Emitter, range } from "./emitter.ts";
+import { carryForFirstColumn } from "./carry.ts";
+import { type Direction, transformAt, transformNode, TWIDDLES_BYTES } from "./dft.ts";
+import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
 
 export function emitColumnPass(e: Emitter): void {
 	for (const direction of ["forward", "inverse"] as const) {
 		for (const radix of [4, ...ODD_RADICES]) emitStage(e, direction, radix);
 		emitOddStage(e, direction);
+		if (e.avx512) emitDoubleStage(e, direction);
 	}
 	emitCarries(e);
 	emitGroups(e);
@@ -35,6 +37,10 @@ export function emitColumnPass(e: Emitter): void {
  * and reads a group.
  */
 function emitGroups(e: Emitter): void {
+	// With AVX-512, the two stages with the smallest nodes are done together. The first has n nodes.
+	const doubleStage = (direction: Direction): string => `
+			const roots = columnRootsOf(n, k); const innerRoots = columnRootsOf(4 * n, k);
+			${stageName(direction, 16)}(chunk, n, stride, width, roots, innerRoots);`;
 	e.line(`
 /** The distance between corresponding rows of two successive bands. */
 function getBandStride(): usize { return g_rows / g_points * g_pitch; }
@@ -53,6 +59,7 @@ function columnInverse(buffer: usize): void {
 	if (g_columnStages > 0) for (let k: i32 = 0; k < g_chunks; k++) {
 		const chunk = buffer + k * (g_rows / g_chunks) * stride;
 		let n: i32 = 1 << (2 * (g_columnStages - 1)); let rows: i32 = 1;
+		${e.avx512 ? `if (n > 1) { n = n / 4; ${doubleStage("inverse")} n = n / 4; rows = 16; }` : ""}
 		for (; n > 0; n = n / 4) {
 			columnInverseStage4(chunk, n, rows, stride, width, columnRootsOf(n, k));
 			rows = rows * 4;
@@ -67,10 +74,11 @@ function columnForward(buffer: usize): void {
 		const chunk = buffer + k * (g_rows / g_chunks) * stride;
 		const last: i32 = 1 << (2 * (g_columnStages - 1));
 		let n: i32 = 1; let rows: i32 = last;
-		for (; n <= last; n = n * 4) {
+		for (; rows > ${e.avx512 ? "(last > 1 ? 4 : 0)" : 0}; n = n * 4) {
 			columnForwardStage4(chunk, n, rows, stride, width, columnRootsOf(n, k));
 			rows = rows / 4;
 		}
+		${e.avx512 ? `if (last > 1) { ${doubleStage("forward")} }` : ""}
 	} else if (g_oddRadix > 1) for (let k: i32 = 0; k < g_points; k++) oddForwardStage(k, buffer, stride, width);
 }
 
@@ -110,7 +118,6 @@ function emitSegments(e: Emitter): void {
 /** Processes segment s, except for the forward stages of its first group. */
 function turnSegment(s: i32, checkAll: i32): void {
 	const carries = g_carries + s * g_rows * ${e.vectorBytes};
-	clearCarries(carries, g_rows);
 	const first = firstGroup(s); const end = firstGroup(s + 1);
 	for (let g: i32 = first; g < end; g++) {
 		const buffer = groupAddress(g);
@@ -146,20 +153,11 @@ function columnPass(checkAll: i32): void {${longestShort > 0 ? shortPass : ""}
 }
 
 /**
- * Emits clearCarries(), which sets a segment's carries to zero, and rotateCarries(), which moves
- * the carries out of the last column to where the next words are: to the next lane of the row, from
- * the last lane to the next row, and from the last row to the first. If each lane holds a separate
- * residue, they move to the same lane of the next row.
+ * Emits rotateCarries(), which moves the carries out of the last column to where the next words
+ * are: to the next lane of the row, from the last lane to the next row, and from the last row to the
+ * first. If each lane holds a separate residue, they move to the same lane of the next row.
  */
 function emitCarries(e: Emitter): void {
-	e.block("function clearCarries(to: usize, rows: i32): void", () => {
-		// A carry c is stored as c + 1.5 * 2^52 (carry.ts).
-		const noCarry = e.broadcast("g_constants", CONSTANTS.magic);
-		e.block("for (let r: i32 = 0; r < rows; r++)", () => {
-			e.store("to", noCarry);
-			e.line(`to += ${e.vectorBytes};`);
-		});
-	});
 	e.block("function rotateCarries(from: usize, to: usize, rows: i32): void", () => {
 		e.line(`let previous: usize = from + (rows - 1) * ${e.vectorBytes};`);
 		e.block("for (let r: i32 = 0; r < rows; r++)", () => {
@@ -172,6 +170,7 @@ function emitCarries(e: Emitter): void {
 				for (let offset = 0; offset < last; offset += BYTES_PER_DOUBLE)
 					e.line(`store<f64>(to, load<f64>(from, ${offset}), ${offset + BYTES_PER_DOUBLE});`);
 			}
+			e.store("to", carryForFirstColumn(e, e.load("to")));
 			e.line(`previous = from; from += ${e.vectorBytes}; to += ${e.vectorBytes};`);
 		});
 	});
@@ -205,6 +204,49 @@ function emitStage(e: Emitter, direction: Direction, radix: number): void {
 			});
 		},
 	);
+}
+
+/**
+ * Emits two radix-4 stages as one, for nodes of 16 rows. Their 16 complex vectors nearly fit the
+ * registers of AVX-512, which saves half of the loads and stores. `innerRoots` has the twiddles for
+ * the four quarters of each node.
+ */
+function emitDoubleStage(e: Emitter, direction: Direction): void {
+	const parameters = "node: usize, nodes: i32, stride: usize, width: usize, roots: usize, innerRoots: usize";
+	const twiddlesAt = (pointer: string, node: number): Complex[] =>
+		range(3).map((k) => e.broadcastComplex(pointer, (node * TWIDDLES_BYTES) / BYTES_PER_DOUBLE + 2 * k));
+	const transposed = <T>(table: readonly (readonly T[])[]): T[][] =>
+		range(4).map((j) => table.map((row) => at(row, j)));
+	e.block(`function ${stageName(direction, 16)}(${parameters}): void`, () => {
+		const addressesFrom = e.stridedAddresses("stride", 4);
+		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
+			e.line("const end: usize = node + width;");
+			e.block(`for (let z: usize = node; z < end; z += ${e.complexBytes})`, () => {
+				e.line(
+					"const z1: usize = z + 4 * stride; const z2: usize = z + 8 * stride; const z3: usize = z1 + 8 * stride;",
+				);
+				// A butterfly of the inner stage works on a quarter, one of the outer stage across them.
+				const quarters = ["z", "z1", "z2", "z3"].map(addressesFrom);
+				const outerTwiddles = twiddlesAt("roots", 0);
+				const outer = { addresses: transposed(quarters), twiddlesOf: () => outerTwiddles };
+				const inner = { addresses: quarters, twiddlesOf: (i: number) => twiddlesAt("innerRoots", i) };
+				const [first, second] = direction === "forward" ? [outer, inner] : [inner, outer];
+				const between = first.addresses.map((addresses, i) =>
+					transformNode(
+						e,
+						direction,
+						addresses.map((address) => e.loadComplex(address)),
+						first.twiddlesOf(i),
+					),
+				);
+				for (const [i, values] of transposed(between).entries()) {
+					const results = transformNode(e, direction, values, second.twiddlesOf(i));
+					results.forEach((z, k) => e.storeComplex(at(at(second.addresses, i), k), z));
+				}
+			});
+			e.line(`node += 16 * stride; roots += ${TWIDDLES_BYTES}; innerRoots += ${4 * TWIDDLES_BYTES};`);
+		});
+	});
 }
 
 /**

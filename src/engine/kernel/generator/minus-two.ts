@@ -8,10 +8,19 @@
 // matrix whose rows form T bands, and that stage is a DFT of T points, one from each band. As it is
 // linear, the DFT of the change is added to its T inputs instead. In the emitted AssemblyScript,
 // g_NAME is the field NAME of FIELDS (../kernel.ts); g_points is T.
-import { columnWeightDoubles, CONSTANTS, FLAG_BYTES, OPERATION, SUBTRACTION } from "../kernel.ts";
-import { carrySteps, loadCarryConstants } from "./carry.ts";
+import {
+	COLUMN_WEIGHTS,
+	columnWeightDoubles,
+	CONSTANTS,
+	FLAG_BYTES,
+	FLAGS,
+	OPERATION,
+	SUBTRACTION,
+} from "../kernel.ts";
+import { loadCarryConstants, selectByFlag, trueWeight } from "./carry.ts";
 import { add, mapParts, mul } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
+import { loadColumnWeight } from "./turn.ts";
 
 /**
  * Emits locateTwo(), which runs before the column pass. In a Lucas-Lehmer step it doubles each
@@ -68,19 +77,22 @@ export function emitSubtractTwo(e: Emitter): void {
 		const row = load<i32>(record, ${SUBTRACTION.row});
 		const odd = load<i32>(record, ${SUBTRACTION.odd});
 		const column = load<i32>(record, ${SUBTRACTION.column}); const columnInGroup = column - g * g_groupColumns;
-		// The word's entries in the tables, from which carrySteps() computes its weight.
+		// The word's entries in the tables, from which its weight is computed.
 		const flagIndex: i32 = ((g * (g_rows / g_points) + row) * g_groupColumns + columnInGroup) * g_points + band;
-		const flagTables: usize = g_flagTables; const flag: usize = g_flags + flagIndex * ${FLAG_BYTES} + 2 * odd;
+		const flagTable: usize = g_flagTable; const flag: usize = g_flags + flagIndex * ${FLAG_BYTES} + odd;
 		const rowWeights: usize = g_rowWeights + (row * g_points + band) * ${2 * e.vectorBytes};
 		const columnWeights: usize = g_columnWeights + (column * ${columnDoubles} + odd * ${columnDoubles / 2}) * ${BYTES_PER_DOUBLE};
 		const unitVector: usize = g_constants + (${CONSTANTS.unitVectors} + load<i32>(record, ${SUBTRACTION.lane}) * ${e.lanes}) * ${BYTES_PER_DOUBLE};
 		const negatedBit: usize = g_constants + (${CONSTANTS.negatedBits} + load<i32>(record, ${SUBTRACTION.bit}) * 4 + odd * 2) * ${BYTES_PER_DOUBLE};`);
-			const row = e.load("rowWeights");
-			const column = e.independentLanes ? e.load("columnWeights") : e.broadcast("columnWeights");
-			// The inverse weights are not used.
-			const word = carrySteps(e, loadCarryConstants(e), { row, rowInverse: row, column, columnInverse: column }, 0);
+			const constants = loadCarryConstants(e);
+			const column = (index: number) => loadColumnWeight(e, "columnWeights", index);
+			const word = {
+				weight: () => e.mul(e.load("rowWeights"), column(COLUMN_WEIGHTS.weight)),
+				inverseBase: () => column(COLUMN_WEIGHTS.inverseBase),
+				magic: selectByFlag(e, constants, "magic", FLAGS.overflows),
+			};
 			// The unit vector clears all lanes except the word's.
-			const weight = e.mul(word.weight(), e.load("unitVector"));
+			const weight = e.mul(trueWeight(e, constants, word), e.load("unitVector"));
 			const value = mapParts(e.broadcastComplex("negatedBit"), (part) => e.mul(weight, part));
 			e.line(`let z: usize = buffer + row * rowStride + columnInGroup * ${e.complexBytes};`);
 			e.line(`let root: usize = g_pointRoots + band * g_points * ${rootBytes};`);

@@ -11,28 +11,29 @@
 // Each lane of a row holds successive words, so a carry goes to the same lane of the next column.
 // Each T and each mode gets a function of its own.
 import {
+	COLUMN_WEIGHTS,
 	columnWeightDoubles,
 	CONSTANTS,
 	FLAG_BYTES,
+	FLAGS,
 	maxLengthWithWeightTable,
 	NARROW_GROUP_COLUMNS,
 } from "../kernel.ts";
-import { type CarryConstants, carrySteps, loadCarryConstants, type Weights } from "./carry.ts";
+import { type CarryConstants, carrySteps, loadCarryConstants, selectByFlag, trueWeight, type Words } from "./carry.ts";
 import { forward, inverse, inverseAndForward } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
 /**
- * The whole turn and its parts, with the form of the data before and after: "points" are outputs of
- * the forward DFT, "digits" the words as plain integers. A column whose incoming carries are not
- * known yet gets `close` first, and `open` when they are. `load` and `read` let the host write and
- * read a number.
+ * The whole turn and its parts. A column whose incoming carries are not known yet gets `close` first,
+ * which leaves its words as fractions (carry.ts), and `open` when they are. `load` and `read` let the
+ * host write and read the words as plain integers. "Points" are outputs of the forward DFT.
  */
 const MODES = {
 	turn: { from: "points", to: "points", carries: true, measuresRoundOff: true },
-	close: { from: "points", to: "digits", carries: true, measuresRoundOff: true },
-	open: { from: "digits", to: "points", carries: true, measuresRoundOff: false },
-	load: { from: "digits", to: "points", carries: false, measuresRoundOff: false },
-	read: { from: "points", to: "digits", carries: false, measuresRoundOff: false },
+	close: { from: "points", to: "words", carries: true, measuresRoundOff: true },
+	open: { from: "words", to: "points", carries: true, measuresRoundOff: false },
+	load: { from: "words", to: "points", carries: false, measuresRoundOff: false },
+	read: { from: "points", to: "words", carries: false, measuresRoundOff: false },
 } as const;
 
 /** One of the emitted functions. */
@@ -125,12 +126,14 @@ function emitTurn(e: Emitter, turn: Turn): void {
 		const addressesFrom = e.stridedAddresses("bandStride", points);
 		const carryAddressesFrom = e.stridedAddresses("carryStride", MODES[mode].carries ? points : 0);
 		e.line(
-			"const flagTables: usize = g_flagTables; let rowCarries: usize = carries; let rowWeights: usize = g_rowWeights;",
+			"const flagTable: usize = g_flagTable; let rowCarries: usize = carries; let rowWeights: usize = g_rowWeights;",
 		);
 		e.withHoistedConstants(() =>
 			e.block("for (let r: i32 = 0; r < rows; r++)", () => {
 				const carryAddresses = carryAddressesFrom("rowCarries");
-				const carries = carryAddresses.map((address) => e.variable(e.load(address)));
+				const carries = carryAddresses.map((address) =>
+					e.variable(mode === "close" ? constants.magic : e.load(address)),
+				);
 				e.line("let z: usize = buffer; let column: usize = columnWeights; let flag: usize = flags;");
 				// For each FLAG_BYTES of flags, the table of weights has 4 vectors.
 				if (isTabled)
@@ -158,38 +161,50 @@ function emitColumn(
 	{ mode, checkAll, isTabled }: Turn,
 	{ constants, roundOff, factor, carries, addresses }: Column,
 ): void {
-	// With AVX-512, very long transforms usually work on groups of NARROW_GROUP_COLUMNS columns, so
-	// this prefetches the next group.
-	if (mode === "turn" && !e.independentLanes && !isTabled)
-		for (const address of addresses) e.prefetch(address, NARROW_GROUP_COLUMNS * e.complexBytes, e.complexBytes);
-	const loadWeights = isTabled ? tabledWeights(e) : factoredWeights(e);
+	const wordsOf = isTabled ? tabledWords(e, constants) : factoredWords(e, constants);
 	/** Does the work between the two DFTs for the vector of one band. */
 	const convert = ({ re, im }: Complex, band: number): Complex => {
-		const weights = loadWeights(band);
-		const even = carrySteps(e, constants, at(weights, 0), band * FLAG_BYTES);
-		const odd = carrySteps(e, constants, at(weights, 1), band * FLAG_BYTES + 2);
-		const weighted = (a: Vector, b: Vector): Complex => ({ re: e.mul(a, even.weight()), im: e.mul(b, odd.weight()) });
-		if (mode === "load") return weighted(re, im);
-		if (mode === "read")
-			return { re: even.round(e.mul(re, constants.readScale)), im: odd.round(e.mul(im, constants.readScale)) };
-		const carry = at(carries, band);
-		if (mode === "open") {
-			// The incoming carry goes no further than the odd word, which absorbs the rest of it. A carry
-			// c is stored as c + magic.
-			const first = even.addCarry(re, carry);
-			return weighted(first.digit, e.add(im, e.sub(first.carry, constants.magic)));
+		const evenWords = wordsOf(band, 0);
+		if (!MODES[mode].carries) {
+			const convertWords = (x: Vector, words: Words): Vector =>
+				mode === "load"
+					? e.mul(x, trueWeight(e, constants, words))
+					: carrySteps(e, constants, words).round(e.mul(x, constants.readScale));
+			return { re: convertWords(re, evenWords), im: convertWords(im, wordsOf(band, 1)) };
 		}
-		const first = even.carry(re, carry, checkAll || band === 0 ? roundOff : undefined, factor);
+		// With AVX-512, very long transforms usually work on groups of NARROW_GROUP_COLUMNS columns, so
+		// this prefetches the next group. All prefetches in one place would delay the loads behind them.
+		if (mode === "turn" && !e.independentLanes && !isTabled)
+			e.prefetch(at(addresses, band), NARROW_GROUP_COLUMNS * e.complexBytes, e.complexBytes);
+		const even = carrySteps(e, constants, evenWords);
+		const carry = at(carries, band);
+		const first =
+			mode === "open"
+				? even.normalize(even.absorb(re, carry))
+				: even.carry(
+						re,
+						mode === "close" ? evenWords.magic : carry,
+						checkAll || band === 0 ? roundOff : undefined,
+						factor,
+					);
+		const oddWords = wordsOf(band, 1, first.nextMagic);
+		const odd = carrySteps(e, constants, oddWords);
+		const weighted = (a: Vector, b: Vector): Complex => ({
+			re: e.mul(a, evenWords.weight()),
+			im: e.mul(b, oddWords.weight()),
+		});
+		// The incoming carry goes no further than the odd word, which absorbs the rest of it.
+		if (mode === "open") return weighted(first.fraction, odd.absorb(im, first.carry));
 		const second = odd.carry(im, first.carry, checkAll ? roundOff : undefined, factor);
 		e.assign(carry, second.carry);
-		return mode === "close" ? { re: first.digit, im: second.digit } : weighted(first.digit, second.digit);
+		return mode === "close" ? { re: first.fraction, im: second.fraction } : weighted(first.fraction, second.fraction);
 	};
 	const store = (value: Complex, band: number): void => e.storeComplex(at(addresses, band), value);
 	const inputs = addresses.map((address) => e.loadComplex(address));
 	if (mode === "turn") return inverseAndForward(e, inputs, convert, store);
 	const { from, to } = MODES[mode];
-	const converted = (from === "digits" ? inputs : inverse(e, inputs)).map(convert);
-	(to === "digits" ? converted : forward(e, converted)).forEach(store);
+	const converted = (from === "words" ? inputs : inverse(e, inputs)).map(convert);
+	(to === "words" ? converted : forward(e, converted)).forEach(store);
 }
 
 /**
@@ -203,7 +218,7 @@ function emitShortTurn(e: Emitter, points: number): void {
 		const roundOff = e.variable(e.load("g_roundOff"));
 		const outgoing = range(points).map(() => e.variable(constants.magic));
 		e.line("const pitch = g_pitch;");
-		if (!e.avx512) e.line("const flagTables = g_flagTables;");
+		if (!e.avx512) e.line("const flagTable = g_flagTable;");
 		const addressesFrom = e.stridedAddresses("pitch", points);
 		const emit = (mode: Turn["mode"], carries: readonly Vector[]) =>
 			emitColumn(
@@ -226,23 +241,48 @@ function emitShortTurn(e: Emitter, points: number): void {
 	});
 }
 
-/** Loads the weights of the even and of the odd words of a band, in the current row and column. */
-type WeightLoader = (band: number) => readonly Weights[];
+/**
+ * Describes the even (0) or the odd (1) words of a band, in the current row and column. `magic` is
+ * their M, if the caller has it already.
+ */
+type WordsLoader = (band: number, part: number, magic?: Vector) => Words;
 
-function tabledWeights(e: Emitter): WeightLoader {
-	const load = (index: number) => e.load("weights", index * e.lanes);
-	return (band) => [4 * band, 4 * band + 2].map((index) => ({ weight: load(index), inverse: load(index + 1) }));
+/** The table has the true weights, so nothing overflows, but the sizes differ from lane to lane. */
+function tabledWords(e: Emitter, constants: CarryConstants): WordsLoader {
+	return (band, part) => ({
+		weight: () => e.load("weights", (4 * band + 2 * part) * e.lanes),
+		inverseWeight: () => e.load("weights", (4 * band + 2 * part + 1) * e.lanes),
+		inverseBase: () => selectByFlag(e, constants, "inverseBase", band * FLAG_BYTES + FLAGS.big + part),
+		magic: constants.magic,
+		nextMagic: () => constants.magic,
+	});
 }
 
-function factoredWeights(e: Emitter): WeightLoader {
-	const load = (index: number) =>
-		e.independentLanes ? e.load("column", index * e.lanes) : e.broadcast("column", index);
-	const columnFactors = [0, 2].map((index) => ({ column: load(index), columnInverse: load(index + 1) }));
-	return (band) => {
-		const rowFactors = {
-			row: e.load("rowWeights", 2 * band * e.lanes),
-			rowInverse: e.load("rowWeights", (2 * band + 1) * e.lanes),
-		};
-		return columnFactors.map((factors) => ({ ...rowFactors, ...factors }));
+function factoredWords(e: Emitter, constants: CarryConstants): WordsLoader {
+	const columnFactors = [0, 1].map((part) =>
+		range(COLUMN_WEIGHTS.length).map((index) => loadColumnWeight(e, "column", part * COLUMN_WEIGHTS.length + index)),
+	);
+	// The even and the odd words share these loads.
+	const rowFactors = new Map<number, Vector>();
+	const rowFactor = (index: number): Vector => {
+		const factor = rowFactors.get(index) ?? e.load("rowWeights", index * e.lanes);
+		rowFactors.set(index, factor);
+		return factor;
 	};
+	return (band, part, magic) => {
+		const column = at(columnFactors, part);
+		const magicOf = (word: number) => selectByFlag(e, constants, "magic", band * FLAG_BYTES + FLAGS.overflows + word);
+		return {
+			weight: () => e.mul(rowFactor(2 * band), at(column, COLUMN_WEIGHTS.weight)),
+			inverseWeight: () => e.mul(rowFactor(2 * band + 1), at(column, COLUMN_WEIGHTS.inverseWeight)),
+			inverseBase: () => at(column, COLUMN_WEIGHTS.inverseBase),
+			magic: magic ?? magicOf(part),
+			nextMagic: () => magicOf(part + 1),
+		};
+	};
+}
+
+/** Loads a number of `columnWeights`, which is a vector if each lane holds a separate residue. */
+export function loadColumnWeight(e: Emitter, pointer: string, index: number): Vector {
+	return e.independentLanes ? e.load(pointer, index * e.lanes) : e.broadcast(pointer, index);
 }

@@ -393,12 +393,13 @@ class FunctionCompiler implements ScalarCode {
 				other.parts[1].kind === "number" &&
 				other.parts[1].value <= 3;
 			const [index, bits] = isShifted ? other.parts : [other, ZERO];
-			if (base.kind === "variable" && index.kind === "variable" && bits.kind === "number") {
-				const scale = 2 ** bits.value;
+			if (base.kind === "variable" && bits.kind === "number") {
+				const indexRegister =
+					index.kind === "variable" ? this.#addressRegister(index.name) : this.#computedIndex(index);
 				return {
 					base: this.#addressRegister(base.name),
-					index: this.#addressRegister(index.name),
-					scale,
+					index: indexRegister,
+					scale: 2 ** bits.value,
 					displacement: offset,
 				};
 			}
@@ -406,6 +407,14 @@ class FunctionCompiler implements ScalarCode {
 		this.#evaluate(pointer);
 		this.#scratchContents.clear();
 		return { base: rax, displacement: offset };
+	}
+
+	/** Computes an index in rax, and keeps the other part of the address from using that register. */
+	#computedIndex(index: Expression): Register {
+		this.#evaluate(index);
+		this.#scratchContents.clear();
+		this.#scratchContents.set("(index)", rax);
+		return rax;
 	}
 
 	/**
