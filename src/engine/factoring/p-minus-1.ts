@@ -19,8 +19,8 @@ import { reportingPause } from "../task/step-progress.ts";
 import type { Bounds } from "./p-minus-1-bound.ts";
 import { StageOne, stageOneExponent } from "./stage-one.ts";
 import { convertOldSave } from "./stage-one-old-saves.ts";
-import { doneUpTo, StageTwo } from "./stage-two.ts";
-import { chooseStageTwo } from "./stage-two-plan.ts";
+import { coveredUpTo, StageTwo } from "./stage-two.ts";
+import { chooseStageTwo, stageTwoStart } from "./stage-two-plan.ts";
 
 /**
  * Up to this exponent, the greatest common divisor takes a fraction of a second, and is not
@@ -105,7 +105,7 @@ async function runStageTwo(
 ) {
 	const { squarers, store } = context;
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
-	const from = saved === undefined ? b1 : doneUpTo(saved, b1, b2);
+	const from = stageTwoStart(saved === undefined ? b1 : coveredUpTo(saved, b1, b2), b2);
 	const start = saved?.state.current.residue ?? bigIntToBytes(first.hMinusOne, first.h.length);
 	if (from >= b2) return bytesToBigInt(start);
 	const plan = chooseStageTwo(from, b2, squarers.slotsFor(exponent));
@@ -120,6 +120,7 @@ async function runStageTwo(
 		squarer,
 		base: first.h,
 		plan,
+		b1,
 		from,
 		b2,
 		start,

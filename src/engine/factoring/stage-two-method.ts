@@ -5,16 +5,16 @@
 // squarer's "slots", its numbered storage cells. The work takes long, so it is written as
 // generators: each one yields after every small piece, with that piece's cost in squarings.
 import type { Product, Squarer } from "../squaring/squarer.ts";
-import { babyStepsOf, convolutionCost, COST, type StageTwoPlan } from "./stage-two-plan.ts";
+import { babyStepsOf, convolutionCost, COST, FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /**
- * The giant steps that remain, counted in multiples of `size`: giant step 4 of size 30 is the
- * number 120.
+ * The numbers to cover are above `from` and at most b2: the primes above b1, and their products with
+ * powers of RELOCATION_FACTOR.
  */
-export interface GiantSteps {
-	readonly size: number;
-	next: number;
-	readonly last: number;
+export interface StageTwoRange {
+	readonly b1: number;
+	readonly from: number;
+	readonly b2: number;
 }
 
 /** The slots that hold 1 and h. */
@@ -22,22 +22,24 @@ export const ONE = 0;
 export const BASE = 1;
 
 export abstract class StageTwoMethod {
+	/** x has the terms for the numbers up to this one. */
+	coveredUpTo: number;
 	protected readonly squarer: Squarer;
+	protected readonly step: number;
 	protected readonly babySteps: readonly number[];
-	protected readonly giantSteps: GiantSteps;
+	protected readonly range: StageTwoRange;
 
-	constructor(squarer: Squarer, plan: StageTwoPlan, giantSteps: GiantSteps) {
+	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
+		this.coveredUpTo = range.from;
 		this.squarer = squarer;
-		this.babySteps = babyStepsOf(plan.step);
-		this.giantSteps = giantSteps;
+		this.step = plan.step;
+		this.babySteps = babyStepsOf(plan.step, plan.length === 1 ? plan.slots - FIXED_SLOTS : undefined);
+		this.range = range;
 	}
 
 	/** Fills the slots. This overwrites x. */
 	abstract prepare(): Generator<number, void>;
-	/**
-	 * Multiplies x by the terms for all remaining giant steps, and advances giantSteps.next after
-	 * each.
-	 */
+	/** Multiplies x by all terms, and advances coveredUpTo after each giant step. */
 	abstract multiplyAll(): Generator<number, void>;
 
 	/** The products must not depend on each other. */

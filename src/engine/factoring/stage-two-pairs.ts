@@ -3,11 +3,12 @@
 // stage. Each r is m - d or m + d, for a "giant step" m and a small "baby step" d.
 //
 // Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) is a multiple of both h^(m -
-// d) - 1 and h^(m + d) - 1. So this method stores h^(d^2) for all baby steps, and needs one
-// multiplication for each pair (m, d) that gives at least one prime.
+// d) - 1 and h^(m + d) - 1. So this method stores h^(d^2) for as many baby steps as fit, and needs
+// one multiplication for each pair (m, d) that prime-pairs.ts chooses.
 import { isPrime } from "../integers/primes.ts";
+import { pairUp } from "./prime-pairs.ts";
 import { BASE, StageTwoMethod } from "./stage-two-method.ts";
-import { FIXED_SLOTS, COST } from "./stage-two-plan.ts";
+import { COST, FIXED_SLOTS, RELOCATION_FACTOR } from "./stage-two-plan.ts";
 
 // Three slots (storage cells of the squarer) lead from one giant step m to the next, m + size.
 // GIANT holds h^(m^2), and is multiplied by RATIO, which holds h^((m + size)^2 - m^2). RATIO is in
@@ -18,8 +19,8 @@ const GROWTH = 4;
 
 export class PairMethod extends StageTwoMethod {
 	*prepare(): Generator<number, void> {
-		const size = BigInt(this.giantSteps.size);
-		const m = size * BigInt(this.giantSteps.next);
+		const size = BigInt(this.step);
+		const m = size * BigInt(Math.round(this.range.from / this.step));
 		const powers: (readonly [slot: number, power: bigint])[] = [
 			[GIANT, m ** 2n],
 			[RATIO, (m + size) ** 2n - m ** 2n],
@@ -33,15 +34,18 @@ export class PairMethod extends StageTwoMethod {
 	}
 
 	*multiplyAll(): Generator<number, void> {
-		const { giantSteps } = this;
-		while (giantSteps.next <= giantSteps.last) {
-			const m = giantSteps.next * giantSteps.size;
-			for (const [i, babyStep] of this.babySteps.entries()) {
-				if (!isPrime(m - babyStep) && !isPrime(m + babyStep)) continue;
-				this.squarer.multiplyByKept(GIANT, FIXED_SLOTS + i);
+		const { step, babySteps } = this;
+		const { b1, from, b2 } = this.range;
+		const isWanted = (number: number): boolean =>
+			number > RELOCATION_FACTOR && number % RELOCATION_FACTOR === 0
+				? isWanted(number / RELOCATION_FACTOR)
+				: number > b1 && isPrime(number);
+		for (const { terms, coveredUpTo } of pairUp({ step, babySteps, from, to: b2, isWanted })) {
+			for (const index of terms) {
+				this.squarer.multiplyByKept(GIANT, FIXED_SLOTS + index);
 				yield COST.pair;
 			}
-			giantSteps.next++;
+			this.coveredUpTo = Math.max(from, coveredUpTo);
 			yield* this.multiply([GIANT, GIANT, RATIO]);
 			yield* this.multiply([RATIO, RATIO, GROWTH]);
 		}

@@ -28,7 +28,7 @@
 // not values.
 import { polynomialLength } from "../kernel/points.ts";
 import { type Product, type Squarer, SLOTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
-import { BASE, type GiantSteps, ONE, StageTwoMethod } from "./stage-two-method.ts";
+import { BASE, ONE, StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
 import { FIXED_SLOTS, COST, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The slot with b = h^step. */
@@ -74,8 +74,8 @@ export class PolynomialMethod extends StageTwoMethod {
 	 */
 	readonly #cachedPowers: readonly number[];
 
-	constructor(squarer: Squarer, plan: StageTwoPlan, giantSteps: GiantSteps) {
-		super(squarer, plan, giantSteps);
+	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
+		super(squarer, plan, range);
 		const { length, powers } = plan;
 		const degree = 2 * this.babySteps.length;
 		this.#length = length;
@@ -93,29 +93,34 @@ export class PolynomialMethod extends StageTwoMethod {
 	*prepare(): Generator<number, void> {
 		// The chirp's slots are still free, so they serve as scratch space.
 		yield* this.#buildPolynomial(this.#chirp);
-		this.raise(STEP_POWER, BASE, BigInt(this.giantSteps.size));
+		this.raise(STEP_POWER, BASE, BigInt(this.step));
 		yield* this.#buildChirp();
-		yield* this.#scaleCoefficients(this.giantSteps.next - this.#firstValueIndex);
+		yield* this.#scaleCoefficients(Math.round(this.range.from / this.step) - this.#firstValueIndex);
 		this.raise(RATIO, STEP_POWER, BigInt(this.#values.length));
 		yield* this.#buildPowers(this.#cachedPowers, 0);
 	}
 
 	*multiplyAll(): Generator<number, void> {
-		const { giantSteps } = this;
+		const { step } = this;
+		// The giant steps are counted in multiples of the step.
+		let next = Math.round(this.range.from / step);
+		const last = Math.round(this.range.b2 / step);
 		const length = this.#length;
 		const chirp = this.#cyclicChirp();
 		for (;;) {
-			const values = this.#values.slice(0, giantSteps.last + 1 - giantSteps.next);
+			const values = this.#values.slice(0, last + 1 - next);
 			const result = Array<number>(length).fill(NONE);
 			// The product is cyclic, so a negative index counts from the end.
 			for (const [i, slot] of values.entries()) result[(this.#firstValueIndex + i + length) % length] = slot;
 			yield* this.multiplyPolynomials(this.#coefficients, chirp, result);
 			for (const slot of values) {
 				this.squarer.multiplyByKept(slot);
-				giantSteps.next++;
+				// A giant step covers the numbers within half a step of it.
+				this.coveredUpTo = (next + 0.5) * step;
+				next++;
 				yield COST.term;
 			}
-			if (giantSteps.next > giantSteps.last) return;
+			if (next > last) return;
 			yield* this.#advanceCoefficients();
 		}
 	}

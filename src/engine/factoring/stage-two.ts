@@ -6,7 +6,10 @@
 // To avoid a separate power for each prime, it uses baby steps and giant steps: each prime is
 // written as m - d or m + d, where the giant step m is a multiple of `step`, and the baby step d is
 // at most step / 2 and coprime to `step`. With step 30 the baby steps are 1, 7, 11 and 13, and the
-// primes 113 and 127 are 120 - 7 and 120 + 7. Two methods compute the terms: stage-two-pairs.ts
+// primes 113 and 127 are 120 - 7 and 120 + 7. As h^r - 1 divides h^(13 r) - 1, the stage begins at B2 / 13,
+// and covers a smaller prime by its product with a power of 13.
+//
+// Two methods compute the terms: stage-two-pairs.ts
 // needs little memory, and stage-two-polynomials.ts is faster if there is enough. This class wraps
 // them as a Sequence that can be saved, resumed and rolled back.
 import { now } from "../host/machine.ts";
@@ -15,19 +18,16 @@ import type { Point, Save, SequenceState } from "../saves/save-file.ts";
 import { STEP_MS } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { PMinusOneStage } from "./p-minus-1-stage.ts";
-import { BASE, type GiantSteps, ONE } from "./stage-two-method.ts";
+import { BASE, ONE, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
 import { PairMethod } from "./stage-two-pairs.ts";
 import type { StageTwoPlan } from "./stage-two-plan.ts";
 import { PolynomialMethod } from "./stage-two-polynomials.ts";
 
-interface StageTwoOptions {
+interface StageTwoOptions extends StageTwoRange {
 	readonly squarer: Squarer;
 	/** h, the result of the first stage. */
 	readonly base: Uint8Array;
 	readonly plan: StageTwoPlan;
-	/** The stage covers all primes above `from` and up to `b2`. */
-	readonly from: number;
-	readonly b2: number;
 	/** The product so far, which is h - 1 unless the stage is resumed, and its cost in squarings. */
 	readonly start: Uint8Array;
 	readonly costSoFar?: number | undefined;
@@ -37,9 +37,9 @@ interface StageTwoOptions {
 export class StageTwo extends PMinusOneStage {
 	readonly kind = "P-1 stage 2";
 	readonly #options: StageTwoOptions;
-	readonly #giantSteps: GiantSteps;
-	/** The value of giantSteps.next at the last check, for rollBack(). */
-	#verifiedGiantStep: number;
+	#method: StageTwoMethod;
+	/** What the method had covered at the last check, for rollBack(). */
+	#verifiedUpTo: number;
 	/** Each call of next() does a small piece of the work and yields its cost. */
 	#pieces: Iterator<number, void>;
 	#costSoFar: number;
@@ -47,13 +47,13 @@ export class StageTwo extends PMinusOneStage {
 	#isPreparing = true;
 
 	constructor(options: StageTwoOptions) {
-		const { squarer, plan, from, b2, start, costSoFar = 0 } = options;
+		const { squarer, plan, from, start, costSoFar = 0 } = options;
 		const first = { iteration: costSoFar, shift: 0, residue: start };
 		const resume = { current: first, verified: first };
 		super({ squarer, iterations: costSoFar + Math.ceil(plan.squarings), shift: 0, resume }, start);
 		this.#options = options;
-		this.#giantSteps = { size: plan.step, next: Math.round(from / plan.step), last: Math.round(b2 / plan.step) };
-		this.#verifiedGiantStep = this.#giantSteps.next;
+		this.#verifiedUpTo = from;
+		this.#method = this.#createMethod();
 		this.#costSoFar = costSoFar;
 		this.#pieces = this.#compute();
 	}
@@ -73,49 +73,51 @@ export class StageTwo extends PMinusOneStage {
 
 	override async check(): Promise<boolean> {
 		const passed = await super.check();
-		if (passed) this.#verifiedGiantStep = this.#giantSteps.next;
+		if (passed) this.#verifiedUpTo = this.#method.coveredUpTo;
 		return passed;
 	}
 
 	override rollBack(squarer: Squarer): void {
 		super.rollBack(squarer);
-		this.#giantSteps.next = this.#verifiedGiantStep;
+		this.#method = this.#createMethod();
 		this.#costSoFar = this.iteration;
 		this.#pieces = this.#compute();
 	}
 
 	override state(): SequenceState {
-		const { from, plan } = this.#options;
-		// Each giant step covers the primes within half a step of it.
-		return { ...super.state(), doneUpTo: Math.max(from, (this.#giantSteps.next - 0.5) * plan.step) };
+		return { ...super.state(), coveredUpTo: this.#method.coveredUpTo };
 	}
 
 	protected override point(): Point {
 		return this.#isPreparing ? { ...this.verified, iteration: this.iteration } : super.point();
 	}
 
+	#createMethod(): StageTwoMethod {
+		const { plan, b1, b2 } = this.#options;
+		const Method = plan.length === 1 ? PairMethod : PolynomialMethod;
+		return new Method(this.squarer, plan, { b1, from: this.#verifiedUpTo, b2 });
+	}
+
 	*#compute(): Generator<number, void> {
 		const { squarer } = this;
-		const { base, plan } = this.#options;
+		const { base } = this.#options;
 		this.#isPreparing = true;
 		squarer.load(1n);
 		squarer.keep(ONE);
 		squarer.load(base);
 		squarer.keep(BASE);
-		const Method = plan.length === 1 ? PairMethod : PolynomialMethod;
-		const method = new Method(squarer, plan, this.#giantSteps);
-		yield* method.prepare();
+		yield* this.#method.prepare();
 		squarer.load(this.verified.residue);
 		this.#isPreparing = false;
-		yield* method.multiplyAll();
+		yield* this.#method.multiplyAll();
 	}
 }
 
-/** Returns the bound up to which the product in a save covers all primes. */
-export function doneUpTo({ iterations, state }: Save, from: number, b2: number): number {
+/** Returns the number after which a stage continues the product in a save. */
+export function coveredUpTo({ iterations, state }: Save, from: number, b2: number): number {
 	const { current, pairing } = state;
 	if (current.iteration >= iterations) return b2;
-	if (pairing === undefined) return state.doneUpTo ?? from;
+	if (pairing === undefined) return state.coveredUpTo ?? state.doneUpTo ?? from;
 	// Only saves of earlier versions have `pairing`. Their `iteration` counts multiplications, each
 	// of which covered at least one prime. The primes came in ascending order, except that the two of
 	// a pair were up to 2 * reach apart.

@@ -103,9 +103,10 @@ export interface KernelFunctions {
 	convolve(coefficients: number, oddRadix: number, part: number): void;
 	/**
 	 * Turns the result of convolve() at `main` into a normal residue: transforms its rows back, and
-	 * does a column pass, which carries.
+	 * does a column pass, which carries. If `isProduct` is 1, the polynomials have one coefficient, and
+	 * this also does the work of convolve().
 	 */
-	settle(): void;
+	settle(isProduct: number): void;
 	/** Weights and transforms the columns of a group, after the host has written words there. */
 	loadGroup(group: number): void;
 	/** The reverse, which leaves the words there for the host to read. */

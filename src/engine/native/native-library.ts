@@ -33,7 +33,7 @@ const TRANSFORM_SIGNATURES = {
 	iterateTogether: ["i32", "i32"],
 	prepareMultiplier: [],
 	convolve: ["i32", "i32", "i32"],
-	settle: [],
+	settle: ["i32"],
 	loadGroup: ["i32"],
 	readGroup: ["i32"],
 } as const;
@@ -181,7 +181,7 @@ export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Ke
 			iterateTogether: (count, operation) => void entries.iterateTogether(globalsAddress, count, operation),
 			prepareMultiplier: () => void entries.prepareMultiplier(globalsAddress),
 			convolve: (count, oddRadix, part) => void entries.convolve(globalsAddress, count, oddRadix, part),
-			settle: () => void entries.settle(globalsAddress),
+			settle: (isProduct) => void entries.settle(globalsAddress, isProduct),
 			loadGroup: (group) => void entries.loadGroup(globalsAddress, group),
 			readGroup: (group) => void entries.readGroup(globalsAddress, group),
 		},

@@ -29,11 +29,16 @@ export interface SequenceState {
 	readonly gerbicz?: GerbiczState | undefined;
 	/**
 	 * Only in saves that earlier versions wrote in the second stage of P-1 factoring.
-	 * factoring/stage-two.ts derives `doneUpTo` from it.
+	 * factoring/stage-two.ts derives `coveredUpTo` from it.
 	 */
 	readonly pairing?: { readonly from: number; readonly step: number; readonly reach: number } | undefined;
-	/** Only for the second stage of P-1: all primes up to this bound are done. */
+	/** Likewise only in saves of earlier versions: all primes up to this bound are done. */
 	readonly doneUpTo?: number | undefined;
+	/**
+	 * Only for the second stage of P-1: the stage continues after this number. Unlike with `doneUpTo`,
+	 * smaller primes may still wait for a multiple of theirs.
+	 */
+	readonly coveredUpTo?: number | undefined;
 }
 
 /** The value of the sequence at one iteration, with its bits rotated left by `shift`. */
@@ -69,7 +74,9 @@ export class InvalidSaveError extends Error {
 type PointHeader = readonly [iteration: number, shift: number];
 
 interface Header
-	extends Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo">, Pick<Save, "iterations" | "history"> {
+	extends
+		Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo" | "coveredUpTo">,
+		Pick<Save, "iterations" | "history"> {
 	readonly current: PointHeader;
 	readonly verified: PointHeader;
 	readonly final?: PointHeader | undefined;
@@ -79,11 +86,22 @@ interface Header
 }
 
 export function* encodeSave({ iterations, state, history }: Save): Generator<Uint8Array> {
-	const { kind, exponent, current, verified, gerbicz, pairing, doneUpTo } = state;
+	const { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo } = state;
 	const { final, block, checkDue, product } = gerbicz ?? {};
 	const headerOf = ({ iteration, shift }: Point): PointHeader => [iteration, shift];
 	const points = { current: headerOf(current), verified: headerOf(verified), final: final && headerOf(final) };
-	const header: Header = { kind, exponent, iterations, ...points, block, checkDue, pairing, doneUpTo, history };
+	const header: Header = {
+		kind,
+		exponent,
+		iterations,
+		...points,
+		block,
+		checkDue,
+		pairing,
+		doneUpTo,
+		coveredUpTo,
+		history,
+	};
 	const text = Buffer.from(`${MAGIC}${JSON.stringify(header)}\n`);
 	const hash = createHash("sha256");
 	for (const part of [text, current.residue, verified.residue, final?.residue, product]) {
@@ -100,7 +118,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const body = file.subarray(0, file.length - DIGEST_BYTES);
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
-	const { kind, exponent, iterations, history, block, checkDue, pairing, doneUpTo } = header;
+	const { kind, exponent, iterations, history, block, checkDue, pairing, doneUpTo, coveredUpTo } = header;
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
@@ -117,7 +135,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const final = header.final && nextPoint(header.final);
 	const gerbicz = block === undefined ? undefined : { block, product: nextResidue(), checkDue, final };
 	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
-	return { iterations, state: { kind, exponent, current, verified, gerbicz, pairing, doneUpTo }, history };
+	return { iterations, state: { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo }, history };
 }
 
 /**

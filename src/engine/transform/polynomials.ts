@@ -6,7 +6,7 @@
 // variables ("fields"), most of them addresses. The field `polynomial` points to a descriptor of
 // the product, which has one entry for each coefficient, with the slots of both factors and of the
 // result. POLYNOMIAL gives the offsets in it.
-import { CONVOLVE_PARTS, type Kernel, POLYNOMIAL } from "../kernel/kernel.ts";
+import { type Kernel, POLYNOMIAL } from "../kernel/kernel.ts";
 import { binOrder, ODD_RADICES } from "../kernel/points.ts";
 import { PRODUCT_BYTES, type ThreadFields } from "./layout.ts";
 import { root } from "./roots.ts";
@@ -41,21 +41,20 @@ export function runPolynomialItem(
 		-1;
 	if (operation === POLYNOMIAL_OPERATION.convolve) return kernel.functions.convolve(count, oddRadixOf(count), item);
 	if (operation === POLYNOMIAL_OPERATION.carry)
-		return finishProduct(kernel, fields, resultSlot(fields.polynomial, item));
+		return finishProduct(kernel, fields, resultSlot(fields.polynomial, item), false);
 	// A product of two slots has its own descriptor, as a product of polynomials with one
 	// coefficient.
 	const descriptor = fields.products + item * PRODUCT_BYTES;
 	kernel.setField("polynomial", descriptor);
-	for (let part = 0; part < CONVOLVE_PARTS; part++) kernel.functions.convolve(1, 1, part);
+	finishProduct(kernel, fields, resultSlot(descriptor, 0), true);
 	kernel.setField("polynomial", fields.polynomial);
-	finishProduct(kernel, fields, resultSlot(descriptor, 0));
 }
 
 /**
- * The slot (-1 for none) holds the FFT of a product. settle() transforms it back and carries, and
+ * The slot (-1 for none) holds the FFT of a product, or gets it now if `isProduct`. settle() transforms it back and carries, and
  * prepareMultiplier() transforms it for the next product.
  */
-function finishProduct(kernel: Kernel, fields: ThreadFields, slot: number): void {
+function finishProduct(kernel: Kernel, fields: ThreadFields, slot: number, isProduct: boolean): void {
 	if (slot < 0) return;
 	const address = fields.slots + slot * fields.slotBytes;
 	// settle() works on the residue at `main`. Threads normally share its carry propagation, one
@@ -63,7 +62,7 @@ function finishProduct(kernel: Kernel, fields: ThreadFields, slot: number): void
 	kernel.setField("carries", fields.ownCarries);
 	kernel.setField("segments", 1);
 	kernel.setField("main", address);
-	kernel.functions.settle();
+	kernel.functions.settle(Number(isProduct));
 	for (const field of ["carries", "segments", "main"] as const) kernel.setField(field, fields[field]);
 	kernel.setField("multiplier", address);
 	kernel.functions.prepareMultiplier();

@@ -9,7 +9,9 @@ import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { StageOne, stageOneExponent } from "../../../src/engine/factoring/stage-one.ts";
 import { searchPMinusOne } from "../../../src/engine/factoring/p-minus-1.ts";
 import type { Bounds } from "../../../src/engine/factoring/p-minus-1-bound.ts";
-import { doneUpTo, StageTwo } from "../../../src/engine/factoring/stage-two.ts";
+import { coveredUpTo, StageTwo } from "../../../src/engine/factoring/stage-two.ts";
+import { chooseStageTwo, stageTwoStart } from "../../../src/engine/factoring/stage-two-plan.ts";
+import { decodeSave, encodeSave } from "../../../src/engine/saves/save-file.ts";
 import { bytesToBigInt } from "../../../src/engine/integers/residue-bytes.ts";
 import type { WorkContext } from "../../../src/engine/sequence/sequence-run.ts";
 import { gcd } from "../../../src/engine/integers/half-gcd.ts";
@@ -315,6 +317,7 @@ describe("both stages of P-1", () => {
 
 	it.each([
 		{ step: 30, length: 1, powers: 0, slots: 9 },
+		{ step: 30, length: 1, powers: 0, slots: 12 },
 		{ step: 30, length: 16, powers: 0, slots: 29 },
 	])("can stop anywhere, with %o", async (sizes) => {
 		const [b1, b2] = [20, 400];
@@ -327,11 +330,11 @@ describe("both stages of P-1", () => {
 			let stages = 0;
 			// Each stage stops as soon as it has made progress, and a new one resumes from its state.
 			while (covered < b2) {
-				const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, from: covered, b2, start });
-				while (!stage.finished && stage.state().doneUpTo === covered)
+				const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, b1, from: covered, b2, start });
+				while (!stage.finished && stage.state().coveredUpTo === covered)
 					await (stage.checkDue ? stage.check() : stage.advance(1));
 				const state = stage.state();
-				[covered, start] = [state.doneUpTo ?? 0, state.current.residue];
+				[covered, start] = [state.coveredUpTo ?? 0, state.current.residue];
 				stages++;
 			}
 			expect(stages).toBeGreaterThan(10);
@@ -349,7 +352,7 @@ describe("both stages of P-1", () => {
 			const squarer = new BigIntSquarer(2 * order);
 			const [base, start] = [residueBytes(9n, 2 * order), residueBytes(1n, 2 * order)];
 			const plan = { step: 30, length: 16, powers, slots: 29 + powers, squarings: 1 };
-			const stage = new StageTwo({ squarer, base, plan, from: b1, b2, start });
+			const stage = new StageTwo({ squarer, base, plan, b1, from: b1, b2, start });
 			while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
 			expect(bytesToBigInt(stage.result().residue) % BigInt(2 * order + 1), `${order}`).toBe(0n);
 		}
@@ -375,11 +378,38 @@ describe("both stages of P-1", () => {
 		},
 	);
 
+	it.each([9, 20, 40, 200])("cover each prime, also those below B2 / 13, with %i residues", async (slots) => {
+		const [b1, b2] = [11, 6_000];
+		const from = stageTwoStart(b1, b2);
+		const plan = chooseStageTwo(from, b2, slots)!;
+		const orders = sophieGermainPrimes(b1, 1_000);
+		expect(orders.filter((order) => 13 * 13 * order <= b2).length).toBeGreaterThan(1);
+		for (const order of orders) {
+			const [base, start] = [residueBytes(9n, 2 * order), residueBytes(1n, 2 * order)];
+			const stage = new StageTwo({ squarer: new BigIntSquarer(2 * order), base, plan, b1, from, b2, start });
+			while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
+			expect(bytesToBigInt(stage.result().residue) % BigInt(2 * order + 1), `${order}`).toBe(0n);
+		}
+	});
+
+	it("resume after the bound in a save of version 1.0.0", () => {
+		const point = { iteration: 30, shift: 0, residue: residueBytes(5n, 1213) };
+		const state = { kind: "P-1 stage 2", exponent: 1213, current: point, verified: point, doneUpTo: 5_055 } as const;
+		const file = Buffer.concat([
+			...encodeSave({ iterations: 1e9, state, history: { seconds: 0, errors: 0, roundOff: 0 } }),
+		]);
+		expect(coveredUpTo(decodeSave(file), 1000, 20_000)).toBe(5_055);
+	});
+
 	it("resume from a save of version 0.1.0, however large B2 is", () => {
 		const point = { iteration: 30_000, shift: 0, residue: new Uint8Array() };
 		const pairing = { from: 1000, step: 30, reach: 15 };
 		const state = { kind: "P-1 stage 2", exponent: 1213, current: point, verified: point, pairing } as const;
-		const done = doneUpTo({ iterations: 1e9, state, history: { seconds: 0, errors: 0, roundOff: 0 } }, 1000, 2 ** 40);
+		const done = coveredUpTo(
+			{ iterations: 1e9, state, history: { seconds: 0, errors: 0, roundOff: 0 } },
+			1000,
+			2 ** 40,
+		);
 		let primes = 0;
 		for (let number = 1001; number <= done + 2 * pairing.reach; number++) if (isPrime(number)) primes++;
 		expect(primes).toBe(point.iteration + 1);

@@ -29,22 +29,33 @@ export function emitPolynomials(e: Emitter): void {
 	if (e.independentLanes)
 		return e.line(
 			"export function convolve(count: i32, oddRadix: i32, part: i32): void {}",
-			"export function settle(): void {}",
+			"export function settle(isProduct: i32): void {}",
 		);
 	emitCopying(e);
 	emitPointProducts(e);
 	emitTransforms(e);
 	emitConvolution(e);
 	e.line(`
-/** Turns a coefficient of the result into a normal residue: transforms its rows back, and does a column pass, which carries. */
-export function settle(): void {
+function slotAddress(slot: usize): usize { return g_slots + slot * g_slotBytes; }
+/**
+ * Turns a coefficient of the result into a normal residue: transforms its rows back, and does a column pass, which carries. With isProduct, the
+ * polynomials have one coefficient and need no convolve(): each row is computed just before it is transformed.
+ */
+export function settle(isProduct: i32): void {
 	for (let s: i32 = 0; s < g_specialRows; s++) {
 		const p = g_main + specialRow(s) * g_pitch;
+		if (isProduct != 0) convolveSpecialRow(s, 1, 1);
 		inverseRow(p, specialRow(s), g_rowStages, 0, p);
 	}
+	const first = slotAddress(load<i32>(g_polynomial, ${POLYNOMIAL.entries + POLYNOMIAL.first}));
+	const second = slotAddress(load<i32>(g_polynomial, ${POLYNOMIAL.entries + POLYNOMIAL.second}));
 	for (let i: i32 = 0; i < g_pairCount; i++) {
 		const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
 		const p = g_main + r * g_pitch; const m = g_main + mirror * g_pitch;
+		const start: usize = r * g_pitch; const end: usize = mirror * g_pitch + g_columns * ${e.complexBytes};
+		if (isProduct != 0) multiplyPoints(
+			p, g_main + end, first + start, first + end, second + start, second + end,
+			g_columns / 4, g_rowRoots, rowTwiddlesOf(r) + (g_rowStages - 1) * ${e.rowTwiddlesBytes});
 		inverseRow(p, r, g_rowStages, 0, p);
 		inverseRow(m, mirror, g_rowStages, 1, m);
 	}
@@ -76,24 +87,24 @@ function emitCopying(e: Emitter): void {
 }
 
 /**
- * Emits multiplyPoints(), which multiplies the nodes that start at p, and their mirror nodes that
- * end at m, by those at p2 and m2.
+ * Emits multiplyPoints(), which multiplies the nodes that start at p1, and their mirror nodes that end
+ * at m1, by those at p2 and m2. The results go to p and m, which may be the same as either.
  */
 function emitPointProducts(e: Emitter): void {
 	e.block(
-		"function multiplyPoints(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void",
+		"function multiplyPoints(p: usize, m: usize, p1: usize, m1: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void",
 		() => {
 			const rowTwiddles = loadTwiddles(e, "rowTwiddles");
 			const quarter = e.constant(0.25);
 			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
-				e.line(`m -= ${e.nodeBytes}; m2 -= ${e.nodeBytes};`);
+				e.line(`m -= ${e.nodeBytes}; m1 -= ${e.nodeBytes}; m2 -= ${e.nodeBytes};`);
 				const [root] = nodeTwiddles(e, "roots", rowTwiddles);
-				const points = loadNode(e, "p");
-				const mirrors = loadNode(e, "m");
+				const points = loadNode(e, "p1");
+				const mirrors = loadNode(e, "m1");
 				multiplyNodes(e, { points, mirrors }, { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") }, quarter, root);
 				storeNode(e, "p", points);
 				storeNode(e, "m", mirrors);
-				e.line(`p += ${e.nodeBytes}; p2 += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
+				e.line(`p += ${e.nodeBytes}; p1 += ${e.nodeBytes}; p2 += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
 			});
 		},
 	);
@@ -113,7 +124,7 @@ function movePoints(polynomial: i32, offset: usize, mirror: usize, bytes: usize,
 	const scale = g_polynomial + ${POLYNOMIAL.scale}; const one = g_polynomial + ${POLYNOMIAL.one};
 	let entry: usize = g_polynomial + ${POLYNOMIAL.entries} + polynomial;
 	for (let i: i32 = 0; i < count; i++) {
-		const slotIndex = load<i32>(entry); const slot: usize = slotIndex; const matrix: usize = g_slots + slot * g_slotBytes;
+		const slotIndex = load<i32>(entry); const matrix = slotAddress(slotIndex);
 		if (polynomial == ${POLYNOMIAL.result}) {
 			if (slotIndex >= 0) {
 				copyPoints(area, matrix + offset, bytes, scale);
@@ -178,7 +189,7 @@ export function convolve(count: i32, oddRadix: i32, part: i32): void {
 			for (let j: i32 = 0; j < count; j++) {
 				const mirrorEnd: usize = (load<i32>(g_polynomial + j * ${entryBytes}, ${entries + mirror}) + 1) * stride;
 				multiplyPoints(
-					area + j * stride, area + mirrorEnd, area2 + j * stride, area2 + mirrorEnd,
+					area + j * stride, area + mirrorEnd, area + j * stride, area + mirrorEnd, area2 + j * stride, area2 + mirrorEnd,
 					nodesAtOnce, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
 			}
 			inverseTransformPolynomial(area, count, oddRadix, stride);

@@ -28,7 +28,7 @@ import {
 	transformNode,
 	TWIDDLES_BYTES,
 } from "./dft.ts";
-import type { Complex, Emitter } from "./emitter.ts";
+import { at, type Complex, type Emitter } from "./emitter.ts";
 import { emitLaneMixing } from "./lane-mixing.ts";
 import {
 	IS_SQUARING,
@@ -56,8 +56,9 @@ export function emitRowPass(e: Emitter): void {
 	emitRowStage(e, "inverse");
 	if (!e.independentLanes) emitLaneMixing(e);
 	for (const operation of POINT_OPERATIONS) emitLastStage(e, operation);
+	emitLastStage(e, "multiply", "Difference");
 	const hasShortRows = e.native && !e.independentLanes;
-	if (hasShortRows) emitLastStage(e, "square", { isOwnMirror: true });
+	if (hasShortRows) emitLastStage(e, "square", "Within");
 	emitRowSubtraction(e);
 	emitWholeRows(e);
 	emitPairs(e);
@@ -115,27 +116,33 @@ function emitRowStage(e: Emitter, direction: Direction): void {
 
 /**
  * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of
- * four vectors. p moves forward through a row, and m backward from the end of the mirror row. With
- * isOwnMirror, p and m are the two ends of special row 1, whose mirror points are in reversed
- * lanes.
+ * four vectors. p moves forward through a row, and m backward from the end of the mirror row. The
+ * variant "Difference" subtracts the subtrahend from the multiplier. In the variant "Within", p and m
+ * are the two ends of special row 1, whose mirror points are in reversed lanes.
  */
-function emitLastStage(e: Emitter, operation: PointOperation, { isOwnMirror = false } = {}): void {
+function emitLastStage(e: Emitter, operation: PointOperation, variant: "" | "Difference" | "Within" = ""): void {
 	const isProduct = operation === "multiply";
-	const name = `row${isProduct ? "Multiply" : "Square"}${isOwnMirror ? "Within" : ""}`;
+	const name = `row${isProduct ? "Multiply" : "Square"}${variant}`;
+	const loadMultiplier = (pointer: string): Complex[] => {
+		if (variant !== "Difference") return loadNode(e, pointer);
+		const subtrahend = loadNode(e, e.pointer(`${pointer} + toSubtrahend`));
+		return loadNode(e, pointer).map((z, leaf) => sub(e, z, at(subtrahend, leaf)));
+	};
 	e.block(
 		`function ${name}(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void`,
 		() => {
 			const rowTwiddles = loadTwiddles(e, "rowTwiddles");
 			const oneQuarter = e.constant(0.25);
-			const toMirrorLanes = isOwnMirror ? mirrorLanes(e, 1) : undefined;
+			const toMirrorLanes = variant === "Within" ? mirrorLanes(e, 1) : undefined;
 			const matchLanes = (node: readonly Complex[]) => (toMirrorLanes === undefined ? node : node.map(toMirrorLanes));
+			if (variant === "Difference") e.line("const toSubtrahend: usize = g_subtrahend - g_multiplier;");
 			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 				e.line(`m -= ${e.nodeBytes};`);
 				if (isProduct) e.line(`m2 -= ${e.nodeBytes};`);
 				const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
 				const points = transformNode(e, "forward", loadNode(e, "p"), twiddles);
 				const mirrors = transformNode(e, "forward", matchLanes(loadNode(e, "m")), mirrorTwiddles(e, twiddles));
-				const multiplier = isProduct ? { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") } : undefined;
+				const multiplier = isProduct ? { points: loadMultiplier("p2"), mirrors: loadMultiplier("m2") } : undefined;
 				multiplyNodes(e, { points, mirrors }, multiplier, oneQuarter, twiddles[0]);
 				storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
 				storeNode(e, "m", matchLanes(transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles))));
@@ -147,7 +154,7 @@ function emitLastStage(e: Emitter, operation: PointOperation, { isOwnMirror = fa
 }
 
 /**
- * Emits subtractRow(), which computes a row of multiplier - subtrahend for
+ * Emits subtractRow(), which computes a special row of multiplier - subtrahend for
  * OPERATION.multiplyDifference.
  */
 function emitRowSubtraction(e: Emitter): void {
@@ -232,12 +239,10 @@ function processPair(i: i32, nextPair: i32, operation: i32): void {
 	const nextRow: usize = g_main + load<i32>(next) * g_pitch; const nextMirror: usize = g_main + load<i32>(next, 4) * g_pitch;
 	forwardRow(p, r, stages, nextRow);
 	${forwardMirrorName(e)}(m, mirror, stages, nextMirror);
-	let p2: usize = 0; let m2: usize = 0;
-	if (operation >= ${OPERATION.multiply}) {
-		p2 = multiplierRow(r, operation, g_scratch);
-		m2 = multiplierRow(mirror, operation, g_scratch + bytes);
-	}
-	rowProduct(operation, p, m + bytes, p2, m2 + bytes, g_columns / 4, g_rowRoots, rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes});
+	const p2: usize = g_multiplier + r * g_pitch; const m2: usize = g_multiplier + mirror * g_pitch + bytes;
+	const rowTwiddles = rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes};
+	if (operation == ${OPERATION.multiplyDifference}) rowMultiplyDifference(p, m + bytes, p2, m2, g_columns / 4, g_rowRoots, rowTwiddles);
+	else rowProduct(operation, p, m + bytes, p2, m2, g_columns / 4, g_rowRoots, rowTwiddles);
 	// In machine code, mixing the lanes has prefetched the first half of the next rows.
 	inverseRow(p, r, stages, 0, nextRow + half);
 	inverseRow(m, mirror, stages, 1, nextMirror + half);
