@@ -53,7 +53,9 @@ const STEPS = [
 	6, 12, 18, 30, 60, 90, 120, 150, 210, 330, 420, 630, 840, 1050, 1260, 1470, 2310, 4620, 6930, 9240,
 ] as const;
 /** Numbers of coefficients in the products of polynomials. */
-const LENGTHS = [48, 64, 80, 112, 192, 256, 320, 448, 768, 1024, 1280, 1792, 3072] as const;
+const LENGTHS = [
+	48, 64, 80, 96, 112, 128, 160, 192, 256, 320, 384, 448, 512, 640, 768, 1024, 1280, 1536, 1792, 2048, 2560, 3072,
+] as const;
 
 /**
  * The pair method has at most this many baby steps for each one that it needs. More hardly give more
@@ -148,7 +150,7 @@ function polynomialConfigurations(step: number): Configuration[] {
 
 /** The cost of a product of polynomials without the carries, as measured. */
 export function convolutionCost(length: number): number {
-	return 0.3 * length * (Math.log2(length) - 1);
+	return 0.25 * length * (Math.log2(length) - 1);
 }
 
 function primeFactorsOf(step: number): number[] {

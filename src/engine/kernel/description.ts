@@ -65,7 +65,7 @@ type LaneMove =
 	/** L = 4: (b[0], a[1], a[2], a[3]) */
 	| "replaceFirstLane";
 
-export type MaskedOperation = "sub" | "copy";
+export type MaskedOperation = "sub" | "addIntegers" | "copy";
 
 /**
  * `pointer` is the name of a variable, or in machine code also the sum of a variable and an index,

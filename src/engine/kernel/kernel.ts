@@ -100,7 +100,7 @@ export interface KernelFunctions {
 	 * Computes one of the CONVOLVE_PARTS parts of a cyclic product of polynomials. The results still
 	 * need settle().
 	 */
-	convolve(coefficients: number, oddRadix: number, part: number): void;
+	convolve(coefficients: number, firstRadix: number, part: number): void;
 	/**
 	 * Turns the result of convolve() at `main` into a normal residue: transforms its rows back, and
 	 * does a column pass, which carries. If `isProduct` is 1, the polynomials have one coefficient, and

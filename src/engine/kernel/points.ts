@@ -15,13 +15,13 @@ export const WIDE_POINT_COUNTS = [9, 21] as const;
 /** Values of F. A transform without an odd stage has F = 1. */
 export const ODD_RADICES = [3, 5, 7] as const;
 
-/**
- * Products of polynomials use an FFT without the first stage. Returns its shortest length for this
- * many coefficients: a power of 4, possibly times F.
- */
+/** The FFT over the coefficients of polynomials may begin with one of these; the rest is radix 4. */
+export const POLYNOMIAL_RADICES: readonly number[] = [...ODD_RADICES, 2, 6, 10];
+
+/** Returns the shortest length of that FFT for this many coefficients. */
 export function polynomialLength(coefficients: number): number {
-	const lengths = [1, ...ODD_RADICES].map((radix) => {
-		let length: number = radix;
+	const lengths = [1, ...POLYNOMIAL_RADICES].map((radix) => {
+		let length = radix;
 		while (length < coefficients) length *= 4;
 		return length;
 	});

@@ -180,7 +180,7 @@ export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Ke
 			iterate: (count, operation) => void entries.iterate(globalsAddress, count, operation),
 			iterateTogether: (count, operation) => void entries.iterateTogether(globalsAddress, count, operation),
 			prepareMultiplier: () => void entries.prepareMultiplier(globalsAddress),
-			convolve: (count, oddRadix, part) => void entries.convolve(globalsAddress, count, oddRadix, part),
+			convolve: (count, firstRadix, part) => void entries.convolve(globalsAddress, count, firstRadix, part),
 			settle: (isProduct) => void entries.settle(globalsAddress, isProduct),
 			loadGroup: (group) => void entries.loadGroup(globalsAddress, group),
 			readGroup: (group) => void entries.readGroup(globalsAddress, group),

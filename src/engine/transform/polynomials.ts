@@ -7,7 +7,7 @@
 // the product, which has one entry for each coefficient, with the slots of both factors and of the
 // result. POLYNOMIAL gives the offsets in it.
 import { type Kernel, POLYNOMIAL } from "../kernel/kernel.ts";
-import { binOrder, ODD_RADICES } from "../kernel/points.ts";
+import { binOrder, POLYNOMIAL_RADICES } from "../kernel/points.ts";
 import { PRODUCT_BYTES, type ThreadFields } from "./layout.ts";
 import { root } from "./roots.ts";
 
@@ -39,7 +39,7 @@ export function runPolynomialItem(
 	const resultSlot = (descriptor: number, entry: number): number =>
 		new Int32Array(buffer, descriptor + POLYNOMIAL.entries + entry * POLYNOMIAL.entryBytes + POLYNOMIAL.result, 1)[0] ??
 		-1;
-	if (operation === POLYNOMIAL_OPERATION.convolve) return kernel.functions.convolve(count, oddRadixOf(count), item);
+	if (operation === POLYNOMIAL_OPERATION.convolve) return kernel.functions.convolve(count, firstRadixOf(count), item);
 	if (operation === POLYNOMIAL_OPERATION.carry)
 		return finishProduct(kernel, fields, resultSlot(fields.polynomial, item), false);
 	// A product of two slots has its own descriptor, as a product of polynomials with one
@@ -68,9 +68,9 @@ function finishProduct(kernel: Kernel, fields: ThreadFields, slot: number, isPro
 	kernel.functions.prepareMultiplier();
 }
 
-/** A length is a power of 4 times 1, 3, 5 or 7. Returns this factor. */
-function oddRadixOf(length: number): number {
-	return ODD_RADICES.find((radix) => length % radix === 0) ?? 1;
+/** A length is a power of 4 times this. */
+function firstRadixOf(length: number): number {
+	return POLYNOMIAL_RADICES.find((radix) => Number.isInteger(Math.log2(length / radix) / 2) && length >= radix) ?? 1;
 }
 
 export interface PolynomialTables {
@@ -88,10 +88,10 @@ export function polynomialTables(length: number): PolynomialTables {
 	// The nodes of the current stage. Each is a polynomial in y modulo y^(length / nodes) - exp(2 pi
 	// i angle / nodes), and a stage splits it into `radix` new ones.
 	let angles = [0];
-	const oddRadix = oddRadixOf(length);
+	const firstRadix = firstRadixOf(length);
 	while (angles.length < length) {
 		const nodes = angles.length;
-		const radix = nodes < oddRadix ? oddRadix : 4;
+		const radix = nodes < firstRadix ? firstRadix : 4;
 		for (const angle of angles)
 			for (let power = 1; power < radix; power++) roots.push(...root(power * angle, nodes * radix));
 		angles = angles.flatMap((angle) => binOrder(radix).map((bin) => angle + bin * nodes));

@@ -8,7 +8,7 @@ import { isPrime, primesUpTo } from "../../../src/engine/integers/primes.ts";
 it("covers all primes in the end, and after each giant step those that it reports", () => {
 	const steps = constantFrom(6, 30, 90, 210, 330);
 	const number = (min: number, max: number) => integer({ min, max });
-	assert(
+	void assert(
 		property(steps, number(0, 60), number(11, 3_000), number(1, 5_000), (step, spare, from, length) => {
 			const babySteps = babyStepsOf(step, babyStepsOf(step).length + spare);
 			const to = from + length;

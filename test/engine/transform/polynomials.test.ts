@@ -13,16 +13,18 @@ const BITS_PER_WORD = 16;
  * and shapes with and without column stages.
  */
 const WORDS = [256, 320, 384, 448, 1152, 1280, 2688];
+/** Numbers of coefficients: each first radix, and one and two stages of radix 4 after it. */
+const COUNTS = [32, 1, 2, 3, 5, 6, 7, 10, 12, 16];
 
 describe("products of polynomials", () => {
 	it.each(availableKernels())(
 		"agree with BigInt for %s, as do products of slots, in every shape, with one thread or several",
 		(kernel) => {
 			const shapes = WORDS.flatMap((words) => shapesFor(words, lanesOf(kernel)));
-			expect(shapes.length).toBeGreaterThan(9);
+			expect(shapes.length).toBeGreaterThanOrEqual(COUNTS.length);
 			for (const [i, shape] of shapes.entries()) {
 				const exponent = BITS_PER_WORD * shape.length + 1;
-				const count = [1, 3, 4, 5, 12][i % 5] ?? 1;
+				const count = COUNTS[i % COUNTS.length] ?? 1;
 				const squarer = new TransformSquarer({
 					exponent,
 					shape,
@@ -44,6 +46,7 @@ describe("products of polynomials", () => {
 					void [...each.multiplyPolynomials(first, second, first)];
 					void [...each.multiplyPolynomials(first, first, second)];
 					void [...each.multiplySlots(first.map((slot) => [slot, slot, count] as const).slice(1))];
+					void [...each.multiplySlots([[0, count, 0]]), ...each.multiplySlots([[count, 0, 0]])];
 				}
 				for (let slot = 0; slot < 2 * count; slot++) {
 					for (const each of [squarer, reference]) {

@@ -16,14 +16,14 @@
 // g_NAME is the field NAME of FIELDS in ../kernel.ts; g_points is T. turn.ts emits turnShort() and
 // all functions named ...Columns, and explains their parameters.
 import { columnWeightDoubles, FLAG_BYTES, maxLengthWithWeightTable } from "../kernel.ts";
-import { ODD_RADICES } from "../points.ts";
+import { ODD_RADICES, POLYNOMIAL_RADICES } from "../points.ts";
 import { carryForFirstColumn } from "./carry.ts";
 import { type Direction, transformAt, transformNode, TWIDDLES_BYTES } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
 
 export function emitColumnPass(e: Emitter): void {
 	for (const direction of ["forward", "inverse"] as const) {
-		for (const radix of [4, ...ODD_RADICES]) emitStage(e, direction, radix);
+		for (const radix of [4, ...(e.independentLanes ? ODD_RADICES : POLYNOMIAL_RADICES)]) emitStage(e, direction, radix);
 		emitOddStage(e, direction);
 		if (e.avx512) emitDoubleStage(e, direction);
 	}
@@ -250,11 +250,11 @@ function emitDoubleStage(e: Emitter, direction: Direction): void {
 }
 
 /**
- * Returns a statement that calls the stage for the odd radix in the emitted variable `radix`. It
- * does nothing if that is 1.
+ * Returns a statement that calls the stage for the emitted variable `radix`. It does nothing if
+ * that is 1, and otherwise it must be one of `radices`.
  */
-export function oddStageCall(direction: Direction, radix: string, args: string): string {
-	const cases = ODD_RADICES.map((each) => `case ${each}: ${stageName(direction, each)}(${args}); break;`);
+export function stageCall(direction: Direction, radices: readonly number[], radix: string, args: string): string {
+	const cases = radices.map((each) => `case ${each}: ${stageName(direction, each)}(${args}); break;`);
 	return `switch (${radix}) { ${cases.join(" ")} }`;
 }
 
@@ -269,6 +269,6 @@ function ${direction === "forward" ? "oddForwardStage" : "oddInverseStage"}(k: i
 	const node = buffer + k * (g_rows / g_points) * stride;
 	const rows = g_rows / g_chunks;
 	const roots = g_oddRoots + k * (g_oddRadix - 1) * ${2 * BYTES_PER_DOUBLE};
-	${oddStageCall(direction, "g_oddRadix", "node, 1, rows, stride, width, roots")}
+	${stageCall(direction, ODD_RADICES, "g_oddRadix", "node, 1, rows, stride, width, roots")}
 }`);
 }

@@ -18,7 +18,8 @@
 // g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are
 // not defined here.
 import { CONVOLVE_PARTS, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
-import { oddStageCall } from "./column-pass.ts";
+import { POLYNOMIAL_RADICES } from "../points.ts";
+import { stageCall } from "./column-pass.ts";
 import { loadTwiddles, nodeTwiddles, TWIDDLES_BYTES } from "./dft.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 import { loadNode, multiplyNodes, storeNode } from "./point-product.ts";
@@ -28,7 +29,7 @@ export function emitPolynomials(e: Emitter): void {
 	// exports.
 	if (e.independentLanes)
 		return e.line(
-			"export function convolve(count: i32, oddRadix: i32, part: i32): void {}",
+			"export function convolve(count: i32, firstRadix: i32, part: i32): void {}",
 			"export function settle(isProduct: i32): void {}",
 		);
 	emitCopying(e);
@@ -65,15 +66,19 @@ export function settle(isProduct: i32): void {
 }`);
 }
 
-/** Emits copyPoints(), which also multiplies by the double at `scale`, and clearPoints(). */
+/**
+ * Emits copyPoints(), which also multiplies by the double at `scale` and prefetches as many bytes at
+ * `ahead`, and clearPoints().
+ */
 function emitCopying(e: Emitter): void {
-	e.block("function copyPoints(from: usize, to: usize, bytes: usize, scale: usize): void", () => {
+	e.block("function copyPoints(from: usize, to: usize, bytes: usize, scale: usize, ahead: usize): void", () => {
 		const scale = e.broadcast("scale");
 		e.line("const end: usize = from + bytes;");
 		e.block("while (from < end)", () => {
+			e.prefetch("ahead", 0, e.complexBytes);
 			const { re, im } = e.loadComplex("from");
 			e.storeComplex("to", { re: e.mul(re, scale), im: e.mul(im, scale) });
-			e.line(`from += ${e.complexBytes}; to += ${e.complexBytes};`);
+			e.line(`from += ${e.complexBytes}; to += ${e.complexBytes}; ahead += ${e.complexBytes};`);
 		});
 	});
 	e.block("function clearPoints(to: usize, bytes: usize): void", () => {
@@ -115,6 +120,15 @@ function emitPointProducts(e: Emitter): void {
  * coefficients with its inverse.
  */
 function emitTransforms(e: Emitter): void {
+	const lastForwardStages = `
+		if (rows == 16) { columnForwardStage16(area, nodes, stride, stride, roots, roots + nodes * ${TWIDDLES_BYTES}); return; }`;
+	const firstInverseStages = `
+	if (nodes >= 4 * firstRadix) {
+		const innerRoots: usize = roots - nodes * ${TWIDDLES_BYTES};
+		roots = innerRoots - nodes / 4 * ${TWIDDLES_BYTES};
+		columnInverseStage16(area, nodes / 4, stride, stride, roots, innerRoots);
+		rows = 16; nodes = nodes / 16;
+	}`;
 	e.line(`
 /**
  * \`polynomial\` is POLYNOMIAL.first, second or result. For the first two, this copies \`bytes\` bytes at \`offset\` and at \`mirror\` from each coefficient's
@@ -125,39 +139,43 @@ function movePoints(polynomial: i32, offset: usize, mirror: usize, bytes: usize,
 	let entry: usize = g_polynomial + ${POLYNOMIAL.entries} + polynomial;
 	for (let i: i32 = 0; i < count; i++) {
 		const slotIndex = load<i32>(entry); const matrix = slotAddress(slotIndex);
+		// The slot of the coefficient after the next one is prefetched.
+		const later = slotAddress(max(0, load<i32>(entry, ${2 * POLYNOMIAL.entryBytes})));
 		if (polynomial == ${POLYNOMIAL.result}) {
 			if (slotIndex >= 0) {
-				copyPoints(area, matrix + offset, bytes, scale);
-				copyPoints(area + bytes, matrix + mirror, bytes, scale);
+				copyPoints(area, matrix + offset, bytes, scale, later + offset);
+				copyPoints(area + bytes, matrix + mirror, bytes, scale, later + mirror);
 			}
 		} else if (slotIndex < 0) clearPoints(area, 2 * bytes);
 		else {
-			copyPoints(matrix + offset, area, bytes, one);
-			copyPoints(matrix + mirror, area + bytes, bytes, one);
+			copyPoints(matrix + offset, area, bytes, one, later + offset);
+			copyPoints(matrix + mirror, area + bytes, bytes, one, later + mirror);
 		}
 		entry += ${POLYNOMIAL.entryBytes}; area += 2 * bytes;
 	}
 }
-/** The FFT over the \`count\` rows of the work area at \`area\`: an odd stage unless oddRadix is 1, then stages of radix 4. */
-function transformPolynomial(area: usize, count: i32, oddRadix: i32, stride: usize): void {
-	let rows: i32 = count / oddRadix; let nodes: i32 = oddRadix; let roots: usize = g_polynomialRoots;
-	${oddStageCall("forward", "oddRadix", "area, 1, rows, stride, stride, roots")}
-	roots += (oddRadix - 1) * ${2 * BYTES_PER_DOUBLE};
+/** The FFT over the \`count\` rows of the work area at \`area\`: a stage of radix firstRadix unless that is 1, then stages of radix 4. */
+function transformPolynomial(area: usize, count: i32, firstRadix: i32, stride: usize): void {
+	let rows: i32 = count / firstRadix; let nodes: i32 = firstRadix; let roots: usize = g_polynomialRoots;
+	${stageCall("forward", POLYNOMIAL_RADICES, "firstRadix", "area, 1, rows, stride, stride, roots")}
+	roots += (firstRadix - 1) * ${2 * BYTES_PER_DOUBLE};
 	while (rows > 1) {
+		${e.avx512 ? lastForwardStages : ""}
 		rows = rows / 4;
 		columnForwardStage4(area, nodes, rows, stride, stride, roots);
 		roots += nodes * ${TWIDDLES_BYTES}; nodes = nodes * 4;
 	}
 }
-function inverseTransformPolynomial(area: usize, count: i32, oddRadix: i32, stride: usize): void {
+function inverseTransformPolynomial(area: usize, count: i32, firstRadix: i32, stride: usize): void {
 	let rows: i32 = 1; let nodes: i32 = count / 4; let roots: usize = g_polynomialRoots + (count - 1) * ${2 * BYTES_PER_DOUBLE};
-	while (nodes >= oddRadix) {
+	${e.avx512 ? firstInverseStages : ""}
+	while (nodes >= firstRadix) {
 		roots -= nodes * ${TWIDDLES_BYTES};
 		columnInverseStage4(area, nodes, rows, stride, stride, roots);
 		rows = rows * 4; nodes = nodes / 4;
 	}
 	roots = g_polynomialRoots;
-	${oddStageCall("inverse", "oddRadix", "area, 1, rows, stride, stride, roots")}
+	${stageCall("inverse", POLYNOMIAL_RADICES, "firstRadix", "area, 1, rows, stride, stride, roots")}
 }`);
 }
 
@@ -168,7 +186,7 @@ function inverseTransformPolynomial(area: usize, count: i32, oddRadix: i32, stri
 function emitConvolution(e: Emitter): void {
 	const { first, second, result, entries, mirror, entryBytes } = POLYNOMIAL;
 	e.line(`
-export function convolve(count: i32, oddRadix: i32, part: i32): void {
+export function convolve(count: i32, firstRadix: i32, part: i32): void {
 	const nodes: i32 = g_columns / 4; const area = g_polynomialArea; const twiddleBytes: i32 = ${e.rowTwiddlesBytes};
 	// The work area should fit the cache. For each coefficient it has the nodes and the mirror nodes of both polynomials.
 	let nodesAtOnce: i32 = nodes;
@@ -183,23 +201,23 @@ export function convolve(count: i32, oddRadix: i32, part: i32): void {
 			const offset: usize = r * g_pitch + node * ${e.nodeBytes};
 			const mirrorOffset: usize = mirror * g_pitch + (nodes - node - nodesAtOnce) * ${e.nodeBytes};
 			movePoints(${first}, offset, mirrorOffset, half, area, count);
-			transformPolynomial(area, count, oddRadix, stride);
+			transformPolynomial(area, count, firstRadix, stride);
 			movePoints(${second}, offset, mirrorOffset, half, area2, count);
-			transformPolynomial(area2, count, oddRadix, stride);
+			transformPolynomial(area2, count, firstRadix, stride);
 			for (let j: i32 = 0; j < count; j++) {
 				const mirrorEnd: usize = (load<i32>(g_polynomial + j * ${entryBytes}, ${entries + mirror}) + 1) * stride;
 				multiplyPoints(
 					area + j * stride, area + mirrorEnd, area + j * stride, area + mirrorEnd, area2 + j * stride, area2 + mirrorEnd,
 					nodesAtOnce, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
 			}
-			inverseTransformPolynomial(area, count, oddRadix, stride);
+			inverseTransformPolynomial(area, count, firstRadix, stride);
 			movePoints(${result}, offset, mirrorOffset, half, area, count);
 		}
 	}
-	if (part == 0) for (let s: i32 = 0; s < g_specialRows; s++) convolveSpecialRow(s, count, oddRadix);
+	if (part == 0) for (let s: i32 = 0; s < g_specialRows; s++) convolveSpecialRow(s, count, firstRadix);
 }
 /** The same for special row s, a row that contains its own mirror points. It is processed as a whole, with copies of the mirror points in four spare rows. */
-function convolveSpecialRow(s: i32, count: i32, oddRadix: i32): void {
+function convolveSpecialRow(s: i32, count: i32, firstRadix: i32): void {
 	const rowBytes: usize = g_columns * ${e.complexBytes}; const half: usize = g_columns * ${e.complexBytes / 2};
 	const offset: usize = specialRow(s) * g_pitch;
 	const area: usize = g_polynomialArea; const area2: usize = area + count * rowBytes;
@@ -207,9 +225,9 @@ function convolveSpecialRow(s: i32, count: i32, oddRadix: i32): void {
 	const mirrorsOfJ: usize = area2 + count * rowBytes; const mirrorsOfJ2 = mirrorsOfJ + rowBytes;
 	const mirrorsOfM = mirrorsOfJ2 + rowBytes; const mirrorsOfM2 = mirrorsOfM + rowBytes;
 	movePoints(${first}, offset, offset + half, half, area, count);
-	transformPolynomial(area, count, oddRadix, rowBytes);
+	transformPolynomial(area, count, firstRadix, rowBytes);
 	movePoints(${second}, offset, offset + half, half, area2, count);
-	transformPolynomial(area2, count, oddRadix, rowBytes);
+	transformPolynomial(area2, count, firstRadix, rowBytes);
 	for (let j: i32 = 0; j < count; j++) {
 		const m = load<i32>(g_polynomial + j * ${entryBytes}, ${entries + mirror});
 		// Rows j and m contain each other's mirror points. They are copied before the products overwrite them.
@@ -219,7 +237,7 @@ function convolveSpecialRow(s: i32, count: i32, oddRadix: i32): void {
 		specialMultiply(area + j * rowBytes, mirrorsOfJ, area2 + j * rowBytes, mirrorsOfJ2, weights);
 		if (m > j) specialMultiply(area + m * rowBytes, mirrorsOfM, area2 + m * rowBytes, mirrorsOfM2, weights);
 	}
-	inverseTransformPolynomial(area, count, oddRadix, rowBytes);
+	inverseTransformPolynomial(area, count, firstRadix, rowBytes);
 	movePoints(${result}, offset, offset + half, half, area, count);
 }`);
 }
