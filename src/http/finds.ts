@@ -61,17 +61,16 @@ export class Finds {
 			tested: false,
 			messages: [],
 		};
-		const knownMessages = new Set(before.messages.map(entryKey));
+		// A flood must not cost a key for each stored message.
+		const isNew = (message: MessageEntry): boolean =>
+			!before.messages.some((known) => known.timestamp === message.timestamp && entryKey(known) === entryKey(message));
 		const after: SeenFind = {
 			exponent,
 			finder: finder ?? before.finder,
 			// A node that was reset accepts the prime a second time. We keep the earlier time.
 			agreed: before.agreed ?? agreed,
 			tested: tested || before.tested,
-			messages: [...before.messages, ...messages.filter((message) => !knownMessages.has(entryKey(message)))].slice(
-				0,
-				MAX_MESSAGES,
-			),
+			messages: [...before.messages, ...messages.filter(isNew)].slice(0, MAX_MESSAGES),
 		};
 		const isSame = after.finder === before.finder && after.agreed === before.agreed && after.tested === before.tested;
 		if (isSame && after.messages.length === before.messages.length) return null;
