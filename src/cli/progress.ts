@@ -11,6 +11,11 @@ import { canDraw } from "./terminal/style.ts";
  */
 const LINE_INTERVAL_MS = 30_000;
 const FIRST_LINE_DELAY_MS = 5_000;
+/**
+ * Tuning and the gcd only guess their progress from the time spent. From this share on they have
+ * taken longer than expected, and nobody knows how much is left.
+ */
+const MAX_GUESSED_SHARE = 0.9;
 const CLEAR_LINE = "\r\u001B[K";
 
 export type Progress = FactorProgress | StepProgress;
@@ -68,7 +73,8 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 		const label = labelOf(progress);
 		if (estimate.label !== label) estimate = { label, smoother: new RemainingTime() };
 		const secondsToGo = estimate.smoother.update(now() / 1_000, remainingSeconds(progress));
-		const times = [`${duration(secondsToGo)} to go`, ...extra(secondsToGo)];
+		const isOverdue = (progress.kind === "gcd" || progress.kind === "tuning") && progress.done > MAX_GUESSED_SHARE;
+		const times = [...(isOverdue ? [] : [`${duration(secondsToGo)} to go`]), ...extra(secondsToGo)];
 		if (progress.kind === "TF") {
 			const { exponent, done, bits } = progress;
 			return [`M${exponent}: ${percent(done, 1)} of the candidates below 2^${bits.toFixed(1)}`, ...times].join(", ");

@@ -17,6 +17,13 @@ const PROGRESS: TestProgress = {
 };
 
 describe("the progress line", () => {
+	it("has no time left for a gcd that takes longer than expected", () => {
+		const written: string[] = [];
+		const line = progressLine({ stream: { isTTY: true, write: (text) => written.push(text) }, now: () => 0 });
+		for (const done of [0.5, 0.95]) line.show({ exponent: 160_000_103, kind: "gcd", done, secondsToGo: 40 });
+		expect(written).toEqual(["\r\u001B[KM160000103 gcd 50.00 %, 40 s to go", "\r\u001B[KM160000103 gcd 95.00 %"]);
+	});
+
 	it("is updated in place on a terminal, cut at a comma to fit the width, and removed at the end", () => {
 		const written: string[] = [];
 		const line = progressLine({

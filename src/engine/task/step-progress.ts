@@ -8,7 +8,7 @@ import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run
 /** The duration of each step on a typical machine. */
 const EXPECTED_SECONDS = {
 	tuning: (exponent: number): number => 1 + exponent / 5e6,
-	gcd: (exponent: number): number => 0.7 * (exponent / 1e6) ** 1.15,
+	gcd: (exponent: number): number => 0.9 * (exponent / 1e6) ** 1.2,
 } as const;
 /** At least this share of the expected time is assumed to remain. */
 const MIN_REMAINING_SHARE = 0.1;
