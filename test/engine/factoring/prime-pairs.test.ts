@@ -5,10 +5,10 @@ import { pairUp } from "../../../src/engine/factoring/prime-pairs.ts";
 import { babyStepsOf } from "../../../src/engine/factoring/stage-two-plan.ts";
 import { isPrime, primesUpTo } from "../../../src/engine/integers/primes.ts";
 
-it("covers all primes in the end, and after each giant step those that it reports", () => {
+it("covers all primes in the end, and after each giant step those that it reports", async () => {
 	const steps = constantFrom(6, 30, 90, 210, 330);
 	const number = (min: number, max: number) => integer({ min, max });
-	void assert(
+	await assert(
 		property(steps, number(0, 60), number(11, 3_000), number(1, 5_000), (step, spare, from, length) => {
 			const babySteps = babyStepsOf(step, babyStepsOf(step).length + spare);
 			const to = from + length;
