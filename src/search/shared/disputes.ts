@@ -117,14 +117,17 @@ export class Disputes {
 
 	/**
 	 * The trusted, working key that has no result for the exponent and the highest pseudo-random
-	 * weight is responsible (rendezvous hashing).
+	 * weight is responsible (rendezvous hashing). So is this node if a trusted key has repeated its
+	 * residue: that may be a copy, so only a second test lets it reject anybody.
 	 */
 	#isResponsible(exponent: number): boolean {
 		const { activeKeys, keyHashOf, knowledge, trust } = this.#dependencies;
-		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
+		const records = knowledge.records(exponent);
+		const own = records.find(({ key }) => key === OWN);
+		if (own !== undefined)
+			return records.some(({ key, res64 }) => key !== OWN && res64 === own.res64 && trust.isTrusted(key));
+		const involved = new Set(records.map(({ key }) => key));
 		const others = [...activeKeys()].filter((key) => !involved.has(key) && trust.isTrusted(key));
-		return (
-			!involved.has(OWN) && others.every((key) => weight(keyHashOf(key), exponent) < weight(keyHashOf(OWN), exponent))
-		);
+		return others.every((key) => weight(keyHashOf(key), exponent) < weight(keyHashOf(OWN), exponent));
 	}
 }

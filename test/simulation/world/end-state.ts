@@ -36,7 +36,11 @@ export function missingWork(
 		const state = evidence.knowledge.state(exponent);
 		// A long test is not repeated once somebody has checked its proof.
 		const isProved = state === "double-checked" && isLongTest(exponent, daemon.secondsPerTest(exponent));
-		const isNeedless = evidence.checks.isTooFarAhead(exponent) || state === "factored" || isProved;
+		// A check that was left to a proof ends when its prover is rejected.
+		const isMoot = evidence.knowledge
+			.records(exponent)
+			.some(({ key, kind }) => kind === "PRP" && evidence.trust.isRejected(key));
+		const isNeedless = evidence.checks.isTooFarAhead(exponent) || state === "factored" || isProved || isMoot;
 		if (!isNeedless && !evidence.isTestedHere(exponent)) return `its check of ${exponent} was never done`;
 	}
 	for (const exponent of facts.exponents) {
