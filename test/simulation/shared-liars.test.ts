@@ -21,6 +21,12 @@ const MAX_MS = 1_200_000;
  */
 const MAX_SLOWDOWN = 1 / 0.85;
 
+/**
+ * A liar that notices its mistake continues under a new key, at a time that chance decides. The
+ * leases of that key count until it is rejected, which must happen within this time.
+ */
+const EXPOSURE_MS = 20_000;
+
 /** How long the search takes without a liar, by seed. */
 const baselineMs = new Map<number, number>();
 
@@ -29,8 +35,11 @@ class LeaseShare {
 	readonly #samples: { readonly blocks: number; readonly liarBlocks: number }[] = [];
 
 	constructor({ clock }: SharedNetwork, liar: SimulatedDaemon, honest: readonly SimulatedDaemon[]) {
+		let latest = { key: liar.key, since: 0 };
 		const sample = (): void => {
-			for (const { core } of honest) this.#sample(clock.now, core.shared!, liar.key);
+			if (latest.key !== liar.key) latest = { key: liar.key, since: clock.now };
+			const isExposed = liar.core.shared!.mistakes.recent.length === 0 || clock.now - latest.since >= EXPOSURE_MS;
+			if (isExposed) for (const { core } of honest) this.#sample(clock.now, core.shared!, liar.key);
 			clock.after(5_000, sample);
 		};
 		clock.after(5_000, sample);
@@ -121,8 +130,7 @@ describe("one dishonest node among eight honest ones", () => {
 			liar.lie = lie;
 			liar.checksInvariants = false;
 		};
-		// The leases of a rejected key are ignored. A liar that notices its mistake continues under a
-		// new key, whose leases count until that is rejected, too.
+		// The leases of a rejected key are ignored.
 		for (const network of searchWithLiar(corrupt, 0.1 / HONEST)) {
 			const { key } = network.daemons[HONEST]!;
 			for (const { core } of network.daemons.slice(0, HONEST)) {
