@@ -65,7 +65,7 @@ export default class MutantRunner extends TestRunner {
 		const startedAt = processorMs();
 		Object.assign(run, { steps: 0, maxSteps: Infinity }).differs.fill(0);
 		await body();
-		const isCheap = processorMs() - startedAt <= run.maxTestMs;
+		const isCheap = processorMs() - startedAt < run.maxTestMs;
 		run.maxSteps = 20 * run.steps + 100_000;
 		const failing: string[] = [];
 		for (const [number, { id }] of run.mutants.entries()) {

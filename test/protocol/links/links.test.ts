@@ -321,3 +321,23 @@ it("a peer of version 1 gets one lease, request or batch in each message, except
 	const [first, second] = old.got("LEASE").map(({ msg_id }) => msg_id);
 	expect([second! - first!, node.of("fault")]).toEqual([1, []]);
 });
+
+it("a node that is asleep keeps only the first HAVE, KEY and PROOF of a link for later, at most 32", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const [ann, bob, eve] = [node.connect(), node.partner(), node.connect()];
+	node.feed({ type: "sleep" });
+	ann.sendLine("?");
+	ann.send("PRIME", 2);
+	ann.have();
+	ann.proveKey();
+	bob.have();
+	times(33, () => eve.have());
+	node.feed({ type: "wake-up" });
+	node.clear();
+	node.pass(3 * SECOND);
+	const types = node
+		.of("message-received")
+		.map(({ message }) => message.msg_type)
+		.filter((type) => type !== "PONG");
+	expect(types).toEqual(["HAVE", "KEY", "PROOF", ...times(32, () => "HAVE")]);
+});

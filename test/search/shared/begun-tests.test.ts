@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times } from "../../node/scripted-peers.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B, C] = OPEN as [number, number, number];
@@ -407,4 +407,106 @@ describe("the reservation of another key", () => {
 		node.restart();
 		expect(node.blocks).toEqual(blocks.slice(0, -1));
 	});
+});
+
+describe("a begun test outside a new range", () => {
+	const FAR_BELOW = { from: 140_000, to: 140_100 };
+
+	it.for([
+		["below", { from: B, to: B }, [], false],
+		["above", { from: 299_990, to: A - 1 }, [4_093], false],
+		["below", { from: B, to: B }, [A], true],
+		["in", { from: A, to: A }, [], true],
+	] as const)("that lies %s %j, with saves of %j, continues: %s", ([, range, saved, continues]) => {
+		const node = testing(0.25);
+		node.restart({ ...range, loadsLate: true, afterMs: HOUR });
+		node.feed({ type: "files-found", saves: saved.map((exponent) => ({ exponent, done: 0.1 })), downloads: [] });
+		node.load();
+		node.pass(0);
+		expect(node.events("test-continued")).toEqual(continues ? [{ exponent: A, done: 0.25 }] : []);
+	});
+
+	it.for([
+		[1_000, FAR_BELOW, false],
+		[1_000, { from: 150_000, to: 150_100 }, true],
+		[60, FAR_BELOW, true],
+	] as const)("of %i s comes before the range %j: %s", ([secondsPerTest, range, isFirst]) => {
+		const node = testing(0.75, { secondsPerTest });
+		node.pass(4 * SECOND);
+		node.restart({ ...range, afterMs: HOUR });
+		node.pass(0);
+		const order = [];
+		while (node.tests.length > 0) order.push(node.finish());
+		expect(order.indexOf(A)).toBe(isFirst ? 0 : order.length - 1);
+	});
+});
+
+it("a check that keeps failing waits as long as its failures have lasted, up to an hour, unless it advances", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+	node.trusted("ann").publish(ll(A));
+	node.fail();
+	for (const [afterMs, pauseMs] of [
+		[10 * SECOND, 10 * SECOND],
+		[DAY, HOUR],
+	] as const) {
+		node.jump(afterMs);
+		node.fail();
+		node.expectFrom(node.now + pauseMs, () => node.running.has(A));
+	}
+	node.progress.set(A, 0.5);
+	node.pass(SECOND);
+	node.fail();
+	expect(node.tests).toEqual([A]);
+});
+
+it("a test with little work in it that has failed may be chosen again at once", () => {
+	const node = testing(0.029);
+	node.pass(SECOND);
+	node.progress.clear();
+	node.fail();
+	expect([node.tests, node.events("test-continued"), stored(node)]).toMatchObject([[A], [], [{ done: 0 }]]);
+});
+
+it("a check is not given up for the reservation of another key", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 100, workers: 2, searches: false });
+	node.trusted("ann").publish(ll(A), ll(B));
+	node.trusted("eve").publish(ll(A, WRONG));
+	node.pass(SECOND);
+	node.search();
+	node.trusted("bob").publish(reserve(A, 0.9));
+	expect([node.tests, node.core.isCheck(A)]).toEqual([[A], true]);
+});
+
+it("only checks continue while the search pauses after a prime", () => {
+	const node = testing(0.25);
+	node.restart({ from: 3_217, to: 3_217, secondsPerTest: 10, generateEveryMs: 10_000 });
+	node.pass(SECOND);
+	node.finish(3_217);
+	node.pass(2 * SECOND);
+	expect(node.tests).toEqual([]);
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([A]);
+});
+
+it("a reservation that is dated back counts from its arrival for the next key", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 100, searches: false });
+	node.author("eve").sign([reserve(A)], { time: node.now / 1_000 - 86_400 });
+	node.author("eve").deliver();
+	const end = node.now + 1_100 * SECOND;
+	node.jump(MINUTE);
+	node.author("ann").publish(reserve(A));
+	node.search();
+	node.expectFrom(end, () => node.running.has(A));
+});
+
+it("the time of trusted keys counts from the first of their reservations", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 100, searches: false });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	ann.publish(reserve(A));
+	const end = node.now + 2_800 * SECOND;
+	node.jump(10 * MINUTE);
+	bob.publish(reserve(A));
+	node.restart();
+	node.search();
+	node.expectFrom(end, () => node.running.has(A));
 });

@@ -248,3 +248,24 @@ it("a queue of over 4,096 exponents loses its highest 256", () => {
 	expect(exponentsToEvict(queue)).toEqual([]);
 	expect(exponentsToEvict(queue.add(4_096))).toEqual(times(256, (index) => 4_096 - index));
 });
+
+it("after 4 double checks in a row a node runs one test of its own, if it has any", () => {
+	const node = new ScriptedNode({ from: OPEN[50]!, to: OPEN[50]!, doubleCheck: 1, searches: false });
+	node.trusted("ann").publish(...results(0, 10));
+	node.search();
+	expect(times(11, () => node.finish())).toEqual([...OPEN.slice(0, 4), OPEN[50], ...OPEN.slice(4, 10)]);
+});
+
+it.for([
+	["exposes a false result", OPEN.slice(0, 3).map((exponent) => ll(exponent, WRONG))],
+	["lies far above the search", openFrom(600_000, 3).map((exponent) => ll(exponent))],
+] as const)("after a check of an untrusted key that %s, the next key waits for 21 tests", ([, records]) => {
+	const node = new ScriptedNode({ ...NO_WORK, workers: 3 });
+	node.author("eve").publish(...records);
+	node.jump(MINUTE);
+	times(3, () => node.finish());
+	const end = node.now + 210 * SECOND;
+	node.author("eve").publish(LIE);
+	node.author("ann").publish(...results(10, 3));
+	node.expectFrom(end, () => node.running.has(OPEN[10]!));
+});

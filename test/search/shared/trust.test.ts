@@ -240,3 +240,48 @@ describe("the number of trusted keys", () => {
 		expect(trust.addAgreement(1, OWN, C)).toEqual([1]);
 	});
 });
+
+describe("a result that many keys share", () => {
+	const confirmed = (trust: Trust, count: number): number =>
+		times(count, (index) => trust.confirmed(100 + index)).filter(Boolean).length;
+
+	it.for([
+		[7, 20],
+		[8, 8],
+	] as const)("with %i trusted keys before it confirms %i untrusted ones", ([trustedCount, count]) => {
+		const trust = new Trust();
+		const trusted = times(trustedCount, (index) => index + 1);
+		for (const key of trusted) trust.trustUnchecked(key);
+		trust.addAgreements(OWN, [...trusted, ...times(20, (index) => 100 + index)], A);
+		expect(confirmed(trust, 20)).toBe(count);
+	});
+
+	it("of an untrusted key confirms 8 others once it is trusted, and rests on 8 trusted ones", () => {
+		const trust = new Trust();
+		const trusted = times(9, (index) => index + 1);
+		for (const key of trusted) trust.trustUnchecked(key);
+		trust.addAgreements(
+			50,
+			times(20, (index) => 100 + index),
+			A,
+		);
+		trust.addAgreements(51, trusted, B);
+		trust.trustUnchecked(50);
+		for (const key of trusted.slice(0, 7)) trust.reject(key);
+		expect([confirmed(trust, 20), trust.confirmed(51)]).toEqual([8, 1]);
+		trust.reject(8);
+		expect(trust.confirmed(51)).toBe(0);
+	});
+
+	it("counts as checked only if this node has repeated it, even if the keys are rejected", () => {
+		const trust = new Trust();
+		trust.reject(1);
+		for (const [later, earlier, exponent] of [
+			[OWN, [1], A],
+			[OWN, [], B],
+			[2, [1], C],
+		] as const)
+			trust.addAgreements(later, earlier, exponent);
+		expect([A, B, C].map((exponent) => trust.hasChecked(exponent))).toEqual([true, false, false]);
+	});
+});

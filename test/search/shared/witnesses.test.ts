@@ -1,0 +1,118 @@
+// Tests what a node publishes as the witness of a prime, and how it weighs what others publish.
+import { describe, expect, it } from "vitest";
+import type { WireRecord } from "../../../src/search/record.ts";
+import { MINUTE, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { ll, times } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const PRIME = 216_091;
+const says = (...names: string[]): WireRecord => [PRIME, "C", ...names.map(keyOf)];
+const statements = (node: ScriptedNode): WireRecord[] => node.published.filter(([, kind]) => kind === "C");
+
+/** A node that has had a partner for this long. It looks the prime up, so that it has no test to wait for. */
+function online(ms: number): ScriptedNode {
+	const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
+	node.jump(0);
+	node.partner();
+	for (let left = ms; left > 0; left -= 10 * SECOND) node.jump(Math.min(left, 10 * SECOND));
+	return node;
+}
+
+/** These keys announce the prime, with ascending ids. Returns the name of the one that is credited. */
+function winner(node: ScriptedNode, ...names: string[]): string | undefined {
+	for (const [index, name] of names.entries())
+		node.carrier.sendSigned(PRIME, keyOf(name), { msg_originator: 7000 + index });
+	return names[node.core.status().largest.finder - 7000];
+}
+
+describe("a node that has verified a prime", () => {
+	it.for([
+		[MINUTE - 1, []],
+		[MINUTE, [says("ann")]],
+	] as const)("after %i ms with partners names the keys that had leased it first: %j", ([ms, expected]) => {
+		const node = online(ms);
+		node.author("ann").lease([PRIME]);
+		node.carrier.send("PRIME", PRIME);
+		node.author("eve").lease([PRIME]);
+		node.carrier.send("PRIME", PRIME);
+		node.learn(PRIME);
+		expect(statements(node)).toEqual(expected);
+	});
+
+	it("takes the claim in a journal for the announcement, and names nobody if nobody had a lease", () => {
+		const node = online(MINUTE);
+		node.author("bob").publish(ll(PRIME));
+		node.author("eve").lease([PRIME]);
+		node.carrier.send("PRIME", PRIME);
+		node.learn(PRIME);
+		expect(statements(node)).toEqual([]);
+	});
+
+	it("names 6 keys: the trusted ones among them, and last those whose leases it does not respect", () => {
+		const node = online(MINUTE);
+		const greedy = node.trusted("greedy");
+		greedy.lease([...times(20, (index) => 200_000 + 8 * index), PRIME]);
+		const names = times(5, (index) => `key ${index}`);
+		for (const author of [...names.map((name) => node.author(name)), node.trusted("late")]) author.lease([PRIME]);
+		node.carrier.send("PRIME", PRIME);
+		node.learn(PRIME);
+		expect(statements(node)).toEqual([says(...names.slice(0, 4), "late", "greedy")]);
+	});
+
+	it("goes by its own statement after a restart", () => {
+		const node = online(MINUTE);
+		node.author("bob").lease([PRIME]);
+		node.author("ann").publish(ll(PRIME));
+		node.learn(PRIME);
+		node.restart();
+		expect(winner(node, "ann", "bob")).toBe("bob");
+	});
+});
+
+describe("the credit goes", () => {
+	it.for([
+		[2_999, "ann"],
+		[3_000, "bob"],
+	] as const)("after %i ms with partners to %s, if that key holds the lease", ([ms, name]) => {
+		const node = online(ms);
+		node.author("bob").lease([PRIME]);
+		expect(winner(node, "ann", "bob")).toBe(name);
+	});
+
+	// The keys whose names begin with a capital are trusted.
+	it.for<[string, string, Record<string, string[]>]>([
+		["the lowest id without witnesses", "ann", { eve: ["bob"] }],
+		["the key that a trusted witness names", "bob", { Joe: ["bob"] }],
+		["the key that it names first", "bob", { Joe: ["bob", "ann"] }],
+		["a trusted key in the last place before an untrusted one", "Bob", { Joe: ["ann", "1", "2", "3", "4", "Bob"] }],
+		["an untrusted key with three witnesses against one", "bob", { Joe: ["Ann", "bob"], Kim: ["bob"], Lea: ["bob"] }],
+		["a trusted key with one witness against two", "Ann", { Joe: ["Ann"], Kim: ["bob"], Lea: ["bob"] }],
+		["a key that names itself", "bob", { bob: ["bob"], ann: ["eve", "ann"] }],
+		["a trusted key that names itself", "Bob", { ann: ["ann"], Bob: ["Bob"] }],
+		[
+			"the sixth key of a witness before one that names itself",
+			"bob",
+			{ Ann: ["Ann"], Joe: ["0", "1", "2", "3", "4", "bob"] },
+		],
+	])("to %s", ([, expected, said]) => {
+		const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
+		const names = [...new Set([...Object.keys(said), ...Object.values(said).flat()])];
+		for (const name of names) if (/^[A-Z]/.test(name)) node.trusted(name);
+		for (const [name, named] of Object.entries(said)) node.author(name).publish(says(...named));
+		const claimants = ["ann", "bob"].map((name) => names.find((each) => each.toLowerCase() === name) ?? name);
+		expect(winner(node, ...claimants)).toBe(expected);
+		node.feed({ type: "reset" });
+		node.restart();
+		expect(winner(node, ...claimants)).toBe(expected);
+	});
+
+	it.for([
+		[10 * SECOND, "bob"],
+		[MINUTE, "ann"],
+	] as const)("against one witness, after %i ms of its own observation, to %s", ([ms, name]) => {
+		const node = online(ms);
+		node.author("ann").lease([PRIME]);
+		node.trusted("joe").publish(says("bob"));
+		expect(winner(node, "ann", "bob")).toBe(name);
+	});
+});
