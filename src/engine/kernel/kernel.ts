@@ -239,11 +239,16 @@ export function flagPatterns(lanes: number): number[] {
  */
 export const FLAG_STEP = 8;
 
-/**
- * Number of columns in the narrowest groups. Where the column pass prefetches, it does so this many
- * columns ahead.
- */
+/** Number of columns in the narrowest groups. */
 export const NARROW_GROUP_COLUMNS = 4;
+
+/**
+ * How many columns ahead the column pass prefetches in machine code. With groups of this width, that
+ * is the next group.
+ */
+export function prefetchedColumns(lanes: number): number {
+	return isWide(lanes) ? NARROW_GROUP_COLUMNS : 16;
+}
 
 type Lanes = Pick<Variant, "lanes" | "independentLanes">;
 

@@ -8,18 +8,16 @@
 // stages go in each direction, and how many columns are processed together as a "group". All shapes
 // of one length compute the same thing, but use the caches differently. The best one also depends
 // on the "kernel", the build of the transform's code for a certain SIMD width.
-import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
-import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
+import { isWide, prefetchedColumns } from "../kernel/kernel.ts";
+import { isNative, type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { isSameShape, type Shape, shapesFor } from "../transform/shape.ts";
 
 /** Threads share the work by groups of columns. */
 const GROUPS_PER_THREAD = 4;
-/**
- * Transforms above `cachedLength` do not fit the third-level cache. They are fastest with groups of
- * `groupColumns` columns.
- */
-const AVX_512 = { cachedLength: 1.5 * 2 ** 20, groupColumns: NARROW_GROUP_COLUMNS };
-const OTHER_KERNELS = { cachedLength: 2 ** 20, groupColumns: 32 };
+/** Longer transforms do not fit the third-level cache, and are fastest with narrow groups. */
+const MAX_CACHED_LENGTH = { avx512: 1.5 * 2 ** 20, other: 2 ** 20 };
+/** The width of those groups in WebAssembly, which cannot prefetch. */
+const WASM_GROUP_COLUMNS = 32;
 
 /**
  * Returns a shape that was within about 3 % of the fastest on the machines measured. The kernel may
@@ -28,12 +26,12 @@ const OTHER_KERNELS = { cachedLength: 2 ** 20, groupColumns: 32 };
 export function defaultShape(length: number, kernel: KernelName | LaneKernelName, threads = 1): Shape {
 	const { lanes: doublesPerVector, independentLanes: squaresSeveralNumbers } = variantOf(kernel);
 	const isAvx512 = isWide(doublesPerVector);
-	const tuning = isAvx512 ? AVX_512 : OTHER_KERNELS;
-	const fitsCache = length <= tuning.cachedLength;
+	const fitsCache = length <= MAX_CACHED_LENGTH[isAvx512 ? "avx512" : "other"];
+	const narrowGroupColumns = isNative(kernel) ? prefetchedColumns(doublesPerVector) : WASM_GROUP_COLUMNS;
 	const groups = threads === 1 ? 1 : 2 ** Math.ceil(Math.log2(GROUPS_PER_THREAD * threads));
 	const penalty = (shape: Shape): number => {
 		const rowStagesError = Math.abs(shape.rowStages - bestRowStages(shape, isAvx512, fitsCache));
-		const bestGroupColumns = fitsCache ? shape.columns / groups : tuning.groupColumns;
+		const bestGroupColumns = fitsCache ? shape.columns / groups : narrowGroupColumns;
 		const groupError = Math.abs(Math.log2(shape.groupColumns / bestGroupColumns));
 		// The weights rank the criteria: first avoid a slow start, then match the row stages, then the
 		// width of the groups.

@@ -17,7 +17,7 @@ import {
 	FLAG_BYTES,
 	FLAGS,
 	maxLengthWithWeightTable,
-	NARROW_GROUP_COLUMNS,
+	prefetchedColumns,
 } from "../kernel.ts";
 import { type CarryConstants, carrySteps, loadCarryConstants, selectByFlag, trueWeight, type Words } from "./carry.ts";
 import { forward, inverse, inverseAndForward } from "./dft.ts";
@@ -172,10 +172,9 @@ function emitColumn(
 					: carrySteps(e, constants, words).round(e.mul(x, constants.readScale));
 			return { re: convertWords(re, evenWords), im: convertWords(im, wordsOf(band, 1)) };
 		}
-		// With AVX-512, very long transforms usually work on groups of NARROW_GROUP_COLUMNS columns, so
-		// this prefetches the next group. All prefetches in one place would delay the loads behind them.
+		// All prefetches in one place would delay the loads behind them.
 		if (mode === "turn" && !e.independentLanes && !isTabled)
-			e.prefetch(at(addresses, band), NARROW_GROUP_COLUMNS * e.complexBytes, e.complexBytes);
+			e.prefetch(at(addresses, band), prefetchedColumns(e.lanes) * e.complexBytes, e.complexBytes);
 		const even = carrySteps(e, constants, evenWords);
 		const carry = at(carries, band);
 		const first =
