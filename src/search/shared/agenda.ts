@@ -11,7 +11,7 @@ import type { StoredAgenda } from "./stored-agenda.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit"> {
 	readonly begun: BegunTests;
-	readonly evidence: Pick<Evidence, "checks" | "disputes">;
+	readonly evidence: Pick<Evidence, "checks" | "disputes" | "postponed">;
 	readonly mistakes: Mistakes;
 	readonly proofs: Pick<Proofs, "replacedChecks">;
 	readonly reservations: Pick<Reservations, "passedOn" | "restore">;
@@ -38,6 +38,7 @@ export class Agenda {
 		begun.lostShare = stored.lostShare;
 		for (const { exponent, reason } of stored.checks) evidence.checks.add(exponent, reason);
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
+		evidence.postponed.restore(stored.postponed ?? []);
 		mistakes.recent = stored.mistakes;
 		reservations.restore(stored.firstReserved ?? []);
 	}
@@ -48,12 +49,14 @@ export class Agenda {
 	 */
 	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
 		const { begun, emit, evidence, mistakes, proofs, reservations } = this.#dependencies;
+		const postponed = evidence.postponed.toStore;
 		const agenda: StoredAgenda = {
 			tests: begun.toStore(now, isUrgent),
 			lostShare: begun.lostShare,
 			checks: [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED),
 			disputes: evidence.disputes.all.slice(0, MAX_STORED),
 			mistakes: mistakes.recent,
+			postponed: postponed.length > 0 ? postponed : undefined,
 			firstReserved: reservations.passedOn.length > 0 ? reservations.passedOn : undefined,
 		};
 		const text = JSON.stringify(agenda);

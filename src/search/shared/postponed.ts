@@ -2,6 +2,8 @@
 // own tests of them, because the key may become trusted in the meantime, which would make the tests
 // unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay
 // its test forever.
+import { isLongTest } from "../limits.ts";
+import type { Postponement } from "./stored-agenda.ts";
 
 /**
  * A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough
@@ -14,10 +16,15 @@ export const ENDGAME_POSTPONE_MS = 15_000;
 /** Once a key has more records than this, its further results postpone nothing. */
 const MAX_RECORDS_PER_KEY = 1_024;
 const MAX_POSTPONED = 65_536;
+const MAX_STORED = 256;
 
 export class Postponed {
 	readonly #secondsPerTest: (exponent: number) => number;
 	readonly #byExponent = new Map<number, { readonly key: number; until: number }>();
+	/** The exponents in `toStore`. */
+	readonly #stored = new Set<number>();
+	/** When the postponements of an earlier run end, by exponent. */
+	#restored = new Map<number, number>();
 
 	constructor(secondsPerTest: (exponent: number) => number) {
 		this.#secondsPerTest = secondsPerTest;
@@ -26,10 +33,27 @@ export class Postponed {
 	add(now: number, exponent: number, key: number, recordsOfKey: number): void {
 		if (this.#byExponent.size >= MAX_POSTPONED || recordsOfKey > MAX_RECORDS_PER_KEY || this.#byExponent.has(exponent))
 			return;
-		this.#byExponent.set(exponent, {
-			key,
-			until: now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * this.#secondsPerTest(exponent),
-		});
+		const seconds = this.#secondsPerTest(exponent);
+		const until = this.#restored.get(exponent) ?? now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds;
+		this.#byExponent.set(exponent, { key, until });
+		const hasRoom = this.#stored.size + this.#restored.size < MAX_STORED;
+		if (this.#restored.delete(exponent) || (hasRoom && isLongTest(exponent, seconds))) this.#stored.add(exponent);
+	}
+
+	/**
+	 * The first postponements of long tests. If each restart began them anew, a machine that is off at
+	 * night would never run these tests.
+	 */
+	get toStore(): Postponement[] {
+		return [...this.#stored].map((exponent) => ({
+			exponent,
+			until: Math.max(0, this.#byExponent.get(exponent)!.until),
+		}));
+	}
+
+	/** Call this before the stored results are added. */
+	restore(stored: readonly Postponement[]): void {
+		this.#restored = new Map(stored.map(({ exponent, until }) => [exponent, until]));
 	}
 
 	has(now: number, exponent: number): boolean {
@@ -42,6 +66,7 @@ export class Postponed {
 
 	delete(exponent: number): void {
 		this.#byExponent.delete(exponent);
+		this.#stored.delete(exponent);
 	}
 
 	/**

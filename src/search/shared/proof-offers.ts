@@ -122,7 +122,7 @@ export class ProofOffers {
 	 */
 	#isWorthChecking({ exponent, power }: PublishedProof): boolean {
 		const { knowledge } = this.#dependencies.evidence;
-		if (knowledge.state(exponent) === "factored") return false;
+		if (["none", "refuted", "factored"].includes(knowledge.state(exponent))) return false;
 		const fractionOfTest = 2 ** -power;
 		if (1_000 * this.#dependencies.secondsPerTest(exponent) * fractionOfTest <= MAX_TRUST_CHECK_MS) return true;
 		const isNear = exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.frontier ?? Number.POSITIVE_INFINITY);

@@ -159,6 +159,9 @@ export class Proofs {
 		const { started: offer, reason } = job;
 		if (verdict.type === "wrong-file") return this.fetcher.onWrongFile(now, exponent);
 		if (verdict.type === "failed") {
+			// A malformed file fails too, which must not let any key make this node run a test.
+			const isUnsolicited = reason === "turn" && !this.#dependencies.evidence.trust.isTrusted(offer.journal.number);
+			if (isUnsolicited && !this.#turns.isSlow(offer)) return this.#drop(offer);
 			// The cause, such as a full disk, may pass. A quick proof is not worth waiting for, since its
 			// test is cheap too.
 			if (!this.#turns.isSlow(offer)) return this.#fallBack(offer, reason === "turn" ? "double-check" : reason);
@@ -196,10 +199,19 @@ export class Proofs {
 		}
 		// A busy node lets its turn at a slow check pass. It repeats those of untrusted keys one by
 		// one, because after three it trusts them.
-		const turnJobs = [...this.#jobs.values()].filter(({ reason }) => reason === "turn").length;
-		if (this.#turns.isSlow(offer) && turnJobs >= (this.#turns.isCheckedByOthers(offer) ? 1 : MAX_CONCURRENT_PROOFS))
-			return;
+		const maxJobs = this.#turns.isCheckedByOthers(offer) ? 1 : MAX_CONCURRENT_PROOFS;
+		if (this.#turns.isSlow(offer) && this.#countTurnsBefore(offer) >= maxJobs) return;
 		this.#jobs.set(offer.exponent, { reason: "turn", started: null });
+	}
+
+	/** Offers cost nothing, so neither quick ones nor those of less trusted keys make a node busy. */
+	#countTurnsBefore({ journal }: Offer): number {
+		const { trust } = this.#dependencies.evidence;
+		return [...this.#jobs].filter(([exponent, { reason, started }]) => {
+			const other = reason === "turn" ? (started ?? this.#offers.best(exponent)) : undefined;
+			if (other === undefined || !this.#turns.isSlow(other)) return false;
+			return trust.isTrusted(other.journal.number) || !trust.isTrusted(journal.number);
+		}).length;
 	}
 
 	/** A job ends if another node does its work, unless the engine is already checking the file. */

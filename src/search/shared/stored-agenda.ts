@@ -11,6 +11,12 @@ export interface StoredAgenda {
 	readonly mistakes: readonly Mistake[];
 	/** Of the exponents that several keys have reserved (reservations.ts). */
 	readonly firstReserved?: readonly FirstReserved[] | undefined;
+	readonly postponed?: readonly Postponement[] | undefined;
+}
+
+export interface Postponement {
+	readonly exponent: number;
+	readonly until: number;
 }
 
 /** When any key, and when a trusted key, first reserved an exponent: Unix milliseconds. */
