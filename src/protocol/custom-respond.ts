@@ -6,6 +6,7 @@ import type { Dependencies, Input, Output, Rules } from "./base/events.ts";
 import type { Message } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";
 import type { Routine as BaseRoutine } from "./base/routines.ts";
+import { unsigned } from "./messages/kinds.ts";
 
 /**
  * The first two have the names of the original exercise. Only the page's challenge calls `tick`.
@@ -47,11 +48,11 @@ export function runCustomRespond(respond: Respond, message: Message, dependencie
 		if (action.do === "remember") base.remember(message);
 		else if (action.do === "hear") markSeen(action.peer, message, dependencies);
 		else if (action.do === "send") send(action.to, action.message, message, dependencies);
-		else
-			toBase({
-				type: "claim",
-				claim: { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender },
-			});
+		else {
+			const claim = { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } as const;
+			const isUnchanged = claim.data === message.data && claim.msg_originator === message.msg_originator;
+			toBase({ type: "claim", claim: isUnchanged ? claim : unsigned(claim) });
+		}
 	}
 	base.noteLargest(message);
 }

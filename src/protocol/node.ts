@@ -241,7 +241,8 @@ export class Node {
 	 */
 	#onSignatureVerified(now: number, id: number, isValid: boolean): void {
 		const request = this.#keys.takePending(id);
-		if (request?.link.isOpen !== true) return;
+		// A node may exit right after it has announced a prime.
+		if (request === undefined || (request.prime === null && !request.link.isOpen)) return;
 		const { link, prime } = request;
 		if (prime === null)
 			return isValid ? this.#onKeyProved(now, link) : this.links.penalise(now, link, { code: "bad-proof" });
@@ -524,6 +525,8 @@ export class Node {
 	 * not stored, or is damaged, a substitute names the finder.
 	 */
 	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
+		// Until the journals are loaded, any signed PRIME with a lower id takes the credit.
+		if (message?.data === exponent && isSigned(message)) this.#keys.rememberSigned(message, exponent);
 		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the
 		// find as long past.
 		this.base.handle(-Infinity, {

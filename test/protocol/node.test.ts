@@ -149,21 +149,19 @@ describe("a node", () => {
 		expect(forwarded).toBeLessThan(PRIME_RATE.burst + 60 * PRIME_RATE.perSecond);
 	});
 
-	it("accepts directly connected peers even after a flood of indirect ones, until its peer list is full", () => {
+	it("accepts directly connected peers even after a flood of indirect ones, and keeps its peer list bounded", () => {
 		const crowded = createNode();
 		open(crowded, 0, 1);
 		for (let index = 0; index < PRIME_RATE.burst; index++) receive(crowded, 0, 1, prime(index, 100_000 + index, 2));
 		expect(crowded.base.peers.size).toBe(MAX_INDIRECT_PEERS);
 		let link = 2;
-		let outputs: NodeOutput[] = [];
 		for (; crowded.base.peers.size < MAX_PEERS; link++) {
 			open(crowded, 1, link);
 			receive(crowded, 1, link, { ...prime(0, 200_000 + link, 2, 200_000 + link), ttl: 0 });
 		}
 		open(crowded, 1, link);
-		outputs = receive(crowded, 1, link, prime(0, 300_000, 2, 300_000));
-		expect(outputs).toEqual([{ type: "close-link", link, reason: "no room" }]);
-		expect(crowded.links.get(link)).toBeUndefined();
+		receive(crowded, 1, link, prime(0, 300_000, 2, 300_000));
+		expect([crowded.links.get(link)?.peer, crowded.base.peers.size]).toEqual([300_000, MAX_PEERS]);
 	});
 
 	it("answers every PING of a flood, and prints the average time per PING", () => {

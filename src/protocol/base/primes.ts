@@ -130,7 +130,11 @@ export class Primes {
 		if (isCredited) this.#reportCredit(message, isLarger, previous);
 		if (!isTested || this.reported.has(exponent)) return;
 		this.reported.add(exponent);
-		this.#emit(event("prime-confirmed", { exponent, finder: this.creditedMessage(exponent)!.msg_originator }));
+		const credited = this.creditedMessage(exponent)!;
+		// The prime was stored when it was only looked up, so a restart would test it again.
+		if (!isCredited)
+			this.#emit({ type: "record", exponent, finder: credited.msg_originator, message: credited, isTested });
+		this.#emit(event("prime-confirmed", { exponent, finder: credited.msg_originator }));
 	}
 
 	/** Reports this node's own find, a new largest prime, or a change of finder. */

@@ -190,9 +190,16 @@ export class Links extends Map<number, PeerLink> {
 		} else this.#bind(now, link, id);
 	}
 
-	/** Assigns the link to the node with this id, or closes it if the peer list is full. */
+	/** Assigns the link to the node with this id, or closes it if all listed peers have links. */
 	#bind(now: number, link: PeerLink, id: number): void {
-		if (!this.#base.peers.hasRoomFor(id, /* isDirect */ true)) return this.close(now, link, "no room");
+		const { peers } = this.#base;
+		if (!peers.hasRoomFor(id, /* isDirect */ true)) {
+			// Anybody can keep nodes on the list by naming them in PRIMEs, so the newest without a link
+			// gives way.
+			const peer = [...peers.keys()].findLast((other) => this.linkTo(other) === undefined);
+			if (peer === undefined) return this.close(now, link, "no room");
+			this.#toBase(now, { type: "evict", peer });
+		}
 		const { address, direction, swarmKey } = link.opened;
 		link.peer = id;
 		link.markSeen(now);

@@ -193,6 +193,9 @@ export class TcpAddresses {
 		isLinked: (id: number | null, address: string) => boolean,
 	): string[] {
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
+		// What others say about the node at a configured address may be false, so it expires.
+		for (const entry of due)
+			if (entry.isConfigured && !entry.hasAnswered && now - entry.dialledAt >= GIVE_UP_MS) entry.id = null;
 		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) =>
 			isLinked(id, address) ? "linked" : "unlinked",
 		);

@@ -138,11 +138,11 @@ it("time asleep does not count as silence, but the time before and after it does
 	expect(node.msUntil(() => !ann.isOpen)).toBe(4_500);
 });
 
-it("a link is refused if the peer list is full", () => {
+it("a peer without a link gives way to a new link if the peer list is full", () => {
 	const node = new ScriptedNode({ ...PLAIN, peers: times(896, (index) => `127.0.0.1:${10_000 + index}`) });
 	for (let count = 0; count < 128; count++) node.connect({ id: 70_000 + count }).close();
-	expect([node.connect({ id: 70_000 }).isOpen, node.connect({ id: 80_000 }).isOpen]).toEqual([true, false]);
-	expect(reasons(node)).toEqual([[130, "no room"]]);
+	expect([node.connect({ id: 70_000 }).isOpen, node.connect({ id: 80_000 }).isOpen]).toEqual([true, true]);
+	expect(reasons(node)).toEqual([]);
 });
 
 describe("a second link to a peer", () => {
