@@ -228,6 +228,8 @@ export class Store {
 	}
 
 	#dropJournal(key: string): void {
+		// SQLite may give its id to another journal while records() is still reading.
+		this.#journalsAtOpening.delete(this.#findJournal(key)?.[0] ?? 0);
 		this.#query("DELETE FROM pages WHERE journal = (SELECT id FROM journals WHERE key = ?)", key);
 		this.#query("DELETE FROM forks WHERE journal = (SELECT id FROM journals WHERE key = ?)", key);
 		this.#query("DELETE FROM journals WHERE key = ?", key);

@@ -58,6 +58,8 @@ export class Fetcher {
 	readonly #requests = new Map<string, Request>();
 	/** The keys whose journals may have batches that are not requested yet. */
 	readonly #queue = new Set<string>();
+	/** The same for trusted keys, which must not wait behind keys that anybody can make up. */
+	readonly #trustedQueue = new Set<string>();
 	/**
 	 * Links on which a request timed out and no batch has arrived since. Other links are preferred.
 	 */
@@ -75,7 +77,7 @@ export class Fetcher {
 	/** Whether a partner has further batches of a queued or requested journal. */
 	get isBehind(): boolean {
 		const { partners, table } = this.#dependencies;
-		return [...this.#queue, ...this.#requests.keys()].some(
+		return [...this.#trustedQueue, ...this.#queue, ...this.#requests.keys()].some(
 			(key) => partners.withBatch(key, (table.find(key)?.seq ?? 0) + 1).length > 0,
 		);
 	}
@@ -122,7 +124,7 @@ export class Fetcher {
 				this.#requeue(request);
 			return;
 		}
-		this.#queue.add(key);
+		this.#queueFor(key).add(key);
 		if (this.#queue.size <= MAX_JOURNALS) return;
 		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a
 		// Set is slow to find its first entry after many deletions.
@@ -132,6 +134,11 @@ export class Fetcher {
 	forget(key: string): void {
 		this.#requests.delete(key);
 		this.#queue.delete(key);
+		this.#trustedQueue.delete(key);
+	}
+
+	#queueFor(key: string): Set<string> {
+		return this.#dependencies.table.find(key)?.trust === "trusted" ? this.#trustedQueue : this.#queue;
 	}
 
 	/** One round of requests. A journal whose partners are all busy moves to the end of the queue. */
@@ -148,11 +155,12 @@ export class Fetcher {
 		for (const request of this.#requests.values()) countInFlight(request);
 
 		// If this round requests nothing, no answer would start the next one.
-		if (this.#queue.size > MAX_JOURNALS_PER_ROUND && this.isStorageWorking) this.rounds.request(now);
+		const queues = [this.#trustedQueue, this.#queue];
+		if (queues.some(({ size }) => size > MAX_JOURNALS_PER_ROUND) && this.isStorageWorking) this.rounds.request(now);
 		const wants = new Map<PartnerState, Want[]>();
-		for (const key of [...this.#queue].slice(0, MAX_JOURNALS_PER_ROUND)) {
-			if (totalInFlight >= MAX_IN_FLIGHT || !this.isStorageWorking) break;
-			this.#queue.delete(key);
+		for (const key of new Set(queues.flatMap((queue) => [...queue.keys().take(MAX_JOURNALS_PER_ROUND)]))) {
+			if ((totalInFlight >= MAX_IN_FLIGHT && !this.#trustedQueue.has(key)) || !this.isStorageWorking) break;
+			this.forget(key);
 			const journal = table.find(key);
 			const nextSeq = (journal?.seq ?? 0) + 1;
 			const sources = partners.withBatch(key, nextSeq);
@@ -160,7 +168,7 @@ export class Fetcher {
 			const maxInFlight = journal?.trust === "trusted" ? MAX_IN_FLIGHT_PER_LINK : MAX_IN_FLIGHT_FOR_UNTRUSTED;
 			const partner = this.#chooseSource(sources.filter(({ link }) => inFlightOn(link) < maxInFlight));
 			if (partner === undefined) {
-				this.#queue.add(key);
+				this.#queueFor(key).add(key);
 				continue;
 			}
 			const { link, heads } = partner;
@@ -213,7 +221,7 @@ export class Fetcher {
 		const expected: { readonly batch: Batch; readonly request: Request }[] = [];
 		for (const batch of this.#dependencies.withoutForkAnswers(from, batches)) {
 			const request = this.#requests.get(batch.key);
-			if (request?.link !== from.link || batch.seq !== request.nextSeq) continue;
+			if (request?.link !== from.link || batch.seq !== request.nextSeq || batch.seq > request.lastSeq) continue;
 			request.nextSeq++;
 			request.activeAt = now;
 			expected.push({ batch, request });

@@ -64,6 +64,11 @@ export class Recovery {
 			this.isGivenUp = true;
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
+		// Without a partner, silence shows nothing.
+		if (partners.active().length === 0) {
+			this.#quietSince = null;
+			return this.start(now);
+		}
 		this.timerAt = now + POLL_INTERVAL_MS;
 		if (seq !== this.#lastSeq) this.#quietSince = this.#grewAt = now;
 		this.#lastSeq = seq;

@@ -120,7 +120,7 @@ export class Finders {
 	 */
 	onPrimeProved(exponent: number, isFoundHere: boolean): WireRecord | null {
 		const ownKey = this.#dependencies.journals.table.own.key;
-		if (isFoundHere && !this.#observations.has(exponent))
+		if (isFoundHere && (this.#observations.get(exponent)?.keys.length ?? 0) === 0)
 			this.#addObservation(exponent, { keys: [ownKey], isReliable: true });
 		const seen = this.#observations.get(exponent);
 		if (seen === undefined || !seen.isReliable || seen.keys.length === 0) return null;

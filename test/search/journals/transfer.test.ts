@@ -42,17 +42,25 @@ describe("a node requests", () => {
 		]);
 	});
 
-	it("at most 16 batches on a link, or 24 for trusted keys, and more as they arrive", () => {
+	it("at most 16 batches on a link, trusted keys first, and more as they arrive", () => {
 		const node = new ScriptedNode({ searches: false });
 		const trusted = times(2, (index) => signed(node.trusted(`trusted ${index}`), 5));
-		const others = times(3, (index) => signed(node.author(`other ${index}`), 7));
-		const peer = announcing(node, ...others, ...trusted);
+		const other = signed(node.author("other"), 7);
+		const peer = announcing(node, other, ...trusted);
 		node.pass(SECOND);
-		expect(wantsAt(peer).map(([, , count]) => count)).toEqual([7, 7, 2, 5, 3]);
+		expect(wantsAt(peer).map(([, , count]) => count)).toEqual([5, 5, 6]);
 		const late = signed(node.author("late"), 8);
 		peer.have({ heads: [late.head] });
-		peer.send("RESULT", [...others[0]!.batches, ...others[1]!.batches.slice(0, 3)]);
-		expect(wantsAt(peer).slice(5)).toEqual([[late.key, 1, 2]]);
+		peer.send("RESULT", other.batches.slice(0, 2));
+		node.pass(SECOND);
+		expect(wantsAt(peer).slice(3)).toEqual([[late.key, 1, 2]]);
+	});
+
+	it("at most 24 batches of trusted keys on a link", () => {
+		const node = new ScriptedNode({ searches: false });
+		const peer = announcing(node, ...times(4, (index) => signed(node.trusted(`trusted ${index}`), 7)));
+		node.pass(SECOND);
+		expect(wantsAt(peer).map(([, , count]) => count)).toEqual([7, 7, 7, 3]);
 	});
 
 	it("at most 256 batches in all", () => {
