@@ -160,6 +160,22 @@ describe("a shared search", () => {
 		expect([primesAt(node), node.core.status().largest.finder, node.tests]).toEqual([[PRIME], 5000, []]);
 	});
 
+	it("goes on after it has confirmed the prime of another key", () => {
+		const node = searching({ generateEveryMs: 10_000 });
+		node.author("ann").publish(ll(PRIME));
+		for (let test = 0; test < 4; test++) node.finish();
+		expect([node.events("prime-confirmed").length, node.tests.length]).toEqual([1, 1]);
+	});
+
+	it("takes only a whole residue of 0 for that of a prime, and two factors for no agreement", () => {
+		const node = new ScriptedNode({ searches: false });
+		const ann = node.trusted("ann");
+		ann.publish(ll(OPEN[1]!, "0000000100000000"), factor(OPEN[0]!));
+		node.author("bob").publish(factor(OPEN[0]!));
+		expect(node.core.countStates([300_000, 300_100])).toMatchObject([{ primes: 0, tested: 1, factored: 1 }]);
+		expect(node.author("bob").status).toMatchObject({ trust: "untrusted", confirmed: 0 });
+	});
+
 	it("announces a prime that a double check reveals", () => {
 		const node = searching({ doubleCheck: 1 });
 		node.trusted("ann").publish(ll(PRIME, WRONG));

@@ -351,3 +351,13 @@ describe("a node passes on", () => {
 		expect(primesAt(node.connect())).toEqual([[2, 5000]]);
 	});
 });
+
+it("a prime that the search has passed over counts as tested when a peer announces it after a reset", () => {
+	const node = new ScriptedNode({ search: "alone", from: 13, secondsPerTest });
+	node.pass(0);
+	node.connect().send("PRIME", 216_091);
+	node.finish(13);
+	node.feed({ type: "reset" });
+	node.connect().send("PRIME", 13);
+	expect([node.of("check"), largest(node)]).toEqual([[], [13, 6002]]);
+});

@@ -68,3 +68,12 @@ it("a peer of a later version may send messages of the search that cannot be rea
 	peer.send("WANT", "new", { msg_forwarder: 1, msg_originator: 1 });
 	expect(node.of("fault").map(({ fault }) => fault.code)).toEqual(["bad-field", "bad-field"]);
 });
+
+it("only a HAVE says which version a peer speaks", () => {
+	const node = new ScriptedNode();
+	node.pass(0);
+	const peer = node.connect();
+	peer.send("WANT", [[KEY, 1, 1]]);
+	peer.have();
+	expect(peer.got("LEASE").map(({ ttl }) => ttl)).toEqual([0]);
+});

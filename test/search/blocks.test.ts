@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { LARGEST_EXPONENT } from "../../src/search/exponents.ts";
-import { blockOf } from "../../src/search/blocks.ts";
+import { blockOf, fnv1a, weight } from "../../src/search/blocks.ts";
 
 const exponents = fc.oneof(fc.nat(200_000), fc.nat(LARGEST_EXPONENT));
 
@@ -50,4 +50,10 @@ describe("blocks", () => {
 			fc.property(exponents, (exponent) => blockWidth(exponent) === blockWidth(exponent - (exponent % 8_192))),
 		);
 	});
+});
+
+it("the weight of a block is the one on which all nodes agree", () => {
+	// The published test vector of FNV-1a, and the finalizer of MurmurHash3 for 1.
+	expect(fnv1a("foobar")).toBe(0xbf9cf968);
+	expect([weight(1, 0), weight(0x9e3779b1 ^ 1, 1)]).toEqual([0x514e28b7 / 2 ** 32, 0x514e28b7 / 2 ** 32]);
 });

@@ -351,3 +351,13 @@ describe("the list of nodes in the DHT", () => {
 		]);
 	});
 });
+
+it("a configured address is not dialled while the node whose id is its port, as a peer has said, is linked", () => {
+	const node = plain({ peers: ["198.51.100.1:7000"] });
+	tell(informer(node), 7000, "198.51.100.1:7000");
+	node.connect({ id: 7000 });
+	node.feed({ type: "dial-failed", address: "198.51.100.1:7000", reason: "refused" });
+	node.clear();
+	node.pass(5 * SECOND);
+	expect(dials(node)).toEqual([]);
+});

@@ -154,3 +154,11 @@ it("a fork is announced to all partners, in place of the key's head", () => {
 	node.pass(SECOND);
 	expect(others.flatMap(havesAt)).toEqual(times(6, () => ({ heads: [], forks: [keyOf("eve")], version: 2 })));
 });
+
+it("an announcement has a timer of its own", () => {
+	const node = new ScriptedNode({ searches: false });
+	const peer = node.partner();
+	node.pass(1_200);
+	node.learn(OPEN[0]!);
+	expect(node.msUntil(() => keysAt(peer).length > 0)).toBe(550);
+});

@@ -92,3 +92,17 @@ it("while the journal is being recovered, each new result is saved durably, once
 	node.pass(3 * SECOND);
 	expect([node.stores("unwritten"), node.published, node.core.isResolved(FACTORABLE[0]!)]).toEqual([[], [], true]);
 });
+
+it("a batch is filled up to the last byte that is safe", () => {
+	const counts = [0, 1].map((extra) => {
+		const node = new JournalsUnderTest({
+			unwritten: [
+				[3, "X"],
+				[3, "X", "x".repeat(31_837 + extra)],
+			],
+		});
+		node.advance(100);
+		return batchesOf(node)[0]!.records.length;
+	});
+	expect(counts).toEqual([2, 1]);
+});

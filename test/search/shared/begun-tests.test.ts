@@ -510,3 +510,16 @@ it("the time of trusted keys counts from the first of their reservations", () =>
 	node.search();
 	node.expectFrom(end, () => node.running.has(A));
 });
+
+it("the node's own reservation is shown as alive, although it was written long ago", () => {
+	const node = testing(0);
+	node.jump(DAY);
+	expect(node.shared.reservations).toMatchObject([{ lastSeenAt: node.now }]);
+});
+
+it("the first time of a reservation is stored only if a second key has reserved the exponent", () => {
+	const node = new ScriptedNode({ secondsPerTest: 100, searches: false });
+	times(2, () => node.author("ann").publish(reserve(A), reserve(B)));
+	node.author("bob").publish(reserve(B));
+	expect(node.database.state.agenda?.firstReserved).toMatchObject([{ exponent: B }]);
+});

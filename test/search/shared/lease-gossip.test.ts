@@ -155,3 +155,14 @@ describe("signature checks", () => {
 		expect(flood(node, node.partner(), 192)).toBe(150);
 	});
 });
+
+it("two copies of a lease that are verified at the same time count once", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const [first, second] = [node.partner(), node.partner()];
+	const lease = node.author("ann").signLease([OPEN[0]!]);
+	node.delayed.add("verify-leases");
+	for (const peer of [first, second]) peer.send("LEASE", [lease]);
+	node.release();
+	node.pass(SECOND);
+	expect(leasesAt(first)).toEqual([]);
+});

@@ -269,3 +269,12 @@ describe("the quota of a key", () => {
 		expect([after(110_000), after(110_001)]).toEqual([6, 2]);
 	});
 });
+
+it("a lease has at most 64 blocks, even if the node continues more tests", () => {
+	const node = new ScriptedNode({ workers: 70, loadsLate: true });
+	const saves = BLOCKS.slice(0, 70).map((block) => ({ exponent: OPEN.find((each) => each >= block)!, done: 0.5 }));
+	node.feed({ type: "files-found", saves, downloads: [] });
+	node.load();
+	node.pass(0);
+	expect([node.tests.length, leasesOf(node).at(-1)?.cells.length]).toEqual([70, 64]);
+});

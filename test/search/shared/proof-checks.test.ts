@@ -739,3 +739,46 @@ it("a new partner does not delay a turn, and an offer that is dated ahead counts
 	times(4, () => node.jump(DAY));
 	expect(node.downloads).toBe(3);
 });
+
+it("a check that a key announces again after its time has run out counts from then", () => {
+	const node = new Checker(SLOW);
+	node.serves = "first";
+	node.offer(node.author("ann"));
+	node.jump(5 * SECOND);
+	node.pass(SECOND);
+	const [bob, time] = [node.author("bob"), Math.floor(node.now / 1_000)];
+	bob.sign([[A, "T", 2]], { time: time - 10 });
+	bob.sign([[A, "T", 600]], { time: time + 1 });
+	bob.deliver();
+	node.pass(SECOND);
+	expect(node.dropped).toEqual([]);
+});
+
+it("a node whose own announced check has run out waits for a later one", () => {
+	const node = new Checker(SLOW);
+	node.serves = "first";
+	node.offer(node.author("ann"));
+	node.jump(5 * SECOND);
+	node.pass(SECOND);
+	node.carrier.close();
+	node.pass(SECOND);
+	node.now += HOUR;
+	node.author("bob").sign([[A, "T", 600]]);
+	node.restart();
+	node.serves = "all";
+	node.connectSource();
+	node.author("bob").deliver();
+	node.pass(20 * SECOND);
+	expect([node.turns.length, node.checks]).toEqual([1, []]);
+});
+
+it("the oldest offer of a key gives way to its 1,025th", () => {
+	const node = new Checker(QUICK);
+	const ann = node.author("ann");
+	const exponents = openFrom(300_000, 1_025);
+	for (let index = 0; index < 1_025; index += 205)
+		ann.sign(exponents.slice(index, index + 205).flatMap((exponent) => node.proof(ann, exponent)));
+	ann.deliver();
+	node.jump(5 * SECOND);
+	expect(node.checks).toEqual([exponents[1]]);
+});
