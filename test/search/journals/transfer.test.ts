@@ -356,5 +356,5 @@ it("a batch of another key that a partner has been sent is announced to it all t
 	node.author("ann").publish([3, "X"]);
 	peer.send("WANT", [[node.author("ann").key, 1, 1]]);
 	node.pass(SECOND);
-	expect(peer.got("HAVE").at(-1)!.data.heads).toEqual([node.author("ann").head]);
+	expect(peer.got("HAVE").at(-1).data.heads).toEqual([node.author("ann").head]);
 });

@@ -705,7 +705,7 @@ it("the check of a proof that replaces a test comes before one whose turn it is,
 	node.trusted("joe").publish(prp(FACTORABLE[4]!));
 	node.search();
 	node.pass(2 * SECOND);
-	expect([node.downloads, node.carrier.got("PIECE").at(-1)!.data.hash]).toEqual([3, disputed]);
+	expect([node.downloads, node.carrier.got("PIECE").at(-1).data.hash]).toEqual([3, disputed]);
 });
 
 it("a proof of an untrusted key that has held is not checked again, and the next one of that key follows", () => {

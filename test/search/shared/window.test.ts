@@ -43,7 +43,7 @@ it("after a restart it expects to need as many blocks as it had", () => {
 	const node = new Chooser();
 	node.window();
 	node.finish();
-	const { length } = node.stores("lease").at(-1)!.change.lease!.cells;
+	const { length } = node.stores("lease").at(-1).change.lease!.cells;
 	node.restart({ afterMs: 10 * MINUTE, workers: 3 });
 	expect([length, node.window().length]).toEqual([2, 32]);
 });
