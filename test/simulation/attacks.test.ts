@@ -5,10 +5,12 @@ import { describe, it } from "vitest";
 import { type AttackName, ATTACKS } from "./attacks.ts";
 import { seedsOf } from "./seeds.ts";
 
-/** These take most of the time, and are variants of attacks that `npm test` does run. */
+/** These take most of the time. `npm test` runs variants of them, or direct tests of their rules. */
 const LONG: readonly string[] = [
 	"two new keys contradict long tests that have proofs",
 	"a key leases every block without working, with tests of 1 s",
+	"a key leases every block without working, with tests of 15 s",
+	"an attacker leases a find while others are asleep",
 	"several attackers mislead a new node",
 	"an attacker claims a find after a restart",
 ] satisfies AttackName[];

@@ -242,7 +242,7 @@ describe("Knowledge", () => {
 		);
 	});
 
-	it("estimates the number of open exponents within 3 %", () => {
+	it("estimates the number of open exponents within 3 %", { tags: "long" }, () => {
 		for (const start of [500_000, 5_000_000, 100_000_000]) {
 			const exact = primesBetween(start, start + 400_000).filter((exponent) => !failsQuickCheck(exponent)).length;
 			const { open, ...others } = new Knowledge({}).states.strip([start, start + 400_000])[0]!;
@@ -260,7 +260,7 @@ describe("Knowledge", () => {
 		expect(knowledge.frontier).toBe(3);
 	});
 
-	it("stores the records of many exponents in 64 MB per million", () => {
+	it("stores the records of many exponents in 64 MB per million", { tags: "long" }, () => {
 		const thousands = isLong ? 1_000 : 200;
 		const knowledge = new Knowledge({});
 		for (let keyId = 0; keyId < 100; keyId++) knowledge.setTrusted(keyId, true);
