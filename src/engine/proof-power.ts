@@ -63,7 +63,8 @@ export function powerWithin(exponent: number, power: number, diskBytes: number):
 
 /**
  * The default power, or a lower one if tests of this duration would wear the disk too fast. Other
- * nodes ignore a proof below power 5 whose check takes them over a minute, so this stays well clear.
+ * nodes ignore a proof below power 5 whose check takes them over a minute, so this stays well
+ * clear.
  */
 export function powerForSpeed(exponent: number, testSeconds: number): number {
 	let power = defaultPower(exponent);
@@ -72,7 +73,9 @@ export function powerForSpeed(exponent: number, testSeconds: number): number {
 	return power;
 }
 
-/** What is left for the saves of a test with a proof, of the bytes per day that others may write. */
+/**
+ * What is left for the saves of a test with a proof, of the bytes per day that others may write.
+ */
 export function saveBytesBesideProof(usual: number, exponent: number, power: number, testSeconds: number): number {
 	const excess = Math.max(0, proofBytesPerDay(exponent, power, testSeconds) - PROOF_BYTES_PER_DAY.own);
 	return Math.max(usual * MIN_SHARE_FOR_SAVES, usual - excess);

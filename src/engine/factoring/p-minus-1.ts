@@ -105,10 +105,11 @@ async function runStageTwo(
 ) {
 	const { squarers, store } = context;
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
-	const from = stageTwoStart(saved === undefined ? b1 : coveredUpTo(saved, b1, b2), b2);
+	const covered = saved === undefined ? b1 : coveredUpTo(saved, b1, b2);
+	const from = stageTwoStart(covered, b2);
 	const start = saved?.state.current.residue ?? bigIntToBytes(first.hMinusOne, first.h.length);
 	if (from >= b2) return bytesToBigInt(start);
-	const plan = chooseStageTwo(from, b2, squarers.slotsFor(exponent));
+	const plan = chooseStageTwo(covered, b2, squarers.slotsFor(exponent));
 	if (plan === undefined)
 		throw new EngineError(
 			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,

@@ -1,7 +1,8 @@
-// Chooses the terms for the low-memory method of the second stage of P-1 (stage-two-pairs.ts). A term
-// belongs to a giant step m and a baby step d, and covers both m - d and m + d. Baby steps that reach
-// beyond the nearest giant step give each number several possible partners, so more terms cover two
-// numbers (P. L. Montgomery, Speeding the Pollard and elliptic curve methods of factorization, 1987).
+// Chooses the terms for the low-memory method of the second stage of P-1 (stage-two-pairs.ts). A
+// term belongs to a giant step m and a baby step d, and covers both m - d and m + d. Baby steps
+// that reach beyond the nearest giant step give each number several possible partners, so more
+// terms cover two numbers (P. L. Montgomery, Speeding the Pollard and elliptic curve methods of
+// factorization, 1987).
 
 export interface PairingOptions {
 	/** The distance between giant steps. */

@@ -8,8 +8,8 @@ import type { Product, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, convolutionCost, COST, FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /**
- * The numbers to cover are above `from` and at most b2: the primes above b1, and their products with
- * powers of RELOCATION_FACTOR.
+ * The numbers to cover are above `from` and at most b2: the primes above b1, and their products
+ * with powers of RELOCATION_FACTOR.
  */
 export interface StageTwoRange {
 	readonly b1: number;

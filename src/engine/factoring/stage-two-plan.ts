@@ -58,8 +58,8 @@ const LENGTHS = [
 ] as const;
 
 /**
- * The pair method has at most this many baby steps for each one that it needs. More hardly give more
- * pairs.
+ * The pair method has at most this many baby steps for each one that it needs. More hardly give
+ * more pairs.
  */
 const MAX_PARTNERS = 8;
 

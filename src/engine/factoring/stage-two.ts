@@ -5,13 +5,13 @@
 //
 // To avoid a separate power for each prime, it uses baby steps and giant steps: each prime is
 // written as m - d or m + d, where the giant step m is a multiple of `step`, and the baby step d is
-// at most step / 2 and coprime to `step`. With step 30 the baby steps are 1, 7, 11 and 13, and the
-// primes 113 and 127 are 120 - 7 and 120 + 7. As h^r - 1 divides h^(13 r) - 1, the stage begins at B2 / 13,
-// and covers a smaller prime by its product with a power of 13.
+// coprime to `step`. With step 30 it takes the baby steps 1, 7, 11 and 13, and the primes 113 and
+// 127 are 120 - 7 and 120 + 7. As h^r - 1 divides h^(13 r) - 1, the stage begins at B2 / 13, and
+// covers a smaller prime by its product with a power of 13.
 //
-// Two methods compute the terms: stage-two-pairs.ts
-// needs little memory, and stage-two-polynomials.ts is faster if there is enough. This class wraps
-// them as a Sequence that can be saved, resumed and rolled back.
+// Two methods compute the terms: stage-two-pairs.ts needs little memory, and
+// stage-two-polynomials.ts is faster if there is enough. This class wraps them as a Sequence that
+// can be saved, resumed and rolled back.
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import type { Point, Save, SequenceState } from "../saves/save-file.ts";

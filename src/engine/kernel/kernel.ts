@@ -103,8 +103,8 @@ export interface KernelFunctions {
 	convolve(coefficients: number, firstRadix: number, part: number): void;
 	/**
 	 * Turns the result of convolve() at `main` into a normal residue: transforms its rows back, and
-	 * does a column pass, which carries. If `isProduct` is 1, the polynomials have one coefficient, and
-	 * this also does the work of convolve().
+	 * does a column pass, which carries. If `isProduct` is 1, the polynomials have one coefficient,
+	 * and this also does the work of convolve().
 	 */
 	settle(isProduct: number): void;
 	/** Weights and transforms the columns of a group, after the host has written words there. */
@@ -216,10 +216,10 @@ export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
 export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } as const;
 
 /**
- * Offsets of the flag bytes of a complex vector, each of which has a bit for each lane. `overflows`:
- * whether the product of the row's and the column's weight reaches 2, for the even words, the odd
- * words and the next column's even words. With a table of weights, `big` follows instead of the
- * third: whether the even and the odd words have the larger of the two sizes.
+ * Offsets of the flag bytes of a complex vector, each of which has a bit for each lane.
+ * `overflows`: whether the product of the row's and the column's weight reaches 2, for the even
+ * words, the odd words and the next column's even words. With a table of weights, `big` follows
+ * instead of the third: whether the even and the odd words have the larger of the two sizes.
  */
 export const FLAGS = { overflows: 0, big: 2 } as const;
 export const FLAG_BYTES = 4;
@@ -243,8 +243,8 @@ export const FLAG_STEP = 8;
 export const NARROW_GROUP_COLUMNS = 4;
 
 /**
- * How many columns ahead the column pass prefetches in machine code. With groups of this width, that
- * is the next group.
+ * How many columns ahead the column pass prefetches in machine code. With groups of this width,
+ * that is the next group.
  */
 export function prefetchedColumns(lanes: number): number {
 	return isWide(lanes) ? NARROW_GROUP_COLUMNS : 16;
@@ -258,7 +258,10 @@ type Lanes = Pick<Variant, "lanes" | "independentLanes">;
  */
 export const COLUMN_WEIGHTS = { weight: 0, inverseWeight: 1, inverseBase: 2, length: 3 } as const;
 
-/** Doubles for a column in `columnWeights`. If each lane holds a separate residue, each number is a vector. */
+/**
+ * Doubles for a column in `columnWeights`. If each lane holds a separate residue, each number is a
+ * vector.
+ */
 export function columnWeightDoubles({ lanes, independentLanes }: Lanes): number {
 	return 2 * COLUMN_WEIGHTS.length * (independentLanes ? lanes : 1);
 }

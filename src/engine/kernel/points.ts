@@ -15,7 +15,9 @@ export const WIDE_POINT_COUNTS = [9, 21] as const;
 /** Values of F. A transform without an odd stage has F = 1. */
 export const ODD_RADICES = [3, 5, 7] as const;
 
-/** The FFT over the coefficients of polynomials may begin with one of these; the rest is radix 4. */
+/**
+ * The FFT over the coefficients of polynomials may begin with one of these; the rest is radix 4.
+ */
 export const POLYNOMIAL_RADICES: readonly number[] = [...ODD_RADICES, 2, 6, 10];
 
 /** Returns the shortest length of that FFT for this many coefficients. */

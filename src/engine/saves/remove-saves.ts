@@ -25,7 +25,8 @@ const MAX_WRITE_MS = 60_000;
  */
 export async function removeOldSaves(folder: string): Promise<void> {
 	const names = await namesIn(folder);
-	// A finished run is needed until its proof is made, and that of a prime until its second run ends.
+	// A finished run is needed until its proof is made, and that of a prime until its second run
+	// ends.
 	const isStillNeeded = (name: string): boolean =>
 		names.some((other) => ["-residues", "-confirm"].some((suffix) => other.startsWith(name.split(".")[0] + suffix)));
 	for (const name of names) {

@@ -35,8 +35,8 @@ export interface SequenceState {
 	/** Likewise only in saves of earlier versions: all primes up to this bound are done. */
 	readonly doneUpTo?: number | undefined;
 	/**
-	 * Only for the second stage of P-1: the stage continues after this number. Unlike with `doneUpTo`,
-	 * smaller primes may still wait for a multiple of theirs.
+	 * Only for the second stage of P-1: the stage continues after this number. Unlike with
+	 * `doneUpTo`, smaller primes may still wait for a multiple of theirs.
 	 */
 	readonly coveredUpTo?: number | undefined;
 }

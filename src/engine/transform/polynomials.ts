@@ -51,8 +51,8 @@ export function runPolynomialItem(
 }
 
 /**
- * The slot (-1 for none) holds the FFT of a product, or gets it now if `isProduct`. settle() transforms it back and carries, and
- * prepareMultiplier() transforms it for the next product.
+ * The slot (-1 for none) holds the FFT of a product, or gets it now if `isProduct`. settle()
+ * transforms it back and carries, and prepareMultiplier() transforms it for the next product.
  */
 function finishProduct(kernel: Kernel, fields: ThreadFields, slot: number, isProduct: boolean): void {
 	if (slot < 0) return;

@@ -10,11 +10,11 @@
 // is 1.5 * 2^52, and rounds any much smaller number added to it to an integer. Carries are stored
 // as M - c, so that one fused multiply-add both adds and rounds.
 //
-// Except in some short transforms, a weight is the product of a row's and a column's factor, both in
-// [1, 2), and b depends only on the column. If the product reaches 2 ("overflows"), it is twice the
-// true weight, so v and c are half of the true integers. For such a word M is halved, too, and rounds
-// to multiples of 1/2. This gives exactly the results of the true weights and sizes of the words,
-// with fewer operations. M' is the next word's M.
+// Except in some short transforms, a weight is the product of a row's and a column's factor, both
+// in [1, 2), and b depends only on the column. If the product reaches 2 ("overflows"), it is twice
+// the true weight, so v and c are half of the true integers. For such a word M is halved, too, and
+// rounds to multiples of 1/2. This gives exactly the results of the true weights and sizes of the
+// words, with fewer operations. M' is the next word's M.
 import { CONSTANTS, FLAG_STEP, type FlaggedValue, FLAGGED_VALUES } from "../kernel.ts";
 import type { Emitter, Vector } from "./emitter.ts";
 
@@ -41,8 +41,8 @@ function loadBoth(e: Emitter, value: FlaggedValue): readonly [Vector, Vector] {
 }
 
 /**
- * Returns M or 2^-b for the words whose flag byte is `offset` bytes after the emitted pointer `flag`.
- * With AVX-512 the byte is a mask, otherwise an index into the emitted `flagTable`.
+ * Returns M or 2^-b for the words whose flag byte is `offset` bytes after the emitted pointer
+ * `flag`. With AVX-512 the byte is a mask, otherwise an index into the emitted `flagTable`.
  */
 export function selectByFlag(e: Emitter, { selectable }: CarryConstants, value: FlaggedValue, offset: number): Vector {
 	if (selectable !== undefined)

@@ -154,8 +154,8 @@ function columnPass(checkAll: i32): void {${longestShort > 0 ? shortPass : ""}
 
 /**
  * Emits rotateCarries(), which moves the carries out of the last column to where the next words
- * are: to the next lane of the row, from the last lane to the next row, and from the last row to the
- * first. If each lane holds a separate residue, they move to the same lane of the next row.
+ * are: to the next lane of the row, from the last lane to the next row, and from the last row to
+ * the first. If each lane holds a separate residue, they move to the same lane of the next row.
  */
 function emitCarries(e: Emitter): void {
 	e.block("function rotateCarries(from: usize, to: usize, rows: i32): void", () => {
@@ -231,14 +231,10 @@ function emitDoubleStage(e: Emitter, direction: Direction): void {
 				const outer = { addresses: transposed(quarters), twiddlesOf: () => outerTwiddles };
 				const inner = { addresses: quarters, twiddlesOf: (i: number) => twiddlesAt("innerRoots", i) };
 				const [first, second] = direction === "forward" ? [outer, inner] : [inner, outer];
-				const between = first.addresses.map((addresses, i) =>
-					transformNode(
-						e,
-						direction,
-						addresses.map((address) => e.loadComplex(address)),
-						first.twiddlesOf(i),
-					),
-				);
+				const between = first.addresses.map((addresses, i) => {
+					const values = addresses.map((address) => e.loadComplex(address));
+					return transformNode(e, direction, values, first.twiddlesOf(i));
+				});
 				for (const [i, values] of transposed(between).entries()) {
 					const results = transformNode(e, direction, values, second.twiddlesOf(i));
 					results.forEach((z, k) => e.storeComplex(at(at(second.addresses, i), k), z));

@@ -67,8 +67,8 @@ export function settle(isProduct: i32): void {
 }
 
 /**
- * Emits copyPoints(), which also multiplies by the double at `scale` and prefetches as many bytes at
- * `ahead`, and clearPoints().
+ * Emits copyPoints(), which also multiplies by the double at `scale` and prefetches as many bytes
+ * at `ahead`, and clearPoints().
  */
 function emitCopying(e: Emitter): void {
 	e.block("function copyPoints(from: usize, to: usize, bytes: usize, scale: usize, ahead: usize): void", () => {
@@ -92,8 +92,8 @@ function emitCopying(e: Emitter): void {
 }
 
 /**
- * Emits multiplyPoints(), which multiplies the nodes that start at p1, and their mirror nodes that end
- * at m1, by those at p2 and m2. The results go to p and m, which may be the same as either.
+ * Emits multiplyPoints(), which multiplies the nodes that start at p1, and their mirror nodes that
+ * end at m1, by those at p2 and m2. The results go to p and m, which may be the same as either.
  */
 function emitPointProducts(e: Emitter): void {
 	e.block(

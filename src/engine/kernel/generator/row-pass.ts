@@ -117,8 +117,8 @@ function emitRowStage(e: Emitter, direction: Direction): void {
 /**
  * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of
  * four vectors. p moves forward through a row, and m backward from the end of the mirror row. The
- * variant "Difference" subtracts the subtrahend from the multiplier. In the variant "Within", p and m
- * are the two ends of special row 1, whose mirror points are in reversed lanes.
+ * variant "Difference" subtracts the subtrahend from the multiplier. In the variant "Within", p and
+ * m are the two ends of special row 1, whose mirror points are in reversed lanes.
  */
 function emitLastStage(e: Emitter, operation: PointOperation, variant: "" | "Difference" | "Within" = ""): void {
 	const isProduct = operation === "multiply";

@@ -24,9 +24,10 @@ import { forward, inverse, inverseAndForward } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
 /**
- * The whole turn and its parts. A column whose incoming carries are not known yet gets `close` first,
- * which leaves its words as fractions (carry.ts), and `open` when they are. `load` and `read` let the
- * host write and read the words as plain integers. "Points" are outputs of the forward DFT.
+ * The whole turn and its parts. A column whose incoming carries are not known yet gets `close`
+ * first, which leaves its words as fractions (carry.ts), and `open` when they are. `load` and
+ * `read` let the host write and read the words as plain integers. "Points" are outputs of the
+ * forward DFT.
  */
 const MODES = {
 	turn: { from: "points", to: "points", carries: true, measuresRoundOff: true },
@@ -172,20 +173,15 @@ function emitColumn(
 					: carrySteps(e, constants, words).round(e.mul(x, constants.readScale));
 			return { re: convertWords(re, evenWords), im: convertWords(im, wordsOf(band, 1)) };
 		}
-		// All prefetches in one place would delay the loads behind them.
+		// This prefetches the next group band by band. All at once, it would delay the loads behind it.
 		if (mode === "turn" && !e.independentLanes && !isTabled)
 			e.prefetch(at(addresses, band), prefetchedColumns(e.lanes) * e.complexBytes, e.complexBytes);
 		const even = carrySteps(e, constants, evenWords);
 		const carry = at(carries, band);
-		const first =
-			mode === "open"
-				? even.normalize(even.absorb(re, carry))
-				: even.carry(
-						re,
-						mode === "close" ? evenWords.magic : carry,
-						checkAll || band === 0 ? roundOff : undefined,
-						factor,
-					);
+		// Nothing is carried into a column that is being closed.
+		const incoming = mode === "close" ? evenWords.magic : carry;
+		const measured = checkAll || band === 0 ? roundOff : undefined;
+		const first = mode === "open" ? even.normalize(even.absorb(re, carry)) : even.carry(re, incoming, measured, factor);
 		const oddWords = wordsOf(band, 1, first.nextMagic);
 		const odd = carrySteps(e, constants, oddWords);
 		const weighted = (a: Vector, b: Vector): Complex => ({
