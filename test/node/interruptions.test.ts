@@ -45,3 +45,12 @@ for (const how of ["leaves", "sleep"])
 		node.pass(2 * SECOND);
 		expect(node.events("page-written")).toEqual([]);
 	});
+
+test("a node that is restarted during the second run of its prime is not done", () => {
+	const node = new ScriptedNode({ from: 216_091, to: 216_091, secondsPerTest: 1_000, generateEveryMs: 10_000 });
+	node.pass(20 * SECOND);
+	node.finish(216_091, { kind: "PRP", isUnconfirmed: true });
+	node.pass(20 * SECOND);
+	node.restart();
+	expect(node.core.isDone).toBe(false);
+});

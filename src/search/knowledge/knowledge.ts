@@ -201,10 +201,12 @@ export class Knowledge {
 
 	/**
 	 * `count` is the number of results that the exponent has now. The first one needs no evaluation.
-	 * The second counts even if it is untrusted, since it may be the test whose proof was checked here.
+	 * After a trusted first one, the second counts even if it is untrusted, since it may be the test
+	 * whose proof was checked here.
 	 */
 	#onInserted(exponent: number, entry: Entry, count: number): void {
-		if (count !== 2 && !this.#evaluator.isTrusted(entry)) return;
+		const entries = count === 2 ? this.table.of(exponent) : [entry];
+		if (!entries.some(this.#evaluator.isTrusted)) return;
 		if (count === 1) this.#setState(exponent, stateOf(entry));
 		else this.#update(exponent);
 	}

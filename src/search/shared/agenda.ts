@@ -39,6 +39,7 @@ export class Agenda {
 		for (const { exponent, reason } of stored.checks) evidence.checks.add(exponent, reason);
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
 		evidence.postponed.restore(stored.postponed ?? []);
+		evidence.checks.pausedUntil.dispute = stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY;
 		mistakes.recent = stored.mistakes;
 		reservations.restore(stored.firstReserved ?? []);
 	}
@@ -55,6 +56,7 @@ export class Agenda {
 			lostShare: begun.lostShare,
 			checks: [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED),
 			disputes: evidence.disputes.all.slice(0, MAX_STORED),
+			disputesPausedUntil: now < evidence.checks.pausedUntil.dispute ? evidence.checks.pausedUntil.dispute : undefined,
 			mistakes: mistakes.recent,
 			postponed: postponed.length > 0 ? postponed : undefined,
 			firstReserved: reservations.passedOn.length > 0 ? reservations.passedOn : undefined,

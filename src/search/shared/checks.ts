@@ -62,7 +62,7 @@ export class Checks {
 	/** The claimed primes of each key that are not queued yet. */
 	readonly #claimedPrimes = new Map<number, Set<number>>();
 	/** The rate limits: no further check for this reason is queued before this time. */
-	readonly #pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
+	readonly pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
 	/** For each untrusted key, a random sample of its exponents, and how many it was drawn from. */
 	readonly #samples = new Map<number, { readonly exponents: number[]; seen: number }>();
 	/**
@@ -74,10 +74,10 @@ export class Checks {
 	/** The key whose results are in the queue "untrusted". */
 	#keyUnderCheck: number | null = null;
 	/**
-	 * Each check of an untrusted key replaces a later double check, so that it counts towards the
-	 * share of repeated tests.
+	 * Each check of an untrusted key replaces later double checks of about as much work, so that it
+	 * counts towards the share of repeated tests.
 	 */
-	#doubleChecksToSkip = 0;
+	#secondsToSkip = 0;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -90,10 +90,13 @@ export class Checks {
 		if (isRoundDue && this.#queues.get("untrusted")!.size === 0) this.#startRound(now);
 		for (const [reason, queue] of this.#queues) {
 			for (const exponent of queue) {
+				// The estimate may have grown since the result was sampled. A check that waited here would
+				// keep all further rounds from starting.
+				if (reason === "untrusted" && this.isTooFarAhead(exponent)) queue.delete(exponent);
 				if (mustWait({ exponent, reason }) || this.isTooFarAhead(exponent)) continue;
 				queue.delete(exponent);
 				if (reason !== "dispute" && this.#dependencies.isTestedHere(exponent)) continue;
-				if (reason === "untrusted") this.#doubleChecksToSkip++;
+				if (reason === "untrusted") this.#secondsToSkip += this.#dependencies.secondsPerTest(exponent);
 				return { exponent, reason };
 			}
 		}
@@ -133,7 +136,8 @@ export class Checks {
 		// A result that comes from a proof is a double check itself. For other results every node draws
 		// independently, so the nodes share the probability.
 		if (record.isByProof === true || random() >= doubleCheck / Math.max(1, activeTrustedCount())) return;
-		if (this.#doubleChecksToSkip > 0) this.#doubleChecksToSkip--;
+		const seconds = this.#dependencies.secondsPerTest(exponent);
+		if (this.#secondsToSkip > seconds / 2) this.#secondsToSkip -= seconds;
 		else this.add(exponent, "double-check");
 	}
 
@@ -162,8 +166,8 @@ export class Checks {
 	 * its duration and a pause.
 	 */
 	passRateLimit(now: number, reason: "prime" | "dispute", exponent: number): boolean {
-		if (now < this.#pausedUntil[reason]) return false;
-		this.#pausedUntil[reason] = now + (1 + PAUSE_FACTOR) * this.#dependencies.secondsPerTest(exponent) * 1_000;
+		if (now < this.pausedUntil[reason]) return false;
+		this.pausedUntil[reason] = now + (1 + PAUSE_FACTOR) * this.#dependencies.secondsPerTest(exponent) * 1_000;
 		return true;
 	}
 

@@ -266,6 +266,7 @@ export class Evidence {
 			this.#postponeIfUntrusted(now, key, exponent);
 			this.checks.onResult(now, key, record);
 		}
+		if (key === OWN && claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		this.#applyEffect(now, key, exponent, effect);
 	}
 
@@ -426,14 +427,22 @@ export class Evidence {
 
 	/**
 	 * Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal
-	 * indexes in the records to key numbers.
+	 * indexes in the records to key numbers. What this node has confirmed under a retired key still
+	 * counts, since a wrong residue agrees with no other.
 	 */
-	restoreRecords(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
+	restoreRecords(
+		now: number,
+		stored: PackedRecords,
+		keyNumbers: Uint32Array,
+		retiredKeys: readonly number[] = [],
+	): void {
 		const records = { ...stored, rows: sharedRows(stored.rows) };
 		const newlyTrusted: number[] = [];
-		this.knowledge.addPacked(records, keyNumbers, (key, earlier, exponent) =>
-			newlyTrusted.push(...this.trust.addAgreements(key, earlier, exponent)),
-		);
+		const asOwn = (key: number): number => (retiredKeys.includes(key) ? OWN : key);
+		this.knowledge.addPacked(records, keyNumbers, (key, earlier, exponent) => {
+			const others = earlier.map(asOwn).filter((other) => other !== asOwn(key));
+			newlyTrusted.push(...this.trust.addAgreements(asOwn(key), others, exponent));
+		});
 		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
 		const { rows } = records;
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {

@@ -140,7 +140,10 @@ export class SharedSearch {
 		this.#termination = new Termination({
 			...common,
 			isRangeResolved: () => this.small.isDone && this.evidence.knowledge.frontier === null,
-			isConfirmingPrime: () => this.scheduler.begun.isConfirmingPrime && this.tests.size > 0,
+			// After a restart the second run continues only when the search starts.
+			isConfirmingPrime: () =>
+				this.scheduler.begun.isConfirmingPrime &&
+				(this.tests.size > 0 || (this.#mode === "stopped" && options.workers > 0)),
 			isAnybodyBusy: (now) => this.tests.size > 0 || this.proofs.isBusy(now) || this.scheduler.leases.active.size > 0,
 			releaseFinishedBlocks: (now) => this.scheduler.own.releaseFinished(now),
 		});
@@ -345,7 +348,8 @@ export class SharedSearch {
 			this.#restored!.journals,
 			({ key }) => this.journals.table.find(key)?.number ?? NOBODY,
 		);
-		this.evidence.restoreRecords(now, records, numbers);
+		const retired = this.mistakes.recent.flatMap(({ key }) => this.journals.table.find(key)?.number ?? []);
+		this.evidence.restoreRecords(now, records, numbers, retired);
 		for (const { key, ...statement } of records.finders)
 			if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
 		for (const notice of records.notices ?? []) {
@@ -431,9 +435,10 @@ export class SharedSearch {
 		for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
 			const { exponent, reason } = check;
 			// A double check waits for a free worker. If tests are long, somebody has usually checked the
-			// proof by then.
+			// proof by then. A factor may have arrived, too.
+			const state = evidence.knowledge.state(exponent);
 			const isDone =
-				reason === "double-check" && this.#isLong(exponent) && evidence.knowledge.state(exponent) === "double-checked";
+				this.#isLong(exponent) && (state === "factored" || (reason === "double-check" && state === "double-checked"));
 			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}

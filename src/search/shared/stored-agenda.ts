@@ -8,6 +8,8 @@ export interface StoredAgenda {
 	readonly lostShare: number;
 	readonly checks: readonly QueuedCheck[];
 	readonly disputes: readonly Dispute[];
+	/** The rate limit of the checks of disputes (checks.ts). */
+	readonly disputesPausedUntil?: number | undefined;
 	readonly mistakes: readonly Mistake[];
 	/** Of the exponents that several keys have reserved (reservations.ts). */
 	readonly firstReserved?: readonly FirstReserved[] | undefined;

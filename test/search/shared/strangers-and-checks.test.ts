@@ -1,0 +1,91 @@
+// Keys cost nothing, so they must not be able to switch off a node's checks, or to multiply them.
+import { expect, test } from "vitest";
+import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
+import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, times, WRONG } from "../../node/scripted-peers.ts";
+
+const SECONDS_PER_DAY = DAY / SECOND;
+
+/** Finishes tests until none is running, and returns their number. */
+function finishAll(node: ScriptedNode): number {
+	let count = 0;
+	for (; node.tests.length > 0; count++) node.finish();
+	return count;
+}
+
+test("a restart does not end the pause between two disputes", () => {
+	const node = new ScriptedNode({ secondsPerTest: SECONDS_PER_DAY, searches: false });
+	const exponents = OPEN.slice(0, 16);
+	node.trusted("ann").publish(...exponents.map((exponent) => ll(exponent)));
+	for (const exponent of exponents) node.author(`eve ${exponent}`).publish(ll(exponent, WRONG));
+	const wasCheck = times(16, () => {
+		node.restart({ searches: true });
+		node.pass(3 * SECOND);
+		node.jump(DAY);
+		const isCheck = node.core.isCheck(node.tests[0]!);
+		node.finish();
+		return isCheck;
+	});
+	expect(wasCheck.filter(Boolean).length).toBeOneOf([1, 2]);
+});
+
+test("short checks of untrusted keys do not replace long double checks", () => {
+	const secondsPerTest = (exponent: number) => (exponent < 100_000 ? 0.01 : SECONDS_PER_DAY);
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest });
+	const ann = node.trusted("ann");
+	node.author("eve").publish(...openFrom(6_000, 3).map((exponent) => ll(exponent)));
+	node.pass(11 * SECOND);
+	expect(finishAll(node)).toBe(3);
+	node.random = () => 0;
+	ann.publish(...OPEN.slice(0, 10).map((exponent) => ll(exponent)));
+	node.pass(2 * SECOND);
+	expect(finishAll(node)).toBe(10);
+});
+
+test("a check that has become too long does not keep a newcomer from being trusted", () => {
+	let farSeconds = 55;
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent > 700_000 ? farSeconds : 1) });
+	node.author("bob").publish(...openFrom(800_000, 3).map((exponent) => ll(exponent)));
+	farSeconds = 65;
+	node.pass(5 * MINUTE);
+	const ann = node.author("ann");
+	ann.publish(...OPEN.slice(0, 6).map((exponent) => ll(exponent)));
+	for (let minute = 0; minute < 60; minute++) {
+		node.jump(MINUTE);
+		finishAll(node);
+	}
+	expect(ann.trust).toBe("trusted");
+});
+
+test("after a node's own mistake, the rejection of one key leaves the others trusted", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const ann = node.trusted("ann");
+	const eve = node.author("eve");
+	for (const author of [ann, eve]) author.publish(...OPEN.slice(0, 3).map((exponent) => ll(exponent)));
+	node.pass(6 * SECOND);
+	const factored = FACTORABLE.at(-1)!;
+	node.learn(factored, "0000000000000000");
+	ann.publish(factor(factored));
+	node.restart();
+	eve.publish(LIE);
+	expect([ann.trust, eve.trust]).toEqual(["trusted", "rejected"]);
+});
+
+test("a long double check is dropped if a factor arrives before it starts", () => {
+	const node = new ScriptedNode({ doubleCheck: 1, secondsPerTest: 30 * SECONDS_PER_DAY });
+	node.pass(2 * SECOND);
+	const ann = node.trusted("ann");
+	const exponent = FACTORABLE.find((each) => !node.running.has(each))!;
+	ann.publish(ll(exponent));
+	ann.publish(factor(exponent));
+	node.finish();
+	expect(node.tests).not.toContain(exponent);
+});
+
+test("scattered residues of an untrusted key take no memory for the exponents between them", () => {
+	const knowledge = new Knowledge({});
+	const before = knowledge.states.bytes;
+	for (const exponent of times(50, (index) => 8_192 * (100 + index) + 1))
+		for (const kind of ["LL", "PRP"] as const) knowledge.add(1, { kind, exponent, res64: WRONG, shift: 0 });
+	expect(knowledge.states.bytes).toBe(before);
+});
