@@ -526,7 +526,8 @@ export class Node {
 	 */
 	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
 		// Until the journals are loaded, any signed PRIME with a lower id takes the credit.
-		if (message?.data === exponent && isSigned(message)) this.#keys.rememberSigned(message, exponent);
+		if (this.#options.key !== null && message?.data === exponent && isSigned(message))
+			this.#keys.rememberSigned(message, exponent);
 		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the
 		// find as long past.
 		this.base.handle(-Infinity, {

@@ -39,6 +39,8 @@ export class Recovery {
 	/** The number of the journal's last batch at the previous poll. */
 	#lastSeq = 0;
 	#grewAt = 0;
+	/** A partner was seen to have the journal at least up to this batch. */
+	#announcedSeq = 0;
 	timerAt = Number.POSITIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
@@ -51,9 +53,17 @@ export class Recovery {
 
 	/** A peer has announced which batches it has. The first announcement starts the polling. */
 	onHave(now: number): void {
-		if (!this.isNeeded || this.#quietSince !== null) return;
+		if (!this.isNeeded) return;
+		this.#noteAnnouncements();
+		if (this.#quietSince !== null) return;
 		this.#quietSince = this.#grewAt = now;
 		this.timerAt = now + POLL_INTERVAL_MS;
+	}
+
+	#noteAnnouncements(): void {
+		const { table, partners } = this.#dependencies;
+		const { key, seq } = table.own;
+		if (partners.withBatch(key, seq + 1).length > 0) this.#announcedSeq = seq + 1;
 	}
 
 	onTimer(now: number): void {
@@ -64,8 +74,9 @@ export class Recovery {
 			this.isGivenUp = true;
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
-		// Without a partner, silence shows nothing.
-		if (partners.active().length === 0) {
+		this.#noteAnnouncements();
+		// If the partner that had more of the journal has left, the silence shows nothing.
+		if (partners.active().length === 0 && seq < this.#announcedSeq) {
 			this.#quietSince = null;
 			return this.start(now);
 		}

@@ -344,9 +344,13 @@ export class Checker {
 		for (const exponent of primes)
 			assert(node.base.primes.creditedMessage(exponent) !== undefined, `the announced prime ${exponent} is lost`);
 		if (shared !== null) assert(shared.journals.table.own.seq >= seq, `the announced batch ${seq} is lost`);
-		for (const exponent of this.daemon.database.losses === this.#begun.losses && shared !== null
-			? this.#begun.exponents
-			: [])
+		const { from, to } = this.options.searchOptions;
+		// A test of a moment that the engine held up is not continued outside a new range.
+		const isWanted = (exponent: number): boolean =>
+			(exponent >= from && exponent <= (to ?? exponent)) ||
+			1_000 * this.daemon.secondsPerTest(exponent) >= MIN_BEGUN_MS;
+		const isIntact = this.daemon.database.losses === this.#begun.losses && shared !== null;
+		for (const exponent of isIntact ? this.#begun.exponents.filter(isWanted) : [])
 			assert(
 				shared!.scheduler.begun.has(exponent) || shared!.evidence.isResolved(exponent),
 				`the begun test of ${exponent} is forgotten`,
