@@ -158,7 +158,7 @@ export class Fetcher {
 		const queues = [this.#trustedQueue, this.#queue];
 		if (queues.some(({ size }) => size > MAX_JOURNALS_PER_ROUND) && this.isStorageWorking) this.rounds.request(now);
 		const wants = new Map<PartnerState, Want[]>();
-		for (const key of new Set(queues.flatMap((queue) => [...queue.keys().take(MAX_JOURNALS_PER_ROUND)]))) {
+		for (const key of new Set(queues.flatMap((queue) => [...queue].slice(0, MAX_JOURNALS_PER_ROUND)))) {
 			if ((totalInFlight >= MAX_IN_FLIGHT && !this.#trustedQueue.has(key)) || !this.isStorageWorking) break;
 			this.forget(key);
 			const journal = table.find(key);

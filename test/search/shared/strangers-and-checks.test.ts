@@ -63,7 +63,7 @@ test("after a node's own mistake, the rejection of one key leaves the others tru
 	const eve = node.author("eve");
 	for (const author of [ann, eve]) author.publish(...OPEN.slice(0, 3).map((exponent) => ll(exponent)));
 	node.pass(6 * SECOND);
-	const factored = FACTORABLE.at(-1)!;
+	const factored = FACTORABLE.at(-1);
 	node.learn(factored, "0000000000000000");
 	ann.publish(factor(factored));
 	node.restart();
