@@ -120,8 +120,8 @@ const withFields =
 		Object.entries(checks).every(([name, check]) => check(fieldsOf(value)[name]));
 
 /**
- * The small tables have no checksums, and a flipped bit often leaves valid JSON. These are the parts
- * without which the node would crash at every start, or sign a malformed batch.
+ * The small tables have no checksums, and a flipped bit often leaves valid JSON. These are the
+ * parts without which the node would crash at every start, or sign a malformed batch.
  */
 const SHAPES = {
 	standing: withFields({ known: listOf(isText), wrong: listOf(isText) }),

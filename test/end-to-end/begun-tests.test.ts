@@ -1,6 +1,7 @@
 /** @module-tag long */
-// Real daemons that are stopped in the middle of a test, or right after they have found a prime, and
-// one whose save is wrong. test/simulation/hunting has the same situations at the scale of months.
+// Real daemons that are stopped in the middle of a test, or right after they have found a prime,
+// and one whose save is wrong. test/simulation/hunting has the same situations at the scale of
+// months.
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";

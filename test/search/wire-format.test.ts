@@ -14,7 +14,9 @@ const NOT_COUNTS = [-1, 1.5, "1", null, 2 ** 53];
 const NOT_KEYS = [KEY.slice(1), `${KEY}k`, `${KEY.slice(1)}=`, [KEY], null];
 const NOT_SIGS = [SIG.slice(1), `${SIG}s`, [SIG], null];
 
-/** For each place in a message: the data with a value in that place, valid values, and invalid ones. */
+/**
+ * For each place in a message: the data with a value in that place, valid values, and invalid ones.
+ */
 type Field = readonly [name: string, dataWith: (value: never) => unknown, valid: unknown[], invalid: unknown[]];
 
 function describeFields(msg_type: string, fields: readonly Field[]): void {

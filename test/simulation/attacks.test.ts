@@ -5,7 +5,9 @@ import { describe, it } from "vitest";
 import { type AttackName, ATTACKS } from "./attacks.ts";
 import { seedsOf } from "./seeds.ts";
 
-/** These take most of the time. `npm test` runs variants of them, or direct tests of their rules. */
+/**
+ * These take most of the time. `npm test` runs variants of them, or direct tests of their rules.
+ */
 const LONG: readonly string[] = [
 	"two new keys contradict long tests that have proofs",
 	"a key leases every block without working, with tests of 1 s",

@@ -41,8 +41,8 @@ export class Postponed {
 	}
 
 	/**
-	 * The first postponements of long tests. If each restart began them anew, a machine that is off at
-	 * night would never run these tests.
+	 * The first postponements of long tests. If each restart began them again, a machine that is off
+	 * at night would never run these tests.
 	 */
 	get toStore(): Postponement[] {
 		return [...this.#stored].map((exponent) => ({

@@ -114,8 +114,8 @@ export class Reservations {
 	}
 
 	/**
-	 * The first times of the lowest exponents that several keys have reserved. The agenda stores them,
-	 * so that a new key after each restart cannot hold an exponent forever.
+	 * The first times of the lowest exponents that several keys have reserved. The agenda stores
+	 * them, so that a new key after each restart cannot hold an exponent forever.
 	 */
 	get passedOn(): readonly FirstReserved[] {
 		this.#passedOn ??= [...this.#firstReservedAt]

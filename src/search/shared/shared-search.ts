@@ -54,7 +54,9 @@ const TICK_INTERVAL_MS = 1_000;
 const MAX_TIMER_GAP_MS = 10_000;
 /** Lets deadlines that are close together share one timer. */
 const MIN_TIMER_INTERVAL_MS = 250;
-/** Faster nodes can supply double checks without end, which must not stop this node's own search. */
+/**
+ * Faster nodes can supply double checks without end, which must not stop this node's own search.
+ */
 const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 
 export class SharedSearch {

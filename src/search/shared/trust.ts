@@ -17,7 +17,9 @@ export const OWN = 0;
  */
 const KEYS_WITHOUT_CHECK = 16;
 const KEYS_PER_CHECK = 32;
-/** The journals of trusted keys are never deleted, so they must leave room for those of new keys. */
+/**
+ * The journals of trusted keys are never deleted, so they must leave room for those of new keys.
+ */
 const MAX_TRUSTED_KEYS = (3 / 4) * MAX_JOURNALS;
 /**
  * Any number of keys can publish the same residue, and their pairs grow with its square. So a

@@ -205,7 +205,7 @@ describe("a node reserves", () => {
 		expect(node.shared.reservations).toEqual([{ exponent: A, key: node.key, done, lastSeenAt: node.now }]);
 	});
 
-	it("nothing anew after a restart, and nothing without workers", () => {
+	it("nothing again after a restart, and nothing without workers", () => {
 		const node = testing(0);
 		node.restart();
 		node.pass(SECOND);

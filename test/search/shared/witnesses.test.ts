@@ -9,7 +9,10 @@ const PRIME = 216_091;
 const says = (...names: string[]): WireRecord => [PRIME, "C", ...names.map(keyOf)];
 const statements = (node: ScriptedNode): WireRecord[] => node.published.filter(([, kind]) => kind === "C");
 
-/** A node that has had a partner for this long. It looks the prime up, so that it has no test to wait for. */
+/**
+ * A node that has had a partner for this long. It looks the prime up, so that it has no test to
+ * wait for.
+ */
 function online(ms: number): ScriptedNode {
 	const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
 	node.jump(0);
@@ -18,7 +21,9 @@ function online(ms: number): ScriptedNode {
 	return node;
 }
 
-/** These keys announce the prime, with ascending ids. Returns the name of the one that is credited. */
+/**
+ * These keys announce the prime, with ascending ids. Returns the name of the one that is credited.
+ */
 function winner(node: ScriptedNode, ...names: string[]): string | undefined {
 	for (const [index, name] of names.entries())
 		node.carrier.sendSigned(PRIME, keyOf(name), { msg_originator: 7000 + index });

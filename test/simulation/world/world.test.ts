@@ -5,7 +5,10 @@ import { test } from "vitest";
 import { seedsOf } from "../seeds.ts";
 import { World } from "./world.ts";
 
-/** Seeds that once found a rare fault. They do so only as long as the worlds are drawn as they are now. */
+/**
+ * Seeds that once found a rare fault. They do so only as long as the worlds are drawn as they are
+ * now.
+ */
 const REGRESSIONS = [1_414];
 
 test.for([...seedsOf(60, 300), ...REGRESSIONS])("the world of seed %i keeps all promises", (seed) =>

@@ -30,7 +30,8 @@ const MAX_PROVED_EXPONENT = 220_000;
 const CALM_ROUND_MS = 15_000;
 const MAX_CALM_ROUNDS = 150;
 /**
- * How long links and gossip get to settle: a redial, an eviction, and anti-entropy with each partner.
+ * How long links and gossip get to settle: a redial, an eviction, and anti-entropy with each
+ * partner.
  */
 const SETTLE_MS = 900_000;
 /** Until then, a node may still use links that the faults have broken or delayed. */
