@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { NodeState } from "../../src/http/contract.ts";
+import type { NodeState, SeenFinds } from "../../src/http/contract.ts";
 import { DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";
 import { descendants } from "../end-to-end/process-tree.ts";
 import type { ProbeReport } from "./probe.ts";
@@ -35,6 +35,8 @@ export interface Sample extends ProbeReport {
 	readonly files: number;
 	/** The number of stored results. */
 	readonly records: number;
+	/** The number of messages that the node keeps for GET /finds. */
+	readonly keptMessages: number;
 }
 
 export class SoakNode {
@@ -69,7 +71,10 @@ export class SoakNode {
 			descriptors: readdirSync(`/proc/${pid}/fd`).length,
 			threads: readdirSync(`/proc/${pid}/task`).length,
 		};
-		return { at, ...report, ...system, ...this.#files(), records: await this.#records() };
+		const { records } = (await this.#get<NodeState>("/state")).search;
+		const { finds, rumours } = await this.#get<SeenFinds>("/finds");
+		const keptMessages = [...finds, ...rumours].reduce((sum, { messages }) => sum + messages.length, 0);
+		return { at, ...report, ...system, ...this.#files(), records, keptMessages };
 	}
 
 	#start(): DaemonProcess {
@@ -100,14 +105,14 @@ export class SoakNode {
 	 * Opens a new connection for each request, because the node could close an idle one just when it
 	 * is used again.
 	 */
-	async #records(): Promise<number> {
+	async #get<Answer>(path: string): Promise<Answer> {
 		for (;;) {
-			const answer = await fetch(`${this.process.url}/state`, { headers: { connection: "close" } }).catch(
+			const answer = await fetch(`${this.process.url}${path}`, { headers: { connection: "close" } }).catch(
 				() => undefined,
 			);
 			// If the node is suspended for longer than its timeout for requests, it refuses them or hangs
 			// up.
-			if (answer?.ok) return ((await answer.json()) as NodeState).search.records;
+			if (answer?.ok) return (await answer.json()) as Answer;
 			// This throws if the node has ended.
 			await this.#probe();
 		}

@@ -42,6 +42,10 @@ const SAMPLE_INTERVAL_MS = 5_000;
 const MAX_LIFETIME_MS = 20_000;
 const MAX_GROWTH = 0.05;
 const MIB = 1_048_576;
+/** From the difference of two heap snapshots. */
+const BYTES_PER_KEPT_MESSAGE = 150;
+/** src/http/finds.ts keeps 256 messages for each of 50 records of three kinds. */
+const MAX_KEPT_MESSAGES = 3 * 50 * 256;
 
 interface Metric {
 	readonly name: string;
@@ -55,7 +59,14 @@ interface Metric {
 }
 
 const METRICS: readonly Metric[] = [
-	{ name: "heap after collection, MiB", value: ({ heap }) => heap, unit: MIB, bytesPerRecord: 100 },
+	// The table for GET /finds takes hours to fill up. It has a limit, and a row of its own here.
+	{
+		name: "heap after collection, MiB",
+		value: ({ heap, keptMessages }) => heap - BYTES_PER_KEPT_MESSAGE * keptMessages,
+		unit: MIB,
+		bytesPerRecord: 100,
+	},
+	{ name: "messages for GET /finds", value: ({ keptMessages }) => keptMessages, upTo: MAX_KEPT_MESSAGES },
 	{ name: "code, MiB", value: ({ code }) => code, unit: MIB, upTo: 12 * MIB },
 	{
 		name: "memory outside heap, MiB",
@@ -78,7 +89,8 @@ const METRICS: readonly Metric[] = [
 	{ name: "write-ahead log, MiB", value: ({ wal }) => wal, unit: MIB, upTo: 4.5 * MIB },
 	// These are saves of running tests, and measurements of the kernels.
 	{ name: "other files, MiB", value: ({ otherFiles }) => otherFiles, unit: MIB, upTo: 0.5 * MIB },
-	{ name: "files", value: ({ files }) => files, upTo: 16 },
+	// Eight tests may run side by side, each with two saves, and superseded saves stay for a while.
+	{ name: "files", value: ({ files }) => files, upTo: 48 },
 ];
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-node-soak-"));
