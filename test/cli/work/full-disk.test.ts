@@ -76,6 +76,7 @@ it.skipIf(obstacle !== undefined)(
 		const script = `
 		import { spawnSync } from "node:child_process";
 		import { ExponentTest } from ${moduleAt("../src/engine/task/exponent-test")};
+		import { CostModel } from ${moduleAt("../src/engine/host/cost-model")};
 		import { squarers } from ${moduleAt("engine/proof/verify-in-process")};
 		const dataDir = ${JSON.stringify(folder)};
 		let left = 15_000;
@@ -85,7 +86,8 @@ it.skipIf(obstacle !== undefined)(
 			spawnSync("cp", ["/dev/zero", dataDir + "/filler"]);
 		};
 		const proof = { power: 6, file: dataDir + "/30011-6.proof", waitsForDiskSpace: true };
-		const context = { dataDir, squarers, signal: AbortSignal.timeout(100_000), onSquarings, onProgress() {}, onWarning: console.log };
+		const factoring = { costs: new CostModel() };
+		const context = { dataDir, squarers, factoring, signal: AbortSignal.timeout(100_000), onSquarings, onProgress() {}, onWarning: console.log };
 		const result = await new ExponentTest({ exponent: 30_011, kind: "PRP", factorFirst: false, proof }, context).test();
 		console.log("power", result.proof?.power);`;
 		try {
