@@ -6,7 +6,8 @@ import { Churn } from "./churn.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import { WorkStats } from "./work-stats.ts";
 
-const SEEDS = [1, 2, 3, 4, 5, 6];
+/** A single seed gives 0.6 to 4.2 lease periods, so the mean needs many. */
+const SEEDS = Array.from({ length: 12 }, (_, index) => index + 1);
 const MINUTES = 20;
 const FROM = 300_000;
 
