@@ -11,7 +11,7 @@ export interface StoredAgenda {
 	/** The rate limit of the checks of disputes (checks.ts). */
 	readonly disputesPausedUntil?: number | undefined;
 	readonly mistakes: readonly Mistake[];
-	/** Of the exponents that several keys have reserved (reservations.ts). */
+	/** One entry for each exponent that several keys have reserved (reservations.ts). */
 	readonly firstReserved?: readonly FirstReserved[] | undefined;
 	readonly postponed?: readonly Postponement[] | undefined;
 }
