@@ -114,6 +114,10 @@ const listOf =
 	(isItem: Check): Check =>
 	(value) =>
 		Array.isArray(value) && value.every(isItem);
+const optional =
+	(check: Check): Check =>
+	(value) =>
+		value === undefined || check(value);
 const withFields =
 	(checks: Readonly<Record<string, Check>>): Check =>
 	(value) =>
@@ -133,6 +137,7 @@ const SHAPES = {
 		),
 		disputes: listOf(withFields({ exponent: isCount })),
 		mistakes: listOf(withFields({ key: isText })),
+		repeated: optional(listOf(withFields({ exponent: isCount, res64: isText }))),
 	}),
 	lease: withFields({ number: isCount, cells: listOf(isCount) }),
 	prime: withFields({}),

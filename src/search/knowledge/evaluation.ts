@@ -2,8 +2,8 @@
 // a factor or the residue (final value) of a Lucas-Lehmer or PRP test, and is signed with the key
 // of its node. All correct tests of one kind give the same residue. The first rule that applies
 // decides:
-// 1. A factor, or a proof of a PRP test that this node has checked, is certain. Every key that
-//    contradicts it is wrong.
+// 1. A factor is certain. So is a residue whose proof this node has checked, or which it has
+//    computed twice. Every key that contradicts a certain result is wrong.
 // 2. The residue with the most trusted keys, if these are at least two, is the "majority" and
 //    counts. But anybody can create keys, so a majority never overrules this node's own test, and
 //    shows the minority to be wrong only if this node's own test agrees with it. A Lucas-Lehmer
@@ -27,6 +27,8 @@ export interface Evaluator {
 	readonly isShortTest: (exponent: number) => boolean;
 	/** Whether this node's test gave a residue that was known before. */
 	readonly isReproduced: (exponent: number) => boolean;
+	/** Whether this node has computed this residue twice. */
+	readonly isRepeated: (exponent: number, entry: Entry) => boolean;
 }
 
 interface Evaluation {
@@ -71,8 +73,10 @@ export function evaluate(exponent: number, entries: readonly Entry[], evaluator:
 
 	const factor = trusted.find(({ kind }) => kind === FACTOR);
 	if (factor !== undefined) return { state: FACTORED, wrongKeys: contradicting([factor], entries) };
-	const proved = entries.find((entry) => entry.key === evaluator.ownKey && isByProof(entry));
-	if (proved !== undefined) return { state: confirmedStateOf(proved), wrongKeys: contradicting([proved], entries) };
+	const certain = entries.filter(
+		(entry) => entry.key === evaluator.ownKey && (isByProof(entry) || evaluator.isRepeated(exponent, entry)),
+	);
+	if (certain.length > 0) return { state: confirmedStateOf(certain[0]!), wrongKeys: contradicting(certain, entries) };
 
 	// Residues of different kinds cannot be compared, so each kind of test has its own majority.
 	const majorities = [LL, PRP].flatMap((kind) => majorityOf(trusted.filter((entry) => entry.kind === kind)) ?? []);
@@ -109,7 +113,9 @@ function evaluateMajorities(
 	const ownTests = entries.filter(({ key, kind }) => key === evaluator.ownKey && kind !== FACTOR);
 	const confirmed = ownTests.filter(isInMajority);
 	if (confirmed.length > 0) {
-		const certain = confirmed.filter(({ kind }) => kind === PRP || evaluator.isReproduced(exponent));
+		// With tests of both kinds, it is not known which of them reproduced an earlier residue.
+		const isReproduced = ownTests.length === 1 && evaluator.isReproduced(exponent);
+		const certain = confirmed.filter(({ kind }) => kind === PRP || isReproduced);
 		return { state: confirmedStateOf(winner), wrongKeys: contradicting(certain, entries) };
 	}
 	if (ownTests.some(contradictsMajority)) return { state: DISPUTED, wrongKeys: [] };

@@ -53,6 +53,13 @@ interface KnowledgeOptions {
 	readonly evaluator?: Partial<Omit<Evaluator, "isTrusted">>;
 }
 
+const DEFAULT_EVALUATOR = {
+	ownKey: NOBODY,
+	isShortTest: () => true,
+	isReproduced: () => true,
+	isRepeated: () => false,
+};
+
 export class Knowledge {
 	readonly states = new ExponentStates();
 	readonly #from: number;
@@ -81,7 +88,7 @@ export class Knowledge {
 		this.#blocksOfRange = { start: blockOf(from).start, end: blockOf(this.#to).end };
 		const isTrusted = ({ key, kind }: Pick<Entry, "key" | "kind">): boolean =>
 			this.#trusted.has(key) || (kind === FACTOR && !this.#rejected.has(key));
-		this.#evaluator = { ownKey: NOBODY, isShortTest: () => true, isReproduced: () => true, ...evaluator, isTrusted };
+		this.#evaluator = { ...DEFAULT_EVALUATOR, ...evaluator, isTrusted };
 	}
 
 	get size(): { readonly records: number; readonly bytes: number } {
@@ -116,7 +123,7 @@ export class Knowledge {
 		);
 		this.table.forget(keys);
 		for (const key of keys) this.#rejected.delete(key);
-		for (const exponent of factored) this.#update(exponent);
+		for (const exponent of factored) this.update(exponent);
 	}
 
 	/**
@@ -149,7 +156,7 @@ export class Knowledge {
 		else this.#trusted.delete(key);
 		const wrongKeys = new Set<number>();
 		for (const exponent of this.table.exponentsOf(key))
-			for (const wrongKey of this.#update(exponent)) wrongKeys.add(wrongKey);
+			for (const wrongKey of this.update(exponent)) wrongKeys.add(wrongKey);
 		return [...wrongKeys].sort((a, b) => a - b);
 	}
 
@@ -160,7 +167,7 @@ export class Knowledge {
 	reject(key: number): void {
 		this.#rejected.add(key);
 		for (const exponent of this.table.exponentsOf(key))
-			if (this.states.state(exponent) === FACTORED) this.#update(exponent);
+			if (this.states.state(exponent) === FACTORED) this.update(exponent);
 	}
 
 	/**
@@ -169,7 +176,7 @@ export class Knowledge {
 	 */
 	setSmallResult(exponent: number, givesPrime: boolean): void {
 		this.#smallResults.set(exponent, givesPrime ? PRIME : TESTED);
-		this.#update(exponent);
+		this.update(exponent);
 	}
 
 	state(exponent: number): State {
@@ -208,11 +215,11 @@ export class Knowledge {
 		const entries = count === 2 ? this.table.of(exponent) : [entry];
 		if (!entries.some(this.#evaluator.isTrusted)) return;
 		if (count === 1) this.#setState(exponent, stateOf(entry));
-		else this.#update(exponent);
+		else this.update(exponent);
 	}
 
 	/** Evaluates all records of the exponent again. Returns the keys that they show to be wrong. */
-	#update(exponent: number): readonly number[] {
+	update(exponent: number): readonly number[] {
 		const { state, wrongKeys } = evaluate(exponent, this.table.of(exponent), this.#evaluator);
 		this.#setState(exponent, state);
 		return wrongKeys;

@@ -11,7 +11,7 @@ import type { StoredAgenda } from "./stored-agenda.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit"> {
 	readonly begun: BegunTests;
-	readonly evidence: Pick<Evidence, "checks" | "disputes" | "postponed">;
+	readonly evidence: Pick<Evidence, "checks" | "disputes" | "postponed" | "repeated">;
 	readonly mistakes: Mistakes;
 	readonly proofs: Pick<Proofs, "replacedChecks">;
 	readonly reservations: Pick<Reservations, "passedOn" | "restore">;
@@ -39,6 +39,7 @@ export class Agenda {
 		for (const { exponent, reason } of stored.checks) evidence.checks.add(exponent, reason);
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
 		evidence.postponed.restore(stored.postponed ?? []);
+		for (const test of stored.repeated ?? []) evidence.repeated.add(test);
 		evidence.checks.pausedUntil.dispute = stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY;
 		mistakes.recent = stored.mistakes;
 		reservations.restore(stored.firstReserved ?? []);
@@ -51,6 +52,7 @@ export class Agenda {
 	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
 		const { begun, emit, evidence, mistakes, proofs, reservations } = this.#dependencies;
 		const postponed = evidence.postponed.toStore;
+		const repeated = evidence.repeated.all;
 		const agenda: StoredAgenda = {
 			tests: begun.toStore(now, isUrgent),
 			lostShare: begun.lostShare,
@@ -59,6 +61,7 @@ export class Agenda {
 			disputesPausedUntil: now < evidence.checks.pausedUntil.dispute ? evidence.checks.pausedUntil.dispute : undefined,
 			mistakes: mistakes.recent,
 			postponed: postponed.length > 0 ? postponed : undefined,
+			repeated: repeated.length > 0 ? repeated : undefined,
 			firstReserved: reservations.passedOn.length > 0 ? reservations.passedOn : undefined,
 		};
 		const text = JSON.stringify(agenda);

@@ -11,34 +11,24 @@
 //   and its results no longer count.
 // shared-search.ts calls this class and acts on the Consequences that it returns. Keys are
 // identified by small numbers; this node's is OWN.
-import { dropOldest } from "../../common/drop-oldest.ts";
 import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { contradicting, type Effect, hasConflict } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
-import { type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { type Entry, type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
-import {
-	FACTOR,
-	isResidueOfPrime,
-	PACKED_NUMBERS,
-	packRecord,
-	type ResultRecord,
-	claimsPrime,
-	toWire,
-} from "../record.ts";
+import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
 import { Checks } from "./checks.ts";
 import { Disputes } from "./disputes.ts";
 import { event, type Journal, type TestKind } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { Postponed } from "./postponed.ts";
+import { RepeatedTests } from "./repeated-tests.ts";
 import type { CheckReason } from "./stored-agenda.ts";
 import { OWN, Trust } from "./trust.ts";
 
 type Dependencies = Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign" | "unixMs">;
-
-const MAX_CERTAIN_RESULTS = 4_096;
 
 export class Consequences {
 	/** Exponents that need no test any more. */
@@ -67,13 +57,12 @@ export class Evidence {
 	readonly postponed: Postponed;
 	readonly checks: Checks;
 	readonly disputes: Disputes;
+	readonly repeated = new RepeatedTests();
 	/**
 	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases
 	 * kept their key after such a mistake.
 	 */
 	restoredMistake: number | null = null;
-	/** The results that this node has computed twice or has proved, by exponent. */
-	readonly #certainResults = new Map<number, ResultRecord>();
 	readonly #dependencies: Dependencies;
 	/**
 	 * The private methods add to this, and the public method that called them returns it with
@@ -89,6 +78,7 @@ export class Evidence {
 			ownKey: OWN,
 			isShortTest: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS,
 			isReproduced: (exponent: number) => this.trust.hasChecked(exponent),
+			isRepeated: (exponent: number, entry: Entry) => this.repeated.has(exponent, entry),
 		};
 		this.knowledge = new Knowledge({ from, to, evaluator });
 		this.knowledge.setTrusted(OWN, true);
@@ -130,10 +120,12 @@ export class Evidence {
 
 	/**
 	 * The kind of test that gives a residue comparable with those of other keys, preferably one whose
-	 * residues differ; undefined if they have none.
+	 * residues differ; undefined if they have none. A node that has run both kinds repeats the one
+	 * that can err, which ends its tests of the exponent.
 	 */
 	kindToCheck(exponent: number): TestKind | undefined {
 		const records = this.knowledge.records(exponent).filter(({ key }) => !this.trust.isRejected(key));
+		if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
 		const kinds = (["LL", "PRP"] as const).filter((kind) =>
 			records.some((record) => record.kind === kind && record.key !== OWN),
 		);
@@ -185,7 +177,7 @@ export class Evidence {
 		// that came to the exponent in its own search.
 		const isFound = reason === "own-block" || (reason !== "prime" && this.claimantOf(exponent) === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
-		if (isRepeated) this.#onCertain(result);
+		if (isRepeated) this.#onRepeated(result);
 		else {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
@@ -215,7 +207,7 @@ export class Evidence {
 		if (proved === null) return this.#takeConsequences();
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
 		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
-		this.#onCertain(record);
+		else this.#onRepeated(record);
 		if (claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		return this.#takeConsequences();
 	}
@@ -287,12 +279,12 @@ export class Evidence {
 		// What a test of this node shows depends on the agreements that were just added.
 		const wrongKeys = key === OWN ? this.knowledge.wrongKeys(exponent) : effect.wrongKeys;
 		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
-		// Otherwise each new key could make this node repeat the test once more.
-		if (effect.contradicts.length > 0) this.#rejectKeysAgainstCertainResult(exponent);
-		const disputeKind = effect.type === "irrelevant" ? null : this.disputes.kindCausedBy(key, { ...effect, wrongKeys });
+		const isFactored = this.knowledge.state(exponent) === "factored";
+		const isSettled = effect.type === "irrelevant" || this.#isRepeated(exponent);
+		const disputeKind = isSettled ? null : this.disputes.kindCausedBy(key, { ...effect, wrongKeys });
 		// Other results, such as a repeated one, must not end a dispute: a liar could use them to
 		// cancel the check.
-		const isDecisive = key === OWN || wrongKeys.length > 0 || this.knowledge.state(exponent) === "factored";
+		const isDecisive = isFactored || ((key === OWN || wrongKeys.length > 0) && !this.#isOwnResultInDoubt(exponent));
 		if (disputeKind === null && isDecisive) this.disputes.end(exponent);
 		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind))
 			this.#dependencies.emit(event("disputed", { exponent }));
@@ -313,19 +305,24 @@ export class Evidence {
 		this.#consequences.resolved.push(exponent);
 	}
 
-	/** This node is certain of its result, from a proof or from two equal tests. */
-	#onCertain(result: ResultRecord): void {
-		this.#certainResults.set(result.exponent, result);
-		dropOldest(this.#certainResults, MAX_CERTAIN_RESULTS);
-		this.#rejectKeysAgainstCertainResult(result.exponent);
-		this.disputes.end(result.exponent);
+	/** This node has obtained its result again, from a second test or from a proof. */
+	#onRepeated(result: ResultRecord): void {
+		const { exponent } = result;
+		if (result.kind !== "factor") this.repeated.add(result);
+		for (const key of this.knowledge.update(exponent)) this.#reject(key, "false-residue", exponent);
+		this.disputes.end(exponent);
+		this.#onResolved(exponent);
 	}
 
-	#rejectKeysAgainstCertainResult(exponent: number): void {
-		const result = this.#certainResults.get(exponent);
-		if (result === undefined) return;
-		for (const key of contradicting([{ key: OWN, ...packRecord(result) }], this.knowledge.table.of(exponent)))
-			this.#reject(key, "false-residue", exponent);
+	#isRepeated(exponent: number): boolean {
+		return this.knowledge.table.of(exponent).some((entry) => entry.key === OWN && this.repeated.has(exponent, entry));
+	}
+
+	/** Whether a key that is not rejected contradicts this node. */
+	#isOwnResultInDoubt(exponent: number): boolean {
+		const entries = this.knowledge.table.of(exponent);
+		const own = entries.filter(({ key }) => key === OWN);
+		return contradicting(own, entries).some((key) => key !== OWN && !this.trust.isRejected(key));
 	}
 
 	// Keys

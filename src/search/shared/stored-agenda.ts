@@ -14,7 +14,11 @@ export interface StoredAgenda {
 	/** One entry for each exponent that several keys have reserved (reservations.ts). */
 	readonly firstReserved?: readonly FirstReserved[] | undefined;
 	readonly postponed?: readonly Postponement[] | undefined;
+	readonly repeated?: readonly RepeatedTest[] | undefined;
 }
+
+/** A residue that this node has computed twice (repeated-tests.ts). */
+export type RepeatedTest = Pick<ResidueRecord, "exponent" | "kind" | "res64">;
 
 export interface Postponement {
 	readonly exponent: number;

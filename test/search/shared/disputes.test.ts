@@ -120,6 +120,46 @@ describe("a dispute between two trusted keys", () => {
 	});
 });
 
+describe("a node that has a result of its own", () => {
+	/** Ends the node's tests of A until no more come, and returns their kinds. */
+	function kindsTested(node: ScriptedNode): unknown[] {
+		const kinds = [];
+		while (node.msUntil(() => node.running.has(A), 10 * MINUTE) < Infinity && kinds.length < 5) {
+			kinds.push(node.running.get(A)!.kind);
+			node.finish(A);
+		}
+		return kinds;
+	}
+
+	it("tests at most twice more if trusted keys lie in both kinds, and a restart changes nothing", () => {
+		const node = new ScriptedNode({ from: A, to: A });
+		node.pass(0);
+		node.finish(A);
+		const [eve, mal, bob, dan] = ["eve", "mal", "bob", "dan"].map((name) => node.trusted(name));
+		eve!.publish(prp(A, WRONG));
+		mal!.publish(prp(A, "00000000BAADF00D"));
+		expect([kindsTested(node), node.core.isResolved(A)]).toEqual([["PRP", "LL"], true]);
+		node.restart();
+		bob!.publish(prp(A, "000000000BADCAFE"));
+		dan!.publish(ll(A, WRONG));
+		expect([kindsTested(node), node.core.isResolved(A), dan!.trust]).toEqual([[], true, "rejected"]);
+	});
+
+	it("rejects nobody for a copy of its wrong residue, although it has confirmed one of the other kind", () => {
+		const node = new ScriptedNode({ ...NO_WORK, searches: false });
+		const [ann, eve, mal] = ["ann", "eve", "mal"].map((name) => node.trusted(name));
+		node.learn(A, WRONG);
+		node.author("bob").publish(ll(A));
+		ann!.publish(prp(A));
+		mal!.publish(prp(A, WRONG));
+		node.search();
+		node.msUntil(() => node.running.has(A), 10 * MINUTE);
+		eve!.publish(ll(A, WRONG));
+		expect(kindsTested(node)).toEqual(["PRP", "LL"]);
+		expect([node.author("bob").trust, node.events("own-mistake").length]).toEqual(["untrusted", 1]);
+	});
+});
+
 describe("a dispute with an untrusted key", () => {
 	it("is checked at most once in the time of 8 tests", () => {
 		const node = new ScriptedNode({ ...NO_WORK, workers: 2 });

@@ -1,0 +1,29 @@
+// The residues that this node has computed twice. Its journal has each only once, so the agenda
+// stores this list. Such a residue is certain (../knowledge/evaluation.ts), and its exponent is not
+// tested again. There are two kinds of test, so no exponent is tested more than three times.
+import { dropOldest } from "../../common/drop-oldest.ts";
+import { type PackedRecord, packRecord } from "../record.ts";
+import type { RepeatedTest } from "./stored-agenda.ts";
+
+/** Only a dispute makes a node repeat its own test, and each change rewrites the whole agenda. */
+const MAX_REPEATED_TESTS = 256;
+
+export class RepeatedTests {
+	readonly #byExponent = new Map<number, RepeatedTest>();
+
+	add({ exponent, kind, res64 }: RepeatedTest): void {
+		this.#byExponent.set(exponent, { exponent, kind, res64 });
+		dropOldest(this.#byExponent, MAX_REPEATED_TESTS);
+	}
+
+	has(exponent: number, { kind, high, low }: PackedRecord): boolean {
+		const test = this.#byExponent.get(exponent);
+		if (test === undefined) return false;
+		const repeated = packRecord({ ...test, shift: 0 });
+		return repeated.kind === kind && repeated.high === high && repeated.low === low;
+	}
+
+	get all(): RepeatedTest[] {
+		return [...this.#byExponent.values()];
+	}
+}
