@@ -19,8 +19,9 @@ export class ExerciseModel {
 	readonly #seen = new Map<number | string, Set<number>>();
 	#pingAt = Infinity;
 	#largest = 2;
-	/** The times of the last two finds in order. */
-	#foundAt = [-Infinity, -Infinity];
+	#generateAt = Infinity;
+	/** Whether the routine generate has run since the last find in order. */
+	#hasGenerated = false;
 
 	constructor(options: CoreOptions, node: Node) {
 		this.#options = options;
@@ -29,7 +30,7 @@ export class ExerciseModel {
 
 	step(now: number, input: Input, outputs: readonly Output[]): void {
 		if (input.type === "reset") this.#seen.clear();
-		if (input.type === "reset" || input.type === "wake-up") this.#foundAt = [-Infinity, -Infinity];
+		if (input.type === "timer" && now >= this.#generateAt) this.#hasGenerated = true;
 		if (input.type === "reset") this.#largest = 2;
 		if (input.type === "start")
 			this.#largest = Math.max(2, ...input.restored.node.primes.map(({ exponent }) => exponent));
@@ -40,7 +41,7 @@ export class ExerciseModel {
 			if (output.type !== "event") continue;
 			// A peer may count from 0 again on a new link (section 5).
 			if (output.event === "link-opened") this.#seen.delete(output.facts.peer);
-			if (output.event === "prime-found") this.#generate(now, output.facts, sends);
+			if (output.event === "prime-found") this.#generate(output.facts, sends);
 		}
 		assert.equal(
 			this.#node.base.primes.largest.exponent,
@@ -49,6 +50,11 @@ export class ExerciseModel {
 		);
 		if (input.type === "timer" && this.#node.base.awake) this.#ping(now, sends);
 		this.#pingAt = this.#node.base.routines.at("ping");
+		const generateAt = this.#node.base.routines.at("generate");
+		const periodMs =
+			input.type === "timer" && generateAt !== this.#generateAt ? generateAt - this.#generateAt : Infinity;
+		assert(periodMs >= this.#options.timing.generateEveryMs - 1, "the routine generate runs too often");
+		this.#generateAt = generateAt;
 	}
 
 	/**
@@ -56,7 +62,6 @@ export class ExerciseModel {
 	 * The shared search has its own order.
 	 */
 	#generate(
-		now: number,
 		{ exponent, msg_id }: { readonly exponent: number; readonly msg_id: number },
 		sends: readonly Send[],
 	): void {
@@ -69,9 +74,8 @@ export class ExerciseModel {
 			assert.deepEqual(recipientsOf(announcements), this.#connectedPeers(), "a find must go to all peers");
 		for (const { message } of announcements) assert.equal(message.ttl, primeTtl);
 		if (!isInOrder || announcements.length === 0) return;
-		// Each find needs a run of the routine, so three finds span at least one period.
-		assert(now - this.#foundAt[0]! >= timing.generateEveryMs - 1, `no pause after a find: ${exponent}`);
-		this.#foundAt = [this.#foundAt[1]!, now];
+		assert(this.#hasGenerated || timing.generateEveryMs === 0, `no pause after a find: ${exponent}`);
+		this.#hasGenerated = false;
 	}
 
 	/** Routine 3: no connected peer waits longer than a period for a PING. */
