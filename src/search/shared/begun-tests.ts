@@ -34,7 +34,7 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
 	isRunning: boolean;
 	/** Set after a failure of the engine. */
 	retryAt?: number;
-	/** When the engine first failed in this check at its present progress. */
+	/** When the engine first failed in this test at its present progress. */
 	firstFailure?: { readonly at: number; readonly done: number };
 };
 
@@ -43,11 +43,8 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
  * the disk busy.
  */
 const REMEMBER_AFTER_MS = 3_000;
-/**
- * If the engine fails in a test with much work in it, the test is tried again when a worker is
- * free, but not before this time. A check waits at most as long.
- */
-const RETRY_AFTER_MS = 3_600_000;
+/** After a failure of the engine, a test waits at most this long. */
+const MAX_PAUSE_MS = 3_600_000;
 /**
  * Less work counts as none. So a node that chose an exponent before it had met its peers leaves it
  * to whoever reserved it earlier.
@@ -160,18 +157,16 @@ export class BegunTests {
 
 	/**
 	 * A check or a second run is tried again, since nothing else would bring the node back to it. So
-	 * is a test with much work in it. A check that keeps failing leaves its worker to other tests for
-	 * as long as its failures have lasted.
+	 * is a test with much work in it. One that keeps failing leaves its worker to other tests for as
+	 * long as its failures have lasted.
 	 */
 	onFailed(now: number, exponent: number): void {
 		const entry = this.#entries.get(exponent);
 		if (entry === undefined) return;
+		if (entry.reason === "own-block" && this.#countedShare(entry) === 0) return void this.#entries.delete(exponent);
 		entry.isRunning = false;
-		if (entry.reason !== "own-block") {
-			if (entry.done > (entry.firstFailure?.done ?? -1)) entry.firstFailure = { at: now, done: entry.done };
-			entry.retryAt = now + Math.min(RETRY_AFTER_MS, now - entry.firstFailure!.at);
-		} else if (this.#countedShare(entry) > 0) entry.retryAt = now + RETRY_AFTER_MS;
-		else this.#entries.delete(exponent);
+		if (entry.done > (entry.firstFailure?.done ?? -1)) entry.firstFailure = { at: now, done: entry.done };
+		entry.retryAt = now + Math.min(MAX_PAUSE_MS, now - entry.firstFailure!.at);
 	}
 
 	/**

@@ -7,7 +7,8 @@
 // block of a finite range is left.
 import { weight } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
-import { MIN_LEASE_SECONDS } from "../limits.ts";
+import { MAX_TRUST_CHECK_MS, MIN_LEASE_SECONDS } from "../limits.ts";
+import type { BegunTests } from "./begun-tests.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Leases } from "./leases.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
@@ -16,7 +17,10 @@ import { ENDGAME_POSTPONE_MS } from "./postponed.ts";
 import type { Reservations } from "./reservations.ts";
 
 interface Dependencies extends Pick<PartDependencies, "isListedComposite" | "options" | "secondsPerTest"> {
+	readonly begun: Pick<BegunTests, "isPaused">;
 	readonly evidence: Evidence;
+	/** Whether another key offers a proof of its test of the exponent. */
+	readonly hasProof: (exponent: number) => boolean;
 	readonly leases: Leases;
 	readonly own: OwnBlocks;
 	readonly reservations: Pick<Reservations, "blocksOfOthers">;
@@ -64,7 +68,7 @@ export class FreeBlocks {
 
 	/** Returns the lowest blocks that this node may take, at most `limit`. */
 	find(now: number, limit: number): FreeBlock[] {
-		const { evidence, isListedComposite, options, own, reservations } = this.#dependencies;
+		const { begun, evidence, isListedComposite, options, own, reservations } = this.#dependencies;
 		const { knowledge, postponed, trust } = evidence;
 		const begunByOthers = reservations.blocksOfOthers(now);
 		const visited = new Set<number>();
@@ -87,12 +91,17 @@ export class FreeBlocks {
 		let blocks = knowledge.openBlocks(
 			limit,
 			isTaken,
-			(exponent) => isListedComposite?.(exponent) === true || postponed.has(now, exponent),
+			(exponent) =>
+				isListedComposite?.(exponent) === true || postponed.has(now, exponent) || begun.isPaused(now, exponent),
 		);
 		if (blocks.length === 0 && options.to !== null) {
 			const isTakenInEndgame = (block: number): boolean =>
 				own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
-			blocks = knowledge.openBlocks(limit, isTakenInEndgame, (exponent) => postponed.hasInEndgame(now, exponent));
+			blocks = knowledge.openBlocks(
+				limit,
+				isTakenInEndgame,
+				(exponent) => this.#isPostponedInEndgame(now, exponent) || begun.isPaused(now, exponent),
+			);
 		}
 		// Forget the blocks that are finished or outside of the window.
 		for (const block of this.#reservedSince.keys()) if (!visited.has(block)) this.#reservedSince.delete(block);
@@ -122,6 +131,13 @@ export class FreeBlocks {
 		return this.#holders(now, block, "endgame").some(
 			(key) => block === own.yieldedBlock || evidence.trust.isTrusted(key),
 		);
+	}
+
+	/** Only a proof confirms a long test, so without one an idle node has nothing to wait for. */
+	#isPostponedInEndgame(now: number, exponent: number): boolean {
+		const { evidence, hasProof, secondsPerTest } = this.#dependencies;
+		if (!evidence.postponed.hasInEndgame(now, exponent)) return false;
+		return 1_000 * secondsPerTest(exponent) <= MAX_TRUST_CHECK_MS || hasProof(exponent);
 	}
 
 	hasTimedOut(now: number, block: number, timeout: Timeout = "normal"): boolean {

@@ -75,6 +75,10 @@ export class Proofs {
 		return this.#hasPartners && [...this.#ownProofs.values()].some(({ madeAt }) => now < madeAt + LINGER_MS);
 	}
 
+	isOffered(exponent: number): boolean {
+		return this.#offers.best(exponent) !== undefined;
+	}
+
 	/** The repeated tests that jobs have taken over. */
 	get replacedChecks(): QueuedCheck[] {
 		return [...this.#jobs].flatMap(([exponent, { reason }]) => (reason === "turn" ? [] : { exponent, reason }));

@@ -27,12 +27,13 @@ import { LeaseGossip } from "./lease-gossip.ts";
 import { Leases } from "./leases.ts";
 import { OwnBlocks } from "./own-blocks.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import { Reservations } from "./reservations.ts";
+import { MAX_RESERVATIONS_PER_KEY, Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 
 interface Dependencies extends PartDependencies {
 	readonly evidence: Evidence;
-	readonly tests: Pick<RunningTests, "cancel" | "has">;
+	readonly hasProof: (exponent: number) => boolean;
+	readonly tests: Pick<RunningTests, "cancel" | "has" | "size">;
 }
 
 /** A node takes more blocks as soon as less work than this is waiting, to keep its engine busy. */
@@ -101,7 +102,7 @@ export class Scheduler {
 		const common = { ...dependencies, leases: this.leases, own: this.own, reservations: this.reservations };
 		this.begun = new BegunTests(common);
 		this.gossip = new LeaseGossip({ ...common, accept: (now, lease) => this.#acceptLease(now, lease) });
-		this.#free = new FreeBlocks(common);
+		this.#free = new FreeBlocks({ ...common, begun: this.begun });
 		this.#conflictDependencies = {
 			...common,
 			free: this.#free,
@@ -164,9 +165,8 @@ export class Scheduler {
 		const { emit, evidence, journals, random, secondsPerTest } = this.#dependencies;
 		const { frontier } = evidence.knowledge;
 		const isWide = frontier !== null && secondsPerTest(frontier) > MAX_LEASE_SECONDS;
-		const slotsLeftInLease = MAX_BLOCKS_PER_LEASE - this.own.blocksToLease(now).length;
 		const blocksWanted = Math.max(1, Math.ceil(this.#workSecondsIn(WORK_PER_LEASE_MS) / this.#secondsPerBlock));
-		const maxBlocks = Math.min(slotsLeftInLease, blocksWanted);
+		const maxBlocks = Math.min(this.#roomForBlocks(now), blocksWanted);
 		const windowSize = isWide ? WIDE_WINDOW_BLOCKS : this.#windowSize(maxBlocks);
 		const window = maxBlocks > 0 ? this.#findWindow(now, windowSize) : [];
 		if (window.length === 0) {
@@ -182,6 +182,18 @@ export class Scheduler {
 		const exponents = chosen.reduce((sum, { open }) => sum + open.length, 0);
 		emit(event("run-taken", { from: chosen[0]?.start ?? 0, to: chosen.at(-1)?.end ?? 0, exponents }));
 		this.own.renew(now);
+	}
+
+	/**
+	 * How many more blocks fit into the lease. If it is full of running tests, an idle worker still
+	 * gets a block, as far as its test can be reserved.
+	 */
+	#roomForBlocks(now: number): number {
+		const { own } = this;
+		if (own.blocks.length < MAX_BLOCKS_PER_LEASE) return MAX_BLOCKS_PER_LEASE - own.blocksToLease(now).length;
+		const { options, tests } = this.#dependencies;
+		const hasIdleWorker = own.waiting.length === 0 && tests.size < Math.min(options.workers, MAX_RESERVATIONS_PER_KEY);
+		return hasIdleWorker ? 1 : 0;
 	}
 
 	/**

@@ -126,7 +126,12 @@ export class SharedSearch {
 		};
 		this.evidence = new Evidence(common);
 		this.tests = new RunningTests(common);
-		this.scheduler = new Scheduler({ ...common, evidence: this.evidence, tests: this.tests });
+		this.scheduler = new Scheduler({
+			...common,
+			evidence: this.evidence,
+			tests: this.tests,
+			hasProof: (exponent) => this.proofs.isOffered(exponent),
+		});
 		this.finders = new Finders({ ...common, trust: this.evidence.trust, leases: this.scheduler.leases });
 		this.proofs = new Proofs({ ...common, evidence: this.evidence });
 		this.mistakes = new Mistakes({ ...common, evidence: this.evidence });

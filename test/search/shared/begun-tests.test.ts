@@ -126,19 +126,25 @@ describe("a begun test", () => {
 		expect(node.events("test-continued")).toEqual([B, A].map((exponent) => ({ exponent, done: 0.5 })));
 	});
 
-	it("with 30 s of work in it is tried again an hour after it has failed", () => {
+	it("with 30 s of work in it continues at once after a failure, even if another key has leased it", () => {
 		const node = testing(0.03, { to: null });
 		const exponent = node.tests[0]!;
 		node.pass(SECOND);
-		const failedAt = node.now;
 		node.author("ann").lease([exponent], 3_600);
 		node.fail();
-		for (const at of [failedAt + HOUR - 1, failedAt + HOUR]) {
-			expect(node.tests).not.toEqual([exponent]);
-			node.now = at;
-			node.finish();
-		}
 		expect(node.tests).toEqual([exponent]);
+	});
+
+	it.for([A, B])("that keeps failing is not chosen again during its pause (range up to %i)", (to) => {
+		const node = testing(0.5, { to });
+		const exponent = node.tests[0]!;
+		node.pass(SECOND);
+		node.fail();
+		node.pass(10 * SECOND);
+		node.fail();
+		const failedAt = node.now;
+		if (to === B) node.finish();
+		node.expectFrom(failedAt + 10 * SECOND, () => node.running.has(exponent));
 	});
 });
 

@@ -4,7 +4,7 @@ import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, OPEN, openFrom, prp, WRONG } from "../../node/scripted-peers.ts";
+import { OPEN, openFrom, prp, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const POWER = 5;
@@ -27,7 +27,7 @@ function serve(node: ScriptedNode, exponent: number): void {
 
 it("a residue postpones a test only once, even on a machine that is off every night", () => {
 	const node = new ScriptedNode({ from: OPEN[0], to: OPEN[0], secondsPerTest: 3_600, searches: false });
-	node.author("eve").publish(ll(OPEN[0], WRONG));
+	node.author("eve").publish(...offer(OPEN[0], WRONG));
 	const testsAfter = (afterMs: number): number[] => {
 		node.restart({ afterMs, searches: true });
 		node.jump(HOUR);

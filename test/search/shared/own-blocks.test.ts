@@ -46,6 +46,17 @@ describe("a node takes", () => {
 		node.expectFrom(node.now + 15 * SECOND, () => node.tests.length > 0);
 	});
 
+	it.for([
+		[96, 96],
+		[200, 128],
+	] as const)("a long test for each of %i workers, as far as it can reserve them", ([workers, tests]) => {
+		const node = searching({ workers, secondsPerTest: 1_000 });
+		node.pass(MINUTE);
+		const reserved = node.published.filter(([, kind]) => kind === "A");
+		expect([node.tests.length, reserved.length]).toEqual([tests, tests]);
+		expect(leasesOf(node).at(-1).cells).toHaveLength(64);
+	});
+
 	it("a quarter of its share of the work that is left at the end of a range", () => {
 		const node = new ScriptedNode({ from: 2_000_000, to: 2_000_420, secondsPerTest: 1, workers: 4, searches: false });
 		node.author("ann").lease([400_000]);

@@ -161,10 +161,17 @@ describe("the result of an untrusted key", () => {
 	const options = { from: A, secondsPerTest: 100, searches: false };
 
 	it("postpones the test by 15 s plus the time of 15 tests if nothing else is left", () => {
+		const node = new ScriptedNode({ ...options, to: A, secondsPerTest: 60 });
+		node.author("ann").publish(ll(A));
+		node.search();
+		node.expectFrom(node.now + 15 * SECOND + 15 * MINUTE, () => node.tests.length > 0);
+	});
+
+	it("does not postpone the last test if that is long, and no proof can confirm the result", () => {
 		const node = new ScriptedNode({ ...options, to: A });
 		node.author("ann").publish(ll(A));
 		node.search();
-		node.expectFrom(node.now + 15 * SECOND + 15 * 100 * SECOND, () => node.tests.length > 0);
+		expect(node.tests).toEqual([A]);
 	});
 
 	it("takes the exponent out of the node's own work, unless its test is running", () => {
@@ -178,7 +185,7 @@ describe("the result of an untrusted key", () => {
 	});
 
 	it("still postpones the test after a restart", () => {
-		const node = new ScriptedNode({ ...options, to: B });
+		const node = new ScriptedNode({ ...options, to: B, secondsPerTest: 60 });
 		node.author("ann").publish(ll(A));
 		node.restart({ workers: 2 });
 		node.search();
@@ -186,7 +193,7 @@ describe("the result of an untrusted key", () => {
 	});
 
 	it("postpones nothing once the key is rejected", () => {
-		const node = new ScriptedNode({ ...options, to: A });
+		const node = new ScriptedNode({ ...options, to: A, secondsPerTest: 60 });
 		node.author("ann").publish(ll(A), LIE);
 		node.search();
 		expect(node.tests).toEqual([A]);
