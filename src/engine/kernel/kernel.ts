@@ -284,8 +284,9 @@ export function isWide(lanes: number): boolean {
 
 /**
  * Complex vectors for a row in `laneRoots`. With 8 lanes there are two for each direction,
- * otherwise L - 1 forward and one inverse.
+ * otherwise L - 1 forward and one inverse. With 4 lanes, two inverse ones for AVX2 follow.
  */
 export function laneRootVectors(lanes: number): number {
-	return isWide(lanes) ? 4 : lanes;
+	if (isWide(lanes)) return 4;
+	return lanes === 4 ? 6 : lanes;
 }

@@ -17,6 +17,21 @@ import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 
 type Root = readonly [cos: number, sin: number];
 
+/**
+ * With AVX2, the last butterfly of unmixing multiplies the number in a lane and the one in lane ^ 2
+ * by zeta(0)^-lane and by these powers of i.
+ */
+const HALVES_QUARTER_TURNS = {
+	plain: [
+		[0, 0, 2, 1],
+		[0, 3, 0, 0],
+	],
+	mirrored: [
+		[0, 1, 0, 2],
+		[0, 2, 2, 3],
+	],
+};
+
 export function fillRootTables(views: TableViews, shape: Shape): void {
 	const pairs = rowPairs(shape);
 	views.pairs.set(pairs.flat());
@@ -96,7 +111,9 @@ function fillRow(views: TableViews, shape: Shape, row: number, isMirrored: boole
 	 */
 	const narrowLaneRoots = (angle: number, lane: number): Root[] => {
 		const powers = Array.from({ length: lanes - 1 }, (_, i) => root((i + 1) * angle, denominator));
-		return [...powers, root(-lane * angleOf(0), denominator)];
+		const unmixing = (quarters = 0): Root => root(quarters * denominator - 4 * lane * angleOf(0), 4 * denominator);
+		const halves = lanes === 4 ? HALVES_QUARTER_TURNS[isMirrored ? "mirrored" : "plain"] : [];
+		return [...powers, unmixing(), ...halves.map((quarters) => unmixing(quarters[lane]))];
 	};
 	// With 8 lanes, a mirror row uses the conjugate of the other row's transform. That row's first
 	// lane has the opposite angle of this row's last one.

@@ -25,8 +25,8 @@ import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
  */
 export function emitLaneMixing(e: Emitter): void {
 	if (e.avx512) return emitAvx512Mixing(e);
-	if (e.native) emitAvx2Mixing(e);
-	else emitPortableMixing(e);
+	if (e.native) return emitAvx2Mixing(e);
+	emitPortableMixing(e);
 	emitUnmixing(e, "unmixLanes", (lane) => lane);
 	emitUnmixing(e, "unmixLanesMirrored", (lane) => e.lanes - 1 - lane);
 }
@@ -53,36 +53,61 @@ function broadcastLane(e: Emitter, lane: number): Complex {
 	return { re: e.broadcast("p", lane), im: e.broadcast("p", e.lanes + lane) };
 }
 
+/** The loops for AVX2 are unrolled for the shortest row. */
+const AVX2_UNROLL_COUNT = 4;
+/** Operations between the starts of two interleaved vectors. */
+const AVX2_LAG = 8;
+
 /**
- * For machine code with 4 lanes: (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3] zeta(l)^2). Lanes 0
- * and 1 have the same zeta(l)^2, as have lanes 2 and
- * 3. So the lanes compute (first bracket, second bracket, first bracket, second bracket), and each
- *    lane then takes both from its half of the vector.
+ * For machine code with 4 lanes. Mixing computes (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3]
+ * zeta(l)^2). The two lanes in each half of a vector have the same zeta(l)^2, so they compute one
+ * bracket each, and then both take both. Unmixing is a butterfly between neighbouring lanes, and
+ * one between the halves whose factors include the twiddles and the order of the lanes.
  */
 function emitAvx2Mixing(e: Emitter): void {
-	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
-		const zeta = e.loadComplex("roots");
-		const square = e.loadComplex("roots", 2 * e.lanes);
-		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
-			e.prefetch("nextRow", 0);
-			// (z[0], z[1]) and (z[2], z[3]), each in both halves of a vector.
-			const [re, re2, im, im2] = [0, 2, 4, 6].map((offset) => e.load("p", offset, "pair")) as [
-				Vector,
-				Vector,
-				Vector,
-				Vector,
-			];
-			const brackets = addMul(e, { re, im }, square, { re: re2, im: im2 });
+	const rootAt = (index: number): Complex => e.loadComplex("roots", index * 2 * e.lanes);
+	const emitLoop = (convert: (offset: number) => Complex): void =>
+		e.block(`for (let v: i32 = 0; v < columns; v += ${AVX2_UNROLL_COUNT})`, () => {
+			const bytes = AVX2_UNROLL_COUNT * e.complexBytes;
+			e.prefetch("nextRow", 0, bytes / 2);
+			const offsets = range(AVX2_UNROLL_COUNT).map((vector) => vector * 2 * e.lanes);
+			e.interleave(
+				offsets.map((offset) => () => e.storeComplex("p", convert(offset), offset)),
+				AVX2_LAG,
+			);
+			e.line(`p += ${bytes}; nextRow += ${bytes / 2};`);
+		});
+	const parameters = "p: usize, columns: i32, roots: usize, nextRow: usize";
+	e.block(`function mixLanes(${parameters}): void`, () => {
+		const [zeta, square] = [rootAt(0), rootAt(1)];
+		// Two neighbouring lanes, in both halves of a vector.
+		const pairAt = (offset: number): Complex => ({
+			re: e.load("p", offset, "pair"),
+			im: e.load("p", offset + e.lanes, "pair"),
+		});
+		emitLoop((offset) => {
+			const brackets = addMul(e, pairAt(offset), square, pairAt(offset + 2));
 			const first = mapParts(brackets, (part) => e.operation("evenLanes", part));
 			const second = mapParts(brackets, (part) => e.operation("oddLanes", part));
-			e.storeComplex("p", addMul(e, first, zeta, second));
-			e.line(`p += ${e.complexBytes}; nextRow += ${e.complexBytes / 2};`);
+			return addMul(e, first, zeta, second);
 		});
 	});
+	e.block(`function unmixLanes(${parameters}): void`, () => {
+		const signs = e.load("g_constants", CONSTANTS.signs);
+		const [own, other] = [rootAt(4), rootAt(5)];
+		emitLoop((offset) => {
+			const z = e.loadComplex("p", offset);
+			const neighbours = mapParts(z, (part) => e.operation("swapNeighbours", part));
+			const y = addScaled(e, neighbours, signs, z);
+			const swapped = mapParts(y, (part) => e.operation("innerHalves", part));
+			return addMul(e, mul(e, own, y), other, swapped);
+		});
+	});
+	e.line(`function unmixLanesMirrored(${parameters}): void { unmixLanes(p, columns, roots, nextRow); }`);
 }
 
 /**
- * Unmixes 2 or 4 lanes. The zeta(l) are zeta(0) times 1, -1, i and -i, so lane j becomes zeta(0)^-j
+ * Unmixes 2 or 4 lanes in WebAssembly. The zeta(l) are zeta(0) times 1, -1, i and -i, so lane j becomes zeta(0)^-j
  * (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]). The three vectors of signs hold (-1)^j and the
  * real and imaginary parts of i^j. z[l] is read from lane laneOf(l).
  */
@@ -94,7 +119,6 @@ function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number
 		const imaginarySigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + 2 * lanes) : undefined;
 		const root = e.loadComplex("roots", (lanes - 1) * 2 * lanes);
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
-			e.prefetch("nextRow", 0);
 			const z0 = broadcastLane(e, laneOf(0));
 			let sum = addScaled(e, z0, alternating, broadcastLane(e, laneOf(1)));
 			if (realSigns !== undefined && imaginarySigns !== undefined) {
@@ -109,7 +133,6 @@ function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number
 			}
 			e.storeComplex("p", mul(e, root, sum));
 			e.line(`p += ${e.complexBytes};`);
-			if (e.native) e.line(`nextRow += ${e.complexBytes / 2};`);
 		});
 	});
 }
