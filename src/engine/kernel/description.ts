@@ -20,7 +20,7 @@ export type Item = string | VectorStatement;
 export const CONSTANTS_NAME = "CONSTANTS";
 
 /** Operations on the operands a, b and c. */
-export type Operation = PortableOperation | NativeIntegerOperation | LaneMove;
+export type Operation = PortableOperation | NativeOperation | NativeIntegerOperation | LaneMove;
 
 /** These exist in WebAssembly and in machine code, and apply to each lane separately. */
 type PortableOperation =
@@ -33,6 +33,9 @@ type PortableOperation =
 	| "max"
 	/** Defines a variable, or assigns to it. All other names are defined exactly once. */
 	| "copy";
+
+/** a * b - c. This exists only in machine code. */
+type NativeOperation = "multiplySubtract";
 
 /** These exist only in machine code for AVX-512, and apply to each lane separately. */
 type NativeIntegerOperation =

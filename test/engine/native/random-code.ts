@@ -104,15 +104,19 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 			);
 		} else if (kind < 8) {
 			if (Math.max(a.bits + b.bits, c.bits) + 1 > MAX_RESULT_BITS) return;
-			const sign = below(2) === 0 ? 1 : -1;
+			const [operation, productSign, sign] = pick([
+				["multiplyAdd", 1, 1],
+				["negativeMultiplyAdd", -1, 1],
+				["multiplySubtract", 1, -1],
+			] as const);
 			define(
 				(target) => ({
 					kind: "operation",
 					target,
-					operation: sign === 1 ? "multiplyAdd" : "negativeMultiplyAdd",
+					operation,
 					operands: [a.name, b.name, c.name],
 				}),
-				byLane((lane) => (c.lanes[lane] ?? 0) + sign * (a.lanes[lane] ?? 0) * (b.lanes[lane] ?? 0)),
+				byLane((lane) => sign * (c.lanes[lane] ?? 0) + productSign * (a.lanes[lane] ?? 0) * (b.lanes[lane] ?? 0)),
 			);
 		} else if (kind === 8) {
 			const [move, compute] = pick(Object.entries(MOVES[lanes] ?? {}));

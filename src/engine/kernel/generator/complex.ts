@@ -10,9 +10,22 @@ export function sub(e: Emitter, a: Complex, b: Complex): Complex {
 	return { re: e.sub(a.re, b.re), im: e.sub(a.im, b.im) };
 }
 
-/** The DFT of 2 points: sum and difference. */
+/** The DFT of 2 points: sum and difference. Each part is completed first, to save registers. */
 export function butterfly(e: Emitter, a: Complex, b: Complex): [Complex, Complex] {
-	return [add(e, a, b), sub(e, a, b)];
+	const [sumRe, differenceRe] = [e.add(a.re, b.re), e.sub(a.re, b.re)];
+	return [
+		{ re: sumRe, im: e.add(a.im, b.im) },
+		{ re: differenceRe, im: e.sub(a.im, b.im) },
+	];
+}
+
+/** a + i b and a - i b */
+export function butterflyTimesI(e: Emitter, a: Complex, b: Complex): [Complex, Complex] {
+	const [plusRe, minusRe] = [e.sub(a.re, b.im), e.add(a.re, b.im)];
+	return [
+		{ re: plusRe, im: e.add(a.im, b.re) },
+		{ re: minusRe, im: e.sub(a.im, b.re) },
+	];
 }
 
 /** a + i b */

@@ -7,7 +7,18 @@
 // iw and + iw. To do so, it multiplies the four quarters of the coefficients by 1 and the twiddles
 // w, w^2, w^3, and then does DFTs of 4 points. Stages of other radices work in the same way.
 import { binOrder } from "../points.ts";
-import { add, addScaled, addTimesI, butterfly, mapParts, mul, mulConjugate, sub, subTimesI } from "./complex.ts";
+import {
+	add,
+	addScaled,
+	addTimesI,
+	butterfly,
+	butterflyTimesI,
+	mapParts,
+	mul,
+	mulConjugate,
+	sub,
+	subTimesI,
+} from "./complex.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";
 
@@ -150,8 +161,9 @@ function oddDft(e: Emitter, a: readonly Complex[]): Complex[] {
 	const points = a.length;
 	const half = (points - 1) / 2;
 	const ks = range(half).map((i) => i + 1);
-	const sums = ks.map((k) => add(e, at(a, k), at(a, points - k)));
-	const differences = ks.map((k) => sub(e, at(a, k), at(a, points - k)));
+	const pairs = ks.map((k) => butterfly(e, at(a, k), at(a, points - k)));
+	const sums = pairs.map(([sum]) => sum);
+	const differences = pairs.map(([, difference]) => difference);
 	const cosines = ks.map((k) => e.constant(exactRoot(k, points)[0]));
 	const sines = ks.map((k) => e.constant(exactRoot(k, points)[1]));
 	const bins: Complex[] = [sums.reduce((total, sum) => add(e, total, sum), at(a, 0))];
@@ -174,8 +186,7 @@ function oddDft(e: Emitter, a: readonly Complex[]): Complex[] {
 			else odd = addScaled(e, odd, sine, d);
 		}
 		if (odd === undefined) throw new RangeError("a DFT needs more than one point");
-		bins[q] = addTimesI(e, even, odd);
-		bins[points - q] = subTimesI(e, even, odd);
+		[bins[q], bins[points - q]] = butterflyTimesI(e, even, odd);
 	}
 	return bins;
 }
@@ -187,13 +198,15 @@ function oddDft(e: Emitter, a: readonly Complex[]): Complex[] {
 function forward4(e: Emitter, a: readonly Complex[]): Complex[] {
 	const [s02, d02] = butterfly(e, at(a, 0), at(a, 2));
 	const [s13, d13] = butterfly(e, at(a, 1), at(a, 3));
-	return [...butterfly(e, s02, s13), addTimesI(e, d02, d13), subTimesI(e, d02, d13)];
+	return [...butterfly(e, s02, s13), ...butterflyTimesI(e, d02, d13)];
 }
 
 function inverse4(e: Emitter, y: readonly Complex[]): Complex[] {
 	const [s01, d01] = butterfly(e, at(y, 0), at(y, 1));
 	const [s23, d23] = butterfly(e, at(y, 2), at(y, 3));
-	return [add(e, s01, s23), subTimesI(e, d01, d23), sub(e, s01, s23), addTimesI(e, d01, d23)];
+	const [a0, a2] = butterfly(e, s01, s23);
+	const [a3, a1] = butterflyTimesI(e, d01, d23);
+	return [a0, a1, a2, a3];
 }
 
 /**
@@ -218,7 +231,7 @@ function forward8(e: Emitter, a: readonly Complex[]): Complex[] {
 	const d02 = subTimesI(e, d0, d2);
 	const s13 = { re: e.sub(b1.re, n.re), im: e.add(b1.im, n.im) };
 	const d13 = { re: e.add(b1.re, n.re), im: e.sub(b1.im, n.im) };
-	return [...even, ...butterfly(e, s02, s13), addTimesI(e, d02, d13), subTimesI(e, d02, d13)];
+	return [...even, ...butterfly(e, s02, s13), ...butterflyTimesI(e, d02, d13)];
 }
 
 function inverse8(e: Emitter, y: readonly Complex[]): Complex[] {
@@ -266,15 +279,17 @@ export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles):
 }
 
 /**
- * Given a node's twiddles, returns those of its mirror node, which has the conjugate zeta and uses
- * i * conj(w) as its w.
+ * transformNode() for the mirror of the node with these twiddles. Its roots are the conjugates, in
+ * reverse order. Swapping the real and imaginary parts before and after conjugates the transform.
  */
-export function mirrorTwiddles(e: Emitter, [w1, w2, w3]: Twiddles): Twiddles {
-	const zero = e.constant(0);
-	const minus = (value: Vector): Vector => e.sub(zero, value);
-	return [
-		{ re: w1.im, im: w1.re },
-		{ re: minus(w2.re), im: w2.im },
-		{ re: minus(w3.im), im: minus(w3.re) },
-	];
+export function transformMirrorNode(
+	e: Emitter,
+	direction: Direction,
+	node: readonly Complex[],
+	twiddles: Twiddles,
+): Complex[] {
+	const swapped = (values: readonly Complex[]): Complex[] => values.map(({ re, im }) => ({ re: im, im: re }));
+	return direction === "forward"
+		? swapped(transformNode(e, direction, swapped(node), twiddles)).toReversed()
+		: swapped(transformNode(e, direction, swapped(node.toReversed()), twiddles));
 }

@@ -258,6 +258,11 @@ export class Emitter {
 		return this.fusedMultiplyAdd ? this.operation("negativeMultiplyAdd", a, b, c) : this.sub(c, this.mul(a, b));
 	}
 
+	/** a * b - c */
+	productMinus(a: Vector, b: Vector, c: Vector): Vector {
+		return this.native ? this.operation("multiplySubtract", a, b, c) : this.sub(this.mul(a, b), c);
+	}
+
 	operation(operation: Operation, ...operands: Vector[]): Vector {
 		const target = this.newName();
 		this.#items.push({ kind: "operation", target, operation, operands });

@@ -108,10 +108,10 @@ function productMinus(e: Emitter, z1: Complex, z2: Complex | undefined, d: Compl
 	if (z2 === undefined) {
 		const twice = e.add(z1.re, z1.re);
 		return {
-			re: e.subProduct(e.sub(e.mul(z1.re, z1.re), d.re), z1.im, z1.im),
-			im: conjugate ? e.addProduct(d.im, twice, z1.im) : e.sub(e.mul(twice, z1.im), d.im),
+			re: e.subProduct(e.productMinus(z1.re, z1.re, d.re), z1.im, z1.im),
+			im: conjugate ? e.addProduct(d.im, twice, z1.im) : e.productMinus(twice, z1.im, d.im),
 		};
 	}
-	const product = mul(e, z1, z2);
-	return { re: e.sub(product.re, d.re), im: conjugate ? e.add(product.im, d.im) : e.sub(product.im, d.im) };
+	const im = conjugate ? e.addProduct(d.im, z1.re, z2.im) : e.productMinus(z1.re, z2.im, d.im);
+	return { re: e.subProduct(e.productMinus(z1.re, z2.re, d.re), z1.im, z2.im), im: e.addProduct(im, z1.im, z2.re) };
 }

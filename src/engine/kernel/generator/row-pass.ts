@@ -22,9 +22,9 @@ import { sub } from "./complex.ts";
 import {
 	type Direction,
 	loadTwiddles,
-	mirrorTwiddles,
 	nodeTwiddles,
 	transformAt,
+	transformMirrorNode,
 	transformNode,
 	TWIDDLES_BYTES,
 } from "./dft.ts";
@@ -141,11 +141,11 @@ function emitLastStage(e: Emitter, operation: PointOperation, variant: "" | "Dif
 				if (isProduct) e.line(`m2 -= ${e.nodeBytes};`);
 				const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
 				const points = transformNode(e, "forward", loadNode(e, "p"), twiddles);
-				const mirrors = transformNode(e, "forward", matchLanes(loadNode(e, "m")), mirrorTwiddles(e, twiddles));
+				const mirrors = transformMirrorNode(e, "forward", matchLanes(loadNode(e, "m")), twiddles);
 				const multiplier = isProduct ? { points: loadMultiplier("p2"), mirrors: loadMultiplier("m2") } : undefined;
 				multiplyNodes(e, { points, mirrors }, multiplier, oneQuarter, twiddles[0]);
 				storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
-				storeNode(e, "m", matchLanes(transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles))));
+				storeNode(e, "m", matchLanes(transformMirrorNode(e, "inverse", mirrors, twiddles)));
 				e.line(`p += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
 				if (isProduct) e.line(`p2 += ${e.nodeBytes};`);
 			});

@@ -17,8 +17,8 @@
 import {
 	type Direction,
 	loadTwiddles,
-	mirrorTwiddles,
 	nodeTwiddles,
+	transformMirrorNode,
 	transformNode,
 	type Twiddles,
 	TWIDDLES_BYTES,
@@ -74,13 +74,12 @@ function emitPairsOfFour(e: Emitter): void {
 			const twiddles = loadTwiddles(e, "rowTwiddles");
 			const [points = [], mirrors = []] = e.interleave([
 				() => transformNode(e, "forward", mix("forward", loadNode(e, "p")), twiddles),
-				() => transformNode(e, "forward", mixMirror("forward", loadNode(e, "m")), mirrorTwiddles(e, twiddles)),
+				() => transformMirrorNode(e, "forward", mixMirror("forward", loadNode(e, "m")), twiddles),
 			]);
 			multiplyNodes(e, { points, mirrors }, undefined, quarter, twiddles[0]);
 			e.interleave([
 				() => storeNode(e, "p", mix("inverse", transformNode(e, "inverse", points, twiddles))),
-				() =>
-					storeNode(e, "m", mixMirror("inverse", transformNode(e, "inverse", mirrors, mirrorTwiddles(e, twiddles)))),
+				() => storeNode(e, "m", mixMirror("inverse", transformMirrorNode(e, "inverse", mirrors, twiddles))),
 			]);
 		});
 	});

@@ -188,6 +188,8 @@ class Allocator {
 				return this.#multiplyAdd(target, "vfmadd", [a, b], c);
 			case "negativeMultiplyAdd":
 				return this.#multiplyAdd(target, "vfnmadd", [a, b], c);
+			case "multiplySubtract":
+				return this.#multiplyAdd(target, "vfmsub", [a, b], c);
 			case "addLowProduct":
 			case "addHighProduct":
 				return this.#computeInPlace(target, operation, this.#registerOf(a) === undefined ? [b, a] : [a, b], c);
@@ -233,14 +235,19 @@ class Allocator {
 	}
 
 	/**
-	 * Emits target := a * b + c, or c - a * b. The instruction overwrites one of its three operands,
-	 * and the last one may come from memory. There are three forms:
+	 * Emits target := a * b + c, a * b - c or c - a * b. The instruction overwrites one of its three
+	 * operands, and the last one may come from memory. There are three forms:
 	 *
 	 *     132: target := target * last + first
 	 *     213: target := first * target + last
 	 *     231: target := first * last + target
 	 */
-	#multiplyAdd(target: string, mnemonic: "vfmadd" | "vfnmadd", [a, b]: readonly [string, string], c: string): void {
+	#multiplyAdd(
+		target: string,
+		mnemonic: "vfmadd" | "vfmsub" | "vfnmadd",
+		[a, b]: readonly [string, string],
+		c: string,
+	): void {
 		const sources = [a, b, c];
 		const occursOnce = (each: string): boolean => sources.indexOf(each) === sources.lastIndexOf(each);
 		// One operand may stay in memory; the others are loaded.
