@@ -104,7 +104,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 			);
 		} else if (kind < 8) {
 			if (Math.max(a.bits + b.bits, c.bits) + 1 > MAX_RESULT_BITS) return;
-			const [operation, productSign, sign] = pick([
+			const [fused, productSign, sign] = pick([
 				["multiplyAdd", 1, 1],
 				["negativeMultiplyAdd", -1, 1],
 				["multiplySubtract", 1, -1],
@@ -113,7 +113,7 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 				(target) => ({
 					kind: "operation",
 					target,
-					operation,
+					operation: fused,
 					operands: [a.name, b.name, c.name],
 				}),
 				byLane((lane) => sign * (c.lanes[lane] ?? 0) + productSign * (a.lanes[lane] ?? 0) * (b.lanes[lane] ?? 0)),

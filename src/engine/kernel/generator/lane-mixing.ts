@@ -16,7 +16,7 @@
 import { CONSTANTS } from "../kernel.ts";
 import { add, addMul, addScaled, mapParts, mul, sub } from "./complex.ts";
 import type { Direction } from "./dft.ts";
-import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
+import { type Complex, type Emitter, range } from "./emitter.ts";
 
 /**
  * Emits mixLanes(), unmixLanes() and unmixLanesMirrored() for the `columns` vectors at p. With 8
