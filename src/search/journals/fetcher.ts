@@ -164,7 +164,14 @@ export class Fetcher {
 			const journal = table.find(key);
 			const nextSeq = (journal?.seq ?? 0) + 1;
 			const sources = partners.withBatch(key, nextSeq);
-			if (sources.length === 0 || !table.hasRoom(now, key)) continue;
+			if (sources.length === 0) continue;
+			if (!table.hasRoom(now, key)) {
+				// A trusted journal only has to wait.
+				if (journal?.trust !== "trusted") continue;
+				this.#trustedQueue.add(key);
+				this.rounds.request(now);
+				continue;
+			}
 			const maxInFlight = journal?.trust === "trusted" ? MAX_IN_FLIGHT_PER_LINK : MAX_IN_FLIGHT_FOR_UNTRUSTED;
 			const partner = this.#chooseSource(sources.filter(({ link }) => inFlightOn(link) < maxInFlight));
 			if (partner === undefined) {
@@ -270,7 +277,7 @@ export class Fetcher {
 			const journal = table.admit(now, key);
 			if (journal === undefined || batch.prev !== journal.hash)
 				return this.#reject(now, request, seq, { isSignatureValid: true });
-			if (!table.hasRoom(now, key)) return this.forget(key);
+			if (journal.trust !== "trusted" && !table.hasRoom(now, key)) return this.forget(key);
 			table.advance(now, journal, seq, verified.hash, verified.bytes);
 			yield { journal, batch, hash: verified.hash };
 		}

@@ -52,7 +52,11 @@ export class Journals {
 			investigateFork: (now, partner, key, seq) => this.forkDetector.investigate(now, partner, key, seq),
 		});
 		this.writer = new Writer({ ...common, isRecovering: () => this.recovery.isNeeded });
-		this.recovery = new Recovery({ ...common, onRecovered: (now) => this.writer.write(now) });
+		this.recovery = new Recovery({
+			...common,
+			onRecovered: (now) => this.writer.write(now),
+			isStorageWorking: () => this.fetcher.isStorageWorking,
+		});
 	}
 
 	/**

@@ -17,6 +17,8 @@ const QUIET_PERIOD_MS = 15_000;
  */
 const DELIVERY_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 1_000;
+/** If a poll is this late, the node was asleep or suspended. */
+const MAX_POLL_DELAY_MS = 5_000;
 /**
  * How long to wait for the first peer. A peer that is still redialling this node over TCP waits up
  * to about 30 s between dials.
@@ -26,6 +28,7 @@ const FIRST_PEER_TIMEOUT_MS = 40_000;
 interface Dependencies extends Pick<Common, "emit" | "partners" | "table"> {
 	/** The node may sign batches again. */
 	readonly onRecovered: (now: number) => void;
+	readonly isStorageWorking: () => boolean;
 }
 
 export class Recovery {
@@ -38,7 +41,8 @@ export class Recovery {
 	#quietSince: number | null = null;
 	/** The number of the journal's last batch at the previous poll. */
 	#lastSeq = 0;
-	#grewAt = 0;
+	/** Since when the node has been waiting for its first peer, or for the next batch. */
+	#waitingSince = 0;
 	/** A partner was seen to have the journal at least up to this batch. */
 	#announcedSeq = 0;
 	timerAt = Number.POSITIVE_INFINITY;
@@ -48,15 +52,17 @@ export class Recovery {
 	}
 
 	start(now: number): void {
-		if (this.isNeeded) this.timerAt = now + FIRST_PEER_TIMEOUT_MS;
+		if (!this.isNeeded) return;
+		this.#waitingSince = now;
+		this.timerAt = now + POLL_INTERVAL_MS;
 	}
 
-	/** A peer has announced which batches it has. The first announcement starts the polling. */
+	/** A peer has announced which batches it has. */
 	onHave(now: number): void {
 		if (!this.isNeeded) return;
 		this.#noteAnnouncements();
 		if (this.#quietSince !== null) return;
-		this.#quietSince = this.#grewAt = now;
+		this.#quietSince = this.#waitingSince = now;
 		this.timerAt = now + POLL_INTERVAL_MS;
 	}
 
@@ -67,23 +73,30 @@ export class Recovery {
 	}
 
 	onTimer(now: number): void {
-		const { table, partners, onRecovered, emit } = this.#dependencies;
+		const { table, partners, isStorageWorking, onRecovered, emit } = this.#dependencies;
 		const { key, seq } = table.own;
+		// Time in which the node could fetch nothing does not count.
+		const wasInterrupted = now - this.timerAt > MAX_POLL_DELAY_MS || !isStorageWorking();
+		if (wasInterrupted || seq !== this.#lastSeq) {
+			this.#waitingSince = now;
+			if (this.#quietSince !== null) this.#quietSince = now;
+		}
+		this.#lastSeq = seq;
+		this.timerAt = now + POLL_INTERVAL_MS;
 		if (this.#quietSince === null) {
+			if (now - this.#waitingSince < FIRST_PEER_TIMEOUT_MS) return;
 			this.timerAt = Number.POSITIVE_INFINITY;
 			this.isGivenUp = true;
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
 		this.#noteAnnouncements();
+		const isMoreAnnounced = seq < this.#announcedSeq;
 		// If the partner that had more of the journal has left, the silence shows nothing.
-		if (partners.active().length === 0 && seq < this.#announcedSeq) {
+		if (isMoreAnnounced && partners.active().length === 0) {
 			this.#quietSince = null;
 			return this.start(now);
 		}
-		this.timerAt = now + POLL_INTERVAL_MS;
-		if (seq !== this.#lastSeq) this.#quietSince = this.#grewAt = now;
-		this.#lastSeq = seq;
-		if (partners.withBatch(key, seq + 1).length > 0 && now - this.#grewAt < DELIVERY_TIMEOUT_MS) this.#quietSince = now;
+		if (isMoreAnnounced && now - this.#waitingSince < DELIVERY_TIMEOUT_MS) this.#quietSince = now;
 		if (now - this.#quietSince < QUIET_PERIOD_MS) return;
 		// Even a key that was given up can be used again if a peer answers before the node restarts.
 		this.isNeeded = this.isGivenUp = false;

@@ -302,7 +302,7 @@ describe("a node that has lost its database", () => {
 
 	it("gives up its key, durably, if no partner appears within 40 s", () => {
 		const node = recovering();
-		node.expectFrom(node.now + 40 * SECOND, () => node.core.needsNewKey);
+		expect(node.msUntil(() => node.core.needsNewKey)).toBe(40 * SECOND);
 		node.pass(2 * SECOND);
 		expect(node.stores("givenUpKey")).toEqual([{ type: "store", change: { givenUpKey: node.key }, isDurable: true }]);
 	});

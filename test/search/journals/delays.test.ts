@@ -1,0 +1,74 @@
+// Tests the fetching of journals that is held up: by the disk, a partner, Sleep or a quota.
+import { expect, it, vi } from "vitest";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { ll, OPEN, type Peer, times } from "../../node/scripted-peers.ts";
+
+/** A node that has lost its database, and has a result to write. Others hold 20 of its batches. */
+function recoveringNode() {
+	const node = new ScriptedNode({ loadsLate: true });
+	const old = node.author("own");
+	times(20, () => old.sign());
+	node.database.lose();
+	node.restart({ isCrash: true, loadsLate: false });
+	node.pass(SECOND);
+	node.finish();
+	const connect = (): Peer => {
+		const peer = node.partner();
+		// As a real partner does when the checksums differ.
+		peer.listen = ({ msg_type, data }) => {
+			if (msg_type === "HAVE" && data.sum !== undefined) peer.have({ heads: [old.head] });
+		};
+		return peer;
+	};
+	const firstWritten = () => (node.events("page-written")[0] as { seq: number } | undefined)?.seq ?? 21;
+	return { node, old, connect, firstWritten };
+}
+
+it("a node that recovers its journal does not fork it while its disk is full", () => {
+	const { node, old, connect, firstWritten } = recoveringNode();
+	node.feed({ type: "storage", works: false });
+	// The driver holds the node's own HAVEs back, but the partner's first one still arrives.
+	Object.assign(connect(), { listen: () => {} }).have({ heads: [old.head] });
+	node.pass(3 * MINUTE);
+	expect(firstWritten()).toBe(21);
+});
+
+it("a node that recovers its journal does not fork it because one answer is late", () => {
+	const { node, old, connect, firstWritten } = recoveringNode();
+	node.pass(15 * SECOND);
+	const peer = Object.assign(connect(), { servesBatches: false });
+	peer.have({ heads: [old.head] });
+	node.pass(11 * SECOND);
+	peer.servesBatches = true;
+	peer.send("RESULT", old.batches.slice(0, 8));
+	node.pass(2 * MINUTE);
+	expect(firstWritten()).toBe(21);
+});
+
+it("a node that recovers its journal does not give up its key because it slept", () => {
+	const { node } = recoveringNode();
+	node.feed({ type: "sleep" });
+	node.pass(MINUTE);
+	node.feed({ type: "wake-up" });
+	node.pass(SECOND);
+	expect(node.core.needsNewKey).toBe(false);
+});
+
+it("a large trusted journal is caught up at about a record a second", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const author = node.trusted("large");
+	node.pass(5 * SECOND);
+	const { state } = node.database;
+	const journals = state.journals.map((each) => (each.key === author.key ? { ...each, bytes: 64 * 2 ** 20 } : each));
+	vi.spyOn(node.database, "state", "get").mockReturnValue({ ...state, journals });
+	times(300, (index) => author.sign([ll(OPEN[index]!)]));
+	node.restart();
+	const peer = node.partner();
+	peer.listen = ({ msg_type, data }) => {
+		if (msg_type === "HAVE" && data.sum !== undefined) peer.have({ heads: [author.head] });
+	};
+	peer.have({ heads: [author.head] });
+	node.pass(5 * MINUTE);
+	expect(author.trust).toBe("trusted");
+	expect(node.events("page-taken").length).toBeGreaterThan(150);
+});
