@@ -34,6 +34,8 @@ interface Claim {
 export class Claims {
 	readonly #dependencies: Dependencies;
 	readonly #byExponent = new Map<number, Claim>();
+	/** The exponent of the latest claim that was cleared while it was being tested. */
+	forgottenTest: number | null = null;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -111,6 +113,7 @@ export class Claims {
 	}
 
 	clear(): void {
+		for (const [exponent, { state }] of this.#byExponent) if (state === "testing") this.forgottenTest = exponent;
 		this.#byExponent.clear();
 	}
 

@@ -128,7 +128,9 @@ export class Node {
 			case "found":
 			case "confirmed":
 			case "verified":
-				if (!awake) return void this.#postponed.push(input);
+				// Confirming another key's prime sends nothing, and a restart or a reset must not lose it.
+				if (!awake && (input.type !== "confirmed" || input.claimant === undefined))
+					return void this.#postponed.push(input);
 				if (input.type === "verified") return this.#onSignatureVerified(now, input.id, input.isValid);
 				if (input.type === "confirmed") return this.#onConfirmed(now, input.exponent, input.claimant);
 				return this.#onFound(now, input.exponent, input.isOutOfOrder ?? false);
@@ -493,7 +495,9 @@ export class Node {
 	#onConfirmed(now: number, exponent: number, claimant: string | undefined): void {
 		const claim = this.#takeClaim(exponent);
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
-		if (!this.claims.knowsPrimeAbove(exponent)) {
+		// A reset has forgotten who announced the prime, which does not make it this node's find.
+		const isForgotten = claimant === undefined && exponent === this.claims.forgottenTest;
+		if (!isForgotten && !this.claims.knowsPrimeAbove(exponent)) {
 			// The PRIME may never come, but this is now the largest prime. Any real PRIME takes
 			// precedence over the substitute, which is unsigned and has a high id.
 			if (claimant === undefined) return this.#onFound(now, exponent, /* isOutOfOrder */ true);

@@ -74,10 +74,9 @@ describe("a node remembers at most", () => {
 
 	it("who held the lease for 4,096 claimed primes, and a key's statements about its 4 highest", () => {
 		const { finders } = searchWith(2).search;
-		finders.onPrimeProved(5_000, true);
-		for (let exponent = 5_001; exponent < 5_000 + 4_096; exponent++) finders.onPrimeClaimed(0, exponent);
+		for (let exponent = 5_000; exponent < 5_000 + 4_096; exponent++) finders.onPrimeProved(exponent, true);
 		expect(finders.onPrimeProved(5_000, false)).toEqual([5_000, "C", "own"]);
-		finders.onPrimeClaimed(0, 5_000 + 4_096);
+		finders.onPrimeProved(5_000 + 4_096, true);
 		expect(finders.onPrimeProved(5_000, false)).toBeNull();
 		for (const exponent of [5, 1, 4, 4, 3, 2]) finders.addStatement(1, { exponent, keys: ["key 2"] });
 		expect([1, 2, 5].map((exponent) => finders.scoreOf(exponent, "key 2"))).toEqual([0, 6, 6]);

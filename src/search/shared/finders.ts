@@ -4,17 +4,23 @@
 // when the prime was first announced. Witnesses publish these keys as a statement in their journals
 // (signed logs), for the nodes that join later. The protocol asks scoreOf() for each key that
 // claims the prime, and credits the one with the highest score.
-import { dropOldest } from "../../common/drop-oldest.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
-import { LEASE_PROPAGATION_MS, MIN_LEASE_SECONDS, MIN_SHARED_EXPONENT } from "../limits.ts";
+import {
+	EVICTION_FRACTION,
+	LEASE_PROPAGATION_MS,
+	MAX_TRUST_CHECK_MS,
+	MIN_LEASE_SECONDS,
+	MIN_SHARED_EXPONENT,
+} from "../limits.ts";
 import { type FinderRecord, findersIn, findersToWire, MAX_FINDERS, claimsPrime, type WireRecord } from "../record.ts";
 import type { Journal } from "./events.ts";
 import type { Leases } from "./leases.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { OWN, type Trust } from "./trust.ts";
 
-interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals"> {
+interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals" | "secondsPerTest"> {
+	readonly isTestedHere: (exponent: number) => boolean;
 	readonly trust: Pick<Trust, "isTrusted" | "trustedKeys">;
 	readonly leases: Pick<Leases, "holders" | "reserves">;
 }
@@ -60,7 +66,9 @@ export class Finders {
 	 */
 	onPrimeClaimed(now: number, exponent: number): void {
 		if (exponent < MIN_SHARED_EXPONENT || this.#observations.has(exponent)) return;
-		const { journals, hasBeenOnline } = this.#dependencies;
+		const { journals, hasBeenOnline, isTestedHere } = this.#dependencies;
+		// The first claim came before that test, even if a restart has made the node forget it.
+		if (isTestedHere(exponent)) return;
 		const hasPartners = journals.partners.active().length > 0;
 		const keys = hasPartners && hasBeenOnline(now, LEASE_PROPAGATION_MS) ? this.#leaseHolders(now, exponent) : [];
 		this.#addObservation(exponent, { keys, isReliable: hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) });
@@ -120,7 +128,10 @@ export class Finders {
 	 */
 	onPrimeProved(exponent: number, isFoundHere: boolean): WireRecord | null {
 		const ownKey = this.#dependencies.journals.table.own.key;
-		if (isFoundHere && (this.#observations.get(exponent)?.keys.length ?? 0) === 0)
+		const holders = this.#observations.get(exponent)?.keys ?? [];
+		// Nobody has tested the claim of a long test, so anybody could have made it in advance.
+		const isLong = 1_000 * this.#dependencies.secondsPerTest(exponent) > MAX_TRUST_CHECK_MS;
+		if (isFoundHere && !holders.some((key) => !isLong || this.#isTrusted(key)))
 			this.#addObservation(exponent, { keys: [ownKey], isReliable: true });
 		const seen = this.#observations.get(exponent);
 		if (seen === undefined || !seen.isReliable || seen.keys.length === 0) return null;
@@ -133,9 +144,19 @@ export class Finders {
 		this.#statements.delete(number);
 	}
 
+	#isTrusted(key: string): boolean {
+		return this.#dependencies.journals.table.find(key)?.trust === "trusted";
+	}
+
+	/** When the list is full, the observations that were the cheapest to provoke are evicted. */
 	#addObservation(exponent: number, observation: Observation): void {
 		this.#observations.set(exponent, observation);
-		dropOldest(this.#observations, MAX_OBSERVATIONS);
+		if (this.#observations.size <= MAX_OBSERVATIONS) return;
+		const rankOf = ({ keys }: Observation): number =>
+			Number(keys.length > 0) + Number(keys.some((key) => this.#isTrusted(key)));
+		const ranked = [...this.#observations].map(([claimed, each]) => ({ claimed, rank: rankOf(each) }));
+		ranked.sort((a, b) => a.rank - b.rank);
+		for (const { claimed } of ranked.slice(0, EVICTION_FRACTION * MAX_OBSERVATIONS)) this.#observations.delete(claimed);
 	}
 
 	/**

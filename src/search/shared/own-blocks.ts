@@ -4,7 +4,13 @@
 // first exponent.
 import { blockOf } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
-import { BATCH_INTERVAL_MS, MAX_BLOCKS_PER_LEASE, MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from "../limits.ts";
+import {
+	BATCH_INTERVAL_MS,
+	MAX_BLOCKS_PER_LEASE,
+	MAX_LEASE_SECONDS,
+	MIN_LEASE_SECONDS,
+	MIN_SHARED_EXPONENT,
+} from "../limits.ts";
 import { leaseText, type SignedLease } from "../payloads.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { RunningTests } from "./running-tests.ts";
@@ -98,6 +104,13 @@ export class OwnBlocks {
 		this.renew(now);
 	}
 
+	/** Leaves the block of a failed test to other nodes, unless another test is running in it. */
+	onFailed(now: number, exponent: number): void {
+		const { start } = blockOf(exponent);
+		if (this.runningIn(start).length === 0) this.giveUp(now, [start]);
+		else this.removeExponent(exponent);
+	}
+
 	/** The exponent has a result, from this node or another one. */
 	onResolved(now: number, exponent: number): void {
 		if (this.removeExponent(exponent)) this.#finishedAt.set(blockOf(exponent).start, now);
@@ -130,6 +143,10 @@ export class OwnBlocks {
 		return [...this.blocks, ...latestFinishedFirst].slice(0, MAX_BLOCKS_PER_LEASE).sort((a, b) => a - b);
 	}
 
+	countFinishedSince(time: number): number {
+		return [...this.#finishedAt.values()].filter((finishedAt) => finishedAt > time).length;
+	}
+
 	renewIfHalfExpired(now: number): void {
 		if (!this.isEmpty && now >= (this.renewedAt + this.until) / 2) this.renew(now);
 	}
@@ -149,7 +166,8 @@ export class OwnBlocks {
 		this.lease = { ...lease, sig: sign(leaseText(lease)) };
 		this.renewedAt = now;
 		this.until = now + seconds * 1_000;
-		const stored = { number: lease.number, cells: lease.cells, until: this.until, from: options.from };
+		const from = (options.to ?? Infinity) < MIN_SHARED_EXPONENT ? MIN_SHARED_EXPONENT : options.from;
+		const stored = { number: lease.number, cells: lease.cells, until: this.until, from };
 		emit({ type: "store", change: { lease: stored }, isDurable: false });
 		announce(this.lease);
 	}

@@ -11,7 +11,6 @@
 //   that has computed a wrong residue.
 import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
-import { blockOf } from "../blocks.ts";
 import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
 import { Journals } from "../journals/journals.ts";
@@ -132,7 +131,12 @@ export class SharedSearch {
 			tests: this.tests,
 			hasProof: (exponent) => this.proofs.isOffered(exponent),
 		});
-		this.finders = new Finders({ ...common, trust: this.evidence.trust, leases: this.scheduler.leases });
+		this.finders = new Finders({
+			...common,
+			trust: this.evidence.trust,
+			leases: this.scheduler.leases,
+			isTestedHere: (exponent) => this.evidence.isTestedHere(exponent),
+		});
 		this.proofs = new Proofs({ ...common, evidence: this.evidence });
 		this.mistakes = new Mistakes({ ...common, evidence: this.evidence });
 		const { evidence, mistakes, proofs } = this;
@@ -246,7 +250,7 @@ export class SharedSearch {
 				this.#feedSmallSearch(input);
 				if (tests.has(input.exponent)) scheduler.begun.onFailed(now, input.exponent);
 				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block")
-					scheduler.own.giveUp(now, [blockOf(input.exponent).start]);
+					scheduler.own.onFailed(now, input.exponent);
 				return;
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);

@@ -1,0 +1,95 @@
+// Tests that a prime is reported and credited to its finder, despite thieves and interruptions.
+import { expect, it } from "vitest";
+import { base64Length } from "../../src/search/payloads.ts";
+import { keyOf } from "../simulation/simulated-crypto.ts";
+import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "./scripted-node.ts";
+import { ll, openFrom, PRIME_RESIDUE, prp, times } from "./scripted-peers.ts";
+
+/** Too large for a quick test, and above the range in which the list of known primes is complete. */
+const [UNLISTED] = openFrom(100_000_000, 1) as [number];
+const PRP_PRIME_RESIDUE = "0000000000000001";
+
+for (const isClaimed of [false, true])
+	it(`the finder keeps the credit although a stranger leased the exponent${isClaimed ? " and claimed it in advance" : ""}`, () => {
+		const node = new ScriptedNode({ from: UNLISTED, to: UNLISTED, secondsPerTest: 100_000 });
+		const peer = node.partner();
+		const thief = node.author("thief");
+		node.pass(2 * MINUTE);
+		node.progress.set(UNLISTED, 0.9);
+		thief.lease([UNLISTED]);
+		if (isClaimed) peer.sendSigned(UNLISTED, thief.key);
+		node.pass(2 * MINUTE);
+		node.finish(UNLISTED, { res64: PRIME_RESIDUE });
+		node.pass(MINUTE);
+		expect.soft(node.published.filter(([, kind]) => kind === "C")).toEqual([[UNLISTED, "C", node.key]]);
+		expect(node.core.status().largest).toEqual({ exponent: UNLISTED, finder: 5000 });
+	});
+
+for (const restarts of [false, true])
+	it(`a witness credits the finder despite a flood of false PRIMEs and a late lease (restart: ${restarts})`, () => {
+		const p = 86_243;
+		const node = new ScriptedNode(NO_WORK);
+		const finder = node.trusted("finder");
+		const [honest, liar] = [node.carrier, node.partner()];
+		node.pass(2 * MINUTE);
+		finder.lease([p]);
+		node.pass(10 * SECOND);
+		honest.sendSigned(p, finder.key, { ttl: 2 });
+		// As duplicates of one message they are neither rate-limited nor penalised.
+		liar.send("PRIME", 2, { msg_id: 0 });
+		times(4_096, (index) => liar.send("PRIME", 10_000 + index, { msg_id: 0 }));
+		node.learn(p, PRIME_RESIDUE);
+		finder.publish(ll(p, PRIME_RESIDUE), [p, "C", finder.key]);
+		node.pass(2 * MINUTE);
+		expect(node.core.status().largest).toEqual({ exponent: p, finder: honest.id });
+
+		if (restarts) node.restart();
+		const liarAgain = node.partner();
+		node.pass(2 * MINUTE);
+		const thief = node.author("thief");
+		thief.lease([p]);
+		liarAgain.sendSigned(p, thief.key);
+		node.pass(MINUTE);
+		expect(node.core.status().largest).toEqual({ exponent: p, finder: honest.id });
+	});
+
+it("a node that is reset while it tests a peer's claim does not announce the prime as its own", () => {
+	const p = 86_243;
+	const node = new ScriptedNode(NO_WORK);
+	node.partner().sendSigned(p, keyOf("finder"), { ttl: 2 });
+	expect(node.of("check")).toMatchObject([{ exponent: p }]);
+	node.feed({ type: "reset" });
+	const other = node.partner();
+	node.learn(p, PRIME_RESIDUE);
+	expect.soft(node.events("prime-found")).toEqual([]);
+	expect(other.got("PRIME").filter(({ data, msg_originator }) => data === p && msg_originator === 5000)).toEqual([]);
+});
+
+for (const then of ["wake-up", "restart", "reset"] as const)
+	it(`a prime whose proof is checked during Sleep is accepted after a ${then}`, () => {
+		const node = new ScriptedNode({ from: UNLISTED, to: UNLISTED, secondsPerTest: 100, searches: false });
+		const bytes = 2 * Math.ceil(UNLISTED / 8) + 100;
+		const source = node.partner();
+		source.listen = ({ msg_type, data }) => {
+			if (msg_type !== "PIECE") return;
+			const piece = { ...data, bytes: "A".repeat(base64Length(Math.min(24_576, bytes - data.at))) };
+			const message = { msg_type, msg_id: 0, msg_forwarder: source.id, msg_originator: source.id, ttl: 0, data: piece };
+			node.feed({ type: "received", link: source.link, received: { kind: "message", message } });
+		};
+		const finder = node.author("finder");
+		source.sendSigned(UNLISTED, finder.key, { ttl: 2 });
+		finder.publish(prp(UNLISTED, PRP_PRIME_RESIDUE), [UNLISTED, "P", 1, bytes, keyOf("proof")]);
+		expect(node.msUntil(() => node.of("check-proof").length > 0, 5 * MINUTE)).toBeLessThan(Infinity);
+		node.clear();
+
+		node.feed({ type: "sleep" });
+		source.close();
+		node.feed({ type: "proof-checked", exponent: UNLISTED, verdict: { type: "holds", res64: PRP_PRIME_RESIDUE } });
+		if (then === "restart") node.restart({ afterMs: DAY });
+		else node.feed({ type: then });
+		node.partner().sendSigned(UNLISTED, finder.key, { msg_originator: source.id });
+		node.pass(5 * MINUTE);
+		expect(node.published).toContainEqual([UNLISTED, "V", PRP_PRIME_RESIDUE]);
+		const { largest, unverified } = node.core.status();
+		expect({ largest, unverified }).toEqual({ largest: { exponent: UNLISTED, finder: source.id }, unverified: [] });
+	});
