@@ -31,6 +31,8 @@ export class SoloSearch {
 	isDone: boolean;
 	/** The exponent above which the current search looks; null while no search is running. */
 	above: number | null = null;
+	/** The range has no prime above this exponent, as a completed search has shown. */
+	#doneAbove = Number.POSITIVE_INFINITY;
 	#candidates: Iterator<number, undefined> | null = null;
 	/**
 	 * The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null
@@ -68,6 +70,7 @@ export class SoloSearch {
 	 * tests are cancelled.
 	 */
 	#start(above: number): void {
+		if (above >= this.#doneAbove && this.above === null) return;
 		const isMovingUp = this.above !== null && above >= this.above;
 		this.#cancelUpTo(isMovingUp ? above : Number.POSITIVE_INFINITY);
 		if (this.#tests.size === 0) this.#candidates = candidatesAbove(above);
@@ -100,6 +103,7 @@ export class SoloSearch {
 		// A range without an upper bound cannot be completed: the larger exponents remain, but the
 		// engine cannot test them.
 		if (to === null) return this.#endWithoutPrime();
+		this.#doneAbove = this.above!;
 		this.#stop();
 		this.isDone = true;
 		this.#outputs.push(event("range-settled", { from, to }));

@@ -81,6 +81,8 @@ export class Knowledge {
 	 * PRIME or TESTED.
 	 */
 	readonly #smallResults = new Map<number, number>();
+	/** Whether the latest call of openBlocks() stopped early to save time. */
+	isScanCutShort = false;
 
 	constructor({ from = 2, to = null, evaluator }: KnowledgeOptions) {
 		this.#from = this.#resolvedBelow = from;
@@ -255,10 +257,12 @@ export class Knowledge {
 	openBlocks(limit: number, skipBlock: Filter, skipExponent: Filter = () => false): OpenBlock[] {
 		const blocks: OpenBlock[] = [];
 		const { frontier } = this;
+		this.isScanCutShort = false;
 		if (frontier === null) return blocks;
 		let quickChecks = 0;
 		for (let start = this.states.chunkOf(frontier).start; start <= this.#to; start += CHUNK_WIDTH) {
-			if (blocks.length === limit || quickChecks >= MAX_QUICK_CHECKS_PER_CALL) break;
+			this.isScanCutShort = quickChecks >= MAX_QUICK_CHECKS_PER_CALL;
+			if (blocks.length === limit || this.isScanCutShort) break;
 			const chunk = this.states.chunkOf(start);
 			quickChecks += chunk.trySmallFactors(this.#blocksOfRange);
 			// There may be very many finished chunks above the frontier. Reading all their states would

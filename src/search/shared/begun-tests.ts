@@ -13,7 +13,7 @@ import { event, type SavedTest } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import type { Reservation, Reservations } from "./reservations.ts";
+import { MAX_RESERVATIONS_PER_KEY, type Reservation, type Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 import type { BegunTest, Test } from "./stored-agenda.ts";
 import { OWN } from "./trust.ts";
@@ -157,8 +157,8 @@ export class BegunTests {
 
 	/**
 	 * A check or a second run is tried again, since nothing else would bring the node back to it. So
-	 * is a test with much work in it. One that keeps failing leaves its worker to other tests for as
-	 * long as its failures have lasted.
+	 * is a test with much work in it. Once its failures have lasted longer than that work, or a
+	 * day, it leaves its worker to other tests for as long as they have lasted.
 	 */
 	onFailed(now: number, exponent: number): void {
 		const entry = this.#entries.get(exponent);
@@ -166,7 +166,9 @@ export class BegunTests {
 		if (entry.reason === "own-block" && this.#countedShare(entry) === 0) return void this.#entries.delete(exponent);
 		entry.isRunning = false;
 		if (entry.done > (entry.firstFailure?.done ?? -1)) entry.firstFailure = { at: now, done: entry.done };
-		entry.retryAt = now + Math.min(MAX_PAUSE_MS, now - entry.firstFailure!.at);
+		const failingMs = now - entry.firstFailure!.at;
+		const workMs = 1_000 * this.#countedShare(entry) * this.#dependencies.secondsPerTest(exponent);
+		entry.retryAt = failingMs < Math.min(workMs, DAY_MS) ? now : now + Math.min(MAX_PAUSE_MS, failingMs);
 	}
 
 	/**
@@ -294,7 +296,11 @@ export class BegunTests {
 		else Object.assign(entry, { isLeft: true, isRunning: false, hasAnswered: undefined });
 	}
 
+	/** Tests beyond the limit stay unreserved, because each would displace another one's reservation. */
 	#reserve(now: number, entry: Entry): void {
+		const { reservations } = this.#dependencies;
+		if (reservations.of(OWN, entry.exponent) === undefined && reservations.own.length >= MAX_RESERVATIONS_PER_KEY)
+			return;
 		this.#write(now, entry.exponent, this.#countedShare(entry));
 	}
 

@@ -104,8 +104,8 @@ export class Checks {
 	}
 
 	/**
-	 * The checks that a restart would lose. Those of disputes and of untrusted keys are queued again
-	 * from what caused them.
+	 * The checks that a restart would lose. Those of untrusted keys are queued again from their
+	 * results.
 	 */
 	get queued(): QueuedCheck[] {
 		const claimed = new Set(this.#queues.get("prime"));
@@ -116,10 +116,12 @@ export class Checks {
 			for (const exponent of ofKey) claimed.add(exponent);
 		}
 		const primes = [...claimed].slice(0, MAX_CLAIMED_PRIMES_PER_KEY);
-		const doubleChecks = [...this.#queues.get("double-check")!];
+		const queuedFor = (reason: CheckReason): QueuedCheck[] =>
+			[...this.#queues.get(reason)!].map((exponent) => ({ exponent, reason }));
 		return [
 			...primes.map((exponent) => ({ exponent, reason: "prime" }) as const),
-			...doubleChecks.map((exponent) => ({ exponent, reason: "double-check" }) as const),
+			...queuedFor("dispute"),
+			...queuedFor("double-check"),
 		];
 	}
 

@@ -251,8 +251,8 @@ export interface StoredLease {
 	/** Unix milliseconds. */
 	readonly until: number;
 	/**
-	 * Where the search range began. It shows that the small, unshared exponents from there up were
-	 * done. Missing in leases of earlier versions.
+	 * The small, unshared exponents from this one up were done. Usually the search range began there.
+	 * Missing in leases of earlier versions.
 	 */
 	readonly from?: number;
 }

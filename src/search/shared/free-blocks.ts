@@ -94,7 +94,7 @@ export class FreeBlocks {
 			(exponent) =>
 				isListedComposite?.(exponent) === true || postponed.has(now, exponent) || begun.isPaused(now, exponent),
 		);
-		if (blocks.length === 0 && options.to !== null) {
+		if (blocks.length === 0 && options.to !== null && !knowledge.isScanCutShort) {
 			const isTakenInEndgame = (block: number): boolean =>
 				own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
 			blocks = knowledge.openBlocks(

@@ -27,7 +27,7 @@ import { LeaseGossip } from "./lease-gossip.ts";
 import { Leases } from "./leases.ts";
 import { OwnBlocks } from "./own-blocks.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import { MAX_RESERVATIONS_PER_KEY, Reservations } from "./reservations.ts";
+import { Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 
 interface Dependencies extends PartDependencies {
@@ -166,7 +166,7 @@ export class Scheduler {
 		const { frontier } = evidence.knowledge;
 		const isWide = frontier !== null && secondsPerTest(frontier) > MAX_LEASE_SECONDS;
 		const blocksWanted = Math.max(1, Math.ceil(this.#workSecondsIn(WORK_PER_LEASE_MS) / this.#secondsPerBlock));
-		const maxBlocks = Math.min(this.#roomForBlocks(now), blocksWanted);
+		const maxBlocks = Math.min(this.#makeRoomForBlocks(now), blocksWanted);
 		const windowSize = isWide ? WIDE_WINDOW_BLOCKS : this.#windowSize(maxBlocks);
 		const window = maxBlocks > 0 ? this.#findWindow(now, windowSize) : [];
 		if (window.length === 0) {
@@ -185,15 +185,18 @@ export class Scheduler {
 	}
 
 	/**
-	 * How many more blocks fit into the lease. If it is full of running tests, an idle worker still
-	 * gets a block, as far as its test can be reserved.
+	 * How many more blocks fit into the lease. Rather than leave a worker idle, the node publishes its
+	 * results early to make room, and runs more tests than a lease can list.
 	 */
-	#roomForBlocks(now: number): number {
+	#makeRoomForBlocks(now: number): number {
 		const { own } = this;
-		if (own.blocks.length < MAX_BLOCKS_PER_LEASE) return MAX_BLOCKS_PER_LEASE - own.blocksToLease(now).length;
-		const { options, tests } = this.#dependencies;
-		const hasIdleWorker = own.waiting.length === 0 && tests.size < Math.min(options.workers, MAX_RESERVATIONS_PER_KEY);
-		return hasIdleWorker ? 1 : 0;
+		const { journals, options, tests } = this.#dependencies;
+		const room = MAX_BLOCKS_PER_LEASE - own.blocksToLease(now).length;
+		if (room > 0 || own.waiting.length > 0 || tests.size >= options.workers) return room;
+		if (own.blocks.length >= MAX_BLOCKS_PER_LEASE) return 1;
+		const freed = MAX_BLOCKS_PER_LEASE - own.blocks.length - own.countFinishedSince(now - LEASE_PROPAGATION_MS);
+		if (freed > 0) journals.writer.write(now);
+		return freed;
 	}
 
 	/**

@@ -135,16 +135,19 @@ describe("a begun test", () => {
 		expect(node.tests).toEqual([exponent]);
 	});
 
-	it.for([A, B])("that keeps failing is not chosen again during its pause (range up to %i)", (to) => {
-		const node = testing(0.5, { to });
+	it.for([A, B])("keeps its worker until its failures have lasted as long as its work (range up to %i)", (to) => {
+		const node = testing(0.05, { to });
 		const exponent = node.tests[0]!;
 		node.pass(SECOND);
-		node.fail();
-		node.pass(10 * SECOND);
+		for (const afterMs of [49 * SECOND, SECOND]) {
+			node.fail();
+			expect(node.tests).toEqual([exponent]);
+			node.pass(afterMs);
+		}
 		node.fail();
 		const failedAt = node.now;
 		if (to === B) node.finish();
-		node.expectFrom(failedAt + 10 * SECOND, () => node.running.has(exponent));
+		node.expectFrom(failedAt + 50 * SECOND, () => node.running.has(exponent));
 	});
 });
 

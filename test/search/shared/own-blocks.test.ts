@@ -38,22 +38,22 @@ describe("a node takes", () => {
 		expect(taken(node)[1]!.exponents).toBe(20 * workers);
 	});
 
-	it("at most 64 blocks, counting those that it has just finished", () => {
+	it("at most 64 blocks, counting those that it has finished within 3 s if it would be idle", () => {
 		const node = searching({ secondsPerTest: 0.01 });
 		while (node.tests.length > 0) node.finish();
 		expect(leasesOf(node).at(-1).cells).toHaveLength(64);
 		expect(taken(node).reduce((sum, { exponents }) => sum + exponents, 0)).toBe(node.published.length);
-		node.expectFrom(node.now + 15 * SECOND, () => node.tests.length > 0);
+		node.expectFrom(node.now + 3 * SECOND, () => node.tests.length > 0);
 	});
 
 	it.for([
 		[96, 96],
 		[200, 128],
-	] as const)("a long test for each of %i workers, as far as it can reserve them", ([workers, tests]) => {
+	] as const)("a long test for each of %i workers, and reserves %i, once", ([workers, count]) => {
 		const node = searching({ workers, secondsPerTest: 1_000 });
 		node.pass(MINUTE);
 		const reserved = node.published.filter(([, kind]) => kind === "A");
-		expect([node.tests.length, reserved.length]).toEqual([tests, tests]);
+		expect([node.tests.length, reserved.length]).toEqual([workers, count]);
 		expect(leasesOf(node).at(-1).cells).toHaveLength(64);
 	});
 

@@ -237,6 +237,8 @@ export class Checker {
 		assert(++this.#facts.steps < MAX_STEPS, "the nodes spin");
 		if (input.type === "sleep" || input.type === "stop")
 			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
+		if (input.type === "test-failed" && shared !== null && input.exponent >= MIN_SHARED_EXPONENT)
+			assert(!outputs.some(({ type }) => type === "cancel"), "the failure of one test ends another");
 		if (input.type === "loaded") this.#checkRestart();
 		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records")
 			checkKeys(shared);

@@ -1,0 +1,71 @@
+// Tests a node's own work at the size of the record, where a test takes weeks.
+import { expect, it } from "vitest";
+import { blockOf } from "../../../src/search/blocks.ts";
+import { DAY, HOUR, MINUTE, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { ll, openFrom, WRONG } from "../../node/scripted-peers.ts";
+
+const HUNT = 160_000_000;
+const MONTHS = { from: HUNT, secondsPerTest: (20 * DAY) / SECOND };
+
+it.for([false, true])("listed composites wait while the range has other work (--to: %s)", (hasEnd) => {
+	const to = hasEnd ? HUNT + 1_000_000 : null;
+	const isListedComposite = (exponent: number): boolean => exponent < HUNT + 200_000;
+	const node = new ScriptedNode({ ...MONTHS, to, isListedComposite });
+	node.pass(10 * SECOND);
+	expect(node.tests).toHaveLength(1);
+	expect(node.tests.filter(isListedComposite)).toEqual([]);
+});
+
+it("the failure of one test does not end the other test in its block", () => {
+	const open = openFrom(HUNT, 200);
+	const index = open.findIndex((exponent, at) => blockOf(exponent).start === blockOf(open[at + 1]!).start);
+	const [failing, healthy] = open.slice(index) as [number, number];
+	const node = new ScriptedNode({ ...MONTHS, from: failing, workers: 2, searches: false });
+	node.random = () => 0;
+	node.search();
+	expect(node.tests).toEqual([failing, healthy]);
+	node.random = () => 0.5;
+	node.progress.set(failing, 0.9).set(healthy, 0.9);
+	node.pass(2 * SECOND);
+	node.fail(failing);
+	node.pass(MINUTE);
+	expect({ givenUp: node.events("test-given-up"), tests: node.tests.toSorted((a, b) => a - b) }).toEqual({
+		givenUp: [],
+		tests: [failing, healthy],
+	});
+});
+
+it.for([false, true])("a waiting check of a dispute is run in the end (nightly restarts: %s)", (restarts) => {
+	const testDays = 5;
+	const node = new ScriptedNode({ from: HUNT, secondsPerTest: (testDays * DAY) / SECOND });
+	node.pass(SECOND);
+	const [disputed] = openFrom(HUNT + 500_000, 1) as [number];
+	node.trusted("ann").publish(ll(disputed));
+	node.author("faulty").publish(ll(disputed, WRONG));
+	expect(node.events("disputed")).toHaveLength(1);
+	for (let day = 1; day <= 10 * testDays && !node.running.has(disputed); day++) {
+		node.jump(12 * HOUR);
+		if (restarts) node.restart({ afterMs: 12 * HOUR });
+		else node.jump(12 * HOUR);
+		if (day % testDays === 3) {
+			node.pass(0);
+			node.finish();
+		}
+		node.pass(0);
+	}
+	expect(node.tests).toEqual([disputed]);
+});
+
+it("a test that is nearly done continues once the machine works again", () => {
+	const node = new ScriptedNode(MONTHS);
+	node.pass(SECOND);
+	const [exponent] = node.tests as [number];
+	node.progress.set(exponent, 0.9);
+	node.pass(SECOND);
+	node.fail();
+	node.pass(SECOND);
+	node.fail();
+	node.pass(MINUTE);
+	node.jump(DAY);
+	expect(node.tests).toEqual([exponent]);
+});
