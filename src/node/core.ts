@@ -4,10 +4,10 @@
 // events.ts lists the inputs and outputs, and driver.ts performs the outputs.
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
-import type { SoloSearch, SoloInput } from "../search/alone.ts";
+import type { SoloInput, SoloOutput, SoloSearch } from "../search/alone.ts";
 import type { Column } from "../search/knowledge/exponent-states.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
-import type { SharedInput } from "../search/shared/events.ts";
+import type { SharedInput, SharedOutput } from "../search/shared/events.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
 import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
 import type { Input, Output, RestoredCore } from "./events.ts";
@@ -25,6 +25,8 @@ export class Core {
 	readonly #alone: SoloSearch | null;
 	readonly #shared: SharedSearch | null;
 	#outputs: Output[] = [];
+	/** The outputs of the search that are being routed, one list for each input. */
+	readonly #fromSearch: (readonly (SharedOutput | SoloOutput)[])[] = [];
 
 	/** create-core.ts builds the parts of a node that searches. */
 	constructor({ node, alone, shared }: CoreParts) {
@@ -164,35 +166,45 @@ export class Core {
 			}
 	}
 
+	/**
+	 * An output may lead to another input. The outputs of that one wait for the earlier ones, so that
+	 * writes keep their order.
+	 */
 	#toSearch(now: number, input: SharedInput | SoloInput): void {
-		for (const output of this.#shared?.handle(now, input) ?? this.#alone?.handle(input) ?? [])
-			switch (output.type) {
-				case "found": {
-					// As in the base protocol, a prime is announced at once, and the node normally pauses
-					// before it searches again.
-					const isOutOfOrder = this.#shared !== null && output.exponent >= MIN_SHARED_EXPONENT;
-					this.#toNode(now, { ...output, isOutOfOrder });
-					if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
-					// A shared search pauses by itself after a small prime, and resumes here if the find was
-					// outdated.
-					else if (this.#shared !== null && !isOutOfOrder) this.#toSearch(now, { type: "search" });
-					break;
-				}
-				case "confirmed":
-					this.#toNode(now, { ...output, claimant: this.#shared?.evidence.claimantOf(output.exponent) });
-					// If the claimant has been rejected meanwhile, this was a find.
-					if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
-					break;
-				case "search-ended":
-				case "bad-signature":
-					this.#toNode(now, output);
-					break;
-				case "send":
-					// A node that is asleep sends nothing.
-					if (this.#node.base.awake) this.#toNode(now, output);
-					break;
-				default:
-					this.#outputs.push(output);
+		this.#fromSearch.push(this.#shared?.handle(now, input) ?? this.#alone?.handle(input) ?? []);
+		if (this.#fromSearch.length > 1) return;
+		for (const outputs of this.#fromSearch) for (const output of outputs) this.#onSearchOutput(now, output);
+		this.#fromSearch.length = 0;
+	}
+
+	#onSearchOutput(now: number, output: SharedOutput | SoloOutput): void {
+		switch (output.type) {
+			case "found": {
+				// As in the base protocol, a prime is announced at once, and the node normally pauses
+				// before it searches again.
+				const isOutOfOrder = this.#shared !== null && output.exponent >= MIN_SHARED_EXPONENT;
+				this.#toNode(now, { ...output, isOutOfOrder });
+				if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
+				// A shared search pauses by itself after a small prime, and resumes here if the find was
+				// outdated.
+				else if (this.#shared !== null && !isOutOfOrder) this.#toSearch(now, { type: "search" });
+				break;
 			}
+			case "confirmed":
+				this.#toNode(now, { ...output, claimant: this.#shared?.evidence.claimantOf(output.exponent) });
+				// If the claimant has been rejected meanwhile, this was a find.
+				if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
+				break;
+			case "search-ended":
+			case "bad-signature":
+				this.#toNode(now, output);
+				break;
+			case "send":
+				// A node that is asleep sends nothing.
+				if (this.#node.base.awake) this.#toNode(now, output);
+				break;
+			default:
+				this.#outputs.push(output);
+		}
 	}
 }

@@ -34,8 +34,8 @@ interface Claim {
 export class Claims {
 	readonly #dependencies: Dependencies;
 	readonly #byExponent = new Map<number, Claim>();
-	/** The exponent of the latest claim that was cleared while it was being tested. */
-	forgottenTest: number | null = null;
+	/** The exponents of the claims that were cleared while they were being tested. */
+	readonly forgottenTests = new Set<number>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -113,7 +113,7 @@ export class Claims {
 	}
 
 	clear(): void {
-		for (const [exponent, { state }] of this.#byExponent) if (state === "testing") this.forgottenTest = exponent;
+		for (const [exponent, { state }] of this.#byExponent) if (state === "testing") this.forgottenTests.add(exponent);
 		this.#byExponent.clear();
 	}
 

@@ -67,6 +67,7 @@ export class Keys {
 	reset(): void {
 		this.peerKeys.clear();
 		this.#highestSigned.clear();
+		this.#pending.clear();
 	}
 
 	/** Remembers a PRIME with a valid signature, unless it is below the largest known prime. */

@@ -496,7 +496,7 @@ export class Node {
 		const claim = this.#takeClaim(exponent);
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
 		// A reset has forgotten who announced the prime, which does not make it this node's find.
-		const isForgotten = claimant === undefined && exponent === this.claims.forgottenTest;
+		const isForgotten = claimant === undefined && this.claims.forgottenTests.has(exponent);
 		if (!isForgotten && !this.claims.knowsPrimeAbove(exponent)) {
 			// The PRIME may never come, but this is now the largest prime. Any real PRIME takes
 			// precedence over the substitute, which is unsigned and has a high id.

@@ -15,7 +15,7 @@ export type SoloInput =
 	| { readonly type: "search"; readonly above: number }
 	| Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
 
-type SoloOutput =
+export type SoloOutput =
 	| Extract<SharedOutput, { readonly type: "test" | "cancel" | "found" | "event" }>
 	/**
 	 * The search ended without a prime: a test failed, or a range without an upper bound has reached

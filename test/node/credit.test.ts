@@ -1,5 +1,6 @@
 // Tests that a prime is reported and credited to its finder, despite thieves and interruptions.
 import { expect, it } from "vitest";
+import { MAX_PENDING_SIGNATURES } from "../../src/protocol/limits.ts";
 import { base64Length } from "../../src/search/payloads.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "./scripted-node.ts";
@@ -93,3 +94,30 @@ for (const then of ["wake-up", "restart", "reset"] as const)
 		const { largest, unverified } = node.core.status();
 		expect({ largest, unverified }).toEqual({ largest: { exponent: UNLISTED, finder: source.id }, unverified: [] });
 	});
+
+it("a node that is reset twice while it tests claims announces none of them as its own", () => {
+	const p = 86_243;
+	const node = new ScriptedNode(NO_WORK);
+	node.partner().sendSigned(p, keyOf("finder"), { ttl: 2 });
+	node.feed({ type: "reset" });
+	node.connect().send("PRIME", 44_497);
+	expect(node.of("check")).toMatchObject([{ exponent: p }, { exponent: 44_497 }]);
+	node.feed({ type: "reset" });
+	node.learn(p, PRIME_RESIDUE);
+	expect(node.events("prime-found")).toEqual([]);
+});
+
+it("signed PRIMEs are still verified after Sleep and a reset during a flood", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
+	const flooder = node.partner();
+	node.delayed.add("verify");
+	times(MAX_PENDING_SIGNATURES, () => flooder.sendSigned(2, keyOf("flooder")));
+	node.feed({ type: "sleep" });
+	node.release();
+	node.feed({ type: "reset" });
+	node.pass(60 * SECOND);
+	const finder = node.partner();
+	finder.proveKey();
+	finder.sendSigned(756_839, keyOf(`peer ${finder.id}`), { ttl: 2 });
+	expect(node.core.status().largest).toEqual({ exponent: 756_839, finder: finder.id });
+});

@@ -68,8 +68,8 @@ export class Recovery {
 
 	#noteAnnouncements(): void {
 		const { table, partners } = this.#dependencies;
-		const { key, seq } = table.own;
-		if (partners.withBatch(key, seq + 1).length > 0) this.#announcedSeq = seq + 1;
+		for (const { heads } of partners.active())
+			this.#announcedSeq = Math.max(this.#announcedSeq, heads.get(table.own.key));
 	}
 
 	onTimer(now: number): void {

@@ -54,6 +54,39 @@ it("a node that recovers its journal does not give up its key because it slept",
 	expect(node.core.needsNewKey).toBe(false);
 });
 
+it("a node that recovers its journal signs nothing if its only peer leaves in mid-transfer", () => {
+	const { node, old, connect } = recoveringNode();
+	const peer = Object.assign(connect(), { servesBatches: false });
+	peer.have({ heads: [old.head] });
+	node.pass(2 * SECOND);
+	peer.send("RESULT", old.batches.slice(0, 8));
+	peer.close();
+	node.pass(20 * SECOND);
+	expect([node.events("page-taken").length, node.events("page-written")]).toEqual([8, []]);
+});
+
+for (const how of ["is started again later", "has finished its range"])
+	it(`two batches of unwritten records with a prime are stored in order if the node ${how}`, () => {
+		const to = how === "has finished its range" ? 11_500 : null;
+		const node = new ScriptedNode({ from: 4_096, to, secondsPerTest: 0.02, loadsLate: true });
+		node.database.lose();
+		node.restart({ isCrash: true, loadsLate: false });
+		node.pass(SECOND);
+		// No peer answers, and the node searches meanwhile.
+		for (let count = 0; count < 700 && node.tests.length > 0; count++) {
+			node.finish();
+			node.pass(20);
+		}
+		expect(node.core.unpublishedRecords).toBeGreaterThan(500);
+		expect(node.events("prime-found")).not.toEqual([]);
+		expect(node.msUntil(() => node.core.needsNewKey)).toBeLessThan(Infinity);
+		node.restart({ afterMs: to === null ? 120 * SECOND : 0 });
+		node.pass(10 * SECOND);
+		const stored = node.stores("batches").flatMap(({ change }) => change.batches!.map(({ batch }) => batch.seq));
+		expect.soft(stored).toEqual([1, 2]);
+		expect(() => node.database).not.toThrow();
+	});
+
 it("a large trusted journal is caught up at about a record a second", () => {
 	const node = new ScriptedNode(NO_WORK);
 	const author = node.trusted("large");
