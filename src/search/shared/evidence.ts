@@ -274,10 +274,14 @@ export class Evidence {
 	 */
 	#applyEffect(now: number, key: number, exponent: number, effect: Effect): void {
 		if (key === OWN && this.#contradictsItself(exponent)) this.#consequences.ownMistake = exponent;
-		for (const trustedKey of this.trust.addAgreements(key, effect.agrees, exponent))
-			this.#onKeyTrusted(trustedKey, exponent);
+		// Nobody can have copied a residue that this node has not published yet, so its test counts as
+		// the later one, as it will after a restart.
+		const isCheck = effect.agrees.includes(OWN) && this.#dependencies.journals.writer.isPending(exponent);
+		const trustedKeys = this.trust.addAgreements(key, effect.agrees, exponent);
+		if (isCheck) trustedKeys.push(...this.trust.addAgreements(OWN, [key], exponent));
+		for (const trustedKey of trustedKeys) this.#onKeyTrusted(trustedKey, exponent);
 		// What a test of this node shows depends on the agreements that were just added.
-		const wrongKeys = key === OWN ? this.knowledge.wrongKeys(exponent) : effect.wrongKeys;
+		const wrongKeys = key === OWN || isCheck ? this.knowledge.wrongKeys(exponent) : effect.wrongKeys;
 		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
 		const isFactored = this.knowledge.state(exponent) === "factored";
 		const isSettled = effect.type === "irrelevant" || this.#isRepeated(exponent);

@@ -145,6 +145,24 @@ describe("a node that has a result of its own", () => {
 		expect([kindsTested(node), node.core.isResolved(A), dan!.trust]).toEqual([[], true, "rejected"]);
 	});
 
+	it.for([
+		[0, "rejected"],
+		[6 * SECOND, "trusted"],
+	] as const)(
+		"takes an equal residue that comes %i ms later for a copy only if it has published its own",
+		([ms, trust]) => {
+			const node = new ScriptedNode({ secondsPerTest: 1 });
+			node.pass(0);
+			const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
+			node.pass(6 * SECOND);
+			const exponent = node.finish();
+			node.pass(ms);
+			eve.publish(ll(exponent, WRONG));
+			ann.publish(ll(exponent));
+			expect(eve.trust).toBe(trust);
+		},
+	);
+
 	it("rejects nobody for a copy of its wrong residue, although it has confirmed one of the other kind", () => {
 		const node = new ScriptedNode({ ...NO_WORK, searches: false });
 		const [ann, eve, mal] = ["ann", "eve", "mal"].map((name) => node.trusted(name));
