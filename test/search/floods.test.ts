@@ -65,8 +65,10 @@ describe("a node remembers at most", () => {
 
 	it("65,536 postponed exponents, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
 		const postponed = new Postponed(() => 2);
-		postponed.add(0, -1, 1, 1_025);
-		for (let exponent = 0; exponent <= 65_536; exponent++) postponed.add(0, exponent, 1, 1_024);
+		for (let exponent = 0; exponent <= 65_536; exponent++) {
+			postponed.add(0, exponent, 10 + (exponent >> 10));
+			if (exponent === 1_023) postponed.add(0, -1, 10);
+		}
 		expect([-1, 65_535, 65_536].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
 		postponed.cancel(2, [0]);
 		expect([postponed.has(0, 0), postponed.has(330_000, 0)]).toEqual([true, false]);

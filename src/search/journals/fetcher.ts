@@ -69,6 +69,8 @@ export class Fetcher {
 	readonly rounds = new Throttle(ROUND_TIMING);
 	/** While the database is failing, the fetcher requests nothing. */
 	isStorageWorking = true;
+	/** Nor does it before the start, because new results must be compared with all stored ones. */
+	isStarted = false;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -143,6 +145,7 @@ export class Fetcher {
 
 	/** One round of requests. A journal whose partners are all busy moves to the end of the queue. */
 	#sendRequests(now: number): void {
+		if (!this.isStarted) return;
 		const { table, partners, emit } = this.#dependencies;
 		this.rounds.onRun(now);
 		const inFlight = new Map<number, number>();

@@ -98,6 +98,7 @@ export class Journals {
 	}
 
 	start(now: number): void {
+		this.fetcher.isStarted = true;
 		this.recovery.start(now);
 		this.announcer.start(now);
 	}

@@ -37,6 +37,7 @@ export class Agenda {
 		begun.restore(stored.tests);
 		begun.lostShare = stored.lostShare;
 		for (const { exponent, reason } of stored.checks) evidence.checks.add(exponent, reason);
+		evidence.checks.doubleChecksInARow = stored.doubleChecksInARow ?? 0;
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
 		evidence.postponed.restore(stored.postponed ?? []);
 		for (const test of stored.repeated ?? []) evidence.repeated.add(test);
@@ -57,6 +58,7 @@ export class Agenda {
 			tests: begun.toStore(now, isUrgent),
 			lostShare: begun.lostShare,
 			checks: [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED),
+			doubleChecksInARow: evidence.checks.doubleChecksInARow || undefined,
 			disputes: evidence.disputes.all.slice(0, MAX_STORED),
 			disputesPausedUntil: now < evidence.checks.pausedUntil.dispute ? evidence.checks.pausedUntil.dispute : undefined,
 			mistakes: mistakes.recent,

@@ -245,7 +245,7 @@ export class BegunTests {
 	#mayContinue(now: number, { exponent, reason, isLeft = false }: Entry): boolean {
 		const { evidence, options, reservations, secondsPerTest } = this.#dependencies;
 		if (this.isPaused(now, exponent)) return false;
-		if (reason !== "own-block") return true;
+		if (reason === "confirmation") return true;
 		const isFarAbove = exponent > MAX_CHECK_FRONTIER_RATIO * (options.to ?? exponent);
 		if (isFarAbove && isLongTest(exponent, secondsPerTest(exponent)) && evidence.knowledge.frontier !== null)
 			return false;

@@ -78,6 +78,8 @@ export class Checks {
 	 * counts towards the share of repeated tests.
 	 */
 	#secondsToSkip = 0;
+	/** How many of the tests that were started last are double checks. */
+	doubleChecksInARow = 0;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;

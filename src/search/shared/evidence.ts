@@ -264,7 +264,7 @@ export class Evidence {
 
 	#postponeIfUntrusted(now: number, key: number, exponent: number): void {
 		if (!this.trust.isUntrusted(key) || this.knowledge.states.hasResult(exponent)) return;
-		this.postponed.add(now, exponent, key, this.knowledge.table.countOf(key));
+		this.postponed.add(now, exponent, key);
 		if (this.postponed.has(now, exponent)) this.#consequences.postponed.push(exponent);
 	}
 

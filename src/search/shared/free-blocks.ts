@@ -68,8 +68,8 @@ export class FreeBlocks {
 
 	/** Returns the lowest blocks that this node may take, at most `limit`. */
 	find(now: number, limit: number): FreeBlock[] {
-		const { begun, evidence, isListedComposite, options, own, reservations } = this.#dependencies;
-		const { knowledge, postponed, trust } = evidence;
+		const { begun, evidence, options, own, reservations } = this.#dependencies;
+		const { knowledge, trust } = evidence;
 		const begunByOthers = reservations.blocksOfOthers(now);
 		const visited = new Set<number>();
 		let untrustedCount = 0;
@@ -86,14 +86,7 @@ export class FreeBlocks {
 			else contested.add(block);
 			return isWithinShare;
 		};
-		// Exponents that an untrusted key has tested, or that an imported list calls composite, are
-		// left for later.
-		let blocks = knowledge.openBlocks(
-			limit,
-			isTaken,
-			(exponent) =>
-				isListedComposite?.(exponent) === true || postponed.has(now, exponent) || begun.isPaused(now, exponent),
-		);
+		let blocks = knowledge.openBlocks(limit, isTaken, (exponent) => this.isLeftForLater(now, exponent));
 		if (blocks.length === 0 && options.to !== null && !knowledge.isScanCutShort) {
 			const isTakenInEndgame = (block: number): boolean =>
 				own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
@@ -111,6 +104,17 @@ export class FreeBlocks {
 			const since = this.#freeSince.get(block.start);
 			return { ...block, age: since === undefined ? null : (now - since) / (MIN_LEASE_SECONDS * 1_000) };
 		});
+	}
+
+	/**
+	 * Whether an untrusted key has tested the exponent, an imported list calls it composite, or its
+	 * test keeps failing.
+	 */
+	isLeftForLater(now: number, exponent: number): boolean {
+		const { begun, evidence, isListedComposite } = this.#dependencies;
+		return (
+			isListedComposite?.(exponent) === true || evidence.postponed.has(now, exponent) || begun.isPaused(now, exponent)
+		);
 	}
 
 	/**

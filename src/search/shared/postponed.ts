@@ -13,14 +13,15 @@ const POSTPONE_MS = 300_000;
 const POSTPONE_TESTS = 15;
 /** Replaces POSTPONE_MS in the endgame, when nothing else is left to test. */
 export const ENDGAME_POSTPONE_MS = 15_000;
-/** Once a key has more records than this, its further results postpone nothing. */
-const MAX_RECORDS_PER_KEY = 1_024;
+/** The further results of a key postpone nothing. */
+const MAX_POSTPONED_PER_KEY = 1_024;
 const MAX_POSTPONED = 65_536;
 const MAX_STORED = 256;
 
 export class Postponed {
 	readonly #secondsPerTest: (exponent: number) => number;
 	readonly #byExponent = new Map<number, { readonly key: number; until: number }>();
+	readonly #countByKey = new Map<number, number>();
 	/** The exponents in `toStore`. */
 	readonly #stored = new Set<number>();
 	/** When the postponements of an earlier run end, by exponent. */
@@ -30,9 +31,11 @@ export class Postponed {
 		this.#secondsPerTest = secondsPerTest;
 	}
 
-	add(now: number, exponent: number, key: number, recordsOfKey: number): void {
-		if (this.#byExponent.size >= MAX_POSTPONED || recordsOfKey > MAX_RECORDS_PER_KEY || this.#byExponent.has(exponent))
+	add(now: number, exponent: number, key: number): void {
+		const count = this.#countByKey.get(key) ?? 0;
+		if (this.#byExponent.size >= MAX_POSTPONED || count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent))
 			return;
+		this.#countByKey.set(key, count + 1);
 		const seconds = this.#secondsPerTest(exponent);
 		const until = this.#restored.get(exponent) ?? now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds;
 		this.#byExponent.set(exponent, { key, until });
@@ -74,6 +77,7 @@ export class Postponed {
 	 * postpone the exponents again.
 	 */
 	cancel(key: number, exponents: Iterable<number>): void {
+		this.#countByKey.delete(key);
 		for (const exponent of exponents) {
 			const postponed = this.#byExponent.get(exponent);
 			if (postponed?.key === key) postponed.until = Number.NEGATIVE_INFINITY;

@@ -40,6 +40,9 @@ const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
  */
 const LOST = { downloads: 3, ms: 600_000, tests: 8 };
 
+/** After a start, downloads wait this long for a partner, because without one they fail at once. */
+const FIRST_PARTNER_TIMEOUT_MS = 60_000;
+
 interface Job {
 	/** "turn", or the reason for the repeated test that this job replaces. */
 	readonly reason: CheckReason | "turn";
@@ -85,16 +88,21 @@ export class Proofs {
 	}
 
 	/**
-	 * After a restart, takes up the stored offers that still need a check, and the downloads that
-	 * were interrupted.
+	 * After a restart, takes up the stored offers, first those that still need a check, and the
+	 * downloads that were interrupted.
 	 */
 	restore(now: number, notices: readonly Notice[], downloads: readonly PartialDownload[]): void {
 		for (const notice of notices) this.#turns.onNotice(notice);
-		const offers = notices
-			.flatMap((notice) => this.#offers.read(now, notice) ?? [])
-			.filter((offer) => this.#offers.needsCheck(offer));
-		for (const offer of this.#offers.toKeep(offers)) this.#add(offer);
+		const offers = notices.flatMap((notice) => this.#offers.read(now, notice) ?? []);
+		const { open = [], checked = [] } = Object.groupBy(offers, (offer) =>
+			this.#offers.needsCheck(offer) ? "open" : "checked",
+		);
+		for (const offer of this.#offers.toKeep(open)) this.#add(offer);
 		this.fetcher.restore(downloads, (hash) => [...this.#offers.all].some((offer) => offer.hash === hash));
+		// The latest of the others may still decide a dispute.
+		checked.sort((a, b) => b.offeredAt - a.offeredAt);
+		for (const offer of checked.slice(0, MAX_OFFERS - this.#offers.all.size).toReversed())
+			this.#add({ ...offer, turnAt: "never" });
 	}
 
 	/** Applies a notice from a new batch, whose results must be known already. */
@@ -148,7 +156,7 @@ export class Proofs {
 		this.#forgetOwnProofs();
 		this.fetcher.onTimer(now);
 		this.#endNeedlessJobs(now);
-		this.#startDownloads(now);
+		if (this.#hasPartners || this.#dependencies.hasBeenOnline(now, FIRST_PARTNER_TIMEOUT_MS)) this.#startDownloads(now);
 		this.#announceTurns(now);
 	}
 

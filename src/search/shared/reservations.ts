@@ -132,12 +132,12 @@ export class Reservations {
 	}
 
 	/**
-	 * Whether the exponent is in this node's range or begun here, it is not resolved, and the key has
-	 * no result for it.
+	 * Whether the exponent concerns this node, it is not resolved, and the key has no result for it.
 	 */
 	isReservable(key: number, exponent: number): boolean {
 		const { evidence, isBegun, options } = this.#dependencies;
-		if ((exponent < options.from || exponent > (options.to ?? exponent)) && !isBegun(exponent)) return false;
+		const isInRange = exponent >= options.from && exponent <= (options.to ?? exponent);
+		if (!isInRange && key !== OWN && !isBegun(exponent)) return false;
 		if (evidence.trust.isRejected(key) || evidence.knowledge.states.hasResult(exponent)) return false;
 		return !evidence.knowledge.records(exponent).some((record) => record.key === key);
 	}

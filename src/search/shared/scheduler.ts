@@ -117,7 +117,9 @@ export class Scheduler {
 		if (until <= now) return;
 		const begunByOthers = this.reservations.blocksOfOthers(now);
 		const isSkipped = (block: number): boolean => !blocks.includes(block) || begunByOthers.has(block);
-		const unfinished = this.#dependencies.evidence.knowledge.openBlocks(blocks.length, isSkipped);
+		const unfinished = this.#dependencies.evidence.knowledge.openBlocks(blocks.length, isSkipped, (exponent) =>
+			this.#free.isLeftForLater(now, exponent),
+		);
 		for (const block of unfinished) this.own.add(block);
 		if (!this.own.isEmpty) this.own.renew(now);
 	}

@@ -90,7 +90,6 @@ export class SharedSearch {
 	#onlineSince = Number.POSITIVE_INFINITY;
 	#nextTickAt = Number.POSITIVE_INFINITY;
 	#lastTimerAt = Number.NEGATIVE_INFINITY;
-	#doubleChecksInARow = 0;
 	#lastQuestionId = 0;
 	/** The callback of each unanswered question, by id. */
 	readonly #callbacks = new Map<number, (now: number, answer: never) => void>();
@@ -382,7 +381,7 @@ export class SharedSearch {
 			const number = journals.table.find(key)?.number;
 			return number === undefined ? [] : ofKey.map((notice) => ({ ...notice, key: number }));
 		});
-		// Batches that arrived during the loading may stand before older ones.
+		// The timeouts count from the first reservation by any key.
 		notices.sort((a, b) => a.time - b.time);
 		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
 		proofs.restore(now, options.workers > 0 ? notices : [], downloads);
@@ -412,7 +411,6 @@ export class SharedSearch {
 			const test = this.#nextTest(now);
 			if (test === undefined) return undefined;
 			begun.onStarted(now, test);
-			this.#doubleChecksInARow = test.reason === "double-check" ? this.#doubleChecksInARow + 1 : 0;
 			hasLongTest ||= this.#isLong(test.exponent);
 			return test;
 		});
@@ -427,13 +425,17 @@ export class SharedSearch {
 
 	/** Begun tests come first, then checks of other keys' results, then this node's own blocks. */
 	#nextTest(now: number): Test | undefined {
-		const isOwnTurn = this.#doubleChecksInARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
-		return (
-			this.scheduler.begun.next(now, this.isSearching) ??
+		const begun = this.scheduler.begun.next(now, this.isSearching);
+		if (begun !== undefined) return begun;
+		const { checks } = this.evidence;
+		const isOwnTurn = checks.doubleChecksInARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
+		const test =
 			this.#nextCheck(now, { skipsDoubleChecks: isOwnTurn }) ??
 			this.#nextOwnTest(now) ??
-			(isOwnTurn ? this.#nextCheck(now, { skipsDoubleChecks: false }) : undefined)
-		);
+			(isOwnTurn ? this.#nextCheck(now, { skipsDoubleChecks: false }) : undefined);
+		if (test !== undefined)
+			checks.doubleChecksInARow = test.reason === "double-check" ? checks.doubleChecksInARow + 1 : 0;
+		return test;
 	}
 
 	#nextCheck(now: number, { skipsDoubleChecks }: { readonly skipsDoubleChecks: boolean }): Test | undefined {
@@ -579,13 +581,12 @@ export class SharedSearch {
 		finders.onBatch(now, journal, batch);
 		const notices = batch.records.filter(isNotice).map((record) => ({ key: journal.number, time: batch.time, record }));
 		for (const notice of notices) {
-			if (this.#restored !== null) this.#restored.notices.add(journal.key, notice);
-			else scheduler.reservations.onNotice(now, notice);
-			if (this.#isLoaded && options.workers > 0) proofs.onNotice(now, notice);
+			scheduler.reservations.onNotice(now, notice);
+			if (options.workers > 0) proofs.onNotice(now, notice);
 		}
-		if (this.#isLoaded && notices.length > 0) scheduler.begun.update(now);
+		if (notices.length > 0) scheduler.begun.update(now);
 		// The batch is stored now, and a restart would not draw the checks from it again.
-		if (this.#isLoaded) this.#agenda.store(now, { isUrgent: false });
+		this.#agenda.store(now, { isUrgent: false });
 		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "credit", link, credit: { kind: "useful" } });
 	}
 

@@ -7,6 +7,7 @@ export interface StoredAgenda {
 	/** How much of a test this node has left to others since its last result (begun-tests.ts). */
 	readonly lostShare: number;
 	readonly checks: readonly QueuedCheck[];
+	readonly doubleChecksInARow?: number | undefined;
 	readonly disputes: readonly Dispute[];
 	/** The rate limit of the checks of disputes (checks.ts). */
 	readonly disputesPausedUntil?: number | undefined;

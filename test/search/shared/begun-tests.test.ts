@@ -397,7 +397,7 @@ describe("the reservation of another key", () => {
 		expect(node.shared.reservations.map(({ exponent }) => exponent)).toEqual(OPEN.slice(1, 129));
 	});
 
-	it("counts if it arrives while the node is loading, after the stored ones", () => {
+	it("counts if it is announced while the node is loading, after the stored ones", () => {
 		const node = waiting({ to: B });
 		node.author("ann").publish(reserve(A));
 		node.restart({ loadsLate: true, afterMs: MINUTE });
@@ -405,6 +405,7 @@ describe("the reservation of another key", () => {
 		node.carrier.have({ heads: [node.author("ann").head] });
 		node.partner().close();
 		node.load();
+		node.pass(SECOND);
 		expect(node.shared.reservations).toMatchObject([{ exponent: B }]);
 	});
 

@@ -1,0 +1,176 @@
+// Tests that a restart does not change what a node works on. Each test runs with and without the
+// circumstance that its name gives.
+import { expect, it } from "vitest";
+import { blockOf } from "../../../src/search/blocks.ts";
+import { isPrime } from "../../../src/search/exponents.ts";
+import { base64Length } from "../../../src/search/payloads.ts";
+import type { WireRecord } from "../../../src/search/record.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { checked, ll, OPEN, openFrom, prp, WRONG } from "../../node/scripted-peers.ts";
+
+const HUNT = 160_000_000;
+const MONTHS = { from: HUNT, secondsPerTest: (20 * DAY) / SECOND };
+const [A] = OPEN as [number];
+
+const proofBytes = (exponent: number, power: number): number => (power + 1) * Math.ceil(exponent / 8) + 100;
+const withProof = (exponent: number, power: number): WireRecord[] => [
+	prp(exponent),
+	[exponent, "P", power, proofBytes(exponent, power), keyOf("proof")],
+];
+
+function connectSource(node: ScriptedNode, bytes: number): void {
+	const source = node.partner();
+	source.listen = ({ msg_type, data }) => {
+		if (msg_type !== "PIECE") return;
+		source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(24_576, bytes - data.at))) });
+	};
+}
+
+function work(node: ScriptedNode) {
+	return { tests: node.tests, proofChecks: node.of("check-proof").map(({ exponent }) => exponent) };
+}
+
+it.for([false, true])("a dispute is decided by the proof on offer, not by a test (restart: %s)", (restarts) => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: MONTHS.secondsPerTest });
+	connectSource(node, proofBytes(A, 9));
+	node.pass(SECOND);
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	ann.publish(...withProof(A, 9));
+	bob.publish(checked(A));
+	node.pass(10 * SECOND);
+	if (restarts) {
+		node.restart();
+		connectSource(node, proofBytes(A, 9));
+	}
+	node.pass(10 * SECOND);
+	node.author("faulty").publish(prp(A, WRONG));
+	node.pass(10 * SECOND);
+	expect(work(node)).toEqual({ tests: [], proofChecks: [A] });
+});
+
+it.for([false, true])("a listed composite in a leased block is not tested (restart: %s)", (restarts) => {
+	const open = openFrom(HUNT, 200);
+	const index = open.findIndex((exponent, at) => blockOf(exponent).start === blockOf(open[at + 1]!).start);
+	const [wanted, listed] = open.slice(index) as [number, number];
+	const node = new ScriptedNode({ ...MONTHS, from: wanted, isListedComposite: (exponent) => exponent === listed });
+	node.random = () => 0;
+	node.pass(SECOND);
+	expect(node.tests).toEqual([wanted]);
+	if (restarts) node.restart({ afterMs: MINUTE });
+	node.pass(SECOND);
+	node.finish(wanted);
+	node.pass(SECOND);
+	expect(node.tests).toHaveLength(1);
+	expect(node.tests).not.toContain(listed);
+});
+
+it.for([false, true])("a long test far above a new --to waits for the range (it is a check: %s)", (isCheck) => {
+	const secondsPerTest = (exponent: number): number => (exponent < HUNT ? 10 : MONTHS.secondsPerTest);
+	const node = new ScriptedNode({ from: HUNT, secondsPerTest, doubleCheck: 1 });
+	node.pass(SECOND);
+	if (isCheck) {
+		const [other] = openFrom(HUNT + 500_000, 1) as [number];
+		node.trusted("ann").publish(ll(other));
+		node.finish();
+		expect(node.core.isCheck(other)).toBe(true);
+	}
+	node.progress.set(node.tests[0]!, 0.1);
+	node.restart({ from: 300_000, to: 301_000 });
+	node.pass(MINUTE);
+	expect(node.tests[0]).toBeLessThan(301_000);
+});
+
+it.for([false, true])("after four double checks a node runs a test of its own (restarts: %s)", (restarts) => {
+	const node = new ScriptedNode({ ...MONTHS, doubleCheck: 1 });
+	node.pass(SECOND);
+	node.trusted("ann").publish(...openFrom(HUNT + 500_000, 12).map((exponent) => ll(exponent)));
+	const areChecks: boolean[] = [];
+	for (let count = 0; count < 8; count++) {
+		node.finish();
+		areChecks.push(node.core.isCheck(node.tests[0]!));
+		if (restarts) node.restart({ afterMs: 12 * HOUR });
+		node.pass(SECOND);
+	}
+	expect(areChecks).toContain(false);
+});
+
+it.for([false, true])("a test that ends without a result is no longer reserved (dropped: %s)", (isDropped) => {
+	const node = new ScriptedNode(MONTHS);
+	node.pass(SECOND);
+	const [exponent] = node.tests as [number];
+	if (isDropped) {
+		// As HUNTING says: change the range, and delete the files of the test.
+		node.restart({ from: HUNT + 1_000_000, loadsLate: true });
+		node.feed({ type: "files-found", saves: [], downloads: [] });
+		node.load();
+	} else {
+		node.random = () => 0.1;
+		node.fail();
+	}
+	node.pass(MINUTE);
+	expect(node.tests).not.toContain(exponent);
+	expect(node.published.findLast(([reserved]) => reserved === exponent)).toEqual([exponent, "A"]);
+});
+
+it.for([false, true])("a double check by proof does not turn into a test (restart: %s)", (restarts) => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 1_800, doubleCheck: 1 });
+	connectSource(node, proofBytes(A, 7));
+	node.pass(SECOND);
+	node.trusted("ann").publish(...withProof(A, 7));
+	if (restarts) {
+		node.restart();
+		node.pass(2 * SECOND);
+		connectSource(node, proofBytes(A, 7));
+	}
+	node.pass(MINUTE);
+	expect(work(node)).toEqual({ tests: [], proofChecks: [A] });
+});
+
+it.for([false, true])("a newcomer's result is left alone for a while (it has published factors: %s)", (hasFactors) => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_800, searches: false });
+	connectSource(node, proofBytes(A, 7));
+	const ann = node.author("ann");
+	const factors: WireRecord[] = [];
+	for (let exponent = 400_003; hasFactors && factors.length < 1_100; exponent += 4)
+		if (isPrime(exponent) && isPrime(2 * exponent + 1)) factors.push([exponent, "F", `${2 * exponent + 1}`]);
+	for (let at = 0; at < factors.length; at += 100) ann.publish(...factors.slice(at, at + 100));
+	ann.publish(...withProof(A, 7));
+	expect(ann.trust).toBe("untrusted");
+	node.search();
+	expect(node.tests).toEqual([]);
+});
+
+/** Restarts the node, which fetches this record during the loading or after it. */
+function fetchAtStart(node: ScriptedNode, name: string, record: WireRecord, isEarly: boolean): void {
+	node.restart({ loadsLate: true });
+	if (!isEarly) node.load();
+	const author = node.author(name);
+	author.sign([record]);
+	node.carrier.have({ heads: [author.head] });
+	// A link that closes starts a round of requests.
+	node.partner().close();
+	if (isEarly) node.load();
+	node.pass(10 * SECOND);
+	expect(node.events("page-taken")).toHaveLength(1);
+}
+
+it.for([false, true])("a prime that contradicts a stored residue is tested (arrives while loading: %s)", (isEarly) => {
+	const prime = 216_091;
+	const node = new ScriptedNode({ from: prime, to: prime, secondsPerTest: 600, searches: false });
+	node.trusted("faulty").publish(ll(prime, WRONG));
+	node.options = { ...node.options, searches: true };
+	fetchAtStart(node, "newcomer", ll(prime), isEarly);
+	node.jump(DAY);
+	expect(node.tests).toEqual([prime]);
+});
+
+it.for([false, true])("a copy of a wrong own residue rejects nobody (arrives while loading: %s)", (isEarly) => {
+	const node = new ScriptedNode(NO_WORK);
+	node.trusted("copier");
+	const honest = node.trusted("honest");
+	node.learn(A, WRONG);
+	fetchAtStart(node, "copier", ll(A, WRONG), isEarly);
+	honest.publish(ll(A));
+	expect(honest.trust).toBe("trusted");
+});
