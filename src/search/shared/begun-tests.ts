@@ -115,6 +115,12 @@ export class BegunTests {
 		return this.#entries.has(exponent);
 	}
 
+	/** Whether the begun test can still tell this node anything. */
+	isNeeded(exponent: number): boolean {
+		const entry = this.#entries.get(exponent);
+		return entry !== undefined && this.#isNeeded(entry);
+	}
+
 	/** Whether the test has to wait, because the engine has failed in it. */
 	isPaused(now: number, exponent: number): boolean {
 		return now < (this.#entries.get(exponent)?.retryAt ?? now);

@@ -28,7 +28,13 @@ import { RepeatedTests } from "./repeated-tests.ts";
 import type { CheckReason } from "./stored-agenda.ts";
 import { OWN, Trust } from "./trust.ts";
 
-type Dependencies = Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign" | "unixMs">;
+interface Dependencies extends Omit<
+	PartDependencies,
+	"ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign" | "unixMs"
+> {
+	/** Whether this node has given up the key after a mistake. */
+	readonly isRetired: (key: number) => boolean;
+}
 
 export class Consequences {
 	/** Exponents that need no test any more. */
@@ -263,7 +269,7 @@ export class Evidence {
 	}
 
 	#postponeIfUntrusted(now: number, key: number, exponent: number): void {
-		if (!this.trust.isUntrusted(key) || this.knowledge.states.hasResult(exponent)) return;
+		if (!this.trust.isUntrusted(key) || this.knowledge.state(exponent) !== "open") return;
 		this.postponed.add(now, exponent, key);
 		if (this.postponed.has(now, exponent)) this.#consequences.postponed.push(exponent);
 	}
@@ -277,7 +283,7 @@ export class Evidence {
 		// Nobody can have copied a residue that this node has not published yet, so its test counts as
 		// the later one, as it will after a restart.
 		const isCheck = effect.agrees.includes(OWN) && this.#dependencies.journals.writer.isPending(exponent);
-		const trustedKeys = this.trust.addAgreements(key, effect.agrees, exponent);
+		const trustedKeys = this.#addAgreements(key, effect.agrees, exponent);
 		if (isCheck) trustedKeys.push(...this.trust.addAgreements(OWN, [key], exponent));
 		for (const trustedKey of trustedKeys) this.#onKeyTrusted(trustedKey, exponent);
 		// What a test of this node shows depends on the agreements that were just added.
@@ -293,6 +299,20 @@ export class Evidence {
 		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind))
 			this.#dependencies.emit(event("disputed", { exponent }));
 		if (effect.type === "irrelevant" || this.knowledge.states.hasResult(exponent)) this.#onResolved(exponent);
+	}
+
+	/**
+	 * Returns the keys that become trusted. What this node has confirmed under a retired key still
+	 * counts, since a wrong residue agrees with no other.
+	 */
+	#addAgreements(key: number, earlier: readonly number[], exponent: number): number[] {
+		const asOwn = (each: number): number => (this.#dependencies.isRetired(each) ? OWN : each);
+		const later = asOwn(key);
+		return this.trust.addAgreements(
+			later,
+			earlier.map(asOwn).filter((other) => other !== later),
+			exponent,
+		);
 	}
 
 	/**
@@ -428,22 +448,14 @@ export class Evidence {
 
 	/**
 	 * Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal
-	 * indexes in the records to key numbers. What this node has confirmed under a retired key still
-	 * counts, since a wrong residue agrees with no other.
+	 * indexes in the records to key numbers.
 	 */
-	restoreRecords(
-		now: number,
-		stored: PackedRecords,
-		keyNumbers: Uint32Array,
-		retiredKeys: readonly number[] = [],
-	): void {
+	restoreRecords(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
 		const records = { ...stored, rows: sharedRows(stored.rows) };
 		const newlyTrusted: number[] = [];
-		const asOwn = (key: number): number => (retiredKeys.includes(key) ? OWN : key);
-		this.knowledge.addPacked(records, keyNumbers, (key, earlier, exponent) => {
-			const others = earlier.map(asOwn).filter((other) => other !== asOwn(key));
-			newlyTrusted.push(...this.trust.addAgreements(asOwn(key), others, exponent));
-		});
+		this.knowledge.addPacked(records, keyNumbers, (key, earlier, exponent) =>
+			newlyTrusted.push(...this.#addAgreements(key, earlier, exponent)),
+		);
 		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
 		const { rows } = records;
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {

@@ -49,6 +49,11 @@ export class Mistakes {
 		journals.writer.retire(now, (record) => record[0] !== exponent || this.#isConfirmed(record));
 	}
 
+	/** Whether the journal with this number is that of a key that was given up lately. */
+	isRetired(number: number): boolean {
+		return this.recent.some(({ key }) => key === this.#dependencies.journals.table.get(number).key);
+	}
+
 	#isConfirmed(record: WireRecord): boolean {
 		const known = this.#dependencies.evidence.knowledge.records(record[0]);
 		const isShared = (res64: string): boolean => known.some((other) => other.key !== OWN && other.res64 === res64);

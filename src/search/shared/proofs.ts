@@ -119,6 +119,15 @@ export class Proofs {
 				offer.turnAt = Math.min(offer.turnAt, now + this.#turns.waitMs(offer));
 	}
 
+	/** What the rejected key has checked no longer counts, so this node stops relying on it. */
+	onKeyRejected(now: number, key: number): void {
+		const exponents = new Set(this.#dependencies.evidence.knowledge.table.exponentsOf(key));
+		for (const offer of this.#offers.all) {
+			if (!exponents.has(offer.exponent) || offer.turnAt === "unscheduled") continue;
+			offer.turnAt = Math.min(offer.turnAt === "never" ? Infinity : offer.turnAt, now + this.#turns.waitMs(offer));
+		}
+	}
+
 	/**
 	 * Forgets the offers of deleted journals. Other keys will get their numbers, and must not be
 	 * blamed for these proofs.

@@ -94,6 +94,10 @@ export class RunningTests {
 		this.#remove(exponent);
 	}
 
+	cancelCheck(exponent: number): void {
+		if (this.isCheck(exponent)) this.#remove(exponent);
+	}
+
 	cancelAll(): void {
 		for (const exponent of this.#tests.keys()) this.#remove(exponent);
 	}

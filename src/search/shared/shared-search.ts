@@ -122,7 +122,7 @@ export class SharedSearch {
 			activeKeys: () => this.scheduler.leases.active,
 			activeTrustedCount: () => this.scheduler.activeTrustedCount,
 		};
-		this.evidence = new Evidence(common);
+		this.evidence = new Evidence({ ...common, isRetired: (key) => this.mistakes.isRetired(key) });
 		this.tests = new RunningTests(common);
 		this.scheduler = new Scheduler({
 			...common,
@@ -358,8 +358,7 @@ export class SharedSearch {
 			this.#restored!.journals,
 			({ key }) => this.journals.table.find(key)?.number ?? NOBODY,
 		);
-		const retired = this.mistakes.recent.flatMap(({ key }) => this.journals.table.find(key)?.number ?? []);
-		this.evidence.restoreRecords(now, records, numbers, retired);
+		this.evidence.restoreRecords(now, records, numbers);
 		for (const { key, ...statement } of records.finders)
 			if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
 		for (const notice of records.notices ?? []) {
@@ -546,10 +545,16 @@ export class SharedSearch {
 		const { finders, journals, scheduler, tests } = this;
 		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
 		for (const key of trusted) scheduler.onKeyTrusted(now, key);
-		for (const key of rejected) scheduler.leases.forget(key);
+		for (const key of rejected) {
+			scheduler.leases.forget(key);
+			this.proofs.onKeyRejected(now, key);
+		}
 		for (const exponent of resolved) {
 			scheduler.own.onResolved(now, exponent);
 			tests.cancel(exponent, "settled");
+			// A factor, or a proof that was checked here, saves the rest of a long check.
+			if (tests.has(exponent) && this.#isLong(exponent) && !scheduler.begun.isNeeded(exponent))
+				tests.cancelCheck(exponent);
 		}
 		if (ownMistake !== null) return this.#onMistake(now, ownMistake);
 		for (const { exponent, isFound } of primes) {

@@ -31,6 +31,7 @@ class EvidenceUnderTest {
 		journals: this.#journals,
 		activeTrustedCount: () => 0,
 		activeKeys: () => [],
+		isRetired: () => false,
 	});
 
 	test(...exponents: readonly number[]): Consequences {

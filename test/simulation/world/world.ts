@@ -40,6 +40,8 @@ const EXIT_AFTER_FAULTS_MS = 20_000;
 const EXIT_TIMEOUT_MS = 55_000;
 /** The longest time for a message on a link that was opened while the network was clogged. */
 const MAX_DELIVERY_MS = 7_000;
+/** After a full disk, messages wait this long for the failed write to be repeated. */
+const WRITE_RETRY_MS = 5_000;
 /** The faults that worlds share with the simulations of the protocol. */
 const NETWORK_FAULTS = [
 	"cut",
@@ -394,6 +396,7 @@ export class World {
 	 */
 	#restartQuickly({ daemon }: Checker): void {
 		if (!daemon.isUp) return;
+		this.#runFor(Math.max(0, this.#calmSince + WRITE_RETRY_MS - this.clock.now));
 		this.#log(`${daemon.port}: a quick restart`);
 		daemon.down(false);
 		daemon.up();
