@@ -76,8 +76,10 @@ export class Recovery {
 		const { table, partners, isStorageWorking, onRecovered, emit } = this.#dependencies;
 		const { key, seq } = table.own;
 		// Time in which the node could fetch nothing does not count.
-		const wasInterrupted = now - this.timerAt > MAX_POLL_DELAY_MS || !isStorageWorking();
-		if (wasInterrupted || seq !== this.#lastSeq) {
+		const lostMs = now - this.timerAt > MAX_POLL_DELAY_MS ? now - this.timerAt : 0;
+		this.#waitingSince = Math.min(now, this.#waitingSince + lostMs);
+		if (this.#quietSince !== null) this.#quietSince = Math.min(now, this.#quietSince + lostMs);
+		if (seq !== this.#lastSeq || !isStorageWorking()) {
 			this.#waitingSince = now;
 			if (this.#quietSince !== null) this.#quietSince = now;
 		}

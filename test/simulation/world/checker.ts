@@ -71,6 +71,7 @@ export class Checker {
 	#memory: Memory | null = null;
 	/** The shared tests that had been running for a while at that stop. */
 	#begun = { exponents: [] as readonly number[], losses: 0 };
+	hasChangedKey = false;
 	#now = 0;
 	#startedAt = 0;
 	/** What it has sent to others since its database was last lost. */
@@ -139,6 +140,7 @@ export class Checker {
 	#onStart(core: OpenCore, options: CoreOptions): void {
 		const { database, key } = this.daemon;
 		const isKeyChanged = key !== this.#announced.key;
+		this.hasChangedKey ||= isKeyChanged && this.#announced.key !== "";
 		// A wrong residue that the node has not noticed may still wait to be signed.
 		const { guiltyKeys } = this.#facts;
 		if (

@@ -57,7 +57,7 @@ export function missingWork(
 			shared === null ||
 			shared.evidence.isTestedHere(exponent) ||
 			node.base.primes.isVerified(exponent) ||
-			shared.mistakes.recent.length > 0;
+			checker.hasChangedKey;
 		if (isShort && exponent >= MIN_SHARED_EXPONENT && !isVerified)
 			return `it has not tested the prime ${exponent} itself`;
 		if (isShort && largest.exponent < exponent) return `it does not show the prime ${exponent}`;
