@@ -166,7 +166,11 @@ export function readSmallTables(
 	const rejected = [...notes.keys()].map(String).filter((name) => name.startsWith(REJECTED_PREFIX));
 	const allWrong = new Set([...wrong, ...rejected.map((name) => name.slice(REJECTED_PREFIX.length))]);
 	return {
-		standing: { known: known.filter((key) => !allWrong.has(key)), wrong: [...allWrong] },
+		standing: {
+			known: known.filter((key) => !allWrong.has(key)),
+			wrong: [...allWrong],
+			...(known.some((key) => allWrong.has(key)) && { isKnownOutdated: true }),
+		},
 		unwritten: (parseJson("notes", notes.get(NOTES.unwritten), SHAPES.unwritten) ?? []) as readonly WireRecord[],
 		agenda: parseJson("notes", notes.get(NOTES.agenda), SHAPES.agenda) as StoredState["agenda"],
 		lostKey: notes.get(NOTES.lostKey) ?? "",

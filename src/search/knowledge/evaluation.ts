@@ -42,7 +42,7 @@ interface Evaluation {
  * Whether the residue, whose two halves are `high` and `low`, is that of a prime: 0 for a
  * Lucas-Lehmer test, 1 for a PRP test.
  */
-function isPrimeEntry({ kind, high, low }: Entry): boolean {
+export function isPrimeEntry({ kind, high, low }: Pick<Entry, "kind" | "high" | "low">): boolean {
 	return kind !== FACTOR && high === 0 && low === (kind === LL ? 0 : 1);
 }
 

@@ -34,8 +34,6 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
 	isRunning: boolean;
 	/** Set after a failure of the engine. */
 	retryAt?: number;
-	/** When the engine first failed in this test at its present progress. */
-	firstFailure?: { readonly at: number; readonly done: number };
 };
 
 /**
@@ -84,13 +82,17 @@ export class BegunTests {
 	 * that a user can get rid of it.
 	 */
 	addSaves(saves: readonly SavedTest[]): void {
-		for (const { exponent, reason } of this.#entries.values())
-			if (reason === "own-block" && this.#isOutsideRange(exponent) && !saves.some((save) => save.exponent === exponent))
+		for (const { exponent } of saves)
+			if (!this.has(exponent) && exponent >= MIN_SHARED_EXPONENT)
+				this.restore([{ exponent, reason: "own-block", done: 0, isLeft: true }]);
+		for (const entry of this.#entries.values()) {
+			const { exponent, reason, done } = entry;
+			const saved = saves.filter((save) => save.exponent === exponent).map((save) => save.done);
+			const isLongCheck =
+				reason !== "confirmation" && done > 0 && isLongTest(exponent, this.#dependencies.secondsPerTest(exponent));
+			if (saved.length === 0 && this.#isOutsideRange(exponent) && (reason === "own-block" || isLongCheck))
 				this.#entries.delete(exponent);
-		for (const { exponent, done } of saves) {
-			const entry = this.#entries.get(exponent);
-			if (entry !== undefined) entry.done = Math.max(entry.done, done);
-			else if (exponent >= MIN_SHARED_EXPONENT) this.restore([{ exponent, reason: "own-block", done, isLeft: true }]);
+			entry.done = Math.max(0, ...saved);
 		}
 	}
 
@@ -100,9 +102,10 @@ export class BegunTests {
 	 */
 	toStore(now: number, isExact: boolean): BegunTest[] {
 		const entries = [...this.#entries.values()].filter((entry) => this.#isWorthRemembering(now, entry));
-		return entries.map(({ exponent, reason, kind, done, isLeft, hasAnswered, isRunning }) => {
+		return entries.map(({ exponent, reason, kind, done, isLeft, hasAnswered, firstFailure, isRunning }) => {
 			const unit = isExact || !isRunning || done === 0 ? 0 : 10 ** Math.floor(Math.log10(done));
-			return { exponent, reason, kind, done: unit === 0 ? done : Math.floor(done / unit) * unit, isLeft, hasAnswered };
+			const rounded = unit === 0 ? done : Math.floor(done / unit) * unit;
+			return { exponent, reason, kind, done: rounded, isLeft, hasAnswered, firstFailure };
 		});
 	}
 
@@ -215,6 +218,8 @@ export class BegunTests {
 	 * needed.
 	 */
 	#refresh(): void {
+		// A node without workers believes every key, so it cannot tell what a later run will need.
+		if (this.#dependencies.options.workers === 0) return;
 		for (const entry of this.#entries.values()) {
 			const { exponent, isRunning } = entry;
 			if (isRunning ? !this.#dependencies.tests.has(exponent) : !this.#isNeeded(entry)) this.#entries.delete(exponent);
@@ -267,7 +272,8 @@ export class BegunTests {
 	#isReservationDue(now: number, entry: Entry): boolean {
 		const { reservations, unixMs } = this.#dependencies;
 		const written = reservations.of(OWN, entry.exponent);
-		if (written === undefined) return true;
+		// The progress falls if a save is lost.
+		if (written === undefined || entry.done < written.done / 2) return true;
 		const age = unixMs(now) - written.writtenAt;
 		const hasAdvanced = this.#countedShare(entry) > written.done + Math.min(written.done, REPEAT.step);
 		return age >= (hasAdvanced ? REPEAT.minMs : REPEAT.maxMs);

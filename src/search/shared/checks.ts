@@ -152,8 +152,9 @@ export class Checks {
 		for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
 	}
 
-	cancel(exponent: number, reason: CheckReason): void {
-		this.#queues.get(reason)!.delete(exponent);
+	/** Returns whether the check was waiting. */
+	cancel(exponent: number, reason: CheckReason): boolean {
+		return this.#queues.get(reason)!.delete(exponent);
 	}
 
 	#isLong(exponent: number): boolean {

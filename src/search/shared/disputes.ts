@@ -75,8 +75,11 @@ export class Disputes {
 	}
 
 	end(exponent: number): void {
+		const { checks } = this.#dependencies;
+		const isRateLimited = this.#byExponent.get(exponent)?.kind !== "two-trusted";
 		this.#byExponent.delete(exponent);
-		this.#dependencies.checks.cancel(exponent, "dispute");
+		// A check that never ran needs no pause.
+		if (checks.cancel(exponent, "dispute") && isRateLimited) checks.pausedUntil.dispute = Number.NEGATIVE_INFINITY;
 	}
 
 	/**

@@ -242,6 +242,11 @@ export interface RestoredSearch {
 	/** The trusted keys and the rejected keys. */
 	readonly known: readonly string[];
 	readonly wrong: readonly string[];
+	/**
+	 * Set if a trusted key was rejected after `known` was stored. Others in that list may owe it their
+	 * trust, so trust then follows from the stored results alone.
+	 */
+	readonly isKnownOutdated?: boolean;
 }
 
 export interface StoredLease {

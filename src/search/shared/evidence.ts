@@ -188,6 +188,8 @@ export class Evidence {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
+			// A crash must not lose the only evidence against another key.
+			if (this.disputes.has(exponent) && this.#consequences.ownMistake === null) journals.writer.write(now);
 		}
 		if (reason === "untrusted" && result.kind !== "factor")
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed: this.trust.hasChecked(exponent) });

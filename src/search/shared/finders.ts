@@ -6,6 +6,8 @@
 // claims the prime, and credits the one with the highest score.
 import { type Batch, recordsOf } from "../batch.ts";
 import { blockOf } from "../blocks.ts";
+import { isPrimeEntry } from "../knowledge/evaluation.ts";
+import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import {
 	EVICTION_FRACTION,
 	LEASE_PROPAGATION_MS,
@@ -13,7 +15,15 @@ import {
 	MIN_LEASE_SECONDS,
 	MIN_SHARED_EXPONENT,
 } from "../limits.ts";
-import { type FinderRecord, findersIn, findersToWire, MAX_FINDERS, claimsPrime, type WireRecord } from "../record.ts";
+import {
+	type FinderRecord,
+	findersIn,
+	findersToWire,
+	MAX_FINDERS,
+	PACKED_NUMBERS,
+	claimsPrime,
+	type WireRecord,
+} from "../record.ts";
 import type { Journal } from "./events.ts";
 import type { Leases } from "./leases.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
@@ -67,7 +77,7 @@ export class Finders {
 	onPrimeClaimed(now: number, exponent: number): void {
 		if (exponent < MIN_SHARED_EXPONENT || this.#observations.has(exponent)) return;
 		const { journals, hasBeenOnline, isTestedHere } = this.#dependencies;
-		// The first claim came before that test, even if a restart has made the node forget it.
+		// The first claim came before that test, even if its observation has been evicted.
 		if (isTestedHere(exponent)) return;
 		const hasPartners = journals.partners.active().length > 0;
 		const keys = hasPartners && hasBeenOnline(now, LEASE_PROPAGATION_MS) ? this.#leaseHolders(now, exponent) : [];
@@ -114,6 +124,20 @@ export class Finders {
 		for (const { exponent } of recordsOf(batch).filter(claimsPrime)) this.onPrimeClaimed(now, exponent);
 		for (const statement of batch.records.map(findersIn))
 			if (statement !== null) this.addStatement(journal.number, statement);
+	}
+
+	/**
+	 * Reads the stored statements and claims. `keyNumbers` maps the journal indexes in the records to
+	 * key numbers. Who held the leases at those claims is no longer known.
+	 */
+	restore({ rows, finders }: PackedRecords, keyNumbers: Uint32Array): void {
+		for (const { key, ...statement } of finders)
+			if (keyNumbers[key] !== NOBODY) this.addStatement(keyNumbers[key]!, statement);
+		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
+			const exponent = rows[row + 1]!;
+			const isClaim = isPrimeEntry({ kind: rows[row + 2]!, high: rows[row + 3]!, low: rows[row + 4]! });
+			if (isClaim) this.#addObservation(exponent, { keys: [], isReliable: false });
+		}
 	}
 
 	addStatement(number: number, statement: FinderRecord): void {

@@ -15,7 +15,7 @@ import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
 import { Journals } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { isLongTest, MAX_TIMER_GAP_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
@@ -46,11 +46,6 @@ import { Termination } from "./termination.ts";
 
 /** How often leases, proofs and disputes are updated. */
 const TICK_INTERVAL_MS = 1_000;
-/**
- * If no timer fires for longer than this, the node was probably suspended or asleep, and has missed
- * messages.
- */
-const MAX_TIMER_GAP_MS = 10_000;
 /** Lets deadlines that are close together share one timer. */
 const MIN_TIMER_INTERVAL_MS = 250;
 /**
@@ -344,7 +339,8 @@ export class SharedSearch {
 			keys.flatMap((key) => journals.table.find(key)?.number ?? []);
 		// A node without workers cannot check anybody, so it trusts every key until that key is shown
 		// to be wrong.
-		const trusted = options.workers > 0 ? restored.known : restored.journals.map(({ key }) => key);
+		const known = restored.isKnownOutdated === true ? [] : restored.known;
+		const trusted = options.workers > 0 ? known : restored.journals.map(({ key }) => key);
 		const retired = this.mistakes.recent.map(({ key }) => key).filter((key) => key !== options.key);
 		for (const key of retired)
 			if (!restored.wrong.includes(key)) this.#emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
@@ -359,8 +355,7 @@ export class SharedSearch {
 			({ key }) => this.journals.table.find(key)?.number ?? NOBODY,
 		);
 		this.evidence.restoreRecords(now, records, numbers);
-		for (const { key, ...statement } of records.finders)
-			if (numbers[key] !== NOBODY) this.finders.addStatement(numbers[key]!, statement);
+		this.finders.restore(records, numbers);
 		for (const notice of records.notices ?? []) {
 			const { key } = this.#restored!.journals[notice.key]!;
 			this.#restored!.notices.add(key, notice);
@@ -556,7 +551,11 @@ export class SharedSearch {
 			if (tests.has(exponent) && this.#isLong(exponent) && !scheduler.begun.isNeeded(exponent))
 				tests.cancelCheck(exponent);
 		}
-		if (ownMistake !== null) return this.#onMistake(now, ownMistake);
+		if (ownMistake !== null) {
+			// The next key tests these primes again.
+			for (const { exponent } of primes) this.evidence.checks.add(exponent, "prime");
+			return this.#onMistake(now, ownMistake);
+		}
 		for (const { exponent, isFound } of primes) {
 			const statement = finders.onPrimeProved(exponent, isFound);
 			if (statement !== null) journals.writer.add(now, statement);

@@ -62,6 +62,8 @@ export interface BegunTest extends Test {
 	readonly isLeft?: boolean | undefined;
 	/** Set once this node has answered another key's reservation with its own progress. */
 	readonly hasAnswered?: boolean | undefined;
+	/** When the engine first failed in this test at that progress. */
+	readonly firstFailure?: { readonly at: number; readonly done: number } | undefined;
 }
 
 export interface Dispute {

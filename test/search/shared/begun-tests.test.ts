@@ -433,7 +433,8 @@ describe("a begun test outside a new range", () => {
 		node.feed({ type: "files-found", saves: saved.map((exponent) => ({ exponent, done: 0.1 })), downloads: [] });
 		node.load();
 		node.pass(0);
-		expect(node.events("test-continued")).toEqual(continues ? [{ exponent: A, done: 0.25 }] : []);
+		expect(node.running.has(A)).toBe(continues);
+		expect(node.events("test-continued")).toEqual(continues && saved.length > 0 ? [{ exponent: A, done: 0.1 }] : []);
 	});
 
 	it.for([

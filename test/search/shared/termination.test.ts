@@ -57,7 +57,15 @@ it.for(Object.keys(REASONS))("a node waits for %s for a minute", (reason) => {
 	const node = lastTest();
 	REASONS[reason]!(node);
 	node.finish(A);
-	node.expectFrom(node.now + MINUTE, () => node.core.isDone);
+	expect(node.msUntil(() => node.core.isDone, 2 * MINUTE)).toBeCloseTo(MINUTE, -3.3);
+});
+
+it("a suspension does not use up that minute", () => {
+	const node = lastTest();
+	REASONS["a partner that lacks its results"]!(node);
+	node.finish(A);
+	node.jump(60 * MINUTE);
+	expect(node.msUntil(() => node.core.isDone, 2 * MINUTE)).toBeCloseTo(MINUTE, -3.3);
 });
 
 it("a node waits for the batches that a partner has announced", () => {
