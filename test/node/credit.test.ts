@@ -4,7 +4,7 @@ import { MAX_PENDING_SIGNATURES } from "../../src/protocol/limits.ts";
 import { base64Length } from "../../src/search/payloads.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "./scripted-node.ts";
-import { ll, openFrom, PRIME_RESIDUE, prp, times } from "./scripted-peers.ts";
+import { ll, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "./scripted-peers.ts";
 
 /** Too large for a quick test, and above the range in which the list of known primes is complete. */
 const [UNLISTED] = openFrom(100_000_000, 1) as [number];
@@ -120,4 +120,13 @@ it("signed PRIMEs are still verified after Sleep and a reset during a flood", ()
 	finder.proveKey();
 	finder.sendSigned(756_839, keyOf(`peer ${finder.id}`), { ttl: 2 });
 	expect(node.core.status().largest).toEqual({ exponent: 756_839, finder: finder.id });
+});
+
+it("a node announces a prime that it finds by a double check of a wrong residue", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+	const peer = node.partner();
+	node.trusted("faulty").publish(ll(216_091, WRONG));
+	node.finish(216_091);
+	expect(node.events("prime-found")).toMatchObject([{ exponent: 216_091 }]);
+	expect(peer.got("PRIME").at(-1)).toMatchObject({ data: 216_091, msg_originator: 5000, ttl: 2 });
 });

@@ -1,6 +1,6 @@
 // Tests that a range is tested completely, and only once.
 import { expect, it } from "vitest";
-import { ScriptedNode, SECOND } from "./scripted-node.ts";
+import { DAY, ScriptedNode, SECOND } from "./scripted-node.ts";
 
 function finishTests(node: ScriptedNode): number[] {
 	const tested: number[] = [];
@@ -40,4 +40,22 @@ it.for([false, true])("a larger --to tests the rest of the small exponents (begu
 	node.restart({ from: 3_000, to: 3_300 });
 	finishSmall();
 	expect(node.events("prime-found")).toMatchObject([{ exponent: 3_217 }]);
+});
+
+it("a node that runs no tests does not report its range as done", () => {
+	const node = new ScriptedNode({ search: "alone", from: 10_000, to: 10_200, testsAtOnce: 0 });
+	node.pass(3 * SECOND);
+	expect([node.core.isDone, node.events("range-settled")]).toEqual([false, []]);
+});
+
+it("a begun test in the range continues from its start if its save is gone", () => {
+	const node = new ScriptedNode({ secondsPerTest: 100_000 });
+	node.pass(0);
+	const { tests } = node;
+	node.random = () => 0.1;
+	node.restart({ afterMs: DAY, loadsLate: true });
+	node.feed({ type: "files-found", saves: [], downloads: [] });
+	node.load();
+	node.pass(0);
+	expect(node.tests).toEqual(tests);
 });

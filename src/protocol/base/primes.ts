@@ -141,7 +141,7 @@ export class Primes {
 	#reportCredit(message: Prime, isLarger: boolean, previous: Credit | undefined): void {
 		const { data: exponent, msg_originator: originator, msg_forwarder: forwarder, ttl, msg_id } = message;
 		const facts = { exponent, originator, forwarder, ttl, msg_id };
-		if (forwarder === this.#ownId) {
+		if (forwarder === this.#ownId && previous === undefined) {
 			this.reported.add(exponent);
 			this.#emit(event("prime-found", { exponent, msg_id, ttl }));
 		} else if (isLarger) this.#emit(event("largest-prime", facts));

@@ -105,3 +105,9 @@ it("a large trusted journal is caught up at about a record a second", () => {
 	expect(author.trust).toBe("trusted");
 	expect(node.events("page-taken").length).toBeGreaterThan(150);
 });
+
+it("a node with an intact database keeps its key without any peer", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.pass(2 * MINUTE);
+	expect([node.core.needsNewKey, node.stores("givenUpKey")]).toEqual([false, []]);
+});

@@ -1,8 +1,8 @@
 // Tests a node's own work at the size of the record, where a test takes weeks.
 import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
-import { DAY, HOUR, MINUTE, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, openFrom, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { factor, FACTORABLE, ll, openFrom, WRONG } from "../../node/scripted-peers.ts";
 
 const HUNT = 160_000_000;
 const MONTHS = { from: HUNT, secondsPerTest: (20 * DAY) / SECOND };
@@ -68,4 +68,15 @@ it("a test that is nearly done continues once the machine works again", () => {
 	node.pass(MINUTE);
 	node.jump(DAY);
 	expect(node.tests).toEqual([exponent]);
+});
+
+it.for([
+	["a factor", factor, []],
+	["another residue", ll, FACTORABLE.slice(0, 1)],
+] as const)("after %s, a running double check leaves these tests: %j", ([, record, tests]) => {
+	const node = new ScriptedNode({ ...MONTHS, ...NO_WORK, doubleCheck: 1 });
+	node.trusted("ann").publish(ll(FACTORABLE[0]!));
+	expect(node.tests).toEqual([FACTORABLE[0]]);
+	node.author("bob").publish(record(FACTORABLE[0]!));
+	expect(node.tests).toEqual(tests);
 });

@@ -782,3 +782,11 @@ it("the oldest offer of a key gives way to its 1,025th", () => {
 	node.jump(5 * SECOND);
 	expect(node.checks).toEqual([exponents[1]]);
 });
+
+it("the proof of a prime is checked although other keys have confirmed it", () => {
+	const node = new Checker(QUICK);
+	const bob = node.trusted("bob");
+	node.trusted("ann").publish(prp(PRIME), [PRIME, "P", 5, bytesOf(PRIME), keyOf("file")]);
+	bob.publish(checked(PRIME));
+	expect(node.msUntil(() => node.carrier.got("PIECE").length > 0)).toBeLessThan(Infinity);
+});
