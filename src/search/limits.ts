@@ -32,12 +32,6 @@ export function isLongTest(exponent: number, seconds: number): boolean {
 	return seconds > (exponent < MIN_ORDINARY_LONG_EXPONENT ? 60 : 10);
 }
 
-/**
- * If no timer fires for longer than this, the node was probably suspended or asleep, and has missed
- * messages.
- */
-export const MAX_TIMER_GAP_MS = 10_000;
-
 /** A new lease reaches nearly all nodes within this time. */
 export const LEASE_PROPAGATION_MS = 3_000;
 /** As many blocks as the fastest machine takes at a time at the smallest exponents. */

@@ -15,7 +15,7 @@ import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
 import { Journals } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { isLongTest, MAX_TIMER_GAP_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
@@ -46,6 +46,11 @@ import { Termination } from "./termination.ts";
 
 /** How often leases, proofs and disputes are updated. */
 const TICK_INTERVAL_MS = 1_000;
+/**
+ * If no timer fires for longer than this, the node was probably suspended or asleep, and has missed
+ * messages.
+ */
+const MAX_TIMER_GAP_MS = 10_000;
 /** Lets deadlines that are close together share one timer. */
 const MIN_TIMER_INTERVAL_MS = 250;
 /**
@@ -164,6 +169,7 @@ export class SharedSearch {
 
 	handle(now: number, input: SharedInput): SharedOutput[] {
 		this.#outputs = [];
+		if (now > this.#now + MAX_TIMER_GAP_MS) this.#termination.onSuspended(now - this.#now);
 		this.#now = now;
 		if (now > this.#lastTimerAt + MAX_TIMER_GAP_MS) this.#onlineSince = now;
 		this.#dispatch(now, input);

@@ -3,7 +3,6 @@
 // idle, no other node holds a lease (a reservation of exponents), and each peer in the search has
 // been sent, or already has, this node's whole journal (the signed log of its results). So that the
 // others can exit too, it gives up its lease and confirms what it has received.
-import { MAX_TIMER_GAP_MS } from "../limits.ts";
 import { event, type SharedEventOutput } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 
@@ -23,7 +22,6 @@ export class Termination {
 	readonly #dependencies: Dependencies;
 	/** Since when no exponent has needed a test; null while one does. */
 	#resolvedSince: number | null = null;
-	#updatedAt = Number.NEGATIVE_INFINITY;
 	#isReported = false;
 
 	constructor(dependencies: Dependencies) {
@@ -34,15 +32,16 @@ export class Termination {
 		return this.#dependencies.isRangeResolved() && this.#dependencies.journals.writer.pendingCount === 0;
 	}
 
+	/** Meanwhile the peers could fetch nothing, so that time does not count towards the timeout. */
+	onSuspended(forMs: number): void {
+		if (this.#resolvedSince !== null) this.#resolvedSince += forMs;
+	}
+
 	/**
 	 * Called after each input, once the search is loaded. Returns the event that reports the end of
 	 * the range, but only once.
 	 */
 	update(now: number): SharedEventOutput[] {
-		// While the node was suspended, its peers could fetch nothing.
-		const gapMs = now - this.#updatedAt;
-		if (this.#resolvedSince !== null && gapMs > MAX_TIMER_GAP_MS) this.#resolvedSince += gapMs;
-		this.#updatedAt = now;
 		// The timeout starts even while results are unwritten. Otherwise a liar could keep this node
 		// here forever, by provoking one check after another.
 		this.#resolvedSince = this.#dependencies.isRangeResolved() ? (this.#resolvedSince ?? now) : null;
