@@ -101,7 +101,7 @@ describe("a sum", () => {
 			node.pass(250);
 			return havesAt(node.carrier).filter(({ sum }) => sum !== undefined).length;
 		};
-		node.jump(MINUTE - 2 * SECOND);
+		node.pass(MINUTE - 2 * SECOND);
 		expect(sumsAfterBatch()).toBe(1);
 		node.pass(2 * SECOND);
 		expect(sumsAfterBatch()).toBe(0);

@@ -155,14 +155,14 @@ describe("a begun test", () => {
 		},
 	);
 
-	it("continues when a worker is free again, if the engine has failed in it", () => {
+	it("continues at once if the engine has failed in it", () => {
 		const world = new Volunteers(1);
 		const machine = start(world, { ...WIDE, testMs: DAY_MS });
 		world.run(HOUR_MS);
 		const begun = runningOn(machine);
 		machine.fail(begun[0]!);
-		world.run(DAY_MS + HOUR_MS);
-		expect([machine.tested.length, runningOn(machine)]).toEqual([1, begun]);
+		world.run(HOUR_MS);
+		expect([machine.tested.length, runningOn(machine)]).toEqual([0, begun]);
 	});
 
 	it("continues if it is a double check, and so does one that is still waiting", () => {
