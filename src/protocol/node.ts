@@ -455,6 +455,12 @@ export class Node {
 			return this.claims.knowsPrimeAbove(exponent)
 				? this.#onOvertaken(now, exponent)
 				: this.#toBase(now, { type: "found", exponent });
+		if (claim === undefined && this.#isOldNews(exponent))
+			return this.#toBase(now, {
+				type: "verdict",
+				claim: this.base.createPrime(/* ttl */ 0, exponent),
+				verdict: "prime",
+			});
 		// The base protocol expects only finds of the next prime that nobody has announced. For any
 		// other find, do what it would do: pause the search, accept the prime, and announce it if it is
 		// new.
@@ -474,6 +480,18 @@ export class Node {
 		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping)
 			return this.#toBase(now, { type: "overtaken", exponent });
 		this.#toBase(now, { type: "verdict", claim: this.base.createPrime(/* ttl */ 0, exponent), verdict: "prime" });
+	}
+
+	/**
+	 * The shared search finds neighbouring primes in any order, and announces each for its credit. But
+	 * a quick find is not news below a prime from outside that search: one that is unsigned, or too
+	 * large to test.
+	 */
+	#isOldNews(exponent: number): boolean {
+		const { primes } = this.base;
+		const { exponent: largest, message } = primes.largest;
+		if (largest <= exponent || this.#dependencies.secondsPerCheck(exponent) === 0) return false;
+		return !primes.isTested(largest) || message === null || !isSigned(message);
 	}
 
 	get #hasRange(): boolean {

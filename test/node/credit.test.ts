@@ -130,3 +130,27 @@ it("a node announces a prime that it finds by a double check of a wrong residue"
 	expect(node.events("prime-found")).toMatchObject([{ exponent: 216_091 }]);
 	expect(peer.got("PRIME").at(-1)).toMatchObject({ data: 216_091, msg_originator: 5000, ttl: 2 });
 });
+
+it.for([
+	["unsigned", 86_243, 10, false],
+	["signed", 86_243, 10, true],
+	["signed", 1_257_787, 10, false],
+	["unsigned", 1_257_787, 100, true],
+] as const)(
+	"below the %s prime %i, a find of %i s is logged, and announced: %s",
+	([how, larger, seconds, isAnnounced]) => {
+		const secondsPerTest = (exponent: number): number => (exponent > 1_000_000 ? 100 : seconds);
+		const node = new ScriptedNode({ from: 44_497, to: 44_497, secondsPerTest });
+		const peer = node.partner();
+		if (how === "signed") peer.sendSigned(larger, keyOf("finder"), { ttl: 2 });
+		else peer.send("PRIME", larger, { ttl: 2 });
+		if (node.of("check").length > 0) node.learn(larger);
+		node.pass(SECOND);
+		node.finish(44_497);
+		expect([node.core.status().largest.exponent, node.events("prime-found")]).toMatchObject([
+			larger,
+			[{ exponent: 44_497 }],
+		]);
+		expect(peer.got("PRIME").some(({ data }) => data === 44_497)).toBe(isAnnounced);
+	},
+);

@@ -73,8 +73,12 @@ export class Primes {
 		return this.#verified.has(exponent);
 	}
 
+	isTested(exponent: number): boolean {
+		return this.#verified.get(exponent) === true;
+	}
+
 	markVerified(exponent: number, isTested: boolean): void {
-		this.#verified.set(exponent, isTested || this.#verified.get(exponent) === true);
+		this.#verified.set(exponent, isTested || this.isTested(exponent));
 	}
 
 	creditedMessage(exponent: number): Prime | undefined {
@@ -119,7 +123,7 @@ export class Primes {
 		if (exponent === 2) return;
 		const previous = this.#credits.get(exponent);
 		const isLarger = exponent > this.largest.exponent;
-		const isTested = this.#verified.get(exponent) === true;
+		const isTested = this.isTested(exponent);
 		const isCredited = previous === undefined || this.#takesOverCredit(now, message, previous);
 		if (isCredited) {
 			this.#credits.set(exponent, { message, firstAcceptedAt: previous?.firstAcceptedAt ?? now });

@@ -70,7 +70,7 @@ export class ExerciseModel {
 		const isInOrder = search === "alone" || exponent < MIN_SHARED_EXPONENT;
 		if (isInOrder && exponent < this.#largest)
 			return assert.equal(announcements.length, 0, `announced ${exponent} below the largest`);
-		if (announcements.length > 0 || !isInOrder)
+		if (announcements.length > 0 || (!isInOrder && exponent >= this.#largest))
 			assert.deepEqual(recipientsOf(announcements), this.#connectedPeers(), "a find must go to all peers");
 		for (const { message } of announcements) assert.equal(message.ttl, primeTtl);
 		if (!isInOrder || announcements.length === 0) return;
