@@ -216,8 +216,10 @@ function result(name: string, target: number, first: number, second: number): nu
 			return Math.max(first, second);
 		default: {
 			const sign = name.startsWith("vfnmadd") ? -1 : 1;
-			if (name.includes("132")) return sign * target * second + first;
-			return name.includes("213") ? sign * target * first + second : sign * first * second + target;
+			const addendSign = name.startsWith("vfmsub") ? -1 : 1;
+			if (name.includes("132")) return sign * target * second + addendSign * first;
+			if (name.includes("213")) return sign * target * first + addendSign * second;
+			return sign * first * second + addendSign * target;
 		}
 	}
 }
