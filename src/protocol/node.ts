@@ -483,9 +483,9 @@ export class Node {
 	}
 
 	/**
-	 * The shared search finds neighbouring primes in any order, and announces each for its credit. But
-	 * a quick find is not news below a prime from outside that search: one that is unsigned, or too
-	 * large to test.
+	 * The shared search finds neighbouring primes in any order, and announces each for its credit.
+	 * But a quick find is not news below a prime from outside that search: one that is unsigned, or
+	 * too large to test.
 	 */
 	#isOldNews(exponent: number): boolean {
 		const { primes } = this.base;

@@ -6,7 +6,9 @@ import { keyOf } from "../simulation/simulated-crypto.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "./scripted-node.ts";
 import { ll, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "./scripted-peers.ts";
 
-/** Too large for a quick test, and above the range in which the list of known primes is complete. */
+/**
+ * Too large for a quick test, and above the range in which the list of known primes is complete.
+ */
 const [UNLISTED] = openFrom(100_000_000, 1) as [number];
 const PRP_PRIME_RESIDUE = "0000000000000001";
 

@@ -308,7 +308,9 @@ export class BegunTests {
 		else Object.assign(entry, { isLeft: true, isRunning: false, hasAnswered: undefined });
 	}
 
-	/** Tests beyond the limit stay unreserved, because each would displace another one's reservation. */
+	/**
+	 * Tests beyond the limit stay unreserved, because each would displace another one's reservation.
+	 */
 	#reserve(now: number, entry: Entry): void {
 		const { reservations } = this.#dependencies;
 		if (reservations.of(OWN, entry.exponent) === undefined && reservations.own.length >= MAX_RESERVATIONS_PER_KEY)

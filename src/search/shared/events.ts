@@ -243,8 +243,8 @@ export interface RestoredSearch {
 	readonly known: readonly string[];
 	readonly wrong: readonly string[];
 	/**
-	 * Set if a trusted key was rejected after `known` was stored. Others in that list may owe it their
-	 * trust, so trust then follows from the stored results alone.
+	 * Set if a trusted key was rejected after `known` was stored. Others in that list may owe it
+	 * their trust, so trust then follows from the stored results alone.
 	 */
 	readonly isKnownOutdated?: boolean;
 }

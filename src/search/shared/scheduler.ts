@@ -187,8 +187,8 @@ export class Scheduler {
 	}
 
 	/**
-	 * How many more blocks fit into the lease. Rather than leave a worker idle, the node publishes its
-	 * results early to make room, and runs more tests than a lease can list.
+	 * How many more blocks fit into the lease. Rather than leave a worker idle, the node publishes
+	 * its results early to make room, and runs more tests than a lease can list.
 	 */
 	#makeRoomForBlocks(now: number): number {
 		const { own } = this;

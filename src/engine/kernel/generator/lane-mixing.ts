@@ -107,9 +107,9 @@ function emitAvx2Mixing(e: Emitter): void {
 }
 
 /**
- * Unmixes 2 or 4 lanes in WebAssembly. The zeta(l) are zeta(0) times 1, -1, i and -i, so lane j becomes zeta(0)^-j
- * (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]). The three vectors of signs hold (-1)^j and the
- * real and imaginary parts of i^j. z[l] is read from lane laneOf(l).
+ * Unmixes 2 or 4 lanes in WebAssembly. The zeta(l) are zeta(0) times 1, -1, i and -i, so lane j
+ * becomes zeta(0)^-j (z[0] + (-1)^j z[1] + (-i)^j z[2] + i^j z[3]). The three vectors of signs hold
+ * (-1)^j and the real and imaginary parts of i^j. z[l] is read from lane laneOf(l).
  */
 function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number): void {
 	const { lanes } = e;
