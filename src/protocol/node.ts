@@ -455,7 +455,7 @@ export class Node {
 			return this.claims.knowsPrimeAbove(exponent)
 				? this.#onOvertaken(now, exponent)
 				: this.#toBase(now, { type: "found", exponent });
-		if (claim === undefined && this.#isOldNews(exponent))
+		if (claim === undefined && this.#isBelowOutsidePrime(exponent))
 			return this.#toBase(now, {
 				type: "verdict",
 				claim: this.base.createPrime(/* ttl */ 0, exponent),
@@ -484,10 +484,10 @@ export class Node {
 
 	/**
 	 * The shared search finds neighbouring primes in any order, and announces each for its credit.
-	 * But a quick find is not news below a prime from outside that search: one that is unsigned, or
-	 * too large to test.
+	 * But a quick find is not announced below a prime from outside that search: one that is unsigned,
+	 * or too large to test.
 	 */
-	#isOldNews(exponent: number): boolean {
+	#isBelowOutsidePrime(exponent: number): boolean {
 		const { primes } = this.base;
 		const { exponent: largest, message } = primes.largest;
 		if (largest <= exponent || this.#dependencies.secondsPerCheck(exponent) === 0) return false;

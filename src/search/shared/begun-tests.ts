@@ -79,7 +79,7 @@ export class BegunTests {
 	/**
 	 * Adds the saves on the disk. One that the agenda does not list, as after an upgrade, continues
 	 * unless another key has taken its exponent. A test outside the range ends if it has no save, so
-	 * that a user can get rid of it.
+	 * that a user can get rid of it. The saves decide how far each test is.
 	 */
 	addSaves(saves: readonly SavedTest[]): void {
 		for (const { exponent } of saves)
