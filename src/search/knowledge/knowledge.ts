@@ -49,6 +49,8 @@ interface KnowledgeOptions {
 	/** The range of the search, both ends included. If `to` is null, it has no end. */
 	readonly from?: number;
 	readonly to?: number | null;
+	/** Whether an imported list calls the exponent composite. */
+	readonly isListedComposite?: Filter | undefined;
 	/** By default the node has no key of its own, and all tests count as short. */
 	readonly evaluator?: Partial<Omit<Evaluator, "isTrusted">>;
 }
@@ -68,6 +70,9 @@ export class Knowledge {
 	readonly #blocksOfRange: Block;
 	/** No exponent of the search below this one needs a test, so `frontier` starts its scan here. */
 	#resolvedBelow: number;
+	/** The same for `unlistedFrontier`. */
+	#listedBelow: number;
+	readonly #isListedComposite: Filter;
 	readonly table = new RecordTable();
 	readonly #trusted = new Set<number>();
 	/**
@@ -84,8 +89,9 @@ export class Knowledge {
 	/** Whether the latest call of openBlocks() stopped early to save time. */
 	isScanCutShort = false;
 
-	constructor({ from = 2, to = null, evaluator }: KnowledgeOptions) {
-		this.#from = this.#resolvedBelow = from;
+	constructor({ from = 2, to = null, isListedComposite = () => false, evaluator }: KnowledgeOptions) {
+		this.#from = this.#resolvedBelow = this.#listedBelow = from;
+		this.#isListedComposite = isListedComposite;
 		this.#to = Math.min(to ?? LARGEST_EXPONENT, LARGEST_EXPONENT);
 		this.#blocksOfRange = { start: blockOf(from).start, end: blockOf(this.#to).end };
 		const isTrusted = ({ key, kind }: Pick<Entry, "key" | "kind">): boolean =>
@@ -230,7 +236,9 @@ export class Knowledge {
 	#setState(exponent: number, evaluated: number): void {
 		const state = this.states.set(exponent, this.#smallResults.get(exponent) ?? evaluated);
 		// The states from UNCHECKED up may need a test.
-		if (state >= UNCHECKED && exponent >= this.#from) this.#resolvedBelow = Math.min(this.#resolvedBelow, exponent);
+		if (state < UNCHECKED || exponent < this.#from) return;
+		this.#resolvedBelow = Math.min(this.#resolvedBelow, exponent);
+		if (!this.#isListedComposite(exponent)) this.#listedBelow = Math.min(this.#listedBelow, exponent);
 	}
 
 	// The exponents that need a test. They are those with a state from OPEN up, once their chunk has
@@ -241,13 +249,33 @@ export class Knowledge {
 	 * a million results, the first call takes 0.2 s.
 	 */
 	get frontier(): number | null {
-		while (this.#resolvedBelow <= this.#to) {
-			const chunk = this.states.chunkOf(this.#resolvedBelow);
+		this.#resolvedBelow = this.#firstOpen(this.#resolvedBelow, () => false);
+		return this.#resolvedBelow <= this.#to ? this.#resolvedBelow : null;
+	}
+
+	/**
+	 * Where the search is working: the lowest exponent that needs a test and that no imported list
+	 * calls composite; null if there is none.
+	 */
+	get unlistedFrontier(): number | null {
+		const { frontier } = this;
+		if (frontier === null) return null;
+		this.#listedBelow = this.#firstOpen(Math.max(frontier, this.#listedBelow), this.#isListedComposite);
+		return this.#listedBelow <= this.#to ? this.#listedBelow : null;
+	}
+
+	/** Returns a number above the range if no exponent from `from` up needs a test. */
+	#firstOpen(from: number, skipExponent: Filter): number {
+		let exponent = from;
+		while (exponent <= this.#to) {
+			const chunk = this.states.chunkOf(exponent);
 			chunk.trySmallFactors(this.#blocksOfRange);
-			if (this.states.state(this.#resolvedBelow)! >= OPEN) return this.#resolvedBelow;
-			this.#resolvedBelow = chunk.openCount === 0 ? chunk.start + CHUNK_WIDTH : this.#resolvedBelow + 1;
+			const endIndex = chunk.openCount === 0 ? 0 : chunk.states.length;
+			for (let index = chunk.index(exponent); index < endIndex; index++)
+				if (chunk.states[index]! >= OPEN && !skipExponent(chunk.exponent(index))) return chunk.exponent(index);
+			exponent = chunk.start + CHUNK_WIDTH;
 		}
-		return null;
+		return exponent;
 	}
 
 	/**

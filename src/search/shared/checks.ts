@@ -24,7 +24,7 @@ interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "ra
 	/** The share of the results of trusted keys that all nodes together check. */
 	readonly doubleCheck: number;
 	readonly trust: Pick<Trust, "confirmed" | "isUntrusted">;
-	/** The lowest exponent that needs a test, or the end of the search. */
+	/** The exponent at which the search is working, or the end of its range. */
 	readonly frontier: () => number;
 	readonly isTestedHere: (exponent: number) => boolean;
 }

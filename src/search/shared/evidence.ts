@@ -77,7 +77,7 @@ export class Evidence {
 	#consequences = new Consequences();
 
 	constructor(dependencies: Dependencies) {
-		const { activeKeys, options, secondsPerTest } = dependencies;
+		const { activeKeys, isListedComposite, options, secondsPerTest } = dependencies;
 		const { from, to, doubleCheck } = options;
 		this.#dependencies = dependencies;
 		const evaluator = {
@@ -86,14 +86,14 @@ export class Evidence {
 			isReproduced: (exponent: number) => this.trust.hasChecked(exponent),
 			isRepeated: (exponent: number, entry: Entry) => this.repeated.has(exponent, entry),
 		};
-		this.knowledge = new Knowledge({ from, to, evaluator });
+		this.knowledge = new Knowledge({ from, to, isListedComposite, evaluator });
 		this.knowledge.setTrusted(OWN, true);
 		this.postponed = new Postponed(secondsPerTest);
 		this.checks = new Checks({
 			...dependencies,
 			trust: this.trust,
 			doubleCheck,
-			frontier: () => this.knowledge.frontier ?? to ?? Number.POSITIVE_INFINITY,
+			frontier: () => this.knowledge.unlistedFrontier ?? to ?? Number.POSITIVE_INFINITY,
 			isTestedHere: (exponent) => this.isTestedHere(exponent),
 		});
 		const { checks, knowledge, trust } = this;

@@ -125,7 +125,7 @@ export class ProofOffers {
 		if (["none", "refuted", "factored"].includes(knowledge.state(exponent))) return false;
 		const fractionOfTest = 2 ** -power;
 		if (1_000 * this.#dependencies.secondsPerTest(exponent) * fractionOfTest <= MAX_TRUST_CHECK_MS) return true;
-		const isNear = exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.frontier ?? Number.POSITIVE_INFINITY);
+		const isNear = exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.unlistedFrontier ?? Number.POSITIVE_INFINITY);
 		return isNear && fractionOfTest <= MAX_LONG_CHECK_FRACTION;
 	}
 }

@@ -165,7 +165,7 @@ export class Scheduler {
 
 	#takeBlocks(now: number): void {
 		const { emit, evidence, journals, random, secondsPerTest } = this.#dependencies;
-		const { frontier } = evidence.knowledge;
+		const frontier = evidence.knowledge.unlistedFrontier ?? evidence.knowledge.frontier;
 		const isWide = frontier !== null && secondsPerTest(frontier) > MAX_LEASE_SECONDS;
 		const blocksWanted = Math.max(1, Math.ceil(this.#workSecondsIn(WORK_PER_LEASE_MS) / this.#secondsPerBlock));
 		const maxBlocks = Math.min(this.#makeRoomForBlocks(now), blocksWanted);

@@ -16,6 +16,20 @@ it.for([false, true])("listed composites wait while the range has other work (--
 	expect(node.tests.filter(isListedComposite)).toEqual([]);
 });
 
+it("above a long list of composites, a node chooses at random and checks the results of others", () => {
+	const secondsPerTest = (exponent: number): number => (exponent < 700_000 ? 30 : DAY / SECOND);
+	const isListedComposite = (exponent: number): boolean => exponent < 700_000;
+	const node = new ScriptedNode({ secondsPerTest, isListedComposite, doubleCheck: 1 });
+	node.msUntil(() => node.tests.length > 0);
+	const [other] = openFrom(700_000, 1) as [number];
+	node.trusted("ann").publish(ll(other));
+	node.finish();
+	expect(node.tests).toEqual([other]);
+	node.random = () => 0.999;
+	node.finish();
+	expect(node.events("run-taken").at(-1)).toMatchObject({ from: expect.toSatisfy((from) => from > 705_000) });
+});
+
 it("the failure of one test does not end the other test in its block", () => {
 	const open = openFrom(HUNT, 200);
 	const index = open.findIndex((exponent, at) => blockOf(exponent).start === blockOf(open[at + 1]!).start);

@@ -8,23 +8,23 @@ import { OPEN, times } from "../../node/scripted-peers.ts";
 const BLOCKS = [...new Set(OPEN.map((exponent) => blockOf(exponent).start))];
 const farAway = (count: number, from = 400_000): number[] => times(count, (index) => from + 8 * index);
 
-/** A node looks up each exponent that it considers in the imported lists. */
+/** A node looks up the lowest open exponent in the imported lists, and then each that it considers. */
 class Chooser extends ScriptedNode {
-	readonly #considered: Set<number>;
+	readonly #lookedUp: number[];
 
 	constructor(options: Options = {}) {
-		const considered = new Set<number>();
-		const isListedComposite = (exponent: number): boolean => !considered.add(blockOf(exponent).start);
+		const lookedUp: number[] = [];
+		const isListedComposite = (exponent: number): boolean => lookedUp.push(exponent) === 0;
 		super({ secondsPerTest: 30, searches: false, isListedComposite, ...options });
-		this.#considered = considered;
+		this.#lookedUp = lookedUp;
 	}
 
 	/** The blocks that the node considers for its next test. */
 	window(): number[] {
-		this.#considered.clear();
+		this.#lookedUp.length = 0;
 		this.search();
-		while (this.#considered.size === 0) this.finish();
-		return [...this.#considered];
+		while (this.#lookedUp.length === 0) this.finish();
+		return [...new Set(this.#lookedUp.slice(1).map((exponent) => blockOf(exponent).start))];
 	}
 }
 
