@@ -6,8 +6,9 @@ import { type Offer, ProofOffers } from "../../src/search/shared/proof-offers.ts
 import { ProofTurns } from "../../src/search/shared/proof-turns.ts";
 import { SharedSearch } from "../../src/search/shared/shared-search.ts";
 import { OWN, Trust } from "../../src/search/shared/trust.ts";
-import { times } from "../node/scripted-peers.ts";
-import { primesBetween } from "./primes.ts";
+import { openFrom, times } from "../node/scripted-peers.ts";
+
+const [HIGH] = openFrom(2e6, 1) as [number];
 
 /** A search with a journal for each of the keys 1 to `keys`, of which only the first is trusted. */
 function searchWith(keys: number) {
@@ -41,35 +42,35 @@ describe("a node remembers at most", () => {
 
 	it("16,384 reservations, of which those of untrusted keys keep 1,024 blocks from being chosen", () => {
 		const { reservations } = searchWith(130).search.scheduler;
-		const exponents = primesBetween(1e6, 1.02e6);
+		const exponents = openFrom(1e6, 1_500);
 		const reserve = (key: number, exponent: number): void =>
 			reservations.onNotice(0, { key, time: 0, record: [exponent, "A", 0] });
 		for (let count = 0; count < 16_384; count++) reserve(2 + (count >> 7), exponents[count % exponents.length]!);
-		for (const key of [1, 130]) reserve(key, 2_000_003);
-		expect([1, 130].map((key) => reservations.of(key, 2_000_003) !== undefined)).toEqual([true, false]);
+		for (const key of [1, 130]) reserve(key, HIGH);
+		expect([1, 130].map((key) => reservations.of(key, HIGH) !== undefined)).toEqual([true, false]);
 		expect(reservations.blocksOfOthers(0).size).toBe(1_025);
 		reservations.forget(2);
-		reserve(130, 2_000_003);
-		expect(reservations.of(130, 2_000_003)).toBeDefined();
+		reserve(130, HIGH);
+		expect(reservations.of(130, HIGH)).toBeDefined();
 	});
 
 	it("a reservation for a minute after it has ended", () => {
 		const { search, evidence } = searchWith(2);
 		const { reservations } = search.scheduler;
-		reservations.onNotice(0, { key: 2, time: 0, record: [2_000_003, "A", 0] });
+		reservations.onNotice(0, { key: 2, time: 0, record: [HIGH, "A", 0] });
 		reservations.onTick(0);
 		evidence.trust.reject(2);
-		const isKept = (now: number): boolean => [reservations.onTick(now), reservations.of(2, 2_000_003)][1] !== undefined;
+		const isKept = (now: number): boolean => [reservations.onTick(now), reservations.of(2, HIGH)][1] !== undefined;
 		expect([59_999, 60_000].map(isKept)).toEqual([true, false]);
 	});
 
-	it("65,536 postponed exponents, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
+	it("65,536 postponed exponents, the lowest, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
 		const postponed = new Postponed(() => 2);
 		for (let exponent = 0; exponent <= 65_536; exponent++) {
 			postponed.add(0, exponent, 10 + (exponent >> 10));
 			if (exponent === 1_023) postponed.add(0, -1, 10);
 		}
-		expect([-1, 65_535, 65_536].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
+		expect([-1, 61_440, 61_441].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
 		postponed.cancel(2, [0]);
 		expect([postponed.has(0, 0), postponed.has(330_000, 0)]).toEqual([true, false]);
 	});
@@ -116,7 +117,7 @@ describe("a node remembers at most", () => {
 			times(count, (exponent) => ({ exponent, journal: parts.journals.table.get(key), turnAt: 0 }) as Offer);
 		const [trusted, few, many] = [offersOf(1, 1_020), offersOf(2, 2), offersOf(3, 3)] as [Offer[], Offer[], Offer[]];
 		expect(offers.toKeep([...many, ...few, ...trusted])).toEqual([...many.slice(1), ...few, ...trusted]);
-		for (const offer of [...few, ...many, ...trusted]) offers.all.add(offer);
+		for (const offer of [...few, ...many, ...trusted]) offers.add(offer);
 		expect(offers.toEvict()).toBe(many[0]);
 		trusted[5]!.turnAt = "never";
 		expect(offers.toEvict()).toBe(trusted[5]);

@@ -38,9 +38,9 @@ export interface OpenBlock extends Block {
 
 /**
  * Once openBlocks() has tried this many exponents for small factors, about 2 us each, it starts no
- * further chunk, so that it does not delay messages.
+ * further chunk, so that it does not delay messages. That is enough to find 4,096 blocks.
  */
-const MAX_QUICK_CHECKS_PER_CALL = 2_000;
+const MAX_QUICK_CHECKS_PER_CALL = 6_000;
 
 /** Says whether to skip an exponent, or a block, which is given by its first exponent. */
 type Filter = (exponent: number) => boolean;

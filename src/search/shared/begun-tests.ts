@@ -4,8 +4,9 @@
 // For a long test the node writes a reservation into its journal (reservations.ts), and repeats it
 // as the test advances. If two keys have reserved one exponent, the one that has done less gives
 // way. Both compare the same two records, so they reach the same decision. A record may be days
-// old, so a node that is further than the other's record first publishes its progress, but only
-// once: otherwise two nodes that work in shifts would overtake each other forever.
+// old, so a node that is further than the other's record first publishes its progress. It does so
+// again only if its lead is too large to be due to the age of that record: otherwise two nodes that
+// work in shifts would overtake each other forever.
 import { weight } from "../blocks.ts";
 import { DAY_MS, isLongTest, MAX_CHECK_FRONTIER_RATIO, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { reservationToWire } from "../notices.ts";
@@ -93,6 +94,7 @@ export class BegunTests {
 			if (saved.length === 0 && this.#isOutsideRange(exponent) && (reason === "own-block" || isLongCheck))
 				this.#entries.delete(exponent);
 			entry.done = Math.max(0, ...saved);
+			if (entry.done < (entry.firstFailure?.done ?? 0) / 2) entry.firstFailure = undefined;
 		}
 	}
 
@@ -194,7 +196,7 @@ export class BegunTests {
 
 	/** Gives way where another key has done more, and writes the reservations that are due. */
 	update(now: number): void {
-		const { journals, options, reservations, secondsPerTest } = this.#dependencies;
+		const { evidence, journals, options, reservations, secondsPerTest } = this.#dependencies;
 		this.#refresh();
 		if (options.workers === 0) return;
 		const pendingBefore = journals.writer.pendingCount;
@@ -207,7 +209,8 @@ export class BegunTests {
 		}
 		for (const { exponent } of reservations.own) {
 			const entry = this.#entries.get(exponent);
-			if ((entry === undefined || entry.isLeft === true) && reservations.isReservable(OWN, exponent))
+			// Other nodes need not trust the key whose result has ended the test.
+			if ((entry === undefined || entry.isLeft === true) && !evidence.isTestedHere(exponent))
 				this.#write(now, exponent, null);
 		}
 		if (journals.writer.pendingCount > pendingBefore) journals.writer.write(now);
@@ -274,7 +277,8 @@ export class BegunTests {
 		const written = reservations.of(OWN, entry.exponent);
 		// The progress falls if a save is lost.
 		if (written === undefined || entry.done < written.done / 2) return true;
-		const age = unixMs(now) - written.writtenAt;
+		// The clock may have been set back.
+		const age = Math.abs(unixMs(now) - written.writtenAt);
 		const hasAdvanced = this.#countedShare(entry) > written.done + Math.min(written.done, REPEAT.step);
 		return age >= (hasAdvanced ? REPEAT.minMs : REPEAT.maxMs);
 	}
@@ -287,7 +291,10 @@ export class BegunTests {
 		const { evidence, journals, reservations, unixMs } = this.#dependencies;
 		const { exponent } = entry;
 		const rivals = reservations.rivalsOf(now, exponent);
-		if (entry.hasAnswered !== true && rivals.some(({ done }) => this.#countedShare(entry) > done)) {
+		const [share, written] = [this.#countedShare(entry), reservations.of(OWN, exponent)?.done ?? 0];
+		const needsAnswer = ({ done }: Reservation): boolean =>
+			entry.hasAnswered === true ? written <= done && share > done + REPEAT.step : share > done;
+		if (rivals.some(needsAnswer)) {
 			entry.hasAnswered = true;
 			this.#reserve(now, entry);
 		}

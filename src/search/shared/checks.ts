@@ -35,6 +35,8 @@ export const CHECK_REASONS: readonly CheckReason[] = ["prime", "dispute", "untru
 const MAX_QUEUED = 4_096;
 /** More than the number of known Mersenne primes. */
 const MAX_CLAIMED_PRIMES_PER_KEY = 64;
+/** A newcomer comes to trust the whole history of a network, and must not repeat a share of it. */
+const MAX_CHECKS_OF_EARLIER_RESULTS = 2;
 /** A rate-limited check is followed by a pause of this many times its duration. */
 const PAUSE_FACTOR = 7;
 /** How many random results of each untrusted key are held ready for checking. */
@@ -106,40 +108,48 @@ export class Checks {
 	}
 
 	/**
-	 * The checks that a restart would lose. Those of untrusted keys are queued again from their
-	 * results.
+	 * The checks that a restart would lose. Those of untrusted keys and of claimed primes are queued
+	 * again from their results.
 	 */
 	get queued(): QueuedCheck[] {
-		const claimed = new Set(this.#queues.get("prime"));
-		// This runs for every batch, so it reads only the keys that are next in turn.
-		let keysLeft = MAX_CLAIMED_PRIMES_PER_KEY;
-		for (const ofKey of this.#claimedPrimes.values()) {
-			if (claimed.size >= MAX_CLAIMED_PRIMES_PER_KEY || keysLeft-- === 0) break;
-			for (const exponent of ofKey) claimed.add(exponent);
-		}
-		const primes = [...claimed].slice(0, MAX_CLAIMED_PRIMES_PER_KEY);
-		const queuedFor = (reason: CheckReason): QueuedCheck[] =>
-			[...this.#queues.get(reason)!].map((exponent) => ({ exponent, reason }));
-		return [
-			...primes.map((exponent) => ({ exponent, reason: "prime" }) as const),
-			...queuedFor("dispute"),
-			...queuedFor("double-check"),
-		];
+		return CHECK_REASONS.filter((reason) => reason !== "untrusted").flatMap((reason) =>
+			[...this.#queues.get(reason)!].map((exponent) => ({ exponent, reason })),
+		);
 	}
 
 	/** Considers a new result of another key for a check. */
 	onResult(now: number, key: number, record: ResultRecord): void {
 		const { exponent } = record;
-		const { doubleCheck, activeTrustedCount, random, trust } = this.#dependencies;
 		if (record.kind === "factor") return;
-		if (claimsPrime(record) && !this.#isLong(exponent)) {
-			const primes = this.#claimedPrimes.get(key) ?? new Set();
-			if (primes.size < MAX_CLAIMED_PRIMES_PER_KEY) this.#claimedPrimes.set(key, primes.add(exponent));
-		}
-		if (trust.isUntrusted(key)) return this.sample(now, key, exponent);
-		// A result that comes from a proof is a double check itself. For other results every node draws
-		// independently, so the nodes share the probability.
-		if (record.isByProof === true || random() >= doubleCheck / Math.max(1, activeTrustedCount())) return;
+		if (claimsPrime(record)) this.onPrimeClaimed(key, exponent);
+		if (this.#dependencies.trust.isUntrusted(key)) return this.sample(now, key, exponent);
+		// A result that comes from a proof is a double check itself.
+		if (record.isByProof !== true && this.#isDrawn()) this.#doubleCheck(exponent);
+	}
+
+	onPrimeClaimed(key: number, exponent: number): void {
+		if (this.#isLong(exponent)) return;
+		const primes = this.#claimedPrimes.get(key) ?? new Set();
+		if (primes.size < MAX_CLAIMED_PRIMES_PER_KEY) this.#claimedPrimes.set(key, primes.add(exponent));
+	}
+
+	/**
+	 * Draws double checks from the unconfirmed results that a key published before it became trusted.
+	 * It may have earned the trust by copying, without any check of these.
+	 */
+	drawFromEarlierResults(exponents: readonly number[]): void {
+		const drawn = exponents.filter(() => this.#isDrawn());
+		for (let count = Math.min(drawn.length, MAX_CHECKS_OF_EARLIER_RESULTS); count > 0; count--)
+			this.#doubleCheck(drawn.splice(Math.floor(this.#dependencies.random() * drawn.length), 1)[0]!);
+	}
+
+	/** Every node draws independently, so the nodes share the probability. */
+	#isDrawn(): boolean {
+		const { activeTrustedCount, doubleCheck, random } = this.#dependencies;
+		return random() < doubleCheck / Math.max(1, activeTrustedCount());
+	}
+
+	#doubleCheck(exponent: number): void {
 		const seconds = this.#dependencies.secondsPerTest(exponent);
 		if (this.#secondsToSkip > seconds / 2) this.#secondsToSkip -= seconds;
 		else this.add(exponent, "double-check");
@@ -152,28 +162,31 @@ export class Checks {
 		for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
 	}
 
-	/** Returns whether the check was waiting. */
-	cancel(exponent: number, reason: CheckReason): boolean {
-		return this.#queues.get(reason)!.delete(exponent);
+	isQueued(exponent: number, reason: CheckReason): boolean {
+		return this.#queues.get(reason)!.has(exponent);
+	}
+
+	cancel(exponent: number, reason: CheckReason): void {
+		this.#queues.get(reason)!.delete(exponent);
 	}
 
 	#isLong(exponent: number): boolean {
 		return this.#dependencies.secondsPerTest(exponent) * 1_000 > MAX_TRUST_CHECK_MS;
 	}
 
-	/** A long check waits until the search comes near its exponent. */
-	isTooFarAhead(exponent: number): boolean {
-		return this.#isLong(exponent) && exponent > MAX_CHECK_FRONTIER_RATIO * this.#dependencies.frontier();
+	/**
+	 * A long check waits until the search comes near its exponent. `share`: the part of a test that
+	 * it takes.
+	 */
+	isTooFarAhead(exponent: number, share = 1): boolean {
+		const { frontier, secondsPerTest } = this.#dependencies;
+		const isLong = share * secondsPerTest(exponent) * 1_000 > MAX_TRUST_CHECK_MS;
+		return isLong && exponent > MAX_CHECK_FRONTIER_RATIO * frontier();
 	}
 
-	/**
-	 * The rate limit. Returns whether the check may be queued now, and if so, blocks further ones for
-	 * its duration and a pause.
-	 */
-	passRateLimit(now: number, reason: "prime" | "dispute", exponent: number): boolean {
-		if (now < this.pausedUntil[reason]) return false;
+	/** The rate limit: blocks further checks for the duration of this one and a pause. */
+	pauseAfter(now: number, reason: "prime" | "dispute", exponent: number): void {
 		this.pausedUntil[reason] = now + (1 + PAUSE_FACTOR) * this.#dependencies.secondsPerTest(exponent) * 1_000;
-		return true;
 	}
 
 	/**
@@ -181,13 +194,16 @@ export class Checks {
 	 * rate-limited.
 	 */
 	#queueClaimedPrime(now: number): void {
+		const { isTestedHere, trust } = this.#dependencies;
 		for (const [key, primes] of this.#claimedPrimes) {
+			if (trust.isUntrusted(key) && now < this.pausedUntil.prime) continue;
 			const exponent = primes.values().next().value!;
-			if (this.#dependencies.trust.isUntrusted(key) && !this.passRateLimit(now, "prime", exponent)) continue;
 			primes.delete(exponent);
 			// Deleting and setting again moves the key to the end of the map.
 			this.#claimedPrimes.delete(key);
 			if (primes.size > 0) this.#claimedPrimes.set(key, primes);
+			if (isTestedHere(exponent)) continue;
+			if (trust.isUntrusted(key)) this.pauseAfter(now, "prime", exponent);
 			return this.add(exponent, "prime");
 		}
 	}

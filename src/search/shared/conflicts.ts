@@ -5,6 +5,7 @@
 // block is identified by its first exponent. Used by scheduler.ts. A key is represented by its
 // Journal, the entry for its log of results, whose `number` stands for the key in memory.
 import { weight } from "../blocks.ts";
+import { LEASE_PROPAGATION_MS } from "../limits.ts";
 import type { Journal } from "./events.ts";
 import type { FreeBlocks } from "./free-blocks.ts";
 import type { Leases } from "./leases.ts";
@@ -23,23 +24,16 @@ export interface ConflictDependencies extends Pick<PartDependencies, "journals" 
  */
 const MAX_YIELDED_WORK_SECONDS = 10;
 
-/**
- * Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains.
- * `oldBlocks`: the other's previous lease.
- */
-export function resolveConflicts(
-	now: number,
-	other: Journal,
-	parts: ConflictDependencies,
-	oldBlocks: readonly number[] = [],
-): boolean {
+/** Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains. */
+export function resolveConflicts(now: number, other: Journal, parts: ConflictDependencies): boolean {
 	const { journals, leases, own } = parts;
 	let keepsAny = false;
 	for (const block of leases.blocksOf(other.number)) {
 		if (!own.has(block) || !leases.reserves(now, other.number, block)) continue;
-		// A key that leases a doubly reserved block a second time has refused to yield, presumably
-		// because it has done much work there.
-		const otherWins = outranks(other, journals.table.own, block) || oldBlocks.includes(block);
+		// A key that still leases the block when it should know of the conflict has refused to yield,
+		// presumably because it has done much work there.
+		const insists = leases.renewedAfterMs(other.number, block) >= LEASE_PROPAGATION_MS;
+		const otherWins = insists || outranks(other, journals.table.own, block);
 		if (!otherWins || !tryToYield(now, block, parts)) keepsAny = true;
 	}
 	return keepsAny;

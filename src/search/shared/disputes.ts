@@ -75,11 +75,8 @@ export class Disputes {
 	}
 
 	end(exponent: number): void {
-		const { checks } = this.#dependencies;
-		const isRateLimited = this.#byExponent.get(exponent)?.kind !== "two-trusted";
 		this.#byExponent.delete(exponent);
-		// A check that never ran needs no pause.
-		if (checks.cancel(exponent, "dispute") && isRateLimited) checks.pausedUntil.dispute = Number.NEGATIVE_INFINITY;
+		this.#dependencies.checks.cancel(exponent, "dispute");
 	}
 
 	/**
@@ -102,20 +99,38 @@ export class Disputes {
 		}
 	}
 
-	/** Queues a check for each dispute that this node has to decide now. */
+	/** Queues a check for each dispute that this node has to decide now, but one rate-limited at most. */
 	queueChecks(now: number): void {
-		const { checks, secondsPerTest } = this.#dependencies;
-		for (const [exponent, { kind, since }] of this.#byExponent) {
-			const seconds = secondsPerTest(exponent);
-			const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
-			// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute
-			// among many trusted keys by its own check.
-			const isDue = kind === "many-trusted" || now - since >= timeoutMs || this.#isResponsible(exponent);
-			if (!isDue || checks.isTooFarAhead(exponent)) continue;
-			// The other two kinds are rate-limited, because they are cheap to provoke or cost every node
-			// a test.
-			if (kind === "two-trusted" || checks.passRateLimit(now, "dispute", exponent)) checks.add(exponent, "dispute");
+		const { checks } = this.#dependencies;
+		const exponents = [...this.#byExponent.keys()];
+		const isQueued = (exponent: number): boolean => checks.isQueued(exponent, "dispute");
+		let isBlocked =
+			now < checks.pausedUntil.dispute || exponents.some((each) => this.#isRateLimited(each) && isQueued(each));
+		for (const exponent of exponents) {
+			if ((isBlocked && this.#isRateLimited(exponent)) || isQueued(exponent)) continue;
+			if (checks.isTooFarAhead(exponent) || !this.#isDue(now, exponent)) continue;
+			checks.add(exponent, "dispute");
+			isBlocked ||= this.#isRateLimited(exponent);
 		}
+	}
+
+	/** The check of the dispute has started as a test. The check of a proof needs no pause. */
+	onTestStarted(now: number, exponent: number): void {
+		if (this.#isRateLimited(exponent)) this.#dependencies.checks.pauseAfter(now, "dispute", exponent);
+	}
+
+	/** The other two kinds are cheap to provoke, or cost every node a test. */
+	#isRateLimited(exponent: number): boolean {
+		return this.#byExponent.get(exponent)?.kind !== "two-trusted";
+	}
+
+	#isDue(now: number, exponent: number): boolean {
+		const { kind, since } = this.#byExponent.get(exponent)!;
+		const seconds = this.#dependencies.secondsPerTest(exponent);
+		const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
+		// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among
+		// many trusted keys by its own check. A time in the future comes from a clock that was wrong.
+		return kind === "many-trusted" || Math.abs(now - since) >= timeoutMs || this.#isResponsible(exponent);
 	}
 
 	/**

@@ -13,12 +13,20 @@
 // identified by small numbers; this node's is OWN.
 import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
-import { contradicting, type Effect, hasConflict } from "../knowledge/evaluation.ts";
+import { contradicting, type Effect, hasConflict, isPrimeEntry } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
-import { type Entry, type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { type Entry, isByProof, type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
-import { FACTOR, isResidueOfPrime, PACKED_NUMBERS, type ResultRecord, claimsPrime, toWire } from "../record.ts";
+import {
+	FACTOR,
+	isResidueOfPrime,
+	PACKED_NUMBERS,
+	packRecord,
+	type ResultRecord,
+	claimsPrime,
+	toWire,
+} from "../record.ts";
 import { Checks } from "./checks.ts";
 import { Disputes } from "./disputes.ts";
 import { event, type Journal, type TestKind } from "./events.ts";
@@ -111,6 +119,12 @@ export class Evidence {
 		return this.knowledge.table.of(exponent).some(({ key }) => key === OWN);
 	}
 
+	/** Whether a result of this node shows the record to be wrong, or the other way round. */
+	isContradictedHere(record: ResultRecord): boolean {
+		const own = this.knowledge.table.of(record.exponent).filter(({ key }) => key === OWN);
+		return contradicting(own, [{ key: NOBODY, ...packRecord(record) }]).length > 0;
+	}
+
 	isResolved(exponent: number): boolean {
 		const state = this.knowledge.state(exponent);
 		return state !== "open" && state !== "disputed";
@@ -183,7 +197,7 @@ export class Evidence {
 		// that came to the exponent in its own search.
 		const isFound = reason === "own-block" || (reason !== "prime" && this.claimantOf(exponent) === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
-		if (isRepeated) this.#onRepeated(result);
+		if (isRepeated) this.#onRepeated(now, result);
 		else {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
@@ -193,7 +207,7 @@ export class Evidence {
 		}
 		if (reason === "untrusted" && result.kind !== "factor")
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed: this.trust.hasChecked(exponent) });
-		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound });
+		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: isFound && !isRepeated });
 		return this.#takeConsequences();
 	}
 
@@ -211,11 +225,11 @@ export class Evidence {
 		this.#dependencies.emit(
 			event(proved === claimed ? "proof-verified" : "proof-refused", { key: journal.key, exponent }),
 		);
-		if (proved !== claimed) this.#reject(journal.number, "false-proof", exponent);
+		if (proved !== claimed) this.#reject(now, journal.number, "false-proof", exponent);
 		if (proved === null) return this.#takeConsequences();
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
 		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
-		else this.#onRepeated(record);
+		else this.#onRepeated(now, record);
 		if (claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		return this.#takeConsequences();
 	}
@@ -224,9 +238,9 @@ export class Evidence {
 	 * The key has signed two different batches with the same number: a fork, which the log calls
 	 * "two-histories".
 	 */
-	onFork({ key, number, seq }: Journal): Consequences {
+	onFork(now: number, { key, number, seq }: Journal): Consequences {
 		this.#dependencies.emit(number === OWN ? event("own-journal-forked", { seq }) : event("key-forked", { key }));
-		this.#reject(number, "two-histories", null);
+		this.#reject(now, number, "two-histories", null);
 		return this.#takeConsequences();
 	}
 
@@ -258,7 +272,7 @@ export class Evidence {
 		if (!isSharedResult(exponent, record.kind === "factor")) return;
 		if (record.kind === "factor" && !isFactor(exponent, record.factor)) {
 			emit(event("factor-refused", { key: this.#journalOf(key).key, exponent }));
-			return this.#reject(key, "false-factor", exponent);
+			return this.#reject(now, key, "false-factor", exponent);
 		}
 		const effect = this.knowledge.add(key, record);
 		if (effect.type === "first") this.#consequences.newResults++;
@@ -268,6 +282,13 @@ export class Evidence {
 		}
 		if (key === OWN && claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		this.#applyEffect(now, key, exponent, effect);
+	}
+
+	/** Treats a known residue of an untrusted key like one that has just arrived. */
+	#awaitTrust(now: number, key: number, exponent: number): void {
+		if (!this.trust.isUntrusted(key) || !this.#needsResidue(exponent)) return;
+		this.#postponeIfUntrusted(now, key, exponent);
+		this.checks.sample(now, key, exponent);
 	}
 
 	#postponeIfUntrusted(now: number, key: number, exponent: number): void {
@@ -287,10 +308,10 @@ export class Evidence {
 		const isCheck = effect.agrees.includes(OWN) && this.#dependencies.journals.writer.isPending(exponent);
 		const trustedKeys = this.#addAgreements(key, effect.agrees, exponent);
 		if (isCheck) trustedKeys.push(...this.trust.addAgreements(OWN, [key], exponent));
-		for (const trustedKey of trustedKeys) this.#onKeyTrusted(trustedKey, exponent);
+		for (const trustedKey of trustedKeys) this.#onKeyTrusted(now, trustedKey);
 		// What a test of this node shows depends on the agreements that were just added.
 		const wrongKeys = key === OWN || isCheck ? this.knowledge.wrongKeys(exponent) : effect.wrongKeys;
-		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
+		for (const wrongKey of wrongKeys) this.#reject(now, wrongKey, "false-residue", exponent);
 		const isFactored = this.knowledge.state(exponent) === "factored";
 		const isSettled = effect.type === "irrelevant" || this.#isRepeated(exponent);
 		const disputeKind = isSettled ? null : this.disputes.kindCausedBy(key, { ...effect, wrongKeys });
@@ -332,10 +353,10 @@ export class Evidence {
 	}
 
 	/** This node has obtained its result again, from a second test or from a proof. */
-	#onRepeated(result: ResultRecord): void {
+	#onRepeated(now: number, result: ResultRecord): void {
 		const { exponent } = result;
 		if (result.kind !== "factor") this.repeated.add(result);
-		for (const key of this.knowledge.update(exponent)) this.#reject(key, "false-residue", exponent);
+		for (const key of this.knowledge.update(exponent)) this.#reject(now, key, "false-residue", exponent);
 		this.disputes.end(exponent);
 		this.#onResolved(exponent);
 	}
@@ -353,29 +374,40 @@ export class Evidence {
 
 	// Keys
 
-	/**
-	 * Makes the key's results count, which may show other keys to be wrong. `exponent` is the
-	 * confirmed one that earned the trust; null during a restart.
-	 */
-	#onKeyTrusted(key: number, exponent: number | null): void {
+	/** Makes the key's results count, which may show other keys to be wrong. */
+	#onKeyTrusted(now: number, key: number, { isRestored = false } = {}): void {
+		const { knowledge } = this;
 		// Another key that became trusted in the same step may already have shown this one to be wrong.
 		if (!this.trust.isTrusted(key)) return;
-		const wrongKeys = this.knowledge.setTrusted(key, true);
+		const wrongKeys = knowledge.setTrusted(key, true);
 		this.#copyTrustToJournals([key]);
 		this.checks.stopSampling(key);
-		if (exponent !== null) {
+		if (!isRestored) {
 			this.#dependencies.emit(event("key-known", { key: this.#journalOf(key).key }));
 			this.#consequences.trusted.push(key);
-			for (const tested of this.knowledge.table.exponentsOf(key)) if (this.isResolved(tested)) this.#onResolved(tested);
+			this.#reportResolved(key);
+			const isUnconfirmed = (exponent: number): boolean =>
+				knowledge.state(exponent) === "tested" && !knowledge.table.of(exponent).some(isByProof);
+			this.checks.drawFromEarlierResults([...knowledge.table.exponentsOf(key)].filter(isUnconfirmed));
 		}
-		for (const wrongKey of wrongKeys) this.#reject(wrongKey, "false-residue", exponent);
+		for (const wrongKey of wrongKeys) {
+			const exponents = [...knowledge.table.exponentsOf(wrongKey)];
+			const exponent = exponents.find((each) => knowledge.wrongKeys(each).includes(wrongKey));
+			this.#reject(now, wrongKey, "false-residue", exponent ?? null);
+		}
+	}
+
+	/** Call this when the trust in the key has changed, which may have resolved its exponents. */
+	#reportResolved(key: number): void {
+		for (const exponent of this.knowledge.table.exponentsOf(key))
+			if (this.isResolved(exponent)) this.#onResolved(exponent);
 	}
 
 	/**
 	 * Rejects the key, unless it is this node's. Keys that were trusted only because of its
 	 * confirmations become untrusted again.
 	 */
-	#reject(key: number, violation: KeyFault, exponent: number | null): void {
+	#reject(now: number, key: number, violation: KeyFault, exponent: number | null): void {
 		if (key === OWN && violation === "false-residue") this.#consequences.ownMistake = exponent;
 		if (key === OWN || this.trust.isRejected(key)) return;
 		const noLongerTrusted = this.trust.reject(key);
@@ -389,6 +421,10 @@ export class Evidence {
 		this.checks.forget(key);
 		this.postponed.cancel(key, this.knowledge.table.exponentsOf(key));
 		this.#consequences.rejected.push(key);
+		for (const other of noLongerTrusted) {
+			this.#reportResolved(other);
+			for (const tested of this.knowledge.table.exponentsOf(other)) this.#awaitTrust(now, other, tested);
+		}
 		this.disputes.endObsolete(this.knowledge.table.exponentsOf(key));
 		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault: violation, exponent }));
 	}
@@ -458,16 +494,17 @@ export class Evidence {
 		this.knowledge.addPacked(records, keyNumbers, (key, earlier, exponent) =>
 			newlyTrusted.push(...this.#addAgreements(key, earlier, exponent)),
 		);
-		for (const key of newlyTrusted) this.#onKeyTrusted(key, null);
+		for (const key of newlyTrusted) this.#onKeyTrusted(now, key, { isRestored: true });
 		const { rows } = records;
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
 			const exponent = rows[row + 1]!;
-			const kind = rows[row + 2];
-			if (key === OWN && kind !== FACTOR && this.#contradictsItself(exponent)) this.restoredMistake = exponent;
-			if (key === NOBODY || kind === FACTOR || !this.trust.isUntrusted(key) || !this.#needsResidue(exponent)) continue;
-			this.#postponeIfUntrusted(now, key, exponent);
-			this.checks.sample(now, key, exponent);
+			const kind = rows[row + 2]!;
+			if (key === NOBODY || kind === FACTOR || this.trust.isRejected(key)) continue;
+			if (key === OWN && this.#contradictsItself(exponent)) this.restoredMistake = exponent;
+			const isClaim = key !== OWN && isPrimeEntry({ kind, high: rows[row + 3]!, low: rows[row + 4]! });
+			if (isClaim && this.#needsResidue(exponent)) this.checks.onPrimeClaimed(key, exponent);
+			this.#awaitTrust(now, key, exponent);
 		}
 		// No test has started yet, so the consequences can be discarded.
 		this.#takeConsequences();

@@ -148,9 +148,10 @@ export class Finders {
 
 	/**
 	 * This node has verified a prime, or found it itself. Returns the statement to write to its
-	 * journal; null if it saw no finder, or not reliably.
+	 * journal; null if it saw no finder, or not reliably, or has written one.
 	 */
 	onPrimeProved(exponent: number, isFoundHere: boolean): WireRecord | null {
+		if (this.#keysNamedBy(OWN, exponent).length > 0) return null;
 		const ownKey = this.#dependencies.journals.table.own.key;
 		const holders = this.#observations.get(exponent)?.keys ?? [];
 		// Nobody has tested the claim of a long test, so anybody could have made it in advance.

@@ -7,7 +7,8 @@
 // block of a finite range is left.
 import { weight } from "../blocks.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
-import { MAX_TRUST_CHECK_MS, MIN_LEASE_SECONDS } from "../limits.ts";
+import type { Entry } from "../knowledge/table.ts";
+import { CONFIRMATIONS_FOR_TRUST, MAX_TRUST_CHECK_MS, MIN_LEASE_SECONDS } from "../limits.ts";
 import type { BegunTests } from "./begun-tests.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Leases } from "./leases.ts";
@@ -137,11 +138,20 @@ export class FreeBlocks {
 		);
 	}
 
-	/** Only a proof confirms a long test, so without one an idle node has nothing to wait for. */
+	/**
+	 * An idle node waits only if the result may yet be confirmed without its test: a long one by its
+	 * proof, a short one by checks that make its key trusted.
+	 */
 	#isPostponedInEndgame(now: number, exponent: number): boolean {
 		const { evidence, hasProof, secondsPerTest } = this.#dependencies;
-		if (!evidence.postponed.hasInEndgame(now, exponent)) return false;
-		return 1_000 * secondsPerTest(exponent) <= MAX_TRUST_CHECK_MS || hasProof(exponent);
+		const { knowledge, postponed, trust } = evidence;
+		if (!postponed.hasInEndgame(now, exponent)) return false;
+		if (hasProof(exponent)) return true;
+		const hasEnoughResults = ({ key }: Entry): boolean =>
+			postponed.countOf(key) + trust.confirmed(key) >= CONFIRMATIONS_FOR_TRUST;
+		return (
+			1_000 * secondsPerTest(exponent) <= MAX_TRUST_CHECK_MS && knowledge.table.of(exponent).some(hasEnoughResults)
+		);
 	}
 
 	hasTimedOut(now: number, block: number, timeout: Timeout = "normal"): boolean {

@@ -40,6 +40,8 @@ interface Holder {
 	lease: SignedLease;
 	/** The blocks of that lease; empty once it has expired. */
 	blocks: readonly number[];
+	/** For each of them, when a lease first listed it. */
+	listedAt: readonly number[];
 	until: number;
 	/** When the key began to hold blocks, for the first time or after a long break. */
 	activeSince: number;
@@ -73,6 +75,7 @@ export class Leases {
 				key,
 				lease,
 				blocks: [],
+				listedAt: [],
 				until: now,
 				activeSince: now,
 				renewedAt: Number.NEGATIVE_INFINITY,
@@ -82,6 +85,8 @@ export class Leases {
 		} else if (lease.number <= holder.lease.number) return false;
 		holder.lease = lease;
 		holder.until = now + lease.seconds * 1_000;
+		const { blocks, listedAt } = holder;
+		holder.listedAt = lease.cells.map((block) => listedAt[blocks.indexOf(block)] ?? now);
 		this.#setBlocks(holder, lease.cells);
 		const [firstBlock] = holder.blocks;
 		if (firstBlock === undefined) return true;
@@ -118,6 +123,12 @@ export class Leases {
 
 	blocksOf(key: number): readonly number[] {
 		return this.#byKey.get(key)?.blocks ?? [];
+	}
+
+	/** For how long the key had held the block when its latest lease arrived. It must still hold it. */
+	renewedAfterMs(key: number, block: number): number {
+		const { blocks, listedAt, renewedAt } = this.#byKey.get(key)!;
+		return renewedAt - listedAt[blocks.indexOf(block)]!;
 	}
 
 	/** The keys that hold the block, the earliest first. */

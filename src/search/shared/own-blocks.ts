@@ -33,6 +33,10 @@ export class OwnBlocks {
 	readonly #dependencies: Dependencies;
 	/** The exponents that still need a test, by block. */
 	readonly #open = new Map<number, Set<number>>();
+	/** This exponent comes last if its block is taken again, so that it cannot hold up the others. */
+	#lastFailed: number | undefined;
+	/** Whether the lease lists a block that was dropped. Usually the next lease follows at once. */
+	#hasDropped = false;
 	readonly #finishedAt = new Map<number, number>();
 	/**
 	 * The block in which a running test was cancelled to leave it to another node (conflicts.ts).
@@ -64,7 +68,7 @@ export class OwnBlocks {
 		return this.#open.has(block);
 	}
 
-	/** The exponents whose tests have not started yet, ascending. */
+	/** The exponents whose tests have not started yet, the lowest block first. */
 	get waiting(): number[] {
 		return this.blocks.flatMap((block) =>
 			[...this.#open.get(block)!].filter((exponent) => !this.#dependencies.tests.has(exponent)),
@@ -76,7 +80,8 @@ export class OwnBlocks {
 	}
 
 	add({ start, open }: OpenBlock): void {
-		this.#open.set(start, new Set(open));
+		const isFailing = (exponent: number): number => Number(exponent === this.#lastFailed);
+		this.#open.set(start, new Set(open.toSorted((a, b) => isFailing(a) - isFailing(b))));
 	}
 
 	/** Takes the exponent of a begun test, and leases its block if necessary. */
@@ -97,6 +102,7 @@ export class OwnBlocks {
 	drop(block: number): void {
 		for (const exponent of this.runningIn(block)) this.#dependencies.tests.cancel(exponent, "leased");
 		this.#open.delete(block);
+		this.#hasDropped = true;
 	}
 
 	giveUp(now: number, blocks: readonly number[]): void {
@@ -107,6 +113,7 @@ export class OwnBlocks {
 	/** Leaves the block of a failed test to other nodes, unless another test is running in it. */
 	onFailed(now: number, exponent: number): void {
 		const { start } = blockOf(exponent);
+		this.#lastFailed = exponent;
 		if (this.runningIn(start).length === 0) this.giveUp(now, [start]);
 		else this.removeExponent(exponent);
 	}
@@ -147,8 +154,8 @@ export class OwnBlocks {
 		return [...this.#finishedAt.values()].filter((finishedAt) => finishedAt > time).length;
 	}
 
-	renewIfHalfExpired(now: number): void {
-		if (!this.isEmpty && now >= (this.renewedAt + this.until) / 2) this.renew(now);
+	renewIfDue(now: number): void {
+		if (!this.isEmpty && (this.#hasDropped || now >= (this.renewedAt + this.until) / 2)) this.renew(now);
 	}
 
 	/**
@@ -165,6 +172,7 @@ export class OwnBlocks {
 		const lease = { key: options.key, number: this.leaseNumber, cells: this.blocksToLease(now), seconds };
 		this.lease = { ...lease, sig: sign(leaseText(lease)) };
 		this.renewedAt = now;
+		this.#hasDropped = false;
 		this.until = now + seconds * 1_000;
 		const from = (options.to ?? Infinity) < MIN_SHARED_EXPONENT ? MIN_SHARED_EXPONENT : options.from;
 		const stored = { number: lease.number, cells: lease.cells, until: this.until, from };

@@ -2,7 +2,7 @@
 // own tests of them, because the key may become trusted in the meantime, which would make the tests
 // unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay
 // its test forever.
-import { isLongTest } from "../limits.ts";
+import { EVICTION_FRACTION, isLongTest } from "../limits.ts";
 import type { Postponement } from "./stored-agenda.ts";
 
 /**
@@ -32,15 +32,25 @@ export class Postponed {
 	}
 
 	add(now: number, exponent: number, key: number): void {
-		const count = this.#countByKey.get(key) ?? 0;
-		if (this.#byExponent.size >= MAX_POSTPONED || count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent))
-			return;
+		const count = this.countOf(key);
+		if (count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent)) return;
 		this.#countByKey.set(key, count + 1);
 		const seconds = this.#secondsPerTest(exponent);
-		const until = this.#restored.get(exponent) ?? now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds;
+		const until = Math.min(
+			this.#restored.get(exponent) ?? Number.POSITIVE_INFINITY,
+			now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds,
+		);
 		this.#byExponent.set(exponent, { key, until });
 		const hasRoom = this.#stored.size + this.#restored.size < MAX_STORED;
 		if (this.#restored.delete(exponent) || (hasRoom && isLongTest(exponent, seconds))) this.#stored.add(exponent);
+		if (this.#byExponent.size <= MAX_POSTPONED) return;
+		const highestFirst = [...this.#byExponent.keys()].sort((a, b) => b - a);
+		for (const evicted of highestFirst.slice(0, EVICTION_FRACTION * MAX_POSTPONED)) this.delete(evicted);
+	}
+
+	/** How many exponents the key has postponed. */
+	countOf(key: number): number {
+		return this.#countByKey.get(key) ?? 0;
 	}
 
 	/**

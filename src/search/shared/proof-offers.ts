@@ -1,17 +1,18 @@
 // The proofs that other keys have offered in their journals, as far as they are worth checking. An
 // offer is remembered even after somebody has checked it, because it may be needed for a dispute or
 // a double check. proofs.ts works through them.
-import { MAX_CHECK_FRONTIER_RATIO, MAX_TRUST_CHECK_MS } from "../limits.ts";
+import { type Entry, isByProof } from "../knowledge/table.ts";
+import { MAX_TRUST_CHECK_MS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import { proofIn, type PublishedProof } from "../payloads.ts";
-import { isResidueOfPrime } from "../record.ts";
+import { isResidueOfPrime, packRecord } from "../record.ts";
 import type { Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { OfferedProof } from "./proof-turns.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "secondsPerTest" | "unixMs"> {
-	readonly evidence: Pick<Evidence, "isTestedHere" | "knowledge" | "trust">;
+	readonly evidence: Pick<Evidence, "isContradictedHere" | "isTestedHere" | "knowledge" | "trust">;
 }
 
 export interface Offer extends OfferedProof {
@@ -33,10 +34,27 @@ const MAX_LONG_CHECK_FRACTION = 1 / 32;
 export class ProofOffers {
 	readonly #dependencies: Dependencies;
 	/** At most one for each key and exponent, the oldest first. */
-	readonly all = new Set<Offer>();
+	readonly #all = new Set<Offer>();
+	readonly #byExponent = new Map<number, readonly Offer[]>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
+	}
+
+	get all(): ReadonlySet<Offer> {
+		return this.#all;
+	}
+
+	add(offer: Offer): void {
+		this.#all.add(offer);
+		this.#byExponent.set(offer.exponent, [...this.#offersOf(offer.exponent), offer]);
+	}
+
+	delete(offer: Offer): void {
+		const others = this.#offersOf(offer.exponent).filter((other) => other !== offer);
+		this.#all.delete(offer);
+		if (others.length > 0) this.#byExponent.set(offer.exponent, others);
+		else this.#byExponent.delete(offer.exponent);
 	}
 
 	/**
@@ -71,15 +89,25 @@ export class ProofOffers {
 	}
 
 	/**
-	 * False if the prover is rejected, this node has a result of its own, a factor is known, or a
+	 * False if the prover is rejected, a factor is known, this node has a result that agrees, or a
 	 * trusted key has confirmed that the number is composite.
 	 */
-	needsCheck({ exponent, journal, res64 }: Offer): boolean {
+	needsCheck(offer: Offer): boolean {
+		const { exponent, journal, res64 } = offer;
 		const { evidence } = this.#dependencies;
-		const state = evidence.knowledge.state(exponent);
-		if (evidence.trust.isRejected(journal.number) || evidence.isTestedHere(exponent) || state === "factored")
-			return false;
-		return state !== "double-checked" || isResidueOfPrime("PRP", res64);
+		const { knowledge, trust } = evidence;
+		const state = knowledge.state(exponent);
+		if (trust.isRejected(journal.number) || state === "factored") return false;
+		if (evidence.isTestedHere(exponent)) return this.isContradictedHere(offer);
+		if (isResidueOfPrime("PRP", res64)) return true;
+		const { high, low } = packRecord({ kind: "PRP", exponent, res64, shift: 0 });
+		const confirms = (entry: Entry): boolean =>
+			entry.key !== journal.number && trust.isTrusted(entry.key) && entry.high === high && entry.low === low;
+		return state !== "double-checked" && !knowledge.table.of(exponent).filter(isByProof).some(confirms);
+	}
+
+	isContradictedHere({ exponent, res64 }: Offer): boolean {
+		return this.#dependencies.evidence.isContradictedHere({ kind: "PRP", exponent, res64, shift: 0 });
 	}
 
 	/**
@@ -112,20 +140,16 @@ export class ProofOffers {
 		return offers.filter((offer) => kept.has(offer));
 	}
 
-	#offersOf(exponent: number): Offer[] {
-		return [...this.all].filter((offer) => offer.exponent === exponent);
+	#offersOf(exponent: number): readonly Offer[] {
+		return this.#byExponent.get(exponent) ?? [];
 	}
 
-	/**
-	 * A long check is worthwhile only near the lowest open exponent, and only if it saves nearly the
-	 * whole test.
-	 */
+	/** A long check is worthwhile only if it saves nearly the whole test. */
 	#isWorthChecking({ exponent, power }: PublishedProof): boolean {
-		const { knowledge } = this.#dependencies.evidence;
-		if (["none", "refuted", "factored"].includes(knowledge.state(exponent))) return false;
+		const { evidence, secondsPerTest } = this.#dependencies;
+		if (["none", "refuted", "factored"].includes(evidence.knowledge.state(exponent))) return false;
 		const fractionOfTest = 2 ** -power;
-		if (1_000 * this.#dependencies.secondsPerTest(exponent) * fractionOfTest <= MAX_TRUST_CHECK_MS) return true;
-		const isNear = exponent <= MAX_CHECK_FRONTIER_RATIO * (knowledge.unlistedFrontier ?? Number.POSITIVE_INFINITY);
-		return isNear && fractionOfTest <= MAX_LONG_CHECK_FRACTION;
+		const isQuick = 1_000 * secondsPerTest(exponent) * fractionOfTest <= MAX_TRUST_CHECK_MS;
+		return isQuick || fractionOfTest <= MAX_LONG_CHECK_FRACTION;
 	}
 }

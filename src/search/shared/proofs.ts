@@ -72,8 +72,8 @@ export class Proofs {
 	 * for one of its own.
 	 */
 	isBusy(now: number): boolean {
-		const isSoon = ({ turnAt, failedDownloads }: Offer): boolean =>
-			typeof turnAt === "number" && turnAt <= now + QUICK_TURN_MS && failedDownloads < LOST.downloads;
+		const isSoon = (offer: Offer): boolean =>
+			this.#isTurnAt(now + QUICK_TURN_MS, offer) && offer.failedDownloads < LOST.downloads;
 		if (this.#jobs.size > 0 || [...this.#offers.all].some(isSoon)) return true;
 		return this.#hasPartners && [...this.#ownProofs.values()].some(({ madeAt }) => now < madeAt + LINGER_MS);
 	}
@@ -146,7 +146,8 @@ export class Proofs {
 	 * run the test, as it does for a claimed prime.
 	 */
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
-		if (reason === "prime" || this.#offers.best(exponent) === undefined || this.#isResolvedHere(exponent)) return false;
+		const offer = this.#offers.best(exponent);
+		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
 		this.#jobs.set(exponent, { reason, started: this.#jobs.get(exponent)?.started ?? null });
 		return true;
 	}
@@ -157,10 +158,10 @@ export class Proofs {
 	 */
 	onTick(now: number): void {
 		const knowsPeers = this.#hasPartners && this.#dependencies.hasBeenOnline(now, LEASE_PROPAGATION_MS);
+		const slowTurns = this.#slowTurns();
 		for (const offer of this.#offers.all) {
 			if (offer.turnAt === "unscheduled" && knowsPeers) offer.turnAt = now + this.#turns.waitMs(offer);
-			if (typeof offer.turnAt === "number" && now >= offer.turnAt && !this.#jobs.has(offer.exponent))
-				this.#takeTurn(now, offer);
+			if (this.#isTurnAt(now, offer) && !this.#jobs.has(offer.exponent)) this.#takeTurn(now, offer, slowTurns);
 		}
 		this.#forgetOwnProofs();
 		this.fetcher.onTimer(now);
@@ -205,10 +206,18 @@ export class Proofs {
 	#add(offer: Offer): void {
 		if (this.#offers.isRepeated(offer)) return;
 		if (this.#offers.all.size >= MAX_OFFERS) this.#drop(this.#offers.toEvict());
-		this.#offers.all.add(offer);
+		this.#offers.add(offer);
 	}
 
-	#takeTurn(now: number, offer: Offer): void {
+	/** A long check waits until the search comes near its exponent. */
+	#isTurnAt(time: number, { exponent, power, turnAt }: Offer): boolean {
+		if (typeof turnAt !== "number" || turnAt > time) return false;
+		return !this.#dependencies.evidence.checks.isTooFarAhead(exponent, 2 ** -power);
+	}
+
+	/** Adds a slow job to `slowTurns` as well. */
+	#takeTurn(now: number, offer: Offer, slowTurns: Offer[]): void {
+		const { trust } = this.#dependencies.evidence;
 		if (!this.#offers.needsCheck(offer)) {
 			offer.turnAt = "never";
 			return this.fetcher.discard(offer.hash);
@@ -218,21 +227,26 @@ export class Proofs {
 			offer.turnAt = now + leftMs + this.#turns.waitMs(offer);
 			return;
 		}
-		// A busy node lets its turn at a slow check pass. It repeats those of untrusted keys one by
-		// one, because after three it trusts them.
-		const maxJobs = this.#turns.isCheckedByOthers(offer) ? 1 : MAX_CONCURRENT_PROOFS;
-		if (this.#turns.isSlow(offer) && this.#countTurnsBefore(offer) >= maxJobs) return;
+		if (this.#turns.isSlow(offer)) {
+			// A busy node lets its turn at a slow check pass. It repeats those of untrusted keys one by
+			// one, because after three it trusts them.
+			const maxJobs = this.#turns.isCheckedByOthers(offer) ? 1 : MAX_CONCURRENT_PROOFS;
+			// Offers cost nothing, so those of less trusted keys do not make a node busy.
+			const counts = ({ journal }: Offer): boolean =>
+				trust.isTrusted(journal.number) || !trust.isTrusted(offer.journal.number);
+			if (slowTurns.filter(counts).length >= maxJobs) return;
+			slowTurns.push(offer);
+		}
 		this.#jobs.set(offer.exponent, { reason: "turn", started: null });
 	}
 
-	/** Offers cost nothing, so neither quick ones nor those of less trusted keys make a node busy. */
-	#countTurnsBefore({ journal }: Offer): number {
-		const { trust } = this.#dependencies.evidence;
-		return [...this.#jobs].filter(([exponent, { reason, started }]) => {
-			const other = reason === "turn" ? (started ?? this.#offers.best(exponent)) : undefined;
-			if (other === undefined || !this.#turns.isSlow(other)) return false;
-			return trust.isTrusted(other.journal.number) || !trust.isTrusted(journal.number);
-		}).length;
+	/** The slow proofs that this node is checking because it is its turn. */
+	#slowTurns(): Offer[] {
+		return [...this.#jobs]
+			.flatMap(([exponent, { reason, started }]) =>
+				reason === "turn" ? (started ?? this.#offers.best(exponent) ?? []) : [],
+			)
+			.filter((offer) => this.#turns.isSlow(offer));
 	}
 
 	/** A job ends if another node does its work, unless the engine is already checking the file. */
@@ -247,22 +261,24 @@ export class Proofs {
 	#isNeeded(now: number, offer: Offer, reason: Job["reason"]): boolean {
 		if (reason === "turn") return this.#offers.needsCheck(offer) && this.#turns.leftToOthersMs(now, offer) <= 0;
 		if (reason === "double-check" && this.#turns.isSlow(offer)) return this.#offers.needsCheck(offer);
-		return !this.#isResolvedHere(offer.exponent);
+		return !this.#isResolvedHere(offer);
 	}
 
 	/** Starts waiting jobs, first those that replace a test. */
 	#startDownloads(now: number): void {
 		const waiting = [...this.#jobs].filter(([, job]) => job.started === null);
 		waiting.sort(([, a], [, b]) => Number(a.reason === "turn") - Number(b.reason === "turn"));
+		const running = [...this.#jobs.values()].flatMap((job) => job.started ?? []);
 		for (const [exponent, { reason }] of waiting) {
 			const offer = this.#offers.best(exponent);
 			// The file of an ended job may still be under check. Its verdict must not be taken for that
 			// of another key's proof.
-			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent) || !this.#hasFreeSlot(offer, reason))
-				continue;
+			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent)) continue;
+			if (!this.#hasFreeSlot(offer, reason, running)) continue;
 			const isRetryDue = offer.failedDownloads === 0 || typeof offer.turnAt !== "number" || now >= offer.turnAt;
 			if (!isRetryDue && (reason === "turn" || this.#turns.isSlow(offer))) continue;
 			this.#jobs.set(exponent, { reason, started: offer });
+			running.push(offer);
 			this.fetcher.start(now, offer);
 		}
 	}
@@ -271,8 +287,7 @@ export class Proofs {
 	 * Only one proof of each key is handled at a time. A proof of an untrusted key waits while half
 	 * of the slots are in use, unless it replaces a test.
 	 */
-	#hasFreeSlot({ journal, hash }: Offer, reason: Job["reason"]): boolean {
-		const running = [...this.#jobs.values()].flatMap((job) => job.started ?? []);
+	#hasFreeSlot({ journal, hash }: Offer, reason: Job["reason"], running: readonly Offer[]): boolean {
 		if (running.some((other) => other.journal === journal || other.hash === hash)) return false;
 		const isLowPriority = reason === "turn" && !this.#dependencies.evidence.trust.isTrusted(journal.number);
 		return running.length < (isLowPriority ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
@@ -314,14 +329,15 @@ export class Proofs {
 			this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 
-	/** Whether this node has a result of its own, and the exponent is not disputed. */
-	#isResolvedHere(exponent: number): boolean {
+	/** Whether this node has a result that agrees with the offer, and the exponent is not disputed. */
+	#isResolvedHere(offer: Offer): boolean {
 		const { evidence } = this.#dependencies;
-		return evidence.isTestedHere(exponent) && evidence.isResolved(exponent);
+		const { exponent } = offer;
+		return evidence.isTestedHere(exponent) && evidence.isResolved(exponent) && !this.#offers.isContradictedHere(offer);
 	}
 
 	#drop(offer: Offer): void {
-		this.#offers.all.delete(offer);
+		this.#offers.delete(offer);
 		this.fetcher.discard(offer.hash);
 		if (this.#jobs.get(offer.exponent)?.started === offer) this.#endJob(offer.exponent);
 	}

@@ -6,7 +6,7 @@
 // Reservations cost nothing, so each limit below bounds what false ones can do: how many exponents
 // they keep from being tested, and for how long. Keys are given by the numbers of their journals.
 import { blockOf } from "../blocks.ts";
-import { isPrime } from "../exponents.ts";
+import { failsQuickCheck } from "../exponents.ts";
 import { UNCHECKED } from "../knowledge/exponent-states.ts";
 import { DAY_MS, EVICTION_FRACTION, isLongTest, MAX_BLOCKS_PER_LEASE, MIN_ORDINARY_LONG_EXPONENT } from "../limits.ts";
 import { type Notice, reservationIn } from "../notices.ts";
@@ -95,12 +95,14 @@ export class Reservations {
 		if (read === undefined) return;
 		const { exponent, done } = read;
 		const writtenAt = 1_000 * time;
-		const since = this.of(key, exponent)?.since ?? writtenAt;
+		const previous = this.of(key, exponent);
+		const since =
+			previous !== undefined && writtenAt - previous.writtenAt < EXPIRES_AFTER_MS ? previous.since : writtenAt;
 		this.#delete(key, exponent);
 		const age = unixMs(now) - writtenAt;
 		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent)) return;
 		const earlier = this.#firstReservedAt.get(exponent);
-		if (earlier === undefined && !isPrime(exponent)) return;
+		if (earlier === undefined && key !== OWN && failsQuickCheck(exponent)) return;
 		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
 		this.#add({ key, exponent, done, since, writtenAt });
 		const reservedAt = isRestored ? writtenAt : Math.max(writtenAt, unixMs(now));

@@ -138,9 +138,9 @@ export class Scheduler {
 			: evidence.trust.trustedKeys.length;
 		this.#nodeCount =
 			1 + this.activeTrustedCount + Math.min(this.leases.active.size - trustedCount, MAX_COUNTED_UNTRUSTED_KEYS);
-		this.own.renewIfHalfExpired(now);
-		this.reservations.onTick(now);
+		this.own.renewIfDue(now);
 		this.begun.update(now);
+		this.reservations.onTick(now);
 	}
 
 	/** Returns the next exponent to test. Takes more blocks if little work is left. */
@@ -245,9 +245,8 @@ export class Scheduler {
 		const journal = journals.admit(now, lease.key);
 		if (journal === undefined || journal.trust === "rejected") return undefined;
 		const key = journal.number;
-		const previousBlocks = this.leases.blocksOf(key);
 		if (!this.leases.add(now, key, lease)) return undefined;
-		const isConflictLeft = resolveConflicts(now, journal, this.#conflictDependencies, previousBlocks);
+		const isConflictLeft = resolveConflicts(now, journal, this.#conflictDependencies);
 		// If this node's lease has had time to spread, the other node has probably missed it. So it is
 		// announced again.
 		if (isConflictLeft && now - this.own.renewedAt >= LEASE_PROPAGATION_MS) this.own.renew(now);

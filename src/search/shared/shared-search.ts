@@ -319,7 +319,7 @@ export class SharedSearch {
 		if (now < this.#nextTickAt) return;
 		this.#nextTickAt = now + TICK_INTERVAL_MS;
 		scheduler.onTick(now);
-		proofs.onTick(now);
+		if (!this.mistakes.isFound) proofs.onTick(now);
 		if (this.options.workers > 0) evidence.storeTrust();
 		evidence.disputes.queueChecks(now);
 		this.#agenda.store(now, { isUrgent: false });
@@ -453,6 +453,7 @@ export class SharedSearch {
 			const isDone =
 				this.#isLong(exponent) && (state === "factored" || (reason === "double-check" && state === "double-checked"));
 			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
+			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
 		}
 		return undefined;
@@ -516,9 +517,9 @@ export class SharedSearch {
 	/** The second run of a prime that this node has published with its proof. */
 	#onSecondRun(now: number, exponent: number, outcome: TestOutcome): void {
 		const result = { ...outcome, exponent };
-		if (claimsPrime(result)) return this.#emit(event("second-run-agrees", { exponent }));
 		this.#apply(now, this.evidence.onTested(now, result, "prime"));
-		this.#onMistake(now, exponent);
+		if (claimsPrime(result)) this.#emit(event("second-run-agrees", { exponent }));
+		else this.#onMistake(now, exponent);
 	}
 
 	/**
@@ -528,8 +529,11 @@ export class SharedSearch {
 	#onClaimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
 		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= MIN_SHARED_EXPONENT;
 		this.tests.onClaimTestEnded(exponent, isUsed);
-		if (isUsed && !this.evidence.isTestedHere(exponent))
-			this.#apply(now, this.evidence.onTested(now, { ...outcome, exponent }, "prime"));
+		if (!isUsed) return;
+		// The engine may have taken an equal result from the last save of the earlier test.
+		const result = { ...outcome, exponent };
+		if (!this.evidence.isTestedHere(exponent) || this.evidence.isContradictedHere(result))
+			this.#apply(now, this.evidence.onTested(now, result, "prime"));
 	}
 
 	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */
@@ -577,7 +581,7 @@ export class SharedSearch {
 
 	#onJournalsOutput(output: JournalsOutput): void {
 		if (output.type === "batch") this.#onBatch(this.#now, output.journal, output.batch, output.link);
-		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(output.journal));
+		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(this.#now, output.journal));
 		else if (output.type === "deleted") this.#onJournalsDeleted(output.journals);
 		else this.#emit(output);
 	}

@@ -50,7 +50,8 @@ export class Termination {
 		if (this.#resolvedSince === null || to === null || !this.isFinished) return [];
 		releaseFinishedBlocks(now);
 		if (now - this.#resolvedSince < EXIT_TIMEOUT_MS) journals.announcer.onRangeResolved(now);
-		if (this.#isReported) return [];
+		// A node without workers skips the small exponents, which may leave nothing of its range.
+		if (this.#isReported || from > to) return [];
 		this.#isReported = true;
 		return [event("range-settled", { from, to })];
 	}

@@ -1,10 +1,11 @@
 // Tests that begun tests continue, and how long ones are reserved and given up.
 import { describe, expect, it } from "vitest";
-import { fnv1a, weight } from "../../../src/search/blocks.ts";
+import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
+import { isPrime } from "../../../src/search/exponents.ts";
 
 const [A, B, C] = OPEN as [number, number, number];
 const reserve = (exponent: number, done = 0): WireRecord => [exponent, "A", Math.round(done * 1e6)];
@@ -255,13 +256,16 @@ describe("of two keys that have reserved an exponent", () => {
 		expect(reservations(node)).toEqual([reserve(A), ...answer]);
 	});
 
-	it("this node answers with its progress only once", () => {
+	it.for([
+		[0.34, [], [A, "A"]],
+		[0.36, [A], reserve(A, 0.36)],
+	] as const)("this node answers again only if it leads by over a twentieth (at %f)", ([done, tests, last]) => {
 		const node = testing(0.2);
 		node.author("ann").publish(reserve(A, 0.1));
-		node.progress.set(A, 0.4);
+		node.progress.set(A, done);
 		node.restart();
 		node.author("ann").publish(reserve(A, 0.3));
-		expect([node.tests, reservations(node)]).toEqual([[], [reserve(A), reserve(A, 0.2), [A, "A"]]]);
+		expect([node.tests, reservations(node)]).toEqual([tests, [reserve(A), reserve(A, 0.2), last]]);
 	});
 
 	it.for([0.1, 0.01])("this node continues from %f if the other's reservation ends", (done) => {
@@ -533,4 +537,83 @@ it("the first time of a reservation is stored only if a second key has reserved 
 	times(2, () => node.author("ann").publish(reserve(A), reserve(B)));
 	node.author("bob").publish(reserve(B));
 	expect(node.database.state.agenda?.firstReserved).toMatchObject([{ exponent: B }]);
+});
+
+it("a node that has done 90 % does not give way to one that has done 5 %", () => {
+	const node = testing(0.02, { secondsPerTest: 3_000 });
+	const ann = node.trusted("ann");
+	node.pass(MINUTE);
+	// Ann has chosen the same exponent, and is switched off at 5 %, before she hears of this node.
+	ann.publish(reserve(A, 0));
+	node.progress.set(A, 0.9);
+	node.jump(44 * MINUTE);
+	// She is back, and answers this node's record of 2 %.
+	ann.publish(reserve(A, 0.05));
+	expect([node.tests, node.events("test-given-up")]).toEqual([[A], []]);
+});
+
+it("a test that another key's result has cancelled does not stay reserved for nodes that do not trust that key", () => {
+	const holder = testing(0.1);
+	holder.trusted("ann").publish(ll(A));
+	holder.pass(2 * MINUTE);
+	expect(holder.tests).toEqual([]);
+	const newcomer = new ScriptedNode({ key: keyOf("newcomer"), from: A, to: A, secondsPerTest: 1_000, searches: false });
+	newcomer.author("holder").publish(...reservations(holder));
+	newcomer.author("ann").publish(ll(A));
+	newcomer.search();
+	newcomer.pass(MINUTE);
+	expect([newcomer.shared.reservations.filter(({ key }) => key !== newcomer.key), newcomer.tests]).toEqual([[], [A]]);
+});
+
+it("a reservation is repeated within a week after a clock that was ahead is corrected", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 30 * 86_400 });
+	node.clockLagMs = 365 * DAY;
+	node.pass(SECOND);
+	node.clockLagMs = 0;
+	for (let day = 1; day <= 20; day++) {
+		node.progress.set(A, day / 30);
+		node.jump(DAY);
+	}
+	expect(reservations(node).length).toBeGreaterThan(1);
+});
+
+it("a reservation counts once its holder has corrected a clock that was behind", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 86_400, searches: false });
+	const ann = node.author("ann");
+	ann.sign([reserve(A)], { time: Math.floor((node.now - 365 * DAY) / 1_000) });
+	ann.publish(reserve(A));
+	node.search();
+	node.pass(SECOND);
+	expect(node.tests).toEqual([]);
+});
+
+it("a test that has run well for ten days since it lost its save keeps its worker at the next failure", () => {
+	const node = testing(0.5, { to: null, secondsPerTest: 30 * 86_400 });
+	const [exponent] = node.tests as [number];
+	node.pass(SECOND);
+	node.fail();
+	node.restart({ loadsLate: true });
+	node.feed({ type: "files-found", saves: [], downloads: [] });
+	node.load();
+	node.progress.clear();
+	node.pass(0);
+	expect(node.tests).toEqual([exponent]);
+	node.progress.set(exponent, 0.33);
+	node.jump(10 * DAY);
+	node.fail();
+	expect(node.tests).toEqual([exponent]);
+});
+
+it("a false reservation of a neighbour that needs no test does not double the delay", () => {
+	const neighbourOf = (exponent: number): number | undefined =>
+		times(8, (index) => blockOf(exponent).start + index).find((other) => isPrime(other) && !OPEN.includes(other));
+	const target = OPEN.find((exponent) => neighbourOf(exponent) !== undefined)!;
+	const { start, end } = blockOf(target);
+	const node = new ScriptedNode({ from: start, to: end - 1, secondsPerTest: 1_000, searches: false });
+	node.author("ann").publish(reserve(target));
+	node.search();
+	node.jump(8_290 * SECOND);
+	node.author("ann").publish(reserve(neighbourOf(target)!));
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([target]);
 });

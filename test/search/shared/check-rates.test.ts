@@ -218,11 +218,11 @@ describe("a claimed prime", () => {
 		node.expectFrom(node.now + 80 * SECOND, () => node.running.has(B));
 	});
 
-	it("is one of at most 64 of its key, and of 64 that a restart remembers", () => {
+	it.for([false, true])("is one of at most 64 of its key (restart: %s)", (restarts) => {
 		const node = new ScriptedNode({ ...NO_WORK, workers: 200, searches: false });
 		node.trusted("ann").publish(...primes(...OPEN.slice(0, 63)));
 		node.trusted("bob").publish(...primes(...OPEN.slice(100, 165)));
-		expect(node.stores("agenda").at(-1).change.agenda!.checks).toHaveLength(64);
+		if (restarts) node.restart();
 		node.search();
 		expect(node.tests).toHaveLength(63 + 64);
 	});
@@ -268,4 +268,38 @@ it.for([
 	node.author("eve").publish(LIE);
 	node.author("ann").publish(...results(10, 3));
 	node.expectFrom(end, () => node.running.has(OPEN[10]!));
+});
+
+it.for(["after", "before"])("results published %s a key is trusted are double-checked", (when) => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+	node.pass(0);
+	const lies = OPEN.slice(0, 200).map((exponent) => ll(exponent, WRONG));
+	if (when === "before") node.author("ann").publish(...lies);
+	const ann = node.trusted("ann");
+	if (when === "after") ann.publish(...lies);
+	expect(node.core.isResolved(OPEN[0]!)).toBe(true);
+	node.pass(10 * MINUTE);
+	expect(node.tests).toHaveLength(1);
+});
+
+it.for([true, false])("a key that has lost its confirmer is checked (restart: %s)", (restarts) => {
+	const node = new ScriptedNode(NO_WORK);
+	node.pass(0);
+	const [ann, bob] = [node.trusted("ann"), node.author("bob")];
+	bob.publish(...OPEN.slice(0, 50).map((exponent) => ll(exponent)));
+	ann.publish(...OPEN.slice(0, 3).map((exponent) => ll(exponent)));
+	expect(bob.trust).toBe("trusted");
+	ann.publish(LIE);
+	expect(bob.trust).toBe("untrusted");
+	if (restarts) node.restart();
+	node.pass(10 * MINUTE);
+	expect(node.tests).toHaveLength(1);
+});
+
+it("a prime in a journal is tested once its test takes less than a minute", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 70 });
+	node.trusted("ann").publish(ll(216_091));
+	node.restart({ secondsPerTest: 20 });
+	node.pass(10 * MINUTE);
+	expect(node.tests).toEqual([216_091]);
 });

@@ -75,11 +75,3 @@ test("claimed primes of a rejected key are not tested", () => {
 	checks.forget(UNTRUSTED);
 	expect(checks.next(0)).toBeUndefined();
 });
-
-test("in a flood of keys, the claimed primes that are next in turn are kept for a restart", () => {
-	const checks = newChecks();
-	for (let index = 0; index < 1_000; index++) publish(checks, UNTRUSTED + index, 5_003 + index, "0".repeat(16));
-	expect(checks.queued).toEqual(
-		Array.from({ length: 64 }, (_, index) => ({ exponent: 5_003 + index, reason: "prime" })),
-	);
-});

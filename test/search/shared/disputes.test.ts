@@ -239,3 +239,27 @@ describe("a dispute with an untrusted key", () => {
 		expect(node.stores("agenda").at(-1).change.agenda!.disputes).toHaveLength(256);
 	});
 });
+
+it("a long test ends when the rejection of a key resolves its disputed exponent", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	// One of these is responsible for the dispute, so this node runs no check.
+	for (const other of times(8, (index) => node.trusted(`other ${index}`))) other.lease([OPEN[50]!], 3_600);
+	ann.publish(ll(A));
+	bob.publish(ll(A, WRONG));
+	node.search();
+	expect([node.tests, node.core.isCheck(A)]).toEqual([[A], false]);
+	bob.publish(LIE);
+	node.pass(5 * SECOND);
+	expect([node.core.isResolved(A), node.tests]).toEqual([true, []]);
+});
+
+it("a rejection names the exponent of the false residue", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, bob] = [node.author("ann"), node.author("bob")];
+	ann.publish(ll(OPEN[0]!));
+	bob.publish(ll(OPEN[0]!, WRONG));
+	node.learn(OPEN[0]!);
+	node.trusted("ann");
+	expect(node.events("key-wrong")).toEqual([{ key: bob.key, fault: "false-residue", exponent: OPEN[0] }]);
+});

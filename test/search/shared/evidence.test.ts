@@ -106,7 +106,7 @@ test("the claim of a rejected key postpones nothing, and neither does the next c
 	const node = new EvidenceUnderTest();
 	node.publish("liar", [contested, last]);
 	node.test(last);
-	node.evidence.onFork(node.journalOf("liar"));
+	node.evidence.onFork(0, node.journalOf("liar"));
 	node.publish("B", [contested]);
 	expect(node.evidence.postponed.has(0, contested)).toBe(false);
 });
@@ -157,7 +157,7 @@ test("a dispute between two kinds of test about a prime survives the rejection o
 	node.publish("finder", [contested], "0".repeat(16));
 	const records: WireRecord[] = [[contested, "R", FALSE, 1]];
 	node.evidence.addBatch(0, node.journalOf("liar"), { key: "liar", seq: 1, prev: "", time: 0, records, sig: "" });
-	node.evidence.onFork(node.journalOf("unrelated"));
+	node.evidence.onFork(0, node.journalOf("unrelated"));
 	node.evidence.disputes.queueChecks(0);
 	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "prime" });
 	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "dispute" });
@@ -188,6 +188,6 @@ test("a key that was trusted before a restart loses that trust with the key that
 	node.publish("honest", tested);
 	node.publish("liar", [...tested, ...threeOf(0)]);
 	node.publish("accomplice", threeOf(0));
-	node.evidence.onFork(node.journalOf("liar"));
+	node.evidence.onFork(0, node.journalOf("liar"));
 	expect(node.evidence.trust.trustedKeys).toEqual([node.numberOf("honest")]);
 });

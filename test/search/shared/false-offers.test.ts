@@ -65,3 +65,16 @@ it("an untrusted key's file that the engine cannot read causes no test", () => {
 	node.pass(20 * SECOND);
 	expect(node.tests).toEqual([]);
 });
+
+it("the work of a tick grows only linearly with the number of offers", () => {
+	let estimates = 0;
+	const secondsPerTest = (exponent: number): number => (estimates++, (exponent / 100_000) ** 2);
+	const node = new ScriptedNode({ from: 10_000_000, to: 10_000_000, secondsPerTest });
+	const eve = node.author("eve");
+	for (const from of [5_000, 10_000_000]) eve.sign(openFrom(from, 100).flatMap((exponent) => offer(exponent)));
+	eve.deliver();
+	node.pass(10 * SECOND);
+	estimates = 0;
+	node.pass(SECOND);
+	expect(estimates).toBeLessThan(10 * 200);
+});

@@ -3,8 +3,10 @@ import { expect, it } from "vitest";
 import { batchText } from "../../../src/search/batch.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { factor, FACTORABLE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
-import { residueOf } from "../../simulation/residues.ts";
+import { prpResidueOf, residueOf } from "../../simulation/residues.ts";
 import { hashOf } from "../../simulation/simulated-crypto.ts";
+
+const PRIME = 216_091;
 
 /** The node has a wrong residue, which another key disputes. Its second test is running. */
 function retest(node: ScriptedNode, exponent: number): void {
@@ -82,4 +84,30 @@ it("a mistake in the stored journal of an earlier release is found at the start"
 	node.database.write({ batches: [{ batch, hash: hashOf(batchText(batch)) }] }, true, () => {});
 	node.restart();
 	expect(node.events("own-mistake")).toMatchObject([{ exponent: OPEN[0] }]);
+});
+
+it("the test of a peer's PRIME that contradicts the node's own residue is a mistake", () => {
+	const node = new ScriptedNode({ from: PRIME, to: PRIME });
+	node.pass(0);
+	node.finish(PRIME, { res64: WRONG });
+	node.connect().send("PRIME", PRIME);
+	expect(node.of("check")).toMatchObject([{ exponent: PRIME }]);
+	node.learn(PRIME, PRIME_RESIDUE);
+	node.pass(10 * MINUTE);
+	expect(node.core.status().largest.exponent).toBe(PRIME);
+	expect(node.events("own-mistake")).toHaveLength(1);
+});
+
+it("a prime that the node has computed twice outweighs a trusted key", () => {
+	const node = new ScriptedNode({ from: PRIME, to: PRIME, secondsPerTest: 96 });
+	const ann = node.trusted("ann");
+	node.pass(0);
+	const outcome = { kind: "PRP", res64: prpResidueOf(PRIME) } as const;
+	node.finish(PRIME, { ...outcome, isUnconfirmed: true });
+	node.pass(SECOND);
+	node.finish(PRIME, outcome);
+	expect(node.events("second-run-agrees")).toHaveLength(1);
+	ann.publish(ll(PRIME, WRONG));
+	node.pass(5 * SECOND);
+	expect([ann.trust, node.core.isResolved(PRIME), node.tests]).toEqual(["rejected", true, []]);
 });

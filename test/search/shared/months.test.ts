@@ -94,3 +94,11 @@ it.for([
 	node.author("bob").publish(record(FACTORABLE[0]!));
 	expect(node.tests).toEqual(tests);
 });
+
+it("the first choice of a very long test is from the lowest 4,096 blocks", () => {
+	const node = new ScriptedNode({ from: 100_000_000, secondsPerTest: 30 * 86_400 });
+	node.random = () => 0.9999;
+	node.pass(10 * SECOND);
+	const blocks = [...new Set(openFrom(100_000_000, 5_000).map((exponent) => blockOf(exponent).start))];
+	expect(blocks.indexOf(blockOf(node.tests[0]!).start)).toBeGreaterThan(4_000);
+});

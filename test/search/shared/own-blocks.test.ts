@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { StoredLease } from "../../../src/search/shared/events.ts";
 import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, ll, OPEN, times } from "../../node/scripted-peers.ts";
+import { checked, ll, OPEN, openFrom, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const startOf = (exponent: number): number => blockOf(exponent).start;
@@ -179,10 +179,23 @@ describe("a block that another key leases too", () => {
 		expect(node.events("test-given-up")).toEqual(isGivenUp ? [{ exponent: A, done, why: "leased" }] : []);
 	});
 
-	it("is given up to a key with a lower weight that insists on it", () => {
+	it.for([
+		[2_999, [A]],
+		[3_000, []],
+	] as const)("is given up to a key with a lower weight that still insists on it after 3 s (%i ms)", ([ms, tests]) => {
 		const node = searching({ from: A, to: A });
-		times(2, () => node.author(rival(false, A)).lease([A]));
-		expect([node.tests, node.events("test-given-up")]).toEqual([[], []]);
+		const other = node.author(rival(false, A));
+		other.lease([A]);
+		node.pass(ms);
+		other.lease([A]);
+		expect([node.tests, node.events("test-given-up")]).toEqual([tests, []]);
+	});
+
+	it("leaves the lease of the node that gives it up", () => {
+		const node = searching({ from: A, to: B, workers: 2, secondsPerTest: 10_000 });
+		node.author(rival(true, A)).lease([A]);
+		node.pass(SECOND);
+		expect(leasesOf(node).at(-1).cells).toEqual([startOf(B)]);
 	});
 
 	it.for([
@@ -288,4 +301,16 @@ it("a lease has at most 64 blocks, even if the node continues more tests", () =>
 	node.load();
 	node.pass(0);
 	expect([node.tests.length, leasesOf(node).at(-1)?.cells.length]).toEqual([70, 64]);
+});
+
+it("one failing exponent does not keep the rest of its block from being tested", () => {
+	const [first] = openFrom(8_192, 1) as [number];
+	const node = new ScriptedNode({ from: 8_192, to: 8_703, secondsPerTest: 0.01 });
+	let finished = 0;
+	for (let step = 0; step < 100; step++) {
+		node.pass(SECOND);
+		if (node.tests[0] === first) node.fail();
+		else if (node.tests.length > 0 && node.finish()) finished++;
+	}
+	expect(finished).toBeGreaterThan(0);
 });

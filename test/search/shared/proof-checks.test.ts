@@ -790,3 +790,51 @@ it("the proof of a prime is checked although other keys have confirmed it", () =
 	bob.publish(checked(PRIME));
 	expect(node.msUntil(() => node.carrier.got("PIECE").length > 0)).toBeLessThan(Infinity);
 });
+
+it.for([true, false])("the proof of a prime is checked once the search is near (restart: %s)", (restarts) => {
+	const node = new Checker({ from: 100_000, to: 300_000, secondsPerTest: (p) => (p > 200_000 ? 32_000 : 10) });
+	const ann = node.trusted("ann");
+	node.offer(node.author("hunter"), PRIME);
+	const lower = openFrom(100_000, 800).map((exponent) => ll(exponent));
+	ann.publish(...lower.slice(0, 400));
+	ann.publish(...lower.slice(400));
+	expect(2 * node.shared.frontier!).toBeGreaterThan(PRIME);
+	if (restarts) {
+		node.restart();
+		node.connectSource();
+	}
+	node.pass(5 * MINUTE);
+	expect(node.checks).toEqual([PRIME]);
+});
+
+it("a node whose own residue is wrong checks the proof of the prime", () => {
+	const node = new Checker({ ...SLOW, from: PRIME, to: PRIME });
+	node.pass(0);
+	node.finish(PRIME, { res64: WRONG });
+	node.offer(node.author("finder"), PRIME);
+	node.pass(5 * MINUTE);
+	node.judge("holds", PRIME);
+	expect([node.checks, node.events("own-mistake").length]).toEqual([[PRIME], 1]);
+});
+
+it("the check of an untrusted key's proof by a trusted key ends the turns", () => {
+	const node = new Checker(QUICK);
+	const ann = node.trusted("ann");
+	node.offer(node.author("prover"), A);
+	ann.publish(checked(A));
+	node.pass(2 * MINUTE);
+	expect(node.checks).toEqual([]);
+});
+
+it("a dispute that a proof decides does not pause the next one", () => {
+	const node = new Checker(SLOW);
+	const ann = node.trusted("ann");
+	ann.publish(...node.proof(ann, A), ll(B));
+	node.author("bob").publish(prp(A, WRONG));
+	node.pass(MINUTE);
+	node.judge("holds");
+	node.author("carl").publish(ll(B, WRONG));
+	node.jump(48 * HOUR);
+	node.pass(5 * SECOND);
+	expect([node.checks, node.tests]).toEqual([[A], [B]]);
+});

@@ -109,7 +109,7 @@ it("if two nodes test the same exponent, one that has nearly finished continues,
 		searcher.feed({ type: "search" });
 		const [block] = searcher.blocks;
 		return [1, 2].map((number) => {
-			searcher.advance(500);
+			searcher.advance(3_000);
 			searcher.receive(partner, [leaseOf("other", number, [block!])]);
 			return searcher.blocks.includes(block!);
 		});
@@ -129,7 +129,7 @@ it("a node that has given up a running test does not give up another after a mer
 	const keepsBlock = (key: string): boolean => {
 		const block = searcher.blocks[0]!;
 		for (const number of [1, 2]) {
-			searcher.advance(500);
+			searcher.advance(3_000);
 			searcher.receive(partner, [leaseOf(key, number, [block])]);
 		}
 		return searcher.blocks.includes(block);

@@ -108,3 +108,9 @@ it("a node whose journal has forked does not exit", () => {
 	expect([node.core.isDone, node.core.needsNewKey]).toEqual([false, true]);
 	expect([node.events("own-journal-forked"), node.events("key-wrong")]).toEqual([[{ seq: 1 }], []]);
 });
+
+it("a node without workers does not report a range of small exponents as settled", () => {
+	const node = new ScriptedNode({ from: 2, to: 1_000, workers: 0 });
+	node.pass(SECOND);
+	expect(node.events("range-settled")).toEqual([]);
+});

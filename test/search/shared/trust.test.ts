@@ -162,9 +162,21 @@ describe("the result of an untrusted key", () => {
 
 	it("postpones the test by 15 s plus the time of 15 tests if nothing else is left", () => {
 		const node = new ScriptedNode({ ...options, to: A, secondsPerTest: 60 });
-		node.author("ann").publish(ll(A));
+		node.author("ann").publish(ll(A), ll(B), ll(C));
+		const publishedAt = node.now;
+		// With so many trusted keys, the node leaves the checks to others.
+		for (const other of times(4, (index) => node.trusted(`other ${index}`))) other.lease([D], 3_600);
+		node.random = () => 0.9;
+		node.pass(SECOND);
 		node.search();
-		node.expectFrom(node.now + 15 * SECOND + 15 * MINUTE, () => node.tests.length > 0);
+		node.expectFrom(publishedAt + 15 * SECOND + 15 * MINUTE, () => node.tests.length > 0);
+	});
+
+	it("does not postpone the last test if the key has too few results to become trusted", () => {
+		const node = new ScriptedNode({ ...options, to: B, secondsPerTest: 60 });
+		node.author("ann").publish(ll(A), ll(B));
+		node.search();
+		expect(node.tests).toHaveLength(1);
 	});
 
 	it("does not postpone the last test if that is long, and no proof can confirm the result", () => {
@@ -186,7 +198,7 @@ describe("the result of an untrusted key", () => {
 
 	it("still postpones the test after a restart", () => {
 		const node = new ScriptedNode({ ...options, to: B, secondsPerTest: 60 });
-		node.author("ann").publish(ll(A));
+		node.author("ann").publish(ll(A), ll(C), ll(D));
 		node.restart({ workers: 2 });
 		node.search();
 		expect(node.tests).toEqual([B]);
@@ -194,7 +206,7 @@ describe("the result of an untrusted key", () => {
 
 	it("postpones nothing once the key is rejected", () => {
 		const node = new ScriptedNode({ ...options, to: A, secondsPerTest: 60 });
-		node.author("ann").publish(ll(A), LIE);
+		node.author("ann").publish(ll(A), ll(B), ll(C), LIE);
 		node.search();
 		expect(node.tests).toEqual([A]);
 	});

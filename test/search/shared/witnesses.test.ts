@@ -1,8 +1,8 @@
 // Tests what a node publishes as the witness of a prime, and how it weighs what others publish.
 import { describe, expect, it } from "vitest";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { MINUTE, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, times } from "../../node/scripted-peers.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { ll, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const PRIME = 216_091;
@@ -120,4 +120,30 @@ describe("the credit goes", () => {
 		node.trusted("joe").publish(says("bob"));
 		expect(winner(node, "ann", "bob")).toBe(name);
 	});
+});
+
+it("repeating the test of a prime for a dispute does not make the node its finder", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.pass(0);
+	node.connect().send("PRIME", PRIME);
+	node.learn(PRIME, PRIME_RESIDUE);
+	node.author("bob").publish(ll(PRIME, WRONG));
+	node.pass(3 * MINUTE);
+	node.finish(PRIME);
+	node.pass(10 * SECOND);
+	expect([statements(node), node.core.status().largest.finder]).toEqual([[], 6001]);
+});
+
+it("the C record of an own prime is written once, although a dispute repeats its test", () => {
+	const node = new ScriptedNode({ from: PRIME, to: PRIME });
+	const peer = node.partner();
+	node.pass(0);
+	node.finish(PRIME);
+	node.pass(10 * SECOND);
+	node.author("bob").publish(ll(PRIME, WRONG));
+	node.pass(3 * MINUTE);
+	node.finish(PRIME);
+	node.pass(10 * SECOND);
+	const announced = peer.got("PRIME").filter(({ data, ttl }) => data === PRIME && ttl > 0);
+	expect([announced.length, statements(node).length]).toEqual([1, 1]);
 });
