@@ -33,6 +33,8 @@ export class SoloSearch {
 	above: number | null = null;
 	/** The range has no prime above this exponent, as a completed search has shown. */
 	#doneAbove = Number.POSITIVE_INFINITY;
+	/** The latest searches have found no prime in this interval, so an interrupted one need not start over. */
+	#withoutPrime = { above: 0, upTo: 0 };
 	#candidates: Iterator<number, undefined> | null = null;
 	/**
 	 * The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null
@@ -73,7 +75,9 @@ export class SoloSearch {
 		if (above >= this.#doneAbove && this.above === null) return;
 		const isMovingUp = this.above !== null && above >= this.above;
 		this.#cancelUpTo(isMovingUp ? above : Number.POSITIVE_INFINITY);
-		if (this.#tests.size === 0) this.#candidates = candidatesAbove(above);
+		if (above < this.#withoutPrime.above || above > this.#withoutPrime.upTo)
+			this.#withoutPrime = { above, upTo: above };
+		if (this.#tests.size === 0) this.#candidates = candidatesAbove(this.#withoutPrime.upTo);
 		this.above = above;
 		this.#advance();
 	}
@@ -86,10 +90,11 @@ export class SoloSearch {
 			if (isPrime === null) break;
 			this.#tests.delete(exponent);
 			this.#onDone(exponent, isPrime);
-			if (!isPrime) continue;
-			this.#stop();
-			this.#outputs.push({ type: "found", exponent });
-			return;
+			if (isPrime) {
+				this.#stop();
+				return void this.#outputs.push({ type: "found", exponent });
+			}
+			this.#withoutPrime.upTo = exponent;
 		}
 		const { testsAtOnce, from, to } = this.#options;
 		while (this.#tests.size < testsAtOnce) {

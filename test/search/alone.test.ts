@@ -2,6 +2,8 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isKnownMersenne, LARGEST_EXPONENT } from "../../src/search/exponents.ts";
 import { SoloSearch, type SoloInput } from "../../src/search/alone.ts";
+import { ScriptedNode } from "../node/scripted-node.ts";
+import { times } from "../node/scripted-peers.ts";
 
 type SoloOutput = ReturnType<SoloSearch["handle"]>[number];
 
@@ -141,4 +143,14 @@ describe("the search of one node", () => {
 			),
 		);
 	});
+});
+
+it.for(["a failure", "Sleep"])("a node that searches alone does not repeat finished tests after %s", (cause) => {
+	const node = new ScriptedNode({ search: "alone", generateEveryMs: 10_000 });
+	node.msUntil(() => node.tests.length > 0);
+	const finished = times(100, () => node.finish());
+	if (cause === "Sleep") for (const type of ["sleep", "wake-up"] as const) node.feed({ type });
+	else node.fail();
+	node.msUntil(() => node.tests.length > 0);
+	expect(node.tests[0]).toBeGreaterThan(finished.at(-1));
 });
