@@ -80,10 +80,10 @@ interface Address {
 }
 
 /**
- * Whether a load copies one double into all lanes. "pair" (machine code with L = 4) copies two
+ * Whether a load copies one double into all lanes. "half" (only in machine code) copies L / 2
  * doubles into both halves of the vector.
  */
-export type Broadcast = boolean | "pair";
+export type Broadcast = boolean | "half";
 
 /**
  * `operands` are all vectors and masks that a statement reads. The kinds "prefetch", "mask" and

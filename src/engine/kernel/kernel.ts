@@ -54,7 +54,7 @@ export const FIELDS = {
 		"address of the complete weights, in short transforms: 2^b weight and 2 / (N weight) for all words, in the order of the flags",
 	constants: "address of the table that CONSTANTS describes",
 	flags: "address of the words' flags: FLAG_BYTES for each group, row of a band, column of the group, and band",
-	flagTable: "address of the FLAGGED_VALUES for each of flagPatterns()",
+	flagTable: "address of each of the FLAGGED_VALUES for each of flagBits()",
 	points: "T",
 	oddRadix: "F",
 	chunks: "T * F; each chunk has 4^columnStages rows",
@@ -216,7 +216,7 @@ export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
 export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } as const;
 
 /**
- * Offsets of the flag bytes of a complex vector, each of which has a bit for each lane.
+ * Offsets of the flag bytes of a complex vector, each of which stands for a bit in each lane.
  * `overflows`: whether the product of the row's and the column's weight reaches 2, for the even
  * words, the odd words and the next column's even words. With a table of weights, `big` follows
  * instead of the third: whether the even and the odd words have the larger of the two sizes.
@@ -228,27 +228,23 @@ export const FLAG_BYTES = 4;
 export const FLAGGED_VALUES = ["magic", "inverseBase"] as const;
 export type FlaggedValue = (typeof FLAGGED_VALUES)[number];
 
-/** The bits of the entries of `flagTable`. With 8 lanes a flag is a mask that selects from two. */
-export function flagPatterns(lanes: number): number[] {
-	return isWide(lanes) ? [0, 2 ** lanes - 1] : Array.from({ length: 2 ** lanes }, (_, pattern) => pattern);
+/**
+ * Returns a string that contains each pattern of L bits. `flagTable` has a double for each of its
+ * bits, and a flag is the position of its pattern, from which the kernel loads a vector. A byte can
+ * address all patterns of 8 bits only if they overlap, in a de Bruijn sequence.
+ */
+export function flagBits(lanes: number): string {
+	if (!isWide(lanes)) return Array.from({ length: 2 ** lanes }, (_, i) => i.toString(2).padStart(lanes, "0")).join("");
+	let bits = "0".repeat(lanes);
+	while (bits.length < 2 ** lanes + lanes - 1) bits += bits.includes(`${bits.slice(1 - lanes)}1`) ? "0" : "1";
+	return bits;
 }
 
 /**
- * With fewer than 8 lanes, a flag byte indexes a table of vectors. It is stored multiplied by this,
- * because an x86 address can scale an index only up to 8.
+ * The width of the groups of long transforms in machine code. The column pass prefetches this far
+ * ahead, which is then the next group.
  */
-export const FLAG_STEP = 8;
-
-/** Number of columns in the narrowest groups. */
-export const NARROW_GROUP_COLUMNS = 4;
-
-/**
- * How many columns ahead the column pass prefetches in machine code. With groups of this width,
- * that is the next group.
- */
-export function prefetchedColumns(lanes: number): number {
-	return isWide(lanes) ? NARROW_GROUP_COLUMNS : 16;
-}
+export const NARROW_GROUP_BYTES = 512;
 
 type Lanes = Pick<Variant, "lanes" | "independentLanes">;
 

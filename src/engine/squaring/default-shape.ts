@@ -8,7 +8,7 @@
 // stages go in each direction, and how many columns are processed together as a "group". All shapes
 // of one length compute the same thing, but use the caches differently. The best one also depends
 // on the "kernel", the build of the transform's code for a certain SIMD width.
-import { isWide, prefetchedColumns } from "../kernel/kernel.ts";
+import { isWide, NARROW_GROUP_BYTES } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { isSameShape, type Shape, shapesFor } from "../transform/shape.ts";
 
@@ -27,7 +27,7 @@ export function defaultShape(length: number, kernel: KernelName | LaneKernelName
 	const { lanes: doublesPerVector, independentLanes: squaresSeveralNumbers } = variantOf(kernel);
 	const isAvx512 = isWide(doublesPerVector);
 	const fitsCache = length <= MAX_CACHED_LENGTH[isAvx512 ? "avx512" : "other"];
-	const narrowGroupColumns = isNative(kernel) ? prefetchedColumns(doublesPerVector) : WASM_GROUP_COLUMNS;
+	const narrowGroupColumns = isNative(kernel) ? NARROW_GROUP_BYTES / (16 * doublesPerVector) : WASM_GROUP_COLUMNS;
 	const groups = threads === 1 ? 1 : 2 ** Math.ceil(Math.log2(GROUPS_PER_THREAD * threads));
 	const penalty = (shape: Shape): number => {
 		const rowStagesError = Math.abs(shape.rowStages - bestRowStages(shape, isAvx512, fitsCache));

@@ -16,7 +16,7 @@ import {
 	CONSTANTS,
 	FLAG_BYTES,
 	FLAGGED_VALUES,
-	flagPatterns,
+	flagBits,
 	laneRootVectors,
 	maxLengthWithWeightTable,
 } from "../kernel/kernel.ts";
@@ -184,7 +184,7 @@ function tableSizes(shape: Shape) {
 		wordWeights: shape.length <= maxLengthWithWeightTable(shape) ? 2 * shape.length : 0,
 		constants: CONSTANTS.length,
 		flags: rows * columns * FLAG_BYTES,
-		flagTable: flagPatterns(lanes).length * FLAGGED_VALUES.length * lanes,
+		flagTable: flagBits(lanes).length * FLAGGED_VALUES.length,
 		pointRoots: 2 * points * points,
 	};
 }

@@ -136,8 +136,8 @@ function fillRow(views: TableViews, shape: Shape, row: number, isMirrored: boole
 }
 
 /**
- * Returns the roots for mixing 8 lanes (lane-mixing.ts): the factors for the number in this lane
- * and for the one in lane ^ 4, and then both for unmixing. `angle` is that of zeta(0). With Z[j] =
+ * Returns the roots for mixing 8 lanes (lane-mixing.ts): the factors for x[k] and x[l], and for
+ * unmixing those for this lane and for lane ^ 4. `angle` is that of zeta(0). With Z[j] =
  * zeta(0)^j, e = exp(2 pi i / 8), and lanes k < 4 and l = k + 4, the first step of mixing computes
  *     y[k] = Z[k] x[k] + Z[l] x[l]   and   y[l] = (Z[k] x[k] - Z[l] x[l]) e^k
  * and the last step of unmixing computes, times 2,
@@ -149,7 +149,7 @@ function wideLaneRoots(angle: number, denominator: number, lane: number): Root[]
 	const k = lane % 4;
 	const l = k + 4;
 	if (lane === k) return [factor(k, 0), factor(l, 0), factor(-k, 0), factor(-k, -k)];
-	return [factor(l, k + 4), factor(k, k), factor(-l, 4 - k), factor(-l, 0)];
+	return [factor(k, k), factor(l, k + 4), factor(-l, 4 - k), factor(-l, 0)];
 }
 
 /**

@@ -7,7 +7,7 @@
 // `rowStages` stages of radix 4. So N = 2 * rows * L * columns, with rows = T * F * 4^columnStages
 // and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
 import { chunkOrder, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
-import { isWide, NARROW_GROUP_COLUMNS } from "../kernel/kernel.ts";
+import { isWide } from "../kernel/kernel.ts";
 
 export interface Shape {
 	/**
@@ -62,6 +62,8 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
  */
 const NARROW_RADIX_PAIRS: typeof RADIX_PAIRS = [[8, 7]];
 
+const MIN_GROUP_COLUMNS = 4;
+
 /** Returns all shapes for this length that may be the fastest. */
 export function shapesFor(length: number, lanes: number, independentLanes = false): Shape[] {
 	const shapes: Shape[] = [];
@@ -78,7 +80,7 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 			const rows = chunks * 4 ** columnStages;
 			const columns = 4 ** rowStages;
 			const matrix = { points, oddRadix, chunks, columnStages, rowStages, rows, columns };
-			for (let groupColumns = columns; groupColumns >= Math.min(columns, NARROW_GROUP_COLUMNS); groupColumns /= 2) {
+			for (let groupColumns = columns; groupColumns >= Math.min(columns, MIN_GROUP_COLUMNS); groupColumns /= 2) {
 				shapes.push({
 					length,
 					lanes,

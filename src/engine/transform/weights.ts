@@ -17,9 +17,8 @@ import {
 	columnWeightDoubles,
 	CONSTANTS,
 	FLAG_BYTES,
-	FLAG_STEP,
 	FLAGGED_VALUES,
-	flagPatterns,
+	flagBits,
 	FLAGS,
 	isWide,
 } from "../kernel/kernel.ts";
@@ -37,11 +36,11 @@ export function fillCarryTables(views: TableViews, shape: Shape, exponents: read
 	fillConstants(views.constants, shape);
 	fillLaneConstants(views.constants, shape.lanes);
 	const laneExponents = Array.from({ length: shape.lanes }, (_, lane) => exponents[lane % exponents.length] ?? 0);
-	fillFlagTable(views.flagTable, shape, laneExponents);
 	laneExponents.forEach((exponent, lane) => {
 		fillWords(views, shape, exponent, lane);
 		fillWeightFactors(views, shape, exponent, lane);
 	});
+	fillFlagTable(views, shape, exponents[0] ?? 0);
 }
 
 function fillConstants(view: Float64Array, { rows, columns, lanesPerResidue, points: bands }: Shape): void {
@@ -87,21 +86,25 @@ function integersOf(view: Float64Array): BigInt64Array {
 	return new BigInt64Array(view.buffer, view.byteOffset, view.length);
 }
 
-function fillFlagTable(view: Float64Array, { lanes, length }: Shape, exponents: readonly number[]): void {
-	const valuesOf = (exponent: number) => ({ magic: ROUNDING, inverseBase: 2 ** -Math.floor(exponent / length) });
-	const vectorsOf = (pattern: number): number[] =>
-		FLAGGED_VALUES.flatMap((value) =>
-			exponents.map((exponent, lane) => valuesOf(exponent)[value] / 2 ** ((pattern >> lane) & 1)),
-		);
-	view.set(flagPatterns(lanes).flatMap(vectorsOf));
+/**
+ * Fills the table, and replaces the bits of each flag by their position in it. Only kernels for a
+ * single exponent read 2^-b from it.
+ */
+function fillFlagTable({ flagTable, flags }: TableViews, { lanes, length }: Shape, exponent: number): void {
+	const bits = flagBits(lanes);
+	const values = { magic: ROUNDING, inverseBase: 2 ** -Math.floor(exponent / length) };
+	flagTable.set(FLAGGED_VALUES.flatMap((value) => Array.from(bits, (bit) => values[value] / 2 ** Number(bit))));
+	// Fewer than 8 lanes are loaded from aligned positions.
+	const positions = Array.from({ length: 2 ** lanes }, (_, i) =>
+		isWide(lanes) ? bits.indexOf(i.toString(2).padStart(lanes, "0")) : i * lanes,
+	);
+	for (let i = 0; i < flags.length; i++) flags[i] = positions[flags[i]!]!;
 }
 
 /** Sets a lane's bit in the flags. Also fills `wordWeights`, if the shape has it. */
 function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: number, lane: number): void {
 	const { lanes, length, rows, columns } = shape;
-	// With 8 lanes the kernel uses a flag byte as a mask. Otherwise it is an index into a table, and
-	// is stored multiplied by FLAG_STEP.
-	const laneBit = 2 ** lane * (isWide(lanes) ? 1 : FLAG_STEP);
+	const laneBit = 2 ** (lanes - 1 - lane);
 	const columnNumerators = Array.from({ length: 2 * columns + 1 }, (_, word) =>
 		weightNumerator(exponent, length, word),
 	);

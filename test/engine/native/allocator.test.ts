@@ -167,7 +167,7 @@ class Interpreter extends Assembler implements ScalarCode {
 		this.#write(target, this.#read(memory, true));
 	}
 
-	override broadcastPair(): void {
+	override broadcastHalf(): void {
 		throw new RangeError("random code loads no pairs");
 	}
 

@@ -35,7 +35,7 @@ export function printAssemblyScript({ items, constants }: Description, { lanes, 
 		switch (statement.kind) {
 			case "load": {
 				const { target, pointer, offset, broadcast } = statement;
-				if (broadcast === "pair") break;
+				if (broadcast === "half") break;
 				if (!broadcast)
 					return halves.map(
 						(half) => `const ${register(target, half)} = v128.load(${pointer}, ${offset + REGISTER_BYTES * half});`,

@@ -15,8 +15,8 @@
 // the true weight, so v and c are half of the true integers. For such a word M is halved, too, and
 // rounds to multiples of 1/2. This gives exactly the results of the true weights and sizes of the
 // words, with fewer operations. M' is the next word's M.
-import { CONSTANTS, FLAG_STEP, type FlaggedValue, FLAGGED_VALUES } from "../kernel.ts";
-import type { Emitter, Vector } from "./emitter.ts";
+import { CONSTANTS, flagBits, type FlaggedValue, FLAGGED_VALUES } from "../kernel.ts";
+import { BYTES_PER_DOUBLE, type Emitter, type Vector } from "./emitter.ts";
 
 /** As a double, the 52 bits of the mantissa are the largest denormal number. */
 const MANTISSA_MASK = (2 ** 52 - 1) * Number.MIN_VALUE;
@@ -24,32 +24,20 @@ const MANTISSA_MASK = (2 ** 52 - 1) * Number.MIN_VALUE;
 export type CarryConstants = ReturnType<typeof loadCarryConstants>;
 
 export function loadCarryConstants(e: Emitter) {
-	const selectable = e.avx512 ? { magic: loadBoth(e, "magic"), inverseBase: loadBoth(e, "inverseBase") } : undefined;
 	return {
-		magic: selectable?.magic[0] ?? e.broadcast("g_constants", CONSTANTS.magic),
-		/** With AVX-512: what the flags select in the lanes without and with a bit. */
-		selectable,
+		magic: e.broadcast("g_constants", CONSTANTS.magic),
 		absoluteMask: e.broadcast("g_constants", CONSTANTS.absoluteMask),
 		readScale: e.broadcast("g_constants", CONSTANTS.readScale),
 	};
 }
 
-function loadBoth(e: Emitter, value: FlaggedValue): readonly [Vector, Vector] {
-	const load = (entry: number) =>
-		e.load("g_flagTable", (entry * FLAGGED_VALUES.length + FLAGGED_VALUES.indexOf(value)) * e.lanes);
-	return [load(0), load(1)];
-}
-
 /**
  * Returns M or 2^-b for the words whose flag byte is `offset` bytes after the emitted pointer
- * `flag`. With AVX-512 the byte is a mask, otherwise an index into the emitted `flagTable`.
+ * `flag`. The byte is an index into the emitted `flagTable`.
  */
-export function selectByFlag(e: Emitter, { selectable }: CarryConstants, value: FlaggedValue, offset: number): Vector {
-	if (selectable !== undefined)
-		return e.where(e.mask("flag", offset), selectable[value][0], "copy", selectable[value][1]);
-	const shift = Math.log2((FLAGGED_VALUES.length * e.vectorBytes) / FLAG_STEP);
-	const entry = `flagTable + (usize(load<u8>(flag, ${offset})) << ${shift})`;
-	return e.load(e.native ? entry : e.pointer(entry), FLAGGED_VALUES.indexOf(value) * e.lanes);
+export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): Vector {
+	const entry = `flagTable + (usize(load<u8>(flag, ${offset})) << ${Math.log2(BYTES_PER_DOUBLE)})`;
+	return e.load(e.native ? entry : e.pointer(entry), FLAGGED_VALUES.indexOf(value) * flagBits(e.lanes).length);
 }
 
 /**

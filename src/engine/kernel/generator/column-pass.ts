@@ -15,16 +15,17 @@
 // In the emitted AssemblyScript, g is a group, s a segment, and `buffer` the address of a group.
 // g_NAME is the field NAME of FIELDS in ../kernel.ts; g_points is T. turn.ts emits turnShort() and
 // all functions named ...Columns, and explains their parameters.
-import { columnWeightDoubles, FLAG_BYTES, maxLengthWithWeightTable } from "../kernel.ts";
+import { columnWeightDoubles, FLAG_BYTES, maxLengthWithWeightTable, NARROW_GROUP_BYTES } from "../kernel.ts";
 import { ODD_RADICES, POLYNOMIAL_RADICES } from "../points.ts";
 import { carryForFirstColumn } from "./carry.ts";
-import { type Direction, transformAt, transformNode, TWIDDLES_BYTES } from "./dft.ts";
-import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
+import { type Direction, transformAt, transformSixteen, TWIDDLES_BYTES } from "./dft.ts";
+import { BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
 
 export function emitColumnPass(e: Emitter): void {
+	// The address from which the double stages prefetch.
+	if (e.avx512) e.line("let prefetchedRow: usize = 0;");
 	for (const direction of ["forward", "inverse"] as const) {
 		for (const radix of [4, ...(e.independentLanes ? ODD_RADICES : POLYNOMIAL_RADICES)]) emitStage(e, direction, radix);
-		emitOddStage(e, direction);
 		if (e.avx512) emitDoubleStage(e, direction);
 	}
 	emitCarries(e);
@@ -41,45 +42,60 @@ function emitGroups(e: Emitter): void {
 	const doubleStage = (direction: Direction): string => `
 			const roots = columnRootsOf(n, k); const innerRoots = columnRootsOf(4 * n, k);
 			${stageName(direction, 16)}(chunk, n, stride, width, roots, innerRoots);`;
+	const secondHalf = "buffer + ((g_points + 1) >> 1) * getBandStride()";
+	const oddStage = (direction: Direction): string => `if (g_oddRadix > 1) {
+			const node = buffer + first * chunkRows * stride; const oddRoots = g_oddRoots + (first - band) * ${2 * BYTES_PER_DOUBLE};
+			${stageCall(direction, ODD_RADICES, "g_oddRadix", "node, 1, chunkRows, stride, width, oddRoots")}
+		}`;
 	e.line(`
+function bandRows(): i32 { return g_oddRadix << (2 * g_columnStages); }
 /** The distance between corresponding rows of two successive bands. */
-function getBandStride(): usize { return g_rows / g_points * g_pitch; }
+function getBandStride(): usize { return bandRows() * g_pitch; }
 function groupAddress(g: i32): usize { return g_main + g * g_groupColumns * ${e.complexBytes}; }
 function firstGroup(s: i32): i32 { return g_groups * s / g_segments; }
 function columnWeightsOf(g: i32): usize { return g_columnWeights + g * g_groupColumns * ${columnWeightDoubles(e) * BYTES_PER_DOUBLE}; }
 function columnFlagBytes(): usize { return g_points * ${FLAG_BYTES}; }
 function flagStride(): usize { return g_groupColumns * columnFlagBytes(); }
-function flagsOf(g: i32): usize { return g_flags + g * (g_rows / g_points) * flagStride(); }
+function flagsOf(g: i32): usize { return g_flags + g * bandRows() * flagStride(); }
 /** The twiddles of chunk k in the stage with n nodes (sub-FFTs) per chunk. They follow those of the earlier 1 + 4 + ... + n / 4 = (n - 1) / 3 nodes. */
-function columnRootsOf(n: i32, k: i32): usize { return g_columnRoots + (g_chunks * ((n - 1) / 3) + k * n) * ${TWIDDLES_BYTES}; }
+function columnRootsOf(n: i32, k: i32): usize { return g_columnRoots + (g_chunks * ((n - 1) & 0x55555555) + k * n) * ${TWIDDLES_BYTES}; }
 
-/** The radix-4 stages of each chunk, and the odd stage of each band as soon as its F chunks are complete. */
+/** For each band, the radix-4 stages of its chunks, and then its odd stage. These loops avoid divisions, which are slow. */
 function columnInverse(buffer: usize): void {
 	const stride = g_pitch; const width: usize = g_groupColumns * ${e.complexBytes};
-	if (g_columnStages > 0) for (let k: i32 = 0; k < g_chunks; k++) {
-		const chunk = buffer + k * (g_rows / g_chunks) * stride;
-		let n: i32 = 1 << (2 * (g_columnStages - 1)); let rows: i32 = 1;
-		${e.avx512 ? `if (n > 1) { n = n / 4; ${doubleStage("inverse")} n = n / 4; rows = 16; }` : ""}
-		for (; n > 0; n = n / 4) {
-			columnInverseStage4(chunk, n, rows, stride, width, columnRootsOf(n, k));
-			rows = rows * 4;
+	const chunkRows: i32 = 1 << (2 * g_columnStages);
+	${e.avx512 ? `prefetchedRow = ${secondHalf} + (g_rows >> 2) * stride;` : ""}
+	for (let band: i32 = 0; band < g_points; band++) {
+		const first: i32 = band * g_oddRadix;
+		if (chunkRows > 1) for (let k: i32 = first; k < first + g_oddRadix; k++) {
+			const chunk = buffer + k * chunkRows * stride;
+			let n: i32 = chunkRows >> 2; let rows: i32 = 1;
+			${e.avx512 ? `if (n > 1) { n = n >> 2; ${doubleStage("inverse")} n = n >> 2; rows = 16; }` : ""}
+			for (; n > 0; n = n >> 2) {
+				columnInverseStage4(chunk, n, rows, stride, width, columnRootsOf(n, k));
+				rows = rows * 4;
+			}
 		}
-		if (g_oddRadix > 1 && k % g_oddRadix == g_oddRadix - 1) oddInverseStage(k / g_oddRadix, buffer, stride, width);
-	} else if (g_oddRadix > 1) for (let k: i32 = 0; k < g_points; k++) oddInverseStage(k, buffer, stride, width);
+		${oddStage("inverse")}
+	}
 }
 function columnForward(buffer: usize): void {
 	const stride = g_pitch; const width: usize = g_groupColumns * ${e.complexBytes};
-	if (g_columnStages > 0) for (let k: i32 = 0; k < g_chunks; k++) {
-		if (g_oddRadix > 1 && k % g_oddRadix == 0) oddForwardStage(k / g_oddRadix, buffer, stride, width);
-		const chunk = buffer + k * (g_rows / g_chunks) * stride;
-		const last: i32 = 1 << (2 * (g_columnStages - 1));
-		let n: i32 = 1; let rows: i32 = last;
-		for (; rows > ${e.avx512 ? "(last > 1 ? 4 : 0)" : 0}; n = n * 4) {
-			columnForwardStage4(chunk, n, rows, stride, width, columnRootsOf(n, k));
-			rows = rows / 4;
+	const chunkRows: i32 = 1 << (2 * g_columnStages);
+	${e.avx512 ? `prefetchedRow = ${secondHalf} + ${NARROW_GROUP_BYTES};` : ""}
+	for (let band: i32 = 0; band < g_points; band++) {
+		const first: i32 = band * g_oddRadix;
+		${oddStage("forward")}
+		if (chunkRows > 1) for (let k: i32 = first; k < first + g_oddRadix; k++) {
+			const chunk = buffer + k * chunkRows * stride;
+			let n: i32 = 1;
+			for (let rows: i32 = chunkRows >> 2; rows > ${e.avx512 ? "(chunkRows > 4 ? 4 : 0)" : 0}; rows = rows >> 2) {
+				columnForwardStage4(chunk, n, rows, stride, width, columnRootsOf(n, k));
+				n = n * 4;
+			}
+			${e.avx512 ? `if (chunkRows > 4) { ${doubleStage("forward")} }` : ""}
 		}
-		${e.avx512 ? `if (last > 1) { ${doubleStage("forward")} }` : ""}
-	} else if (g_oddRadix > 1) for (let k: i32 = 0; k < g_points; k++) oddForwardStage(k, buffer, stride, width);
+	}
 }
 
 export function loadGroup(g: i32): void {
@@ -159,8 +175,10 @@ function columnPass(checkAll: i32): void {${longestShort > 0 ? shortPass : ""}
  */
 function emitCarries(e: Emitter): void {
 	e.block("function rotateCarries(from: usize, to: usize, rows: i32): void", () => {
-		e.line(`let previous: usize = from + (rows - 1) * ${e.vectorBytes};`);
-		e.block("for (let r: i32 = 0; r < rows; r++)", () => {
+		e.block("for (let i: i32 = 0; i < rows; i++)", () => {
+			// The carries are in the order of the row within the band, and then of the band.
+			e.line(`const before: i32 = i >= g_points ? i - g_points : i > 0 ? rows - g_points + i - 1 : rows - 1;`);
+			e.line(`const previous: usize = from + (before - i) * ${e.vectorBytes};`);
 			if (e.independentLanes) e.store("to", e.load("previous"));
 			else if (e.native) e.store("to", e.shiftLanes(e.load("from"), e.load("previous")));
 			else {
@@ -171,7 +189,7 @@ function emitCarries(e: Emitter): void {
 					e.line(`store<f64>(to, load<f64>(from, ${offset}), ${offset + BYTES_PER_DOUBLE});`);
 			}
 			e.store("to", carryForFirstColumn(e, e.load("to")));
-			e.line(`previous = from; from += ${e.vectorBytes}; to += ${e.vectorBytes};`);
+			e.line(`from += ${e.vectorBytes}; to += ${e.vectorBytes};`);
 		});
 	});
 }
@@ -207,41 +225,34 @@ function emitStage(e: Emitter, direction: Direction, radix: number): void {
 }
 
 /**
- * Emits two radix-4 stages as one, for nodes of 16 rows. Their 16 complex vectors nearly fit the
- * registers of AVX-512, which saves half of the loads and stores. `innerRoots` has the twiddles for
- * the four quarters of each node.
+ * Emits two radix-4 stages as one, for nodes of 16 rows. `innerRoots` has the twiddles for the four
+ * quarters of each node. With narrow groups, each step also prefetches a row. The turn leaves half
+ * of the next group: its third quarter comes during the forward stages of this group, and the last
+ * during its own inverse stages.
  */
 function emitDoubleStage(e: Emitter, direction: Direction): void {
 	const parameters = "node: usize, nodes: i32, stride: usize, width: usize, roots: usize, innerRoots: usize";
 	const twiddlesAt = (pointer: string, node: number): Complex[] =>
 		range(3).map((k) => e.broadcastComplex(pointer, (node * TWIDDLES_BYTES) / BYTES_PER_DOUBLE + 2 * k));
-	const transposed = <T>(table: readonly (readonly T[])[]): T[][] =>
-		range(4).map((j) => table.map((row) => at(row, j)));
 	e.block(`function ${stageName(direction, 16)}(${parameters}): void`, () => {
 		const addressesFrom = e.stridedAddresses("stride", 4);
+		e.line(`let next: usize = prefetchedRow; const step: usize = width == ${NARROW_GROUP_BYTES} ? stride : 0;`);
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 			e.line("const end: usize = node + width;");
 			e.block(`for (let z: usize = node; z < end; z += ${e.complexBytes})`, () => {
 				e.line(
 					"const z1: usize = z + 4 * stride; const z2: usize = z + 8 * stride; const z3: usize = z1 + 8 * stride;",
 				);
-				// A butterfly of the inner stage works on a quarter, one of the outer stage across them.
-				const quarters = ["z", "z1", "z2", "z3"].map(addressesFrom);
-				const outerTwiddles = twiddlesAt("roots", 0);
-				const outer = { addresses: transposed(quarters), twiddlesOf: () => outerTwiddles };
-				const inner = { addresses: quarters, twiddlesOf: (i: number) => twiddlesAt("innerRoots", i) };
-				const [first, second] = direction === "forward" ? [outer, inner] : [inner, outer];
-				const between = first.addresses.map((addresses, i) => {
-					const values = addresses.map((address) => e.loadComplex(address));
-					return transformNode(e, direction, values, first.twiddlesOf(i));
-				});
-				for (const [i, values] of transposed(between).entries()) {
-					const results = transformNode(e, direction, values, second.twiddlesOf(i));
-					results.forEach((z, k) => e.storeComplex(at(at(second.addresses, i), k), z));
-				}
+				const addresses = ["z", "z1", "z2", "z3"].flatMap(addressesFrom);
+				e.withPrefetches(
+					() => e.prefetch("next", 0, NARROW_GROUP_BYTES),
+					() => transformSixteen(e, direction, addresses, twiddlesAt("roots", 0), (i) => twiddlesAt("innerRoots", i)),
+				);
+				e.line("next += step;");
 			});
 			e.line(`node += 16 * stride; roots += ${TWIDDLES_BYTES}; innerRoots += ${4 * TWIDDLES_BYTES};`);
 		});
+		e.line("prefetchedRow = next;");
 	});
 }
 
@@ -256,15 +267,4 @@ export function stageCall(direction: Direction, radices: readonly number[], radi
 
 function stageName(direction: Direction, radix: number): string {
 	return `column${direction === "forward" ? "Forward" : "Inverse"}Stage${radix}`;
-}
-
-/** Emits the odd stage for band k. */
-function emitOddStage(e: Emitter, direction: Direction): void {
-	e.line(`
-function ${direction === "forward" ? "oddForwardStage" : "oddInverseStage"}(k: i32, buffer: usize, stride: usize, width: usize): void {
-	const node = buffer + k * (g_rows / g_points) * stride;
-	const rows = g_rows / g_chunks;
-	const roots = g_oddRoots + k * (g_oddRadix - 1) * ${2 * BYTES_PER_DOUBLE};
-	${stageCall(direction, ODD_RADICES, "g_oddRadix", "node, 1, rows, stride, width, roots")}
-}`);
 }

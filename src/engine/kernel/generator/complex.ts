@@ -12,6 +12,7 @@ export function sub(e: Emitter, a: Complex, b: Complex): Complex {
 
 /** The DFT of 2 points: sum and difference. Each part is completed first, to save registers. */
 export function butterfly(e: Emitter, a: Complex, b: Complex): [Complex, Complex] {
+	if (e.native && b.butterflyWith !== undefined) return b.butterflyWith(a);
 	const [sumRe, differenceRe] = [e.add(a.re, b.re), e.sub(a.re, b.re)];
 	return [
 		{ re: sumRe, im: e.add(a.im, b.im) },
@@ -28,19 +29,26 @@ export function butterflyTimesI(e: Emitter, a: Complex, b: Complex): [Complex, C
 	];
 }
 
-/** a + i b */
-export function addTimesI(e: Emitter, a: Complex, b: Complex): Complex {
-	return { re: e.sub(a.re, b.im), im: e.add(a.im, b.re) };
-}
-
-/** a - i b */
-export function subTimesI(e: Emitter, a: Complex, b: Complex): Complex {
-	return { re: e.add(a.re, b.im), im: e.sub(a.im, b.re) };
-}
-
 /** w z */
 export function mul(e: Emitter, w: Complex, z: Complex): Complex {
 	return { re: e.subProduct(e.mul(w.re, z.re), w.im, z.im), im: e.addProduct(e.mul(w.re, z.im), w.im, z.re) };
+}
+
+/** Multiplies the real parts, and the imaginary parts. In a butterfly, this costs nothing. */
+export function mulParts(e: Emitter, x: Complex, y: Complex): Complex {
+	const butterflyWith = (a: Complex): [Complex, Complex] => {
+		const [sumRe, differenceRe] = [e.addProduct(a.re, x.re, y.re), e.subProduct(a.re, x.re, y.re)];
+		return [
+			{ re: sumRe, im: e.addProduct(a.im, x.im, y.im) },
+			{ re: differenceRe, im: e.subProduct(a.im, x.im, y.im) },
+		];
+	};
+	return { re: e.mul(x.re, y.re), im: e.mul(x.im, y.im), butterflyWith };
+}
+
+/** x z, where x is real */
+export function scaled(e: Emitter, x: Vector, z: Complex): Complex {
+	return mulParts(e, { re: x, im: x }, z);
 }
 
 /** sum + w z */

@@ -7,18 +7,7 @@
 // iw and + iw. To do so, it multiplies the four quarters of the coefficients by 1 and the twiddles
 // w, w^2, w^3, and then does DFTs of 4 points. Stages of other radices work in the same way.
 import { binOrder } from "../points.ts";
-import {
-	add,
-	addScaled,
-	addTimesI,
-	butterfly,
-	butterflyTimesI,
-	mapParts,
-	mul,
-	mulConjugate,
-	sub,
-	subTimesI,
-} from "./complex.ts";
+import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, scaled, mulConjugate } from "./complex.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";
 
@@ -53,12 +42,57 @@ export function transformAt(
 	transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z));
 }
 
+/**
+ * Two radix-4 stages for the 16 complex vectors at the addresses. These nearly fit the registers of
+ * AVX-512, which saves half of the loads and stores. A butterfly of the inner stage works on a
+ * quarter of them, and one of the outer stage across the quarters.
+ */
+export function transformSixteen(
+	e: Emitter,
+	direction: Direction,
+	addresses: readonly string[],
+	outerTwiddles: readonly Complex[],
+	innerTwiddlesOf: (quarter: number) => readonly Complex[],
+): void {
+	const outer = { indexOf: (i: number, k: number) => i + 4 * k, twiddlesOf: () => outerTwiddles };
+	const inner = { indexOf: (i: number, k: number) => 4 * i + k, twiddlesOf: innerTwiddlesOf };
+	const [first, second] = direction === "forward" ? [outer, inner] : [inner, outer];
+	const between = range(4).map((i) => {
+		const values = range(4).map((k) => e.loadComplex(at(addresses, first.indexOf(i, k))));
+		return transformNode(e, direction, values, first.twiddlesOf(i));
+	});
+	for (const i of range(4)) {
+		const values = between.map((results) => at(results, i));
+		for (const [k, z] of transformNode(e, direction, values, second.twiddlesOf(i)).entries())
+			e.storeComplex(at(addresses, second.indexOf(i, k)), z);
+	}
+}
+
 /** The DFT: bin q is the sum of a[k] * exp(2 pi i k q / T) over all k. */
 export function forward(e: Emitter, a: readonly Complex[]): Complex[] {
-	if (a.length === 4) return forward4(e, a);
-	if (a.length === 8) return forward8(e, a);
-	const bins = dft(e, a);
-	return binOrder(a.length).map((bin) => at(bins, bin));
+	return a.length === 4 || a.length === 8 ? forwardFromPairs(e, butterflies(e, a)) : inBinOrder(dft(e, a));
+}
+
+function inBinOrder(bins: readonly Complex[]): Complex[] {
+	return binOrder(bins.length).map((bin) => at(bins, bin));
+}
+
+/** The sum and the difference of two points. */
+type Pair = readonly [sum: Complex, difference: Complex];
+
+/** If T is 4, 8 or odd, the DFT begins with butterflies of these points. */
+function pairsOf(points: number): (readonly [number, number])[] {
+	return range(Math.floor(points / 2)).map((k) => (points % 2 === 0 ? [k, k + points / 2] : [k + 1, points - k - 1]));
+}
+
+function butterflies(e: Emitter, a: readonly Complex[]): Pair[] {
+	return pairsOf(a.length).map(([k, l]) => butterfly(e, at(a, k), at(a, l)));
+}
+
+/** The rest of such a DFT. `unpaired` is point 0 if T is odd. */
+function forwardFromPairs(e: Emitter, pairs: readonly Pair[], unpaired?: Complex): Complex[] {
+	if (unpaired !== undefined) return inBinOrder(oddDft(e, unpaired, pairs));
+	return pairs.length === 2 ? forward4(e, pairs) : forward8(e, pairs);
 }
 
 /** The inverse of forward(), multiplied by T. */
@@ -77,6 +111,8 @@ export function inverse(e: Emitter, bins: readonly Complex[]): Complex[] {
  * with 7.
  */
 const MAX_INTERLEAVED_COLUMNS = 5;
+/** Operations between the starts of two pairs of points that inverseAndForward() interleaves. */
+const PAIR_LAG = 8;
 
 /**
  * Does inverse(), then `convert` for each point, then forward(), and passes each result to `store`.
@@ -85,7 +121,7 @@ const MAX_INTERLEAVED_COLUMNS = 5;
  * columns (primeFactorDft()). The inverse transforms the rows and then the columns; the forward one
  * here takes the columns first. The columns of both tables have the same points: for T = 6 these
  * are 0 and 3, 1 and 4, 2 and 5. So each column goes through inverse, convert and forward at once,
- * and fewer values have to leave the registers.
+ * and fewer values have to leave the registers. For other T, pairs of points do that.
  */
 export function inverseAndForward(
 	e: Emitter,
@@ -95,9 +131,20 @@ export function inverseAndForward(
 ): void {
 	const points = bins.length;
 	const f = coprimeFactor(points);
+	if (points === 9) return inverseAndForward9(e, bins, convert, store);
 	if (f === undefined) {
 		const values = inverse(e, bins);
-		return forward(e, e.interleave(values.map((value, k) => () => convert(value, k)))).forEach(store);
+		const converted = (k: number) => () => convert(at(values, k), k);
+		const unpaired = points % 2 === 0 ? undefined : converted(0)();
+		const pairSteps = pairsOf(points).map((pair) => () => {
+			const [a, b] = e.interleave(pair.map(converted)) as [Complex, Complex];
+			return butterfly(e, a, b);
+		});
+		// Each pair needs the registers of two interleaved functions.
+		const pairs = e.avx512
+			? e.interleave(pairSteps, PAIR_LAG)
+			: [pairSteps.slice(0, 2), pairSteps.slice(2)].flatMap((steps) => e.interleave(steps, PAIR_LAG));
+		return forwardFromPairs(e, pairs, unpaired).forEach(store);
 	}
 	const g = points / f;
 	const order = binOrder(points);
@@ -122,12 +169,76 @@ export function inverseAndForward(
 }
 
 /**
+ * The same for T = 9, as two stages of radix 3. The columns have the points 0 3 6, 1 4 7 and 2 5 8.
+ * The inverse DFT is the forward one with the real and imaginary parts swapped.
+ */
+function inverseAndForward9(
+	e: Emitter,
+	bins: readonly Complex[],
+	convert: (value: Complex, point: number) => Complex,
+	store: (value: Complex, index: number) => void,
+): void {
+	const order = binOrder(9);
+	const three = range(3);
+	const rows = three.map((i) =>
+		twistedDft3(
+			e,
+			0,
+			three.map((j) => swapParts(at(bins, order.indexOf(i + 3 * j)))),
+		),
+	);
+	const columns = e.interleave(
+		three.map((j) => () => {
+			const values = twistedDft3(
+				e,
+				j,
+				rows.map((row) => at(row, j)),
+			);
+			return twistedDft3(e, 0, e.interleave(values.map((z, i) => () => convert(swapParts(z), j + 3 * i))));
+		}),
+	);
+	for (const i of three)
+		twistedDft3(
+			e,
+			i,
+			columns.map((column) => at(column, i)),
+		).forEach((z, j) => store(z, order.indexOf(i + 3 * j)));
+}
+
+/**
+ * The DFT of a[0], a[1] w and a[2] w^2, where w = exp(2 pi i ninths / 9). A factor cos t + i sin t
+ * is cos t (1 + i tan t), and the cosines are folded into later operations (S. Goedecker, 1997).
+ */
+function twistedDft3(e: Emitter, ninths: number, a: readonly Complex[]): Complex[] {
+	const rotated = (k: number): Complex => {
+		const [cos, sin] = exactRoot(k * ninths, 9);
+		const tangent = e.constant(sin / cos);
+		const { re, im } = at(a, k);
+		return { re: e.subProduct(re, tangent, im), im: e.addProduct(im, tangent, re) };
+	};
+	const [cos] = exactRoot(ninths, 9);
+	const ratio = exactRoot(2 * ninths, 9)[0] / cos;
+	const [sum, difference] =
+		ninths === 0
+			? butterfly(e, at(a, 1), at(a, 2))
+			: butterfly(e, rotated(1), scaled(e, e.constant(ratio), rotated(2)));
+	const first = ninths === 0 ? add(e, at(a, 0), sum) : addScaled(e, at(a, 0), e.constant(cos), sum);
+	const even = addScaled(e, at(a, 0), e.constant(-cos / 2), sum);
+	const [plus, minus] = butterfly(e, even, scaled(e, e.constant(cos * exactRoot(1, 3)[1]), swapParts(difference)));
+	return [first, { re: minus.re, im: plus.im }, { re: plus.re, im: minus.im }];
+}
+
+function swapParts({ re, im }: Complex): Complex {
+	return { re: im, im: re };
+}
+
+/**
  * The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ...
  */
 function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
 	const factor = coprimeFactor(a.length);
-	return factor === undefined ? oddDft(e, a) : primeFactorDft(e, a, factor);
+	return factor === undefined ? oddDft(e, at(a, 0), butterflies(e, a)) : primeFactorDft(e, a, factor);
 }
 
 /** The DFT of input(0) ... input(count - 1). */
@@ -157,18 +268,17 @@ function primeFactorDft(e: Emitter, a: readonly Complex[], f: number): Complex[]
  * T/2, bins q and T - q are even + i odd and even - i odd:
  *     even = a[0] + sum of cos t * (a[k] + a[T - k])     odd = sum of sin t * (a[k] - a[T - k])
  */
-function oddDft(e: Emitter, a: readonly Complex[]): Complex[] {
-	const points = a.length;
-	const half = (points - 1) / 2;
+function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Complex[] {
+	const half = pairs.length;
+	const points = 2 * half + 1;
 	const ks = range(half).map((i) => i + 1);
-	const pairs = ks.map((k) => butterfly(e, at(a, k), at(a, points - k)));
 	const sums = pairs.map(([sum]) => sum);
 	const differences = pairs.map(([, difference]) => difference);
 	const cosines = ks.map((k) => e.constant(exactRoot(k, points)[0]));
 	const sines = ks.map((k) => e.constant(exactRoot(k, points)[1]));
-	const bins: Complex[] = [sums.reduce((total, sum) => add(e, total, sum), at(a, 0))];
+	const bins: Complex[] = [sums.reduce((total, sum) => add(e, total, sum), first)];
 	for (const q of ks) {
-		let even = at(a, 0);
+		let even = first;
 		let odd: Complex | undefined;
 		for (const k of ks) {
 			const angle = (k * q) % points;
@@ -195,9 +305,8 @@ function oddDft(e: Emitter, a: readonly Complex[]): Complex[] {
  * The bins are in the order 0 2 1 3. Here and below, s02 is the sum of the values 0 and 2, d02
  * their difference, and so on.
  */
-function forward4(e: Emitter, a: readonly Complex[]): Complex[] {
-	const [s02, d02] = butterfly(e, at(a, 0), at(a, 2));
-	const [s13, d13] = butterfly(e, at(a, 1), at(a, 3));
+function forward4(e: Emitter, pairs: readonly Pair[]): Complex[] {
+	const [[s02, d02], [s13, d13]] = pairs as [Pair, Pair];
 	return [...butterfly(e, s02, s13), ...butterflyTimesI(e, d02, d13)];
 }
 
@@ -213,37 +322,32 @@ function inverse4(e: Emitter, y: readonly Complex[]): Complex[] {
  * The bins are in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each
  * multiplied by exp(2 pi i k / 8).
  */
-function forward8(e: Emitter, a: readonly Complex[]): Complex[] {
-	const sums = [0, 1, 2, 3].map((i) => add(e, at(a, i), at(a, i + 4)));
-	const [d0, d1, d2, d3] = [0, 1, 2, 3].map((i) => sub(e, at(a, i), at(a, i + 4))) as [
-		Complex,
-		Complex,
-		Complex,
-		Complex,
-	];
-	const even = forward4(e, sums);
+function forward8(e: Emitter, pairs: readonly Pair[]): Complex[] {
+	const even = forward(
+		e,
+		pairs.map(([sum]) => sum),
+	);
+	const [d0, d1, d2, d3] = pairs.map(([, difference]) => difference) as [Complex, Complex, Complex, Complex];
 	const sqrtHalf = e.constant(Math.SQRT1_2);
-	// d1 exp(2 pi i / 8) is b1, and d3 exp(2 pi i 3 / 8) is -n.re + i n.im. The rest is forward4(),
-	// with that sign folded in.
-	const b1 = { re: e.mul(sqrtHalf, e.sub(d1.re, d1.im)), im: e.mul(sqrtHalf, e.add(d1.re, d1.im)) };
-	const n = { re: e.mul(sqrtHalf, e.add(d3.re, d3.im)), im: e.mul(sqrtHalf, e.sub(d3.re, d3.im)) };
-	const s02 = addTimesI(e, d0, d2);
-	const d02 = subTimesI(e, d0, d2);
-	const s13 = { re: e.sub(b1.re, n.re), im: e.add(b1.im, n.im) };
-	const d13 = { re: e.add(b1.re, n.re), im: e.sub(b1.im, n.im) };
-	return [...even, ...butterfly(e, s02, s13), ...butterflyTimesI(e, d02, d13)];
+	// The rest is a DFT of 4 points. With u = d1 + i d3 and v = d1 - i d3, the sum of its points 1 and
+	// 3 is sqrtHalf (1 + i) u, and i times their difference is -sqrtHalf (1 - i) v.
+	const [s02, d02] = butterflyTimesI(e, d0, d2);
+	const [u, v] = butterflyTimesI(e, d1, d3);
+	const s13 = scaled(e, sqrtHalf, { re: e.sub(u.re, u.im), im: e.add(u.re, u.im) });
+	const negated = scaled(e, sqrtHalf, { re: e.add(v.re, v.im), im: e.sub(v.im, v.re) });
+	return [...even, ...butterfly(e, s02, s13), ...butterfly(e, d02, negated).toReversed()];
 }
 
 function inverse8(e: Emitter, y: readonly Complex[]): Complex[] {
 	const [s0, s1, s2, s3] = inverse4(e, y.slice(0, 4)) as [Complex, Complex, Complex, Complex];
 	const sqrtHalf = e.constant(Math.SQRT1_2);
-	const [a0, m1, m2, m3] = inverse4(e, y.slice(4)) as [Complex, Complex, Complex, Complex];
-	// m1 exp(-2 pi i / 8) is a1, and m3 exp(-2 pi i 3 / 8) is -n.
-	const a1 = { re: e.mul(sqrtHalf, e.add(m1.re, m1.im)), im: e.mul(sqrtHalf, e.sub(m1.im, m1.re)) };
-	const n = { re: e.mul(sqrtHalf, e.sub(m3.re, m3.im)), im: e.mul(sqrtHalf, e.add(m3.re, m3.im)) };
-	const sums = [add(e, s0, a0), add(e, s1, a1), subTimesI(e, s2, m2), sub(e, s3, n)];
-	const differences = [sub(e, s0, a0), sub(e, s1, a1), addTimesI(e, s2, m2), add(e, s3, n)];
-	return [...sums, ...differences];
+	const [m0, m1, m2, m3] = inverse4(e, y.slice(4)) as [Complex, Complex, Complex, Complex];
+	const [a0, a4] = butterfly(e, s0, m0);
+	// These are m1 exp(-2 pi i / 8), and -m3 exp(-2 pi i 3 / 8).
+	const [a1, a5] = butterfly(e, s1, scaled(e, sqrtHalf, { re: e.add(m1.re, m1.im), im: e.sub(m1.im, m1.re) }));
+	const [a6, a2] = butterflyTimesI(e, s2, m2);
+	const [a7, a3] = butterfly(e, s3, scaled(e, sqrtHalf, { re: e.sub(m3.re, m3.im), im: e.add(m3.re, m3.im) }));
+	return [a0, a1, a2, a3, a4, a5, a6, a7];
 }
 
 /** The difference between sqrt(3)/2 and the nearest double. */
@@ -288,7 +392,7 @@ export function transformMirrorNode(
 	node: readonly Complex[],
 	twiddles: Twiddles,
 ): Complex[] {
-	const swapped = (values: readonly Complex[]): Complex[] => values.map(({ re, im }) => ({ re: im, im: re }));
+	const swapped = (values: readonly Complex[]): Complex[] => values.map(swapParts);
 	return direction === "forward"
 		? swapped(transformNode(e, direction, swapped(node), twiddles)).toReversed()
 		: swapped(transformNode(e, direction, swapped(node.toReversed()), twiddles));

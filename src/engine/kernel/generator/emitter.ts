@@ -14,6 +14,11 @@ export type { Vector } from "../description.ts";
 export interface Complex {
 	readonly re: Vector;
 	readonly im: Vector;
+	/**
+	 * A product may have this shortcut for a + this and a - this, which uses its factors. If nothing
+	 * else reads the product, the compiler for machine code removes it.
+	 */
+	readonly butterflyWith?: (a: Complex) => [Complex, Complex];
 }
 
 export const BYTES_PER_DOUBLE = 8;
@@ -220,6 +225,18 @@ export class Emitter {
 		if (!this.native) return;
 		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES)
 			this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
+	}
+
+	/**
+	 * Calls `emit`, and distributes the prefetches that `prefetch` emits evenly over its code. Many
+	 * at once would delay the loads behind them.
+	 */
+	withPrefetches(prefetch: (() => void) | undefined, emit: () => void): void {
+		if (prefetch === undefined) return emit();
+		const timed = [prefetch, emit].flatMap((each) =>
+			this.#capture(each).items.map((item, i, { length }) => ({ item, time: (i + 0.5) / length })),
+		);
+		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
 	}
 
 	loadComplex(pointer: string, offset = 0): Complex {

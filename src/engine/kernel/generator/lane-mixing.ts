@@ -13,22 +13,52 @@
 // pair, the mirror row, has its lanes reversed after mixing, so that conjugate points are in the
 // same lane. The emitted pointer `roots` leads to the row's factors for this stage, from
 // ../../transform/roots.ts.
+import type { Broadcast } from "../description.ts";
 import { CONSTANTS } from "../kernel.ts";
 import { add, addMul, addScaled, mapParts, mul, sub } from "./complex.ts";
 import type { Direction } from "./dft.ts";
 import { type Complex, type Emitter, range } from "./emitter.ts";
 
 /**
- * Emits mixLanes(), unmixLanes() and unmixLanesMirrored() for the `columns` vectors at p. With 8
- * lanes there is also mixLanesMirrored(); otherwise the table of roots reverses the lanes. In
- * machine code, these functions also prefetch half a row at `nextRow`.
+ * Emits mixLanes() and unmixLanes() for the `columns` vectors at p, and their variants "Mirrored".
+ * Where those are the same, the table of roots reverses the lanes. In machine code, these functions
+ * also prefetch half a row at `nextRow`.
  */
 export function emitLaneMixing(e: Emitter): void {
 	if (e.avx512) return emitAvx512Mixing(e);
-	if (e.native) return emitAvx2Mixing(e);
+	const emitAlias = (name: string): void =>
+		e.line(`function ${name}Mirrored(${PARAMETERS}): void { ${name}(p, columns, roots, nextRow); }`);
+	emitAlias("mixLanes");
+	if (e.native) {
+		for (const direction of ["forward", "inverse"] as const) emitAvx2Mixing(e, direction);
+		return emitAlias("unmixLanes");
+	}
 	emitPortableMixing(e);
 	emitUnmixing(e, "unmixLanes", (lane) => lane);
 	emitUnmixing(e, "unmixLanesMirrored", (lane) => e.lanes - 1 - lane);
+}
+
+const PARAMETERS = "p: usize, columns: i32, roots: usize, nextRow: usize";
+
+/** Emits the mixing and unmixing of single vectors of one row, in machine code. */
+export interface RowMixer {
+	/** Mixes the complex vector that is `offset` doubles after the pointer. */
+	readonly mix: (pointer: string, offset: number) => Complex;
+	readonly unmix: (z: Complex) => Complex;
+}
+
+/** Loads the roots of a row from the pointer `roots`, and returns its mixer. */
+export type LaneMixer = (roots: string, isMirrored?: boolean) => RowMixer;
+
+/** Loads the constants that all rows share. For machine code only. */
+export function laneMixer(e: Emitter): LaneMixer {
+	return e.avx512 ? avx512Mixer(e) : avx2Mixer(e);
+}
+
+/** Loads the lower (0) or the upper (1) half of a complex vector into both halves. */
+function loadHalf(e: Emitter, pointer: string, offset: number, half: number): Complex {
+	const start = offset + (half * e.lanes) / 2;
+	return { re: e.load(pointer, start, "half"), im: e.load(pointer, start + e.lanes, "half") };
 }
 
 /**
@@ -37,7 +67,7 @@ export function emitLaneMixing(e: Emitter): void {
  */
 function emitPortableMixing(e: Emitter): void {
 	const { lanes } = e;
-	e.block("function mixLanes(p: usize, columns: i32, roots: usize, nextRow: usize): void", () => {
+	e.block(`function mixLanes(${PARAMETERS}): void`, () => {
 		const powers = range(lanes - 1).map((i) => e.loadComplex("roots", i * 2 * lanes));
 		e.block("for (let v: i32 = 0; v < columns; v++)", () => {
 			let sum = broadcastLane(e, 0);
@@ -58,15 +88,11 @@ const AVX2_UNROLL_COUNT = 4;
 /** Operations between the starts of two interleaved vectors. */
 const AVX2_LAG = 8;
 
-/**
- * For machine code with 4 lanes. Mixing computes (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3]
- * zeta(l)^2). The two lanes in each half of a vector have the same zeta(l)^2, so they compute one
- * bracket each, and then both take both. Unmixing is a butterfly between neighbouring lanes, and
- * one between the halves whose factors include the twiddles and the order of the lanes.
- */
-function emitAvx2Mixing(e: Emitter): void {
-	const rootAt = (index: number): Complex => e.loadComplex("roots", index * 2 * e.lanes);
-	const emitLoop = (convert: (offset: number) => Complex): void =>
+function emitAvx2Mixing(e: Emitter, direction: Direction): void {
+	e.block(`function ${direction === "forward" ? "mixLanes" : "unmixLanes"}(${PARAMETERS}): void`, () => {
+		const { mix, unmix } = avx2Mixer(e)("roots");
+		const convert = (offset: number) =>
+			direction === "forward" ? mix("p", offset) : unmix(e.loadComplex("p", offset));
 		e.block(`for (let v: i32 = 0; v < columns; v += ${AVX2_UNROLL_COUNT})`, () => {
 			const bytes = AVX2_UNROLL_COUNT * e.complexBytes;
 			e.prefetch("nextRow", 0, bytes / 2);
@@ -77,33 +103,35 @@ function emitAvx2Mixing(e: Emitter): void {
 			);
 			e.line(`p += ${bytes}; nextRow += ${bytes / 2};`);
 		});
-	const parameters = "p: usize, columns: i32, roots: usize, nextRow: usize";
-	e.block(`function mixLanes(${parameters}): void`, () => {
-		const [zeta, square] = [rootAt(0), rootAt(1)];
-		// Two neighbouring lanes, in both halves of a vector.
-		const pairAt = (offset: number): Complex => ({
-			re: e.load("p", offset, "pair"),
-			im: e.load("p", offset + e.lanes, "pair"),
-		});
-		emitLoop((offset) => {
-			const brackets = addMul(e, pairAt(offset), square, pairAt(offset + 2));
-			const first = mapParts(brackets, (part) => e.operation("evenLanes", part));
-			const second = mapParts(brackets, (part) => e.operation("oddLanes", part));
-			return addMul(e, first, zeta, second);
-		});
 	});
-	e.block(`function unmixLanes(${parameters}): void`, () => {
-		const signs = e.load("g_constants", CONSTANTS.signs);
-		const [own, other] = [rootAt(4), rootAt(5)];
-		emitLoop((offset) => {
-			const z = e.loadComplex("p", offset);
-			const neighbours = mapParts(z, (part) => e.operation("swapNeighbours", part));
-			const y = addScaled(e, neighbours, signs, z);
-			const swapped = mapParts(y, (part) => e.operation("innerHalves", part));
-			return addMul(e, mul(e, own, y), other, swapped);
-		});
-	});
-	e.line(`function unmixLanesMirrored(${parameters}): void { unmixLanes(p, columns, roots, nextRow); }`);
+}
+
+/**
+ * With 4 lanes, mixing computes (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3] zeta(l)^2). The two
+ * lanes in each half of a vector have the same zeta(l)^2, so they compute one bracket each, and then
+ * both take both. Unmixing is a butterfly between neighbouring lanes, and one between the halves
+ * whose factors include the twiddles and the order of the lanes.
+ */
+function avx2Mixer(e: Emitter): LaneMixer {
+	const signs = e.load("g_constants", CONSTANTS.signs);
+	return (roots) => {
+		const rootAt = (index: number): Complex => e.loadComplex(roots, index * 2 * e.lanes);
+		const [zeta, square, own, other] = [rootAt(0), rootAt(1), rootAt(4), rootAt(5)];
+		return {
+			mix(pointer, offset) {
+				const brackets = addMul(e, loadHalf(e, pointer, offset, 0), square, loadHalf(e, pointer, offset, 1));
+				const first = mapParts(brackets, (part) => e.operation("evenLanes", part));
+				const second = mapParts(brackets, (part) => e.operation("oddLanes", part));
+				return addMul(e, first, zeta, second);
+			},
+			unmix(z) {
+				const neighbours = mapParts(z, (part) => e.operation("swapNeighbours", part));
+				const y = addScaled(e, neighbours, signs, z);
+				const swapped = mapParts(y, (part) => e.operation("innerHalves", part));
+				return addMul(e, mul(e, own, y), other, swapped);
+			},
+		};
+	};
 }
 
 /**
@@ -113,7 +141,7 @@ function emitAvx2Mixing(e: Emitter): void {
  */
 function emitUnmixing(e: Emitter, name: string, laneOf: (lane: number) => number): void {
 	const { lanes } = e;
-	e.block(`function ${name}(p: usize, columns: i32, roots: usize, nextRow: usize): void`, () => {
+	e.block(`function ${name}(${PARAMETERS}): void`, () => {
 		const alternating = e.load("g_constants", CONSTANTS.signs);
 		const realSigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + lanes) : undefined;
 		const imaginarySigns = lanes === 4 ? e.load("g_constants", CONSTANTS.signs + 2 * lanes) : undefined;
@@ -160,7 +188,7 @@ function emitAvx512Mixing(e: Emitter): void {
 		const name = direction === "forward" ? "mixLanes" : "unmixLanes";
 		for (const count of UNROLL_COUNTS) emitUnrolledMixing(e, count, `${name}${count}`, direction);
 		const wrapper = (suffix: string, parts: string) => `
-function ${name}${suffix}(p: usize, columns: i32, roots: usize, nextRow: usize): void {
+function ${name}${suffix}(${PARAMETERS}): void {
 	if (columns < ${many}) ${name}${few}(${parts}, columns, roots, nextRow);
 	else ${name}${many}(${parts}, columns, roots, nextRow);
 }`;
@@ -170,12 +198,16 @@ function ${name}${suffix}(p: usize, columns: i32, roots: usize, nextRow: usize):
 
 function emitUnrolledMixing(e: Emitter, count: number, name: string, direction: Direction): void {
 	e.block(`function ${name}(re: usize, im: usize, columns: i32, roots: usize, nextRow: usize): void`, () => {
-		const mixer = laneMixer(e);
-		const roots = mixer.loadRoots(direction, "roots");
+		const { mixHalves, unmix } = avx512Mixer(e)("roots");
 		const mixVector = (vector: number): void => {
 			const offset = vector * 2 * e.lanes;
+			const load = (start: number, broadcast: Broadcast): Complex => ({
+				re: e.load("re", offset + start, broadcast),
+				im: e.load("im", offset + start, broadcast),
+			});
 			e.prefetch("nextRow", (vector * e.complexBytes) / 2);
-			const { re, im } = mixer.mix({ re: e.load("re", offset), im: e.load("im", offset) }, roots);
+			const { re, im } =
+				direction === "forward" ? mixHalves(load(0, "half"), load(e.lanes / 2, "half")) : unmix(load(0, false));
 			e.store("re", re, offset);
 			e.store("im", im, offset);
 		};
@@ -194,26 +226,12 @@ function emitUnrolledMixing(e: Emitter, count: number, name: string, direction: 
 const ROTATED_LANES = 0b1000_1000;
 
 /**
- * A row's lane roots for one direction. In lane l, `own` is the factor for z[l], and `other` the
- * factor for z[l ^ 4].
+ * With 8 lanes, mixing multiplies z[l] by Z[l] = zeta(0)^l, and then does a radix-2 FFT of 8 points.
+ * Its three stages are exchanges: butterflies between the lanes l and l ^ 4, then l ^ 2, then l ^ 1.
+ * The first one includes the multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l + 4] z[l + 4],
+ * and lane l + 4 gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
  */
-interface LaneRoots {
-	readonly direction: Direction;
-	readonly own: Complex;
-	readonly other: Complex;
-	readonly isMirrored: boolean;
-}
-
-export type LaneMixer = ReturnType<typeof laneMixer>;
-
-/**
- * Emits the constants for mixing 8 lanes, and returns functions that emit the rest. Mixing
- * multiplies z[l] by Z[l] = zeta(0)^l, and then does a radix-2 FFT of 8 points. Its three stages
- * are exchanges: butterflies between the lanes l and l ^ 4, then l ^ 2, then l ^ 1. The first one
- * includes the multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l + 4] z[l + 4], and lane l + 4
- * gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
- */
-export function laneMixer(e: Emitter) {
+function avx512Mixer(e: Emitter) {
 	const neighbourSigns = e.load("g_constants", CONSTANTS.signs);
 	const pairSigns = e.load("g_constants", CONSTANTS.signs + e.lanes);
 	const rotated = e.constantMask(ROTATED_LANES);
@@ -230,39 +248,38 @@ export function laneMixer(e: Emitter) {
 		const [a, b] = rotation === "forward" ? [z, swapped] : [swapped, z];
 		return { re: e.where(rotated, result.re, "sub", a.im, b.im), im: e.where(rotated, result.im, "sub", b.re, a.re) };
 	};
-	/** Emits the exchange between l and l ^ 4: own * z + other * (z with its halves swapped). */
-	const exchangeHalves = (z: Complex, { own, other }: LaneRoots): Complex => {
-		const swapped = mapParts(z, (part) => e.operation("swapHalves", part));
-		const product = { re: e.mul(own.re, z.re), im: e.mul(own.re, z.im) };
-		const first = { re: e.subProduct(product.re, own.im, z.im), im: e.addProduct(product.im, own.im, z.re) };
-		const second = addScaled(e, first, other.re, swapped);
-		return { re: e.subProduct(second.re, other.im, swapped.im), im: e.addProduct(second.im, other.im, swapped.re) };
+	/** Emits v a + w b, with the two parts side by side. */
+	const combine = (v: Complex, a: Complex, w: Complex, b: Complex): Complex => {
+		const product = mapParts(a, (part) => e.mul(v.re, part));
+		const first = { re: e.subProduct(product.re, v.im, a.im), im: e.addProduct(product.im, v.im, a.re) };
+		const second = addScaled(e, first, w.re, b);
+		return { re: e.subProduct(second.re, w.im, b.im), im: e.addProduct(second.im, w.im, b.re) };
 	};
 
-	return {
-		/** Loads a row's lane roots from the pointer `roots`. */
-		loadRoots(direction: Direction, roots: string, isMirrored = false): LaneRoots {
-			const first = direction === "forward" ? 0 : 4 * e.lanes;
-			return {
-				direction,
-				own: e.loadComplex(roots, first),
-				other: e.loadComplex(roots, first + 2 * e.lanes),
-				isMirrored,
-			};
-		},
-		/** Mixes (forward) or unmixes the lanes of one vector. */
-		mix(vector: Complex, roots: LaneRoots): Complex {
-			const { direction, isMirrored } = roots;
-			// Swapping the real and imaginary parts before and after gives the conjugate transform, which
-			// mirror rows need.
-			const flip = ({ re, im }: Complex): Complex => (isMirrored ? { re: im, im: re } : { re, im });
-			const z = flip(vector);
-			if (direction === "forward") {
-				const afterPairs = exchange(exchangeHalves(z, roots), "swapPairs", direction);
-				return flip(exchange(afterPairs, "swapNeighbours"));
-			}
-			const afterPairs = exchange(exchange(z, "swapNeighbours", direction), "swapPairs");
-			return flip(exchangeHalves(afterPairs, roots));
-		},
+	return (roots: string, isMirrored = false) => {
+		const rootAt = (index: number): Complex => e.loadComplex(roots, index * 2 * e.lanes);
+		const [lower, upper, own, other] = [rootAt(0), rootAt(1), rootAt(2), rootAt(3)];
+		// Swapping the real and imaginary parts before and after gives the conjugate transform, which
+		// mirror rows need.
+		const flip = ({ re, im }: Complex): Complex => (isMirrored ? { re: im, im: re } : { re, im });
+		const mixHalves = (a: Complex, b: Complex): Complex =>
+			flip(exchange(exchange(combine(lower, flip(a), upper, flip(b)), "swapPairs", "forward"), "swapNeighbours"));
+		return {
+			/** Mixes a vector, given each of its halves in both halves of a vector. */
+			mixHalves,
+			mix: (pointer: string, offset: number) =>
+				mixHalves(loadHalf(e, pointer, offset, 0), loadHalf(e, pointer, offset, 1)),
+			unmix: (vector: Complex): Complex => {
+				const z = exchange(exchange(flip(vector), "swapNeighbours", "inverse"), "swapPairs");
+				return flip(
+					combine(
+						own,
+						z,
+						other,
+						mapParts(z, (part) => e.operation("swapHalves", part)),
+					),
+				);
+			},
+		};
 	};
 }

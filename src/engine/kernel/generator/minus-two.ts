@@ -89,7 +89,7 @@ export function emitSubtractTwo(e: Emitter): void {
 			const word = {
 				weight: () => e.mul(e.load("rowWeights"), column(COLUMN_WEIGHTS.weight)),
 				inverseBase: () => column(COLUMN_WEIGHTS.inverseBase),
-				magic: selectByFlag(e, constants, "magic", FLAGS.overflows),
+				magic: selectByFlag(e, "magic", FLAGS.overflows),
 			};
 			// The unit vector clears all lanes except the word's.
 			const weight = e.mul(trueWeight(e, constants, word), e.load("unitVector"));

@@ -30,6 +30,7 @@ import {
 } from "./dft.ts";
 import { at, type Complex, type Emitter } from "./emitter.ts";
 import { emitLaneMixing } from "./lane-mixing.ts";
+import { BLOCK_COLUMNS, emitLongRows, IS_LONG } from "./long-rows.ts";
 import {
 	IS_SQUARING,
 	loadNode,
@@ -57,41 +58,40 @@ export function emitRowPass(e: Emitter): void {
 	if (!e.independentLanes) emitLaneMixing(e);
 	for (const operation of POINT_OPERATIONS) emitLastStage(e, operation);
 	emitLastStage(e, "multiply", "Difference");
-	const hasShortRows = e.native && !e.independentLanes;
-	if (hasShortRows) emitLastStage(e, "square", "Within");
+	if (hasFastRows(e)) emitLastStage(e, "square", "Within");
 	emitRowSubtraction(e);
 	emitWholeRows(e);
 	emitPairs(e);
 	emitSpecialRows(e);
-	if (hasShortRows) emitShortRows(e);
+	if (hasFastRows(e)) {
+		emitShortRows(e);
+		emitLongRows(e);
+	}
 	const shortPass = `if (${IS_SQUARING} && g_rowStages ${e.avx512 ? "<=" : "=="} 2) { squareShortRows(); return; }`;
 	e.line(`
 function rowPass(operation: i32): void {
-	${hasShortRows ? shortPass : ""}
+	${hasFastRows(e) ? shortPass : ""}
 	processSpecialRows(operation);
 	for (let i: i32 = 0; i < g_pairCount; i++) processPair(i, min(i + 1, g_pairCount - 1), operation);
 }
 export function prepareMultiplier(): void {
 	for (let s: i32 = 0; s < g_specialRows; s++) {
 		const p = g_multiplier + specialRow(s) * g_pitch;
-		forwardRow(p, specialRow(s), g_rowStages, p);
+		forwardRow(p, specialRow(s), g_rowStages, 0, p);
 	}
 	for (let i: i32 = 0; i < g_pairCount; i++) {
 		const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
 		const p = g_multiplier + r * g_pitch; const m = g_multiplier + mirror * g_pitch;
-		forwardRow(p, r, g_rowStages, p);
-		${forwardMirrorName(e)}(m, mirror, g_rowStages, m);
+		forwardRow(p, r, g_rowStages, 0, p);
+		forwardRow(m, mirror, g_rowStages, 1, m);
 	}
 }
 `);
 }
 
-/**
- * For a single residue, mirror rows have their lanes reversed. With AVX-512 this needs a variant of
- * forwardRow(); otherwise the table of roots does it.
- */
-function forwardMirrorName(e: Emitter): string {
-	return e.avx512 && !e.independentLanes ? "forwardMirrorRow" : "forwardRow";
+/** Whether the kernel has the code of short-rows.ts and long-rows.ts. */
+function hasFastRows(e: Emitter): boolean {
+	return e.native && !e.independentLanes;
 }
 
 /**
@@ -118,7 +118,8 @@ function emitRowStage(e: Emitter, direction: Direction): void {
  * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of
  * four vectors. p moves forward through a row, and m backward from the end of the mirror row. The
  * variant "Difference" subtracts the subtrahend from the multiplier. In the variant "Within", p and
- * m are the two ends of special row 1, whose mirror points are in reversed lanes.
+ * m are the two ends of special row 1, whose mirror points are in reversed lanes. Machine
+ * code prefetches `ahead` bytes after p.
  */
 function emitLastStage(e: Emitter, operation: PointOperation, variant: "" | "Difference" | "Within" = ""): void {
 	const isProduct = operation === "multiply";
@@ -129,23 +130,27 @@ function emitLastStage(e: Emitter, operation: PointOperation, variant: "" | "Dif
 		return loadNode(e, pointer).map((z, leaf) => sub(e, z, at(subtrahend, leaf)));
 	};
 	e.block(
-		`function ${name}(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void`,
+		`function ${name}(p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize, ahead: usize): void`,
 		() => {
 			const rowTwiddles = loadTwiddles(e, "rowTwiddles");
 			const oneQuarter = e.constant(0.25);
 			const toMirrorLanes = variant === "Within" ? mirrorLanes(e, 1) : undefined;
 			const matchLanes = (node: readonly Complex[]) => (toMirrorLanes === undefined ? node : node.map(toMirrorLanes));
 			if (variant === "Difference") e.line("const toSubtrahend: usize = g_subtrahend - g_multiplier;");
+			const prefetch =
+				hasFastRows(e) && variant !== "Within" ? () => e.prefetch("p + ahead", 0, e.nodeBytes) : undefined;
 			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 				e.line(`m -= ${e.nodeBytes};`);
 				if (isProduct) e.line(`m2 -= ${e.nodeBytes};`);
-				const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
-				const points = transformNode(e, "forward", loadNode(e, "p"), twiddles);
-				const mirrors = transformMirrorNode(e, "forward", matchLanes(loadNode(e, "m")), twiddles);
-				const multiplier = isProduct ? { points: loadMultiplier("p2"), mirrors: loadMultiplier("m2") } : undefined;
-				multiplyNodes(e, { points, mirrors }, multiplier, oneQuarter, twiddles[0]);
-				storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
-				storeNode(e, "m", matchLanes(transformMirrorNode(e, "inverse", mirrors, twiddles)));
+				e.withPrefetches(prefetch, () => {
+					const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
+					const points = transformNode(e, "forward", loadNode(e, "p"), twiddles);
+					const mirrors = transformMirrorNode(e, "forward", matchLanes(loadNode(e, "m")), twiddles);
+					const multiplier = isProduct ? { points: loadMultiplier("p2"), mirrors: loadMultiplier("m2") } : undefined;
+					multiplyNodes(e, { points, mirrors }, multiplier, oneQuarter, twiddles[0]);
+					storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
+					storeNode(e, "m", matchLanes(transformMirrorNode(e, "inverse", mirrors, twiddles)));
+				});
 				e.line(`p += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
 				if (isProduct) e.line(`p2 += ${e.nodeBytes};`);
 			});
@@ -167,51 +172,64 @@ function emitRowSubtraction(e: Emitter): void {
 }
 
 function emitWholeRows(e: Emitter): void {
-	const forwardRow = (name: string, mixLanes: string): string => `
-/** Mixes the lanes of row r, unless they hold separate residues, and does its first \`stages\` radix-4 stages. */
-function ${name}(p: usize, r: i32, stages: i32, nextRow: usize): void {
-	${e.independentLanes ? "" : `${mixLanes}(p, g_columns, laneRootsOf(r), nextRow);`}
-	if (stages > 0) forwardNode(p, 0, stages, g_columns, rowTwiddlesOf(r));
-}`;
-	const unmixLanes = `
-	if (mirrored != 0) unmixLanesMirrored(p, g_columns, laneRootsOf(r), nextRow);
-	else unmixLanes(p, g_columns, laneRootsOf(r), nextRow);`;
+	const next = e.rowTwiddlesBytes;
+	// For a single residue, mirror rows have their lanes reversed.
+	const acrossLanes = (name: string): string => {
+		const call = (suffix: string): string => `${name}${suffix}(p, g_columns, laneRootsOf(r), nextRow);`;
+		return e.independentLanes ? "" : `if (mirrored != 0) ${call("Mirrored")} else ${call("")}`;
+	};
+	const quarters = (direction: Direction): string => `
+		for (let i: i32 = 0; i < 4; i++) ${direction}Node(p + i * columns * ${e.complexBytes / 4}, 4 * node + i, stages - 1, columns >> 2, rowTwiddles + ${next});`;
+	const isBlock = `columns == ${BLOCK_COLUMNS} && stages > 1`;
+	const hasBlocks = hasFastRows(e) && e.avx512;
+	const wholeRow = "const columns = g_columns; const rowTwiddles = rowTwiddlesOf(r); const node: i32 = 0;";
+	const ifLong = (code: string): string => (hasFastRows(e) ? `if (${IS_LONG}) { ${code} return; }` : "");
 	e.line(`
 function laneRootsOf(r: i32): usize { return g_laneRoots + r * ${laneRootVectors(e.lanes) * e.complexBytes}; }
-function rowTwiddlesOf(r: i32): usize { return g_rowTwiddles + r * g_rowStages * ${e.rowTwiddlesBytes}; }
+function rowTwiddlesOf(r: i32): usize { return g_rowTwiddles + r * g_rowStages * ${next}; }
 
 /** Does the next \`stages\` stages for the node at p, which has \`columns\` vectors and the index \`node\` among the nodes of its size. */
 function forwardNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles: usize): void {
-	let quarter: usize = columns / 4 * ${e.complexBytes}; let nodes: i32 = 1;
+	let quarter: usize = columns * ${e.complexBytes / 4}; let nodes: i32 = 1;
 	if (stages > 1 && quarter > ${L1_CACHE_BYTES / 4}) {
 		rowForwardStage(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
-		for (let i: i32 = 0; i < 4; i++) forwardNode(p + i * quarter, 4 * node + i, stages - 1, columns / 4, rowTwiddles + ${e.rowTwiddlesBytes});
-	} else for (let s: i32 = 0; s < stages; s++) {
+		${quarters("forward")}
+		return;
+	}
+	${hasBlocks ? `if (${isBlock}) { forwardBlockStages(p, node, rowTwiddles); stages -= 2; rowTwiddles += ${2 * next}; nodes = 16; quarter = quarter >> 4; }` : ""}
+	for (; stages > 0; stages--) {
 		rowForwardStage(p, nodes, quarter, g_rowRoots + node * nodes * ${TWIDDLES_BYTES}, rowTwiddles);
-		rowTwiddles += ${e.rowTwiddlesBytes}; nodes = nodes * 4; quarter = quarter / 4;
+		rowTwiddles += ${next}; nodes = nodes * 4; quarter = quarter >> 2;
 	}
 }
 /** The inverse of forwardNode(), times 4 for each stage. */
 function inverseNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles: usize): void {
-	let quarter: usize = columns / 4 * ${e.complexBytes};
+	const quarter: usize = columns * ${e.complexBytes / 4};
 	if (stages > 1 && quarter > ${L1_CACHE_BYTES / 4}) {
-		for (let i: i32 = 0; i < 4; i++) inverseNode(p + i * quarter, 4 * node + i, stages - 1, columns / 4, rowTwiddles + ${e.rowTwiddlesBytes});
+		${quarters("inverse")}
 		rowInverseStage(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
-	} else {
-		let nodes: i32 = 1 << (2 * stages); quarter = quarter * 4 / nodes; rowTwiddles += stages * ${e.rowTwiddlesBytes};
-		for (let s: i32 = 0; s < stages; s++) {
-			rowTwiddles -= ${e.rowTwiddlesBytes}; nodes = nodes / 4;
-			rowInverseStage(p, nodes, quarter, g_rowRoots + node * nodes * ${TWIDDLES_BYTES}, rowTwiddles);
-			quarter = quarter * 4;
-		}
+		return;
 	}
+	const first: i32 = ${hasBlocks ? `${isBlock} ? 2 : 0` : 0};
+	for (let s: i32 = stages - 1; s >= first; s--) {
+		const nodes: i32 = 1 << (2 * s);
+		rowInverseStage(p, nodes, quarter >> (2 * s), g_rowRoots + node * nodes * ${TWIDDLES_BYTES}, rowTwiddles + s * ${next});
+	}
+	${hasBlocks ? "if (first > 0) inverseBlockStages(p, node, rowTwiddles);" : ""}
 }
-${forwardRow("forwardRow", "mixLanes")}
-${forwardMirrorName(e) === "forwardRow" ? "" : forwardRow("forwardMirrorRow", "mixLanesMirrored")}
+/** Mixes the lanes of row r, unless they hold separate residues, and does its first \`stages\` radix-4 stages. */
+function forwardRow(p: usize, r: i32, stages: i32, mirrored: i32, nextRow: usize): void {
+	${wholeRow}
+	${ifLong(`mixAndSplit(p, r, mirrored, nextRow); ${quarters("forward")}`)}
+	${acrossLanes("mixLanes")}
+	if (stages > 0) forwardNode(p, node, stages, columns, rowTwiddles);
+}
 /** The inverse of forwardRow(), times 4 for each stage, and times L if it unmixes the lanes. */
 function inverseRow(p: usize, r: i32, stages: i32, mirrored: i32, nextRow: usize): void {
-	if (stages > 0) inverseNode(p, 0, stages, g_columns, rowTwiddlesOf(r));
-	${e.independentLanes ? "" : unmixLanes}
+	${wholeRow}
+	${ifLong(`${quarters("inverse")} joinAndUnmix(p, r, mirrored, nextRow);`)}
+	if (stages > 0) inverseNode(p, node, stages, columns, rowTwiddles);
+	${acrossLanes("unmixLanes")}
 }`);
 }
 
@@ -225,9 +243,10 @@ function multiplierRow(r: i32, operation: i32, target: usize): usize {
 	return target;
 }
 /** Processes the nodes that start at p, and their mirror nodes, which end at m. */
-function rowProduct(operation: i32, p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize): void {
-	if (${IS_SQUARING}) rowSquare(p, m, 0, 0, nodes, roots, rowTwiddles);
-	else rowMultiply(p, m, p2, m2, nodes, roots, rowTwiddles);
+function rowProduct(operation: i32, p: usize, m: usize, p2: usize, m2: usize, nodes: i32, roots: usize, rowTwiddles: usize, ahead: usize): void {
+	if (${IS_SQUARING}) rowSquare(p, m, 0, 0, nodes, roots, rowTwiddles, ahead);
+	else if (operation == ${OPERATION.multiplyDifference}) rowMultiplyDifference(p, m, p2, m2, nodes, roots, rowTwiddles, ahead);
+	else rowMultiply(p, m, p2, m2, nodes, roots, rowTwiddles, ahead);
 }
 /** Processes pair i. Machine code for a single residue meanwhile prefetches this thread's next pair. */
 function processPair(i: i32, nextPair: i32, operation: i32): void {
@@ -237,12 +256,11 @@ function processPair(i: i32, nextPair: i32, operation: i32): void {
 	const bytes: usize = g_columns * ${e.complexBytes};
 	const next = g_pairs + nextPair * 8; const half: usize = bytes / 2;
 	const nextRow: usize = g_main + load<i32>(next) * g_pitch; const nextMirror: usize = g_main + load<i32>(next, 4) * g_pitch;
-	forwardRow(p, r, stages, nextRow);
-	${forwardMirrorName(e)}(m, mirror, stages, nextMirror);
+	${hasFastRows(e) ? `if (${IS_LONG}) { processLongPair(operation, r, mirror, nextRow, nextMirror); return; }` : ""}
+	forwardRow(p, r, stages, 0, nextRow);
+	forwardRow(m, mirror, stages, 1, nextMirror);
 	const p2: usize = g_multiplier + r * g_pitch; const m2: usize = g_multiplier + mirror * g_pitch + bytes;
-	const rowTwiddles = rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes};
-	if (operation == ${OPERATION.multiplyDifference}) rowMultiplyDifference(p, m + bytes, p2, m2, g_columns / 4, g_rowRoots, rowTwiddles);
-	else rowProduct(operation, p, m + bytes, p2, m2, g_columns / 4, g_rowRoots, rowTwiddles);
+	rowProduct(operation, p, m + bytes, p2, m2, g_columns >> 2, g_rowRoots, rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes}, 0);
 	// In machine code, mixing the lanes has prefetched the first half of the next rows.
 	inverseRow(p, r, stages, 0, nextRow + half);
 	inverseRow(m, mirror, stages, 1, nextMirror + half);

@@ -24,7 +24,7 @@ import {
 	TWIDDLES_BYTES,
 } from "./dft.ts";
 import { at, type Complex, type Emitter, range } from "./emitter.ts";
-import { laneMixer, type LaneMixer } from "./lane-mixing.ts";
+import { laneMixer, type LaneMixer, type RowMixer } from "./lane-mixing.ts";
 import { LEAVES, loadNode, multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
 import { firstLaneReplacer, mirrorLanes } from "./special-rows.ts";
 
@@ -42,17 +42,13 @@ function squareShortRows(): void {
 }`);
 }
 
-/** Mixes or unmixes the lanes of a node, with the twiddles at the pointer `roots`. */
-function mixNode(
-	e: Emitter,
-	mixer: LaneMixer,
-	direction: Direction,
-	node: Complex[],
-	roots: string,
-	isMirrored = false,
-): Complex[] {
-	const loaded = mixer.loadRoots(direction, roots, isMirrored);
-	return e.interleave(node.map((z) => () => mixer.mix(z, loaded)));
+/** Loads the node at the pointer, and mixes its lanes. */
+function mixNode(e: Emitter, { mix }: RowMixer, pointer: string): Complex[] {
+	return e.interleave(LEAVES.map((leaf) => () => mix(pointer, leaf * 2 * e.lanes)));
+}
+
+function unmixNode(e: Emitter, { unmix }: RowMixer, node: readonly Complex[]): Complex[] {
+	return e.interleave(node.map((z) => () => unmix(z)));
 }
 
 /**
@@ -68,18 +64,20 @@ function emitPairsOfFour(e: Emitter): void {
 				const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
 				const p = g_main + r * g_pitch; const m = g_main + mirror * g_pitch;
 				const roots = laneRootsOf(r); const mirrorRoots = laneRootsOf(mirror); const rowTwiddles = rowTwiddlesOf(r);`);
-			const mix = (direction: Direction, node: Complex[]) => mixNode(e, mixer, direction, node, "roots");
-			const mixMirror = (direction: Direction, node: Complex[]) =>
-				mixNode(e, mixer, direction, node, "mirrorRoots", true);
 			const twiddles = loadTwiddles(e, "rowTwiddles");
 			const [points = [], mirrors = []] = e.interleave([
-				() => transformNode(e, "forward", mix("forward", loadNode(e, "p")), twiddles),
-				() => transformMirrorNode(e, "forward", mixMirror("forward", loadNode(e, "m")), twiddles),
+				() => transformNode(e, "forward", mixNode(e, mixer("roots"), "p"), twiddles),
+				() => transformMirrorNode(e, "forward", mixNode(e, mixer("mirrorRoots", true), "m"), twiddles),
 			]);
 			multiplyNodes(e, { points, mirrors }, undefined, quarter, twiddles[0]);
 			e.interleave([
-				() => storeNode(e, "p", mix("inverse", transformNode(e, "inverse", points, twiddles))),
-				() => storeNode(e, "m", mixMirror("inverse", transformMirrorNode(e, "inverse", mirrors, twiddles))),
+				() => storeNode(e, "p", unmixNode(e, mixer("roots"), transformNode(e, "inverse", points, twiddles))),
+				() =>
+					storeNode(
+						e,
+						"m",
+						unmixNode(e, mixer("mirrorRoots", true), transformMirrorNode(e, "inverse", mirrors, twiddles)),
+					),
 			]);
 		});
 	});
@@ -114,7 +112,7 @@ function squareSpecialRowOfFour(
 	const weights = e.pointer(`g_specialWeights + ${special * e.nodeBytes}`);
 	const toMirrorLanes = mirrorLanes(e, special);
 	const twiddles = loadTwiddles(e, e.pointer(`rowTwiddlesOf(${row})`));
-	const points = transformNode(e, "forward", mixNode(e, mixer, "forward", loadNode(e, p), roots), twiddles);
+	const points = transformNode(e, "forward", mixNode(e, mixer(roots), p), twiddles);
 	// `weight` is the factor (1 + zeta) / 4 that pointProduct() needs for the point's root zeta.
 	const squares = LEAVES.map((leaf) => {
 		const mirror = toMirrorLanes(at(points, 3 - leaf));
@@ -125,7 +123,7 @@ function squareSpecialRowOfFour(
 		const pair = { point: at(points, leaf), mirror: special === 1 ? mirror : replaceFirst(mirror, firstLaneMirror) };
 		return pointProduct(e, pair, undefined, weight).point;
 	});
-	storeNode(e, p, mixNode(e, mixer, "inverse", transformNode(e, "inverse", squares, twiddles), roots));
+	storeNode(e, p, unmixNode(e, mixer(roots), transformNode(e, "inverse", squares, twiddles)));
 }
 
 /**
@@ -149,7 +147,7 @@ function ${name}(): void {
 		const roots = laneRootsOf(r); const rowTwiddles = rowTwiddlesOf(r);
 		mixLanes(p, 16, roots, p);
 		forwardOuterStage(p, rowTwiddles);
-		if (s == 0) squareFirstRow(p, g_scratch, rowTwiddles); else rowSquareWithin(p, p + ${rowBytes}, 0, 0, 2, ${innerTwiddles});
+		if (s == 0) squareFirstRow(p, g_scratch, rowTwiddles); else rowSquareWithin(p, p + ${rowBytes}, 0, 0, 2, ${innerTwiddles}, 0);
 		inverseOuterStage(p, rowTwiddles);
 		unmixLanes(p, 16, roots, p);
 	}
@@ -159,9 +157,9 @@ function ${name}(): void {
 		const m = g_main + mirror * g_pitch; const mirrorRoots = laneRootsOf(mirror); const mirrorRowTwiddles = rowTwiddlesOf(mirror);
 		const nextRow: usize = g_main + load<i32>(next) * g_pitch; const nextMirror: usize = g_main + load<i32>(next, 4) * g_pitch;
 		mixLanes(p, 16, roots, nextRow);
-		${e.avx512 ? "mixLanesMirrored" : "mixLanes"}(m, 16, mirrorRoots, nextMirror);
+		mixLanesMirrored(m, 16, mirrorRoots, nextMirror);
 		forwardOuterStage(p, rowTwiddles); forwardOuterStage(m, mirrorRowTwiddles);
-		rowSquare(p, m + ${rowBytes}, 0, 0, 4, ${innerTwiddles});
+		rowSquare(p, m + ${rowBytes}, 0, 0, 4, ${innerTwiddles}, 0);
 		inverseOuterStage(p, rowTwiddles); inverseOuterStage(m, mirrorRowTwiddles);
 		unmixLanes(p, 16, roots, nextRow + ${halfRowBytes});
 		unmixLanesMirrored(m, 16, mirrorRoots, nextMirror + ${halfRowBytes});

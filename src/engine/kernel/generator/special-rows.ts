@@ -36,8 +36,8 @@ export function emitSpecialRows(e: Emitter): void {
 		// A shortcut without copies: the two halves of special row 1 are squared like a pair of rows.
 		if (${IS_SQUARING} && s == 1 && g_rowStages > 1) {
 			const stages = g_rowStages - 1;
-			forwardRow(p, r, stages, p);
-			rowSquareWithin(p, p + bytes, 0, 0, g_columns / 8, g_rowRoots, rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes});
+			forwardRow(p, r, stages, 0, p);
+			rowSquareWithin(p, p + bytes, 0, 0, g_columns / 8, g_rowRoots, rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes}, 0);
 			inverseRow(p, r, stages, 0, p);
 			continue;
 		}`;
@@ -47,7 +47,7 @@ function processSpecialRows(operation: i32): void {
 	for (let s: i32 = 0; s < g_specialRows; s++) {
 		const r = specialRow(s); const p = g_main + r * g_pitch; const weights = g_specialWeights + s * bytes;
 		${e.native ? squareWithin : ""}
-		forwardRow(p, r, g_rowStages, p);
+		forwardRow(p, r, g_rowStages, 0, p);
 		gatherMirror(p, s, g_scratch);
 		if (${IS_SQUARING}) specialSquare(p, g_scratch, 0, 0, weights);
 		else {
@@ -156,20 +156,21 @@ function emitRowsOfIndependentLanes(e: Emitter): void {
 	for (const operation of POINT_OPERATIONS) emitFirstNode(e, operation);
 	e.line(`
 function processOctaves(operation: i32, p: usize, p2: usize, rowTwiddles: usize): void {
-	if (${IS_SQUARING}) squareFirstNode(p, 0); else multiplyFirstNode(p, p2);
+	const multiplier = multiplierRow(0, operation, g_scratch);
+	if (${IS_SQUARING}) squareFirstNode(p, 0); else multiplyFirstNode(p, multiplier);
 	for (let first: i32 = 1; first < g_columns / 4; first = first * 2) {
 		const start: usize = first * ${e.nodeBytes}; const end: usize = 2 * start;
-		rowProduct(operation, p + start, p + end, p2 + start, p2 + end, max(1, first / 2), g_rowRoots + first * ${TWIDDLES_BYTES}, rowTwiddles);
+		rowProduct(operation, p + start, p + end, p2 + start, p2 + end, max(1, first / 2), g_rowRoots + first * ${TWIDDLES_BYTES}, rowTwiddles, 0);
 	}
 }
 function processSpecialRows(operation: i32): void {
 	const end: usize = g_columns * ${e.complexBytes}; const stages = g_rowStages - 1;
 	for (let s: i32 = 0; s < g_specialRows; s++) {
 		const r = specialRow(s); const rowTwiddles = rowTwiddlesOf(r) + stages * ${e.rowTwiddlesBytes};
-		const p = g_main + r * g_pitch; const p2 = multiplierRow(r, operation, g_scratch);
-		forwardRow(p, r, stages, p);
+		const p = g_main + r * g_pitch; const p2 = g_multiplier + r * g_pitch;
+		forwardRow(p, r, stages, 0, p);
 		if (s == 0) processOctaves(operation, p, p2, rowTwiddles);
-		else rowProduct(operation, p, p + end, p2, p2 + end, max(1, g_columns / 8), g_rowRoots, rowTwiddles);
+		else rowProduct(operation, p, p + end, p2, p2 + end, max(1, g_columns / 8), g_rowRoots, rowTwiddles, 0);
 		inverseRow(p, r, stages, 0, p);
 	}
 }

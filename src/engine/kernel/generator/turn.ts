@@ -17,9 +17,10 @@ import {
 	FLAG_BYTES,
 	FLAGS,
 	maxLengthWithWeightTable,
-	prefetchedColumns,
+	NARROW_GROUP_BYTES,
 } from "../kernel.ts";
 import { type CarryConstants, carrySteps, loadCarryConstants, selectByFlag, trueWeight, type Words } from "./carry.ts";
+import { mulParts } from "./complex.ts";
 import { forward, inverse, inverseAndForward } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 
@@ -123,37 +124,60 @@ function emitTurn(e: Emitter, turn: Turn): void {
 		const roundOff = MODES[mode].measuresRoundOff ? e.variable(e.load("g_roundOff")) : undefined;
 		const factorAddress = `g_constants + ${BYTES_PER_DOUBLE} * (${CONSTANTS.oneAndThree} + tripled)`;
 		const factor = checkAll ? e.broadcast(e.pointer(factorAddress)) : undefined;
-		e.line(`const rows: i32 = g_rows / ${points}; const carryStride: usize = rows * ${e.vectorBytes};`);
+		e.line(`const rows: i32 = g_oddRadix << (2 * g_columnStages);`);
 		const addressesFrom = e.stridedAddresses("bandStride", points);
-		const carryAddressesFrom = e.stridedAddresses("carryStride", MODES[mode].carries ? points : 0);
+		const prefetch =
+			mode === "turn" && e.native && !e.independentLanes && !isTabled ? prefetcher(e, addressesFrom) : undefined;
 		e.line(
 			"const flagTable: usize = g_flagTable; let rowCarries: usize = carries; let rowWeights: usize = g_rowWeights;",
 		);
 		e.withHoistedConstants(() =>
 			e.block("for (let r: i32 = 0; r < rows; r++)", () => {
-				const carryAddresses = carryAddressesFrom("rowCarries");
-				const carries = carryAddresses.map((address) =>
-					e.variable(mode === "close" ? constants.magic : e.load(address)),
+				const carries = range(MODES[mode].carries ? points : 0).map((band) =>
+					e.variable(mode === "close" ? constants.magic : e.load("rowCarries", band * e.lanes)),
 				);
 				e.line("let z: usize = buffer; let column: usize = columnWeights; let flag: usize = flags;");
 				// For each FLAG_BYTES of flags, the table of weights has 4 vectors.
 				if (isTabled)
 					e.line(`let weights: usize = g_wordWeights + (flags - g_flags) * ${(4 * e.vectorBytes) / FLAG_BYTES};`);
 				e.block("for (let v: i32 = 0; v < columns; v++)", () => {
-					emitColumn(e, turn, { constants, roundOff, factor, carries, addresses: addressesFrom("z") });
+					const column = { constants, roundOff, factor, carries, addresses: addressesFrom("z") };
+					e.withPrefetches(prefetch, () => emitColumn(e, turn, column));
 					e.line(
 						`z += ${e.complexBytes}; column += ${columnWeightDoubles(e) * BYTES_PER_DOUBLE}; flag += ${points * FLAG_BYTES};`,
 					);
 					if (isTabled) e.line(`weights += ${points * 4 * e.vectorBytes};`);
 				});
-				carryAddresses.forEach((address, band) => e.store(address, at(carries, band)));
+				carries.forEach((carry, band) => e.store("rowCarries", carry, band * e.lanes));
 				e.line(
-					`buffer += rowStride; flags += flagStride; rowCarries += ${e.vectorBytes}; rowWeights += ${2 * points * e.vectorBytes};`,
+					`buffer += rowStride; flags += flagStride; rowCarries += ${points * e.vectorBytes}; rowWeights += ${2 * points * e.vectorBytes};`,
 				);
 			}),
 		);
 		if (roundOff !== undefined) e.store("g_roundOff", roundOff);
 	});
+}
+
+/**
+ * Returns a function that prefetches the next narrow group. AVX-512 computes too fast for the
+ * memory to deliver all of that, so it leaves the second half of the bands to the double stages
+ * (column-pass.ts), if there are any. It also fetches the next column into the L1 cache.
+ */
+function prefetcher(e: Emitter, addressesFrom: (pointer: string) => string[]): () => void {
+	const nextGroup = (address: string): void => e.prefetch(address, NARROW_GROUP_BYTES, e.complexBytes);
+	if (!e.avx512) return () => addressesFrom("z").forEach(nextGroup);
+	e.line(
+		`const isShared: i32 = g_groupColumns * ${e.complexBytes} == ${NARROW_GROUP_BYTES} ? g_columnStages >> 1 : 0;`,
+	);
+	return () => {
+		e.line(`
+			const next: usize = v + 1 < columns ? z + ${e.complexBytes} : buffer + rowStride;
+			const later: usize = isShared != 0 ? next : z + ${NARROW_GROUP_BYTES};`);
+		addressesFrom("z").forEach((address, band, { length }) => {
+			if (band < length / 2) nextGroup(address);
+			e.prefetch(at(addressesFrom(band < length / 2 ? "next" : "later"), band), 0, e.complexBytes);
+		});
+	};
 }
 
 /** Emits the body of these loops, for T complex vectors. */
@@ -162,7 +186,7 @@ function emitColumn(
 	{ mode, checkAll, isTabled }: Turn,
 	{ constants, roundOff, factor, carries, addresses }: Column,
 ): void {
-	const wordsOf = isTabled ? tabledWords(e, constants) : factoredWords(e, constants);
+	const wordsOf = isTabled ? tabledWords(e, constants) : factoredWords(e);
 	/** Does the work between the two DFTs for the vector of one band. */
 	const convert = ({ re, im }: Complex, band: number): Complex => {
 		const evenWords = wordsOf(band, 0);
@@ -173,9 +197,6 @@ function emitColumn(
 					: carrySteps(e, constants, words).round(e.mul(x, constants.readScale));
 			return { re: convertWords(re, evenWords), im: convertWords(im, wordsOf(band, 1)) };
 		}
-		// This prefetches the next group band by band. All at once, it would delay the loads behind it.
-		if (mode === "turn" && !e.independentLanes && !isTabled)
-			e.prefetch(at(addresses, band), prefetchedColumns(e.lanes) * e.complexBytes, e.complexBytes);
 		const even = carrySteps(e, constants, evenWords);
 		const carry = at(carries, band);
 		// Nothing is carried into a column that is being closed.
@@ -184,10 +205,8 @@ function emitColumn(
 		const first = mode === "open" ? even.normalize(even.absorb(re, carry)) : even.carry(re, incoming, measured, factor);
 		const oddWords = wordsOf(band, 1, first.nextMagic);
 		const odd = carrySteps(e, constants, oddWords);
-		const weighted = (a: Vector, b: Vector): Complex => ({
-			re: e.mul(a, evenWords.weight()),
-			im: e.mul(b, oddWords.weight()),
-		});
+		const weighted = (a: Vector, b: Vector): Complex =>
+			mulParts(e, { re: a, im: b }, { re: evenWords.weight(), im: oddWords.weight() });
 		// The incoming carry goes no further than the odd word, which absorbs the rest of it.
 		if (mode === "open") return weighted(first.fraction, odd.absorb(im, first.carry));
 		const second = odd.carry(im, first.carry, checkAll ? roundOff : undefined, factor);
@@ -213,7 +232,7 @@ function emitShortTurn(e: Emitter, points: number): void {
 		const roundOff = e.variable(e.load("g_roundOff"));
 		const outgoing = range(points).map(() => e.variable(constants.magic));
 		e.line("const pitch = g_pitch;");
-		if (!e.avx512) e.line("const flagTable = g_flagTable;");
+		e.line("const flagTable = g_flagTable;");
 		const addressesFrom = e.stridedAddresses("pitch", points);
 		const emit = (mode: Turn["mode"], carries: readonly Vector[]) =>
 			emitColumn(
@@ -247,13 +266,13 @@ function tabledWords(e: Emitter, constants: CarryConstants): WordsLoader {
 	return (band, part) => ({
 		weight: () => e.load("weights", (4 * band + 2 * part) * e.lanes),
 		inverseWeight: () => e.load("weights", (4 * band + 2 * part + 1) * e.lanes),
-		inverseBase: () => selectByFlag(e, constants, "inverseBase", band * FLAG_BYTES + FLAGS.big + part),
+		inverseBase: () => selectByFlag(e, "inverseBase", band * FLAG_BYTES + FLAGS.big + part),
 		magic: constants.magic,
 		nextMagic: () => constants.magic,
 	});
 }
 
-function factoredWords(e: Emitter, constants: CarryConstants): WordsLoader {
+function factoredWords(e: Emitter): WordsLoader {
 	const columnFactors = [0, 1].map((part) =>
 		range(COLUMN_WEIGHTS.length).map((index) => loadColumnWeight(e, "column", part * COLUMN_WEIGHTS.length + index)),
 	);
@@ -266,7 +285,7 @@ function factoredWords(e: Emitter, constants: CarryConstants): WordsLoader {
 	};
 	return (band, part, magic) => {
 		const column = at(columnFactors, part);
-		const magicOf = (word: number) => selectByFlag(e, constants, "magic", band * FLAG_BYTES + FLAGS.overflows + word);
+		const magicOf = (word: number) => selectByFlag(e, "magic", band * FLAG_BYTES + FLAGS.overflows + word);
 		return {
 			weight: () => e.mul(rowFactor(2 * band), at(column, COLUMN_WEIGHTS.weight)),
 			inverseWeight: () => e.mul(rowFactor(2 * band + 1), at(column, COLUMN_WEIGHTS.inverseWeight)),

@@ -331,17 +331,18 @@ class Allocator {
 	}
 
 	/**
-	 * A value is used from memory if no register is free, or if it is not read again. With AVX2, a
-	 * broadcast needs a load instruction of its own.
+	 * A value is used from memory if no register is free, or if it is not read again. Only AVX-512
+	 * can broadcast an operand, and only a single double.
 	 */
 	#mayStayInMemory(name: string): boolean {
 		const location = this.#validLocation(name);
-		if (location === undefined || (location.broadcast && this.#asm.vectors.prefix === "VEX")) return false;
+		if (location === undefined || location.broadcast === "half") return false;
+		if (location.broadcast && this.#asm.vectors.prefix === "VEX") return false;
 		return this.#freeRegisters.length === 0 || !this.#isReadLater(name);
 	}
 
 	#load(register: number, location: Location): void {
-		if (location.broadcast === "pair") this.#asm.broadcastPair(register, this.#scalars.memory(location));
+		if (location.broadcast === "half") this.#asm.broadcastHalf(register, this.#scalars.memory(location));
 		else if (location.broadcast === true) this.#asm.broadcast(register, this.#scalars.memory(location));
 		else this.#asm.loadVector(register, this.#scalars.memory(location));
 	}

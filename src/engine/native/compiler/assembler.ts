@@ -86,6 +86,7 @@ export interface VectorSet {
 	readonly load: Code;
 	readonly store: Code;
 	readonly broadcast: Code;
+	readonly broadcastHalf: Code;
 	/** The feature bits that the processor must report in CPUID leaf 7, EBX. */
 	readonly cpuidBits: number;
 	/** The bits of the register state that the operating system must save, in XCR0. */
@@ -102,6 +103,7 @@ export const AVX2: VectorSet = {
 	load: Code.VEX_Vmovupd_ymm_ymmm256,
 	store: Code.VEX_Vmovupd_ymmm256_ymm,
 	broadcast: Code.VEX_Vbroadcastsd_ymm_m64,
+	broadcastHalf: Code.VEX_Vbroadcastf128_ymm_m128,
 	cpuidBits: 1 << 5,
 	// XMM and YMM registers.
 	xcr0Bits: 0b110,
@@ -116,6 +118,7 @@ export const AVX512: VectorSet = {
 	load: Code.EVEX_Vmovupd_zmm_k1z_zmmm512,
 	store: Code.EVEX_Vmovupd_zmmm512_k1z_zmm,
 	broadcast: Code.EVEX_Vbroadcastsd_zmm_k1z_xmmm64,
+	broadcastHalf: Code.EVEX_Vbroadcastf64x4_zmm_k1z_m256,
 	// The extensions AVX-512 F, DQ and VL.
 	cpuidBits: (1 << 16) | (1 << 17) | (1 << 31),
 	// Also masks, the upper halves of ZMM0 to 15, and ZMM16 to 31.
@@ -309,9 +312,9 @@ export class Assembler {
 		this.emit(this.vectors.broadcast, [this.#register(target), memory]);
 	}
 
-	/** Loads two doubles into both halves of a 256-bit register. */
-	broadcastPair(target: number, memory: Memory): void {
-		this.emit(Code.VEX_Vbroadcastf128_ymm_m128, [this.#register(target), memory]);
+	/** Loads half a vector into both halves of the register. */
+	broadcastHalf(target: number, memory: Memory): void {
+		this.emit(this.vectors.broadcastHalf, [this.#register(target), memory]);
 	}
 
 	/**
