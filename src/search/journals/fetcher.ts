@@ -50,6 +50,7 @@ interface Dependencies extends Pick<Common, "emit" | "onJournalChanged" | "partn
 	/** Hands the fork detector the batches that it has requested, and returns the others. */
 	readonly withoutForkAnswers: (from: Partner, batches: readonly Batch[]) => readonly Batch[];
 	readonly investigateFork: (now: number, partner: PartnerState, key: string, seq: number) => void;
+	readonly isRecovering: () => boolean;
 }
 
 export class Fetcher {
@@ -161,7 +162,7 @@ export class Fetcher {
 		const queues = [this.#trustedQueue, this.#queue];
 		if (queues.some(({ size }) => size > MAX_JOURNALS_PER_ROUND) && this.isStorageWorking) this.rounds.request(now);
 		const wants = new Map<PartnerState, Want[]>();
-		for (const key of new Set(queues.flatMap((queue) => [...queue].slice(0, MAX_JOURNALS_PER_ROUND)))) {
+		for (const key of this.#keysOfRound()) {
 			if ((totalInFlight >= MAX_IN_FLIGHT && !this.#trustedQueue.has(key)) || !this.isStorageWorking) break;
 			this.forget(key);
 			const journal = table.find(key);
@@ -199,6 +200,18 @@ export class Fetcher {
 		}
 		// A partner gets at most MAX_IN_FLIGHT_PER_LINK requests, which fit into one message.
 		for (const [to, data] of wants) emit({ type: "send", to: [to], payload: { msg_type: "WANT", data } });
+	}
+
+	/**
+	 * A node that has lost its journal fetches that first. Otherwise its results would seem to confirm
+	 * those of keys that have copied them.
+	 */
+	#keysOfRound(): ReadonlySet<string> {
+		const { isRecovering, partners, table } = this.#dependencies;
+		const { key, seq } = table.own;
+		if (isRecovering() && partners.withBatch(key, seq + 1).length > 0)
+			return new Set(this.#requests.has(key) ? [] : [key]);
+		return new Set([this.#trustedQueue, this.#queue].flatMap((queue) => [...queue].slice(0, MAX_JOURNALS_PER_ROUND)));
 	}
 
 	#chooseSource(sources: readonly PartnerState[]): PartnerState | undefined {

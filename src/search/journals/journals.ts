@@ -50,6 +50,7 @@ export class Journals {
 			...common,
 			withoutForkAnswers: (from, batches) => this.forkDetector.onResult(from, batches),
 			investigateFork: (now, partner, key, seq) => this.forkDetector.investigate(now, partner, key, seq),
+			isRecovering: () => this.recovery.isNeeded,
 		});
 		this.writer = new Writer({ ...common, isRecovering: () => this.recovery.isNeeded });
 		this.recovery = new Recovery({

@@ -163,3 +163,16 @@ it("a double check whose result is lost in a crash is repeated", () => {
 	}
 	expect(tested).toContain(OPEN[0]);
 });
+
+it("a wrong residue that the node fetches back, and a copy of it, do not outweigh an honest key", () => {
+	const [exponent] = OPEN as [number];
+	const node = new ScriptedNode({ ...NO_WORK, searches: false });
+	node.database.lose();
+	node.restart({ isCrash: true });
+	const [copier, honest, own] = [node.trusted("copier"), node.author("honest"), node.author("own")];
+	for (const author of [copier, own]) author.sign([ll(exponent, WRONG)]);
+	node.carrier.have({ heads: [copier.head, own.head] });
+	node.pass(MINUTE);
+	honest.publish(ll(exponent));
+	expect([node.events("journal-recovered"), honest.trust]).toEqual([[{ seq: 1 }], "untrusted"]);
+});
