@@ -3,6 +3,7 @@
 // that it has more of a journal, the key is queued. In each round of requests, queued journals are
 // requested with WANT, each from a single partner. A batch that arrives in a RESULT is appended
 // only if its signature is valid and it has the hash of the previous one.
+import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
 import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, MAX_JOURNALS, WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Want } from "../payloads.ts";
@@ -24,6 +25,8 @@ const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
 const MAX_IN_FLIGHT = 256;
 /** Waiting after an announcement lets one WANT request many batches. */
 const ROUND_TIMING = { delayMs: 50, minIntervalMs: 500 };
+/** Four fifths of what a partner accepts (protocol/limits.ts); it drops any further WANT. */
+const REQUEST_RATE: Rate = { burst: 80, perSecond: 40 };
 /** Bounds the work of a round in which most partners are busy. */
 const MAX_JOURNALS_PER_ROUND = 256;
 
@@ -34,7 +37,7 @@ interface Request {
 	/** The number of the batch that is expected next. */
 	nextSeq: number;
 	lastSeq: number;
-	/** When the request was sent, or its latest batch arrived. */
+	/** When the request was sent, or a batch arrived for it or for an earlier one on its link. */
 	activeAt: number;
 	/** Whether a partner announced more batches of the journal while the request was open. */
 	isMoreAnnounced: boolean;
@@ -65,6 +68,7 @@ export class Fetcher {
 	 * Links on which a request timed out and no batch has arrived since. Other links are preferred.
 	 */
 	readonly #unresponsive = new Set<number>();
+	readonly #rateByLink = new Map<number, TokenBucket>();
 	/** No request times out before this time. */
 	#timeoutAt = Number.POSITIVE_INFINITY;
 	readonly rounds = new Throttle(ROUND_TIMING);
@@ -109,6 +113,7 @@ export class Fetcher {
 			else this.#requeue(request);
 		}
 		this.#unresponsive.delete(link);
+		this.#rateByLink.delete(link);
 		this.#sendRequests(now);
 	}
 
@@ -178,7 +183,7 @@ export class Fetcher {
 			}
 			const maxInFlight = journal?.trust === "trusted" ? MAX_IN_FLIGHT_PER_LINK : MAX_IN_FLIGHT_FOR_UNTRUSTED;
 			const partner = this.#chooseSource(sources.filter(({ link }) => inFlightOn(link) < maxInFlight));
-			if (partner === undefined) {
+			if (partner === undefined || (!wants.has(partner) && !this.#passRateLimit(now, partner))) {
 				this.#queueFor(key).add(key);
 				continue;
 			}
@@ -203,8 +208,8 @@ export class Fetcher {
 	}
 
 	/**
-	 * A node that has lost its journal fetches that first. Otherwise its results would seem to confirm
-	 * those of keys that have copied them.
+	 * A node that has lost its journal fetches that first. Otherwise its results would seem to
+	 * confirm those of keys that have copied them.
 	 */
 	#keysOfRound(): ReadonlySet<string> {
 		const { isRecovering, partners, table } = this.#dependencies;
@@ -212,6 +217,15 @@ export class Fetcher {
 		if (isRecovering() && partners.withBatch(key, seq + 1).length > 0)
 			return new Set(this.#requests.has(key) ? [] : [key]);
 		return new Set([this.#trustedQueue, this.#queue].flatMap((queue) => [...queue].slice(0, MAX_JOURNALS_PER_ROUND)));
+	}
+
+	/** If the limit is reached, a later round tries again. */
+	#passRateLimit(now: number, { link }: Partner): boolean {
+		const bucket = this.#rateByLink.get(link) ?? new TokenBucket(now, REQUEST_RATE);
+		this.#rateByLink.set(link, bucket);
+		if (bucket.take(now)) return true;
+		this.rounds.request(now);
+		return false;
 	}
 
 	#chooseSource(sources: readonly PartnerState[]): PartnerState | undefined {
@@ -246,11 +260,14 @@ export class Fetcher {
 			const request = this.#requests.get(batch.key);
 			if (request?.link !== from.link || batch.seq !== request.nextSeq || batch.seq > request.lastSeq) continue;
 			request.nextSeq++;
-			request.activeAt = now;
 			expected.push({ batch, request });
 		}
 		if (expected.length === 0) return;
 		this.#unresponsive.delete(from.link);
+		// A partner answers in order, so its later requests are not overdue either.
+		const onLink = [...this.#requests.values()].filter(({ link }) => link === from.link);
+		const first = onLink.findIndex((each) => expected.some(({ request }) => request === each));
+		for (const request of onLink.slice(first)) request.activeAt = now;
 		const toVerify = expected.map(({ batch }) => batch);
 		this.#dependencies.verify(toVerify, (later, answers) => {
 			for (const [index, { batch, request }] of expected.entries())

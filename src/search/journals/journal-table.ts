@@ -10,7 +10,7 @@ import type { Journal, TrustLevel } from "../shared/events.ts";
 /** The quota of all untrusted keys together: about a million records. */
 const MAX_UNTRUSTED_BYTES = 64 * 1_048_576;
 /** The quota of one untrusted key: roughly two million imported factors. */
-const MAX_UNTRUSTED_BYTES_PER_KEY = 24 * 1_048_576;
+export const MAX_UNTRUSTED_BYTES_PER_KEY = 24 * 1_048_576;
 /**
  * Up to this size the journal of a trusted key may grow at any speed: a million records, for which
  * a thousand processors need days.

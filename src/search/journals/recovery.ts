@@ -92,13 +92,12 @@ export class Recovery {
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
 		this.#noteAnnouncements();
-		const isMoreAnnounced = seq < this.#announcedSeq;
-		// If the partner that had more of the journal has left, the silence shows nothing.
-		if (isMoreAnnounced && partners.active().length === 0) {
+		// Without a partner the silence shows nothing.
+		if (partners.active().length === 0) {
 			this.#quietSince = null;
 			return this.start(now);
 		}
-		if (isMoreAnnounced && now - this.#waitingSince < DELIVERY_TIMEOUT_MS) this.#quietSince = now;
+		if (seq < this.#announcedSeq && now - this.#waitingSince < DELIVERY_TIMEOUT_MS) this.#quietSince = now;
 		if (now - this.#quietSince < QUIET_PERIOD_MS) return;
 		// Even a key that was given up can be used again if a peer answers before the node restarts.
 		this.isNeeded = this.isGivenUp = false;

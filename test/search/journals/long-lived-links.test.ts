@@ -19,7 +19,7 @@ test("a single partner delivers thousands of journals that it has announced only
 	const node = new JournalsUnderTest();
 	node.deliverOnRequest();
 	node.announce(node.connect(1), keysOf("key", 3_000));
-	node.advance(1_000);
+	node.advance(5_000);
 	expect(node.journals.table.all()).toHaveLength(3_000);
 });
 

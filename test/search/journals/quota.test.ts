@@ -46,7 +46,7 @@ class FloodedNode extends JournalsUnderTest {
 test("the journal of a trusted key may quickly reach a million records, and then grows only as fast as a node can test", () => {
 	const node = new FloodedNode();
 	node.trust("trusted", "trusted");
-	const burstBytes = node.flood(["trusted"], 10)[0]!;
+	const burstBytes = node.flood(["trusted"], 10, 1)[0]!;
 	// A record takes about 64 bytes, and a batch with a single record about 256.
 	expect(burstBytes).toBeGreaterThanOrEqual(64 * MIB);
 	const bytesPerSecond = (node.flood(["trusted"], HOUR_S)[0]! - burstBytes) / HOUR_S;
@@ -94,6 +94,7 @@ test("the journals of untrusted keys stay within a shared limit, and a deleted o
 	const node = new FloodedNode();
 	const keys = Array.from({ length: 40 }, (_, index) => `untrusted ${index}`);
 	node.flood(keys, 60);
+	node.announce(node.partner, keys, 1);
 	const storedBytes = (): number => keys.reduce((sum, key) => sum + (node.journals.table.find(key)?.bytes ?? 0), 0);
 	expect(storedBytes()).toBeLessThanOrEqual(64 * MIB);
 	expect(storedBytes()).toBeGreaterThan(32 * MIB);
@@ -101,7 +102,7 @@ test("the journals of untrusted keys stay within a shared limit, and a deleted o
 	const { key, seq } = deleted.findLast((journal) => node.journals.table.find(journal.key) === undefined)!;
 	const isRequested = (upTo: number): boolean => {
 		node.announce(node.partner, [key], upTo);
-		return messagesIn(node.advance(1_000), "WANT").length > 0;
+		return messagesIn(node.advance(1_000), "WANT").some(({ data }) => data.some(([each]) => each === key));
 	};
 	expect([isRequested(seq), isRequested(seq + 1)]).toEqual([false, true]);
 });
