@@ -29,6 +29,8 @@ interface KnownListsOptions {
 	 * because it searches alone.
 	 */
 	readonly unpublishedRecords: () => number | null;
+	/** Whether the journal takes further factors now. */
+	readonly hasRoom: () => boolean;
 	readonly isResolved: (exponent: number) => boolean;
 	readonly feed: (input: Input) => void;
 	readonly onFailure: (error: Error) => void;
@@ -123,22 +125,31 @@ export class KnownLists {
 		return known == null ? null : known === res64;
 	}
 
-	/** Publishes the factors of all lists that this node has not published yet. */
+	/**
+	 * Publishes the factors of all lists that this node has not published yet, from the beginning of
+	 * its own range up, and then those below.
+	 */
 	async #publish(): Promise<void> {
-		const { key, isResolved, feed, unpublishedRecords } = this.#options;
+		const { config, hasRoom, key } = this.#options;
 		const store = this.#store;
 		const newestList = this.#lastListId;
-		if (store === null || unpublishedRecords() === null || store.lastImportPublishedBy(key) === newestList) return;
+		if (store === null || !hasRoom() || store.lastImportPublishedBy(key) === newestList) return;
 		// Nodes that share the lists take turns. The later ones skip the factors that they have
 		// received from the first one by then.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
-		const lastPublishedList = store.lastImportPublishedBy(key);
-		let above = 0;
-		while (!this.#isStopped) {
-			const factors = store.factors(lastPublishedList, above, FACTORS_PER_STEP);
+		if ((await this.#publishBetween(config.from - 1, Infinity)) && (await this.#publishBetween(0, config.from - 1)))
+			store.markPublished(key, newestList);
+	}
+
+	/** Returns false if it had to stop early. */
+	async #publishBetween(start: number, end: number): Promise<boolean> {
+		const { key, hasRoom, isResolved, feed, unpublishedRecords } = this.#options;
+		for (let above = start; !this.#isStopped && hasRoom();) {
+			const step = this.#store!.factors(this.#store!.lastImportPublishedBy(key), above, FACTORS_PER_STEP);
+			const factors = step.filter(({ exponent }) => exponent <= end);
 			const last = factors.at(-1);
-			if (last === undefined) return store.markPublished(key, newestList);
+			if (last === undefined) return true;
 			above = last.exponent;
 			// Each factor is checked by division, since this node will sign it.
 			const newFactors = factors.filter(
@@ -148,5 +159,6 @@ export class KnownLists {
 			do await sleep(JOURNAL_POLL_INTERVAL_MS);
 			while (!this.#isStopped && (unpublishedRecords() ?? 0) > 0);
 		}
+		return false;
 	}
 }

@@ -87,6 +87,11 @@ export class Core {
 		return this.#shared?.journals.writer.pendingCount ?? null;
 	}
 
+	/** Whether further imported factors may be published now. False unless the search is shared. */
+	get hasRoomForListedFactors(): boolean {
+		return this.#shared?.hasRoomForListedFactors === true;
+	}
+
 	/** Whether the running test of this exponent repeats one of another node. */
 	isCheck(exponent: number): boolean {
 		return this.#shared?.tests.isCheck(exponent) === true;
@@ -113,7 +118,7 @@ export class Core {
 	 * only while its search is running.
 	 */
 	isResolved(exponent: number): boolean {
-		return this.#shared?.evidence.isResolved(exponent) ?? exponent <= (this.#alone?.above ?? 0);
+		return this.#shared?.evidence.isResolved(exponent) ?? this.#alone?.hasPassed(exponent) === true;
 	}
 
 	#dispatch(now: number, input: Input): void {

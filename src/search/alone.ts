@@ -33,7 +33,10 @@ export class SoloSearch {
 	above: number | null = null;
 	/** The range has no prime above this exponent, as a completed search has shown. */
 	#doneAbove = Number.POSITIVE_INFINITY;
-	/** The latest searches have found no prime in this interval, so an interrupted one need not start over. */
+	/**
+	 * The latest searches have found no prime in this interval, so an interrupted one need not start
+	 * over.
+	 */
 	#withoutPrime = { above: 0, upTo: 0 };
 	#candidates: Iterator<number, undefined> | null = null;
 	/**
@@ -47,6 +50,11 @@ export class SoloSearch {
 		this.#options = options;
 		this.#onDone = onDone;
 		this.isDone = options.from > (options.to ?? LARGEST_EXPONENT);
+	}
+
+	/** Whether the running search has left this exponent of its range behind. */
+	hasPassed(exponent: number): boolean {
+		return exponent >= this.#options.from && exponent <= (this.above ?? 0);
 	}
 
 	/**

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { Input } from "../../src/node/events.ts";
 import { KnownLists } from "../../src/daemon/known-lists.ts";
@@ -42,6 +43,7 @@ async function importList(facts: readonly Fact[]): Promise<void> {
 function openLists(
 	key: string,
 	isResolved = (_exponent: number) => false,
+	{ from = 20_000, hasRoom = (): boolean => true } = {},
 ): { readonly lists: KnownLists; readonly published: number[] } {
 	const published: number[] = [];
 	const feed = (input: Input): void =>
@@ -50,8 +52,9 @@ function openLists(
 		throw error;
 	};
 	const lists = new KnownLists({
-		config: { "data-dir": dataDir, from: 20_000, to: 20_050 },
+		config: { "data-dir": dataDir, from, to: 20_050 },
 		key,
+		hasRoom,
 		unpublishedRecords: () => 0,
 		isResolved,
 		feed,
@@ -109,4 +112,17 @@ it("never gives a false factor to the search, even if the file is damaged", asyn
 	const { lists, published } = openLists("A");
 	void lists.watch();
 	await expect.poll(() => published).toEqual([20_021, 20_051]);
+});
+
+it("publishes the factors from its own range up first, and the others once the journal has room", async () => {
+	await importList(FACTORED);
+	const first = openLists("A", undefined, { from: 20_029, hasRoom: () => first.published.length === 0 });
+	void first.lists.watch();
+	await expect.poll(() => first.published).toEqual([20_029, 20_051]);
+	first.lists.stop();
+	// The first one gives up its lock when it next wakes.
+	await sleep(50);
+	const second = openLists("A", (exponent) => first.published.includes(exponent), { from: 20_029 });
+	void second.lists.watch();
+	await expect.poll(() => second.published).toEqual([20_021]);
 });

@@ -308,3 +308,30 @@ it("failures in a row are reported after as long as they have lasted, from 1 s t
 	pause.onResult();
 	expect(pause.onFailure(3e6)).toBe(0);
 });
+
+it("a busy node publishes a step of imported factors at once, even if it fills two batches", () => {
+	const node = new ScriptedNode();
+	node.pass(5 * SECOND);
+	expect(node.tests).toHaveLength(1);
+	const factors = openFrom(1_000_000, 2_500).map((exponent) => ({
+		exponent,
+		factor: String(2n * 10n ** 11n * BigInt(exponent) + 1n),
+	}));
+	node.feed({ type: "factors-listed", factors });
+	node.pass(SECOND);
+	expect(node.core.unpublishedRecords).toBe(0);
+});
+
+it("imported factors leave room for residues in the part of a journal that peers fetch before they trust it", () => {
+	const node = new ScriptedNode({ loadsLate: true });
+	const hasRoomAt = (bytes: number): boolean => {
+		const journals = [{ key: node.key, seq: 1, hash: "hash01", bytes }];
+		const search = { journals, forks: [], needsRecovery: false, unwritten: [], lease: null, known: [], wrong: [] };
+		node.feed({ type: "start", restored: { node: { primes: [], peers: [] }, search } });
+		return node.core.hasRoomForListedFactors;
+	};
+	expect([22 * 2 ** 20 - 1, 1].map(hasRoomAt)).toEqual([true, false]);
+	node.load();
+	node.trusted("ann");
+	expect(node.core.hasRoomForListedFactors).toBe(true);
+});

@@ -282,9 +282,13 @@ export class Knowledge {
 	 * The lowest blocks that need tests, without the blocks and exponents that are to be skipped. May
 	 * return fewer than `limit` to save time.
 	 */
-	openBlocks(limit: number, skipBlock: Filter, skipExponent: Filter = () => false): OpenBlock[] {
+	openBlocks(
+		limit: number,
+		skipBlock: Filter,
+		skipExponent: Filter = () => false,
+		frontier = this.frontier,
+	): OpenBlock[] {
 		const blocks: OpenBlock[] = [];
-		const { frontier } = this;
 		this.isScanCutShort = false;
 		if (frontier === null) return blocks;
 		let quickChecks = 0;

@@ -7,8 +7,8 @@
 // old, so a node that is further than the other's record first publishes its progress. It does so
 // again only if its lead is too large to be due to the age of that record: otherwise two nodes that
 // work in shifts would overtake each other forever.
-import { weight } from "../blocks.ts";
-import { DAY_MS, isLongTest, MAX_CHECK_FRONTIER_RATIO, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { blockOf, weight } from "../blocks.ts";
+import { DAY_MS, isLongTest, LEASE_PROPAGATION_MS, MAX_CHECK_FRONTIER_RATIO, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { reservationToWire } from "../notices.ts";
 import { event, type SavedTest } from "./events.ts";
 import type { Evidence } from "./evidence.ts";
@@ -26,7 +26,7 @@ interface Dependencies extends Pick<
 	readonly evidence: Evidence;
 	readonly own: Pick<OwnBlocks, "leave" | "resume">;
 	readonly reservations: Reservations;
-	readonly tests: Pick<RunningTests, "has">;
+	readonly tests: Pick<RunningTests, "cancelCheck" | "has" | "isCheck">;
 }
 
 type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
@@ -120,10 +120,14 @@ export class BegunTests {
 		return this.#entries.has(exponent);
 	}
 
-	/** Whether the begun test can still tell this node anything. */
-	isNeeded(exponent: number): boolean {
-		const entry = this.#entries.get(exponent);
-		return entry !== undefined && this.#isNeeded(entry);
+	/** A factor, a proof or the end of a dispute saves the rest of a long check. */
+	cancelNeedlessChecks(): void {
+		const { secondsPerTest, tests } = this.#dependencies;
+		for (const entry of this.#entries.values()) {
+			const { exponent } = entry;
+			if (tests.isCheck(exponent) && isLongTest(exponent, secondsPerTest(exponent)) && !this.#isNeeded(entry))
+				tests.cancelCheck(exponent);
+		}
 	}
 
 	/** Whether the test has to wait, because the engine has failed in it. */
@@ -136,15 +140,17 @@ export class BegunTests {
 	}
 
 	/**
-	 * The begun test to continue now, the most advanced first. Unless `isSearching`, only checks
-	 * continue.
+	 * The begun test to continue now: the second run of a prime first, then the most advanced.
+	 * Unless `isSearching`, only checks continue.
 	 */
 	next(now: number, isSearching: boolean): Test | undefined {
 		const { emit, own, tests } = this.#dependencies;
+		const rankOf = ({ reason, done }: Entry): number => (reason === "confirmation" ? 2 : done);
 		let best: Entry | undefined;
 		for (const entry of this.#entries.values()) {
 			if (entry.isRunning || tests.has(entry.exponent) || (entry.reason === "own-block" && !isSearching)) continue;
-			if (entry.done > (best?.done ?? -1) && this.#isNeeded(entry) && this.#mayContinue(now, entry)) best = entry;
+			const isBetter = best === undefined || rankOf(entry) > rankOf(best);
+			if (isBetter && this.#isNeeded(entry) && this.#mayContinue(now, entry)) best = entry;
 		}
 		if (best === undefined) return undefined;
 		const { exponent, reason, kind, done } = best;
@@ -207,7 +213,8 @@ export class BegunTests {
 			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry))
 				this.#reserve(now, entry);
 		}
-		for (const { exponent } of reservations.own) {
+		// While the journal is fetched back, the result of a test may be in its next batch.
+		for (const { exponent } of journals.recovery.isNeeded ? [] : reservations.own) {
 			const entry = this.#entries.get(exponent);
 			// Other nodes need not trust the key whose result has ended the test.
 			if ((entry === undefined || entry.isLeft === true) && !evidence.isTestedHere(exponent))
@@ -225,9 +232,18 @@ export class BegunTests {
 		if (this.#dependencies.options.workers === 0) return;
 		for (const entry of this.#entries.values()) {
 			const { exponent, isRunning } = entry;
-			if (isRunning ? !this.#dependencies.tests.has(exponent) : !this.#isNeeded(entry)) this.#entries.delete(exponent);
-			else if (isRunning) entry.done = this.shareDone(exponent);
+			if (isRunning ? !this.#dependencies.tests.has(exponent) : !this.#isNeeded(entry)) {
+				this.#reportIfWaiting(entry, "settled");
+				this.#entries.delete(exponent);
+			} else if (isRunning) entry.done = this.shareDone(exponent);
 		}
+	}
+
+	/** RunningTests reports the loss of a test that is running. */
+	#reportIfWaiting(entry: Entry, why: "leased" | "settled"): void {
+		const { exponent, reason, done, isRunning, isLeft = false } = entry;
+		if (isRunning || isLeft || reason !== "own-block" || this.#countedShare(entry) === 0) return;
+		this.#dependencies.emit(event("test-given-up", { exponent, done: Number(done.toFixed(3)), why }));
 	}
 
 	#isWorthRemembering(now: number, { exponent, reason, startedAt }: Entry): boolean {
@@ -300,15 +316,20 @@ export class BegunTests {
 		}
 		if (this.lostShare >= MAX_LOST_SHARE) return false;
 		const own = reservations.of(OWN, exponent) ?? { done: this.#countedShare(entry), since: unixMs(now) };
-		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, exponent);
+		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, blockOf(exponent).start);
+		// Leases that have crossed are decided by the weight (conflicts.ts), and the same key must win
+		// here.
+		const leadMs = (since: number): number =>
+			Math.abs(own.since - since) > LEASE_PROPAGATION_MS ? own.since - since : 0;
 		const isAhead = ({ key, done, since }: Reservation): boolean =>
-			(done - own.done || own.since - since || weightOf(key) - weightOf(OWN)) > 0;
+			(done - own.done || leadMs(since) || weightOf(key) - weightOf(OWN)) > 0;
 		return rivals.some(
 			(rival) => isAhead(rival) && (entry.done < MAX_LOST_SHARE || evidence.trust.isTrusted(rival.key)),
 		);
 	}
 
 	#giveWay(now: number, entry: Entry): void {
+		this.#reportIfWaiting(entry, "leased");
 		this.#dependencies.own.leave(now, entry.exponent);
 		this.lostShare += Math.max(entry.done, MIN_LOST_SHARE);
 		if (this.#countedShare(entry) === 0) this.#entries.delete(entry.exponent);

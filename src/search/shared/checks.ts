@@ -23,7 +23,7 @@ import type { Trust } from "./trust.ts";
 interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "random" | "secondsPerTest"> {
 	/** The share of the results of trusted keys that all nodes together check. */
 	readonly doubleCheck: number;
-	readonly trust: Pick<Trust, "confirmed" | "isUntrusted">;
+	readonly trust: Pick<Trust, "confirmed" | "confirmedExponents" | "isUntrusted">;
 	/** The exponent at which the search is working, or the end of its range. */
 	readonly frontier: () => number;
 	readonly isTestedHere: (exponent: number) => boolean;
@@ -35,7 +35,10 @@ export const CHECK_REASONS: readonly CheckReason[] = ["prime", "dispute", "untru
 const MAX_QUEUED = 4_096;
 /** More than the number of known Mersenne primes. */
 const MAX_CLAIMED_PRIMES_PER_KEY = 64;
-/** A newcomer comes to trust the whole history of a network, and must not repeat a share of it. */
+/**
+ * A newcomer comes to trust the whole history of a network, and must not repeat a share of it. So
+ * such results fill the queue only up to this length.
+ */
 const MAX_CHECKS_OF_EARLIER_RESULTS = 2;
 /** A rate-limited check is followed by a pause of this many times its duration. */
 const PAUSE_FACTOR = 7;
@@ -123,8 +126,7 @@ export class Checks {
 		if (record.kind === "factor") return;
 		if (claimsPrime(record)) this.onPrimeClaimed(key, exponent);
 		if (this.#dependencies.trust.isUntrusted(key)) return this.sample(now, key, exponent);
-		// A result that comes from a proof is a double check itself.
-		if (record.isByProof !== true && this.#isDrawn()) this.#doubleCheck(exponent);
+		if (this.#isDrawn()) this.#doubleCheck(exponent);
 	}
 
 	onPrimeClaimed(key: number, exponent: number): void {
@@ -139,7 +141,8 @@ export class Checks {
 	 */
 	drawFromEarlierResults(exponents: readonly number[]): void {
 		const drawn = exponents.filter(() => this.#isDrawn());
-		for (let count = Math.min(drawn.length, MAX_CHECKS_OF_EARLIER_RESULTS); count > 0; count--)
+		const room = MAX_CHECKS_OF_EARLIER_RESULTS - this.#queues.get("double-check")!.size;
+		for (let count = Math.min(drawn.length, room); count > 0; count--)
 			this.#doubleCheck(drawn.splice(Math.floor(this.#dependencies.random() * drawn.length), 1)[0]!);
 	}
 
@@ -160,10 +163,6 @@ export class Checks {
 		const queue = this.#queues.get(reason)!;
 		queue.add(exponent);
 		for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
-	}
-
-	isQueued(exponent: number, reason: CheckReason): boolean {
-		return this.#queues.get(reason)!.has(exponent);
 	}
 
 	cancel(exponent: number, reason: CheckReason): void {
@@ -244,6 +243,8 @@ export class Checks {
 		}
 		this.#keyUnderCheck = key;
 		const { exponents } = this.#samples.get(key)!;
+		const confirmed = trust.confirmedExponents(key);
+		exponents.sort((a, b) => Number(confirmed.has(a)) - Number(confirmed.has(b)));
 		for (const exponent of exponents.splice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key)))
 			this.add(exponent, "untrusted");
 		if (exponents.length === 0) this.#samples.delete(key);

@@ -24,7 +24,9 @@ export interface ConflictDependencies extends Pick<PartDependencies, "journals" 
  */
 const MAX_YIELDED_WORK_SECONDS = 10;
 
-/** Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains. */
+/**
+ * Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains.
+ */
 export function resolveConflicts(now: number, other: Journal, parts: ConflictDependencies): boolean {
 	const { journals, leases, own } = parts;
 	let keepsAny = false;

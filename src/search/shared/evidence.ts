@@ -15,7 +15,7 @@ import type { KeyFault } from "../../common/penalties.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { contradicting, type Effect, hasConflict, isPrimeEntry } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
-import { type Entry, isByProof, type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { type Entry, type KnownRecord, NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import {
@@ -36,10 +36,7 @@ import { RepeatedTests } from "./repeated-tests.ts";
 import type { CheckReason } from "./stored-agenda.ts";
 import { OWN, Trust } from "./trust.ts";
 
-interface Dependencies extends Omit<
-	PartDependencies,
-	"ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign" | "unixMs"
-> {
+interface Dependencies extends Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign"> {
 	/** Whether this node has given up the key after a mistake. */
 	readonly isRetired: (key: number) => boolean;
 }
@@ -96,7 +93,7 @@ export class Evidence {
 		};
 		this.knowledge = new Knowledge({ from, to, isListedComposite, evaluator });
 		this.knowledge.setTrusted(OWN, true);
-		this.postponed = new Postponed(secondsPerTest);
+		this.postponed = new Postponed(dependencies);
 		this.checks = new Checks({
 			...dependencies,
 			trust: this.trust,
@@ -141,18 +138,20 @@ export class Evidence {
 	/**
 	 * The kind of test that gives a residue comparable with those of other keys, preferably one whose
 	 * residues differ; undefined if they have none. A node that has run both kinds repeats the one
-	 * that can err, which ends its tests of the exponent.
+	 * that is contradicted, or else the one that can err. That ends its tests of the exponent.
 	 */
 	kindToCheck(exponent: number): TestKind | undefined {
 		const records = this.knowledge.records(exponent).filter(({ key }) => !this.trust.isRejected(key));
-		if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
 		const kinds = (["LL", "PRP"] as const).filter((kind) =>
 			records.some((record) => record.kind === kind && record.key !== OWN),
 		);
 		const differsAmong = (some: readonly KnownRecord[]) => (kind: TestKind) =>
 			new Set(some.filter((record) => record.kind === kind).map(({ res64 }) => res64)).size > 1;
 		const trusted = records.filter(({ key }) => this.trust.isTrusted(key));
-		return kinds.find(differsAmong(trusted)) ?? kinds.find(differsAmong(records)) ?? kinds[0];
+		const contradicted = kinds.find(differsAmong(trusted)) ?? kinds.find(differsAmong(records));
+		if (contradicted !== undefined) return contradicted;
+		if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
+		return kinds.find((kind) => trusted.some((record) => record.kind === kind && record.key !== OWN)) ?? kinds[0];
 	}
 
 	/**
@@ -387,8 +386,7 @@ export class Evidence {
 			this.#dependencies.emit(event("key-known", { key: this.#journalOf(key).key }));
 			this.#consequences.trusted.push(key);
 			this.#reportResolved(key);
-			const isUnconfirmed = (exponent: number): boolean =>
-				knowledge.state(exponent) === "tested" && !knowledge.table.of(exponent).some(isByProof);
+			const isUnconfirmed = (exponent: number): boolean => knowledge.state(exponent) === "tested";
 			this.checks.drawFromEarlierResults([...knowledge.table.exponentsOf(key)].filter(isUnconfirmed));
 		}
 		for (const wrongKey of wrongKeys) {

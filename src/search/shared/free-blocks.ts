@@ -6,8 +6,8 @@
 // of blocks, and every reservation times out. It times out sooner in the endgame, when no other
 // block of a finite range is left.
 import { weight } from "../blocks.ts";
+import { FACTORED } from "../knowledge/exponent-states.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
-import type { Entry } from "../knowledge/table.ts";
 import { CONFIRMATIONS_FOR_TRUST, MAX_TRUST_CHECK_MS, MIN_LEASE_SECONDS } from "../limits.ts";
 import type { BegunTests } from "./begun-tests.ts";
 import type { Evidence } from "./evidence.ts";
@@ -87,7 +87,8 @@ export class FreeBlocks {
 			else contested.add(block);
 			return isWithinShare;
 		};
-		let blocks = knowledge.openBlocks(limit, isTaken, (exponent) => this.isLeftForLater(now, exponent));
+		const isLeftForLater = (exponent: number): boolean => this.isLeftForLater(now, exponent);
+		let blocks = knowledge.openBlocks(limit, isTaken, isLeftForLater, knowledge.unlistedFrontier);
 		if (blocks.length === 0 && options.to !== null && !knowledge.isScanCutShort) {
 			const isTakenInEndgame = (block: number): boolean =>
 				own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
@@ -144,14 +145,18 @@ export class FreeBlocks {
 	 */
 	#isPostponedInEndgame(now: number, exponent: number): boolean {
 		const { evidence, hasProof, secondsPerTest } = this.#dependencies;
-		const { knowledge, postponed, trust } = evidence;
-		if (!postponed.hasInEndgame(now, exponent)) return false;
+		if (!evidence.postponed.hasInEndgame(now, exponent)) return false;
 		if (hasProof(exponent)) return true;
-		const hasEnoughResults = ({ key }: Entry): boolean =>
-			postponed.countOf(key) + trust.confirmed(key) >= CONFIRMATIONS_FOR_TRUST;
-		return (
-			1_000 * secondsPerTest(exponent) <= MAX_TRUST_CHECK_MS && knowledge.table.of(exponent).some(hasEnoughResults)
-		);
+		if (1_000 * secondsPerTest(exponent) > MAX_TRUST_CHECK_MS) return false;
+		return evidence.knowledge.table.of(exponent).some(({ key }) => this.#hasEnoughResidues(key));
+	}
+
+	#hasEnoughResidues(key: number): boolean {
+		const { states, table } = this.#dependencies.evidence.knowledge;
+		let count = 0;
+		for (const exponent of table.exponentsOf(key))
+			if (states.state(exponent) !== FACTORED && ++count === CONFIRMATIONS_FOR_TRUST) return true;
+		return false;
 	}
 
 	hasTimedOut(now: number, block: number, timeout: Timeout = "normal"): boolean {

@@ -125,7 +125,9 @@ export class Leases {
 		return this.#byKey.get(key)?.blocks ?? [];
 	}
 
-	/** For how long the key had held the block when its latest lease arrived. It must still hold it. */
+	/**
+	 * For how long the key had held the block when its latest lease arrived. It must still hold it.
+	 */
 	renewedAfterMs(key: number, block: number): number {
 		const { blocks, listedAt, renewedAt } = this.#byKey.get(key)!;
 		return renewedAt - listedAt[blocks.indexOf(block)]!;

@@ -15,7 +15,7 @@ import { leaseText, type SignedLease } from "../payloads.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { RunningTests } from "./running-tests.ts";
 
-interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "sign"> {
+interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "sign" | "unixMs"> {
 	readonly tests: Pick<RunningTests, "cancel" | "has">;
 	/** Sends a new lease to peers. */
 	readonly announce: (lease: SignedLease) => void;
@@ -48,6 +48,8 @@ export class OwnBlocks {
 	/** The number of the latest lease, even if that was before a restart. */
 	leaseNumber = 0;
 	renewedAt = Number.NEGATIVE_INFINITY;
+	/** The same in Unix time, which goes on while the machine is suspended. */
+	#renewedAtUnix = Number.NEGATIVE_INFINITY;
 	/** When the latest lease expires. */
 	until = Number.NEGATIVE_INFINITY;
 
@@ -155,7 +157,8 @@ export class OwnBlocks {
 	}
 
 	renewIfDue(now: number): void {
-		if (!this.isEmpty && (this.#hasDropped || now >= (this.renewedAt + this.until) / 2)) this.renew(now);
+		const ageMs = Math.max(now - this.renewedAt, this.#dependencies.unixMs(now) - this.#renewedAtUnix);
+		if (!this.isEmpty && (this.#hasDropped || 2 * ageMs >= this.until - this.renewedAt)) this.renew(now);
 	}
 
 	/**
@@ -163,7 +166,7 @@ export class OwnBlocks {
 	 * exceeds the numbers used before a restart.
 	 */
 	renew(now: number): void {
-		const { announce, emit, options, secondsPerTest, sign } = this.#dependencies;
+		const { announce, emit, options, secondsPerTest, sign, unixMs } = this.#dependencies;
 		this.leaseNumber = Math.max(this.leaseNumber + 1, Math.floor(now));
 		const longestTestSeconds = Math.max(0, ...this.blocks.map(secondsPerTest));
 		const seconds = Math.round(
@@ -172,10 +175,11 @@ export class OwnBlocks {
 		const lease = { key: options.key, number: this.leaseNumber, cells: this.blocksToLease(now), seconds };
 		this.lease = { ...lease, sig: sign(leaseText(lease)) };
 		this.renewedAt = now;
+		this.#renewedAtUnix = unixMs(now);
 		this.#hasDropped = false;
 		this.until = now + seconds * 1_000;
 		const from = (options.to ?? Infinity) < MIN_SHARED_EXPONENT ? MIN_SHARED_EXPONENT : options.from;
-		const stored = { number: lease.number, cells: lease.cells, until: this.until, from };
+		const stored = { number: lease.number, cells: lease.cells, until: unixMs(this.until), from };
 		emit({ type: "store", change: { lease: stored }, isDurable: false });
 		announce(this.lease);
 	}

@@ -3,6 +3,7 @@
 // unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay
 // its test forever.
 import { EVICTION_FRACTION, isLongTest } from "../limits.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { Postponement } from "./stored-agenda.ts";
 
 /**
@@ -20,6 +21,8 @@ const MAX_STORED = 256;
 
 export class Postponed {
 	readonly #secondsPerTest: (exponent: number) => number;
+	/** Postponements are stored, so they end by Unix time. */
+	readonly #unixMs: (now: number) => number;
 	readonly #byExponent = new Map<number, { readonly key: number; until: number }>();
 	readonly #countByKey = new Map<number, number>();
 	/** The exponents in `toStore`. */
@@ -27,18 +30,19 @@ export class Postponed {
 	/** When the postponements of an earlier run end, by exponent. */
 	#restored = new Map<number, number>();
 
-	constructor(secondsPerTest: (exponent: number) => number) {
+	constructor({ secondsPerTest, unixMs }: Pick<PartDependencies, "secondsPerTest" | "unixMs">) {
+		this.#unixMs = unixMs;
 		this.#secondsPerTest = secondsPerTest;
 	}
 
 	add(now: number, exponent: number, key: number): void {
-		const count = this.countOf(key);
+		const count = this.#countByKey.get(key) ?? 0;
 		if (count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent)) return;
 		this.#countByKey.set(key, count + 1);
 		const seconds = this.#secondsPerTest(exponent);
 		const until = Math.min(
 			this.#restored.get(exponent) ?? Number.POSITIVE_INFINITY,
-			now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds,
+			this.#unixMs(now) + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds,
 		);
 		this.#byExponent.set(exponent, { key, until });
 		const hasRoom = this.#stored.size + this.#restored.size < MAX_STORED;
@@ -46,11 +50,6 @@ export class Postponed {
 		if (this.#byExponent.size <= MAX_POSTPONED) return;
 		const highestFirst = [...this.#byExponent.keys()].sort((a, b) => b - a);
 		for (const evicted of highestFirst.slice(0, EVICTION_FRACTION * MAX_POSTPONED)) this.delete(evicted);
-	}
-
-	/** How many exponents the key has postponed. */
-	countOf(key: number): number {
-		return this.#countByKey.get(key) ?? 0;
 	}
 
 	/**
@@ -70,7 +69,8 @@ export class Postponed {
 	}
 
 	has(now: number, exponent: number): boolean {
-		return now < (this.#byExponent.get(exponent)?.until ?? now);
+		const postponed = this.#byExponent.get(exponent);
+		return postponed !== undefined && this.#unixMs(now) < postponed.until;
 	}
 
 	hasInEndgame(now: number, exponent: number): boolean {

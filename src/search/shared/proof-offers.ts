@@ -2,7 +2,7 @@
 // offer is remembered even after somebody has checked it, because it may be needed for a dispute or
 // a double check. proofs.ts works through them.
 import { type Entry, isByProof } from "../knowledge/table.ts";
-import { MAX_TRUST_CHECK_MS } from "../limits.ts";
+import { DAY_MS, MAX_TRUST_CHECK_MS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import { proofIn, type PublishedProof } from "../payloads.ts";
 import { isResidueOfPrime, packRecord } from "../record.ts";
@@ -68,7 +68,8 @@ export class ProofOffers {
 			evidence.knowledge.records(proof.exponent).find((result) => result.key === key && result.kind === "PRP")?.res64 ??
 			null;
 		if (res64 === null || !this.#isWorthChecking(proof)) return undefined;
-		const offeredAt = Math.min(1_000 * time, unixMs(now));
+		// An offer from far in the future counts as old, since each restart would make it new again.
+		const offeredAt = 1_000 * time > unixMs(now) + DAY_MS ? 0 : Math.min(1_000 * time, unixMs(now));
 		return { ...proof, journal: journals.table.get(key), res64, offeredAt, turnAt: "unscheduled", failedDownloads: 0 };
 	}
 

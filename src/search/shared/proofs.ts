@@ -6,9 +6,11 @@
 // the engine check it. It starts in one of two ways. Either it is this node's turn
 // (proof-turns.ts), or checks.ts wants the exponent tested again, and checking a proof is cheaper.
 // evidence.ts draws the conclusions from the verdict.
+import type { Entry } from "../knowledge/table.ts";
 import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import type { Proof } from "../payloads.ts";
+import { isResidueOfPrime } from "../record.ts";
 import type { Journal, PartialDownload, ProofVerdict } from "./events.ts";
 import type { Consequences, Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
@@ -119,12 +121,18 @@ export class Proofs {
 				offer.turnAt = Math.min(offer.turnAt, now + this.#turns.waitMs(offer));
 	}
 
-	/** What the rejected key has checked no longer counts, so this node stops relying on it. */
-	onKeyRejected(now: number, key: number): void {
-		const exponents = new Set(this.#dependencies.evidence.knowledge.table.exponentsOf(key));
+	/**
+	 * What the rejected keys have checked no longer counts, nor the checks of keys that owed them
+	 * their trust.
+	 */
+	onKeysRejected(now: number, keys: readonly number[]): void {
+		const { table } = this.#dependencies.evidence.knowledge;
 		for (const offer of this.#offers.all) {
-			if (!exponents.has(offer.exponent) || offer.turnAt === "unscheduled") continue;
-			offer.turnAt = Math.min(offer.turnAt === "never" ? Infinity : offer.turnAt, now + this.#turns.waitMs(offer));
+			const { exponent, turnAt } = offer;
+			if (turnAt === "unscheduled" || !this.#offers.needsCheck(offer)) continue;
+			if (turnAt === "never") offer.turnAt = now + this.#turns.waitMs(offer);
+			else if (table.of(exponent).some(({ key }) => keys.includes(key)))
+				offer.turnAt = Math.min(turnAt, now + this.#turns.waitMs(offer));
 		}
 	}
 
@@ -194,8 +202,8 @@ export class Proofs {
 		// invalid.
 		const proved = verdict.type === "holds" ? verdict.res64 : null;
 		if (proved !== null) this.fetcher.finish(exponent);
-		this.#endJob(exponent);
-		if (proved !== offer.res64) this.#drop(offer);
+		if (proved === offer.res64) this.#endJob(exponent);
+		else this.#drop(offer);
 		return this.#dependencies.evidence.onProofChecked(now, offer.journal, exponent, offer.res64, proved);
 	}
 
@@ -230,7 +238,8 @@ export class Proofs {
 		if (this.#turns.isSlow(offer)) {
 			// A busy node lets its turn at a slow check pass. It repeats those of untrusted keys one by
 			// one, because after three it trusts them.
-			const maxJobs = this.#turns.isCheckedByOthers(offer) ? 1 : MAX_CONCURRENT_PROOFS;
+			const maxJobs =
+				this.#turns.isCheckedByOthers(offer) && !isResidueOfPrime("PRP", offer.res64) ? 1 : MAX_CONCURRENT_PROOFS;
 			// Offers cost nothing, so those of less trusted keys do not make a node busy.
 			const counts = ({ journal }: Offer): boolean =>
 				trust.isTrusted(journal.number) || !trust.isTrusted(offer.journal.number);
@@ -254,13 +263,16 @@ export class Proofs {
 		for (const [exponent, { reason, started }] of this.#jobs) {
 			const offer = started ?? this.#offers.best(exponent);
 			if (started !== null && this.fetcher.awaitingVerdict.has(exponent)) continue;
-			if (offer === undefined || !this.#isNeeded(now, offer, reason)) this.#endJob(exponent);
+			if (offer === undefined || offer.journal.trust === "rejected") this.#abandonJob(exponent);
+			else if (!this.#isNeeded(now, offer, reason)) this.#endJob(exponent);
 		}
 	}
 
 	#isNeeded(now: number, offer: Offer, reason: Job["reason"]): boolean {
 		if (reason === "turn") return this.#offers.needsCheck(offer) && this.#turns.leftToOthersMs(now, offer) <= 0;
-		if (reason === "double-check" && this.#turns.isSlow(offer)) return this.#offers.needsCheck(offer);
+		const state = this.#dependencies.evidence.knowledge.state(offer.exponent);
+		const isConfirmed = state === "double-checked" || state === "factored";
+		if (reason === "double-check" && this.#turns.isSlow(offer) && isConfirmed) return this.#offers.needsCheck(offer);
 		return !this.#isResolvedHere(offer);
 	}
 
@@ -329,7 +341,9 @@ export class Proofs {
 			this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 
-	/** Whether this node has a result that agrees with the offer, and the exponent is not disputed. */
+	/**
+	 * Whether this node has a result that agrees with the offer, and the exponent is not disputed.
+	 */
 	#isResolvedHere(offer: Offer): boolean {
 		const { evidence } = this.#dependencies;
 		const { exponent } = offer;
@@ -339,7 +353,18 @@ export class Proofs {
 	#drop(offer: Offer): void {
 		this.#offers.delete(offer);
 		this.fetcher.discard(offer.hash);
-		if (this.#jobs.get(offer.exponent)?.started === offer) this.#endJob(offer.exponent);
+		if (this.#jobs.get(offer.exponent)?.started === offer) this.#abandonJob(offer.exponent);
+	}
+
+	/**
+	 * The double check of another key's result is queued again, so that a bad proof cannot cancel it.
+	 */
+	#abandonJob(exponent: number): void {
+		const { checks, knowledge, trust } = this.#dependencies.evidence;
+		const { reason, started } = this.#jobs.get(exponent)!;
+		const isOfAnother = ({ key }: Entry): boolean => key !== started?.journal.number && trust.isTrusted(key);
+		if (reason === "double-check" && knowledge.table.of(exponent).some(isOfAnother)) checks.add(exponent, reason);
+		this.#endJob(exponent);
 	}
 
 	#endJob(exponent: number): void {

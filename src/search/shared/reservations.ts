@@ -191,11 +191,16 @@ export class Reservations {
 	onTick(now: number): void {
 		if (now < this.#pruneAt) return;
 		this.#pruneAt = now + PRUNE_INTERVAL_MS;
-		for (const reservations of this.#byKey.values())
-			for (const reservation of reservations.values())
-				if (this.#hasEnded(now, reservation)) this.#delete(reservation.key, reservation.exponent);
+		for (const [key, reservations] of this.#byKey)
+			for (const exponent of reservations.keys()) this.deleteIfEnded(now, key, exponent);
 		for (const exponent of this.#firstReservedAt.keys())
 			if (this.#dependencies.evidence.knowledge.states.hasResult(exponent)) this.#forgetFirst(exponent);
+	}
+
+	/** Call this for each result too, so that finished tests do not count towards the limits. */
+	deleteIfEnded(now: number, key: number, exponent: number): void {
+		const reservation = this.of(key, exponent);
+		if (reservation !== undefined && this.#hasEnded(now, reservation)) this.#delete(key, exponent);
 	}
 
 	forget(key: number): void {

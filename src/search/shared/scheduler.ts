@@ -33,7 +33,7 @@ import type { RunningTests } from "./running-tests.ts";
 interface Dependencies extends PartDependencies {
 	readonly evidence: Evidence;
 	readonly hasProof: (exponent: number) => boolean;
-	readonly tests: Pick<RunningTests, "cancel" | "has" | "size">;
+	readonly tests: RunningTests;
 }
 
 /** A node takes more blocks as soon as less work than this is waiting, to keep its engine busy. */

@@ -13,9 +13,10 @@ import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
 import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
+import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
 import { Journals } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { CONFIRMATIONS_FOR_TRUST, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
@@ -43,6 +44,7 @@ import { RunningTests } from "./running-tests.ts";
 import { Scheduler } from "./scheduler.ts";
 import type { QueuedCheck, Test } from "./stored-agenda.ts";
 import { Termination } from "./termination.ts";
+import { OWN } from "./trust.ts";
 
 /** How often leases, proofs and disputes are updated. */
 const TICK_INTERVAL_MS = 1_000;
@@ -57,6 +59,7 @@ const MIN_TIMER_INTERVAL_MS = 250;
  * Faster nodes can supply double checks without end, which must not stop this node's own search.
  */
 const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
+const BYTES_FOR_RESIDUES = 2 * 1_048_576;
 
 export class SharedSearch {
 	readonly options: SharedSearchOptions;
@@ -210,6 +213,15 @@ export class SharedSearch {
 	 */
 	get needsNewKey(): boolean {
 		return this.journals.isKeyUnusable && !this.mistakes.hasGivenUp;
+	}
+
+	/**
+	 * Peers fetch only the beginning of an untrusted journal. Imported factors must leave room there
+	 * for the residues that earn their trust.
+	 */
+	get hasRoomForListedFactors(): boolean {
+		if (this.options.workers === 0 || this.evidence.trust.confirmed(OWN) >= CONFIRMATIONS_FOR_TRUST) return true;
+		return this.journals.table.own.bytes < MAX_UNTRUSTED_BYTES_PER_KEY - BYTES_FOR_RESIDUES;
 	}
 
 	/** Whether this node may exit. */
@@ -379,10 +391,13 @@ export class SharedSearch {
 		this.evidence.disputes.endObsolete();
 		const notices = [...restoredNotices.byKey].flatMap(([key, ofKey]) => {
 			const number = journals.table.find(key)?.number;
-			return number === undefined ? [] : ofKey.map((notice) => ({ ...notice, key: number }));
+			if (number === undefined) return [];
+			let order = 0;
+			return ofKey.map((notice) => ({ ...notice, key: number, order: (order = Math.max(order, notice.time)) }));
 		});
-		// The timeouts count from the first reservation by any key.
-		notices.sort((a, b) => a.time - b.time);
+		// The timeouts count from the first reservation by any key. The notices of one key keep their
+		// order, even if its clock was set back.
+		notices.sort((a, b) => a.order - b.order);
 		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
 		proofs.restore(now, options.workers > 0 ? notices : [], downloads);
 		// Renewing the lease before the small exponents are done would make the next start skip them.
@@ -444,6 +459,7 @@ export class SharedSearch {
 		const mustWait = ({ exponent, reason }: QueuedCheck): boolean =>
 			tests.has(exponent) ||
 			scheduler.begun.isPaused(now, exponent) ||
+			(reason === "dispute" && evidence.disputes.isPaused(now, exponent)) ||
 			(skipsDoubleChecks && reason === "double-check");
 		for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
 			const { exponent, reason } = check;
@@ -542,7 +558,7 @@ export class SharedSearch {
 		const records = useful.map((factor) => ({ kind: "factor", ...factor, isListed: true }) as const);
 		this.#apply(now, this.evidence.addOwnResults(now, records));
 		for (const list of packFactors(useful)) this.journals.writer.add(now, list);
-		this.journals.writer.write(now);
+		this.journals.writer.flush(now);
 	}
 
 	/** Adjusts this node's own work to new results, and reports primes. */
@@ -550,17 +566,13 @@ export class SharedSearch {
 		const { finders, journals, scheduler, tests } = this;
 		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
 		for (const key of trusted) scheduler.onKeyTrusted(now, key);
-		for (const key of rejected) {
-			scheduler.leases.forget(key);
-			this.proofs.onKeyRejected(now, key);
-		}
+		for (const key of rejected) scheduler.leases.forget(key);
+		if (rejected.length > 0) this.proofs.onKeysRejected(now, rejected);
 		for (const exponent of resolved) {
 			scheduler.own.onResolved(now, exponent);
 			tests.cancel(exponent, "settled");
-			// A factor, or a proof that was checked here, saves the rest of a long check.
-			if (tests.has(exponent) && this.#isLong(exponent) && !scheduler.begun.isNeeded(exponent))
-				tests.cancelCheck(exponent);
 		}
+		scheduler.begun.cancelNeedlessChecks();
 		if (ownMistake !== null) {
 			// The next key tests these primes again.
 			for (const { exponent } of primes) this.evidence.checks.add(exponent, "prime");
@@ -594,6 +606,7 @@ export class SharedSearch {
 		this.#apply(now, consequences);
 		finders.onBatch(now, journal, batch);
 		const notices = batch.records.filter(isNotice).map((record) => ({ key: journal.number, time: batch.time, record }));
+		for (const [exponent] of batch.records) scheduler.reservations.deleteIfEnded(now, journal.number, exponent);
 		for (const notice of notices) {
 			scheduler.reservations.onNotice(now, notice);
 			if (options.workers > 0) proofs.onNotice(now, notice);

@@ -78,17 +78,17 @@ export class Trust {
 	 * for room always needs one more check.
 	 */
 	confirmed(key: number): number {
-		return this.#waiting.has(key) ? CONFIRMATIONS_FOR_TRUST - 1 : this.#countConfirmations(key);
+		return this.#waiting.has(key) ? CONFIRMATIONS_FOR_TRUST - 1 : this.confirmedExponents(key).size;
 	}
 
-	/** Stops counting once there are enough. */
-	#countConfirmations(key: number): number {
+	/** Stops collecting them once there are enough. */
+	confirmedExponents(key: number): ReadonlySet<number> {
 		const confirmed = new Set<number>();
 		for (const [other, exponents] of this.#agreements.get(key) ?? []) {
 			if (this.isTrusted(other)) for (const exponent of exponents) confirmed.add(exponent);
 			if (confirmed.size >= CONFIRMATIONS_FOR_TRUST) break;
 		}
-		return confirmed.size;
+		return confirmed;
 	}
 
 	/** Whether a test of this node has confirmed an earlier result of another key. */
@@ -134,7 +134,7 @@ export class Trust {
 		const queue = [...keys];
 		for (const key of queue) {
 			this.#waiting.delete(key);
-			if (!this.isUntrusted(key) || this.#countConfirmations(key) < CONFIRMATIONS_FOR_TRUST) continue;
+			if (!this.isUntrusted(key) || this.confirmedExponents(key).size < CONFIRMATIONS_FOR_TRUST) continue;
 			if (!hasRoomFor(key)) {
 				this.#waiting.add(key);
 				continue;

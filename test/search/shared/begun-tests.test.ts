@@ -234,7 +234,7 @@ describe("a node reserves", () => {
 });
 
 describe("of two keys that have reserved an exponent", () => {
-	const weightOf = (name: string): number => weight(fnv1a(keyOf(name)), A);
+	const weightOf = (name: string): number => weight(fnv1a(keyOf(name)), blockOf(A).start);
 	const NAMES = times(40, (index) => `key ${index}`);
 	const HIGHER = NAMES.find((name) => weightOf(name) > weightOf("own"))!;
 	const LOWER = NAMES.find((name) => weightOf(name) < weightOf("own"))!;
@@ -616,4 +616,103 @@ it("a false reservation of a neighbour that needs no test does not double the de
 	node.author("ann").publish(reserve(neighbourOf(target)!));
 	node.pass(MINUTE);
 	expect(node.tests).toEqual([target]);
+});
+
+it("a node that searches alone with a higher --from keeps the save of a begun test below it", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 30 * 86_400 });
+	node.pass(SECOND);
+	node.progress.set(A, 0.9);
+	node.pass(SECOND);
+	node.restart({ search: "alone", from: 400_000, to: null });
+	node.pass(5 * SECOND);
+	expect(node.core.isSuperseded(A)).toBe(false);
+});
+
+it("a node that recovers its journal does not end the reservations of the tests that it finished long ago", () => {
+	const node = new ScriptedNode({ secondsPerTest: 100, searches: false, loadsLate: true });
+	const old = node.author("own");
+	for (const exponent of OPEN.slice(0, 100)) {
+		old.sign([[exponent, "A", 0]]);
+		old.sign([ll(exponent)]);
+	}
+	node.database.lose();
+	node.restart({ isCrash: true, loadsLate: false });
+	old.deliver();
+	node.pass(MINUTE);
+	expect(node.events("journal-recovered")).toEqual([{ seq: 200 }]);
+	expect({ records: node.published.slice(200).length, writes: node.stores("unwritten").length }).toEqual({
+		records: 0,
+		writes: 0,
+	});
+});
+
+it("two nodes that choose the same long test at the same time do not both give it up", () => {
+	const loses = (key: string, at: number): boolean => weight(fnv1a(key), at) < weight(fnv1a(keyOf("own")), at);
+	const names = times(20, (index) => `rival ${index}`);
+	const name = names.find((each) => loses(keyOf(each), blockOf(A).start) && !loses(keyOf(each), A))!;
+	const [node, rival] = ["own", name].map(
+		(each) => new ScriptedNode({ from: A, to: A, key: keyOf(each), secondsPerTest: 600, searches: false }),
+	) as [ScriptedNode, ScriptedNode];
+	for (const each of [node, rival]) each.partner();
+	for (const each of [node, rival]) each.search();
+	// Each gets the other's lease, and then its reservation.
+	for (const [each, other] of [
+		[node, name],
+		[rival, "own"],
+	] as const) {
+		each.author(other).lease([A], 200);
+		each.author(other).publish([A, "A", 0]);
+	}
+	expect([...node.tests, ...rival.tests]).toEqual([A]);
+});
+
+it("a reservation that was ended stays so after a restart, although its holder's clock was set back", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 30 * 86_400, searches: false });
+	const ann = node.author("ann");
+	ann.sign([[A, "A", 0]], { time: node.now / SECOND + 3_600 });
+	ann.publish([A, "A"]);
+	node.pass(SECOND);
+	expect(node.shared.reservations).toEqual([]);
+	node.restart();
+	expect(node.shared.reservations).toEqual([]);
+});
+
+it("the reservations of finished tests do not displace that of a running one", () => {
+	const node = new ScriptedNode({ secondsPerTest: 3_000, searches: false });
+	const ann = node.trusted("ann");
+	ann.sign([[A, "A", 500_000]]);
+	for (const exponent of OPEN.slice(1, 129)) {
+		ann.sign([[exponent, "A", 0]]);
+		ann.sign([ll(exponent)]);
+	}
+	ann.deliver();
+	node.pass(30 * SECOND);
+	expect(ann.status?.batches).toBe(ann.batches.length);
+	expect(node.shared.reservations).toMatchObject([{ exponent: A }]);
+});
+
+it("a node logs that it gives up weeks of work, also if it learns of the result before the test continues", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 30 * 86_400 });
+	const ann = node.trusted("ann");
+	node.pass(SECOND);
+	node.progress.set(A, 0.9);
+	node.pass(2 * SECOND);
+	node.restart({ searches: false });
+	ann.publish(ll(A));
+	node.search();
+	node.pass(2 * SECOND);
+	expect(node.tests).toEqual([]);
+	expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.9, why: "settled" }]);
+});
+
+it("the second run of a prime does not wait for a test that was begun before", () => {
+	const node = new ScriptedNode({ from: 216_091, to: 216_200, secondsPerTest: 30 * 86_400, workers: 8 });
+	node.pass(5 * SECOND);
+	for (const exponent of node.tests) node.progress.set(exponent, exponent === 216_091 ? 0.9 : 0.01);
+	node.pass(2 * SECOND);
+	node.restart({ workers: 1 });
+	node.pass(5 * SECOND);
+	node.finish(216_091, { kind: "PRP", isUnconfirmed: true });
+	node.pass(20 * SECOND);
+	expect(node.tests).toEqual([216_091]);
 });

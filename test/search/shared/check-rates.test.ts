@@ -49,10 +49,10 @@ describe("a result of a trusted key", () => {
 		expect(node.tests).toEqual([B]);
 	});
 
-	it("is not checked if it is a factor, comes from a proof, or is of no use", () => {
+	it("is not checked if it is a factor, or is of no use", () => {
 		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
 		const ann = node.trusted("ann");
-		ann.publish(factor(A), ll(A), checked(B), checked(B), ll(300_001));
+		ann.publish(factor(A), ll(A), ll(300_001));
 		expect(node.tests).toEqual([]);
 	});
 
@@ -302,4 +302,22 @@ it("a prime in a journal is tested once its test takes less than a minute", () =
 	node.restart({ secondsPerTest: 20 });
 	node.pass(10 * MINUTE);
 	expect(node.tests).toEqual([216_091]);
+});
+
+it("a double check has the kind of the trusted key's test, whatever an untrusted key has published", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+	const eve = node.trusted("eve");
+	node.author("mal").publish(ll(A, WRONG));
+	eve.publish(prp(A, WRONG));
+	expect(node.running.get(A)?.kind).toBe("PRP");
+});
+
+it("only results that are not confirmed yet are checked to trust a key", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, bob] = [node.trusted("ann"), node.author("bob")];
+	bob.publish(ll(A), ll(B), ll(C));
+	ann.publish(ll(A), ll(B));
+	const tested = [];
+	while (node.msUntil(() => node.tests.length > 0, 2 * MINUTE) < Infinity) tested.push(node.finish());
+	expect([bob.trust, tested]).toEqual(["trusted", [C]]);
 });

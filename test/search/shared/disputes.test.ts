@@ -1,8 +1,19 @@
 // Tests who repeats a test on which keys disagree, and when.
 import { describe, expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import {
+	factor,
+	FACTORABLE,
+	LIE,
+	ll,
+	OPEN,
+	openFrom,
+	PRIME_RESIDUE,
+	prp,
+	times,
+	WRONG,
+} from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B] = FACTORABLE as [number, number];
@@ -138,11 +149,11 @@ describe("a node that has a result of its own", () => {
 		const [eve, mal, bob, dan] = ["eve", "mal", "bob", "dan"].map((name) => node.trusted(name));
 		eve!.publish(prp(A, WRONG));
 		mal!.publish(prp(A, "00000000BAADF00D"));
-		expect([kindsTested(node), node.core.isResolved(A)]).toEqual([["PRP", "LL"], true]);
+		expect([kindsTested(node), node.core.isResolved(A)]).toEqual([["PRP", "PRP"], true]);
 		node.restart();
 		bob!.publish(prp(A, "000000000BADCAFE"));
 		dan!.publish(ll(A, WRONG));
-		expect([kindsTested(node), node.core.isResolved(A), dan!.trust]).toEqual([[], true, "rejected"]);
+		expect([kindsTested(node), node.core.isResolved(A), bob!.trust]).toEqual([[], true, "rejected"]);
 	});
 
 	it.for([
@@ -262,4 +273,39 @@ it("a rejection names the exponent of the false residue", () => {
 	node.learn(OPEN[0]!);
 	node.trusted("ann");
 	expect(node.events("key-wrong")).toEqual([{ key: bob.key, fault: "false-residue", exponent: OPEN[0] }]);
+});
+
+it("a waiting dispute far above a new range does not block the others", () => {
+	const [low] = openFrom(20_000, 1) as [number];
+	const node = new ScriptedNode({ from: OPEN[100]!, secondsPerTest: (p) => (p < 100_000 ? 1 : 3_600) });
+	node.pass(0);
+	node.author("ann").publish(ll(A));
+	node.author("bob").publish(ll(A, WRONG));
+	node.pass(2 * SECOND);
+	node.restart({ from: 20_000, to: 20_000, workers: 2 });
+	node.trusted("dan").publish(ll(low));
+	node.author("eve").publish(ll(low, WRONG));
+	node.pass(10 * MINUTE);
+	expect(node.tests).toContain(low);
+});
+
+it("a trusted key's false PRP residue is exposed although the node has an LL result", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const eve = node.trusted("eve");
+	node.learn(A);
+	node.author("ann").publish(prp(A));
+	eve.publish(prp(A, WRONG));
+	while (node.msUntil(() => node.running.has(A), 5 * MINUTE) < Infinity) node.finish(A);
+	expect(eve.trust).toBe("rejected");
+});
+
+it("the repetition of an own long test ends when the untrusted key that disputed it is rejected", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 3_600 });
+	node.learn(A);
+	node.author("eve").publish(ll(A, WRONG));
+	node.jump(5 * HOUR);
+	expect(node.tests).toEqual([A]);
+	node.author("eve").publish(LIE);
+	node.pass(MINUTE);
+	expect([node.author("eve").trust, node.tests]).toEqual(["rejected", []]);
 });

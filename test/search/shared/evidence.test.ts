@@ -26,6 +26,7 @@ class EvidenceUnderTest {
 		options: { key: "own", from: 5_000, to: 6_000, workers: 1, testsAtOnce: 1, doubleCheck: 1 / 20 },
 		random: () => 0.5,
 		secondsPerTest: () => 1,
+		unixMs: (time) => time,
 		isFactor: () => false,
 		emit: () => {},
 		journals: this.#journals,

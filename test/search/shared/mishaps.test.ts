@@ -176,3 +176,13 @@ it("a wrong residue that the node fetches back, and a copy of it, do not outweig
 	honest.publish(ll(exponent));
 	expect([node.events("journal-recovered"), honest.trust]).toEqual([[{ seq: 1 }], "untrusted"]);
 });
+
+it("a recovering node signs nothing if its only peer left before it could answer", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.database.lose();
+	node.restart({ isCrash: true });
+	node.learn(OPEN[0]!);
+	node.partner({ sum: 12_345 }).close();
+	node.pass(30 * SECOND);
+	expect(node.events("page-written")).toEqual([]);
+});

@@ -102,3 +102,13 @@ it("the first choice of a very long test is from the lowest 4,096 blocks", () =>
 	const blocks = [...new Set(openFrom(100_000_000, 5_000).map((exponent) => blockOf(exponent).start))];
 	expect(blocks.indexOf(blockOf(node.tests[0]!).start)).toBeGreaterThan(4_000);
 });
+
+it("choosing a block does not go through the whole list of composites below it again", () => {
+	let calls = 0;
+	const isListedComposite = (exponent: number): boolean => ++calls > 0 && exponent < 1_000_000;
+	const node = new ScriptedNode({ secondsPerTest: 100, isListedComposite });
+	node.pass(5 * SECOND);
+	calls = 0;
+	node.finish();
+	expect(calls).toBeLessThan(1_000);
+});

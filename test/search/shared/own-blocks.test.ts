@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { StoredLease } from "../../../src/search/shared/events.ts";
-import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { checked, ll, OPEN, openFrom, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
@@ -313,4 +313,14 @@ it("one failing exponent does not keep the rest of its block from being tested",
 		else if (node.tests.length > 0 && node.finish()) finished++;
 	}
 	expect(finished).toBeGreaterThan(0);
+});
+
+it("a node renews a lease that has expired during a suspension", () => {
+	const node = new ScriptedNode({ secondsPerTest: 3_000 });
+	const peer = node.partner();
+	node.pass(5 * SECOND);
+	expect(peer.got("LEASE")).toHaveLength(1);
+	node.clockLagMs = DAY;
+	node.pass(5 * SECOND);
+	expect(peer.got("LEASE")).toHaveLength(2);
 });

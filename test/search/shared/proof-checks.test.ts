@@ -838,3 +838,68 @@ it("a dispute that a proof decides does not pause the next one", () => {
 	node.pass(5 * SECOND);
 	expect([node.checks, node.tests]).toEqual([[A], [B]]);
 });
+
+it("a V record without a test behind it is double-checked like any other result", () => {
+	const node = new ScriptedNode({ from: PRIME, to: PRIME, doubleCheck: 1, searches: false });
+	node.trusted("eve").publish(checked(PRIME, WRONG));
+	node.search();
+	node.pass(10 * MINUTE);
+	expect(node.tests).toEqual([PRIME]);
+});
+
+it("a double check is run as a test if the proof of another key that replaced it is invalid", () => {
+	const node = new Checker({ ...SLOW, doubleCheck: 1 });
+	const eve = node.trusted("eve");
+	node.offer(node.author("mal"), A, { res64: WRONG });
+	eve.publish(prp(A, WRONG));
+	node.pass(2 * SECOND);
+	expect(node.checks).toEqual([A]);
+	node.judge("false");
+	node.pass(MINUTE);
+	expect([node.author("mal").trust, node.tests]).toEqual(["rejected", [A]]);
+});
+
+it("the proof of a prime that others have checked does not wait for other proofs", () => {
+	const node = new Checker(SLOW);
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	node.offer(bob, A);
+	node.pass(10 * SECOND);
+	node.offer(ann, PRIME);
+	bob.publish(checked(PRIME));
+	node.pass(MINUTE);
+	expect(node.checks).toEqual([A, PRIME]);
+});
+
+it.for([false, true])("a proof is checked once its checker has lost its trust; restart: %s", (restarts) => {
+	const node = new Checker(QUICK);
+	const [ann, bob, dan] = [node.trusted("ann"), node.author("bob"), node.author("dan")];
+	for (const author of [ann, bob]) author.publish(...OPEN.slice(100, 103).map((exponent) => prp(exponent)));
+	node.offer(dan, A);
+	bob.publish(checked(A));
+	node.pass(MINUTE);
+	expect([node.checks, node.core.isResolved(A)]).toEqual([[], true]);
+	ann.fork();
+	expect([bob.trust, node.core.isResolved(A)]).toEqual(["untrusted", false]);
+	if (restarts) {
+		node.restart();
+		node.connectSource();
+	}
+	node.pass(5 * MINUTE);
+	expect(node.checks).toEqual([A]);
+});
+
+it.for([0, 365])("restarts do not delay the check of a proof that is dated %i days ahead", (days) => {
+	const node = new Checker(SLOW);
+	const ann = node.author("ann");
+	ann.sign(node.proof(ann), { time: Math.floor((node.now + days * DAY) / SECOND) });
+	ann.deliver();
+	node.author("bob").publish(checked(A));
+	for (let run = 0; run < 8 && node.checks.length === 0; run++) {
+		node.restart();
+		node.connectSource();
+		node.pass(10 * SECOND);
+		node.jump(TEST_MS / 2);
+		node.pass(2 * SECOND);
+	}
+	expect(node.checks).toEqual([A]);
+});

@@ -1,7 +1,7 @@
 // Tests whom a node trusts, and what it concludes from the results of other keys.
 import { describe, expect, it } from "vitest";
 import { OWN, Trust } from "../../../src/search/shared/trust.ts";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { checked, factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 
 const [A, B, C, D, E, F] = OPEN as [number, number, number, number, number, number];
@@ -189,7 +189,7 @@ describe("the result of an untrusted key", () => {
 	it("takes the exponent out of the node's own work, unless its test is running", () => {
 		const node = new ScriptedNode({ from: 300_149, to: 300_151 });
 		node.pass(0);
-		node.author("ann").publish(ll(300_149), ll(300_151));
+		node.author("ann").publish(ll(300_149), ll(300_151), ll(A));
 		expect(node.tests).toEqual([300_149]);
 		expect(node.blocks).toEqual([300_144]);
 		node.finish();
@@ -303,4 +303,27 @@ describe("a result that many keys share", () => {
 			trust.addAgreements(later, earlier, exponent);
 		expect([A, B, C].map((exponent) => trust.hasChecked(exponent))).toEqual([true, false, false]);
 	});
+});
+
+it("a restart after a suspension does not shorten a postponement", () => {
+	const node = new ScriptedNode({ from: A, secondsPerTest: 3_000, workers: 8, searches: false });
+	node.clockLagMs = DAY;
+	node.author("stranger").publish(...OPEN.slice(0, 100).map((exponent) => ll(exponent)));
+	node.pass(2 * SECOND);
+	// A new process starts with Unix time.
+	node.feed({ type: "stop" });
+	node.clockLagMs = 0;
+	node.restart({ isCrash: true, afterMs: DAY, searches: true });
+	node.pass(5 * SECOND);
+	expect(node.tests).toHaveLength(8);
+	expect(node.tests.filter((exponent) => exponent < OPEN[100]!)).toEqual([]);
+});
+
+it("an idle node does not wait for a key with two results after it has confirmed one of them", () => {
+	const node = new ScriptedNode({ from: A, to: OPEN[1]!, secondsPerTest: 50, searches: false });
+	node.author("stranger").publish(ll(A), ll(OPEN[1]!));
+	node.search();
+	node.finish();
+	node.pass(2 * SECOND);
+	expect(node.tests).toHaveLength(1);
 });

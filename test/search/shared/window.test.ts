@@ -8,7 +8,10 @@ import { OPEN, times } from "../../node/scripted-peers.ts";
 const BLOCKS = [...new Set(OPEN.map((exponent) => blockOf(exponent).start))];
 const farAway = (count: number, from = 400_000): number[] => times(count, (index) => from + 8 * index);
 
-/** A node looks up the lowest open exponent in the imported lists, and then each that it considers. */
+/**
+ * A node looks up the lowest open exponent in the imported lists twice, and then each that it
+ * considers.
+ */
 class Chooser extends ScriptedNode {
 	readonly #lookedUp: number[];
 
@@ -24,7 +27,7 @@ class Chooser extends ScriptedNode {
 		this.#lookedUp.length = 0;
 		this.search();
 		while (this.#lookedUp.length === 0) this.finish();
-		return [...new Set(this.#lookedUp.slice(1).map((exponent) => blockOf(exponent).start))];
+		return [...new Set(this.#lookedUp.slice(2).map((exponent) => blockOf(exponent).start))];
 	}
 }
 
