@@ -8,31 +8,26 @@
 // method works in "passes", each of which gets the terms of many giant steps from one product of
 // polynomials; it needs more memory and more preparation.
 import { polynomialLength } from "../kernel/points.ts";
-import { SLOTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
+import { maxCoefficients, PRODUCTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
 
 export interface StageTwoPlan {
 	/** Distance between two giant steps. */
 	readonly step: number;
 	/** The number of coefficients of the polynomials, or 1 for the pair method. */
 	readonly length: number;
-	/**
-	 * Polynomial method: between two passes, the coefficients are multiplied by powers of one number.
-	 * This many of those are cached in spare slots.
-	 */
-	readonly powers: number;
 	/** The total memory, and the total cost. */
 	readonly slots: number;
 	readonly squarings: number;
 }
 
-/** Slots for the values that are neither baby steps nor coefficients. */
+/** Slots of the pair method that are not for baby steps. */
 export const FIXED_SLOTS = 5;
 /**
  * Measured costs. product: multiplying two slots. carry: normalizing one coefficient of a product
  * of polynomials. term: multiplying the running product by a slot. pair: multiplying it by the
  * difference of two slots. power: raising a slot to a small power. slot: allocating a slot.
  */
-export const COST = { product: 1.5, carry: 1.7, term: 1.3, pair: 1.3, power: 25, slot: 8 } as const;
+export const COST = { product: 1.5, carry: 1.4, term: 1.2, pair: 1.25, power: 25, slot: 8 } as const;
 
 /**
  * The primes up to B2 divided by this are covered by multiples of theirs, as in mprime. It is the
@@ -50,12 +45,18 @@ export function stageTwoStart(from: number, b2: number): number {
  * needs for its size.
  */
 const STEPS = [
-	6, 12, 18, 30, 60, 90, 120, 150, 210, 330, 420, 630, 840, 1050, 1260, 1470, 2310, 4620, 6930, 9240,
+	6, 12, 18, 30, 60, 90, 120, 150, 180, 210, 270, 330, 420, 630, 660, 840, 1050, 1260, 1470, 1680, 1890, 2310, 2940,
+	3780, 4620, 6930, 9240,
 ] as const;
 /** Numbers of coefficients in the products of polynomials. */
 const LENGTHS = [
-	48, 64, 80, 96, 112, 128, 160, 192, 256, 320, 384, 448, 512, 640, 768, 1024, 1280, 1536, 1792, 2048, 2560, 3072,
+	48, 64, 80, 96, 112, 128, 160, 192, 256, 320, 384, 448, 512, 640, 768, 1024, 1280, 1536, 1792, 2048, 2560, 3072, 4096,
 ] as const;
+
+/** The polynomial method has slots for 1, h and one constant. */
+const CONSTANT_SLOTS = 3;
+/** It has one chain for this many slots, within these limits. */
+const CHAINS = { slots: 50, min: 2, max: 16 } as const;
 
 /**
  * The pair method has at most this many baby steps for each one that it needs. More hardly give
@@ -63,31 +64,21 @@ const LENGTHS = [
  */
 const MAX_PARTNERS = 8;
 
-/** One configuration of the polynomial method, with the costs that do not depend on the bounds. */
-interface Configuration extends Pick<StageTwoPlan, "step" | "length" | "slots"> {
-	readonly degree: number;
-	readonly setupCost: number;
-	readonly costPerPass: number;
-}
-
-/** Computed on first use. */
-let configurations: readonly Configuration[] | undefined;
+/** The results of buildCost(), computed on first use. */
+const buildCosts = new Map<number, number>();
 
 /**
  * Returns the cheapest plan for the primes from `from` to `b2`, or undefined if none fits into the
  * slots.
  */
 export function chooseStageTwo(from: number, b2: number, maxSlots: number): StageTwoPlan | undefined {
-	configurations ??= STEPS.flatMap(polynomialConfigurations);
 	const giantStepsOf = (step: number): number => Math.round(b2 / step) - Math.round(stageTwoStart(from, b2) / step) + 1;
 	// About x / (ln x - 1) primes are below x.
 	const primesUpTo = (x: number): number => x / Math.max(1, Math.log(x) - 1);
 	const primes = Math.max(1, primesUpTo(b2) - primesUpTo(from));
 	const plans = [
 		...STEPS.flatMap((step) => pairPlans(step, giantStepsOf(step), primes, maxSlots)),
-		...configurations
-			.filter(({ slots }) => slots <= maxSlots)
-			.map((each) => polynomialPlan(each, giantStepsOf(each.step), maxSlots)),
+		...STEPS.flatMap((step) => polynomialPlans(step, giantStepsOf(step), maxSlots)),
 	];
 	return plans.reduce<StageTwoPlan | undefined>(
 		(best, plan) => (best === undefined || plan.squarings < best.squarings ? plan : best),
@@ -106,46 +97,46 @@ function pairPlans(step: number, giantSteps: number, primes: number, maxSlots: n
 		const singles = (1 - primeShare) / (1 - primeShare + (primeShare * babySteps) / needed);
 		const squarings =
 			COST.power * (babySteps + 12) + 2 * COST.product * giantSteps + (COST.pair * primes * (1 + singles)) / 2;
-		return { step, length: 1, powers: 0, slots: FIXED_SLOTS + babySteps, squarings };
+		return { step, length: 1, slots: FIXED_SLOTS + babySteps, squarings };
 	});
 }
 
-function polynomialPlan(configuration: Configuration, giantSteps: number, maxSlots: number): StageTwoPlan {
-	const { step, length, slots, degree, setupCost, costPerPass } = configuration;
-	const passes = Math.ceil(giantSteps / (length - degree));
-	// A cached power is computed once, instead of after each pass but the last.
-	const savingPerPower = (passes - 2) * COST.product - COST.slot;
-	const powers = savingPerPower > 0 ? Math.min(maxSlots - slots, degree) : 0;
-	const squarings = setupCost + (COST.carry + COST.term) * giantSteps + costPerPass * passes - powers * savingPerPower;
-	return { step, length, powers, slots: slots + powers, squarings };
+/** Divides the slots of the polynomial method (stage-two-polynomials.ts). */
+export function polynomialSlots(babySteps: number, slots: number): { chains: number; window: number } {
+	const chains = Math.min(babySteps, CHAINS.max, Math.max(CHAINS.min, Math.floor(slots / CHAINS.slots)));
+	return { chains, window: slots - CONSTANT_SLOTS - chains - (babySteps + 1) };
 }
 
-function polynomialConfigurations(step: number): Configuration[] {
-	const { product, carry, slot } = COST;
-	const babyStepCount = neededBabySteps(step);
-	// The polynomial, of degree 2 * babyStepCount, is the product of two halves. This is the cost of
-	// its linear factors and of that last product.
-	let buildCost = 2 * babyStepCount * (product + carry) + convolutionCost(polynomialLength(2 * babyStepCount + 1));
-	// A half is built as a product tree: each level multiplies babyStepCount / degree polynomials of
-	// this degree in pairs.
-	for (let degree = 1; degree < babyStepCount; degree *= 2)
-		buildCost +=
-			(babyStepCount / degree / 2) * convolutionCost(polynomialLength(2 * degree + 1)) + babyStepCount * carry;
-	// Every pass except the first rescales the polynomial's coefficients, so one scalingCost is
-	// subtracted from the setup.
-	const scalingCost = 4 * babyStepCount * product;
-	return LENGTHS.filter((length) => length >= 4 * babyStepCount).map((length) => {
-		const slots = FIXED_SLOTS + SLOTS_PER_COEFFICIENT * length;
-		const setupCost = buildCost + length * product + slots * slot - scalingCost;
-		return {
-			step,
-			length,
-			slots,
-			degree: 2 * babyStepCount,
-			setupCost,
-			costPerPass: convolutionCost(length) + scalingCost,
-		};
+function polynomialPlans(step: number, giantSteps: number, maxSlots: number): StageTwoPlan[] {
+	const { product, carry, term, power, slot } = COST;
+	const babySteps = neededBabySteps(step);
+	const degree = 2 * babySteps;
+	const maxWindow = polynomialSlots(babySteps, maxSlots).window;
+	return LENGTHS.flatMap((length) => {
+		if (length > maxCoefficients(maxSlots) || degree >= PRODUCTS_PER_COEFFICIENT * length) return [];
+		let slots = maxSlots - Math.max(0, maxWindow - length);
+		// Fewer slots may have fewer chains.
+		while (polynomialSlots(babySteps, slots).window > length) slots--;
+		const { chains, window } = polynomialSlots(babySteps, slots);
+		if (window <= degree) return [];
+		const setup = buildCost(babySteps) + 2 * degree * product + 2 * chains * power + slots * slot;
+		const passes = Math.ceil(giantSteps / (window - degree));
+		const squarings = setup + (2 * product + carry + term) * giantSteps + passes * convolutionCost(length);
+		return [{ step, length, slots, squarings }];
 	});
+}
+
+/** The cost of building and scaling the polynomial, which is the product of two halves. */
+function buildCost(babySteps: number): number {
+	const known = buildCosts.get(babySteps);
+	if (known !== undefined) return known;
+	let cost = babySteps * (4 * COST.product + COST.carry) + convolutionCost(polynomialLength(2 * babySteps + 1));
+	// A half is built as a product tree: each level multiplies babySteps / degree polynomials of this
+	// degree in pairs.
+	for (let degree = 1; degree < babySteps; degree *= 2)
+		cost += (babySteps / degree / 2) * convolutionCost(polynomialLength(2 * degree + 1)) + babySteps * COST.carry;
+	buildCosts.set(babySteps, cost);
+	return cost;
 }
 
 /** The cost of a product of polynomials without the carries, as measured. */

@@ -9,36 +9,29 @@
 //   2. Evaluate F at many giant steps at once, with a single multiplication of polynomials.
 //   3. Multiply those values into the result, move on to the next giant steps, and repeat from 2. Each repetition is a "pass".
 //
-// Step 2 is Bluestein's algorithm (the chirp z-transform). It works because the points form a
-// geometric progression: giant step number i has X = -b^i, where b = h^step. With C(n) = n (n - 1)
-// / 2, the identity i t = C(i) + C(-t) - C(i - t) turns the evaluation into a convolution:
-//     F(-b^i) = sum over t of (-1)^t F[t] b^(i t) = b^C(i) * sum over t of A[t] B[i - t]
-// F[t] are the coefficients of F, A[t] = (-1)^t F[t] b^C(-t) are the scaled coefficients, and B[n]
-// = b^-C(n) is the "chirp". The factor b^C(i) is dropped, and A and B are each multiplied by a
-// power of b so that no exponent is negative.
+// Step 2 is Bluestein's algorithm (the chirp z-transform). Giant step number i has X = -c^(2 i),
+// where c = h^(step / 2). With n baby steps, F has the degree 2 n and is symmetric: X^(n + t) and
+// X^(n - t) have the same coefficient F[t]. As 2 i t = (i + t)^2 - i^2 - t^2, the value of F is,
+// apart from its sign and a power of c,
+//     the sum of A[|t|] G[i + t] for t from -n to n
+// A[t] = F[t] (-c)^(n^2 - t^2) are the scaled coefficients, and G[k] = c^(k^2) is the "chirp". These
+// sums are coefficients of the product of A and a "window" of successive G[k]. They replace the
+// oldest entries of the window, which then moves on.
 //
-// Example: step 6 has only the baby step 1, so F = h X^2 + (h^2 + 1) X + h. Polynomials of length 4
-// give two values at once, say for m = 120 and 126, where i is 20 and 21. Counting i from 19
-// multiplies A[t] by b^(19 t):
-//     A[0], A[1], A[2] = h, -(h^2 + 1) b^20, h b^41        B[-1], B[0], B[1], B[2] = 1, b, b, 1
-//     A[0] B[1] + A[1] B[0] + A[2] B[-1] = b F(-b^20), which contains h^119 - 1 and h^121 - 1
-//     A[0] B[2] + A[1] B[1] + A[2] B[0]  =   F(-b^21), which contains h^125 - 1 and h^127 - 1
+// Example: step 6 has only the baby step 1, so F = h X^2 + (h^2 + 1) X + h, c = h^3, A[0] = -(h^2 +
+// 1) c and A[1] = h. The window G[19] to G[22] gives the values for m = 120 and 126:
+//     A[1] G[19] + A[0] G[20] + A[1] G[21], which contains h^119 - 1 and h^121 - 1
+//     A[1] G[20] + A[0] G[21] + A[1] G[22], which contains h^125 - 1 and h^127 - 1
 //
 // All numbers are held in the squarer's "slots", so the arrays in this file contain slot numbers,
 // not values.
 import { polynomialLength } from "../kernel/points.ts";
-import { type Product, type Squarer, SLOTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
+import type { Product, Squarer } from "../squaring/squarer.ts";
 import { BASE, ONE, StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
-import { FIXED_SLOTS, COST, type StageTwoPlan } from "./stage-two-plan.ts";
+import { COST, polynomialSlots, type StageTwoPlan } from "./stage-two-plan.ts";
 
-/** The slot with b = h^step. */
-const STEP_POWER = 2;
-/**
- * Scratch slots for running through a sequence of factors: the current factor, and the ratio to the
- * next one.
- */
-const FACTOR = 3;
-const RATIO = 4;
+/** The slot with the constant by which the ratios grow. */
+const GROWTH = 2;
 /**
  * In the lists of a product of polynomials: a coefficient that is zero, or a result that is not
  * needed.
@@ -50,69 +43,54 @@ function padded(slots: readonly number[]): number[] {
 	return Array.from({ length: polynomialLength(slots.length) }, (_, i) => slots[i] ?? NONE);
 }
 
-export class PolynomialMethod extends StageTwoMethod {
-	/** Number of coefficients in a product of polynomials. */
-	readonly #length: number;
-	/** The degree of F. */
-	readonly #degree: number;
-	/**
-	 * The index of the first value of F in each product. Index i is a value of F only if the chirp
-	 * has B[i - t] for every t from 0 to the degree.
-	 */
-	readonly #firstValueIndex: number;
+function rotated(slots: readonly number[], count: number): number[] {
+	return [...slots.slice(count), ...slots.slice(0, count)];
+}
 
-	// The slots from FIXED_SLOTS on, in this order:
-	/** degree + 1 slots for F[t], and later for A[t]. */
-	readonly #coefficients: readonly number[];
-	/** length - degree slots for the values of F. */
-	readonly #values: readonly number[];
-	/** length / 2 - 1 slots for B[1], B[2] ... The next one, B[length / 2], is 1. */
-	readonly #chirp: readonly number[];
+export class PolynomialMethod extends StageTwoMethod {
 	/**
-	 * Any spare slots cache the powers of b^values.length that #advanceCoefficients() needs between
-	 * two passes.
+	 * The chirp is computed in independent chains, so that threads can share the work. With K chains,
+	 * these K slots hold G[k + K] / G[k] for the last K values of k.
 	 */
-	readonly #cachedPowers: readonly number[];
+	#ratios: readonly number[];
+	/** F[0] to F[n], and later A[0] to A[n]. */
+	readonly #coefficients: readonly number[];
+	/** The slots of the window, in ascending order of k. */
+	#window: readonly number[];
 
 	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
 		super(squarer, plan, range);
-		const { length, powers } = plan;
-		const degree = 2 * this.babySteps.length;
-		this.#length = length;
-		this.#degree = degree;
-		// The chirp reaches from 1 - length / 2 to length / 2.
-		this.#firstValueIndex = degree + 1 - length / 2;
-		const slots = (first: number, count: number): number[] =>
-			Array.from({ length: count }, (_, i) => FIXED_SLOTS + first + i);
-		this.#coefficients = slots(0, degree + 1);
-		this.#values = slots(degree + 1, length - degree);
-		this.#chirp = slots(length + 1, length / 2 - 1);
-		this.#cachedPowers = slots(SLOTS_PER_COEFFICIENT * length, powers);
+		const { chains, window } = polynomialSlots(this.babySteps.length, plan.slots);
+		const slots = Array.from({ length: plan.slots }, (_, slot) => slot).slice(GROWTH + 1);
+		this.#ratios = slots.splice(0, chains);
+		this.#window = slots.splice(0, window);
+		this.#coefficients = slots;
 	}
 
 	*prepare(): Generator<number, void> {
-		// The chirp's slots are still free, so they serve as scratch space.
-		yield* this.#buildPolynomial(this.#chirp);
-		this.raise(STEP_POWER, BASE, BigInt(this.step));
-		yield* this.#buildChirp();
-		yield* this.#scaleCoefficients(Math.round(this.range.from / this.step) - this.#firstValueIndex);
-		this.raise(RATIO, STEP_POWER, BigInt(this.#values.length));
-		yield* this.#buildPowers(this.#cachedPowers, 0);
+		// The window's slots are still free, so they serve as scratch space.
+		yield* this.#buildPolynomial(this.#window);
+		yield* this.#scaleCoefficients(this.#window);
+		const n = this.babySteps.length;
+		const first = Math.round(this.range.from / this.step) - n;
+		// G[-k] = G[k], so the entries with a negative k are computed in reverse order.
+		const negative = Math.max(0, -first);
+		this.raise(GROWTH, BASE, BigInt(this.step * this.#ratios.length ** 2));
+		yield* this.#startChirp(this.#window.slice(0, negative).toReversed(), 1);
+		yield* this.#startChirp(this.#window.slice(negative, 2 * n), first + negative);
 	}
 
 	*multiplyAll(): Generator<number, void> {
 		const { step } = this;
+		const polynomial = [...this.#coefficients.slice(1).toReversed(), ...this.#coefficients];
+		const degree = polynomial.length - 1;
 		// The giant steps are counted in multiples of the step.
-		let next = Math.round(this.range.from / step);
 		const last = Math.round(this.range.b2 / step);
-		const length = this.#length;
-		const chirp = this.#cyclicChirp();
-		for (;;) {
-			const values = this.#values.slice(0, last + 1 - next);
-			const result = Array<number>(length).fill(NONE);
-			// The product is cyclic, so a negative index counts from the end.
-			for (const [i, slot] of values.entries()) result[(this.#firstValueIndex + i + length) % length] = slot;
-			yield* this.multiplyPolynomials(this.#coefficients, chirp, result);
+		for (let next = Math.round(this.range.from / step); next <= last;) {
+			const window = this.#window.slice(0, degree + last + 1 - next);
+			const values = window.slice(0, -degree);
+			yield* this.#continueChirp(window, degree);
+			yield* this.multiplyPolynomials(polynomial, window, padded([...Array<number>(degree).fill(NONE), ...values]));
 			for (const slot of values) {
 				this.squarer.multiplyByKept(slot);
 				// A giant step covers the numbers within half a step of it.
@@ -120,8 +98,7 @@ export class PolynomialMethod extends StageTwoMethod {
 				next++;
 				yield COST.term;
 			}
-			if (next > last) return;
-			yield* this.#advanceCoefficients();
+			this.#window = rotated(window, values.length);
 		}
 	}
 
@@ -155,7 +132,11 @@ export class PolynomialMethod extends StageTwoMethod {
 			polynomials = products;
 		}
 		const half = polynomials[0]!;
-		yield* this.multiplyPolynomials(half, half.toReversed(), padded(this.#coefficients));
+		yield* this.multiplyPolynomials(
+			half,
+			half.toReversed(),
+			padded([...half.slice(1).fill(NONE), ...this.#coefficients]),
+		);
 	}
 
 	/**
@@ -170,79 +151,41 @@ export class PolynomialMethod extends StageTwoMethod {
 		return product;
 	}
 
-	/**
-	 * Computes B[n] for n from 1 to length / 2 - 1, times the common power of b for which B[length /
-	 * 2] is 1.
-	 */
-	*#buildChirp(): Generator<number, void> {
-		const slots = this.#chirp;
-		// First B[n] becomes b^n, which is the ratio of B[n] to B[n + 1]. Then each is multiplied by
-		// all that follow.
-		for (const [i, slot] of slots.entries()) yield* this.multiply([slot, STEP_POWER, i === 0 ? ONE : slots[i - 1]!]);
-		for (let i = slots.length - 2; i >= 0; i--) yield* this.multiply([slots[i]!, slots[i]!, slots[i + 1]!]);
+	/** Changes F[t] to A[t]. `free` are scratch slots. */
+	*#scaleCoefficients(free: readonly number[]): Generator<number, void> {
+		const factors = free.slice(0, this.babySteps.length);
+		this.raise(GROWTH, BASE, BigInt(this.step));
+		this.raise(factors[0]!, BASE, BigInt(this.step / 2), true);
+		// First factor t becomes (-c)^(2 t + 1). Then each is multiplied by all that follow.
+		for (let t = 1; t < factors.length; t++) yield* this.multiply([factors[t]!, factors[t - 1]!, GROWTH]);
+		for (let t = factors.length - 2; t >= 0; t--) yield* this.multiply([factors[t]!, factors[t]!, factors[t + 1]!]);
+		yield* this.multiply(
+			...factors.map((factor, t): Product => [this.#coefficients[t]!, this.#coefficients[t]!, factor]),
+		);
 	}
 
-	/**
-	 * The slots of the chirp in cyclic order: B[0] to B[length / 2], and then B[1 - length / 2] to
-	 * B[-1].
-	 */
-	#cyclicChirp(): number[] {
-		const half = this.#length / 2;
-		return Array.from({ length: this.#length }, (_, index) => {
-			const n = index <= half ? index : index - this.#length;
-			// B[n] = B[1 - n], so only those with n > 0 are stored.
-			const stored = n > 0 ? n : 1 - n;
-			return stored === half ? ONE : this.#chirp[stored - 1]!;
-		});
-	}
-
-	/**
-	 * Changes F[t] to A[t] = (-1)^t F[t] b^(first t + C(-t)), times a common factor. first: the giant
-	 * step from which i is counted.
-	 */
-	*#scaleCoefficients(first: number): Generator<number, void> {
-		const coefficients = this.#coefficients;
-		/**
-		 * The t with the smallest exponent. This coefficient stays as it is, and the exponents grow
-		 * towards both ends.
-		 */
-		const pivot = Math.min(this.#degree, Math.max(0, -first));
-		yield* this.#multiplyBySequence(coefficients.slice(pivot + 1), first + pivot + 1);
-		yield* this.#multiplyBySequence(coefficients.slice(0, pivot).toReversed(), -first - pivot);
-	}
-
-	/** Multiplies the slots by g, g (g b), g (g b) (g b^2) and so on, where g = -b^power. */
-	*#multiplyBySequence(slots: readonly number[], power: number): Generator<number, void> {
-		if (slots.length === 0) return;
-		this.raise(RATIO, STEP_POWER, BigInt(power), true);
-		for (const [i, slot] of slots.entries()) {
-			yield* this.multiply([FACTOR, RATIO, i === 0 ? ONE : FACTOR]);
-			yield* this.multiply([slot, slot, FACTOR], [RATIO, RATIO, STEP_POWER]);
+	/** Fills the slots with G[first], G[first + 1] and so on. */
+	*#startChirp(slots: readonly number[], first: number): Generator<number, void> {
+		const chains = this.#ratios.length;
+		const exponentOf = (k: number): bigint => BigInt(this.step / 2) * BigInt(k) ** 2n;
+		for (const [i, slot] of slots.slice(0, chains).entries()) {
+			this.raise(slot, BASE, exponentOf(first + i));
+			this.raise(this.#ratios[i]!, BASE, exponentOf(first + i + chains) - exponentOf(first + i));
+			yield 2 * COST.power;
 		}
+		yield* this.#continueChirp(slots, chains);
 	}
 
-	/**
-	 * Prepares the next pass. Its giant steps are values.length later, which multiplies A[t] by the
-	 * t-th power of b^values.length.
-	 */
-	*#advanceCoefficients(): Generator<number, void> {
-		// The values have been used, so their slots can hold the powers that are not cached.
-		const powers = [...this.#cachedPowers, ...this.#values].slice(0, this.#degree);
-		yield* this.#buildPowers(powers, this.#cachedPowers.length);
-		const [, ...coefficients] = this.#coefficients;
-		yield* this.multiply(...coefficients.map((slot, i): Product => [slot, slot, powers[i]!]));
-	}
-
-	/**
-	 * Fills the slots with RATIO^1, RATIO^2 and so on. The first `existing` of them are already
-	 * filled.
-	 */
-	*#buildPowers(slots: readonly number[], existing: number): Generator<number, void> {
-		if (existing === 0 && slots.length > 0) yield* this.multiply([slots[0]!, RATIO, ONE]);
-		// Each round doubles their number, by multiplying the existing powers by the highest one.
-		for (let count = Math.max(1, existing); count < slots.length; count *= 2) {
-			const next = slots.slice(count, 2 * count);
-			yield* this.multiply(...next.map((slot, i): Product => [slot, slots[i]!, slots[count - 1]!]));
+	/** Fills the slots that follow the first `existing` ones. */
+	*#continueChirp(slots: readonly number[], existing: number): Generator<number, void> {
+		const chains = this.#ratios.length;
+		for (let start = existing; start < slots.length; start += chains) {
+			const ratios = this.#ratios.slice(0, slots.length - start);
+			yield* this.multiply(
+				...ratios.map((ratio, i): Product => [slots[start + i]!, slots[start + i - chains]!, ratio]),
+			);
+			yield* this.multiply(...ratios.map((ratio): Product => [ratio, ratio, GROWTH]));
+			this.#ratios = rotated(this.#ratios, ratios.length);
 		}
 	}
 }

@@ -207,7 +207,7 @@ export const POLYNOMIAL = {
 export const CONVOLVE_PARTS = 16;
 
 /** convolve() tries to keep its work area within this size, so that it can stay in the L2 cache. */
-export const POLYNOMIAL_CACHE_BYTES = 2 ** 20;
+export const POLYNOMIAL_CACHE_BYTES = 2 ** 19;
 
 /**
  * Offsets of the two counters of the threads' barrier, and of the counter of work items. They are

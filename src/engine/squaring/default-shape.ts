@@ -18,12 +18,19 @@ const GROUPS_PER_THREAD = 4;
 const MAX_CACHED_LENGTH = { avx512: 1.5 * 2 ** 20, other: 2 ** 20 };
 /** The width of those groups in WebAssembly, which cannot prefetch. */
 const WASM_GROUP_COLUMNS = 32;
+/** In a product of polynomials, up to two rows are much slower than the others. */
+const POLYNOMIAL_ROWS = 40;
 
 /**
  * Returns a shape that was within about 3 % of the fastest on the machines measured. The kernel may
  * be one that squares several numbers at once.
  */
-export function defaultShape(length: number, kernel: KernelName | LaneKernelName, threads = 1): Shape {
+export function defaultShape(
+	length: number,
+	kernel: KernelName | LaneKernelName,
+	threads = 1,
+	isForPolynomials = false,
+): Shape {
 	const { lanes: doublesPerVector, independentLanes: squaresSeveralNumbers } = variantOf(kernel);
 	const isAvx512 = isWide(doublesPerVector);
 	const fitsCache = length <= MAX_CACHED_LENGTH[isAvx512 ? "avx512" : "other"];
@@ -33,9 +40,10 @@ export function defaultShape(length: number, kernel: KernelName | LaneKernelName
 		const rowStagesError = Math.abs(shape.rowStages - bestRowStages(shape, isAvx512, fitsCache));
 		const bestGroupColumns = fitsCache ? shape.columns / groups : narrowGroupColumns;
 		const groupError = Math.abs(Math.log2(shape.groupColumns / bestGroupColumns));
-		// The weights rank the criteria: first avoid a slow start, then match the row stages, then the
-		// width of the groups.
-		return (!isAvx512 && startsSlowly(shape) ? 1_000 : 0) + 100 * rowStagesError + groupError;
+		const missingRows = isForPolynomials ? Math.max(0, POLYNOMIAL_ROWS - shape.rows) : 0;
+		// The weights rank the criteria: first have enough rows and avoid a slow start, then match the
+		// row stages, then the width of the groups.
+		return 1_000 * (missingRows + Number(!isAvx512 && startsSlowly(shape))) + 100 * rowStagesError + groupError;
 	};
 	const [best] = shapesFor(length, doublesPerVector, squaresSeveralNumbers).toSorted((a, b) => penalty(a) - penalty(b));
 	if (best === undefined) throw new RangeError(`no transform has ${length} words`);

@@ -17,7 +17,7 @@ import { supportsLength, lengthFor, nextLength } from "./lengths.ts";
 import type { PlanFile } from "./plan.ts";
 import { defaultShape, usefulThreads } from "./default-shape.ts";
 import type { TrustedKernels } from "./self-check.ts";
-import { type Squarer, SLOTS_PER_COEFFICIENT } from "./squarer.ts";
+import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type Squarer } from "./squarer.ts";
 import { TransformSquarer } from "./transform-squarer.ts";
 import { timeSquarer, tune, TUNE_MODULE } from "./tune.ts";
 
@@ -178,7 +178,7 @@ export class SquarerSource {
 	 * polynomials, which need a longer transform.
 	 */
 	#fits(exponent: number, slots: number): boolean {
-		const coefficients = Math.ceil(slots / SLOTS_PER_COEFFICIENT);
+		const coefficients = maxCoefficients(slots);
 		const shortest = this.#lengthFor(exponent);
 		const longest = attempt(() => this.#lengthFor(exponent, coefficients), MAX_LENGTH);
 		return LENGTHS.filter((length) => length >= shortest && length <= longest).every((length) => {
@@ -226,9 +226,7 @@ export class SquarerSource {
 	}
 
 	#lengthFor(exponent: number, coefficients = 0): number {
-		// A coefficient of a product is a sum of up to about this many products, because the shorter
-		// polynomial has at most about half the coefficients.
-		const products = Math.max(1, coefficients / 2);
+		const products = Math.max(1, PRODUCTS_PER_COEFFICIENT * coefficients);
 		try {
 			return lengthFor(exponent, this.#options.kernels.first, products);
 		} catch (error) {
@@ -260,7 +258,13 @@ export class SquarerSource {
 		const measuredShape = shapesFor(length, lanesOf(kernel)).find(
 			(shape) => measured?.kernel === kernel && isSameShape(shape, measured),
 		);
-		return { shape: measuredShape ?? defaultShape(length, kernel, threads), kernel, threads, slots, coefficients };
+		return {
+			shape: measuredShape ?? defaultShape(length, kernel, threads, coefficients > 1),
+			kernel,
+			threads,
+			slots,
+			coefficients,
+		};
 	}
 
 	#create(exponent: number, spec: SquarerSpec): Squarer {

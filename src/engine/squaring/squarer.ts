@@ -21,8 +21,16 @@ export type Product = readonly [to: number, a: number, b: number];
  */
 export const ROUND_OFF_LIMIT = 0.4;
 
-/** Slots that the second stage of P-1 uses for each coefficient of its longest polynomials. */
-export const SLOTS_PER_COEFFICIENT = 1.5;
+/** The longest polynomials for a number of slots. With fewer than 64, P-1 is faster without. */
+export function maxCoefficients(slots: number): number {
+	return slots < 64 ? 1 : slots;
+}
+
+/**
+ * In a product of polynomials, the shorter factor may have this share of the coefficients. That
+ * many products add up, which increases the round-off.
+ */
+export const PRODUCTS_PER_COEFFICIENT = 2 / 3;
 
 export interface Squarer {
 	readonly exponent: number;

@@ -82,9 +82,9 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	 */
 	const polynomialAreaBytes = (thread: number): number =>
 		Math.max(
-			POLYNOMIAL_CACHE_BYTES,
+			coefficients > 1 ? POLYNOMIAL_CACHE_BYTES : 0,
 			16 * coefficients * complexBytes,
-			(2 * (thread === 0 ? coefficients : 1) + 4) * rowBytes,
+			(2 * (thread === 0 ? coefficients : 1) + 4) * pitch,
 		);
 	// The parts are placed in this order.
 	return {

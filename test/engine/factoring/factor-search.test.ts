@@ -316,9 +316,9 @@ describe("both stages of P-1", () => {
 	);
 
 	it.each([
-		{ step: 30, length: 1, powers: 0, slots: 9 },
-		{ step: 30, length: 1, powers: 0, slots: 12 },
-		{ step: 30, length: 16, powers: 0, slots: 29 },
+		{ step: 30, length: 1, slots: 9 },
+		{ step: 30, length: 1, slots: 12 },
+		{ step: 30, length: 16, slots: 26 },
 	])("can stop anywhere, with %o", async (sizes) => {
 		const [b1, b2] = [20, 400];
 		// If the estimated cost were below the real one, a single advance(1) could run to the end.
@@ -344,14 +344,20 @@ describe("both stages of P-1", () => {
 		}
 	});
 
-	it.each([0, 1, 5, 8])("cover each prime in any block of values, with %i powers cached", async (powers) => {
+	it.each([
+		{ step: 6, length: 4, slots: 10 },
+		{ step: 30, length: 10, slots: 19 },
+		{ step: 30, length: 16, slots: 25 },
+		// The first window reaches far below 0, and there are three chains.
+		{ step: 90, length: 160, slots: 150 },
+	])("cover each prime in any window, with %o", async (sizes) => {
 		const [b1, b2] = [20, 1_500];
 		const orders = sophieGermainPrimes(b1, b2);
 		expect(orders.length).toBeGreaterThan(40);
 		for (const order of orders) {
 			const squarer = new BigIntSquarer(2 * order);
 			const [base, start] = [residueBytes(9n, 2 * order), residueBytes(1n, 2 * order)];
-			const plan = { step: 30, length: 16, powers, slots: 29 + powers, squarings: 1 };
+			const plan = { ...sizes, squarings: 1 };
 			const stage = new StageTwo({ squarer, base, plan, b1, from: b1, b2, start });
 			while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
 			expect(bytesToBigInt(stage.result().residue) % BigInt(2 * order + 1), `${order}`).toBe(0n);

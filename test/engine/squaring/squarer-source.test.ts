@@ -8,6 +8,7 @@ import { defaultShape, usefulThreads } from "../../../src/engine/squaring/defaul
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
+import { PRODUCTS_PER_COEFFICIENT } from "../../../src/engine/squaring/squarer.ts";
 import { layOut } from "../../../src/engine/transform/layout.ts";
 
 const GIB = 2 ** 30;
@@ -26,9 +27,9 @@ it("uses at most the allowed memory, and at most what its kernel can address, wi
 					const plan = chooseStageTwo(1e6, 1e8, slots);
 					if (plan === undefined) continue;
 					plans++;
-					const length = lengthFor(exponent, kernel, Math.max(1, plan.length / 2));
+					const length = lengthFor(exponent, kernel, Math.max(1, PRODUCTS_PER_COEFFICIENT * plan.length));
 					const usedThreads = usefulThreads(length, threads);
-					const shape = defaultShape(length, kernel, usedThreads);
+					const shape = defaultShape(length, kernel, usedThreads, plan.length > 1);
 					const { bytes } = layOut({ shape, threads: usedThreads, slots: plan.slots, coefficients: plan.length });
 					const maxBytes = Math.min(memoryBytes, (kernel === "native-512" ? 16 : 4) * GIB);
 					expect(bytes, JSON.stringify({ kernel, exponent, threads, memoryBytes, plan })).toBeLessThanOrEqual(maxBytes);

@@ -22,8 +22,6 @@ import { type Direction, transformAt, transformSixteen, TWIDDLES_BYTES } from ".
 import { BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
 
 export function emitColumnPass(e: Emitter): void {
-	// The address from which the double stages prefetch.
-	if (e.avx512) e.line("let prefetchedRow: usize = 0;");
 	for (const direction of ["forward", "inverse"] as const) {
 		for (const radix of [4, ...(e.independentLanes ? ODD_RADICES : POLYNOMIAL_RADICES)]) emitStage(e, direction, radix);
 		if (e.avx512) emitDoubleStage(e, direction);
@@ -39,10 +37,13 @@ export function emitColumnPass(e: Emitter): void {
  */
 function emitGroups(e: Emitter): void {
 	// With AVX-512, the two stages with the smallest nodes are done together. The first has n nodes.
+	// They also prefetch the bands of a narrow group that the turn leaves: the third quarter of its
+	// rows during the forward stages of the group before, and the last during its own inverse stages.
 	const doubleStage = (direction: Direction): string => `
 			const roots = columnRootsOf(n, k); const innerRoots = columnRootsOf(4 * n, k);
-			${stageName(direction, 16)}(chunk, n, stride, width, roots, innerRoots);`;
-	const secondHalf = "buffer + ((g_points + 1) >> 1) * getBandStride()";
+			const step: usize = width == ${NARROW_GROUP_BYTES} ? stride : 0;
+			const row: i32 = ((g_points + 1) >> 1) * bandRows() + ((k * chunkRows${direction === "forward" ? "" : " + g_rows"}) >> 2);
+			${stageName(direction, 16)}(chunk, n, stride, width, roots, innerRoots, buffer + row * step + ${direction === "forward" ? NARROW_GROUP_BYTES : 0}, step);`;
 	const oddStage = (direction: Direction): string => `if (g_oddRadix > 1) {
 			const node = buffer + first * chunkRows * stride; const oddRoots = g_oddRoots + (first - band) * ${2 * BYTES_PER_DOUBLE};
 			${stageCall(direction, ODD_RADICES, "g_oddRadix", "node, 1, chunkRows, stride, width, oddRoots")}
@@ -64,7 +65,6 @@ function columnRootsOf(n: i32, k: i32): usize { return g_columnRoots + (g_chunks
 function columnInverse(buffer: usize): void {
 	const stride = g_pitch; const width: usize = g_groupColumns * ${e.complexBytes};
 	const chunkRows: i32 = 1 << (2 * g_columnStages);
-	${e.avx512 ? `prefetchedRow = ${secondHalf} + (g_rows >> 2) * stride;` : ""}
 	for (let band: i32 = 0; band < g_points; band++) {
 		const first: i32 = band * g_oddRadix;
 		if (chunkRows > 1) for (let k: i32 = first; k < first + g_oddRadix; k++) {
@@ -82,7 +82,6 @@ function columnInverse(buffer: usize): void {
 function columnForward(buffer: usize): void {
 	const stride = g_pitch; const width: usize = g_groupColumns * ${e.complexBytes};
 	const chunkRows: i32 = 1 << (2 * g_columnStages);
-	${e.avx512 ? `prefetchedRow = ${secondHalf} + ${NARROW_GROUP_BYTES};` : ""}
 	for (let band: i32 = 0; band < g_points; band++) {
 		const first: i32 = band * g_oddRadix;
 		${oddStage("forward")}
@@ -226,17 +225,16 @@ function emitStage(e: Emitter, direction: Direction, radix: number): void {
 
 /**
  * Emits two radix-4 stages as one, for nodes of 16 rows. `innerRoots` has the twiddles for the four
- * quarters of each node. With narrow groups, each step also prefetches a row. The turn leaves half
- * of the next group: its third quarter comes during the forward stages of this group, and the last
- * during its own inverse stages.
+ * quarters of each node. For each column of a node, it prefetches NARROW_GROUP_BYTES at `next`,
+ * which then advances by `step`.
  */
 function emitDoubleStage(e: Emitter, direction: Direction): void {
-	const parameters = "node: usize, nodes: i32, stride: usize, width: usize, roots: usize, innerRoots: usize";
+	const parameters =
+		"node: usize, nodes: i32, stride: usize, width: usize, roots: usize, innerRoots: usize, next: usize, step: usize";
 	const twiddlesAt = (pointer: string, node: number): Complex[] =>
 		range(3).map((k) => e.broadcastComplex(pointer, (node * TWIDDLES_BYTES) / BYTES_PER_DOUBLE + 2 * k));
 	e.block(`function ${stageName(direction, 16)}(${parameters}): void`, () => {
 		const addressesFrom = e.stridedAddresses("stride", 4);
-		e.line(`let next: usize = prefetchedRow; const step: usize = width == ${NARROW_GROUP_BYTES} ? stride : 0;`);
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 			e.line("const end: usize = node + width;");
 			e.block(`for (let z: usize = node; z < end; z += ${e.complexBytes})`, () => {
@@ -252,7 +250,6 @@ function emitDoubleStage(e: Emitter, direction: Direction): void {
 			});
 			e.line(`node += 16 * stride; roots += ${TWIDDLES_BYTES}; innerRoots += ${4 * TWIDDLES_BYTES};`);
 		});
-		e.line("prefetchedRow = next;");
 	});
 }
 

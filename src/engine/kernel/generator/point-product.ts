@@ -51,28 +51,33 @@ export function multiplyNodes(
 	quarter: Vector,
 	w: Complex,
 ): void {
-	const re = e.mul(quarter, w.re);
-	const im = e.mul(quarter, w.im);
-	const negate = (value: Vector): Vector => e.sub(e.constant(0), value);
-	// (1 + zeta) / 4 for each leaf. These are functions, so that their operations are interleaved,
-	// too.
-	const weights = [
-		() => ({ re: e.add(quarter, re), im }),
-		() => ({ re: e.sub(quarter, re), im: negate(im) }),
-		() => ({ re: e.sub(quarter, im), im: re }),
-		() => ({ re: e.add(quarter, im), im: negate(re) }),
-	];
 	const pairAt = ({ points, mirrors }: NodePair, leaf: number): PointPair => ({
 		point: at(points, leaf),
 		mirror: at(mirrors, 3 - leaf),
 	});
-	const products = weights.map(
+	const products = leafWeights(e, quarter, w).map(
 		(weight, leaf) => () => pointProduct(e, pairAt(first, leaf), second && pairAt(second, leaf), weight()),
 	);
 	e.interleave(products).forEach(({ point, mirror }, leaf) => {
 		first.points[leaf] = point;
 		first.mirrors[3 - leaf] = mirror;
 	});
+}
+
+/**
+ * Returns a function for each leaf that emits (1 + zeta) / 4, so that its operations can be
+ * interleaved with others.
+ */
+export function leafWeights(e: Emitter, quarter: Vector, w: Complex): (() => Complex)[] {
+	const re = e.mul(quarter, w.re);
+	const im = e.mul(quarter, w.im);
+	const negate = (value: Vector): Vector => e.sub(e.constant(0), value);
+	return [
+		() => ({ re: e.add(quarter, re), im }),
+		() => ({ re: e.sub(quarter, re), im: negate(im) }),
+		() => ({ re: e.sub(quarter, im), im: re }),
+		() => ({ re: e.add(quarter, im), im: negate(re) }),
+	];
 }
 
 interface PointPair {

@@ -8,8 +8,8 @@
 //   ->  multiply point by point  ->  inverse FFT  ->  copy the points into the result's slots
 //
 // A point can be multiplied only together with its mirror point, which has the conjugate root in
-// both FFTs (point-product.ts). So each row of the work area has some nodes (four vectors each) in
-// its first half, and their mirror nodes in the second. After the second FFT, the first half of row
+// both FFTs (point-product.ts). So each row of the work area has some vectors in its first half,
+// and their mirror vectors in the second. After the second FFT, the first half of row
 // j has its mirror points in the second half of the row that entry j of the POLYNOMIAL record
 // names. That can be row j itself.
 //
@@ -17,12 +17,16 @@
 // matrix. Apart from the special rows, its rows form pairs that contain each other's mirror points:
 // g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are
 // not defined here.
-import { CONVOLVE_PARTS, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
+import { CONVOLVE_PARTS, NARROW_GROUP_BYTES, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
 import { POLYNOMIAL_RADICES } from "../points.ts";
 import { stageCall } from "./column-pass.ts";
-import { loadTwiddles, nodeTwiddles, TWIDDLES_BYTES } from "./dft.ts";
+import { loadTwiddles, nodeTwiddles, transformMirrorNode, transformNode, TWIDDLES_BYTES } from "./dft.ts";
+import { scaled } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
-import { loadNode, multiplyNodes, storeNode } from "./point-product.ts";
+import { leafWeights, loadNode, multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
+
+/** Memory delivers smaller pieces of a slot too slowly. */
+const MIN_PIECE_BYTES = 256;
 
 export function emitPolynomials(e: Emitter): void {
 	// Kernels with a separate residue in each lane multiply no polynomials, but must have the same
@@ -34,6 +38,7 @@ export function emitPolynomials(e: Emitter): void {
 		);
 	emitCopying(e);
 	emitPointProducts(e);
+	emitAreaProducts(e);
 	emitTransforms(e);
 	emitConvolution(e);
 	e.line(`
@@ -57,8 +62,9 @@ export function settle(isProduct: i32): void {
 		if (isProduct != 0) multiplyPoints(
 			p, g_main + end, first + start, first + end, second + start, second + end,
 			g_columns / 4, g_rowRoots, rowTwiddlesOf(r) + (g_rowStages - 1) * ${e.rowTwiddlesBytes});
-		inverseRow(p, r, g_rowStages, 0, p);
-		inverseRow(m, mirror, g_rowStages, 1, m);
+		const next = g_pairs + min(i + 1, g_pairCount - 1) * 8;
+		inverseRow(p, r, g_rowStages - isProduct, 0, g_main + load<i32>(next) * g_pitch);
+		inverseRow(m, mirror, g_rowStages - isProduct, 1, g_main + load<i32>(next, 4) * g_pitch);
 	}
 	// With this operation, the column pass neither subtracts 2 nor multiplies by 3.
 	locateTwo(${OPERATION.square});
@@ -66,34 +72,93 @@ export function settle(isProduct: i32): void {
 }`);
 }
 
+/** The copying prefetches the slot of the coefficient that is this many entries ahead. */
+const PREFETCHED_ENTRIES = 4;
+
 /**
- * Emits copyPoints(), which also multiplies by the double at `scale` and prefetches as many bytes
- * at `ahead`, and clearPoints().
+ * Emits loadPoints() and storePoints(). `entry` is the address of a slot's number in the first entry
+ * of the POLYNOMIAL record. They copy `bytes` bytes at `offset` and at `mirror` of each
+ * coefficient's slot into the work area, or back. A coefficient without a slot is 0, and results are
+ * divided by `count`.
  */
 function emitCopying(e: Emitter): void {
-	e.block("function copyPoints(from: usize, to: usize, bytes: usize, scale: usize, ahead: usize): void", () => {
-		const scale = e.broadcast("scale");
-		e.line("const end: usize = from + bytes;");
-		e.block("while (from < end)", () => {
-			e.prefetch("ahead", 0, e.complexBytes);
-			const { re, im } = e.loadComplex("from");
-			e.storeComplex("to", { re: e.mul(re, scale), im: e.mul(im, scale) });
-			e.line(`from += ${e.complexBytes}; to += ${e.complexBytes}; ahead += ${e.complexBytes};`);
+	const parameters = "entry: usize, offset: usize, mirror: usize, bytes: usize, area: usize, stride: usize, count: i32";
+	const loop = (emit: () => void): void =>
+		e.block(`for (let at: usize = 0; at < bytes; at += ${e.complexBytes})`, emit);
+	const pointer = (sum: string): string => (e.native ? sum : e.pointer(sum));
+	for (const isLoad of [true, false]) {
+		e.block(`function ${isLoad ? "load" : "store"}Points(${parameters}): void`, () => {
+			const constant = isLoad ? e.constant(0) : e.broadcast(e.pointer(`g_polynomial + ${POLYNOMIAL.scale}`));
+			e.block("for (let i: i32 = 0; i < count; i++)", () => {
+				e.line(`
+					const slot = load<i32>(entry); const points = slotAddress(slot) + offset; const mirrors = slotAddress(slot) + mirror;
+					const laterSlot = max(0, load<i32>(entry, ${PREFETCHED_ENTRIES * POLYNOMIAL.entryBytes}));
+					const laterPoints = slotAddress(laterSlot) + offset; const laterMirrors = slotAddress(laterSlot) + mirror;
+					const mirrorArea: usize = area + bytes;`);
+				const halves = [
+					{ inSlot: "points + at", inArea: "area + at", later: "laterPoints + at" },
+					{ inSlot: "mirrors + at", inArea: "mirrorArea + at", later: "laterMirrors + at" },
+				];
+				e.block("if (slot >= 0)", () =>
+					loop(() => {
+						for (const { inSlot, inArea, later } of halves) {
+							e.prefetch(later, 0, e.complexBytes);
+							if (isLoad) e.storeComplex(pointer(inArea), e.loadComplex(pointer(inSlot)));
+							else e.storeComplex(pointer(inSlot), scaled(e, constant, e.loadComplex(pointer(inArea))));
+						}
+					}),
+				);
+				if (isLoad)
+					e.block("else", () =>
+						loop(() => halves.forEach(({ inArea }) => e.storeComplex(pointer(inArea), { re: constant, im: constant }))),
+					);
+				e.line(`entry += ${POLYNOMIAL.entryBytes}; area += stride;`);
+			});
+		});
+	}
+}
+
+/**
+ * Emits computeWeights(), which stores (1 + zeta) / 4 for the leaves of some nodes, and
+ * multiplyAreas(), which multiplies the work area by the one `toSecond` bytes later. Each half of a
+ * row has `bytes` bytes.
+ */
+function emitAreaProducts(e: Emitter): void {
+	e.block("function computeWeights(weights: usize, nodes: i32, roots: usize, rowTwiddles: usize): void", () => {
+		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
+			const [root] = nodeTwiddles(e, "roots", loadTwiddles(e, "rowTwiddles"));
+			storeNode(
+				e,
+				"weights",
+				leafWeights(e, e.constant(0.25), root).map((weight) => weight()),
+			);
+			e.line(`weights += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
 		});
 	});
-	e.block("function clearPoints(to: usize, bytes: usize): void", () => {
-		const zero = e.constant(0);
-		e.line("const end: usize = to + bytes;");
-		e.block("while (to < end)", () => {
-			e.storeComplex("to", { re: zero, im: zero });
-			e.line(`to += ${e.complexBytes};`);
-		});
-	});
+	e.block(
+		"function multiplyAreas(area: usize, toSecond: usize, bytes: usize, count: i32, weights: usize): void",
+		() => {
+			e.line(`let p: usize = area; let entry: usize = g_polynomial + ${POLYNOMIAL.entries + POLYNOMIAL.mirror};`);
+			e.block("for (let j: i32 = 0; j < count; j++)", () => {
+				e.line("let m: usize = area + (load<i32>(entry) + 1) * 2 * bytes; const end: usize = weights + bytes;");
+				e.block(`for (let weight: usize = weights; weight < end; weight += ${e.complexBytes})`, () => {
+					e.line(`m -= ${e.complexBytes}; const p2: usize = p + toSecond; const m2: usize = m + toSecond;`);
+					const pairAt = (p: string, m: string) => ({ point: e.loadComplex(p), mirror: e.loadComplex(m) });
+					const { point, mirror } = pointProduct(e, pairAt("p", "m"), pairAt("p2", "m2"), e.loadComplex("weight"));
+					e.storeComplex("p", point);
+					e.storeComplex("m", mirror);
+					e.line(`p += ${e.complexBytes};`);
+				});
+				e.line(`p += bytes; entry += ${POLYNOMIAL.entryBytes};`);
+			});
+		},
+	);
 }
 
 /**
  * Emits multiplyPoints(), which multiplies the nodes that start at p1, and their mirror nodes that
- * end at m1, by those at p2 and m2. The results go to p and m, which may be the same as either.
+ * end at m1, by those at p2 and m2, and does the first inverse stage. The results go to p and m,
+ * which may be the same as either.
  */
 function emitPointProducts(e: Emitter): void {
 	e.block(
@@ -103,79 +168,58 @@ function emitPointProducts(e: Emitter): void {
 			const quarter = e.constant(0.25);
 			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 				e.line(`m -= ${e.nodeBytes}; m1 -= ${e.nodeBytes}; m2 -= ${e.nodeBytes};`);
-				const [root] = nodeTwiddles(e, "roots", rowTwiddles);
+				const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
 				const points = loadNode(e, "p1");
 				const mirrors = loadNode(e, "m1");
-				multiplyNodes(e, { points, mirrors }, { points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") }, quarter, root);
-				storeNode(e, "p", points);
-				storeNode(e, "m", mirrors);
+				multiplyNodes(
+					e,
+					{ points, mirrors },
+					{ points: loadNode(e, "p2"), mirrors: loadNode(e, "m2") },
+					quarter,
+					twiddles[0],
+				);
+				storeNode(e, "p", transformNode(e, "inverse", points, twiddles));
+				storeNode(e, "m", transformMirrorNode(e, "inverse", mirrors, twiddles));
 				e.line(`p += ${e.nodeBytes}; p1 += ${e.nodeBytes}; p2 += ${e.nodeBytes}; roots += ${TWIDDLES_BYTES};`);
 			});
 		},
 	);
 }
 
-/**
- * Emits the copying between the coefficients' slots and the work area, and the transform over the
- * coefficients with its inverse.
- */
+/** Emits the transform over the coefficients, and its inverse. */
 function emitTransforms(e: Emitter): void {
 	const lastForwardStages = `
-		if (rows == 16) { columnForwardStage16(area, nodes, stride, stride, roots, roots + nodes * ${TWIDDLES_BYTES}); return; }`;
+		if (rows == 16) { columnForwardStage16(area, nodes, stride, width, roots, roots + nodes * ${TWIDDLES_BYTES}, area, 0); return; }`;
 	const firstInverseStages = `
 	if (nodes >= 4 * firstRadix) {
 		const innerRoots: usize = roots - nodes * ${TWIDDLES_BYTES};
-		roots = innerRoots - nodes / 4 * ${TWIDDLES_BYTES};
-		columnInverseStage16(area, nodes / 4, stride, stride, roots, innerRoots);
-		rows = 16; nodes = nodes / 16;
+		roots = innerRoots - (nodes >> 2) * ${TWIDDLES_BYTES};
+		columnInverseStage16(area, (nodes >> 2), stride, width, roots, innerRoots, area, 0);
+		rows = 16; nodes = nodes >> 4;
 	}`;
 	e.line(`
-/**
- * \`polynomial\` is POLYNOMIAL.first, second or result. For the first two, this copies \`bytes\` bytes at \`offset\` and at \`mirror\` from each coefficient's
- * slot into the work area; a coefficient without a slot is 0. For the result it copies them back, divided by \`count\`.
- */
-function movePoints(polynomial: i32, offset: usize, mirror: usize, bytes: usize, area: usize, count: i32): void {
-	const scale = g_polynomial + ${POLYNOMIAL.scale}; const one = g_polynomial + ${POLYNOMIAL.one};
-	let entry: usize = g_polynomial + ${POLYNOMIAL.entries} + polynomial;
-	for (let i: i32 = 0; i < count; i++) {
-		const slotIndex = load<i32>(entry); const matrix = slotAddress(slotIndex);
-		// The slot of the coefficient after the next one is prefetched.
-		const later = slotAddress(max(0, load<i32>(entry, ${2 * POLYNOMIAL.entryBytes})));
-		if (polynomial == ${POLYNOMIAL.result}) {
-			if (slotIndex >= 0) {
-				copyPoints(area, matrix + offset, bytes, scale, later + offset);
-				copyPoints(area + bytes, matrix + mirror, bytes, scale, later + mirror);
-			}
-		} else if (slotIndex < 0) clearPoints(area, 2 * bytes);
-		else {
-			copyPoints(matrix + offset, area, bytes, one, later + offset);
-			copyPoints(matrix + mirror, area + bytes, bytes, one, later + mirror);
-		}
-		entry += ${POLYNOMIAL.entryBytes}; area += 2 * bytes;
-	}
-}
 /** The FFT over the \`count\` rows of the work area at \`area\`: a stage of radix firstRadix unless that is 1, then stages of radix 4. */
-function transformPolynomial(area: usize, count: i32, firstRadix: i32, stride: usize): void {
+function transformPolynomial(area: usize, count: i32, firstRadix: i32, stride: usize, width: usize): void {
 	let rows: i32 = count / firstRadix; let nodes: i32 = firstRadix; let roots: usize = g_polynomialRoots;
-	${stageCall("forward", POLYNOMIAL_RADICES, "firstRadix", "area, 1, rows, stride, stride, roots")}
+	${stageCall("forward", POLYNOMIAL_RADICES, "firstRadix", "area, 1, rows, stride, width, roots")}
 	roots += (firstRadix - 1) * ${2 * BYTES_PER_DOUBLE};
 	while (rows > 1) {
 		${e.avx512 ? lastForwardStages : ""}
-		rows = rows / 4;
-		columnForwardStage4(area, nodes, rows, stride, stride, roots);
+		rows = rows >> 2;
+		columnForwardStage4(area, nodes, rows, stride, width, roots);
 		roots += nodes * ${TWIDDLES_BYTES}; nodes = nodes * 4;
 	}
 }
-function inverseTransformPolynomial(area: usize, count: i32, firstRadix: i32, stride: usize): void {
-	let rows: i32 = 1; let nodes: i32 = count / 4; let roots: usize = g_polynomialRoots + (count - 1) * ${2 * BYTES_PER_DOUBLE};
+function inverseTransformPolynomial(area: usize, count: i32, firstRadix: i32, stride: usize, width: usize): void {
+	let rows: i32 = 1; let nodes: i32 = count >> 2; let roots: usize = g_polynomialRoots + (count - 1) * ${2 * BYTES_PER_DOUBLE};
 	${e.avx512 ? firstInverseStages : ""}
 	while (nodes >= firstRadix) {
 		roots -= nodes * ${TWIDDLES_BYTES};
-		columnInverseStage4(area, nodes, rows, stride, stride, roots);
-		rows = rows * 4; nodes = nodes / 4;
+		columnInverseStage4(area, nodes, rows, stride, width, roots);
+		rows = rows * 4; nodes = nodes >> 2;
 	}
 	roots = g_polynomialRoots;
-	${stageCall("inverse", POLYNOMIAL_RADICES, "firstRadix", "area, 1, rows, stride, stride, roots")}
+	${stageCall("inverse", POLYNOMIAL_RADICES, "firstRadix", "area, 1, rows, stride, width, roots")}
 }`);
 }
 
@@ -187,31 +231,26 @@ function emitConvolution(e: Emitter): void {
 	const { first, second, result, entries, mirror, entryBytes } = POLYNOMIAL;
 	e.line(`
 export function convolve(count: i32, firstRadix: i32, part: i32): void {
-	const nodes: i32 = g_columns / 4; const area = g_polynomialArea; const twiddleBytes: i32 = ${e.rowTwiddlesBytes};
-	// The work area should fit the cache. For each coefficient it has the nodes and the mirror nodes of both polynomials.
-	let nodesAtOnce: i32 = nodes;
-	while (nodesAtOnce > 1 && count * nodesAtOnce > ${POLYNOMIAL_CACHE_BYTES / 4 / e.nodeBytes}) nodesAtOnce = nodesAtOnce / 2;
-	const half: usize = nodesAtOnce * ${e.nodeBytes}; const stride: usize = 2 * half; const area2: usize = area + count * stride;
+	const area = g_polynomialArea;
+	// The work area should fit the cache. For each coefficient it has some vectors and their mirrors, of both polynomials.
+	const rowBytes: usize = g_columns * ${e.complexBytes}; const entries: usize = g_polynomial + ${entries};
+	let half: usize = rowBytes;
+	while (half > ${MIN_PIECE_BYTES} && 4 * count * half > ${POLYNOMIAL_CACHE_BYTES}) half = half >> 1;
+	const stride: usize = 2 * half; const area2: usize = area + count * stride;
 	// Each call does one part of the pairs of rows, and part 0 also the special rows.
 	const end: i32 = (part + 1) * g_pairCount / ${CONVOLVE_PARTS};
 	for (let i: i32 = part * g_pairCount / ${CONVOLVE_PARTS}; i < end; i++) {
 		const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
-		const rowTwiddles = rowTwiddlesOf(r) + (g_rowStages - 1) * twiddleBytes;
-		for (let node: i32 = 0; node < nodes; node += nodesAtOnce) {
-			const offset: usize = r * g_pitch + node * ${e.nodeBytes};
-			const mirrorOffset: usize = mirror * g_pitch + (nodes - node - nodesAtOnce) * ${e.nodeBytes};
-			movePoints(${first}, offset, mirrorOffset, half, area, count);
-			transformPolynomial(area, count, firstRadix, stride);
-			movePoints(${second}, offset, mirrorOffset, half, area2, count);
-			transformPolynomial(area2, count, firstRadix, stride);
-			for (let j: i32 = 0; j < count; j++) {
-				const mirrorEnd: usize = (load<i32>(g_polynomial + j * ${entryBytes}, ${entries + mirror}) + 1) * stride;
-				multiplyPoints(
-					area + j * stride, area + mirrorEnd, area + j * stride, area + mirrorEnd, area2 + j * stride, area2 + mirrorEnd,
-					nodesAtOnce, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
-			}
-			inverseTransformPolynomial(area, count, firstRadix, stride);
-			movePoints(${result}, offset, mirrorOffset, half, area, count);
+		computeWeights(g_scratch, g_columns >> 2, g_rowRoots, rowTwiddlesOf(r) + (g_rowStages - 1) * ${e.rowTwiddlesBytes});
+		for (let start: usize = 0; start < rowBytes; start += half) {
+			const offset: usize = r * g_pitch + start; const mirrorOffset: usize = mirror * g_pitch + rowBytes - start - half;
+			loadPoints(entries + ${first}, offset, mirrorOffset, half, area, stride, count);
+			transformPolynomial(area, count, firstRadix, stride, stride);
+			loadPoints(entries + ${second}, offset, mirrorOffset, half, area2, stride, count);
+			transformPolynomial(area2, count, firstRadix, stride, stride);
+			multiplyAreas(area, area2 - area, half, count, g_scratch + start);
+			inverseTransformPolynomial(area, count, firstRadix, stride, stride);
+			storePoints(entries + ${result}, offset, mirrorOffset, half, area, stride, count);
 		}
 	}
 	if (part == 0) for (let s: i32 = 0; s < g_specialRows; s++) convolveSpecialRow(s, count, firstRadix);
@@ -220,24 +259,26 @@ export function convolve(count: i32, firstRadix: i32, part: i32): void {
 function convolveSpecialRow(s: i32, count: i32, firstRadix: i32): void {
 	const rowBytes: usize = g_columns * ${e.complexBytes}; const half: usize = g_columns * ${e.complexBytes / 2};
 	const offset: usize = specialRow(s) * g_pitch;
-	const area: usize = g_polynomialArea; const area2: usize = area + count * rowBytes;
+	const stride: usize = g_pitch; const area: usize = g_polynomialArea; const area2: usize = area + count * stride;
+	// The transforms go through strips that fit the cache.
+	const width: usize = min(rowBytes, ${NARROW_GROUP_BYTES});
 	const weights: usize = g_specialWeights + s * g_columns * ${e.complexBytes};
-	const mirrorsOfJ: usize = area2 + count * rowBytes; const mirrorsOfJ2 = mirrorsOfJ + rowBytes;
+	const mirrorsOfJ: usize = area2 + count * stride; const mirrorsOfJ2 = mirrorsOfJ + rowBytes;
 	const mirrorsOfM = mirrorsOfJ2 + rowBytes; const mirrorsOfM2 = mirrorsOfM + rowBytes;
-	movePoints(${first}, offset, offset + half, half, area, count);
-	transformPolynomial(area, count, firstRadix, rowBytes);
-	movePoints(${second}, offset, offset + half, half, area2, count);
-	transformPolynomial(area2, count, firstRadix, rowBytes);
+	loadPoints(g_polynomial + ${entries + first}, offset, offset + half, half, area, stride, count);
+	for (let at: usize = 0; at < rowBytes; at += width) transformPolynomial(area + at, count, firstRadix, stride, width);
+	loadPoints(g_polynomial + ${entries + second}, offset, offset + half, half, area2, stride, count);
+	for (let at: usize = 0; at < rowBytes; at += width) transformPolynomial(area2 + at, count, firstRadix, stride, width);
 	for (let j: i32 = 0; j < count; j++) {
 		const m = load<i32>(g_polynomial + j * ${entryBytes}, ${entries + mirror});
 		// Rows j and m contain each other's mirror points. They are copied before the products overwrite them.
 		if (m < j) continue;
-		gatherMirror(area + m * rowBytes, s, mirrorsOfJ); gatherMirror(area2 + m * rowBytes, s, mirrorsOfJ2);
-		gatherMirror(area + j * rowBytes, s, mirrorsOfM); gatherMirror(area2 + j * rowBytes, s, mirrorsOfM2);
-		specialMultiply(area + j * rowBytes, mirrorsOfJ, area2 + j * rowBytes, mirrorsOfJ2, weights);
-		if (m > j) specialMultiply(area + m * rowBytes, mirrorsOfM, area2 + m * rowBytes, mirrorsOfM2, weights);
+		gatherMirror(area + m * stride, s, mirrorsOfJ); gatherMirror(area2 + m * stride, s, mirrorsOfJ2);
+		gatherMirror(area + j * stride, s, mirrorsOfM); gatherMirror(area2 + j * stride, s, mirrorsOfM2);
+		specialMultiply(area + j * stride, mirrorsOfJ, area2 + j * stride, mirrorsOfJ2, weights);
+		if (m > j) specialMultiply(area + m * stride, mirrorsOfM, area2 + m * stride, mirrorsOfM2, weights);
 	}
-	inverseTransformPolynomial(area, count, firstRadix, rowBytes);
-	movePoints(${result}, offset, offset + half, half, area, count);
+	for (let at: usize = 0; at < rowBytes; at += width) inverseTransformPolynomial(area + at, count, firstRadix, stride, width);
+	storePoints(g_polynomial + ${entries + result}, offset, offset + half, half, area, stride, count);
 }`);
 }

@@ -255,7 +255,9 @@ function processPair(i: i32, nextPair: i32, operation: i32): void {
 	const p = g_main + r * g_pitch; const m = g_main + mirror * g_pitch;
 	const bytes: usize = g_columns * ${e.complexBytes};
 	const next = g_pairs + nextPair * 8; const half: usize = bytes / 2;
-	const nextRow: usize = g_main + load<i32>(next) * g_pitch; const nextMirror: usize = g_main + load<i32>(next, 4) * g_pitch;
+	// In a product, the stored factor is less likely to be in a cache than the residue.
+	const matrix = ${IS_SQUARING} ? g_main : operation == ${OPERATION.multiply} ? g_multiplier : g_subtrahend;
+	const nextRow: usize = matrix + load<i32>(next) * g_pitch; const nextMirror: usize = matrix + load<i32>(next, 4) * g_pitch;
 	${hasFastRows(e) ? `if (${IS_LONG}) { processLongPair(operation, r, mirror, nextRow, nextMirror); return; }` : ""}
 	forwardRow(p, r, stages, 0, nextRow);
 	forwardRow(m, mirror, stages, 1, nextMirror);
