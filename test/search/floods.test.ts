@@ -64,13 +64,13 @@ describe("a node remembers at most", () => {
 		expect([59_999, 60_000].map(isKept)).toEqual([true, false]);
 	});
 
-	it("65,536 postponed exponents, the lowest, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
+	it("65,536 postponed exponents, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
 		const postponed = new Postponed({ secondsPerTest: () => 2, unixMs: (now) => now });
 		for (let exponent = 0; exponent <= 65_536; exponent++) {
 			postponed.add(0, exponent, 10 + (exponent >> 10));
 			if (exponent === 1_023) postponed.add(0, -1, 10);
 		}
-		expect([-1, 61_440, 61_441].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
+		expect([-1, 65_535, 65_536].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
 		postponed.cancel(2, [0]);
 		expect([postponed.has(0, 0), postponed.has(330_000, 0)]).toEqual([true, false]);
 	});

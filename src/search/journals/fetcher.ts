@@ -264,15 +264,19 @@ export class Fetcher {
 		}
 		if (expected.length === 0) return;
 		this.#unresponsive.delete(from.link);
-		// A partner answers in order, so its later requests are not overdue either.
+		// A partner answers in order, so its later requests get more time too, unless another partner
+		// could answer them.
 		const onLink = [...this.#requests.values()].filter(({ link }) => link === from.link);
-		const first = onLink.findIndex((each) => expected.some(({ request }) => request === each));
-		for (const request of onLink.slice(first)) request.activeAt = now;
+		const answered = new Set(expected.map(({ request }) => request));
+		for (const request of onLink.slice(onLink.findIndex((each) => answered.has(each)))) {
+			const sources = this.#dependencies.partners.withBatch(request.key, request.nextSeq);
+			if (answered.has(request) || sources.length <= 1) request.activeAt = now;
+		}
 		const toVerify = expected.map(({ batch }) => batch);
 		this.#dependencies.verify(toVerify, (later, answers) => {
 			for (const [index, { batch, request }] of expected.entries())
 				request.checked.set(batch.seq, { batch, verified: answers[index]! });
-			this.#onVerified(later, from, new Set(expected.map(({ request }) => request)));
+			this.#onVerified(later, from, answered);
 		});
 	}
 

@@ -249,8 +249,13 @@ export class Knowledge {
 	 * a million results, the first call takes 0.2 s.
 	 */
 	get frontier(): number | null {
-		this.#resolvedBelow = this.#firstOpen(this.#resolvedBelow, () => false);
-		return this.#resolvedBelow <= this.#to ? this.#resolvedBelow : null;
+		while (this.#resolvedBelow <= this.#to) {
+			const chunk = this.states.chunkOf(this.#resolvedBelow);
+			chunk.trySmallFactors(this.#blocksOfRange);
+			if (this.states.state(this.#resolvedBelow)! >= OPEN) return this.#resolvedBelow;
+			this.#resolvedBelow = chunk.openCount === 0 ? chunk.start + CHUNK_WIDTH : this.#resolvedBelow + 1;
+		}
+		return null;
 	}
 
 	/**
@@ -260,22 +265,18 @@ export class Knowledge {
 	get unlistedFrontier(): number | null {
 		const { frontier } = this;
 		if (frontier === null) return null;
-		this.#listedBelow = this.#firstOpen(Math.max(frontier, this.#listedBelow), this.#isListedComposite);
-		return this.#listedBelow <= this.#to ? this.#listedBelow : null;
-	}
-
-	/** Returns a number above the range if no exponent from `from` up needs a test. */
-	#firstOpen(from: number, skipExponent: Filter): number {
-		let exponent = from;
-		while (exponent <= this.#to) {
-			const chunk = this.states.chunkOf(exponent);
-			chunk.trySmallFactors(this.#blocksOfRange);
-			const endIndex = chunk.openCount === 0 ? 0 : chunk.states.length;
-			for (let index = chunk.index(exponent); index < endIndex; index++)
-				if (chunk.states[index]! >= OPEN && !skipExponent(chunk.exponent(index))) return chunk.exponent(index);
-			exponent = chunk.start + CHUNK_WIDTH;
+		for (let from = Math.max(frontier, this.#listedBelow); from <= this.#to;) {
+			const chunk = this.states.chunkOf(from);
+			const endIndex = chunk.openCount === 0 ? 0 : Math.min(chunk.states.length, chunk.index(this.#to + 1));
+			for (let index = chunk.index(from); index < endIndex; index++) {
+				const exponent = chunk.exponent(index);
+				// A list may have millions of exponents, which would take long to try for small factors.
+				if (chunk.states[index]! < UNCHECKED || this.#isListedComposite(exponent)) continue;
+				if (this.state(exponent) !== "refuted") return (this.#listedBelow = exponent);
+			}
+			from = this.#listedBelow = chunk.start + CHUNK_WIDTH;
 		}
-		return exponent;
+		return null;
 	}
 
 	/**

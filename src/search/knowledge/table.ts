@@ -41,6 +41,7 @@ export class RecordTable {
 	readonly #headByExponent = new Map<number, number>();
 	readonly #headByKey = new Map<number, number>();
 	readonly #countByKey = new Map<number, number>();
+	readonly #residueCountByKey = new Map<number, number>();
 
 	get size(): number {
 		return this.#end / FIELDS - 1 - this.#freeRows.length;
@@ -66,6 +67,7 @@ export class RecordTable {
 		if (ofKey.length < 2) {
 			const row = this.#append(exponent, key);
 			this.#rows.set([kind, high, low, shift], row + KIND);
+			if (kind !== FACTOR) this.#residueCountByKey.set(key, this.residueCountOf(key) + 1);
 			return rows.length + 1;
 		}
 		const larger = ofKey.reduce((a, b) =>
@@ -91,6 +93,10 @@ export class RecordTable {
 		return this.#countByKey.get(key) ?? 0;
 	}
 
+	residueCountOf(key: number): number {
+		return this.#residueCountByKey.get(key) ?? 0;
+	}
+
 	/** The exponents of the key's records. An exponent may occur more than once. */
 	*exponentsOf(key: number): Generator<number> {
 		for (let row = this.#headByKey.get(key) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_KEY]!)
@@ -114,6 +120,7 @@ export class RecordTable {
 		}
 		for (const key of keys) {
 			this.#countByKey.delete(key);
+			this.#residueCountByKey.delete(key);
 			this.#headByKey.delete(key);
 		}
 	}

@@ -182,7 +182,9 @@ export class BegunTests {
 		if (entry === undefined) return;
 		if (entry.reason === "own-block" && this.#countedShare(entry) === 0) return void this.#entries.delete(exponent);
 		entry.isRunning = false;
-		if (entry.done > (entry.firstFailure?.done ?? -1)) entry.firstFailure = { at: now, done: entry.done };
+		const first = entry.firstFailure;
+		if (first === undefined || entry.done > first.done || now < first.at)
+			entry.firstFailure = { at: now, done: entry.done };
 		const failingMs = now - entry.firstFailure!.at;
 		const workMs = 1_000 * this.#countedShare(entry) * this.#dependencies.secondsPerTest(exponent);
 		entry.retryAt = failingMs < Math.min(workMs, DAY_MS) ? now : now + Math.min(MAX_PAUSE_MS, failingMs);
@@ -264,7 +266,7 @@ export class BegunTests {
 			return !isTrifling && !evidence.isResolved(exponent);
 		}
 		if (evidence.knowledge.state(exponent) === "factored") return false;
-		if (reason === "dispute") return !evidence.isTestedHere(exponent) || evidence.disputes.has(exponent);
+		if (reason === "dispute") return evidence.disputes.has(exponent);
 		return reason === "confirmation" || !evidence.isTestedHere(exponent);
 	}
 

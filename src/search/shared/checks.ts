@@ -112,12 +112,16 @@ export class Checks {
 
 	/**
 	 * The checks that a restart would lose. Those of untrusted keys and of claimed primes are queued
-	 * again from their results.
+	 * again from their results. Those too far ahead come last.
 	 */
 	get queued(): QueuedCheck[] {
-		return CHECK_REASONS.filter((reason) => reason !== "untrusted").flatMap((reason) =>
+		const all = CHECK_REASONS.filter((reason) => reason !== "untrusted").flatMap((reason) =>
 			[...this.#queues.get(reason)!].map((exponent) => ({ exponent, reason })),
 		);
+		const { near = [], far = [] } = Object.groupBy(all, ({ exponent }) =>
+			this.isTooFarAhead(exponent) ? "far" : "near",
+		);
+		return [...near, ...far];
 	}
 
 	/** Considers a new result of another key for a check. */
@@ -141,7 +145,8 @@ export class Checks {
 	 */
 	drawFromEarlierResults(exponents: readonly number[]): void {
 		const drawn = exponents.filter(() => this.#isDrawn());
-		const room = MAX_CHECKS_OF_EARLIER_RESULTS - this.#queues.get("double-check")!.size;
+		const waiting = [...this.#queues.get("double-check")!].filter((exponent) => !this.isTooFarAhead(exponent));
+		const room = MAX_CHECKS_OF_EARLIER_RESULTS - waiting.length;
 		for (let count = Math.min(drawn.length, room); count > 0; count--)
 			this.#doubleCheck(drawn.splice(Math.floor(this.#dependencies.random() * drawn.length), 1)[0]!);
 	}
@@ -163,6 +168,10 @@ export class Checks {
 		const queue = this.#queues.get(reason)!;
 		queue.add(exponent);
 		for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
+	}
+
+	isQueued(exponent: number, reason: CheckReason): boolean {
+		return this.#queues.get(reason)!.has(exponent);
 	}
 
 	cancel(exponent: number, reason: CheckReason): void {

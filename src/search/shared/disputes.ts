@@ -99,17 +99,20 @@ export class Disputes {
 		}
 	}
 
-	/** Queues a check for each dispute that this node has to decide now. */
+	/**
+	 * Queues a check for each dispute that this node has to decide now, but one rate-limited at most.
+	 */
 	queueChecks(now: number): void {
 		const { checks } = this.#dependencies;
-		for (const exponent of this.#byExponent.keys())
-			if (!this.isPaused(now, exponent) && !checks.isTooFarAhead(exponent) && this.#isDue(now, exponent))
-				checks.add(exponent, "dispute");
-	}
-
-	/** Whether the check of the dispute has to wait for the rate limit. */
-	isPaused(now: number, exponent: number): boolean {
-		return now < this.#dependencies.checks.pausedUntil.dispute && this.#isRateLimited(exponent);
+		const near = [...this.#byExponent.keys()].filter((exponent) => !checks.isTooFarAhead(exponent));
+		const isQueued = (exponent: number): boolean => checks.isQueued(exponent, "dispute");
+		let isBlocked =
+			now < checks.pausedUntil.dispute || near.some((each) => this.#isRateLimited(each) && isQueued(each));
+		for (const exponent of near) {
+			if ((isBlocked && this.#isRateLimited(exponent)) || isQueued(exponent) || !this.#isDue(now, exponent)) continue;
+			checks.add(exponent, "dispute");
+			isBlocked ||= this.#isRateLimited(exponent);
+		}
 	}
 
 	/** The check of the dispute has started as a test. The check of a proof needs no pause. */

@@ -6,7 +6,6 @@
 // of blocks, and every reservation times out. It times out sooner in the endgame, when no other
 // block of a finite range is left.
 import { weight } from "../blocks.ts";
-import { FACTORED } from "../knowledge/exponent-states.ts";
 import type { OpenBlock } from "../knowledge/knowledge.ts";
 import { CONFIRMATIONS_FOR_TRUST, MAX_TRUST_CHECK_MS, MIN_LEASE_SECONDS } from "../limits.ts";
 import type { BegunTests } from "./begun-tests.ts";
@@ -90,8 +89,10 @@ export class FreeBlocks {
 		const isLeftForLater = (exponent: number): boolean => this.isLeftForLater(now, exponent);
 		let blocks = knowledge.openBlocks(limit, isTaken, isLeftForLater, knowledge.unlistedFrontier);
 		if (blocks.length === 0 && options.to !== null && !knowledge.isScanCutShort) {
-			const isTakenInEndgame = (block: number): boolean =>
-				own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
+			const isTakenInEndgame = (block: number): boolean => {
+				visited.add(block);
+				return own.has(block) || begunByOthers.has(block) || this.#isReservedInEndgame(now, block);
+			};
 			blocks = knowledge.openBlocks(
 				limit,
 				isTakenInEndgame,
@@ -148,15 +149,8 @@ export class FreeBlocks {
 		if (!evidence.postponed.hasInEndgame(now, exponent)) return false;
 		if (hasProof(exponent)) return true;
 		if (1_000 * secondsPerTest(exponent) > MAX_TRUST_CHECK_MS) return false;
-		return evidence.knowledge.table.of(exponent).some(({ key }) => this.#hasEnoughResidues(key));
-	}
-
-	#hasEnoughResidues(key: number): boolean {
-		const { states, table } = this.#dependencies.evidence.knowledge;
-		let count = 0;
-		for (const exponent of table.exponentsOf(key))
-			if (states.state(exponent) !== FACTORED && ++count === CONFIRMATIONS_FOR_TRUST) return true;
-		return false;
+		const { table } = evidence.knowledge;
+		return table.of(exponent).some(({ key }) => table.residueCountOf(key) >= CONFIRMATIONS_FOR_TRUST);
 	}
 
 	hasTimedOut(now: number, block: number, timeout: Timeout = "normal"): boolean {

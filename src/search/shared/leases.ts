@@ -110,6 +110,12 @@ export class Leases {
 		for (const holder of this.#byKey.values()) if (now >= holder.until) this.#setBlocks(holder, []);
 	}
 
+	/** For the holders, this much more time has passed than `now` shows. */
+	onSuspended(now: number, forMs: number): void {
+		for (const holder of this.#byKey.values()) holder.until -= forMs;
+		this.expire(now);
+	}
+
 	forget(key: number): void {
 		const holder = this.#byKey.get(key);
 		if (holder !== undefined) this.#setBlocks(holder, []);

@@ -48,8 +48,6 @@ export class OwnBlocks {
 	/** The number of the latest lease, even if that was before a restart. */
 	leaseNumber = 0;
 	renewedAt = Number.NEGATIVE_INFINITY;
-	/** The same in Unix time, which goes on while the machine is suspended. */
-	#renewedAtUnix = Number.NEGATIVE_INFINITY;
 	/** When the latest lease expires. */
 	until = Number.NEGATIVE_INFINITY;
 
@@ -156,9 +154,14 @@ export class OwnBlocks {
 		return [...this.#finishedAt.values()].filter((finishedAt) => finishedAt > time).length;
 	}
 
+	/** For other nodes, this much more time has passed than `now` shows. */
+	onSuspended(forMs: number): void {
+		this.renewedAt -= forMs;
+		this.until -= forMs;
+	}
+
 	renewIfDue(now: number): void {
-		const ageMs = Math.max(now - this.renewedAt, this.#dependencies.unixMs(now) - this.#renewedAtUnix);
-		if (!this.isEmpty && (this.#hasDropped || 2 * ageMs >= this.until - this.renewedAt)) this.renew(now);
+		if (!this.isEmpty && (this.#hasDropped || now >= (this.renewedAt + this.until) / 2)) this.renew(now);
 	}
 
 	/**
@@ -175,7 +178,6 @@ export class OwnBlocks {
 		const lease = { key: options.key, number: this.leaseNumber, cells: this.blocksToLease(now), seconds };
 		this.lease = { ...lease, sig: sign(leaseText(lease)) };
 		this.renewedAt = now;
-		this.#renewedAtUnix = unixMs(now);
 		this.#hasDropped = false;
 		this.until = now + seconds * 1_000;
 		const from = (options.to ?? Infinity) < MIN_SHARED_EXPONENT ? MIN_SHARED_EXPONENT : options.from;

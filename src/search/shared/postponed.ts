@@ -2,7 +2,7 @@
 // own tests of them, because the key may become trusted in the meantime, which would make the tests
 // unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay
 // its test forever.
-import { EVICTION_FRACTION, isLongTest } from "../limits.ts";
+import { isLongTest } from "../limits.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { Postponement } from "./stored-agenda.ts";
 
@@ -21,9 +21,12 @@ const MAX_STORED = 256;
 
 export class Postponed {
 	readonly #secondsPerTest: (exponent: number) => number;
-	/** Postponements are stored, so they end by Unix time. */
 	readonly #unixMs: (now: number) => number;
-	readonly #byExponent = new Map<number, { readonly key: number; until: number }>();
+	/**
+	 * `until` is in Unix time, since it is stored. `endsAt` is on the clock of the inputs, in case
+	 * the other is set back.
+	 */
+	readonly #byExponent = new Map<number, { readonly key: number; until: number; readonly endsAt: number }>();
 	readonly #countByKey = new Map<number, number>();
 	/** The exponents in `toStore`. */
 	readonly #stored = new Set<number>();
@@ -37,19 +40,14 @@ export class Postponed {
 
 	add(now: number, exponent: number, key: number): void {
 		const count = this.#countByKey.get(key) ?? 0;
-		if (count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent)) return;
+		if (this.#byExponent.size >= MAX_POSTPONED || count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent))
+			return;
 		this.#countByKey.set(key, count + 1);
 		const seconds = this.#secondsPerTest(exponent);
-		const until = Math.min(
-			this.#restored.get(exponent) ?? Number.POSITIVE_INFINITY,
-			this.#unixMs(now) + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds,
-		);
-		this.#byExponent.set(exponent, { key, until });
+		const endsAt = now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds;
+		this.#byExponent.set(exponent, { key, until: this.#restored.get(exponent) ?? this.#unixMs(endsAt), endsAt });
 		const hasRoom = this.#stored.size + this.#restored.size < MAX_STORED;
 		if (this.#restored.delete(exponent) || (hasRoom && isLongTest(exponent, seconds))) this.#stored.add(exponent);
-		if (this.#byExponent.size <= MAX_POSTPONED) return;
-		const highestFirst = [...this.#byExponent.keys()].sort((a, b) => b - a);
-		for (const evicted of highestFirst.slice(0, EVICTION_FRACTION * MAX_POSTPONED)) this.delete(evicted);
 	}
 
 	/**
@@ -70,7 +68,7 @@ export class Postponed {
 
 	has(now: number, exponent: number): boolean {
 		const postponed = this.#byExponent.get(exponent);
-		return postponed !== undefined && this.#unixMs(now) < postponed.until;
+		return postponed !== undefined && this.#unixMs(now) < postponed.until && now < postponed.endsAt;
 	}
 
 	hasInEndgame(now: number, exponent: number): boolean {

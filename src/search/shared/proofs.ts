@@ -270,7 +270,9 @@ export class Proofs {
 
 	#isNeeded(now: number, offer: Offer, reason: Job["reason"]): boolean {
 		if (reason === "turn") return this.#offers.needsCheck(offer) && this.#turns.leftToOthersMs(now, offer) <= 0;
-		const state = this.#dependencies.evidence.knowledge.state(offer.exponent);
+		const { disputes, knowledge } = this.#dependencies.evidence;
+		if (reason === "dispute" && !disputes.has(offer.exponent)) return false;
+		const state = knowledge.state(offer.exponent);
 		const isConfirmed = state === "double-checked" || state === "factored";
 		if (reason === "double-check" && this.#turns.isSlow(offer) && isConfirmed) return this.#offers.needsCheck(offer);
 		return !this.#isResolvedHere(offer);

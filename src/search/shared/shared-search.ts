@@ -16,7 +16,7 @@ import type { JournalsOutput } from "../journals/dependencies.ts";
 import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
 import { Journals } from "../journals/journals.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { CONFIRMATIONS_FOR_TRUST, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { CONFIRMATIONS_FOR_TRUST, isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
@@ -72,6 +72,8 @@ export class SharedSearch {
 	readonly mistakes: Mistakes;
 	readonly #agenda: Agenda;
 	readonly #secondsPerTest: (exponent: number) => number;
+	readonly #clockLagMs: () => number;
+	#lastLagMs: number | undefined;
 	/**
 	 * The search of the exponents below MIN_SHARED_EXPONENT, which comes first. A node with workers
 	 * tests them itself, and publishes no results.
@@ -106,7 +108,8 @@ export class SharedSearch {
 		const { from, to, testsAtOnce } = options;
 		this.options = options;
 		this.#secondsPerTest = dependencies.secondsPerTest;
-		const unixMs = (time: number): number => time + (dependencies.clockLagMs?.() ?? 0);
+		this.#clockLagMs = dependencies.clockLagMs ?? (() => 0);
+		const unixMs = (time: number): number => time + this.#clockLagMs();
 		this.journals = new Journals(options.key, {
 			...dependencies,
 			unixMs,
@@ -175,6 +178,7 @@ export class SharedSearch {
 		if (now > this.#now + MAX_TIMER_GAP_MS) this.#termination.onSuspended(now - this.#now);
 		this.#now = now;
 		if (now > this.#lastTimerAt + MAX_TIMER_GAP_MS) this.#onlineSince = now;
+		this.#noticeSuspension(now);
 		this.#dispatch(now, input);
 		if (!this.#isLoaded) return this.#outputs;
 		if (this.#mode !== "stopped" && this.options.workers > 0 && !this.mistakes.isFound) this.#startTests(now);
@@ -182,6 +186,17 @@ export class SharedSearch {
 		if (this.tests.size === 0 && this.scheduler.own.isEmpty) this.journals.writer.write(now);
 		this.#outputs.push(...this.#termination.update(now));
 		return this.#outputs;
+	}
+
+	/** On some systems `now` stands still during a suspension, and only Unix time goes on. */
+	#noticeSuspension(now: number): void {
+		const lagMs = this.#clockLagMs();
+		const suspendedMs = lagMs - (this.#lastLagMs ?? lagMs);
+		this.#lastLagMs = lagMs;
+		if (suspendedMs <= MAX_TIMER_GAP_MS) return;
+		this.#onlineSince = now;
+		this.scheduler.leases.onSuspended(now, suspendedMs);
+		this.scheduler.own.onSuspended(suspendedMs);
 	}
 
 	/** When the next "timer" input is due. */
@@ -459,15 +474,14 @@ export class SharedSearch {
 		const mustWait = ({ exponent, reason }: QueuedCheck): boolean =>
 			tests.has(exponent) ||
 			scheduler.begun.isPaused(now, exponent) ||
-			(reason === "dispute" && evidence.disputes.isPaused(now, exponent)) ||
 			(skipsDoubleChecks && reason === "double-check");
 		for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
 			const { exponent, reason } = check;
 			// A double check waits for a free worker. If tests are long, somebody has usually checked the
 			// proof by then. A factor may have arrived, too.
 			const state = evidence.knowledge.state(exponent);
-			const isDone =
-				this.#isLong(exponent) && (state === "factored" || (reason === "double-check" && state === "double-checked"));
+			const isProved = state === "double-checked" && 1_000 * this.#secondsPerTest(exponent) > MAX_TRUST_CHECK_MS;
+			const isDone = state === "factored" ? this.#isLong(exponent) : reason === "double-check" && isProved;
 			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
 			return { exponent, reason, kind: evidence.kindToCheck(exponent) };

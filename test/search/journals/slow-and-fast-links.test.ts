@@ -3,8 +3,8 @@ import { expect, it } from "vitest";
 import { TokenBucket } from "../../../src/common/token-bucket.ts";
 import { WANT_RATE } from "../../../src/protocol/limits.ts";
 import type { Batch } from "../../../src/search/batch.ts";
-import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { times } from "../../node/scripted-peers.ts";
+import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { ll, OPEN, times } from "../../node/scripted-peers.ts";
 
 it("a node that catches up over a fast link keeps to its partner's rate limit for WANT", () => {
 	const node = new ScriptedNode({ workers: 0 });
@@ -42,4 +42,28 @@ it("a slow partner that delivers a batch every 2 s has none of them thrown away"
 	let sent = 0;
 	for (node.pass(2 * SECOND); queue.length > 0; node.pass(2 * SECOND), sent++) partner.send("RESULT", [queue.shift()]);
 	expect({ sent, taken: node.events("page-taken").length }).toEqual({ sent: 32, taken: 32 });
+});
+
+it("a partner that delivers its own journal slowly cannot withhold a trusted one", () => {
+	const [A] = OPEN as [number];
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, eve] = [node.trusted("ann"), node.author("eve")];
+	const honest = node.carrier;
+	const slow = Object.assign(node.partner(), { servesBatches: false });
+	const mal = node.author("mal");
+	for (const author of [eve, mal]) times(8, () => author.sign());
+	slow.have({ heads: [eve.head, mal.head] });
+	node.pass(SECOND);
+	ann.sign([ll(A)]);
+	slow.have({ heads: [ann.head] });
+	node.pass(SECOND);
+	honest.have({ heads: [ann.head] });
+	let seconds = 0;
+	for (const batch of [...eve.batches, ...mal.batches]) {
+		if (node.core.isResolved(A)) break;
+		slow.send("RESULT", [batch]);
+		node.pass(9 * SECOND);
+		seconds += 9;
+	}
+	expect(seconds).toBeLessThan(30);
 });

@@ -716,3 +716,21 @@ it("the second run of a prime does not wait for a test that was begun before", (
 	node.pass(20 * SECOND);
 	expect(node.tests).toEqual([216_091]);
 });
+
+it.for([0, 30 * DAY])(
+	"a node frees the worker of a failing test after a restart with a clock %i ms earlier",
+	(backMs) => {
+		const node = new ScriptedNode({ secondsPerTest: 1_000 });
+		node.pass(SECOND);
+		const exponent = node.tests[0]!;
+		node.progress.set(exponent, 0.1);
+		node.pass(2 * SECOND);
+		node.fail();
+		node.restart({ afterMs: -backMs });
+		node.pass(SECOND);
+		node.fail(exponent);
+		node.jump(2 * DAY);
+		node.fail(exponent);
+		expect(node.tests).not.toContain(exponent);
+	},
+);

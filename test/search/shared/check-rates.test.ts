@@ -1,7 +1,7 @@
 // Tests which results of other keys a node tests again, how often, and in which order.
 import { describe, expect, it } from "vitest";
 import { exponentsToEvict } from "../../../src/search/shared/checks.ts";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import {
 	checked,
 	factor,
@@ -320,4 +320,56 @@ it("only results that are not confirmed yet are checked to trust a key", () => {
 	const tested = [];
 	while (node.msUntil(() => node.tests.length > 0, 2 * MINUTE) < Infinity) tested.push(node.finish());
 	expect([bob.trust, tested]).toEqual(["trusted", [C]]);
+});
+
+/** Returns the exponents that the node tests in so many seconds, if each test ends at once. */
+function finishAll(node: ScriptedNode, count: number): number[] {
+	const tested: number[] = [];
+	for (let round = 0; round < count; round++) {
+		node.pass(SECOND);
+		if (node.tests.length > 0) tested.push(node.finish());
+	}
+	return tested;
+}
+
+it.for([0, DAY])("a node ends a postponement in time although the clock is set back by %i ms", (backMs) => {
+	const node = new ScriptedNode({ searches: false });
+	node.author("stranger").publish(ll(A));
+	node.clockLagMs -= backMs;
+	node.pass(10 * MINUTE);
+	node.search();
+	expect(finishAll(node, 60)).toContain(A);
+});
+
+it.for([0, 2])("a node draws checks from a new key's earlier results while %i checks far ahead wait", (count) => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: (p) => (p > 1e6 ? 1e5 : 10) });
+	node.random = () => 0;
+	const hunter = node.trusted("hunter");
+	for (const exponent of openFrom(100_000_000, count)) hunter.publish(prp(exponent));
+	node.author("liar").publish(ll(A, WRONG), ll(5_009), ll(5_023), ll(5_059));
+	expect(finishAll(node, 60)).toContain(A);
+});
+
+it.for([5, 30, 90])(
+	"a node double-checks a residue that two trusted keys share, if a test takes %i s",
+	(secondsPerTest) => {
+		const node = new ScriptedNode({ from: 800_000, to: 800_000, doubleCheck: 1, secondsPerTest });
+		node.random = () => 0;
+		const [busy, exponent] = openFrom(800_000, 2) as [number, number];
+		const [liar, accomplice] = [node.trusted("liar"), node.trusted("accomplice")];
+		liar.publish(ll(busy));
+		liar.publish(ll(exponent, WRONG));
+		accomplice.publish(ll(exponent, WRONG));
+		expect(finishAll(node, 5)).toContain(exponent);
+	},
+);
+
+it.for([0, 256])("a node remembers a double check in a restart while %i checks far ahead wait", (count) => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: (p) => (p > 1e6 ? 1e5 : 10) });
+	node.random = () => 0;
+	const hunter = node.trusted("hunter");
+	hunter.publish(...openFrom(1_000_001, count).map((exponent) => prp(exponent)), ll(OPEN[1]!));
+	hunter.publish(ll(A, WRONG));
+	node.restart();
+	expect(finishAll(node, 5)).toContain(A);
 });

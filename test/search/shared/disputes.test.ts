@@ -309,3 +309,35 @@ it("the repetition of an own long test ends when the untrusted key that disputed
 	node.pass(MINUTE);
 	expect([node.author("eve").trust, node.tests]).toEqual(["rejected", []]);
 });
+
+it("disputes between untrusted keys do not make a restart lose a double check", () => {
+	const node = new ScriptedNode({ from: A, doubleCheck: 1 });
+	node.pass(0);
+	for (const [name, res64] of Object.entries({ eve: WRONG, mal: "00000000BAADF00D" }))
+		node.author(name).publish(...openFrom(20_000, 300).map((exponent) => ll(exponent, res64)));
+	node.trusted("ann").publish(ll(OPEN[300]!));
+	node.pass(3 * MINUTE);
+	expect(node.database.state.agenda!.checks).toContainEqual({ exponent: OPEN[300], reason: "double-check" });
+});
+
+it("a node cancels the long check of a dispute between others when one of them is rejected", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100_000 });
+	node.trusted("honest").publish(prp(A));
+	node.author("liar").publish(prp(A, WRONG));
+	node.pass(2 * SECOND);
+	expect(node.tests).toEqual([A]);
+	node.author("liar").publish(LIE);
+	expect(node.author("liar").trust).toBe("rejected");
+	expect(node.tests).toEqual([]);
+});
+
+it("a node starts no long test for a dispute that has ended while its proof was awaited", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 600 });
+	node.trusted("honest").publish(prp(A), [A, "P", 5, 6 * Math.ceil(A / 8) + 100, keyOf("file")]);
+	node.author("liar").publish(prp(A, WRONG));
+	node.pass(2 * SECOND);
+	node.author("liar").publish(LIE);
+	expect(node.tests).toEqual([]);
+	node.pass(3 * HOUR);
+	expect(node.tests).toEqual([]);
+});

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { StoredLease } from "../../../src/search/shared/events.ts";
-import { DAY, HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { checked, ll, OPEN, openFrom, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
@@ -323,4 +323,33 @@ it("a node renews a lease that has expired during a suspension", () => {
 	node.clockLagMs = DAY;
 	node.pass(5 * SECOND);
 	expect(peer.got("LEASE")).toHaveLength(2);
+});
+
+it("an untrusted key's lease of a listed exponent times out at the end of a range", () => {
+	const node = new ScriptedNode({ from: A, to: A, isListedComposite: () => true, searches: false });
+	node.author("eve").lease([A]);
+	node.search();
+	for (let round = 0; round < 60 && node.tests.length === 0; round++) {
+		node.author("eve").lease([A]);
+		node.pass(30 * SECOND);
+	}
+	expect(node.tests).toEqual([A]);
+});
+
+it("a node lets the leases of others expire during a suspension", () => {
+	const node = new ScriptedNode({ from: A, to: A, searches: false, secondsPerTest: 20_000 });
+	node.trusted("other").lease([A], 3_600);
+	node.clockLagMs += DAY;
+	node.search();
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([A]);
+});
+
+it("a node does not send a new partner the leases that have expired during a suspension", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.trusted("other").lease([A], 3_600);
+	node.pass(5 * SECOND);
+	node.clockLagMs += DAY;
+	node.pass(5 * SECOND);
+	expect(node.partner().got("LEASE")).toEqual([]);
 });

@@ -329,8 +329,8 @@ function forward8(e: Emitter, pairs: readonly Pair[]): Complex[] {
 	);
 	const [d0, d1, d2, d3] = pairs.map(([, difference]) => difference) as [Complex, Complex, Complex, Complex];
 	const sqrtHalf = e.constant(Math.SQRT1_2);
-	// The rest is a DFT of 4 points. With u = d1 + i d3 and v = d1 - i d3, the sum of its points 1 and
-	// 3 is sqrtHalf (1 + i) u, and i times their difference is -sqrtHalf (1 - i) v.
+	// The rest is a DFT of 4 points. With u = d1 + i d3 and v = d1 - i d3, the sum of its points 1
+	// and 3 is sqrtHalf (1 + i) u, and i times their difference is -sqrtHalf (1 - i) v.
 	const [s02, d02] = butterflyTimesI(e, d0, d2);
 	const [u, v] = butterflyTimesI(e, d1, d3);
 	const s13 = scaled(e, sqrtHalf, { re: e.sub(u.re, u.im), im: e.add(u.re, u.im) });

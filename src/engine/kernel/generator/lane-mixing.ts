@@ -108,9 +108,9 @@ function emitAvx2Mixing(e: Emitter, direction: Direction): void {
 
 /**
  * With 4 lanes, mixing computes (z[0] + z[2] zeta(l)^2) + zeta(l) (z[1] + z[3] zeta(l)^2). The two
- * lanes in each half of a vector have the same zeta(l)^2, so they compute one bracket each, and then
- * both take both. Unmixing is a butterfly between neighbouring lanes, and one between the halves
- * whose factors include the twiddles and the order of the lanes.
+ * lanes in each half of a vector have the same zeta(l)^2, so they compute one bracket each, and
+ * then both take both. Unmixing is a butterfly between neighbouring lanes, and one between the
+ * halves whose factors include the twiddles and the order of the lanes.
  */
 function avx2Mixer(e: Emitter): LaneMixer {
 	const signs = e.load("g_constants", CONSTANTS.signs);
@@ -226,10 +226,10 @@ function emitUnrolledMixing(e: Emitter, count: number, name: string, direction: 
 const ROTATED_LANES = 0b1000_1000;
 
 /**
- * With 8 lanes, mixing multiplies z[l] by Z[l] = zeta(0)^l, and then does a radix-2 FFT of 8 points.
- * Its three stages are exchanges: butterflies between the lanes l and l ^ 4, then l ^ 2, then l ^ 1.
- * The first one includes the multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l + 4] z[l + 4],
- * and lane l + 4 gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
+ * With 8 lanes, mixing multiplies z[l] by Z[l] = zeta(0)^l, and then does a radix-2 FFT of 8
+ * points. Its three stages are exchanges: butterflies between the lanes l and l ^ 4, then l ^ 2,
+ * then l ^ 1. The first one includes the multiplication: for l < 4, lane l gets Z[l] z[l] + Z[l +
+ * 4] z[l + 4], and lane l + 4 gets the difference times exp(2 pi i l / 8). Unmixing reverses this.
  */
 function avx512Mixer(e: Emitter) {
 	const neighbourSigns = e.load("g_constants", CONSTANTS.signs);

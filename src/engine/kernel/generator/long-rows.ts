@@ -141,8 +141,8 @@ function emitBlockStages(e: Emitter, direction: Direction): void {
 }
 
 /**
- * Emits the last stage but one for `nodes` nodes of 16 vectors that start at p, and for their mirror
- * nodes, which end at m and share their twiddles.
+ * Emits the last stage but one for `nodes` nodes of 16 vectors that start at p, and for their
+ * mirror nodes, which end at m and share their twiddles.
  */
 function emitPairStage(e: Emitter, direction: Direction): void {
 	const bytes = 16 * e.complexBytes;
