@@ -335,3 +335,15 @@ it("imported factors leave room for residues in the part of a journal that peers
 	node.trusted("ann");
 	expect(node.core.hasRoomForListedFactors).toBe(true);
 });
+
+it("a proof that was withheld on a second link is sent once that link replaces the first", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const first = node.connect({ id: 7000 });
+	first.proveKey();
+	const second = node.connect({ id: 7000 });
+	second.send("KEY", { key: keyOf("peer 7000"), challenge: keyOf("second challenge") });
+	expect(second.got("PROOF")).toEqual([]);
+	first.close();
+	second.send("PING");
+	expect(second.got("PROOF")).toHaveLength(1);
+});

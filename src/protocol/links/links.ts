@@ -225,6 +225,8 @@ export class Links extends Map<number, PeerLink> {
 		if (swarmKey !== undefined) this.#duplicates.onKeyProved(link);
 		// Two links claim the same id without a proof. Find out whether the earlier one still works.
 		if (link.isContender && earlier !== undefined) this.#ping(now, earlier);
+		// Both ends may have withheld their proofs for a link that has closed since.
+		this.#sendIdentity(link, link.keyProof.takeProof());
 	}
 
 	// 3. Keys
