@@ -14,9 +14,9 @@
 // X^(n - t) have the same coefficient F[t]. As 2 i t = (i + t)^2 - i^2 - t^2, the value of F is,
 // apart from its sign and a power of c,
 //     the sum of A[|t|] G[i + t] for t from -n to n
-// A[t] = F[t] (-c)^(n^2 - t^2) are the scaled coefficients, and G[k] = c^(k^2) is the "chirp". These
-// sums are coefficients of the product of A and a "window" of successive G[k]. They replace the
-// oldest entries of the window, which then moves on.
+// A[t] = F[t] (-c)^(n^2 - t^2) are the scaled coefficients, and G[k] = c^(k^2) is the "chirp".
+// These sums are coefficients of the product of A and a "window" of successive G[k]. They replace
+// the oldest entries of the window, which then moves on.
 //
 // Example: step 6 has only the baby step 1, so F = h X^2 + (h^2 + 1) X + h, c = h^3, A[0] = -(h^2 +
 // 1) c and A[1] = h. The window G[19] to G[22] gives the values for m = 120 and 126:

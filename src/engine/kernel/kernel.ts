@@ -30,7 +30,7 @@ export const FIELDS = {
 	multiplier: "address of the matrix by which main is multiplied, completely transformed",
 	subtrahend: "address of the matrix that OPERATION.multiplyDifference subtracts from the multiplier",
 	carries:
-		"address of the carries: R vectors for each segment, and R more for those that wrap around from the last segment to the first",
+		"address of the carries: R vectors for each segment, by row of a band and band, and R more for those that wrap around from the last segment to the first",
 	columnRoots: "address of the twiddles of the column pass's radix-4 stages: w, w^2, w^3 for each stage and node",
 	oddRoots: "address of the twiddles of the odd stage: w, w^2 ... w^(F - 1) for each band",
 	rowRoots:
@@ -208,6 +208,8 @@ export const CONVOLVE_PARTS = 16;
 
 /** convolve() tries to keep its work area within this size, so that it can stay in the L2 cache. */
 export const POLYNOMIAL_CACHE_BYTES = 2 ** 19;
+/** But it takes no smaller pieces of a slot than this, because memory delivers them too slowly. */
+export const POLYNOMIAL_PIECE_BYTES = 256;
 
 /**
  * Offsets of the two counters of the threads' barrier, and of the counter of work items. They are

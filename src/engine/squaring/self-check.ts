@@ -124,8 +124,8 @@ function smallestEquivalent(shape: Shape): Shape {
 const LONG_ROW_STAGES = 3;
 
 /**
- * Two shapes with the same key run the same code, except for a branch that splits rows too long for
- * the first-level cache (row-pass.ts).
+ * Two shapes with the same key run the same code, except for the branches for long rows
+ * (row-pass.ts, long-rows.ts), which use the same instructions and would take too long to check.
  */
 function codePathKey(shape: Shape): string {
 	const { length, points, oddRadix, columnStages, rowStages } = shape;

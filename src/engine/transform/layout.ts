@@ -9,6 +9,7 @@ import {
 	MAX_RAISE_BITS,
 	POLYNOMIAL,
 	POLYNOMIAL_CACHE_BYTES,
+	POLYNOMIAL_PIECE_BYTES,
 	SUBTRACTION,
 } from "../kernel/kernel.ts";
 import {
@@ -75,15 +76,15 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const slotBytes = Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
 	/**
-	 * The kernel's convolve() needs at least 16 complex vectors for each coefficient. For the special
-	 * rows, which it processes whole, it needs two rows for each coefficient, and four more. Only
-	 * thread 0 does this for long polynomials; the others do it for products of two slots, which have
-	 * one coefficient.
+	 * The kernel's convolve() needs at least four pieces for each coefficient. For the special rows,
+	 * which it processes whole, it needs two rows for each coefficient, and four more. Only thread 0
+	 * does this for long polynomials; the others do it for products of two slots, which have one
+	 * coefficient.
 	 */
 	const polynomialAreaBytes = (thread: number): number =>
 		Math.max(
 			coefficients > 1 ? POLYNOMIAL_CACHE_BYTES : 0,
-			16 * coefficients * complexBytes,
+			4 * coefficients * POLYNOMIAL_PIECE_BYTES,
 			(2 * (thread === 0 ? coefficients : 1) + 4) * pitch,
 		);
 	// The parts are placed in this order.

@@ -48,6 +48,13 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		}
 	});
 
+	// Machine code combines the stages of rows with 1,024 vectors, and splits longer ones once more.
+	test.runIf(isNative(name)).each(isLong ? [5, 6] : [5])(`${name}: does the same for rows of %i stages`, (stages) => {
+		const seed = Date.now();
+		const shape = shapesFor(2 * 4 * lanes * 4 ** stages, lanes).find(({ rowStages }) => rowStages === stages)!;
+		checkAgainstBigInt(name, shape, 1, seeded(seed), seed);
+	});
+
 	test.each(isLong ? [2, 3] : [3])(`${name}: %i threads, with more and with fewer groups than threads`, (threads) => {
 		const seed = Date.now();
 		const random = seeded(seed);

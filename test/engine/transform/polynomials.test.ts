@@ -62,32 +62,38 @@ describe("products of polynomials", () => {
 		},
 	);
 
-	it("are right if whole rows of all coefficients need more memory than a helper thread has", () => {
-		const [exponent, count, threads] = [200_003, 48, 3];
-		const shape = shapesFor(12_288, 4).toSorted((a, b) => a.rows - b.rows)[0]!;
-		const squarer = new TransformSquarer({
-			exponent,
-			shape,
-			kernel: "wasm-fma-256",
-			threads,
-			slots: count + 1,
-			coefficients: count,
-		});
-		const reference = new BigIntSquarer(exponent);
-		const factor = Array.from({ length: count }, (_, k) => k);
-		for (const each of [squarer, reference]) {
-			each.load(3n ** BigInt(Math.floor(exponent / 2)));
-			for (const slot of factor) {
-				each.square(1);
-				each.keep(slot);
+	it.each([
+		["whole rows", "wasm-fma-256", 12_288, 200_003, 48],
+		["the smallest pieces", "wasm-128", 512, 5_003, 1_024],
+	] as const)(
+		"are right in threads if %s of all coefficients exceed the cache",
+		(_pieces, kernel, words, exponent, count) => {
+			const threads = 3;
+			const shape = shapesFor(words, lanesOf(kernel)).toSorted((a, b) => a.rows - b.rows)[0]!;
+			const squarer = new TransformSquarer({
+				exponent,
+				shape,
+				kernel,
+				threads,
+				slots: count + 1,
+				coefficients: count,
+			});
+			const reference = new BigIntSquarer(exponent);
+			const factor = Array.from({ length: count }, (_, k) => k);
+			for (const each of [squarer, reference]) {
+				each.load(3n ** BigInt(Math.floor(exponent / 2)));
+				for (const slot of factor) {
+					each.square(1);
+					each.keep(slot);
+				}
+				void [...each.multiplyPolynomials(factor, factor, [...factor.slice(1).fill(-1), count])];
+				each.load(1n);
+				each.multiplyByKept(count);
 			}
-			void [...each.multiplyPolynomials(factor, factor, [...factor.slice(1).fill(-1), count])];
-			each.load(1n);
-			each.multiplyByKept(count);
-		}
-		expect(squarer.read()).toBe(reference.read());
-		squarer.close();
-	});
+			expect(squarer.read()).toBe(reference.read());
+			squarer.close();
+		},
+	);
 
 	it("have sufficient lengths, and each point is the mirror point of its mirror point", () => {
 		for (let coefficients = 1; coefficients < 300; coefficients++) {

@@ -58,7 +58,7 @@ function columnWeightsOf(g: i32): usize { return g_columnWeights + g * g_groupCo
 function columnFlagBytes(): usize { return g_points * ${FLAG_BYTES}; }
 function flagStride(): usize { return g_groupColumns * columnFlagBytes(); }
 function flagsOf(g: i32): usize { return g_flags + g * bandRows() * flagStride(); }
-/** The twiddles of chunk k in the stage with n nodes (sub-FFTs) per chunk. They follow those of the earlier 1 + 4 + ... + n / 4 = (n - 1) / 3 nodes. */
+/** The twiddles of chunk k in the stage with n nodes (sub-FFTs) per chunk. They follow those of the earlier 1 + 4 + ... + n / 4 = (n - 1) / 3 nodes, which the mask computes. */
 function columnRootsOf(n: i32, k: i32): usize { return g_columnRoots + (g_chunks * ((n - 1) & 0x55555555) + k * n) * ${TWIDDLES_BYTES}; }
 
 /** For each band, the radix-4 stages of its chunks, and then its odd stage. These loops avoid divisions, which are slow. */

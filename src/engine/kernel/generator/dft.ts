@@ -7,7 +7,7 @@
 // iw and + iw. To do so, it multiplies the four quarters of the coefficients by 1 and the twiddles
 // w, w^2, w^3, and then does DFTs of 4 points. Stages of other radices work in the same way.
 import { binOrder } from "../points.ts";
-import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, scaled, mulConjugate } from "./complex.ts";
+import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, mulConjugate, scaled } from "./complex.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";
 
@@ -179,37 +179,24 @@ function inverseAndForward9(
 	store: (value: Complex, index: number) => void,
 ): void {
 	const order = binOrder(9);
-	const three = range(3);
-	const rows = three.map((i) =>
-		twistedDft3(
-			e,
-			0,
-			three.map((j) => swapParts(at(bins, order.indexOf(i + 3 * j)))),
-		),
-	);
-	const columns = e.interleave(
-		three.map((j) => () => {
-			const values = twistedDft3(
-				e,
-				j,
-				rows.map((row) => at(row, j)),
-			);
-			return twistedDft3(e, 0, e.interleave(values.map((z, i) => () => convert(swapParts(z), j + 3 * i))));
-		}),
-	);
-	for (const i of three)
-		twistedDft3(
-			e,
-			i,
-			columns.map((column) => at(column, i)),
-		).forEach((z, j) => store(z, order.indexOf(i + 3 * j)));
+	const binAt = (bin: number): Complex => swapParts(at(bins, order.indexOf(bin)));
+	const rows = range(3).map((i) => twistedDft3(e, 0, (j) => binAt(i + 3 * j)));
+	const columnSteps = range(3).map((j) => () => {
+		const values = twistedDft3(e, j, (i) => at(at(rows, i), j));
+		const converted = e.interleave(values.map((z, i) => () => convert(swapParts(z), j + 3 * i)));
+		return twistedDft3(e, 0, (i) => at(converted, i));
+	});
+	const columns = e.interleave(columnSteps);
+	for (const i of range(3))
+		twistedDft3(e, i, (j) => at(at(columns, j), i)).forEach((z, j) => store(z, order.indexOf(i + 3 * j)));
 }
 
 /**
  * The DFT of a[0], a[1] w and a[2] w^2, where w = exp(2 pi i ninths / 9). A factor cos t + i sin t
- * is cos t (1 + i tan t), and the cosines are folded into later operations (S. Goedecker, 1997).
+ * is cos t (1 + i tan t), and the cosines are folded into later operations.
  */
-function twistedDft3(e: Emitter, ninths: number, a: readonly Complex[]): Complex[] {
+function twistedDft3(e: Emitter, ninths: number, input: (k: number) => Complex): Complex[] {
+	const a = range(3).map(input);
 	const rotated = (k: number): Complex => {
 		const [cos, sin] = exactRoot(k * ninths, 9);
 		const tangent = e.constant(sin / cos);
@@ -224,6 +211,7 @@ function twistedDft3(e: Emitter, ninths: number, a: readonly Complex[]): Complex
 			: butterfly(e, rotated(1), scaled(e, e.constant(ratio), rotated(2)));
 	const first = ninths === 0 ? add(e, at(a, 0), sum) : addScaled(e, at(a, 0), e.constant(cos), sum);
 	const even = addScaled(e, at(a, 0), e.constant(-cos / 2), sum);
+	// even + i odd and even - i odd, where odd is the scaled difference.
 	const [plus, minus] = butterfly(e, even, scaled(e, e.constant(cos * exactRoot(1, 3)[1]), swapParts(difference)));
 	return [first, { re: minus.re, im: plus.im }, { re: plus.re, im: minus.im }];
 }
@@ -323,10 +311,8 @@ function inverse4(e: Emitter, y: readonly Complex[]): Complex[] {
  * multiplied by exp(2 pi i k / 8).
  */
 function forward8(e: Emitter, pairs: readonly Pair[]): Complex[] {
-	const even = forward(
-		e,
-		pairs.map(([sum]) => sum),
-	);
+	const sums = pairs.map(([sum]) => sum);
+	const even = forward(e, sums);
 	const [d0, d1, d2, d3] = pairs.map(([, difference]) => difference) as [Complex, Complex, Complex, Complex];
 	const sqrtHalf = e.constant(Math.SQRT1_2);
 	// The rest is a DFT of 4 points. With u = d1 + i d3 and v = d1 - i d3, the sum of its points 1

@@ -4,7 +4,8 @@
 // together, depth first:
 //
 //   mix the lanes and split the row in four -> further stages, down to nodes of 16 vectors
-//   -> for a few of these and their mirror nodes: two stages, squares, two inverse stages -> the same steps in reverse
+//   -> for a few of these and their mirror nodes: two stages, squares, two inverse stages
+//   -> the first steps in reverse
 //
 // Meanwhile the next pair of rows is prefetched, at an even pace: a quarter of each row while the
 // lanes are mixed, half during the squares, and a quarter while the lanes are unmixed.

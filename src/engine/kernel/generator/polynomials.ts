@@ -17,16 +17,20 @@
 // matrix. Apart from the special rows, its rows form pairs that contain each other's mirror points:
 // g_pairs lists them, as two i32 each. The other files of this folder emit the functions that are
 // not defined here.
-import { CONVOLVE_PARTS, NARROW_GROUP_BYTES, OPERATION, POLYNOMIAL, POLYNOMIAL_CACHE_BYTES } from "../kernel.ts";
+import {
+	CONVOLVE_PARTS,
+	NARROW_GROUP_BYTES,
+	OPERATION,
+	POLYNOMIAL,
+	POLYNOMIAL_CACHE_BYTES,
+	POLYNOMIAL_PIECE_BYTES,
+} from "../kernel.ts";
 import { POLYNOMIAL_RADICES } from "../points.ts";
 import { stageCall } from "./column-pass.ts";
 import { loadTwiddles, nodeTwiddles, transformMirrorNode, transformNode, TWIDDLES_BYTES } from "./dft.ts";
 import { scaled } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 import { leafWeights, loadNode, multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
-
-/** Memory delivers smaller pieces of a slot too slowly. */
-const MIN_PIECE_BYTES = 256;
 
 export function emitPolynomials(e: Emitter): void {
 	// Kernels with a separate residue in each lane multiply no polynomials, but must have the same
@@ -235,7 +239,7 @@ export function convolve(count: i32, firstRadix: i32, part: i32): void {
 	// The work area should fit the cache. For each coefficient it has some vectors and their mirrors, of both polynomials.
 	const rowBytes: usize = g_columns * ${e.complexBytes}; const entries: usize = g_polynomial + ${entries};
 	let half: usize = rowBytes;
-	while (half > ${MIN_PIECE_BYTES} && 4 * count * half > ${POLYNOMIAL_CACHE_BYTES}) half = half >> 1;
+	while (half > ${POLYNOMIAL_PIECE_BYTES} && 4 * count * half > ${POLYNOMIAL_CACHE_BYTES}) half = half >> 1;
 	const stride: usize = 2 * half; const area2: usize = area + count * stride;
 	// Each call does one part of the pairs of rows, and part 0 also the special rows.
 	const end: i32 = (part + 1) * g_pairCount / ${CONVOLVE_PARTS};

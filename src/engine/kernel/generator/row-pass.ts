@@ -10,7 +10,8 @@
 //
 // For example, 12 points form three rows whose roots have the angles 0 6 3 9, 1 7 4 10 and 2 8 5
 // 11, in twelfths of a circle. The last two rows are a pair. The first is a special row: it
-// contains its own mirror points (special-rows.ts).
+// contains its own mirror points (special-rows.ts). Machine code does the same steps in another
+// order if the rows are short (short-rows.ts) or long (long-rows.ts).
 //
 // In the emitted AssemblyScript, r is the index of a row, p its address, and m that of the mirror
 // row; p2 and m2 are the same rows of the multiplier. `nextRow` is an address to prefetch; callers
@@ -118,8 +119,8 @@ function emitRowStage(e: Emitter, direction: Direction): void {
  * Emits the last forward stage, the products and the first inverse stage as one loop over nodes of
  * four vectors. p moves forward through a row, and m backward from the end of the mirror row. The
  * variant "Difference" subtracts the subtrahend from the multiplier. In the variant "Within", p and
- * m are the two ends of special row 1, whose mirror points are in reversed lanes. Machine
- * code prefetches `ahead` bytes after p.
+ * m are the two ends of special row 1, whose mirror points are in reversed lanes. Machine code
+ * prefetches `ahead` bytes after p.
  */
 function emitLastStage(e: Emitter, operation: PointOperation, variant: "" | "Difference" | "Within" = ""): void {
 	const isProduct = operation === "multiply";
