@@ -15,6 +15,7 @@ import {
 import { Emitter } from "../../../src/engine/kernel/generator/emitter.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
+import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { LENGTHS, type Shape, shapesFor } from "../../../src/engine/transform/shape.ts";
@@ -48,11 +49,26 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		}
 	});
 
-	// Machine code combines the stages of rows with 1,024 vectors, and splits longer ones once more.
-	test.runIf(isNative(name)).each(isLong ? [5, 6] : [5])(`${name}: does the same for rows of %i stages`, (stages) => {
-		const seed = Date.now();
-		const shape = shapesFor(2 * 4 * lanes * 4 ** stages, lanes).find(({ rowStages }) => rowStages === stages)!;
-		checkAgainstBigInt(name, shape, 1, seeded(seed), seed);
+	// Machine code combines the stages of long rows. BigInt would take too long at these sizes.
+	test.runIf(isNative(name)).each([4, 5, 6])(`${name}: agrees with WebAssembly on rows of %i stages`, (stages) => {
+		const length = 8 * lanes * 4 ** stages;
+		const shape = shapesFor(length, lanes).find(({ rowStages }) => rowStages === stages)!;
+		const choices = [
+			{ kernel: name, shape },
+			{ kernel: "wasm-128", shape: defaultShape(length, "wasm-128") },
+		] as const;
+		const [actual, expected] = choices.map((choice) => {
+			const squarer = new TransformSquarer({ ...choice, exponent: 18 * length + 1, threads: 1, slots: 2 });
+			squarer.load(3n ** 1_000n);
+			squarer.square(13);
+			squarer.keep(0);
+			squarer.square(1);
+			squarer.keep(1);
+			squarer.multiplyByKept(0);
+			squarer.multiplyByKept(0, 1);
+			return squarer.readBytes();
+		});
+		expect(Buffer.compare(actual!, expected!)).toBe(0);
 	});
 
 	test.each(isLong ? [2, 3] : [3])(`${name}: %i threads, with more and with fewer groups than threads`, (threads) => {
