@@ -266,7 +266,9 @@ export class BegunTests {
 			return !isTrifling && !evidence.isResolved(exponent);
 		}
 		if (evidence.knowledge.state(exponent) === "factored") return false;
-		if (reason === "dispute") return evidence.disputes.has(exponent);
+		// Untrusted keys can end their dispute at will, which must not cost the test of an open
+		// exponent.
+		if (reason === "dispute") return evidence.disputes.has(exponent) || !evidence.isResolved(exponent);
 		return reason === "confirmation" || !evidence.isTestedHere(exponent);
 	}
 

@@ -341,3 +341,17 @@ it("a node starts no long test for a dispute that has ended while its proof was 
 	node.pass(3 * HOUR);
 	expect(node.tests).toEqual([]);
 });
+
+it("untrusted keys cannot cancel a nearly finished test of an exponent that is still open", () => {
+	const node = new ScriptedNode({ from: A, searches: false, secondsPerTest: 100_000 });
+	node.author("eve").publish(ll(A, WRONG));
+	node.author("mal").publish(ll(A, "00000000BAADF00D"));
+	node.search();
+	node.pass(2 * SECOND);
+	if (!node.tests.includes(A)) node.finish();
+	expect(node.tests).toEqual([A]);
+	node.progress.set(A, 0.99);
+	node.pass(2 * SECOND);
+	node.author("eve").publish(LIE);
+	expect([node.core.isResolved(A), node.tests]).toEqual([false, [A]]);
+});

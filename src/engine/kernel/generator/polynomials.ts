@@ -80,10 +80,10 @@ export function settle(isProduct: i32): void {
 const PREFETCHED_ENTRIES = 4;
 
 /**
- * Emits loadPoints() and storePoints(). `entry` is the address of a slot's number in the first entry
- * of the POLYNOMIAL record. They copy `bytes` bytes at `offset` and at `mirror` of each
- * coefficient's slot into the work area, or back. A coefficient without a slot is 0, and results are
- * divided by `count`.
+ * Emits loadPoints() and storePoints(). `entry` is the address of a slot's number in the first
+ * entry of the POLYNOMIAL record. They copy `bytes` bytes at `offset` and at `mirror` of each
+ * coefficient's slot into the work area, or back. A coefficient without a slot is 0, and results
+ * are divided by `count`.
  */
 function emitCopying(e: Emitter): void {
 	const parameters = "entry: usize, offset: usize, mirror: usize, bytes: usize, area: usize, stride: usize, count: i32";
