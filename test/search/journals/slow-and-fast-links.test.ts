@@ -67,3 +67,10 @@ it("a partner that delivers its own journal slowly cannot withhold a trusted one
 	}
 	expect(seconds).toBeLessThan(30);
 });
+
+it("a partner that announces more of the node's own journal does not hold up the others", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.carrier.have({ heads: [[node.key, 5, "hash01"]] });
+	node.author("ann").publish(ll(OPEN[0]!));
+	expect(node.events("page-taken")).toHaveLength(1);
+});

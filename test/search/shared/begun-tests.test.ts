@@ -734,3 +734,15 @@ it.for([0, 30 * DAY])(
 		expect(node.tests).not.toContain(exponent);
 	},
 );
+
+it("a node stores the exact progress when it stops, and does not log the end of a test that had hardly begun", () => {
+	const node = testing(0.0123);
+	const ann = node.trusted("ann");
+	node.pass(SECOND);
+	node.feed({ type: "stop" });
+	expect(stored(node)).toMatchObject([{ done: 0.0123 }]);
+	node.restart({ searches: false });
+	ann.publish(ll(A));
+	node.pass(2 * SECOND);
+	expect([stored(node), node.events("test-given-up")]).toEqual([[], []]);
+});

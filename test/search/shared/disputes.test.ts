@@ -355,3 +355,35 @@ it("untrusted keys cannot cancel a nearly finished test of an exponent that is s
 	node.author("eve").publish(LIE);
 	expect([node.core.isResolved(A), node.tests]).toEqual([false, [A]]);
 });
+
+it("a waiting dispute between trusted keys does not hold up one with an untrusted key", () => {
+	const node = new ScriptedNode({ ...NO_WORK, workers: 4, searches: false });
+	node.trusted("ann").publish(ll(A), ll(B));
+	node.trusted("bob").publish(ll(A, WRONG));
+	node.pass(2 * SECOND);
+	node.author("eve").publish(ll(B, WRONG));
+	node.pass(2 * SECOND);
+	node.search();
+	expect(node.tests).toEqual([A, B]);
+});
+
+it("a node does not repeat its test at once because a trusted key has a result of another kind", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.learn(A);
+	node.trusted("ann").publish(prp(A));
+	node.author("eve").publish(ll(A, WRONG));
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([]);
+});
+
+it.for([
+	[60, 1],
+	[61, 0],
+] as const)(
+	"two trusted keys that agree count as a double check only if the test is short (%i s)",
+	([seconds, count]) => {
+		const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: seconds });
+		for (const name of ["ann", "bob"]) node.trusted(name).publish(ll(A));
+		expect(node.core.countStates([A, A + 1])).toMatchObject([{ doubleChecked: count, tested: 1 - count }]);
+	},
+);

@@ -111,3 +111,13 @@ it("a prime that the node has computed twice outweighs a trusted key", () => {
 	node.pass(5 * SECOND);
 	expect([ann.trust, node.core.isResolved(PRIME), node.tests]).toEqual(["rejected", true, []]);
 });
+
+it("a factor that shows the node's prime to be wrong is published under its next key", () => {
+	const [exponent] = FACTORABLE as [number];
+	const node = new ScriptedNode({ from: exponent, to: exponent, secondsPerTest: 96 });
+	node.pass(0);
+	node.finish(exponent, { kind: "PRP", res64: "0000000000000001", isUnconfirmed: true });
+	node.pass(SECOND);
+	node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
+	expect([node.events("own-mistake").length, node.database.state.unwritten]).toEqual([1, [factor(exponent)]]);
+});

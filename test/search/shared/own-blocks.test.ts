@@ -353,3 +353,10 @@ it("a node does not send a new partner the leases that have expired during a sus
 	node.pass(5 * SECOND);
 	expect(node.partner().got("LEASE")).toEqual([]);
 });
+
+it("a node renews its lease when half of it has passed, counting a suspension", () => {
+	const node = searching({ secondsPerTest: 3_000 });
+	const leasedAt = node.now;
+	node.clockLagMs = 400 * SECOND;
+	node.expectFrom(leasedAt + 100 * SECOND, () => leasesOf(node).length > 1);
+});
