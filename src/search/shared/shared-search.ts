@@ -59,6 +59,7 @@ const MIN_TIMER_INTERVAL_MS = 250;
  * Faster nodes can supply double checks without end, which must not stop this node's own search.
  */
 const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
+/** The room that imported factors leave in the quota of an untrusted journal. */
 const BYTES_FOR_RESIDUES = 2 * 1_048_576;
 
 export class SharedSearch {
@@ -73,6 +74,7 @@ export class SharedSearch {
 	readonly #agenda: Agenda;
 	readonly #secondsPerTest: (exponent: number) => number;
 	readonly #clockLagMs: () => number;
+	/** Its value at the previous input. */
 	#lastLagMs: number | undefined;
 	/**
 	 * The search of the exponents below MIN_SHARED_EXPONENT, which comes first. A node with workers
