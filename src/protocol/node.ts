@@ -491,7 +491,7 @@ export class Node {
 		const { primes } = this.base;
 		const { exponent: largest, message } = primes.largest;
 		if (largest <= exponent || this.#dependencies.secondsPerCheck(exponent) === 0) return false;
-		return !primes.isTested(largest) || message === null || !isSigned(message);
+		return !primes.isTested(largest) || message === null || !(isSigned(message) || isSubstitute(message));
 	}
 
 	get #hasRange(): boolean {
@@ -581,4 +581,8 @@ export class Node {
  */
 function substitutePrime(exponent: number, finder: number): PrimeMessage {
 	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent };
+}
+
+function isSubstitute({ msg_id, data }: PrimeMessage): boolean {
+	return msg_id === data;
 }

@@ -60,7 +60,7 @@ export type WireRecord = readonly [exponent: number, kind: string, ...rest: read
 const MAX_RECORD_FIELDS = 8;
 export const MAX_FINDERS = MAX_RECORD_FIELDS - 2;
 /** Factors from trial factoring are much shorter, but P-1 may find long ones. */
-const MAX_FACTOR_DIGITS = 100;
+export const MAX_FACTOR_DIGITS = 100;
 
 export function claimsPrime(record: ResultRecord): boolean {
 	return record.kind !== "factor" && isResidueOfPrime(record.kind, record.res64);

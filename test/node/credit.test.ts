@@ -156,3 +156,22 @@ it.for([
 		expect(peer.got("PRIME").some(({ data }) => data === 44_497)).toBe(isAnnounced);
 	},
 );
+
+it("a node announces its find below a prime that it knows only from a journal", () => {
+	const node = new ScriptedNode({ from: 44_497, to: 44_497, workers: 2 });
+	const peer = node.partner();
+	node.pass(SECOND);
+	node.trusted("ann").publish(ll(86_243));
+	node.finish(86_243);
+	node.finish(44_497);
+	expect([node.core.status().largest.exponent, peer.got("PRIME").at(-1)?.data]).toEqual([86_243, 44_497]);
+});
+
+it("a factor that is too long for a record does not keep a node's other results from its peers", () => {
+	const node = new ScriptedNode({});
+	node.pass(0);
+	node.finish(undefined, { kind: "factor", factor: "1".repeat(101) });
+	const exponent = node.finish();
+	node.pass(10 * SECOND);
+	expect(node.published).toMatchObject([[exponent, "L", expect.any(String), 1]]);
+});

@@ -5,7 +5,7 @@
 // key.
 import { batchText, byteLength, MAX_BATCH_BYTES, MAX_RECORDS_PER_BATCH } from "../batch.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
-import type { WireRecord } from "../record.ts";
+import { isWireRecord, type WireRecord } from "../record.ts";
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 
@@ -60,6 +60,8 @@ export class Writer {
 	 * would only risk losing the record.
 	 */
 	add(now: number, record: WireRecord, nextResultInMs = 0): void {
+		// Peers would refuse the batch, and so all later ones. That can happen if a factor is too long.
+		if (!isWireRecord(record)) return;
 		this.#pending.push(record);
 		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : BATCH_INTERVAL_MS;
 		this.timerAt = Math.min(this.timerAt, nextResultInMs > delayMs ? now : now + delayMs);

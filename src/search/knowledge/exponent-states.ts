@@ -156,8 +156,7 @@ export class ExponentStates {
 		const index = chunk.index(exponent);
 		const before = chunk.states[index]!;
 		if (before === NOT_PRIME || before === evaluated) return before;
-		const after =
-			evaluated === OPEN || evaluated === DISPUTED ? unresolvedState(exponent, before, evaluated) : evaluated;
+		const after = stateToStore(exponent, before, evaluated);
 		chunk.set(index, after);
 		return after;
 	}
@@ -239,17 +238,15 @@ function isResolvedByResult(state: number): boolean {
 	return state >= FACTORED && state <= PRIME;
 }
 
-/**
- * The new state of an exponent whose results leave it OPEN or DISPUTED. Neither applies if it has a
- * small factor.
- */
-function unresolvedState(exponent: number, before: number, evaluated: number): number {
+/** Whatever the results say, a number with a small factor is not OPEN, DISPUTED or PRIME. */
+function stateToStore(exponent: number, before: number, evaluated: number): number {
+	if (evaluated !== OPEN && evaluated !== DISPUTED && evaluated !== PRIME) return evaluated;
 	if (before === SMALL_FACTOR) return SMALL_FACTOR;
 	if (before === OPEN || before === DISPUTED) return evaluated;
 	// It is not known whether there is a small factor. Finding out is put off for open exponents,
 	// because very many may be reopened at once.
 	if (evaluated === OPEN) return UNCHECKED;
-	return hasSmallFactor(exponent) ? SMALL_FACTOR : DISPUTED;
+	return hasSmallFactor(exponent) ? SMALL_FACTOR : evaluated;
 }
 
 /** Estimates the number of prime exponents without a small factor, by the prime number theorem. */

@@ -28,7 +28,7 @@ import {
 	TESTED,
 	UNCHECKED,
 } from "./exponent-states.ts";
-import { type KnownRecord, NOBODY, type PackedRecords, RecordTable, type Entry, unpacked } from "./table.ts";
+import { isByProof, type KnownRecord, NOBODY, type PackedRecords, RecordTable, type Entry, unpacked } from "./table.ts";
 
 /** A block is a fixed group of neighbouring exponents (blocks.ts). */
 export interface OpenBlock extends Block {
@@ -113,6 +113,8 @@ export class Knowledge {
 		const before = this.table.of(exponent);
 		const wasFactored = this.states.state(exponent) === FACTORED;
 		const count = this.table.insert(exponent, entry);
+		// The key's earlier residue now counts as proved.
+		if (count === 0 && isByProof(entry)) this.update(exponent);
 		if (count === 0) return DUPLICATE;
 		this.#onInserted(exponent, entry, count);
 		const state = this.state(exponent);
@@ -151,6 +153,7 @@ export class Knowledge {
 			const count = this.table.insert(exponent, entry);
 			if (count > 1) onAgreement?.(key, agreeing(entry, this.table.of(exponent)), exponent);
 			if (count > 0) this.#onInserted(exponent, entry, count);
+			else if (isByProof(entry)) this.update(exponent);
 		}
 	}
 

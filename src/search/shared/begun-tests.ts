@@ -195,7 +195,7 @@ export class BegunTests {
 	 * later.
 	 */
 	suspend(now: number): void {
-		this.#refresh();
+		this.#refresh(now);
 		for (const entry of this.#entries.values()) {
 			if (this.#isWorthRemembering(now, entry)) entry.isRunning = false;
 			else this.#entries.delete(entry.exponent);
@@ -205,7 +205,7 @@ export class BegunTests {
 	/** Gives way where another key has done more, and writes the reservations that are due. */
 	update(now: number): void {
 		const { evidence, journals, options, reservations, secondsPerTest } = this.#dependencies;
-		this.#refresh();
+		this.#refresh(now);
 		if (options.workers === 0) return;
 		const pendingBefore = journals.writer.pendingCount;
 		for (const entry of this.#entries.values()) {
@@ -229,12 +229,14 @@ export class BegunTests {
 	 * Notes the progress of the running tests, and forgets those that have ended or are no longer
 	 * needed.
 	 */
-	#refresh(): void {
+	#refresh(now: number): void {
+		const { evidence, options, secondsPerTest, tests } = this.#dependencies;
 		// A node without workers believes every key, so it cannot tell what a later run will need.
-		if (this.#dependencies.options.workers === 0) return;
+		if (options.workers === 0) return;
 		for (const entry of this.#entries.values()) {
 			const { exponent, isRunning } = entry;
-			if (isRunning ? !this.#dependencies.tests.has(exponent) : !this.#isNeeded(entry)) {
+			if (isRunning ? !tests.has(exponent) : !this.#isNeeded(entry)) {
+				if (entry.reason === "dispute") evidence.checks.shortenDisputePause(now, entry.done * secondsPerTest(exponent));
 				this.#reportIfWaiting(entry, "settled");
 				this.#entries.delete(exponent);
 			} else if (isRunning) entry.done = this.shareDone(exponent);

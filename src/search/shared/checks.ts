@@ -8,6 +8,7 @@
 // The last two kinds are chosen at random, so that a liar cannot know which false results would go
 // unnoticed. Anybody can create keys, so the work that untrusted keys can cause is rate-limited.
 // evidence.ts reports results to this class, and shared-search.ts runs the checks.
+import { LARGEST_EXPONENT } from "../exponents.ts";
 import {
 	BATCH_INTERVAL_MS,
 	CONFIRMATIONS_FOR_TRUST,
@@ -195,6 +196,19 @@ export class Checks {
 	/** The rate limit: blocks further checks for the duration of this one and a pause. */
 	pauseAfter(now: number, reason: "prime" | "dispute", exponent: number): void {
 		this.pausedUntil[reason] = now + (1 + PAUSE_FACTOR) * this.#dependencies.secondsPerTest(exponent) * 1_000;
+	}
+
+	/** Ends the pause of disputes no later than after a check of this many seconds. */
+	shortenDisputePause(now: number, seconds: number): void {
+		this.pausedUntil.dispute = Math.min(this.pausedUntil.dispute, now + (1 + PAUSE_FACTOR) * seconds * 1_000);
+	}
+
+	/** A stored pause may come from a clock that was ahead. No check causes a longer one than this. */
+	limitRestoredPause(now: number): void {
+		if (now >= this.pausedUntil.dispute) return;
+		const { frontier, secondsPerTest } = this.#dependencies;
+		const farthest = Math.min(MAX_CHECK_FRONTIER_RATIO * frontier(), LARGEST_EXPONENT);
+		this.shortenDisputePause(now, Math.max(MAX_TRUST_CHECK_MS / 1_000, secondsPerTest(farthest)));
 	}
 
 	/**

@@ -31,6 +31,10 @@ export const MAX_OFFERS = 1_024;
  */
 const MAX_LONG_CHECK_FRACTION = 1 / 32;
 
+export function awaitsRetry(now: number, { failedDownloads, turnAt }: Offer): boolean {
+	return failedDownloads > 0 && typeof turnAt === "number" && now < turnAt;
+}
+
 export class ProofOffers {
 	readonly #dependencies: Dependencies;
 	/** At most one for each key and exponent, the oldest first. */
@@ -80,13 +84,16 @@ export class ProofOffers {
 
 	/**
 	 * That of a trusted key, or else any. Among them, the oldest whose download has failed least
-	 * often: anybody can offer a file that does not exist.
+	 * often: anybody can offer a file that does not exist. If `now` is given, the offers that wait
+	 * for a retry come last.
 	 */
-	best(exponent: number): Offer | undefined {
+	best(exponent: number, now = Number.POSITIVE_INFINITY): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
 		const offers = this.#offersOf(exponent).filter(({ journal }) => !trust.isRejected(journal.number));
 		offers.sort((a, b) => a.failedDownloads - b.failedDownloads);
-		return offers.find(({ journal }) => trust.isTrusted(journal.number)) ?? offers[0];
+		const rankOf = (offer: Offer): number =>
+			2 * Number(awaitsRetry(now, offer)) + Number(!trust.isTrusted(offer.journal.number));
+		return offers.sort((a, b) => rankOf(a) - rankOf(b))[0];
 	}
 
 	/**

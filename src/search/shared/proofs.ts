@@ -15,7 +15,7 @@ import type { Journal, PartialDownload, ProofVerdict } from "./events.ts";
 import type { Consequences, Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
-import { MAX_OFFERS, type Offer, ProofOffers } from "./proof-offers.ts";
+import { awaitsRetry, MAX_OFFERS, type Offer, ProofOffers } from "./proof-offers.ts";
 import { ProofTurns, QUICK_TURN_MS } from "./proof-turns.ts";
 import type { CheckReason, QueuedCheck } from "./stored-agenda.ts";
 
@@ -261,7 +261,7 @@ export class Proofs {
 	/** A job ends if another node does its work, unless the engine is already checking the file. */
 	#endNeedlessJobs(now: number): void {
 		for (const [exponent, { reason, started }] of this.#jobs) {
-			const offer = started ?? this.#offers.best(exponent);
+			const offer = started ?? this.#offers.best(exponent, now);
 			if (started !== null && this.fetcher.awaitingVerdict.has(exponent)) continue;
 			if (offer === undefined || offer.journal.trust === "rejected") this.#abandonJob(exponent);
 			else if (!this.#isNeeded(now, offer, reason)) this.#endJob(exponent);
@@ -284,13 +284,12 @@ export class Proofs {
 		waiting.sort(([, a], [, b]) => Number(a.reason === "turn") - Number(b.reason === "turn"));
 		const running = [...this.#jobs.values()].flatMap((job) => job.started ?? []);
 		for (const [exponent, { reason }] of waiting) {
-			const offer = this.#offers.best(exponent);
+			const offer = this.#offers.best(exponent, now);
 			// The file of an ended job may still be under check. Its verdict must not be taken for that
 			// of another key's proof.
 			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent)) continue;
 			if (!this.#hasFreeSlot(offer, reason, running)) continue;
-			const isRetryDue = offer.failedDownloads === 0 || typeof offer.turnAt !== "number" || now >= offer.turnAt;
-			if (!isRetryDue && (reason === "turn" || this.#turns.isSlow(offer))) continue;
+			if (awaitsRetry(now, offer) && (reason === "turn" || this.#turns.isSlow(offer))) continue;
 			this.#jobs.set(exponent, { reason, started: offer });
 			running.push(offer);
 			this.fetcher.start(now, offer);

@@ -7,7 +7,7 @@
 // they keep from being tested, and for how long. Keys are given by the numbers of their journals.
 import { blockOf } from "../blocks.ts";
 import { failsQuickCheck } from "../exponents.ts";
-import { UNCHECKED } from "../knowledge/exponent-states.ts";
+import { FACTORED, UNCHECKED } from "../knowledge/exponent-states.ts";
 import { DAY_MS, EVICTION_FRACTION, isLongTest, MAX_BLOCKS_PER_LEASE, MIN_ORDINARY_LONG_EXPONENT } from "../limits.ts";
 import { type Notice, reservationIn } from "../notices.ts";
 import type { Evidence } from "./evidence.ts";
@@ -100,7 +100,7 @@ export class Reservations {
 			previous !== undefined && writtenAt - previous.writtenAt < EXPIRES_AFTER_MS ? previous.since : writtenAt;
 		this.#delete(key, exponent);
 		const age = unixMs(now) - writtenAt;
-		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.isReservable(key, exponent)) return;
+		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.#mayMatter(key, exponent)) return;
 		const earlier = this.#firstReservedAt.get(exponent);
 		if (earlier === undefined && key !== OWN && failsQuickCheck(exponent)) return;
 		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
@@ -133,14 +133,19 @@ export class Reservations {
 		this.#passedOn = null;
 	}
 
-	/**
-	 * Whether the exponent concerns this node, it is not resolved, and the key has no result for it.
-	 */
 	isReservable(key: number, exponent: number): boolean {
+		return !this.#dependencies.evidence.knowledge.states.hasResult(exponent) && this.#mayMatter(key, exponent);
+	}
+
+	/**
+	 * Whether the exponent concerns this node, and has neither a factor nor a result of this key.
+	 * The residue of another key may yet prove false.
+	 */
+	#mayMatter(key: number, exponent: number): boolean {
 		const { evidence, isBegun, options } = this.#dependencies;
 		const isInRange = exponent >= options.from && exponent <= (options.to ?? exponent);
 		if (!isInRange && key !== OWN && !isBegun(exponent)) return false;
-		if (evidence.trust.isRejected(key) || evidence.knowledge.states.hasResult(exponent)) return false;
+		if (evidence.trust.isRejected(key) || evidence.knowledge.states.state(exponent) === FACTORED) return false;
 		return !evidence.knowledge.records(exponent).some((record) => record.key === key);
 	}
 
@@ -248,6 +253,7 @@ export class Reservations {
 	#isLive(now: number, reservation: Reservation): boolean {
 		const { evidence, secondsPerTest, unixMs } = this.#dependencies;
 		const { key, exponent, since } = reservation;
+		if (evidence.knowledge.states.hasResult(exponent)) return false;
 		const first = this.#firstReservedAt.get(exponent);
 		const [firstAt, tests] = evidence.trust.isTrusted(key)
 			? [first?.byTrusted, TIMEOUT.trustedTests]
@@ -260,7 +266,7 @@ export class Reservations {
 	}
 
 	#hasEnded(now: number, { key, exponent, writtenAt }: Reservation): boolean {
-		return this.#dependencies.unixMs(now) - writtenAt >= EXPIRES_AFTER_MS || !this.isReservable(key, exponent);
+		return this.#dependencies.unixMs(now) - writtenAt >= EXPIRES_AFTER_MS || !this.#mayMatter(key, exponent);
 	}
 
 	#add(reservation: Reservation): void {

@@ -55,6 +55,7 @@ const FIRST_WINDOW_FACTOR = 4;
 const ENDGAME_FRACTION = 1 / 4;
 /** How long a node waits after it has found no free block, or has handed blocks over. */
 const RETRY_DELAY_MS = 500;
+const MAX_ANSWER_DELAY_MS = 20_000;
 const MIN_WINDOW_BLOCKS = 8;
 /**
  * The window for tests that take longer than any lease. Nodes that do not learn of each other for
@@ -84,6 +85,8 @@ export class Scheduler {
 	/** No blocks are taken before this time. */
 	#retryAt = Number.NEGATIVE_INFINITY;
 	#isFirstLease = true;
+	/** The key whose conflicting lease this node has answered last. */
+	#answered: { readonly key: number; readonly at: number } | undefined;
 	/**
 	 * The average work in a block. The low initial value makes the first window wide, so that nodes
 	 * that start together choose different blocks.
@@ -248,8 +251,12 @@ export class Scheduler {
 		if (!this.leases.add(now, key, lease)) return undefined;
 		const isConflictLeft = resolveConflicts(now, journal, this.#conflictDependencies);
 		// If this node's lease has had time to spread, the other node has probably missed it. So it is
-		// announced again.
-		if (isConflictLeft && now - this.own.renewedAt >= LEASE_PROPAGATION_MS) this.own.renew(now);
+		// announced again. Over a slow link that node does the same, so its answer is not answered.
+		const isAnswer = this.#answered?.key === key && now - this.#answered.at < MAX_ANSWER_DELAY_MS;
+		if (isConflictLeft && !isAnswer && now - this.own.renewedAt >= LEASE_PROPAGATION_MS) {
+			this.#answered = { key, at: now };
+			this.own.renew(now);
+		}
 		// An empty lease means that the other node has run out of work, so this node hands over some of
 		// its blocks.
 		if (options.to !== null && lease.cells.length === 0 && evidence.trust.isTrusted(key)) this.#giveUpHalf(now);

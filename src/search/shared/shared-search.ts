@@ -19,7 +19,7 @@ import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { CONFIRMATIONS_FOR_TRUST, isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
-import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
+import { claimsPrime, type ListedFactor, MAX_FACTOR_DIGITS, packFactors } from "../record.ts";
 import { Agenda } from "./agenda.ts";
 import {
 	type Ask,
@@ -406,6 +406,7 @@ export class SharedSearch {
 		this.#nextTickAt = now;
 		journals.start(now);
 		this.evidence.disputes.endObsolete();
+		this.evidence.checks.limitRestoredPause(now);
 		const notices = [...restoredNotices.byKey].flatMap(([key, ofKey]) => {
 			const number = journals.table.find(key)?.number;
 			if (number === undefined) return [];
@@ -570,7 +571,9 @@ export class SharedSearch {
 
 	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */
 	#publishListedFactors(now: number, factors: readonly ListedFactor[]): void {
-		const useful = factors.filter(({ exponent }) => !this.evidence.isResolved(exponent));
+		const useful = factors.filter(
+			({ exponent, factor }) => factor.length <= MAX_FACTOR_DIGITS && !this.evidence.isResolved(exponent),
+		);
 		const records = useful.map((factor) => ({ kind: "factor", ...factor, isListed: true }) as const);
 		this.#apply(now, this.evidence.addOwnResults(now, records));
 		for (const list of packFactors(useful)) this.journals.writer.add(now, list);

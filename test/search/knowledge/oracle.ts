@@ -30,9 +30,8 @@ export class Oracle {
 	state(exponent: number): string {
 		if (exponent === 2 || !isPrime(exponent)) return "none";
 		const isPrimeHere = this.ownResults.get(exponent);
-		if (isPrimeHere !== undefined) return isPrimeHere ? "prime" : "tested";
-		const state = this.#byRecords(exponent);
-		return !RESOLVED.includes(state) && failsQuickCheck(exponent) ? "refuted" : state;
+		const state = isPrimeHere === undefined ? this.#byRecords(exponent) : isPrimeHere ? "prime" : "tested";
+		return (state === "prime" || !RESOLVED.includes(state)) && failsQuickCheck(exponent) ? "refuted" : state;
 	}
 
 	#byRecords(exponent: number): string {

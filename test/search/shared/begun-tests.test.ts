@@ -746,3 +746,15 @@ it("a node stores the exact progress when it stops, and does not log the end of 
 	node.pass(2 * SECOND);
 	expect([stored(node), node.events("test-given-up")]).toEqual([[], []]);
 });
+
+it("a reservation holds again when the result that had resolved its exponent proves false", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
+	const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
+	ann.publish(reserve(A, 0.5));
+	eve.publish(ll(A, WRONG));
+	node.pass(2 * MINUTE);
+	eve.publish(LIE);
+	node.search();
+	node.pass(MINUTE);
+	expect([node.core.isResolved(A), node.tests]).toEqual([false, []]);
+});

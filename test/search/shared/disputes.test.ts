@@ -1,7 +1,7 @@
 // Tests who repeats a test on which keys disagree, and when.
 import { describe, expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import {
 	factor,
 	FACTORABLE,
@@ -387,3 +387,39 @@ it.for([
 		expect(node.core.countStates([A, A + 1])).toMatchObject([{ doubleChecked: count, tested: 1 - count }]);
 	},
 );
+
+describe("the pause after the test of a dispute", () => {
+	function testingDispute(secondsPerTest: number) {
+		const node = new ScriptedNode({ ...NO_WORK, secondsPerTest });
+		const [ann, eve] = [node.author("ann"), node.author("eve")];
+		ann.publish(ll(A), ll(B));
+		eve.publish(ll(A, WRONG));
+		node.pass(SECOND);
+		expect(node.tests).toEqual([A]);
+		return node;
+	}
+
+	it("is short if a factor has ended that test early", () => {
+		const node = testingDispute(10_000);
+		node.author("fay").publish(factor(A));
+		node.author("mal").publish(ll(B, WRONG));
+		node.pass(3 * SECOND);
+		expect(node.tests).toEqual([B]);
+	});
+
+	it("does not last for a year if the clock was a year ahead", () => {
+		const node = testingDispute(100);
+		node.finish(A);
+		node.restart({ afterMs: -365 * DAY });
+		node.author("mal").publish(ll(B, WRONG));
+		expect(node.msUntil(() => node.tests.length > 0, HOUR)).toBeLessThan(15 * MINUTE);
+	});
+});
+
+it("a number with a small factor is not shown as a prime, whatever a trusted key claims", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 1_000 });
+	// 2p + 1 divides 2^p - 1.
+	const exponent = 300_119;
+	node.trusted("eve").publish(ll(exponent, PRIME_RESIDUE));
+	expect(node.core.countStates([exponent, exponent + 1])).toMatchObject([{ primes: 0, open: 0 }]);
+});

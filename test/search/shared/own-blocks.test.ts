@@ -360,3 +360,17 @@ it("a node renews its lease when half of it has passed, counting a suspension", 
 	node.clockLagMs = 400 * SECOND;
 	node.expectFrom(leasedAt + 100 * SECOND, () => leasesOf(node).length > 1);
 });
+
+it("two nodes that both keep a block do not answer each other's leases without end over a slow link", () => {
+	const node = new ScriptedNode({ from: OPEN[0], to: OPEN[0], secondsPerTest: 1_000 });
+	const [peer, other] = [node.partner(), node.author("other")];
+	node.pass(0);
+	node.progress.set(OPEN[0]!, 0.5);
+	const answers = times(2, () => {
+		node.pass(8 * SECOND);
+		node.clear();
+		other.lease([OPEN[0]!]);
+		return peer.got("LEASE").length;
+	});
+	expect(answers).toEqual([1, 0]);
+});

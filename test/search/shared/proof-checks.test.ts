@@ -903,3 +903,25 @@ it.for([0, 365])("restarts do not delay the check of a proof that is dated %i da
 	}
 	expect(node.checks).toEqual([A]);
 });
+
+it("a trusted key's missing proof does not hold up another key's proof of the exponent", () => {
+	const node = new Checker(SLOW);
+	node.serves = "none";
+	node.offer(node.trusted("ann"));
+	for (let hour = 0; hour < 24; hour++) for (const ms of [HOUR, SECOND]) node.jump(ms);
+	node.serves = "all";
+	node.offer(node.author("bob"), A, { res64: WRONG });
+	expect(node.msUntil(() => node.checks.length > 0, 3 * MINUTE)).toBeLessThan(Infinity);
+});
+
+it("the check of a proof counts although its key has published the same residue before", () => {
+	const node = new ScriptedNode({ ...NO_WORK, ...SLOW });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	const doubleChecked = (): number => node.core.countStates([A, A + 1])[0]!.doubleChecked;
+	for (const author of [ann, bob]) author.publish(prp(A));
+	expect(doubleChecked()).toBe(0);
+	bob.publish(checked(A));
+	expect(doubleChecked()).toBe(1);
+	node.restart();
+	expect(doubleChecked()).toBe(1);
+});
