@@ -7,15 +7,13 @@
 // - Evidence decides which results and keys to trust, and which results to check by testing them
 //   again. Proofs checks proof files instead where it can.
 // - Finders decides who is credited with a prime, and Termination when the node may exit.
-// - Agenda stores the work that a restart must continue, and Mistakes retires the key of a node
-//   that has computed a wrong residue.
+// - Agenda stores the work that a restart must continue, and StartUp restores what was stored.
+// - Mistakes retires the key of a node that has computed a wrong residue.
 import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
-import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
 import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
 import { Journals } from "../journals/journals.ts";
-import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { CONFIRMATIONS_FOR_TRUST, isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
@@ -25,7 +23,6 @@ import {
 	type Ask,
 	event,
 	type Journal,
-	type PartialDownload,
 	type Partner,
 	type RestoredSearch,
 	type SharedInput,
@@ -39,9 +36,9 @@ import { Finders } from "./finders.ts";
 import { Mistakes } from "./mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { Proofs } from "./proofs.ts";
-import { RestoredNotices } from "./restored-notices.ts";
 import { RunningTests } from "./running-tests.ts";
 import { Scheduler } from "./scheduler.ts";
+import { StartUp } from "./start-up.ts";
 import type { QueuedCheck, Test } from "./stored-agenda.ts";
 import { Termination } from "./termination.ts";
 import { OWN } from "./trust.ts";
@@ -83,9 +80,8 @@ export class SharedSearch {
 	readonly small: SoloSearch;
 	#smallDoneUpTo: number;
 	readonly #termination: Termination;
-	/** What earlier runs have left. Set from the input "start" until "loaded". */
-	#restored: (RestoredSearch & { readonly notices: RestoredNotices; downloads: readonly PartialDownload[] }) | null =
-		null;
+	/** Set from the input "start" until "loaded". */
+	#startUp: StartUp | null = null;
 	#isLoaded = false;
 	/**
 	 * paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all.
@@ -250,11 +246,11 @@ export class SharedSearch {
 		const { evidence, journals, proofs, scheduler, tests } = this;
 		switch (input.type) {
 			case "start":
-				return this.#restore(now, input.restored);
+				return this.#onStart(now, input.restored);
 			case "restored-records":
-				return this.#restoreRecords(now, input.records);
+				return this.#startUp!.addRecords(now, input.records);
 			case "files-found":
-				this.#restored!.downloads = input.downloads;
+				this.#startUp!.downloads = input.downloads;
 				return scheduler.begun.addSaves(input.saves);
 			case "loaded":
 				return this.#onLoaded(now);
@@ -356,72 +352,21 @@ export class SharedSearch {
 
 	// Start-up
 
-	#restore(now: number, restored: RestoredSearch): void {
-		const { evidence, journals, options, small } = this;
-		this.#restored = { ...restored, notices: new RestoredNotices([options.key, ...restored.known]), downloads: [] };
+	#onStart(now: number, restored: RestoredSearch): void {
+		const { evidence, finders, journals, mistakes, options, proofs, scheduler, small } = this;
+		const parts = { evidence, finders, journals, mistakes, proofs, scheduler, small };
 		this.#agenda.restore(restored.agenda);
-		// A node takes new blocks only after testing the small exponents. So if the stored lease's
-		// range included them, the list of known primes decides them.
-		if ((restored.lease?.from ?? Number.POSITIVE_INFINITY) <= options.from && !small.isDone) {
-			small.isDone = true;
-			for (const exponent of candidatesAbove(this.#smallDoneUpTo)) {
-				if (exponent >= MIN_SHARED_EXPONENT) break;
-				evidence.knowledge.setSmallResult(exponent, isKnownMersenne(exponent));
-			}
-		}
-		journals.restore(now, restored);
-		const numbersOf = (keys: readonly string[]): number[] =>
-			keys.flatMap((key) => journals.table.find(key)?.number ?? []);
-		// A node without workers cannot check anybody, so it trusts every key until that key is shown
-		// to be wrong.
-		const known = restored.isKnownOutdated === true ? [] : restored.known;
-		const trusted = options.workers > 0 ? known : restored.journals.map(({ key }) => key);
-		const retired = this.mistakes.recent.map(({ key }) => key).filter((key) => key !== options.key);
-		for (const key of retired)
-			if (!restored.wrong.includes(key)) this.#emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
-		evidence.restoreTrust(numbersOf(trusted), numbersOf([...restored.wrong, ...retired, ...journals.forks.keys()]));
-	}
-
-	#restoreRecords(now: number, records: PackedRecords): void {
-		// The records refer to journals by their index in the restored list. A journal may have been
-		// evicted since.
-		const numbers = Uint32Array.from(
-			this.#restored!.journals,
-			({ key }) => this.journals.table.find(key)?.number ?? NOBODY,
-		);
-		this.evidence.restoreRecords(now, records, numbers);
-		this.finders.restore(records, numbers);
-		for (const notice of records.notices ?? []) {
-			const { key } = this.#restored!.journals[notice.key]!;
-			this.#restored!.notices.add(key, notice);
-		}
+		this.#startUp = new StartUp(restored, { ...parts, options, emit: this.#emit });
+		this.#startUp.begin(now);
 	}
 
 	#onLoaded(now: number): void {
-		const { downloads, lease, notices: restoredNotices, unwritten } = this.#restored!;
-		const { journals, options, proofs, scheduler } = this;
-		this.#restored = null;
+		const startUp = this.#startUp!;
+		this.#startUp = null;
 		this.#isLoaded = true;
-		this.#apply(now, this.evidence.addOwnResults(now, recordsOf({ records: unwritten })));
 		this.#nextTickAt = now;
-		journals.start(now);
-		this.evidence.disputes.endObsolete();
-		this.evidence.checks.limitRestoredPause(now);
-		const notices = [...restoredNotices.byKey].flatMap(([key, ofKey]) => {
-			const number = journals.table.find(key)?.number;
-			if (number === undefined) return [];
-			let order = 0;
-			return ofKey.map((notice) => ({ ...notice, key: number, order: (order = Math.max(order, notice.time)) }));
-		});
-		// The timeouts count from the first reservation by any key. The notices of one key keep their
-		// order, even if its clock was set back.
-		notices.sort((a, b) => a.order - b.order);
-		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
-		proofs.restore(now, options.workers > 0 ? notices : [], downloads);
-		// Renewing the lease before the small exponents are done would make the next start skip them.
-		if (lease !== null && options.workers > 0)
-			scheduler.restore(now, this.small.isDone ? lease : { ...lease, cells: [] });
-		scheduler.begun.update(now);
+		this.#apply(now, this.evidence.addOwnResults(now, recordsOf({ records: startUp.restored.unwritten })));
+		startUp.finish(now);
 		if (this.evidence.restoredMistake !== null) this.#onMistake(now, this.evidence.restoredMistake);
 	}
 

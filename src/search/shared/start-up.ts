@@ -1,0 +1,115 @@
+// Hands what earlier runs have stored to the parts of the shared search. That takes three steps,
+// because a million records are read in portions while the node already answers its peers: first
+// the journals and the trust in their keys, then the records, and at last whatever depends on all
+// results.
+import type { SoloSearch } from "../alone.ts";
+import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
+import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { MIN_SHARED_EXPONENT } from "../limits.ts";
+import type { Notice } from "../notices.ts";
+import type { PartialDownload, RestoredSearch } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import type { Finders } from "./finders.ts";
+import type { Mistakes } from "./mistakes.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
+import type { Proofs } from "./proofs.ts";
+import { RestoredNotices } from "./restored-notices.ts";
+import type { Scheduler } from "./scheduler.ts";
+
+interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options"> {
+	readonly evidence: Evidence;
+	readonly finders: Finders;
+	readonly mistakes: Mistakes;
+	readonly proofs: Proofs;
+	readonly scheduler: Scheduler;
+	readonly small: SoloSearch;
+}
+
+export class StartUp {
+	readonly restored: RestoredSearch;
+	/** The incomplete proof files on the disk. */
+	downloads: readonly PartialDownload[] = [];
+	readonly #dependencies: Dependencies;
+	readonly #notices: RestoredNotices;
+
+	constructor(restored: RestoredSearch, dependencies: Dependencies) {
+		this.restored = restored;
+		this.#dependencies = dependencies;
+		this.#notices = new RestoredNotices([dependencies.options.key, ...restored.known]);
+	}
+
+	/** The agenda must have been restored. */
+	begin(now: number): void {
+		this.#restoreSmallResults();
+		this.#dependencies.journals.restore(now, this.restored);
+		this.#restoreTrust();
+	}
+
+	addRecords(now: number, records: PackedRecords): void {
+		const { evidence, finders, journals } = this.#dependencies;
+		// The records refer to journals by their index in the restored list. A journal may have been
+		// evicted since.
+		const numbers = Uint32Array.from(this.restored.journals, ({ key }) => journals.table.find(key)?.number ?? NOBODY);
+		evidence.restoreRecords(now, records, numbers);
+		finders.restore(records, numbers);
+		for (const notice of records.notices ?? []) this.#notices.add(this.restored.journals[notice.key]!.key, notice);
+	}
+
+	/** Call this once all results are known. */
+	finish(now: number): void {
+		const { evidence, journals, options, proofs, scheduler, small } = this.#dependencies;
+		const { lease } = this.restored;
+		journals.start(now);
+		evidence.disputes.endObsolete();
+		evidence.checks.limitRestoredPause(now);
+		const notices = this.#noticesInOrder();
+		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
+		proofs.restore(now, options.workers > 0 ? notices : [], this.downloads);
+		// Renewing the lease before the small exponents are done would make the next start skip them.
+		if (lease !== null && options.workers > 0) scheduler.restore(now, small.isDone ? lease : { ...lease, cells: [] });
+		scheduler.begun.update(now);
+	}
+
+	/**
+	 * A node takes new blocks only after testing the small exponents. So if the stored lease's range
+	 * included them, the list of known primes decides them.
+	 */
+	#restoreSmallResults(): void {
+		const { evidence, options, small } = this.#dependencies;
+		if (small.isDone || (this.restored.lease?.from ?? Number.POSITIVE_INFINITY) > options.from) return;
+		small.isDone = true;
+		for (const exponent of candidatesAbove(Math.max(3, options.from) - 1)) {
+			if (exponent >= MIN_SHARED_EXPONENT) break;
+			evidence.knowledge.setSmallResult(exponent, isKnownMersenne(exponent));
+		}
+	}
+
+	#restoreTrust(): void {
+		const { emit, evidence, journals, mistakes, options } = this.#dependencies;
+		const { restored } = this;
+		const numbersOf = (keys: readonly string[]): number[] =>
+			keys.flatMap((key) => journals.table.find(key)?.number ?? []);
+		const known = restored.isKnownOutdated === true ? [] : restored.known;
+		// A node without workers cannot check anybody, so it trusts every key until that key is shown
+		// to be wrong.
+		const trusted = options.workers > 0 ? known : restored.journals.map(({ key }) => key);
+		const retired = mistakes.recent.map(({ key }) => key).filter((key) => key !== options.key);
+		for (const key of retired)
+			if (!restored.wrong.includes(key)) emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
+		evidence.restoreTrust(numbersOf(trusted), numbersOf([...restored.wrong, ...retired, ...journals.forks.keys()]));
+	}
+
+	/**
+	 * The timeouts count from the first reservation by any key. The notices of one key keep their
+	 * order, even if its clock was set back.
+	 */
+	#noticesInOrder(): Notice[] {
+		const notices = [...this.#notices.byKey].flatMap(([key, ofKey]) => {
+			const number = this.#dependencies.journals.table.find(key)?.number;
+			if (number === undefined) return [];
+			let order = 0;
+			return ofKey.map((notice) => ({ ...notice, key: number, order: (order = Math.max(order, notice.time)) }));
+		});
+		return notices.sort((a, b) => a.order - b.order);
+	}
+}
