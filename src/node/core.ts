@@ -166,7 +166,7 @@ export class Core {
 				default:
 					// The search needs to know which primes were announced, to work out who found them.
 					if (output.type === "message-received" && output.message.msg_type === "PRIME")
-						this.#shared?.finders.onPrimeClaimed(now, output.message.data);
+						this.#toSearch(now, { type: "prime-claimed", exponent: output.message.data });
 					this.#outputs.push(output);
 			}
 	}

@@ -47,7 +47,7 @@ export class Claims {
 	 */
 	wouldChangeLargest(message: Prime): boolean {
 		const { exponent, message: credited } = this.#dependencies.primes.largest;
-		if (message.data !== exponent) return message.data > exponent;
+		if (message.data !== exponent) return message.data > exponent && !isRefutedByList(message.data);
 		return credited !== null && this.#dependencies.takesPrecedence(message, credited);
 	}
 
@@ -139,7 +139,7 @@ export class Claims {
 	 * tested.
 	 */
 	#lookUp(exponent: number): Verdict | null {
-		if (exponent <= KNOWN_LIST_COMPLETE_TO && !isKnownMersenne(exponent)) return "composite";
+		if (isRefutedByList(exponent)) return "composite";
 		const isQuickToTest = this.#dependencies.secondsPerCheck(exponent) > 0; // 0 means that the test would take too long.
 		if (isQuickToTest) return null;
 		return isKnownMersenne(exponent) ? "known" : "unverified";
@@ -149,4 +149,8 @@ export class Claims {
 		for (const [exponent, { state }] of this.#byExponent)
 			if (state === "unverified" || state === "remembered") return void this.#byExponent.delete(exponent);
 	}
+}
+
+function isRefutedByList(exponent: number): boolean {
+	return exponent <= KNOWN_LIST_COMPLETE_TO && !isKnownMersenne(exponent);
 }

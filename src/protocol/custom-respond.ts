@@ -3,7 +3,7 @@
 // claims still apply, so respond never sees an obviously false new claim.
 import type { Respond, Routine, State } from "./respond.ts";
 import type { Dependencies, Input, Output, Rules } from "./base/events.ts";
-import type { Message } from "./base/messages.ts";
+import type { Message, Prime } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";
 import type { Routine as BaseRoutine } from "./base/routines.ts";
 import { unsigned } from "./messages/kinds.ts";
@@ -36,10 +36,12 @@ export interface CustomRespondDependencies
 	readonly toBase: (input: Input) => void;
 	/** Performs an output as if the base protocol had requested it. */
 	readonly perform: (output: Output) => void;
+	/** Adds a claim that the function has made up, so that no peer is penalised if it is false. */
+	readonly addOwnClaim: (claim: Prime) => void;
 }
 
 export function runCustomRespond(respond: Respond, message: Message, dependencies: CustomRespondDependencies): void {
-	const { base, refutes, toBase, perform } = dependencies;
+	const { addOwnClaim, base, refutes, toBase, perform } = dependencies;
 	const duplicate = base.hasSeen(message);
 	perform({ type: "message-received", message, duplicate });
 	const isNewClaim = message.msg_type === "PRIME" && !duplicate && !base.primes.isVerified(message.data);
@@ -51,7 +53,8 @@ export function runCustomRespond(respond: Respond, message: Message, dependencie
 		else {
 			const claim = { ...message, msg_type: "PRIME", data: action.exponent, msg_originator: action.sender } as const;
 			const isUnchanged = claim.data === message.data && claim.msg_originator === message.msg_originator;
-			toBase({ type: "claim", claim: isUnchanged ? claim : unsigned(claim) });
+			if (isUnchanged) toBase({ type: "claim", claim });
+			else addOwnClaim(unsigned(claim));
 		}
 	}
 	base.noteLargest(message);

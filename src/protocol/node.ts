@@ -308,6 +308,12 @@ export class Node {
 		// the user's function may accept primes.
 		const perform = (output: BaseOutput): void =>
 			output.type === "message-received" ? this.#emit(output) : this.#handleBaseOutput(now, output);
+		const addOwnClaim = (claim: PrimeMessage): void => {
+			const link = this.#replyLink;
+			this.#replyLink = null;
+			toBase({ type: "claim", claim });
+			this.#replyLink = link;
+		};
 		return {
 			id: this.#options.id,
 			now,
@@ -318,6 +324,7 @@ export class Node {
 			...this.#keys.rules,
 			toBase,
 			perform,
+			addOwnClaim,
 		};
 	}
 
@@ -357,8 +364,13 @@ export class Node {
 			case "refuted": {
 				const { data: exponent, msg_originator, msg_forwarder } = output.message;
 				const code = msg_originator === msg_forwarder ? "false-claim" : "relayed-false-claim";
-				return this.links.penalise(now, link!, { code, exponent, ...hintForFalseClaim(exponent) });
+				return this.links.penalise(now, link ?? undefined, { code, exponent, ...hintForFalseClaim(exponent) });
 			}
+			case "record":
+				// The credit may pass to another key for now, and return to this node's own PRIME later.
+				if (output.message !== null && isSigned(output.message))
+					this.#keys.rememberSigned(output.message, this.base.primes.largest.exponent);
+				return this.#emit(output);
 			case "suspended":
 				for (const peerLink of this.links.values()) peerLink.extendDeadline(now, output.forMs);
 				return;

@@ -7,6 +7,7 @@ import type { Message, Respond, Routine, State } from "../../src/protocol/respon
 import { replaceable } from "../../src/protocol/user-functions.ts";
 import respond from "../lab/judge/solutions/respond.ts";
 import { runConversation } from "./conversation.ts";
+import { NO_WORK, ScriptedNode } from "../node/scripted-node.ts";
 
 const folder = new URL("conversations/", import.meta.url);
 
@@ -141,4 +142,15 @@ it("a new version brings its own routines and an empty memory", () => {
 	const counts = [latest(state, message), latest(state, message)];
 	replace(counting);
 	expect([...counts, latest(state, message)].flat()).toEqual([1, 2, 1].map((peer) => ({ do: "hear", peer })));
+});
+
+it("an honest peer is not banned for a wrong exponent that the user's function believes", () => {
+	const node = new ScriptedNode({
+		...NO_WORK,
+		respond: (_state, { msg_type, data, msg_originator: sender }) =>
+			msg_type === "PRIME" ? [{ do: "believe", exponent: data + 2, sender }] : [],
+	});
+	const peer = node.connect();
+	for (let count = 0; count < 10; count++) peer.send("PRIME", 2);
+	expect(node.of("ban")).toEqual([]);
 });

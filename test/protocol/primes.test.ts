@@ -361,3 +361,10 @@ it("a prime that the search has passed over counts as tested when a peer announc
 	node.connect().send("PRIME", 13);
 	expect([node.of("check"), largest(node)]).toEqual([[], [13, 6002]]);
 });
+
+it("the copies of one false claim are refuted once", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [exponent] = openFrom(10_000, 1);
+	for (const peer of times(8, () => node.connect())) peer.send("PRIME", exponent, { msg_originator: 7_000, msg_id: 1 });
+	expect(node.events("claim-refuted")).toHaveLength(1);
+});

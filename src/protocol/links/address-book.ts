@@ -141,6 +141,6 @@ export class AddressBook {
 		return entries
 			.filter(({ hasAnswered, hasEverAnswered }) => (isOnline ? hasAnswered : hasEverAnswered))
 			.filter(({ address }) => this.learnedFrom(address) !== "public" || !isName(parseAddress(address)?.host ?? ""))
-			.map(({ address, id }) => ({ address, id: id! }));
+			.flatMap(({ address, id }) => (id === null ? [] : { address, id }));
 	}
 }

@@ -328,8 +328,10 @@ export class Links extends Map<number, PeerLink> {
 		const isFirstFailure = link.redialAddress !== null && this.#reportLost(now, link.redialAddress);
 		if (link.peer === null) {
 			// A configured peer that accepts the connection but sends no valid message is reported like
-			// one that cannot be reached.
-			if (isFirstFailure && !LOCAL_CLOSE_REASONS.has(reason)) this.#emit(event("peer-missed", { address, reason }));
+			// one that cannot be reached, unless it has another link.
+			const isLinked = this.#isLinked(this.addressBook.tcp.entries.get(address)?.id ?? null, address);
+			if (isFirstFailure && !isLinked && !LOCAL_CLOSE_REASONS.has(reason))
+				this.#emit(event("peer-missed", { address, reason }));
 			return;
 		}
 		this.#emit({ type: "unlinked", link: linkNumber });

@@ -85,6 +85,8 @@ export class TcpAddresses {
 	/** When the next address may be dialled. It is cached because it is read after every message. */
 	nextDueAt = Infinity;
 	readonly #random: () => number;
+	/** As given to takeDue(). */
+	#wantedLinks = Infinity;
 	#unprovenDials = { windowStart: -Infinity, count: 0 };
 	#rotation = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS };
 
@@ -155,7 +157,17 @@ export class TcpAddresses {
 	 */
 	onIdTaken(address: string, id: number): void {
 		const entry = this.entries.get(address);
-		if (entry !== undefined && !entry.hasAnswered) entry.id = id;
+		if (entry !== undefined) this.#setId(entry, id);
+	}
+
+	/**
+	 * If the node has answered at another configured address before, that may lead to a different
+	 * one by now, as when two machines have swapped their addresses.
+	 */
+	#setId(entry: Entry, id: number): void {
+		for (const other of this.#where((each) => each.id === id && each.isConfigured && each.state !== "open"))
+			if (other !== entry) other.hasAnswered = false;
+		entry.id = id;
 	}
 
 	/**
@@ -192,6 +204,7 @@ export class TcpAddresses {
 		wantedLinks: number,
 		isLinked: (id: number | null, address: string) => boolean,
 	): string[] {
+		this.#wantedLinks = wantedLinks;
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
 		// What others say about the node at a configured address may be false, so it expires.
 		for (const entry of due)
@@ -246,9 +259,7 @@ export class TcpAddresses {
 		candidates: readonly Entry[],
 		active: readonly Entry[],
 	): { readonly from: Entry; readonly to: Entry } | null {
-		const [oldest] = active
-			.filter(({ isConfigured, state }) => !isConfigured && state === "open")
-			.sort((a, b) => a.openedAt - b.openedAt);
+		const oldest = oldestLearned(active);
 		const learned = candidates.filter(({ isConfigured }) => !isConfigured);
 		const { nextAt, intervalMs } = this.#rotation;
 		if (now < nextAt || oldest === undefined || learned.length === 0) return null;
@@ -276,18 +287,22 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The node at a dialled address has sent its id. If this completes a rotation, returns the
-	 * address whose link must be closed.
+	 * The node at a dialled address has sent its id. If there are too many links now, as after a
+	 * rotation or an outage, returns the address whose link must be closed.
 	 */
 	onAnswered(address: string, id: number): string | null {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return null;
-		entry.id = id;
+		this.#setId(entry, id);
 		entry.hasAnswered = true;
 		entry.hasEverAnswered = true;
 		entry.wasLinked = true;
 		entry.failures = 0;
-		return entry.replaces;
+		const answered = this.#where(({ state, failures }) => state === "open" && failures === 0);
+		const isSurplus = !entry.isConfigured && answered.length > this.#wantedLinks;
+		return (
+			entry.replaces ?? (isSurplus ? oldestLearned(answered.filter((other) => other !== entry))?.address : null) ?? null
+		);
 	}
 
 	/**
@@ -318,6 +333,11 @@ export class TcpAddresses {
 		for (const { state, dueAt } of this.entries.values())
 			if (state === "idle") this.nextDueAt = Math.min(this.nextDueAt, dueAt);
 	}
+}
+
+function oldestLearned(entries: readonly Entry[]): Entry | undefined {
+	const learned = entries.filter(({ isConfigured, state }) => !isConfigured && state === "open");
+	return learned.sort((a, b) => a.openedAt - b.openedAt)[0];
 }
 
 /**

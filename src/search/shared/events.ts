@@ -216,6 +216,8 @@ export type SharedInput =
 	 * exponent, unless it is too small to share.
 	 */
 	| { readonly type: "claim-test-started"; readonly exponent: number }
+	/** A PRIME for this exponent has arrived. */
+	| { readonly type: "prime-claimed"; readonly exponent: number }
 	/** The outcome is null if there is no new result of the engine that the search could use. */
 	| { readonly type: "claim-tested"; readonly exponent: number; readonly outcome: TestOutcome | null }
 	| { readonly type: "proof-checked"; readonly exponent: number; readonly verdict: ProofVerdict }

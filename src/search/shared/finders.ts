@@ -31,7 +31,7 @@ import { OWN, type Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals" | "secondsPerTest"> {
 	readonly isTestedHere: (exponent: number) => boolean;
-	readonly trust: Pick<Trust, "isTrusted" | "trustedKeys">;
+	readonly trust: Pick<Trust, "isRejected" | "isTrusted" | "trustedKeys">;
 	readonly leases: Pick<Leases, "holders" | "reserves">;
 }
 
@@ -203,7 +203,8 @@ export class Finders {
 	 * it ignores its own statements.
 	 */
 	#keysNamedBy(number: number, exponent: number): readonly string[] {
-		if (number === OWN && this.#dependencies.journals.isKeyUnusable) return [];
+		const { journals, trust } = this.#dependencies;
+		if (trust.isRejected(number) || (number === OWN && journals.isKeyUnusable)) return [];
 		return this.#statements.get(number)?.find((statement) => statement.exponent === exponent)?.keys ?? [];
 	}
 }

@@ -263,6 +263,8 @@ export class SharedSearch {
 				if (this.#mode === "searching") this.#mode = "paused";
 				return;
 			case "stop-search":
+				// A node that is asleep gets no timers, and misses messages however short its sleep is.
+				this.#lastTimerAt = Number.NEGATIVE_INFINITY;
 				return this.#stopTests(now);
 			case "stop":
 				this.#stopTests(now);
@@ -277,6 +279,8 @@ export class SharedSearch {
 				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block")
 					scheduler.own.onFailed(now, input.exponent);
 				return;
+			case "prime-claimed":
+				return this.finders.onPrimeClaimed(now, input.exponent);
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);
 			case "claim-tested":

@@ -3,7 +3,7 @@
 // (src/protocol/base). After the start, only the function adds peers to a node's list or keeps them
 // there, so its omissions become visible. The result is a Trace, which the page plays back.
 import { BASE_RULES, type Input, type Output } from "../../protocol/base/events.ts";
-import type { Message } from "../../protocol/base/messages.ts";
+import type { Message, Prime } from "../../protocol/base/messages.ts";
 import { BaseNode } from "../../protocol/base/node.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
 import { isReplaced, runCustomRespond, runCustomRoutine } from "../../protocol/custom-respond.ts";
@@ -114,8 +114,9 @@ export function simulateNetwork(program: Program): Trace {
 			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, message, isLost: false });
 			clock.at(arrivesAt, () => receiver.receive(message));
 		};
+		const addOwnClaim = (claim: Prime): void => feed({ type: "claim", claim });
 		const fixed = { id, memory, base, refutes, random: studentsRandom.next, ...BASE_RULES, toBase: feed, perform };
-		const dependencies = () => ({ ...fixed, now: clock.now });
+		const dependencies = () => ({ ...fixed, addOwnClaim, now: clock.now });
 		const receive = (message: Message): void => runCustomRespond(respond, message, dependencies());
 		const start = (): void => {
 			feed({ type: "start" });

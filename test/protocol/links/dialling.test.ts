@@ -5,12 +5,14 @@ import { DHT_LINKS, QUIET_DHT_LINKS } from "../../../src/protocol/limits.ts";
 import { DhtAddresses } from "../../../src/protocol/links/dht-addresses.ts";
 import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
 import { TcpAddresses } from "../../../src/protocol/links/tcp-addresses.ts";
-import { MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { type Peer, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const plain = (options: Options = {}): ScriptedNode =>
 	new ScriptedNode({ search: "alone", searches: false, ...options });
+
+const dialledSoFar = (node: ScriptedNode): string[] => node.of("dial").map(({ address }) => address);
 
 /** The addresses that the node dials now. */
 function dials(node: ScriptedNode): string[] {
@@ -214,9 +216,10 @@ describe("the list of TCP addresses", () => {
 			list.addLearned(0, address, { ...LEARNED, id: 7, learnedFrom: "private" });
 			list.addLearned(0, address, { ...LEARNED, id: 8 });
 		}
-		list.onIdTaken("2", 9);
 		list.onIdTaken("unknown", 9);
 		expect([...list.entries.values()]).toMatchObject([{ id: 8, learnedFrom: "private" }, { id: 2 }]);
+		list.onIdTaken("2", 9);
+		expect(list.entries.get("2")!.id).toBe(9);
 	});
 
 	it("drops only idle guesses for that id when an address is advertised", () => {
@@ -360,4 +363,48 @@ it("a configured address is not dialled while the node whose id is its port, as 
 	node.clear();
 	node.pass(5 * SECOND);
 	expect(dials(node)).toEqual([]);
+});
+
+it("a configured address is dialled although the node that was there now answers at another", () => {
+	const [a, b] = ["203.0.113.1:5001", "203.0.113.2:5001"];
+	const node = new ScriptedNode({ ...NO_WORK, peers: [a, b] });
+	const connect = (address: string, id: number) => node.connect({ direction: "dialled", address, id });
+	for (const peer of [connect(a, 7_001), connect(b, 7_002)]) peer.close();
+	node.pass(SECOND);
+	// The two machines have swapped their addresses, and one of them is up a little earlier.
+	expect(dialledSoFar(node)).toEqual([a, b, a, b]);
+	connect(a, 7_002);
+	node.feed({ type: "dial-failed", address: b, reason: "refused" });
+	node.clear();
+	node.pass(11 * MINUTE);
+	expect(dialledSoFar(node)).toContain(b);
+});
+
+it("a node has no more than its 8 dialled links after an outage of its network", () => {
+	const restoredPeers = times(24, (index) => ({ address: `203.0.113.${index}:5001`, id: 7_000 + index }));
+	const node = new ScriptedNode({ ...NO_WORK, restoredPeers });
+	// Each dial times out after 5 s, until the network is back and those that are under way succeed.
+	const pending: string[][] = [];
+	for (let second = 0; second < 60 && pending.flat().length <= 16; second++) {
+		pending.push(dialledSoFar(node));
+		node.clear();
+		if (pending.length > 5)
+			for (const address of pending.shift()!) node.feed({ type: "dial-failed", address, reason: "timeout" });
+		node.pass(SECOND);
+	}
+	for (const { address, id } of restoredPeers)
+		if (pending.flat().includes(address)) node.connect({ direction: "dialled", address, id });
+	node.pass(MINUTE);
+	expect(node.core.status().links.length).toBeLessThanOrEqual(8);
+});
+
+it("a configured peer that is connected is not reported as missed", () => {
+	const address = "peer.example:7000";
+	const node = new ScriptedNode({ ...NO_WORK, peers: [address] });
+	node.connect({ id: 7_000 }).proveKey();
+	// The peer withholds its proof on the second link, as this node does.
+	const second = node.open({ id: 7_000, direction: "dialled", address, answersPings: false });
+	second.send("KEY", { key: keyOf("peer 7000"), challenge: keyOf("second challenge") });
+	node.pass(15 * SECOND);
+	expect([node.core.status().links.length, node.events("peer-missed")]).toEqual([1, []]);
 });

@@ -1,8 +1,8 @@
 // Tests what a node publishes as the witness of a prime, and how it weighs what others publish.
 import { describe, expect, it } from "vitest";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { LIE, ll, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const PRIME = 216_091;
@@ -146,4 +146,46 @@ it("the C record of an own prime is written once, although a dispute repeats its
 	node.pass(10 * SECOND);
 	const announced = peer.got("PRIME").filter(({ data, ttl }) => data === PRIME && ttl > 0);
 	expect([announced.length, statements(node).length]).toEqual([1, 1]);
+});
+
+it("a finder gets its credit back when the witnesses' records arrive after a rival's", () => {
+	const node = new ScriptedNode({ from: PRIME, to: PRIME });
+	const [rival, witness] = [node.trusted("rival"), node.trusted("witness")];
+	node.msUntil(() => node.running.has(PRIME));
+	node.finish(PRIME);
+	rival.publish(ll(PRIME), [PRIME, "C", rival.key]);
+	node.carrier.sendSigned(PRIME, rival.key, { msg_originator: 4_000, ttl: 1 });
+	expect(node.core.status().largest.finder).toBe(4_000);
+	witness.publish([PRIME, "C", node.key]);
+	node.pass(2 * MINUTE);
+	expect(node.core.status().largest.finder).toBe(5_000);
+});
+
+it.for(["Sleep", "a suspension"])("a node is no witness of a prime right after %s", (cause) => {
+	const node = new ScriptedNode(NO_WORK);
+	const ann = node.trusted("ann");
+	node.pass(2 * MINUTE);
+	ann.lease([PRIME]);
+	if (cause === "Sleep") {
+		node.feed({ type: "sleep" });
+		node.now += 8 * SECOND;
+		node.feed({ type: "wake-up" });
+		node.pass(SECOND);
+	} else node.clockLagMs += HOUR;
+	node.carrier.send("PRIME", PRIME);
+	node.learn(PRIME);
+	node.pass(10 * SECOND);
+	expect(node.published.filter(([, kind]) => kind === "C")).toEqual([]);
+});
+
+it("a rejected key's record about itself does not win the credit", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, eve] = [node.author("ann"), node.author("eve")];
+	eve.publish([PRIME, "C", eve.key]);
+	eve.publish(LIE);
+	expect(eve.trust).not.toBe("untrusted");
+	node.carrier.sendSigned(PRIME, ann.key, { msg_originator: 7_001 });
+	node.learn(PRIME);
+	node.carrier.sendSigned(PRIME, eve.key, { msg_originator: 7_002 });
+	expect(node.core.status().largest.finder).toBe(7_001);
 });
