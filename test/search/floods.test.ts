@@ -65,7 +65,7 @@ describe("a node remembers at most", () => {
 	});
 
 	it("65,536 postponed exponents, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
-		const postponed = new Postponed({ secondsPerTest: () => 2, unixMs: (now) => now });
+		const postponed = new Postponed({ options: { from: 0 }, secondsPerTest: () => 2, unixMs: (now) => now });
 		for (let exponent = 0; exponent <= 65_536; exponent++) {
 			postponed.add(0, exponent, 10 + (exponent >> 10));
 			if (exponent === 1_023) postponed.add(0, -1, 10);

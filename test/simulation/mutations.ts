@@ -107,13 +107,14 @@ const MUTATIONS = {
 		install: () =>
 			replace(
 				Knowledge.prototype,
-				"add",
-				(add) =>
-					function (this: Knowledge, key, record) {
-						const effect = add.call(this, key, record);
-						return effect.agrees.length > 0 && effect.contradicts.length === 1
-							? { ...effect, wrongKeys: effect.contradicts }
-							: effect;
+				"wrongKeys",
+				(wrongKeys) =>
+					function (this: Knowledge, exponent) {
+						const byResidue = [...Map.groupBy(this.records(exponent), ({ res64 }) => res64).values()];
+						const [minority, majority] = byResidue.sort((a, b) => a.length - b.length);
+						return minority?.length === 1 && majority?.length === 2
+							? [minority[0]!.key]
+							: wrongKeys.call(this, exponent);
 					},
 			),
 	},

@@ -9,8 +9,8 @@
 //    shows the minority to be wrong only if this node's own test agrees with it. A Lucas-Lehmer
 //    test can err, and its residue can be copied, so it must have reproduced an earlier one.
 // 3. Without a majority, the exponent is disputed if any trusted results contradict each other.
-// knowledge.ts calls evaluate() for these rules, and effectOf() to report how a new result compares
-// with the earlier ones.
+// knowledge.ts calls evaluate() for these rules, disputeOf() to learn whether keys disagree, and
+// effectOf() to report how a new result compares with the earlier ones.
 import { FACTOR, LL, PRP } from "../record.ts";
 import { DISPUTED, DOUBLE_CHECKED, FACTORED, OPEN, PRIME, TESTED } from "./exponent-states.ts";
 import { type Entry, isByProof } from "./table.ts";
@@ -73,15 +73,38 @@ export function evaluate(exponent: number, entries: readonly Entry[], evaluator:
 
 	const factor = trusted.find(({ kind }) => kind === FACTOR);
 	if (factor !== undefined) return { state: FACTORED, wrongKeys: contradicting([factor], entries) };
-	const certain = entries.filter(
-		(entry) => entry.key === evaluator.ownKey && (isByProof(entry) || evaluator.isRepeated(exponent, entry)),
-	);
+	const certain = certainOf(exponent, entries, evaluator);
 	if (certain.length > 0) return { state: confirmedStateOf(certain[0]!), wrongKeys: contradicting(certain, entries) };
 
 	// Residues of different kinds cannot be compared, so each kind of test has its own majority.
 	const majorities = [LL, PRP].flatMap((kind) => majorityOf(trusted.filter((entry) => entry.kind === kind)) ?? []);
 	if (majorities.length > 0) return evaluateMajorities(exponent, majorities, entries, evaluator);
 	return { state: hasConflict(trusted) ? DISPUTED : stateOf(trusted[0]!), wrongKeys: [] };
+}
+
+function certainOf(exponent: number, entries: readonly Entry[], { ownKey, isRepeated }: Evaluator): Entry[] {
+	return entries.filter((entry) => entry.key === ownKey && (isByProof(entry) || isRepeated(exponent, entry)));
+}
+
+/**
+ * untrusted: the trusted keys agree with each other. The other kinds say how many trusted keys have
+ * contradicting results.
+ */
+export type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
+
+/**
+ * Whether keys disagree in a way that a check by this node would decide; null if not. `residues`
+ * are those of all keys that are not rejected.
+ */
+export function disputeOf(exponent: number, residues: readonly Entry[], evaluator: Evaluator): DisputeKind | null {
+	const disagree = (some: readonly Entry[]): boolean => hasConflict(some) && keysOf(some).length > 1;
+	if (!disagree(residues) || certainOf(exponent, residues, evaluator).length > 0) return null;
+	const trusted = residues.filter(evaluator.isTrusted);
+	if (!disagree(trusted)) return "untrusted";
+	// A test of the other kind takes no side, unless it is disputed whether the number is prime.
+	const ofDisputedKinds = [LL, PRP].map((kind) => trusted.filter((entry) => entry.kind === kind)).filter(disagree);
+	const involved = ofDisputedKinds.length > 0 ? ofDisputedKinds.flat() : trusted;
+	return keysOf(involved).length > 2 ? "many-trusted" : "two-trusted";
 }
 
 /**
@@ -145,10 +168,7 @@ function keysOf(entries: readonly Entry[]): number[] {
 	return [...new Set(entries.map(({ key }) => key))].sort((a, b) => a - b);
 }
 
-/**
- * How a new result relates to the earlier ones for its exponent. All lists of keys are ascending,
- * and include untrusted keys.
- */
+/** How a new result relates to the earlier ones for its exponent. */
 export interface Effect {
 	/**
 	 * first: there is no other result to compare it with.
@@ -158,22 +178,18 @@ export interface Effect {
 	 * not prime, a factor is known, or it is too small to share and this node has tested it.
 	 */
 	readonly type: "first" | "compared" | "duplicate" | "irrelevant";
-	/** The other keys with the same residue. */
+	/** The other keys with the same residue, trusted or not; ascending. */
 	readonly agrees: readonly number[];
-	/** The other keys whose results contradict it. */
-	readonly contradicts: readonly number[];
-	/** The keys that are now known to be wrong and were not before. */
-	readonly wrongKeys: readonly number[];
 }
 
-export const DUPLICATE: Effect = { type: "duplicate", agrees: [], contradicts: [], wrongKeys: [] };
-export const FIRST: Effect = { ...DUPLICATE, type: "first" };
-export const IRRELEVANT: Effect = { ...DUPLICATE, type: "irrelevant" };
+export const DUPLICATE: Effect = { type: "duplicate", agrees: [] };
+export const FIRST: Effect = { type: "first", agrees: [] };
+export const IRRELEVANT: Effect = { type: "irrelevant", agrees: [] };
 
-export function effectOf(entry: Entry, before: readonly Entry[], wrongKeys: readonly number[]): Effect {
-	const agrees = agreeing(entry, before);
-	const contradicts = keysOf(before.filter((other) => other.key !== entry.key && differ(entry, other)));
-	return { type: agrees.length + contradicts.length > 0 ? "compared" : "first", agrees, contradicts, wrongKeys };
+export function effectOf(entry: Entry, entries: readonly Entry[]): Effect {
+	const agrees = agreeing(entry, entries);
+	const isCompared = agrees.length > 0 || entries.some((other) => other.key !== entry.key && differ(entry, other));
+	return { type: isCompared ? "compared" : "first", agrees };
 }
 
 /** The other keys with the same residue of the same kind, ascending. */

@@ -8,6 +8,8 @@ import { type Block, blockOf } from "../blocks.ts";
 import { FACTOR, packRecord, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
 import {
 	agreeing,
+	type DisputeKind,
+	disputeOf,
 	DUPLICATE,
 	type Effect,
 	effectOf,
@@ -110,7 +112,6 @@ export class Knowledge {
 	add(key: number, record: ResultRecord): Effect {
 		const { exponent } = record;
 		const entry = { key, ...packRecord(record) };
-		const before = this.table.of(exponent);
 		const wasFactored = this.states.state(exponent) === FACTORED;
 		const count = this.table.insert(exponent, entry);
 		// The key's earlier residue now counts as proved.
@@ -120,9 +121,7 @@ export class Knowledge {
 		const state = this.state(exponent);
 		const isIrrelevant = wasFactored || this.#smallResults.has(exponent) || state === "none" || state === "refuted";
 		if (count === 1) return isIrrelevant ? IRRELEVANT : FIRST;
-		const wrongBefore = new Set(evaluate(exponent, before, this.#evaluator).wrongKeys);
-		const newlyWrong = this.wrongKeys(exponent).filter((wrong) => !wrongBefore.has(wrong));
-		const effect = effectOf(entry, before, newlyWrong);
+		const effect = effectOf(entry, this.table.of(exponent));
 		return isIrrelevant ? { ...effect, type: "irrelevant" } : effect;
 	}
 
@@ -138,12 +137,13 @@ export class Knowledge {
 
 	/**
 	 * Adds stored results. `keyNumbers` maps their journal indexes to key numbers, or to NOBODY to
-	 * skip them. Reports the earlier keys that agree with each result.
+	 * skip them. For each result that is not the first of its exponent, reports the earlier keys that
+	 * agree, and whether all do.
 	 */
 	addPacked(
 		{ rows }: PackedRecords,
 		keyNumbers: Uint32Array,
-		onAgreement?: (key: number, earlier: readonly number[], exponent: number) => void,
+		onCompared?: (key: number, exponent: number, agrees: readonly number[], isUnanimous: boolean) => void,
 	): void {
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
@@ -151,24 +151,18 @@ export class Knowledge {
 			const exponent = rows[row + 1]!;
 			const entry = { key, kind: rows[row + 2]!, high: rows[row + 3]!, low: rows[row + 4]!, shift: rows[row + 5]! };
 			const count = this.table.insert(exponent, entry);
-			if (count > 1) onAgreement?.(key, agreeing(entry, this.table.of(exponent)), exponent);
+			const agrees = count > 1 ? agreeing(entry, this.table.of(exponent)) : null;
+			if (agrees !== null) onCompared?.(key, exponent, agrees, agrees.length === count - 1);
 			if (count > 0) this.#onInserted(exponent, entry, count);
 			else if (isByProof(entry)) this.update(exponent);
 		}
 	}
 
-	/**
-	 * Sets whether the key is trusted, and updates its exponents. Returns the keys that are now known
-	 * to be wrong about one of them, ascending.
-	 */
-	setTrusted(key: number, isTrusted: boolean): number[] {
-		if (isTrusted === this.#trusted.has(key)) return [];
+	setTrusted(key: number, isTrusted: boolean): void {
+		if (isTrusted === this.#trusted.has(key)) return;
 		if (isTrusted) this.#trusted.add(key);
 		else this.#trusted.delete(key);
-		const wrongKeys = new Set<number>();
-		for (const exponent of this.table.exponentsOf(key))
-			for (const wrongKey of this.update(exponent)) wrongKeys.add(wrongKey);
-		return [...wrongKeys].sort((a, b) => a - b);
+		for (const exponent of this.table.exponentsOf(key)) this.update(exponent);
 	}
 
 	/**
@@ -203,6 +197,19 @@ export class Knowledge {
 		return evaluate(exponent, this.table.of(exponent), this.#evaluator).wrongKeys;
 	}
 
+	/** False if the exponent is not prime or a factor is known, so that a test would be pointless. */
+	needsResidue(exponent: number): boolean {
+		const state = this.state(exponent);
+		return state !== "none" && state !== "refuted" && state !== "factored";
+	}
+
+	/** Null if the keys that are not rejected agree, or if a check would tell this node nothing. */
+	dispute(exponent: number): DisputeKind | null {
+		const residues = this.table.of(exponent).filter(({ key, kind }) => kind !== FACTOR && !this.#rejected.has(key));
+		const kind = disputeOf(exponent, residues, this.#evaluator);
+		return kind !== null && this.needsResidue(exponent) ? kind : null;
+	}
+
 	/** The lowest sequences of blocks that may need tests although a higher exponent has a result. */
 	gaps(limit: number): Block[] {
 		const frontier = this.frontier;
@@ -229,11 +236,9 @@ export class Knowledge {
 		else this.update(exponent);
 	}
 
-	/** Evaluates all records of the exponent again. Returns the keys that they show to be wrong. */
-	update(exponent: number): readonly number[] {
-		const { state, wrongKeys } = evaluate(exponent, this.table.of(exponent), this.#evaluator);
-		this.#setState(exponent, state);
-		return wrongKeys;
+	/** Evaluates all records of the exponent again. */
+	update(exponent: number): void {
+		this.#setState(exponent, evaluate(exponent, this.table.of(exponent), this.#evaluator).state);
 	}
 
 	#setState(exponent: number, evaluated: number): void {

@@ -89,6 +89,10 @@ export class RecordTable {
 		}));
 	}
 
+	hasSeveral(exponent: number): boolean {
+		return this.#rows[(this.#headByExponent.get(exponent) ?? 0) + NEXT_OF_EXPONENT]! > 0;
+	}
+
 	countOf(key: number): number {
 		return this.#countByKey.get(key) ?? 0;
 	}

@@ -113,7 +113,10 @@ export class BegunTests {
 
 	/** Unlike the engine, this knows the progress of a test right after a restart. */
 	shareDone(exponent: number): number {
-		return Math.max(this.#dependencies.shareDone(exponent), this.#entries.get(exponent)?.done ?? 0);
+		const reported = this.#dependencies.shareDone(exponent);
+		const { done = 0, firstFailure } = this.#entries.get(exponent) ?? {};
+		// After a failure the test may have started again, from an older save or from none.
+		return firstFailure !== undefined && reported > 0 ? reported : Math.max(reported, done);
 	}
 
 	has(exponent: number): boolean {
@@ -210,6 +213,7 @@ export class BegunTests {
 		const pendingBefore = journals.writer.pendingCount;
 		for (const entry of this.#entries.values()) {
 			const { exponent } = entry;
+			if (entry.isLeft === true && this.#isFree(now, exponent)) entry.isLeft = undefined;
 			if (entry.isLeft === true || !reservations.isReservable(OWN, exponent)) continue;
 			if (entry.reason === "own-block" && this.#isOutdone(now, entry)) this.#giveWay(now, entry);
 			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry))
@@ -279,13 +283,19 @@ export class BegunTests {
 	 * done, which might otherwise take months instead of minutes.
 	 */
 	#mayContinue(now: number, { exponent, reason, isLeft = false }: Entry): boolean {
-		const { evidence, options, reservations, secondsPerTest } = this.#dependencies;
+		const { evidence, options, secondsPerTest } = this.#dependencies;
 		if (this.isPaused(now, exponent)) return false;
 		if (reason === "confirmation") return true;
 		const isFarAbove = exponent > MAX_CHECK_FRONTIER_RATIO * (options.to ?? exponent);
 		if (isFarAbove && isLongTest(exponent, secondsPerTest(exponent)) && evidence.knowledge.frontier !== null)
 			return false;
-		return !isLeft || (reservations.rivalsOf(now, exponent).length === 0 && !evidence.postponed.has(now, exponent));
+		return !isLeft || this.#isFree(now, exponent);
+	}
+
+	/** Whether no other key has reserved the exponent, or has a result that may yet be trusted. */
+	#isFree(now: number, exponent: number): boolean {
+		const { evidence, reservations } = this.#dependencies;
+		return reservations.rivalsOf(now, exponent).length === 0 && !evidence.postponed.has(now, exponent);
 	}
 
 	// Reservations

@@ -32,7 +32,7 @@ interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "ra
 
 export const CHECK_REASONS: readonly CheckReason[] = ["prime", "dispute", "untrusted", "double-check"];
 
-/** The limit of each queue of checks, and of the list of disputes. */
+/** The limit of each queue of checks. */
 const MAX_QUEUED = 4_096;
 /** More than the number of known Mersenne primes. */
 const MAX_CLAIMED_PRIMES_PER_KEY = 64;
@@ -125,13 +125,16 @@ export class Checks {
 		return [...near, ...far];
 	}
 
-	/** Considers a new result of another key for a check. */
-	onResult(now: number, key: number, record: ResultRecord): void {
+	/**
+	 * Considers a new result of another key for a check. isOld: the caller passes it to
+	 * drawFromEarlierResults() if its key is trusted.
+	 */
+	onResult(now: number, key: number, record: ResultRecord, { isOld = false } = {}): void {
 		const { exponent } = record;
 		if (record.kind === "factor") return;
 		if (claimsPrime(record)) this.onPrimeClaimed(key, exponent);
 		if (this.#dependencies.trust.isUntrusted(key)) return this.sample(now, key, exponent);
-		if (this.#isDrawn()) this.#doubleCheck(exponent);
+		if (!isOld && this.#isDrawn()) this.#doubleCheck(exponent);
 	}
 
 	onPrimeClaimed(key: number, exponent: number): void {
@@ -141,8 +144,8 @@ export class Checks {
 	}
 
 	/**
-	 * Draws double checks from the unconfirmed results that a key published before it became trusted.
-	 * It may have earned the trust by copying, without any check of these.
+	 * Draws double checks from results that a trusted key published long ago, or before it became
+	 * trusted. It may have earned the trust by copying, or have backdated them.
 	 */
 	drawFromEarlierResults(exponents: readonly number[]): void {
 		const drawn = exponents.filter(() => this.#isDrawn());
@@ -164,11 +167,13 @@ export class Checks {
 		else this.add(exponent, "double-check");
 	}
 
-	/** Queues a check. If the queue overflows, its highest exponents are dropped. */
+	/** If the queue overflows, its highest exponents are dropped: the search reaches them last. */
 	add(exponent: number, reason: CheckReason): void {
 		const queue = this.#queues.get(reason)!;
 		queue.add(exponent);
-		for (const evicted of exponentsToEvict(queue)) queue.delete(evicted);
+		if (queue.size <= MAX_QUEUED) return;
+		for (const evicted of [...queue].sort((a, b) => b - a).slice(0, MAX_QUEUED * EVICTION_FRACTION))
+			queue.delete(evicted);
 	}
 
 	isQueued(exponent: number, reason: CheckReason): boolean {
@@ -311,14 +316,4 @@ export class Checks {
 		this.stopSampling(key);
 		this.#claimedPrimes.delete(key);
 	}
-}
-
-/**
- * If the collection is too large, returns its highest exponents, because the search reaches them
- * last.
- */
-export function exponentsToEvict(exponents: ReadonlySet<number> | ReadonlyMap<number, unknown>): number[] {
-	return exponents.size <= MAX_QUEUED
-		? []
-		: [...exponents.keys()].sort((a, b) => b - a).slice(0, MAX_QUEUED * EVICTION_FRACTION);
 }

@@ -1,14 +1,14 @@
 // Tracks disputes: exponents for which different keys (the signing keys of nodes) have published
 // contradicting results. A node decides a dispute by a check: it tests the exponent itself, or
 // checks a proof. So that usually only one node does this work, all nodes compute which of them is
-// responsible. evidence.ts reports each new result to this class, and checks.ts queues the checks.
-// Keys are identified by small numbers.
+// responsible. Whether there is a dispute follows from the results and the trust alone
+// (../knowledge/evaluation.ts), and evidence.ts keeps this list up to date. checks.ts queues the
+// checks. Keys are identified by small numbers.
 import { weight } from "../blocks.ts";
-import type { Effect } from "../knowledge/evaluation.ts";
+import type { DisputeKind } from "../knowledge/evaluation.ts";
 import type { Knowledge } from "../knowledge/knowledge.ts";
-import { isLongTest } from "../limits.ts";
-import { isResidueOfPrime } from "../record.ts";
-import { type Checks, exponentsToEvict } from "./checks.ts";
+import { EVICTION_FRACTION, isLongTest } from "../limits.ts";
+import type { Checks } from "./checks.ts";
 import type { Dispute } from "./stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
@@ -22,8 +22,7 @@ interface Dependencies {
 	readonly secondsPerTest: (exponent: number) => number;
 }
 
-type DisputeKind = Dispute["kind"];
-
+const MAX_DISPUTES = 4_096;
 /** If the responsible node has not decided a dispute within this time, every node tries. */
 const TIMEOUT_MS = 120_000;
 /**
@@ -41,28 +40,15 @@ export class Disputes {
 	}
 
 	/**
-	 * The kind of dispute that a new result of the key causes; null if it contradicts nobody, or if
-	 * one side is already known to be wrong.
-	 */
-	kindCausedBy(key: number, { agrees, contradicts, wrongKeys }: Effect): DisputeKind | null {
-		const { trust } = this.#dependencies;
-		const opponents = contradicts.filter((other) => !trust.isRejected(other));
-		// Other keys are rejected when they are wrong, but this node's own key never is.
-		if (opponents.length === 0 || trust.isRejected(key) || wrongKeys.includes(OWN)) return null;
-		if (!trust.isTrusted(key) || !opponents.some((other) => trust.isTrusted(other))) return "untrusted";
-		const trustedCount = [key, ...opponents, ...agrees].filter((other) => trust.isTrusted(other)).length;
-		return trustedCount > 2 ? "many-trusted" : "two-trusted";
-	}
-
-	/**
 	 * Records the dispute, if there is room. Returns true if that added it, or changed its kind from
 	 * "untrusted" to another.
 	 */
 	add(now: number, exponent: number, kind: DisputeKind): boolean {
-		const previousKind = this.#byExponent.get(exponent)?.kind;
-		const isNew = previousKind === undefined || (previousKind === "untrusted" && kind !== "untrusted");
-		if (isNew || kind === "many-trusted") this.#byExponent.set(exponent, { kind, since: now });
-		for (const evicted of exponentsToEvict(this.#byExponent)) this.end(evicted);
+		const previous = this.#byExponent.get(exponent);
+		const isNew = previous === undefined || (previous.kind === "untrusted" && kind !== "untrusted");
+		this.#byExponent.set(exponent, { kind, since: isNew ? now : previous.since });
+		if (this.#byExponent.size > MAX_DISPUTES)
+			for (const evicted of this.all.slice(-MAX_DISPUTES * EVICTION_FRACTION)) this.end(evicted.exponent);
 		return isNew && this.#byExponent.has(exponent);
 	}
 
@@ -70,33 +56,19 @@ export class Disputes {
 		return this.#byExponent.has(exponent);
 	}
 
+	/** The most important first: those near the search, then those among trusted keys. */
 	get all(): Dispute[] {
-		return [...this.#byExponent].map(([exponent, dispute]) => ({ exponent, ...dispute }));
+		const ranked = [...this.#byExponent].map(([exponent, dispute]) => ({
+			dispute: { exponent, ...dispute },
+			rank: 2 * Number(this.#dependencies.checks.isTooFarAhead(exponent)) + Number(dispute.kind === "untrusted"),
+		}));
+		ranked.sort((a, b) => a.rank - b.rank || a.dispute.exponent - b.dispute.exponent);
+		return ranked.map(({ dispute }) => dispute);
 	}
 
 	end(exponent: number): void {
 		this.#byExponent.delete(exponent);
 		this.#dependencies.checks.cancel(exponent, "dispute");
-	}
-
-	/**
-	 * After some keys were rejected or forgotten, ends the disputes in which the remaining residues
-	 * do not contradict each other.
-	 */
-	endObsolete(exponents: Iterable<number> = this.#byExponent.keys()): void {
-		const { knowledge, trust } = this.#dependencies;
-		for (const exponent of exponents) {
-			if (!this.has(exponent)) continue;
-			const residues = knowledge
-				.records(exponent)
-				.filter(({ key, kind }) => kind !== "factor" && !trust.isRejected(key));
-			const hasConflict = [...Map.groupBy(residues, ({ kind }) => kind).values()].some((ofKind) =>
-				ofKind.some(({ res64 }) => res64 !== ofKind[0]!.res64),
-			);
-			// Residues of different kinds of test can be compared only in whether they indicate a prime.
-			const primeCount = residues.filter(({ kind, res64 }) => isResidueOfPrime(kind, res64)).length;
-			if (!hasConflict && (primeCount === 0 || primeCount === residues.length)) this.end(exponent);
-		}
 	}
 
 	/**

@@ -8,7 +8,8 @@
 //   (postponed.ts), and may be tested again (checks.ts).
 // - Equal residues confirm each other, which can make a key trusted (trust.ts).
 // - Different residues start a dispute (disputes.ts). A key that is shown to be wrong is rejected,
-//   and its results no longer count.
+//   and its results no longer count. Both follow from the results and the trust alone, so #review()
+//   works them out again whenever either has changed.
 // shared-search.ts calls this class and acts on the Consequences that it returns. Keys are
 // identified by small numbers; this node's is OWN.
 import type { KeyFault } from "../../common/penalties.ts";
@@ -41,9 +42,12 @@ interface Dependencies extends Omit<PartDependencies, "ask" | "hasBeenOnline" | 
 	readonly isRetired: (key: number) => boolean;
 }
 
+/** The nodes that were online when an older batch was written have drawn its double checks. */
+const MAX_NEW_BATCH_AGE_MS = 600_000;
+
 export class Consequences {
 	/** Exponents that need no test any more. */
-	readonly resolved: number[] = [];
+	resolved: number[] = [];
 	/** Exponents whose tests should not start for now. */
 	readonly postponed: number[] = [];
 	/** Keys that have become trusted, and keys that were rejected. */
@@ -80,15 +84,21 @@ export class Evidence {
 	 * #takeConsequences().
 	 */
 	#consequences = new Consequences();
+	/** The exponents that wait for #review(). */
+	readonly #toReview = new Set<number>();
+	/** Set during a review, and while only a part of the stored results is known. */
+	#isReviewDeferred = false;
 
 	constructor(dependencies: Dependencies) {
-		const { activeKeys, isListedComposite, options, secondsPerTest } = dependencies;
+		const { activeKeys, isListedComposite, isRetired, options, secondsPerTest } = dependencies;
 		const { from, to, doubleCheck } = options;
 		this.#dependencies = dependencies;
 		const evaluator = {
 			ownKey: OWN,
 			isShortTest: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS,
-			isReproduced: (exponent: number) => this.trust.hasChecked(exponent),
+			// The check may have been that of a retired key, with a different residue.
+			isReproduced: (exponent: number) =>
+				this.trust.hasChecked(exponent) && !this.knowledge.table.of(exponent).some(({ key }) => isRetired(key)),
 			isRepeated: (exponent: number, entry: Entry) => this.repeated.has(exponent, entry),
 		};
 		this.knowledge = new Knowledge({ from, to, isListedComposite, evaluator });
@@ -140,7 +150,7 @@ export class Evidence {
 	 * residues differ; undefined if they have none. A node that has run both kinds repeats the one
 	 * that is contradicted, or else the one that can err. That ends its tests of the exponent.
 	 */
-	kindToCheck(exponent: number): TestKind | undefined {
+	kindToCheck(exponent: number, reason?: CheckReason): TestKind | undefined {
 		const records = this.knowledge.records(exponent).filter(({ key }) => !this.trust.isRejected(key));
 		const kinds = (["LL", "PRP"] as const).filter((kind) =>
 			records.some((record) => record.kind === kind && record.key !== OWN),
@@ -151,7 +161,8 @@ export class Evidence {
 		const contradicted = kinds.find(differsAmong(trusted)) ?? kinds.find(differsAmong(records));
 		if (contradicted !== undefined) return contradicted;
 		if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
-		return kinds.find((kind) => trusted.some((record) => record.kind === kind && record.key !== OWN)) ?? kinds[0];
+		const checked = reason === "untrusted" ? records.filter(({ key }) => this.trust.isUntrusted(key)) : trusted;
+		return kinds.find((kind) => checked.some((record) => record.kind === kind && record.key !== OWN)) ?? kinds[0];
 	}
 
 	/**
@@ -165,7 +176,11 @@ export class Evidence {
 		this.#dependencies.emit(
 			event("page-taken", { key, seq: batch.seq, written: batch.time, records: records.length, squarings }),
 		);
-		for (const record of records) if (!this.trust.isRejected(number)) this.#addFetchedResult(now, number, record);
+		const isOld = this.#dependencies.unixMs(now) - 1_000 * batch.time > MAX_NEW_BATCH_AGE_MS;
+		for (const record of records)
+			if (!this.trust.isRejected(number)) this.#addFetchedResult(now, number, record, isOld);
+		if (isOld && number !== OWN && this.trust.isTrusted(number))
+			this.#drawFromEarlierResults(records.map(({ exponent }) => exponent));
 		return this.#takeConsequences();
 	}
 
@@ -175,9 +190,6 @@ export class Evidence {
 	 */
 	addOwnResults(now: number, records: readonly ResultRecord[]): Consequences {
 		for (const record of records) this.#addOwnResult(now, record);
-		// A prime that was found together with a mistake under an earlier key has not been reported.
-		for (const { exponent } of records.filter(claimsPrime))
-			this.#consequences.primes.push({ exponent, isFound: false });
 		return this.#takeConsequences();
 	}
 
@@ -246,6 +258,8 @@ export class Evidence {
 	#takeConsequences(): Consequences {
 		const consequences = this.#consequences;
 		this.#consequences = new Consequences();
+		// A later result in the same batch may have reopened an exponent.
+		consequences.resolved = consequences.resolved.filter((exponent) => this.isResolved(exponent));
 		return consequences;
 	}
 
@@ -265,7 +279,7 @@ export class Evidence {
 	}
 
 	/** The key may be this node's own, when it fetches its journal back after losing its database. */
-	#addFetchedResult(now: number, key: number, record: ResultRecord): void {
+	#addFetchedResult(now: number, key: number, record: ResultRecord, isOld: boolean): void {
 		const { exponent } = record;
 		const { emit, isFactor } = this.#dependencies;
 		if (!isSharedResult(exponent, record.kind === "factor")) return;
@@ -277,7 +291,7 @@ export class Evidence {
 		if (effect.type === "first") this.#consequences.newResults++;
 		if (key !== OWN && (effect.type === "first" || effect.type === "compared")) {
 			this.#postponeIfUntrusted(now, key, exponent);
-			this.checks.onResult(now, key, record);
+			this.checks.onResult(now, key, record, { isOld });
 		}
 		if (key === OWN && claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		this.#applyEffect(now, key, exponent, effect);
@@ -285,7 +299,7 @@ export class Evidence {
 
 	/** Treats a known residue of an untrusted key like one that has just arrived. */
 	#awaitTrust(now: number, key: number, exponent: number): void {
-		if (!this.trust.isUntrusted(key) || !this.#needsResidue(exponent)) return;
+		if (!this.trust.isUntrusted(key) || !this.knowledge.needsResidue(exponent)) return;
 		this.#postponeIfUntrusted(now, key, exponent);
 		this.checks.sample(now, key, exponent);
 	}
@@ -309,19 +323,29 @@ export class Evidence {
 		const trustedKeys = this.#addAgreements(key, effect.agrees, exponent);
 		if (isCheck) trustedKeys.push(...this.trust.addAgreements(OWN, [key], exponent));
 		for (const trustedKey of trustedKeys) this.#onKeyTrusted(now, trustedKey);
-		// What a test of this node shows depends on the agreements that were just added.
-		const wrongKeys = key === OWN || isCheck ? this.knowledge.wrongKeys(exponent) : effect.wrongKeys;
-		for (const wrongKey of wrongKeys) this.#reject(now, wrongKey, "false-residue", exponent);
-		const isFactored = this.knowledge.state(exponent) === "factored";
-		const isSettled = effect.type === "irrelevant" || this.#isRepeated(exponent);
-		const disputeKind = isSettled ? null : this.disputes.kindCausedBy(key, { ...effect, wrongKeys });
-		// Other results, such as a repeated one, must not end a dispute: a liar could use them to
-		// cancel the check.
-		const isDecisive = isFactored || ((key === OWN || wrongKeys.length > 0) && !this.#isOwnResultInDoubt(exponent));
-		if (disputeKind === null && isDecisive) this.disputes.end(exponent);
-		if (disputeKind !== null && this.disputes.add(now, exponent, disputeKind))
-			this.#dependencies.emit(event("disputed", { exponent }));
+		this.#review(now, [exponent]);
 		if (effect.type === "irrelevant" || this.knowledge.states.hasResult(exponent)) this.#onResolved(exponent);
+	}
+
+	/**
+	 * Rejects the keys that the results for these exponents show to be wrong, and starts or ends
+	 * their disputes. Each rejection adds further exponents, which wait in a queue, since there may be
+	 * a chain of thousands.
+	 */
+	#review(now: number, exponents: Iterable<number>): void {
+		const { disputes, knowledge } = this;
+		for (const exponent of exponents)
+			if (knowledge.table.hasSeveral(exponent) || disputes.has(exponent)) this.#toReview.add(exponent);
+		if (this.#isReviewDeferred) return;
+		this.#isReviewDeferred = true;
+		for (const exponent of this.#toReview) {
+			this.#toReview.delete(exponent);
+			for (const key of knowledge.wrongKeys(exponent)) this.#reject(now, key, "false-residue", exponent);
+			const kind = knowledge.dispute(exponent);
+			if (kind === null) disputes.end(exponent);
+			else if (disputes.add(now, exponent, kind)) this.#dependencies.emit(event("disputed", { exponent }));
+		}
+		this.#isReviewDeferred = false;
 	}
 
 	/**
@@ -338,15 +362,6 @@ export class Evidence {
 		);
 	}
 
-	/**
-	 * False if the exponent is not prime or a factor is known, so that a test of it would be
-	 * pointless.
-	 */
-	#needsResidue(exponent: number): boolean {
-		const state = this.knowledge.state(exponent);
-		return state !== "none" && state !== "refuted" && state !== "factored";
-	}
-
 	#onResolved(exponent: number): void {
 		this.postponed.delete(exponent);
 		this.#consequences.resolved.push(exponent);
@@ -356,20 +371,13 @@ export class Evidence {
 	#onRepeated(now: number, result: ResultRecord): void {
 		const { exponent } = result;
 		if (result.kind !== "factor") this.repeated.add(result);
-		for (const key of this.knowledge.update(exponent)) this.#reject(now, key, "false-residue", exponent);
-		this.disputes.end(exponent);
+		this.knowledge.update(exponent);
+		this.#review(now, [exponent]);
 		this.#onResolved(exponent);
 	}
 
-	#isRepeated(exponent: number): boolean {
-		return this.knowledge.table.of(exponent).some((entry) => entry.key === OWN && this.repeated.has(exponent, entry));
-	}
-
-	/** Whether a key that is not rejected contradicts this node. */
-	#isOwnResultInDoubt(exponent: number): boolean {
-		const entries = this.knowledge.table.of(exponent);
-		const own = entries.filter(({ key }) => key === OWN);
-		return contradicting(own, entries).some((key) => key !== OWN && !this.trust.isRejected(key));
+	#drawFromEarlierResults(exponents: readonly number[]): void {
+		this.checks.drawFromEarlierResults(exponents.filter((exponent) => this.knowledge.state(exponent) === "tested"));
 	}
 
 	// Keys
@@ -379,21 +387,16 @@ export class Evidence {
 		const { knowledge } = this;
 		// Another key that became trusted in the same step may already have shown this one to be wrong.
 		if (!this.trust.isTrusted(key)) return;
-		const wrongKeys = knowledge.setTrusted(key, true);
+		knowledge.setTrusted(key, true);
 		this.#copyTrustToJournals([key]);
 		this.checks.stopSampling(key);
 		if (!isRestored) {
 			this.#dependencies.emit(event("key-known", { key: this.#journalOf(key).key }));
 			this.#consequences.trusted.push(key);
 			this.#reportResolved(key);
-			const isUnconfirmed = (exponent: number): boolean => knowledge.state(exponent) === "tested";
-			this.checks.drawFromEarlierResults([...knowledge.table.exponentsOf(key)].filter(isUnconfirmed));
+			this.#drawFromEarlierResults([...knowledge.table.exponentsOf(key)]);
 		}
-		for (const wrongKey of wrongKeys) {
-			const exponents = [...knowledge.table.exponentsOf(wrongKey)];
-			const exponent = exponents.find((each) => knowledge.wrongKeys(each).includes(wrongKey));
-			this.#reject(now, wrongKey, "false-residue", exponent ?? null);
-		}
+		this.#review(now, knowledge.table.exponentsOf(key));
 	}
 
 	/** Call this when the trust in the key has changed, which may have resolved its exponents. */
@@ -424,19 +427,25 @@ export class Evidence {
 			this.#reportResolved(other);
 			for (const tested of this.knowledge.table.exponentsOf(other)) this.#awaitTrust(now, other, tested);
 		}
-		this.disputes.endObsolete(this.knowledge.table.exponentsOf(key));
 		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault: violation, exponent }));
+		const changed = [...new Set([key, ...noLongerTrusted])];
+		this.#review(
+			now,
+			changed.flatMap((each) => [...this.knowledge.table.exponentsOf(each)]),
+		);
 	}
 
 	/** Forgets these keys, which must not be trusted, and all their results. */
-	forget(keys: readonly number[]): void {
+	forget(now: number, keys: readonly number[]): Consequences {
+		const exponents = keys.flatMap((key) => [...this.knowledge.table.exponentsOf(key)]);
 		for (const key of keys) {
 			this.checks.forget(key);
 			this.postponed.cancel(key, this.knowledge.table.exponentsOf(key));
 			this.trust.forget(key);
 		}
 		this.knowledge.forget(keys);
-		this.disputes.endObsolete();
+		this.#review(now, exponents);
+		return this.#takeConsequences();
 	}
 
 	#journalOf(key: number): Journal {
@@ -490,9 +499,11 @@ export class Evidence {
 	restoreRecords(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
 		const records = { ...stored, rows: sharedRows(stored.rows) };
 		const newlyTrusted: number[] = [];
-		this.knowledge.addPacked(records, keyNumbers, (key, earlier, exponent) =>
-			newlyTrusted.push(...this.#addAgreements(key, earlier, exponent)),
-		);
+		this.#isReviewDeferred = true;
+		this.knowledge.addPacked(records, keyNumbers, (key, exponent, agrees, isUnanimous) => {
+			newlyTrusted.push(...this.#addAgreements(key, agrees, exponent));
+			if (!isUnanimous) this.#toReview.add(exponent);
+		});
 		for (const key of newlyTrusted) this.#onKeyTrusted(now, key, { isRestored: true });
 		const { rows } = records;
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
@@ -502,11 +513,26 @@ export class Evidence {
 			if (key === NOBODY || kind === FACTOR || this.trust.isRejected(key)) continue;
 			if (key === OWN && this.#contradictsItself(exponent)) this.restoredMistake = exponent;
 			const isClaim = key !== OWN && isPrimeEntry({ kind, high: rows[row + 3]!, low: rows[row + 4]! });
-			if (isClaim && this.#needsResidue(exponent)) this.checks.onPrimeClaimed(key, exponent);
+			if (isClaim && this.knowledge.needsResidue(exponent)) this.checks.onPrimeClaimed(key, exponent);
 			this.#awaitTrust(now, key, exponent);
 		}
 		// No test has started yet, so the consequences can be discarded.
 		this.#takeConsequences();
+	}
+
+	/** Call this once all stored results are added. `unwritten`: those that are not in a batch yet. */
+	finishRestoring(now: number, unwritten: readonly ResultRecord[]): Consequences {
+		this.#isReviewDeferred = true;
+		for (const { exponent } of this.disputes.all) this.#toReview.add(exponent);
+		for (const record of unwritten) this.#addOwnResult(now, record);
+		this.#isReviewDeferred = false;
+		this.#review(now, []);
+		this.postponed.deleteIf((exponent) => this.isResolved(exponent));
+		this.checks.limitRestoredPause(now);
+		// A prime that was found together with a mistake under an earlier key has not been reported.
+		for (const { exponent } of unwritten.filter(claimsPrime))
+			this.#consequences.primes.push({ exponent, isFound: false });
+		return this.#takeConsequences();
 	}
 }
 

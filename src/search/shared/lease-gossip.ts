@@ -20,7 +20,7 @@ interface Dependencies extends Pick<PartDependencies, "ask" | "emit" | "hasBeenO
 	 */
 	readonly accept: (now: number, lease: SignedLease) => Journal | undefined;
 	readonly leases: Pick<Leases, "active" | "latestOf">;
-	readonly own: Pick<OwnBlocks, "lease">;
+	readonly own: Pick<OwnBlocks, "lease" | "until">;
 }
 
 /**
@@ -89,12 +89,12 @@ export class LeaseGossip {
 	 * Sends this node's lease to a new partner, and all others too if they fit into one message or
 	 * the partner knows too few.
 	 */
-	welcome(partner: Partner, partnerLeaseCount: number): void {
+	welcome(now: number, partner: Partner, partnerLeaseCount: number): void {
 		const { own, leases } = this.#dependencies;
 		const needsAll =
 			this.#leaseCount <= MAX_LEASES_PER_MESSAGE || partnerLeaseCount < ENOUGH_KNOWN_FRACTION * this.#leaseCount;
 		const others = needsAll ? [...leases.active].flatMap((key) => leases.latestOf(key) ?? []) : [];
-		this.#send([partner], own.lease === null ? others : [own.lease, ...others]);
+		this.#send([partner], own.lease === null || now >= own.until ? others : [own.lease, ...others]);
 	}
 
 	forget(keyNumber: number): void {

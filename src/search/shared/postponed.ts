@@ -22,18 +22,22 @@ const MAX_STORED = 256;
 export class Postponed {
 	readonly #secondsPerTest: (exponent: number) => number;
 	readonly #unixMs: (now: number) => number;
+	readonly #from: number;
 	/**
 	 * `until` is in Unix time, since it is stored. `endsAt` is on the clock of the inputs, in case
 	 * the other is set back.
 	 */
 	readonly #byExponent = new Map<number, { readonly key: number; until: number; readonly endsAt: number }>();
 	readonly #countByKey = new Map<number, number>();
-	/** The exponents in `toStore`. */
-	readonly #stored = new Set<number>();
+	/** The exponents of long tests, from the start of the range up. */
+	readonly #long = new Set<number>();
+	/** The lowest of them, until they change. */
+	#lowestLong: readonly number[] | null = null;
 	/** When the postponements of an earlier run end, by exponent. */
 	#restored = new Map<number, number>();
 
-	constructor({ secondsPerTest, unixMs }: Pick<PartDependencies, "secondsPerTest" | "unixMs">) {
+	constructor({ options, secondsPerTest, unixMs }: Pick<PartDependencies, "options" | "secondsPerTest" | "unixMs">) {
+		this.#from = options.from;
 		this.#unixMs = unixMs;
 		this.#secondsPerTest = secondsPerTest;
 	}
@@ -46,16 +50,19 @@ export class Postponed {
 		const seconds = this.#secondsPerTest(exponent);
 		const endsAt = now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds;
 		this.#byExponent.set(exponent, { key, until: this.#restored.get(exponent) ?? this.#unixMs(endsAt), endsAt });
-		const hasRoom = this.#stored.size + this.#restored.size < MAX_STORED;
-		if (this.#restored.delete(exponent) || (hasRoom && isLongTest(exponent, seconds))) this.#stored.add(exponent);
+		const isLong = this.#restored.delete(exponent) || isLongTest(exponent, seconds);
+		if (!isLong || exponent < this.#from) return;
+		this.#long.add(exponent);
+		this.#lowestLong = null;
 	}
 
 	/**
-	 * The first postponements of long tests. If each restart began them again, a machine that is off
-	 * at night would never run these tests.
+	 * The postponements of the lowest long tests. If each restart began them again, a machine that is
+	 * off at night would never run these tests.
 	 */
 	get toStore(): Postponement[] {
-		return [...this.#stored].map((exponent) => ({
+		this.#lowestLong ??= [...this.#long].sort((a, b) => a - b).slice(0, MAX_STORED);
+		return this.#lowestLong.map((exponent) => ({
 			exponent,
 			until: Math.max(0, this.#byExponent.get(exponent)!.until),
 		}));
@@ -77,7 +84,11 @@ export class Postponed {
 
 	delete(exponent: number): void {
 		this.#byExponent.delete(exponent);
-		this.#stored.delete(exponent);
+		if (this.#long.delete(exponent)) this.#lowestLong = null;
+	}
+
+	deleteIf(predicate: (exponent: number) => boolean): void {
+		for (const exponent of this.#byExponent.keys()) if (predicate(exponent)) this.delete(exponent);
 	}
 
 	/**

@@ -80,8 +80,10 @@ export class ProofFetcher {
 	 * wanted.
 	 */
 	restore(downloads: readonly PartialDownload[], isWanted: (hash: string) => boolean): void {
-		for (const { hash, bytes } of downloads) this.#keep(hash, bytes);
-		for (const { hash } of downloads) if (!isWanted(hash)) this.discard(hash);
+		for (const { hash, bytes } of downloads) {
+			if (isWanted(hash)) this.#keep(hash, bytes);
+			else this.#dependencies.emit({ type: "drop-proof", hash });
+		}
 	}
 
 	start(now: number, proof: PublishedProof): void {

@@ -84,15 +84,17 @@ export class ProofOffers {
 
 	/**
 	 * That of a trusted key, or else any. Among them, the oldest whose download has failed least
-	 * often: anybody can offer a file that does not exist. If `now` is given, the offers that wait
-	 * for a retry come last.
+	 * often: anybody can offer a file that does not exist. Offers that others have checked come
+	 * later, and if `now` is given, those that wait for a retry come last.
 	 */
 	best(exponent: number, now = Number.POSITIVE_INFINITY): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
 		const offers = this.#offersOf(exponent).filter(({ journal }) => !trust.isRejected(journal.number));
 		offers.sort((a, b) => a.failedDownloads - b.failedDownloads);
 		const rankOf = (offer: Offer): number =>
-			2 * Number(awaitsRetry(now, offer)) + Number(!trust.isTrusted(offer.journal.number));
+			4 * Number(awaitsRetry(now, offer)) +
+			2 * Number(offer.turnAt === "never") +
+			Number(!trust.isTrusted(offer.journal.number));
 		return offers.sort((a, b) => rankOf(a) - rankOf(b))[0];
 	}
 

@@ -6,6 +6,7 @@
 // the engine check it. It starts in one of two ways. Either it is this node's turn
 // (proof-turns.ts), or checks.ts wants the exponent tested again, and checking a proof is cheaper.
 // evidence.ts draws the conclusions from the verdict.
+import { dropOldest } from "../../common/drop-oldest.ts";
 import type { Entry } from "../knowledge/table.ts";
 import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
@@ -100,11 +101,13 @@ export class Proofs {
 			this.#offers.needsCheck(offer) ? "open" : "checked",
 		);
 		for (const offer of this.#offers.toKeep(open)) this.#add(offer);
-		this.fetcher.restore(downloads, (hash) => [...this.#offers.all].some((offer) => offer.hash === hash));
 		// The latest of the others may still decide a dispute.
 		checked.sort((a, b) => b.offeredAt - a.offeredAt);
 		for (const offer of checked.slice(0, MAX_OFFERS - this.#offers.all.size).toReversed())
 			this.#add({ ...offer, turnAt: "never" });
+		const { disputes } = this.#dependencies.evidence;
+		const wanted = [...this.#offers.all].filter(({ exponent, turnAt }) => turnAt !== "never" || disputes.has(exponent));
+		this.fetcher.restore(downloads, (hash) => wanted.some((offer) => offer.hash === hash));
 	}
 
 	/** Applies a notice from a new batch, whose results must be known already. */
@@ -146,7 +149,8 @@ export class Proofs {
 	}
 
 	addOwnProof(now: number, exponent: number, { hash }: Proof): void {
-		if (this.#ownProofs.size < MAX_OFFERS) this.#ownProofs.set(exponent, { hash, madeAt: now });
+		this.#ownProofs.set(exponent, { hash, madeAt: now });
+		dropOldest(this.#ownProofs, MAX_OFFERS);
 	}
 
 	/**
@@ -156,7 +160,10 @@ export class Proofs {
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
-		this.#jobs.set(exponent, { reason, started: this.#jobs.get(exponent)?.started ?? null });
+		const job = this.#jobs.get(exponent);
+		// The other reasons can end at another key's will, and they return by themselves.
+		const isDoubleCheck = job?.reason === "double-check";
+		this.#jobs.set(exponent, { reason: isDoubleCheck ? job.reason : reason, started: job?.started ?? null });
 		return true;
 	}
 
@@ -324,7 +331,8 @@ export class Proofs {
 		const { reason, started } = this.#jobs.get(exponent)!;
 		const offer = started!;
 		offer.turnAt = now + Math.min(RETRY.firstMs * 2 ** offer.failedDownloads, RETRY.maxMs);
-		offer.failedDownloads++;
+		// An attempt without any partner says nothing about the file.
+		if (this.#hasPartners || offer.failedDownloads === 0) offer.failedDownloads++;
 		const isOld = unixMs(now) - offer.offeredAt >= LOST.ms + LOST.tests * 1_000 * secondsPerTest(exponent);
 		const isLost = isOld && offer.failedDownloads >= LOST.downloads;
 		if (reason === "turn") return isLost ? this.#drop(offer) : this.#endJob(exponent);

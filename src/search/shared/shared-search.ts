@@ -324,7 +324,7 @@ export class SharedSearch {
 				if (journals.partners.active().length === 0) this.#onlineSince = now;
 				journals.onHave(now, from, message.data);
 				if (!isNewPartner) return;
-				scheduler.gossip.welcome(from, message.data.leases ?? 0);
+				scheduler.gossip.welcome(now, from, message.data.leases ?? 0);
 				return proofs.onNewPartner(now);
 			}
 			case "WANT":
@@ -351,7 +351,16 @@ export class SharedSearch {
 		if (!this.mistakes.isFound) proofs.onTick(now);
 		if (this.options.workers > 0) evidence.storeTrust();
 		evidence.disputes.queueChecks(now);
+		this.#decideDisputesByProofs();
 		this.#agenda.store(now, { isUrgent: false });
+	}
+
+	/** The check of a proof needs no worker, so it does not wait for the end of a long test. */
+	#decideDisputesByProofs(): void {
+		const { evidence, proofs, tests } = this;
+		for (const { exponent, reason } of evidence.checks.queued)
+			if (reason === "dispute" && !tests.has(exponent) && proofs.checkInsteadOfTest(exponent, reason))
+				evidence.checks.cancel(exponent, reason);
 	}
 
 	// Start-up
@@ -369,7 +378,7 @@ export class SharedSearch {
 		this.#startUp = null;
 		this.#isLoaded = true;
 		this.#nextTickAt = now;
-		this.#apply(now, this.evidence.addOwnResults(now, recordsOf({ records: startUp.restored.unwritten })));
+		this.#apply(now, this.evidence.finishRestoring(now, recordsOf({ records: startUp.restored.unwritten })));
 		startUp.finish(now);
 		if (this.evidence.restoredMistake !== null) this.#onMistake(now, this.evidence.restoredMistake);
 	}
@@ -436,7 +445,7 @@ export class SharedSearch {
 			const isDone = state === "factored" ? this.#isLong(exponent) : reason === "double-check" && isProved;
 			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
-			return { exponent, reason, kind: evidence.kindToCheck(exponent) };
+			return { exponent, reason, kind: evidence.kindToCheck(exponent, reason) };
 		}
 		return undefined;
 	}
@@ -587,7 +596,7 @@ export class SharedSearch {
 
 	#onJournalsDeleted(journals: readonly Journal[]): void {
 		const numbers = journals.map(({ number }) => number);
-		this.evidence.forget(numbers);
+		const consequences = this.evidence.forget(this.#now, numbers);
 		this.proofs.forget(journals);
 		for (const number of numbers) {
 			this.scheduler.leases.forget(number);
@@ -595,5 +604,6 @@ export class SharedSearch {
 			this.scheduler.reservations.forget(number);
 			this.finders.forget(number);
 		}
+		this.#apply(this.#now, consequences);
 	}
 }

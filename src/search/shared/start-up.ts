@@ -57,14 +57,12 @@ export class StartUp {
 
 	/** Call this once all results are known. */
 	finish(now: number): void {
-		const { evidence, journals, options, proofs, scheduler, small } = this.#dependencies;
+		const { journals, options, proofs, scheduler, small } = this.#dependencies;
 		const { lease } = this.restored;
 		journals.start(now);
-		evidence.disputes.endObsolete();
-		evidence.checks.limitRestoredPause(now);
 		const notices = this.#noticesInOrder();
 		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
-		proofs.restore(now, options.workers > 0 ? notices : [], this.downloads);
+		if (options.workers > 0) proofs.restore(now, notices, this.downloads);
 		// Renewing the lease before the small exponents are done would make the next start skip them.
 		if (lease !== null && options.workers > 0) scheduler.restore(now, small.isDone ? lease : { ...lease, cells: [] });
 		scheduler.begun.update(now);

@@ -1,5 +1,6 @@
 // The stored form of the agenda (agenda.ts). Later versions may add fields, but must still read
 // these.
+import type { DisputeKind } from "../knowledge/evaluation.ts";
 import type { ResidueRecord } from "../record.ts";
 
 export interface StoredAgenda {
@@ -68,11 +69,7 @@ export interface BegunTest extends Test {
 
 export interface Dispute {
 	readonly exponent: number;
-	/**
-	 * untrusted: the key of the new result is not trusted, or none of its opponents is. The other
-	 * kinds say how many trusted keys are involved.
-	 */
-	readonly kind: "untrusted" | "two-trusted" | "many-trusted";
+	readonly kind: DisputeKind;
 	readonly since: number;
 }
 

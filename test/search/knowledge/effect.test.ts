@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Effect, DUPLICATE } from "../../../src/search/knowledge/evaluation.ts";
+import { DUPLICATE, type Effect } from "../../../src/search/knowledge/evaluation.ts";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import type { ResultRecord } from "../../../src/search/record.ts";
 
@@ -27,17 +27,20 @@ function proved(res64: string): ResultRecord {
  * others are not. 1 is the node's own key.
  */
 function after(...records: readonly (readonly [key: number, record: ResultRecord])[]): {
-	readonly effect: Effect;
+	readonly effect: Effect & { readonly dispute: string | null; readonly wrongKeys: readonly number[] };
 	readonly state: string;
 } {
 	const knowledge = new Knowledge({ evaluator: { ownKey: 1, isShortTest: () => true } });
 	for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
 	let effect = DUPLICATE;
 	for (const [key, record] of records) effect = knowledge.add(key, record);
-	return { effect, state: knowledge.state(P) };
+	return {
+		effect: { ...effect, dispute: knowledge.dispute(P), wrongKeys: knowledge.wrongKeys(P) },
+		state: knowledge.state(P),
+	};
 }
 
-const none = { agrees: [], contradicts: [], wrongKeys: [] };
+const none = { agrees: [], dispute: null, wrongKeys: [] };
 
 describe("a new record", () => {
 	it("resolves the exponent only if its key is trusted", () => {
@@ -69,22 +72,22 @@ describe("a new record", () => {
 	it("causes a dispute if it contradicts another one, until a third agrees with the node's own test", () => {
 		expect(after([1, ll(RIGHT)], [2, ll(WRONG)])).toEqual({
 			state: "disputed",
-			effect: { ...none, type: "compared", contradicts: [1] },
+			effect: { ...none, type: "compared", dispute: "two-trusted" },
 		});
 		expect(after([1, ll(RIGHT)], [2, ll(WRONG)], [3, ll(RIGHT)])).toEqual({
 			state: "double-checked",
-			effect: { type: "compared", agrees: [1], contradicts: [2], wrongKeys: [2] },
+			effect: { type: "compared", agrees: [1], dispute: "many-trusted", wrongKeys: [2] },
 		});
 	});
 
-	it("reports each wrong key once, even if that key is untrusted", () => {
+	it("can be wrong even if its key is untrusted", () => {
 		const disputed = [
 			[1, ll(RIGHT)],
 			[2, ll(WRONG)],
 			[3, ll(RIGHT)],
 		] as const;
-		expect(after(...disputed, [4, ll(RIGHT)]).effect.wrongKeys).toEqual([]);
-		expect(after(...disputed, [6, ll(OTHER)]).effect.wrongKeys).toEqual([6]);
+		expect(after(...disputed, [4, ll(RIGHT)]).effect.wrongKeys).toEqual([2]);
+		expect(after(...disputed, [6, ll(OTHER)]).effect.wrongKeys).toEqual([2, 6]);
 	});
 
 	it("leaves the exponent disputed if two keys contradict two others, until a third joins one side", () => {
@@ -98,6 +101,13 @@ describe("a new record", () => {
 		expect(after(...tie, [5, ll(RIGHT)])).toMatchObject({ state: "double-checked", effect: { wrongKeys: [2, 4] } });
 	});
 
+	it("of another kind of test does not make a dispute one among many keys", () => {
+		expect(after([2, ll(RIGHT)], [3, ll(WRONG)], [4, prp(OTHER)]).effect.dispute).toBe("two-trusted");
+		expect(after([2, ll(ZERO)], [3, prp(OTHER)], [4, prp(OTHER)]).effect.dispute).toBe("many-trusted");
+		expect(after([2, ll(RIGHT)], [3, ll(RIGHT)], [6, ll(WRONG)]).effect.dispute).toBe("untrusted");
+		expect(after([6, ll(RIGHT)], [6, ll(WRONG)]).effect.dispute).toBeNull();
+	});
+
 	it("does not confirm another record of the same key", () => {
 		expect(after([1, ll(RIGHT)], [1, ll(WRONG)]).state).toBe("disputed");
 		expect(after([1, ll(RIGHT)], [1, prp(RIGHT)]).state).toBe("tested");
@@ -107,7 +117,7 @@ describe("a new record", () => {
 		expect(after([1, ll(RIGHT)], [2, prp(RIGHT)])).toEqual({ state: "tested", effect: { type: "first", ...none } });
 		expect(after([1, ll(ZERO)], [2, prp(RIGHT)])).toMatchObject({
 			state: "disputed",
-			effect: { contradicts: [1], wrongKeys: [] },
+			effect: { dispute: "two-trusted", wrongKeys: [] },
 		});
 		expect(after([2, ll(ZERO)], [1, prp(RIGHT)], [3, prp(RIGHT)])).toMatchObject({
 			state: "double-checked",
@@ -120,7 +130,7 @@ describe("a new record", () => {
 		expect(after([1, FACTOR], [2, FACTOR]).effect.type).toBe("irrelevant");
 		expect(after([1, ll(ZERO)], [2, FACTOR])).toMatchObject({
 			state: "factored",
-			effect: { contradicts: [1], wrongKeys: [1] },
+			effect: { dispute: null, wrongKeys: [1] },
 		});
 		expect(after([1, FACTOR], [2, ll(ZERO)])).toMatchObject({
 			state: "factored",
@@ -143,9 +153,8 @@ describe("a new record", () => {
 		knowledge.add(2, ll(WRONG));
 		knowledge.add(6, ll(RIGHT));
 		expect(knowledge.state(P)).toBe("disputed");
-		expect(knowledge.setTrusted(6, true)).toEqual([2]);
-		expect(knowledge.state(P)).toBe("double-checked");
-		expect(knowledge.setTrusted(2, false)).toEqual([2]);
+		knowledge.setTrusted(6, true);
+		expect([knowledge.state(P), knowledge.wrongKeys(P)]).toEqual(["double-checked", [2]]);
 	});
 
 	it("is not stored if its key already has two other residues for the exponent", () => {
@@ -161,8 +170,8 @@ describe("a node for which a test is short", () => {
 	const evaluated = (...records: readonly (readonly [key: number, res64: string])[]): unknown => {
 		const knowledge = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => true } });
 		for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
-		const effects = records.map(([key, res64]) => knowledge.add(key, ll(res64)));
-		return [knowledge.state(P), effects.at(-1)?.wrongKeys];
+		for (const [key, res64] of records) knowledge.add(key, ll(res64));
+		return [knowledge.state(P), knowledge.wrongKeys(P)];
 	};
 
 	it("rejects a key only if its own test and another key contradict it", () => {
@@ -183,8 +192,8 @@ describe("a node for which a test would take long", () => {
 	): readonly [string, unknown] => {
 		const knowledge = new Knowledge({ evaluator: { ownKey: OWN, isShortTest: () => false } });
 		for (let key = 1; key <= 5; key++) knowledge.setTrusted(key, true);
-		const effects = records.map(([key, record]) => knowledge.add(key, record));
-		return [knowledge.state(P), effects.at(-1)?.wrongKeys];
+		for (const [key, record] of records) knowledge.add(key, record);
+		return [knowledge.state(P), knowledge.wrongKeys(P)];
 	};
 
 	it("regards agreeing results as one test, unless one of the keys has checked a proof", () => {

@@ -758,3 +758,44 @@ it("a reservation holds again when the result that had resolved its exponent pro
 	node.pass(MINUTE);
 	expect([node.core.isResolved(A), node.tests]).toEqual([false, []]);
 });
+
+it("a test that was left to another key is reserved again when that key gives it up", () => {
+	const node = new ScriptedNode({ secondsPerTest: 32_000 });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	node.pass(SECOND);
+	const exponent = node.tests[0]!;
+	node.progress.set(exponent, 0.4);
+	node.pass(2 * SECOND);
+	ann.publish([exponent, "A", 500_000]);
+	node.pass(2 * SECOND);
+	expect(node.tests).not.toContain(exponent);
+	ann.publish([exponent, "A"]);
+	node.pass(MINUTE);
+	bob.publish([exponent, "A", 0]);
+	node.finish();
+	expect(node.tests).toEqual([exponent]);
+});
+
+it("a node with a lost agenda reserves a save that has to wait for a worker", () => {
+	const node = new ScriptedNode({ secondsPerTest: 32_000, loadsLate: true });
+	const saves = [0.9, 0.8].map((done, index) => ({ exponent: OPEN[10 * index]!, done }));
+	node.feed({ type: "files-found", saves, downloads: [] });
+	node.load();
+	node.pass(MINUTE);
+	expect(node.shared.reservations.map(({ done }) => done)).toEqual([0.9, 0.8]);
+});
+
+it("a test that has to start again after a failure gives way to a key that is really further", () => {
+	const node = new ScriptedNode({ secondsPerTest: 32_000 });
+	const ann = node.trusted("ann");
+	node.pass(SECOND);
+	const exponent = node.tests[0]!;
+	node.progress.set(exponent, 0.9);
+	node.pass(2 * SECOND);
+	node.fail();
+	node.progress.set(exponent, 0.01);
+	node.pass(MINUTE);
+	ann.publish([exponent, "A", 800_000]);
+	node.pass(2 * SECOND);
+	expect(node.tests).not.toContain(exponent);
+});

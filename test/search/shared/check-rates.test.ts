@@ -1,6 +1,5 @@
 // Tests which results of other keys a node tests again, how often, and in which order.
 import { describe, expect, it } from "vitest";
-import { exponentsToEvict } from "../../../src/search/shared/checks.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import {
 	checked,
@@ -243,12 +242,6 @@ describe("a claimed prime", () => {
 	});
 });
 
-it("a queue of over 4,096 exponents loses its highest 256", () => {
-	const queue = new Set(times(4_096, (index) => index));
-	expect(exponentsToEvict(queue)).toEqual([]);
-	expect(exponentsToEvict(queue.add(4_096))).toEqual(times(256, (index) => 4_096 - index));
-});
-
 it("after 4 double checks in a row a node runs one test of its own, if it has any", () => {
 	const node = new ScriptedNode({ from: OPEN[50]!, to: OPEN[50]!, doubleCheck: 1, searches: false });
 	node.trusted("ann").publish(...results(0, 10));
@@ -372,4 +365,33 @@ it.for([0, 256])("a node remembers a double check in a restart while %i checks f
 	hunter.publish(ll(A, WRONG));
 	node.restart();
 	expect(finishAll(node, 5)).toContain(A);
+});
+
+it("a newcomer repeats only a few results of a journal's history, not 1 in 20", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 / 20 });
+	let draws = 0;
+	node.random = () => (++draws * 0.618_034) % 1;
+	const history = openFrom(10_000, 2_000);
+	const ann = node.author("ann");
+	for (let at = 0; at < history.length; at += 50) ann.sign(history.slice(at, at + 50).map((each) => ll(each)));
+	node.jump(DAY);
+	for (const exponent of history.slice(0, 3)) node.learn(exponent);
+	ann.deliver();
+	node.pass(10 * SECOND);
+	expect(ann.status).toMatchObject({ trust: "trusted", records: 2_000 });
+	while (node.tests.length > 0) node.finish();
+	expect(node.core.status().checksDone).toBeLessThan(10);
+});
+
+it("the check of an untrusted key has the kind of that key's test", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const exponents = OPEN.slice(0, 6);
+	node.trusted("ann").publish(...exponents.map((each) => ll(each)));
+	const newcomer = node.author("newcomer");
+	newcomer.publish(...exponents.map((each) => prp(each)));
+	for (let step = 0; step < 60; step++) {
+		node.pass(10 * SECOND);
+		if (node.tests.length > 0) node.finish();
+	}
+	expect([newcomer.trust, node.core.status().checksDone]).toEqual(["trusted", 3]);
 });

@@ -75,3 +75,11 @@ test("claimed primes of a rejected key are not tested", () => {
 	checks.forget(UNTRUSTED);
 	expect(checks.next(0)).toBeUndefined();
 });
+
+test("a queue of over 4,096 exponents loses its highest 256", () => {
+	const checks = newChecks();
+	for (let exponent = 4_095; exponent >= 0; exponent--) checks.add(exponent, "double-check");
+	expect(checks.queued).toHaveLength(4_096);
+	checks.add(4_096, "double-check");
+	expect([3_840, 3_841].map((exponent) => checks.isQueued(exponent, "double-check"))).toEqual([true, false]);
+});

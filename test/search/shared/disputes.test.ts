@@ -423,3 +423,76 @@ it("a number with a small factor is not shown as a prime, whatever a trusted key
 	node.trusted("eve").publish(ll(exponent, PRIME_RESIDUE));
 	expect(node.core.countStates([exponent, exponent + 1])).toMatchObject([{ primes: 0, open: 0 }]);
 });
+
+it("a restart keeps a dispute while 256 disputes far ahead wait", () => {
+	const far = openFrom(100_000_000, 256);
+	const secondsPerTest = (exponent: number): number => (exponent > 1_000_000 ? 1e6 : 10);
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest });
+	node.author("x").publish(...far.map((each) => ll(each)));
+	node.author("y").publish(...far.map((each) => ll(each, WRONG)));
+	node.learn(OPEN[0]!, WRONG);
+	node.author("honest").publish(ll(OPEN[0]!));
+	node.restart();
+	node.pass(10 * MINUTE);
+	expect(node.tests).toEqual([OPEN[0]]);
+});
+
+it("4,100 disputes among strangers do not end one among trusted keys", () => {
+	const count = 4_100;
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, bob, eve] = ["ann", "bob", "eve"].map((name) => node.trusted(name));
+	const low = openFrom(10_000, count);
+	for (let at = 0; at < count; at += 500) {
+		node.author("x").publish(...low.slice(at, at + 500).map((each) => ll(each)));
+		node.author("y").publish(...low.slice(at, at + 500).map((each) => ll(each, WRONG)));
+	}
+	bob!.publish(ll(OPEN[0]!, WRONG));
+	eve!.publish(ll(OPEN[0]!, WRONG));
+	ann!.publish(ll(OPEN[0]!));
+	node.author("y").publish([4_099, "X"], ...openFrom(5_100, 300).map((each) => ll(each, WRONG)));
+	node.author("x").publish(...openFrom(5_100, 300).map((each) => ll(each)));
+	node.author("y").publish(LIE);
+	for (let step = 0; step < 60; step++) {
+		node.pass(10 * SECOND);
+		if (node.tests.length > 0) node.finish();
+	}
+	expect([bob!.trust, eve!.trust]).toEqual(["rejected", "rejected"]);
+});
+
+it("a key is rejected once its only ally is, without a second test", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, bob, eve] = ["ann", "bob", "eve"].map((name) => node.trusted(name));
+	bob!.publish(ll(OPEN[0]!, WRONG));
+	eve!.publish(ll(OPEN[0]!, WRONG));
+	ann!.publish(ll(OPEN[0]!));
+	node.pass(SECOND);
+	node.finish(OPEN[0]);
+	bob!.publish(LIE);
+	expect(eve!.trust).toBe("rejected");
+});
+
+it.for([false, true])("a dispute that a factor has ended holds up no other (crash: %s)", (isCrash) => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
+	const [exponent, other] = FACTORABLE as [number, number];
+	node.learn(exponent);
+	node.author("x").publish(ll(exponent, WRONG));
+	node.pass(10 * SECOND);
+	node.author("y").publish(ll(other));
+	node.pass(10 * MINUTE);
+	node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
+	node.restart({ isCrash });
+	node.author("z").publish(ll(other, WRONG));
+	node.pass(HOUR);
+	expect(node.tests).toEqual([other]);
+});
+
+it("a disagreement becomes a dispute when the factor that covered it no longer counts", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [exponent] = FACTORABLE as [number];
+	node.author("x").publish(factor(exponent));
+	node.trusted("eve").publish(ll(exponent, WRONG));
+	node.author("honest").publish(ll(exponent));
+	node.author("x").publish(LIE);
+	node.pass(10 * MINUTE);
+	expect(node.tests).toEqual([exponent]);
+});

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { SignedLease } from "../../../src/search/payloads.ts";
 import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, OPEN, type Peer, times } from "../../node/scripted-peers.ts";
+import { LIE, OPEN, type Peer, prp, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const leasesAt = (peer: Peer): SignedLease[] => peer.got("LEASE").flatMap(({ data }) => data);
@@ -165,4 +165,17 @@ it("two copies of a lease that are verified at the same time count once", () => 
 	node.release();
 	node.pass(SECOND);
 	expect(leasesAt(first)).toEqual([]);
+});
+
+it("a node that runs a long check does not send new partners its expired lease", () => {
+	const node = new ScriptedNode({ secondsPerTest: 120, doubleCheck: 1 });
+	const ann = node.trusted("ann");
+	node.pass(SECOND);
+	ann.publish(prp(OPEN[100]!));
+	node.finish();
+	expect(node.tests).toEqual([OPEN[100]]);
+	node.pass(100 * SECOND);
+	expect(node.blocks).toEqual([]);
+	const leases = node.partner().got("LEASE");
+	expect(leases.flatMap(({ data }) => data.flatMap(({ cells }) => cells))).toEqual([]);
 });

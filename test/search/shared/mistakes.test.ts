@@ -121,3 +121,20 @@ it("a factor that shows the node's prime to be wrong is published under its next
 	node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
 	expect([node.events("own-mistake").length, node.database.state.unwritten]).toEqual([1, [factor(exponent)]]);
 });
+
+it("what a retired key has checked does not make a wrong residue of the next key count as reproduced", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [exponent, other] = OPEN as [number, number];
+	const [honest, eve] = [node.author("honest"), node.trusted("eve")];
+	honest.publish(ll(exponent));
+	node.learn(exponent);
+	node.learn(other, WRONG);
+	node.pass(10 * SECOND);
+	node.learn(other);
+	node.restart({ from: exponent, to: exponent });
+	node.msUntil(() => node.tests.length > 0, 10 * MINUTE);
+	node.finish(exponent, { res64: WRONG });
+	node.pass(10 * SECOND);
+	eve.publish(ll(exponent, WRONG));
+	expect(honest.trust).not.toBe("rejected");
+});

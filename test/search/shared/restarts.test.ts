@@ -174,3 +174,12 @@ it.for([false, true])("a copy of a wrong own residue rejects nobody (arrives whi
 	honest.publish(ll(A));
 	expect(honest.trust).toBe("trusted");
 });
+
+it("restarts do not prolong a postponement after 256 residues far ahead", () => {
+	const node = new ScriptedNode({ from: OPEN[0]!, secondsPerTest: 120, searches: false });
+	node.author("x").publish(...openFrom(100_000_000, 256).map((each) => ll(each, WRONG)), ll(OPEN[0]!, WRONG));
+	node.restart({ afterMs: 100 * DAY });
+	node.search();
+	const tested = Array.from({ length: 20 }, () => (node.pass(SECOND), node.finish()));
+	expect(tested).toContain(OPEN[0]);
+});

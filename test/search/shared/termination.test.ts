@@ -1,7 +1,8 @@
 // Tests when a node may exit at the end of its range.
 import { expect, it } from "vitest";
 import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, OPEN, PRIME_RESIDUE } from "../../node/scripted-peers.ts";
+import { LIE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B] = OPEN as [number, number];
 
@@ -113,4 +114,25 @@ it("a node without workers does not report a range of small exponents as settled
 	const node = new ScriptedNode({ from: 2, to: 1_000, workers: 0 });
 	node.pass(SECOND);
 	expect(node.events("range-settled")).toEqual([]);
+});
+
+it("a node stays for its last proof, however many of its earlier ones are unchecked", () => {
+	const node = new ScriptedNode({ from: 4_096, to: 24_000, secondsPerTest: 1 });
+	node.partner();
+	node.pass(SECOND);
+	const finish = (): number =>
+		node.finish(node.tests[0], { kind: "PRP", res64: WRONG, proof: { power: 5, bytes: 1_000, hash: keyOf("proof") } });
+	for (let count = 0; count < 1_024; count++) {
+		node.msUntil(() => node.tests.length > 0);
+		finish();
+	}
+	node.pass(2 * MINUTE);
+	while (node.msUntil(() => node.tests.length > 0, node.shared.frontier === null ? 0 : MINUTE) < Infinity) finish();
+	node.carrier.send("WANT", [[node.key, 1, 1]]);
+	node.pass(SECOND);
+	const own = node.stores("batches").at(-1)!.change.batches!.at(-1)!;
+	node.carrier.have({ heads: [[node.key, own.batch.seq, own.hash.slice(0, 6)]] });
+	node.pass(10 * SECOND);
+	expect(node.shared.frontier).toBeNull();
+	expect(node.core.isDone).toBe(false);
 });

@@ -327,3 +327,13 @@ it("an idle node does not wait for a key with two results after it has confirmed
 	node.pass(2 * SECOND);
 	expect(node.tests).toHaveLength(1);
 });
+
+it("an untrusted key's results cancel no test if it is rejected by the batch that makes it trusted", () => {
+	const node = new ScriptedNode({ from: OPEN[0]!, to: OPEN[0]!, secondsPerTest: 1e5 });
+	const own = [5_009, 5_023, 5_059];
+	for (const exponent of own) node.learn(exponent);
+	node.pass(10 * SECOND);
+	node.progress.set(OPEN[0]!, 0.9);
+	node.author("x").publish(ll(OPEN[0]!, WRONG), ...own.map((each) => ll(each)), LIE);
+	expect([node.of("cancel"), node.events("test-given-up")]).toEqual([[], []]);
+});
