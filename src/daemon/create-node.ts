@@ -52,11 +52,12 @@ export interface Resources {
 	readonly database: NodeDatabase;
 	readonly identity: Identity;
 	/**
-	 * Two pools of compute processes, so that checking peers' primes and proofs need not wait for the
-	 * long tests of our own search.
+	 * Separate pools of compute processes for the search, for peers' claims of primes and for their
+	 * proofs, so that none waits for another.
 	 */
 	readonly searchEngine: Engine;
 	readonly checkEngine: Engine;
+	readonly proofEngine: Engine;
 	/**
 	 * The library for the distributed hash table (DHT) in which nodes find each other over the
 	 * internet; null without --join.
@@ -69,7 +70,7 @@ export interface Resources {
 export type DaemonNode = ReturnType<typeof createNode>;
 
 export function createNode(config: NodeConfig, id: number, resources: Resources, isStopping: () => boolean) {
-	const { database, identity, searchEngine, checkEngine, respond } = resources;
+	const { database, identity, searchEngine, checkEngine, proofEngine, respond } = resources;
 	const clock = new SystemClock();
 	const recorder = new EventRecorder(resources.log, clock.now);
 	recorder.messageLog.restore(database.restored.primes, unixSeconds(clock.now()));
@@ -164,7 +165,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		workers: config.workers,
 		onPlan: (plan) => recorder.write("proof-planned", plan),
 		maxBytes: config["proof-disk"] * 2 ** 30,
-		engine: checkEngine,
+		engine: proofEngine,
 		feed,
 		onFailure: (error) => logFailure("proof-failed", { reason: error.message }),
 	});
@@ -239,8 +240,11 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			"drop-proof": ({ hash }) => proofs.drop(hash),
 		},
 	});
-	const engines = [searchEngine, checkEngine];
-	const workDone = () => ({ tests: tests.testsDone, squarings: searchEngine.squarings() + checkEngine.squarings() });
+	const engines = [searchEngine, checkEngine, proofEngine];
+	const workDone = () => ({
+		tests: tests.testsDone,
+		squarings: engines.reduce((sum, engine) => sum + engine.squarings(), 0),
+	});
 	return {
 		core,
 		driver,

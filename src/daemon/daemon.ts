@@ -15,6 +15,7 @@ import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { openIdentity } from "../storage/identity.ts";
 import { openNodeDatabase } from "../storage/node-database.ts";
+import { StorageError } from "../storage/types.ts";
 import { addressWarnings } from "./address-warnings.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
 import { HttpServers } from "./http-servers.ts";
@@ -48,7 +49,18 @@ export type Daemon = Awaited<ReturnType<typeof startNode>>;
  * Resolves once the node listens and has loaded its stored results. Rejects if it cannot listen, or
  * cannot use its data folder.
  */
-export async function startDaemon(given: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
+export async function startDaemon(config: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
+	try {
+		return await openAndStart(config, dependencies);
+	} catch (error) {
+		// Damage in an earlier batch shows only when the results are loaded. It is marked by now, so
+		// that opening the database again replaces it.
+		if (!(error instanceof StorageError) || error.code !== "damaged") throw error;
+		return openAndStart(config, dependencies);
+	}
+}
+
+async function openAndStart(given: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
 	const { log, respond } = dependencies;
 	const dht = given.join === null ? null : await loadDht();
 	const folder = nodeFolder(given);
@@ -65,17 +77,13 @@ export async function startDaemon(given: NodeConfig, dependencies: Dependencies)
 		const onReady = (report: object): void => log.debug(report, LOG_LINES.kernels.text);
 		const saves = { dataDir: folder, saveEverySeconds: SAVE_INTERVAL_SECONDS };
 		const searchEngine = await createEngine({ ...limits, ...saves, keepsTrying: true, onLog, onReady });
-		// Two workers, so that a peer's claim of a prime need not wait for the check of a proof. They
-		// exit soon when idle, because claims are rare.
-		const checkEngine = await createEngine({
-			workers: 2,
-			threads: 1,
-			nice,
-			idleSeconds: 2,
-			dataDir: join(folder, "claims"),
-			onLog,
-		});
-		return await startNode(config, dependencies, { log, database, identity, searchEngine, checkEngine, dht, respond });
+		// Checks are rare, so their processes exit soon when idle. That of a claim takes a minute at
+		// most, and is not throttled.
+		const checks = { threads: 1, nice, kernel, idleSeconds: 2, dataDir: join(folder, "claims"), onLog };
+		const checkEngine = await createEngine({ ...checks, workers: 1 });
+		const proofEngine = await createEngine({ ...checks, workers: 2, throttle });
+		const engines = { searchEngine, checkEngine, proofEngine };
+		return await startNode(config, dependencies, { log, database, identity, ...engines, dht, respond });
 	} catch (error) {
 		await database.close();
 		throw error;
@@ -99,7 +107,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	dependencies.setNodeId(id);
 	let stopping: Promise<void> | null = null;
 	const node = createNode(config, id, resources, () => stopping !== null);
-	const { core, driver, transport, database, recorder } = node;
+	const { core, driver, transport, recorder } = node;
 	const httpServers = new HttpServers(config, node);
 	const timers: NodeJS.Timeout[] = [];
 	const stop = (): Promise<void> => {
@@ -110,28 +118,20 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 
 	const address = await transport.listen();
 	const view = createView(config, node, { name, id, port: config.port, key, version: VERSION }, dependencies.linesLost);
-	const httpUrl = await httpServers.open({ id, name }, view, createControl(node)).catch(async (error: unknown) => {
+	try {
+		const httpUrl = await httpServers.open({ id, name }, view, createControl(node));
+		const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
+		recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
+		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
+		if (!isLoopback(address.host) && config["network-key"] === null)
+			recorder.write("open-to-all", { host: address.host, hint });
+		for (const warning of await addressWarnings(config, address.host))
+			recorder.write("not-reachable", { hint: warning });
+		await load(config, node, resources);
+	} catch (error) {
 		await stop();
 		throw error;
-	});
-	const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
-	recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
-	const hint = "everybody who can reach this port can join; use --network-key to prevent that";
-	if (!isLoopback(address.host) && config["network-key"] === null)
-		recorder.write("open-to-all", { host: address.host, hint });
-	for (const warning of await addressWarnings(config, address.host)) recorder.write("not-reachable", { hint: warning });
-
-	// Join the network right away. A shared search begins with the input "loaded", after the stored
-	// results and any imported GIMPS lists are read.
-	driver.feed({ type: "start", restored: restoreCore(database.restored, key) });
-	transport.join();
-	await node.lists.read();
-	await database.records((records) => driver.feed({ type: "restored-records", records }));
-	if (config.search === "shared") {
-		const saves = await resources.searchEngine.savedTests();
-		driver.feed({ type: "files-found", saves, downloads: node.proofs.interrupted });
 	}
-	driver.feed({ type: "loaded" });
 	void node.lists.watch();
 
 	const sampleSpeed = (): void => recorder.searchRate.sample(node.clock.now(), node.workDone());
@@ -146,9 +146,9 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		status: () => view.state(),
 		/**
 		 * Resolves when the search has finished its range and, if it is shared, has waited up to a
-		 * minute for its peers (search/shared/termination.ts).
+		 * minute for its peers (search/shared/termination.ts). Its results must be stored.
 		 */
-		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS, timers),
+		done: () => waitUntil(() => core.isDone && !driver.isStorageFailing, DONE_DELAY_MS, timers),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => waitUntil(() => core.needsNewKey, 0, timers),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
@@ -173,6 +173,26 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		 */
 		stop,
 	};
+}
+
+/**
+ * Joins the network right away. A shared search begins with the input "loaded", after the stored
+ * results and any imported GIMPS lists are read.
+ */
+async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngine }: Resources): Promise<void> {
+	const { core, database, driver } = node;
+	driver.feed({ type: "start", restored: restoreCore(database.restored, identity.publicKey) });
+	node.transport.join();
+	await node.lists.read();
+	await database.records((records) => driver.feed({ type: "restored-records", records }));
+	if (config.search === "shared") {
+		// A crash may have left the last save of a stored result. It would answer a second test, so
+		// that a wrong residue would confirm itself.
+		for (const { exponent } of await searchEngine.savedTests())
+			if (core.isCompositeHere(exponent)) await searchEngine.forgetFinishedTests(exponent);
+		driver.feed({ type: "files-found", saves: await searchEngine.savedTests(), downloads: node.proofs.interrupted });
+	}
+	driver.feed({ type: "loaded" });
 }
 
 /** The core stores its last results when it receives "stop", so the database is closed last. */

@@ -163,31 +163,31 @@ export class EngineAdapter {
 	async #runSearchTest(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<void> {
 		const { searchEngine, proofs, feed, onResidue, onFailure } = this.#dependencies;
 		const { exponent } = test;
+		let result: TestResult;
+		let proof: Proof | undefined;
 		try {
 			// Assigned before the first await, so that a claim of the same exponent can wait for this
 			// result.
 			test.result = this.#compute(test, kind, isConfirmation);
-			const result = await test.result;
-			this.#failurePause.onResult();
-			this.testsDone++;
-			const proof =
-				"proof" in result && result.proof !== undefined
-					? await proofs.addOwn(result.proof, result.prime ? exponent : undefined)
-					: undefined;
-			const outcome = outcomeOf(result, proof);
-			if (outcome.kind !== "factor") onResidue(exponent, outcome);
-			// The result of a cancelled test is not published, so no node will ask for its proof.
-			if (!this.#removeIfCurrent(test)) return proof && proofs.drop(proof.hash);
-			const hasLeftFiles = proof !== undefined || searchEngine.resumableKinds(exponent).length > 0;
-			// The second run of a prime needs the save of the first.
-			if (hasLeftFiles && !result.prime) this.#answered.add(exponent);
-			feed({ type: "tested", exponent, outcome });
+			result = await test.result;
+			if ("proof" in result && result.proof !== undefined)
+				proof = await proofs.addOwn(result.proof, result.prime ? exponent : undefined);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
 			if (this.#searchTests.get(exponent) !== test) return;
 			onFailure("search-failed", error);
-			this.#answerFailure(test);
+			return this.#answerFailure(test);
 		}
+		this.#failurePause.onResult();
+		this.testsDone++;
+		const outcome = outcomeOf(result, proof);
+		if (outcome.kind !== "factor") onResidue(exponent, outcome);
+		// The result of a cancelled test is not published, so no node will ask for its proof.
+		if (!this.#removeIfCurrent(test)) return proof && proofs.drop(proof.hash);
+		const hasLeftFiles = proof !== undefined || searchEngine.resumableKinds(exponent).length > 0;
+		// The second run of a prime needs the save of the first.
+		if (hasLeftFiles && !result.prime) this.#answered.add(exponent);
+		feed({ type: "tested", exponent, outcome });
 	}
 
 	#answerFailure(test: SearchTest): void {

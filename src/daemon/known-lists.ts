@@ -45,6 +45,7 @@ export class KnownLists {
 	counts: ReturnType<KnownStore["counts"]> | null = null;
 	/** The newest list that read() has seen. Lists are numbered in the order of their import. */
 	#lastListId = 0;
+	#lastError = "";
 	#isStopped = false;
 
 	constructor(options: KnownListsOptions) {
@@ -55,7 +56,7 @@ export class KnownLists {
 	async watch(): Promise<void> {
 		while (!this.#isStopped) {
 			await this.read();
-			await this.#publish().catch(this.#options.onFailure);
+			await this.#publish().catch((error: Error) => this.#onFailure(error));
 			await sleep(POLL_INTERVAL_MS, undefined, { ref: false });
 		}
 	}
@@ -68,6 +69,7 @@ export class KnownLists {
 		try {
 			const { "data-dir": dataDir, from, to } = this.#options.config;
 			const end = to ?? Number.MAX_SAFE_INTEGER;
+			if (this.#store?.isDeleted === true) this.#forgetLists();
 			if (this.#isStopped || (this.#store === null && !KnownStore.existsIn(dataDir))) return;
 			this.#store ??= new KnownStore(dataDir);
 			const { latestImport } = this.#store;
@@ -85,8 +87,16 @@ export class KnownLists {
 			this.#lastListId = latestImport;
 			this.counts = this.#store.counts(from, end);
 		} catch (error) {
-			this.#options.onFailure(error as Error);
+			this.#onFailure(error as Error);
 		}
+	}
+
+	#forgetLists(): void {
+		this.#store?.close();
+		this.#store = null;
+		this.#composites = new Uint32Array();
+		this.#lastListId = 0;
+		this.counts = null;
 	}
 
 	stop(): void {
@@ -111,7 +121,7 @@ export class KnownLists {
 	 * (bound `b1`); undefined if no list reports any such work.
 	 */
 	triedElsewhere(exponent: number): ReportedWork | undefined {
-		const work = this.#store?.reported(exponent);
+		const work = this.#reported(exponent);
 		return work !== undefined && work.bits + work.b1 > 0 ? work : undefined;
 	}
 
@@ -120,9 +130,26 @@ export class KnownLists {
 	 * residue for this kind of test.
 	 */
 	agreesWith(exponent: number, { kind, res64 }: ResidueOutcome): boolean | null {
-		const { ll, prp } = this.#store?.reported(exponent) ?? {};
+		const { ll, prp } = this.#reported(exponent) ?? {};
 		const known = kind === "LL" ? ll : prp;
 		return known == null ? null : known === res64;
+	}
+
+	/** The lists are only hints, so damage in them must not fail a test. */
+	#reported(exponent: number): ReportedWork | undefined {
+		try {
+			return this.#store?.reported(exponent);
+		} catch (error) {
+			this.#onFailure(error as Error);
+			return undefined;
+		}
+	}
+
+	/** Reports an error unless it is the previous one again. */
+	#onFailure({ message }: Error): void {
+		const remedy = "delete known.sqlite and import the lists again";
+		if (message !== this.#lastError) this.#options.onFailure(new Error(`${message}; if this lasts, ${remedy}`));
+		this.#lastError = message;
 	}
 
 	/**

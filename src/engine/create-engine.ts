@@ -193,6 +193,10 @@ class Pool {
 	 */
 	#workerFor(job: Job): Worker | undefined {
 		const workers = [...this.#workers].toSorted((a, b) => a.jobs.size - b.jobs.size);
+		// An aborted job for the same exponent is still writing the save from which this one resumes.
+		const isSaving = ({ order, signal }: Job): boolean =>
+			signal?.aborted === true && describeSubject(order) === describeSubject(job.order);
+		if (workers.some(({ jobs }) => jobs.values().some(isSaving))) return undefined;
 		if (workers[0]?.jobs.size === 0) return workers[0];
 		if (this.#workers.size < this.#options.workers && this.#pause === undefined) return this.#startWorker();
 		if (!this.#isShort(job)) return undefined;

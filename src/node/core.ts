@@ -5,11 +5,14 @@
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
 import type { SoloInput, SoloOutput, SoloSearch } from "../search/alone.ts";
+import { isPrimeEntry } from "../search/knowledge/evaluation.ts";
 import type { Column } from "../search/knowledge/exponent-states.ts";
+import { isByProof } from "../search/knowledge/table.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { SharedInput, SharedOutput } from "../search/shared/events.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
 import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
+import { OWN } from "../search/shared/trust.ts";
 import type { Input, Output, RestoredCore } from "./events.ts";
 import { type CoreStatus, protocolStatus } from "./status.ts";
 
@@ -90,6 +93,12 @@ export class Core {
 	/** Whether further imported factors may be published now. False unless the search is shared. */
 	get hasRoomForListedFactors(): boolean {
 		return this.#shared?.hasRoomForListedFactors === true;
+	}
+
+	/** Whether the shared search has a result of this node that shows the number to be composite. */
+	isCompositeHere(exponent: number): boolean {
+		const results = this.#shared?.evidence.knowledge.table.of(exponent) ?? [];
+		return results.some((entry) => entry.key === OWN && !isByProof(entry) && !isPrimeEntry(entry));
 	}
 
 	/** Whether the running test of this exponent repeats one of another node. */

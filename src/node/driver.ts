@@ -109,6 +109,10 @@ export class Driver {
 		this.#handlers = { ...connections, ...signatures, ...engine, ...proofs } as AnyHandlers;
 	}
 
+	get isStorageFailing(): boolean {
+		return this.#isFailing;
+	}
+
 	feed(input: Input): void {
 		if (this.#isStopped) return;
 		const { clock } = this.#dependencies;

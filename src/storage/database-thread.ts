@@ -120,4 +120,6 @@ function handleError(folder: string, error: unknown): Reply {
 	return { type: "error", code, message };
 }
 
-if (parentPort !== null) serveDatabase(workerData as string, parentPort);
+// A program may import this file in a worker thread of its own.
+const { databaseFolder } = (workerData ?? {}) as { readonly databaseFolder?: string };
+if (parentPort !== null && databaseFolder !== undefined) serveDatabase(databaseFolder, parentPort);

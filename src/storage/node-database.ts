@@ -37,7 +37,7 @@ export async function openNodeDatabase({ folder, onReport, hasThread = true }: O
 			"a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v",
 		);
 	const lock = lockFolder(folder);
-	const thread = hasThread ? new Worker(THREAD, { workerData: folder }) : await serveInThisThread(folder);
+	const thread = hasThread ? startThread(folder) : await serveInThisThread(folder);
 	try {
 		const [reply] = (await once(thread as Worker, "message")) as [Reply];
 		if (reply.type === "error") throw new StorageError(reply.code, reply.message);
@@ -48,6 +48,12 @@ export async function openNodeDatabase({ folder, onReport, hasThread = true }: O
 		await shutDown(thread, lock);
 		throw error;
 	}
+}
+
+function startThread(databaseFolder: string): Worker {
+	// A thread inherits Node's options, but refuses the one that describes a program given with -e.
+	const hasInputType = process.execArgv.some((option) => option.startsWith("--input-type"));
+	return new Worker(THREAD, { workerData: { databaseFolder }, ...(hasInputType && { execArgv: [] }) });
 }
 
 async function serveInThisThread(folder: string): Promise<MessagePort> {

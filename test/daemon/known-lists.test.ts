@@ -1,5 +1,5 @@
 // How a running node uses imported lists of factors and tests.
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -36,6 +36,10 @@ async function importList(facts: readonly Fact[]): Promise<void> {
 	store.close();
 }
 
+function rethrow(error: Error): void {
+	throw error;
+}
+
 /**
  * Opens the imported lists for a node. `published` collects the exponents whose factors were passed
  * to the search.
@@ -43,14 +47,11 @@ async function importList(facts: readonly Fact[]): Promise<void> {
 function openLists(
 	key: string,
 	isResolved = (_exponent: number) => false,
-	{ from = 20_000, hasRoom = (): boolean => true } = {},
+	{ from = 20_000, hasRoom = (): boolean => true, onFailure = rethrow } = {},
 ): { readonly lists: KnownLists; readonly published: number[] } {
 	const published: number[] = [];
 	const feed = (input: Input): void =>
 		void (input.type === "factors-listed" && published.push(...input.factors.map(({ exponent }) => exponent)));
-	const rethrow = (error: Error): never => {
-		throw error;
-	};
 	const lists = new KnownLists({
 		config: { "data-dir": dataDir, from, to: 20_050 },
 		key,
@@ -58,7 +59,7 @@ function openLists(
 		unpublishedRecords: () => 0,
 		isResolved,
 		feed,
-		onFailure: rethrow,
+		onFailure,
 	});
 	opened.push(lists);
 	return { lists, published };
@@ -125,4 +126,20 @@ it("publishes the factors from its own range up first, and the others once the j
 	const second = openLists("A", (exponent) => first.published.includes(exponent), { from: 20_029 });
 	void second.lists.watch();
 	await expect.poll(() => second.published).toEqual([20_021]);
+});
+
+it("reports a damaged page once, fails no test for it, and uses the lists that replace the file", async () => {
+	await importList([BOUNDS]);
+	const path = join(dataDir, "known.sqlite");
+	// The third page of 4 KiB has the table "known".
+	writeFileSync(path, readFileSync(path).fill(0xff, 8_192, 8_200));
+	const errors: string[] = [];
+	const { lists } = openLists("A", undefined, { onFailure: ({ message }) => void errors.push(message) });
+	await lists.read();
+	expect([lists.triedElsewhere(20_047), lists.triedElsewhere(20_047)]).toEqual([undefined, undefined]);
+	expect(errors).toEqual([expect.stringContaining("delete known.sqlite")]);
+	for (const suffix of ["", "-wal", "-shm"]) rmSync(path + suffix, { force: true });
+	await importList([TESTED]);
+	await lists.read();
+	expect(lists.isListedComposite(20_011)).toBe(true);
 });

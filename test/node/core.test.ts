@@ -347,3 +347,12 @@ it("a proof that was withheld on a second link is sent once that link replaces t
 	second.send("PING");
 	expect(second.got("PROOF")).toHaveLength(1);
 });
+
+it("a node knows whose last saves must not answer a second test: those of its own composites", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [own, others] = OPEN as [number, number];
+	for (const exponent of [own, 216_091]) node.learn(exponent);
+	node.trusted("ann").publish(ll(others));
+	node.restart();
+	expect([own, 216_091, others].map((exponent) => node.core.isCompositeHere(exponent))).toEqual([true, false, false]);
+});

@@ -118,7 +118,7 @@ export function createOrderRunner(
 	}
 
 	function finish(task: Task, report: Report): void {
-		if (report.type === "result") costs.recordResult(report.result);
+		if (report.type === "result") costs.recordResult(report.result, throttle / 100);
 		tasks.remove(task);
 		sendWithUsage(report);
 		// If the task was aborted, the priority was raised for its save.

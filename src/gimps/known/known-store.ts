@@ -2,7 +2,7 @@
 // tests. It is shared by all nodes that use the data folder, and they can read it even during an
 // import. Nodes publish the factors to the network, because division verifies them. The rest stays
 // on this machine.
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { StorageError } from "../../storage/types.ts";
@@ -60,6 +60,7 @@ export class KnownStore {
 	readonly #path: string;
 	readonly #database: DatabaseSync;
 	readonly #reported: StatementSync;
+	readonly #inode: bigint | undefined;
 
 	/**
 	 * Opens or creates the database in a data folder. Throws StorageError if it is damaged or was
@@ -74,6 +75,7 @@ export class KnownStore {
 			if (version > VERSION)
 				throw new StorageError("newer", `${this.#path} was made by a later version of this program`);
 			if (version === 0) this.#database.exec(`BEGIN IMMEDIATE; ${SCHEMA}; COMMIT`);
+			this.#inode = inodeOf(this.#path);
 			this.#reported = this.#database.prepare("SELECT bits, b1, b2, ll, prp FROM known WHERE exponent = ?");
 		} catch (error) {
 			throw toStorageError(error, this.#path);
@@ -82,6 +84,11 @@ export class KnownStore {
 
 	static existsIn(dataDir: string): boolean {
 		return existsSync(pathIn(dataDir));
+	}
+
+	/** Whether the open file was deleted. Another one may have taken its place. */
+	get isDeleted(): boolean {
+		return inodeOf(this.#path) !== this.#inode;
 	}
 
 	/**
@@ -202,4 +209,8 @@ export class KnownStore {
 
 function pathIn(dataDir: string): string {
 	return join(dataDir, "known.sqlite");
+}
+
+function inodeOf(path: string): bigint | undefined {
+	return statSync(path, { bigint: true, throwIfNoEntry: false })?.ino;
 }

@@ -465,3 +465,27 @@ function computeProcesses(): number[] {
 		return Number(parent) === process.pid && args.join(" ").includes("engine/process/compute") ? [Number(pid)] : [];
 	});
 }
+
+it("a test that is cancelled and requested again at once continues from where it was", { tags: "long" }, async () => {
+	const dataDir = await mkdtemp(join(tmpdir(), "gimps-pool-"));
+	const engine = await createEngine({ workers: 2, threads: 1, nice: 0, throttle: 30, dataDir });
+	const run = (exponent: number) => {
+		const abort = new AbortController();
+		const { promise, resolve } = Promise.withResolvers<{ iteration: number; resumedAt: number }>();
+		engine.test(exponent, { factorFirst: false, signal: abort.signal, onProgress: resolve }).catch(() => {});
+		return { abort, progress: promise };
+	};
+	try {
+		let tests = [1_000_003, 1_000_033].map(run);
+		for (let round = 0; round < 12; round++) {
+			const before = await Promise.all(tests.map(({ progress }) => progress));
+			for (const { abort } of tests) abort.abort();
+			tests = [1_000_003, 1_000_033].map(run);
+			for (const [i, { progress }] of tests.entries())
+				expect((await progress).resumedAt, `round ${round}`).toBeGreaterThanOrEqual(before[i]!.iteration);
+		}
+	} finally {
+		await engine.close();
+		await rm(dataDir, { recursive: true });
+	}
+});
