@@ -206,8 +206,6 @@ export class Core {
 			}
 			case "confirmed":
 				this.#toNode(now, { ...output, claimant: this.#shared?.evidence.claimantOf(output.exponent) });
-				// If the claimant has been rejected meanwhile, this was a find.
-				if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
 				break;
 			case "search-ended":
 			case "bad-signature":

@@ -28,14 +28,14 @@ interface Claim {
 	 * unverified: too large to test, and not on the list. remembered: not worth testing, and stored
 	 * only in case the search confirms it.
 	 */
-	readonly state: "waiting" | "testing" | "unverified" | "remembered";
+	readonly state: "waiting" | "unverified" | "remembered";
 }
 
 export class Claims {
 	readonly #dependencies: Dependencies;
 	readonly #byExponent = new Map<number, Claim>();
-	/** The exponents of the claims that were cleared while they were being tested. */
-	readonly forgottenTests = new Set<number>();
+	/** The exponent whose test has not been answered yet, even if its claim was cleared. */
+	#testing: number | null = null;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -80,17 +80,15 @@ export class Claims {
 	 * "test it now"; tests run one at a time, smallest first.
 	 */
 	next(): { readonly exponent: number; readonly verdict: Verdict | null } | null {
-		let isTesting = false;
 		let smallest = Infinity;
 		for (const [exponent, { state }] of this.#byExponent) {
-			isTesting ||= state === "testing";
-			if (state !== "waiting" || !this.#isWorthTesting(exponent)) continue;
+			if (state !== "waiting" || exponent === this.#testing || !this.#isWorthTesting(exponent)) continue;
 			const verdict = this.#lookUp(exponent);
 			if (verdict !== null) return { exponent, verdict };
 			smallest = Math.min(smallest, exponent);
 		}
-		if (isTesting || smallest === Infinity) return null;
-		this.#byExponent.set(smallest, { ...this.#byExponent.get(smallest)!, state: "testing" });
+		if (this.#testing !== null || smallest === Infinity) return null;
+		this.#testing = smallest;
 		return { exponent: smallest, verdict: null };
 	}
 
@@ -101,6 +99,7 @@ export class Claims {
 	decide(exponent: number, verdict?: Verdict): Claim | undefined {
 		const claim = this.#byExponent.get(exponent);
 		this.#byExponent.delete(exponent);
+		if (verdict !== undefined && exponent === this.#testing) this.#testing = null;
 		if (claim !== undefined && verdict === "unverified")
 			this.#byExponent.set(exponent, { ...claim, state: "unverified" });
 		return claim;
@@ -113,7 +112,6 @@ export class Claims {
 	}
 
 	clear(): void {
-		for (const [exponent, { state }] of this.#byExponent) if (state === "testing") this.forgottenTests.add(exponent);
 		this.#byExponent.clear();
 	}
 

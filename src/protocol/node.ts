@@ -126,14 +126,13 @@ export class Node {
 			case "closed":
 				return this.links.onClosed(now, this.links.get(input.link), input.reason);
 			case "found":
-			case "confirmed":
 			case "verified":
-				// Confirming another key's prime sends nothing, and a restart or a reset must not lose it.
-				if (!awake && (input.type !== "confirmed" || input.claimant === undefined))
-					return void this.#postponed.push(input);
+				if (!awake) return void this.#postponed.push(input);
 				if (input.type === "verified") return this.#onSignatureVerified(now, input.id, input.isValid);
-				if (input.type === "confirmed") return this.#onConfirmed(now, input.exponent, input.claimant);
 				return this.#onFound(now, input.exponent, input.isOutOfOrder ?? false);
+			case "confirmed":
+				// This sends nothing, so it need not wait until the node is awake.
+				return this.#onConfirmed(now, input.exponent, input.claimant);
 			case "search-ended":
 			case "sleep":
 				return this.#toBase(now, input);
@@ -525,18 +524,14 @@ export class Node {
 	#onConfirmed(now: number, exponent: number, claimant: string | undefined): void {
 		const claim = this.#takeClaim(exponent);
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
-		// A reset has forgotten who announced the prime, which does not make it this node's find.
-		const isForgotten = claimant === undefined && this.claims.forgottenTests.has(exponent);
-		if (!isForgotten && !this.claims.knowsPrimeAbove(exponent)) {
-			// The PRIME may never come, but this is now the largest prime. Any real PRIME takes
-			// precedence over the substitute, which is unsigned and has a high id.
-			if (claimant === undefined) return this.#onFound(now, exponent, /* isOutOfOrder */ true);
+		// The PRIME may never come, but this is now the largest prime. Any real PRIME takes precedence
+		// over the substitute, which is unsigned and has a high id.
+		if (claimant !== undefined && !this.claims.knowsPrimeAbove(exponent))
 			return this.#toBase(now, {
 				type: "verdict",
 				claim: substitutePrime(exponent, idOfKey(claimant)),
 				verdict: "prime",
 			});
-		}
 		this.base.primes.markVerified(exponent, /* isTested */ true);
 		this.base.primes.reported.add(exponent);
 		this.#emit(event("prime-confirmed", { exponent, finder: null }));

@@ -1,10 +1,10 @@
 // Tests that a prime is reported and credited to its finder, despite thieves and interruptions.
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { MAX_PENDING_SIGNATURES } from "../../src/protocol/limits.ts";
 import { base64Length } from "../../src/search/payloads.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "./scripted-node.ts";
-import { ll, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "./scripted-peers.ts";
+import { LIE, ll, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "./scripted-peers.ts";
 
 /**
  * Too large for a quick test, and above the range in which the list of known primes is complete.
@@ -97,13 +97,13 @@ for (const then of ["wake-up", "restart", "reset"] as const)
 		expect({ largest, unverified }).toEqual({ largest: { exponent: UNLISTED, finder: source.id }, unverified: [] });
 	});
 
-it("a node that is reset twice while it tests claims announces none of them as its own", () => {
+it("a node that is reset twice while it tests a claim starts no other, and does not announce it as its own", () => {
 	const p = 86_243;
 	const node = new ScriptedNode(NO_WORK);
 	node.partner().sendSigned(p, keyOf("finder"), { ttl: 2 });
 	node.feed({ type: "reset" });
 	node.connect().send("PRIME", 44_497);
-	expect(node.of("check")).toMatchObject([{ exponent: p }, { exponent: 44_497 }]);
+	expect(node.of("check")).toMatchObject([{ exponent: p }]);
 	node.feed({ type: "reset" });
 	node.learn(p, PRIME_RESIDUE);
 	expect(node.events("prime-found")).toEqual([]);
@@ -174,4 +174,55 @@ it("a factor that is too long for a record does not keep a node's other results 
 	const exponent = node.finish();
 	node.pass(10 * SECOND);
 	expect(node.published).toMatchObject([[exponent, "L", expect.any(String), 1]]);
+});
+
+describe.for([false, true])("a prime is announced (a larger one is known: %s)", (knowsLarger) => {
+	const PRIME = 86_243;
+	function start(options: object): ScriptedNode {
+		const node = new ScriptedNode(options);
+		if (!knowsLarger) return node;
+		node.carrier.sendSigned(110_503, keyOf("neighbour"));
+		node.learn(110_503);
+		return node;
+	}
+
+	it("if its only claimant was rejected", () => {
+		const node = start(NO_WORK);
+		node.author("eve").publish(ll(PRIME));
+		node.msUntil(() => node.tests.includes(PRIME));
+		node.author("eve").publish(LIE);
+		node.finish(PRIME);
+		expect(node.carrier.got("PRIME").map(({ data }) => data)).toContain(PRIME);
+	});
+
+	it("if the node finds it by correcting its own residue", () => {
+		const node = start({ from: PRIME, to: PRIME });
+		const ann = node.trusted("ann");
+		node.pass(0);
+		node.finish(PRIME, { res64: WRONG });
+		ann.publish(ll(PRIME, "00000000CAFEBABE"));
+		node.msUntil(() => node.tests.includes(PRIME), 5 * MINUTE);
+		node.finish(PRIME);
+		node.restart();
+		const peer = node.partner();
+		node.msUntil(() => node.tests.includes(PRIME), 5 * MINUTE);
+		node.finish(PRIME);
+		expect(peer.got("PRIME").map(({ data }) => data)).toContain(PRIME);
+	});
+});
+
+it.for(["own", "finder"])("a node that fetches its journal back announces only its own finds: %s", (finder) => {
+	const node = new ScriptedNode(NO_WORK);
+	node.author("own").publish(ll(86_243), [86_243, "C", keyOf(finder)]);
+	expect(node.events("prime-found")).toHaveLength(finder === "own" ? 1 : 0);
+});
+
+it("a reset during the second run does not announce the prime again", () => {
+	const node = new ScriptedNode({ from: 86_243, to: 86_243, secondsPerTest: 96 });
+	node.pass(0);
+	node.finish(86_243, { kind: "PRP", isUnconfirmed: true });
+	node.feed({ type: "reset" });
+	node.msUntil(() => node.tests.includes(86_243));
+	node.finish(86_243, { kind: "LL" });
+	expect(node.events("prime-found")).toHaveLength(1);
 });

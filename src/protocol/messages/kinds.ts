@@ -30,7 +30,7 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	LEASE: { rate: LEASE_RATE, waitsForRecords: true },
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
-	PIECE: { rate: PIECE_RATE, waitsForRecords: true },
+	PIECE: { rate: PIECE_RATE, waitsForRecords: false },
 	// A RESULT need not wait: it carries batches of signed results from the database, or two batches
 	// that prove a fork.
 	RESULT: { rate: null, waitsForRecords: false },

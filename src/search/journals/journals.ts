@@ -13,10 +13,13 @@ import type { Common, JournalsDependencies } from "./dependencies.ts";
 import { Fetcher } from "./fetcher.ts";
 import { forkBytes, ForkDetector } from "./fork-detector.ts";
 import { JournalTable } from "./journal-table.ts";
-import { Partners } from "./partners.ts";
+import { Partners, type PartnerState } from "./partners.ts";
 import { Recovery } from "./recovery.ts";
 import { Server } from "./server.ts";
 import { Writer } from "./writer.ts";
+
+/** After a suspension or a restart, a peer is normally linked again within this time. */
+const RECONNECT_MS = 10_000;
 
 export class Journals {
 	readonly #dependencies: JournalsDependencies;
@@ -30,6 +33,7 @@ export class Journals {
 	readonly fetcher: Fetcher;
 	readonly server: Server;
 	readonly recovery: Recovery;
+	#awaitedUntil = Number.NEGATIVE_INFINITY;
 
 	constructor(ownKey: string, dependencies: JournalsDependencies) {
 		this.#dependencies = dependencies;
@@ -69,14 +73,18 @@ export class Journals {
 	}
 
 	/**
-	 * Whether every partner has, or was sent, all batches of this node's journal. An equal checksum
-	 * of all trusted journals implies that.
+	 * Whether every partner has, or was sent, all batches of this node's journal. A partner whose
+	 * link has just ended gets the time to connect again, if there is no other.
 	 */
-	get isReplicated(): boolean {
+	isReplicated(now: number): boolean {
+		const partners = this.partners.active();
+		return partners.length > 0 ? partners.every((partner) => this.#hasOwnJournal(partner)) : now >= this.#awaitedUntil;
+	}
+
+	/** An equal checksum of all trusted journals implies that. */
+	#hasOwnJournal(partner: PartnerState): boolean {
 		const { own, checksum } = this.table;
-		return this.partners
-			.active()
-			.every((partner) => partner.checksum === checksum || partner.heads.get(own.key) >= own.seq);
+		return partner.checksum === checksum || partner.heads.get(own.key) >= own.seq;
 	}
 
 	/** Loads what the database holds. Call this before start(). */
@@ -123,6 +131,9 @@ export class Journals {
 	}
 
 	onUnlinked(now: number, link: number): void {
+		const partner = this.partners.get(link);
+		if (partner?.isActive === true && (this.writer.pendingCount > 0 || !this.#hasOwnJournal(partner)))
+			this.#awaitedUntil = now + RECONNECT_MS;
 		this.partners.remove(link);
 		this.server.onUnlinked(link);
 		this.fetcher.onUnlinked(now, link);

@@ -186,7 +186,7 @@ export class BegunTests {
 		if (entry.reason === "own-block" && this.#countedShare(entry) === 0) return void this.#entries.delete(exponent);
 		entry.isRunning = false;
 		const first = entry.firstFailure;
-		if (first === undefined || entry.done > first.done || now < first.at)
+		if (first === undefined || entry.done > first.done || entry.done < first.done / 2 || now < first.at)
 			entry.firstFailure = { at: now, done: entry.done };
 		const failingMs = now - entry.firstFailure!.at;
 		const workMs = 1_000 * this.#countedShare(entry) * this.#dependencies.secondsPerTest(exponent);
@@ -240,7 +240,8 @@ export class BegunTests {
 		for (const entry of this.#entries.values()) {
 			const { exponent, isRunning } = entry;
 			if (isRunning ? !tests.has(exponent) : !this.#isNeeded(entry)) {
-				if (entry.reason === "dispute") evidence.checks.shortenDisputePause(now, entry.done * secondsPerTest(exponent));
+				if (entry.reason === "dispute")
+					evidence.disputes.onTestCancelled(now, exponent, entry.done * secondsPerTest(exponent));
 				this.#reportIfWaiting(entry, "settled");
 				this.#entries.delete(exponent);
 			} else if (isRunning) entry.done = this.shareDone(exponent);
@@ -269,9 +270,10 @@ export class BegunTests {
 		if (reason === "own-block") {
 			// Such a test is not worth a result that the user has not asked for.
 			const isTrifling = this.#isOutsideRange(exponent) && 1_000 * secondsPerTest(exponent) < REMEMBER_AFTER_MS;
-			return !isTrifling && !evidence.isResolved(exponent);
+			return !isTrifling && evidence.needsTest(exponent);
 		}
 		if (evidence.knowledge.state(exponent) === "factored") return false;
+		if (reason === "double-check" && evidence.isProved(exponent)) return false;
 		// Untrusted keys can end their dispute at will, which must not cost the test of an open
 		// exponent.
 		if (reason === "dispute") return evidence.disputes.has(exponent) || !evidence.isResolved(exponent);

@@ -78,7 +78,7 @@ export class Checks {
 	#nextRoundAt: number | null = null;
 	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
 	/** The key whose results are in the queue "untrusted". */
-	#keyUnderCheck: number | null = null;
+	keyUnderCheck: number | null = null;
 	/**
 	 * Each check of an untrusted key replaces later double checks of about as much work, so that it
 	 * counts towards the share of repeated tests.
@@ -149,10 +149,14 @@ export class Checks {
 	 */
 	drawFromEarlierResults(exponents: readonly number[]): void {
 		const drawn = exponents.filter(() => this.#isDrawn());
-		const waiting = [...this.#queues.get("double-check")!].filter((exponent) => !this.isTooFarAhead(exponent));
-		const room = MAX_CHECKS_OF_EARLIER_RESULTS - waiting.length;
-		for (let count = Math.min(drawn.length, room); count > 0; count--)
-			this.#doubleCheck(drawn.splice(Math.floor(this.#dependencies.random() * drawn.length), 1)[0]!);
+		// Checks that are far ahead wait for long, and must not take the room of the others.
+		for (const isFar of [false, true]) {
+			const isAlike = (exponent: number): boolean => this.isTooFarAhead(exponent) === isFar;
+			const candidates = drawn.filter(isAlike);
+			const room = MAX_CHECKS_OF_EARLIER_RESULTS - [...this.#queues.get("double-check")!].filter(isAlike).length;
+			for (let count = Math.min(candidates.length, room); count > 0; count--)
+				this.#doubleCheck(candidates.splice(Math.floor(this.#dependencies.random() * candidates.length), 1)[0]!);
+		}
 	}
 
 	/** Every node draws independently, so the nodes share the probability. */
@@ -269,7 +273,7 @@ export class Checks {
 			this.#nextRoundAt = now + BATCH_INTERVAL_MS;
 			return;
 		}
-		this.#keyUnderCheck = key;
+		this.keyUnderCheck = key;
 		const { exponents } = this.#samples.get(key)!;
 		const confirmed = trust.confirmedExponents(key);
 		exponents.sort((a, b) => Number(confirmed.has(a)) - Number(confirmed.has(b)));
@@ -308,7 +312,7 @@ export class Checks {
 	/** Cancels the checks that were to find out whether the key can be trusted. */
 	stopSampling(key: number): void {
 		this.#samples.delete(key);
-		if (key === this.#keyUnderCheck) this.#queues.get("untrusted")!.clear();
+		if (key === this.keyUnderCheck) this.#queues.get("untrusted")!.clear();
 	}
 
 	/** Call this when the key is rejected or its journal is deleted. */

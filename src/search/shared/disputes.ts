@@ -7,19 +7,24 @@
 import { weight } from "../blocks.ts";
 import type { DisputeKind } from "../knowledge/evaluation.ts";
 import type { Knowledge } from "../knowledge/knowledge.ts";
-import { EVICTION_FRACTION, isLongTest } from "../limits.ts";
+import { EVICTION_FRACTION, isLongTest, LEASE_PROPAGATION_MS } from "../limits.ts";
 import type { Checks } from "./checks.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
 import type { Dispute } from "./stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
-interface Dependencies {
+interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "secondsPerTest"> {
 	readonly checks: Checks;
 	readonly knowledge: Pick<Knowledge, "records">;
 	readonly trust: Trust;
-	/** The other keys that are currently working. */
-	readonly activeKeys: () => Iterable<number>;
 	readonly keyHashOf: (key: number) => number;
-	readonly secondsPerTest: (exponent: number) => number;
+	readonly isReservedByOthers: (now: number, exponent: number) => boolean;
+}
+
+interface ProofChecks {
+	readonly isOffered: (exponent: number) => boolean;
+	/** Returns false if the proof cannot replace a test. */
+	readonly check: (exponent: number) => boolean;
 }
 
 const MAX_DISPUTES = 4_096;
@@ -34,6 +39,8 @@ const TIMEOUT_LONG_TESTS = 4;
 export class Disputes {
 	readonly #dependencies: Dependencies;
 	readonly #byExponent = new Map<number, Omit<Dispute, "exponent">>();
+	/** The exponent whose test has caused the current pause; unknown after a restart. */
+	#pausedFor: number | undefined;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -56,6 +63,10 @@ export class Disputes {
 		return this.#byExponent.has(exponent);
 	}
 
+	kindOf(exponent: number): DisputeKind | undefined {
+		return this.#byExponent.get(exponent)?.kind;
+	}
+
 	/** The most important first: those near the search, then those among trusted keys. */
 	get all(): Dispute[] {
 		const ranked = [...this.#byExponent].map(([exponent, dispute]) => ({
@@ -72,38 +83,60 @@ export class Disputes {
 	}
 
 	/**
-	 * Queues a check for each dispute that this node has to decide now, but one rate-limited at most.
+	 * Starts a check for each dispute that this node has to decide now. That of a proof needs neither
+	 * a worker nor a pause. Of the tests, one rate-limited at most is queued.
 	 */
-	queueChecks(now: number): void {
+	queueChecks(now: number, proofs?: ProofChecks): void {
 		const { checks } = this.#dependencies;
-		const near = [...this.#byExponent.keys()].filter((exponent) => !checks.isTooFarAhead(exponent));
+		const toTest: number[] = [];
+		for (const exponent of this.#byExponent.keys()) {
+			if (checks.isTooFarAhead(exponent)) continue;
+			if (proofs?.isOffered(exponent) === true && this.isDue(now, exponent) && proofs.check(exponent))
+				checks.cancel(exponent, "dispute");
+			else toTest.push(exponent);
+		}
 		const isQueued = (exponent: number): boolean => checks.isQueued(exponent, "dispute");
+		for (const exponent of toTest.filter(isQueued)) if (!this.isDue(now, exponent)) checks.cancel(exponent, "dispute");
 		let isBlocked =
-			now < checks.pausedUntil.dispute || near.some((each) => this.#isRateLimited(each) && isQueued(each));
-		for (const exponent of near) {
-			if ((isBlocked && this.#isRateLimited(exponent)) || isQueued(exponent) || !this.#isDue(now, exponent)) continue;
+			now < checks.pausedUntil.dispute || toTest.some((each) => this.isRateLimited(each) && isQueued(each));
+		for (const exponent of toTest) {
+			if ((isBlocked && this.isRateLimited(exponent)) || isQueued(exponent) || !this.isDue(now, exponent)) continue;
 			checks.add(exponent, "dispute");
-			isBlocked ||= this.#isRateLimited(exponent);
+			isBlocked ||= this.isRateLimited(exponent);
 		}
 	}
 
-	/** The check of the dispute has started as a test. The check of a proof needs no pause. */
 	onTestStarted(now: number, exponent: number): void {
-		if (this.#isRateLimited(exponent)) this.#dependencies.checks.pauseAfter(now, "dispute", exponent);
+		if (!this.isRateLimited(exponent)) return;
+		this.#dependencies.checks.pauseAfter(now, "dispute", exponent);
+		this.#pausedFor = exponent;
+	}
+
+	/** A test that ends early causes only the pause that its work so far would. */
+	onTestCancelled(now: number, exponent: number, seconds: number): void {
+		if (exponent === (this.#pausedFor ?? exponent)) this.#dependencies.checks.shortenDisputePause(now, seconds);
 	}
 
 	/** The other two kinds are cheap to provoke, or cost every node a test. */
-	#isRateLimited(exponent: number): boolean {
-		return this.#byExponent.get(exponent)?.kind !== "two-trusted";
+	isRateLimited(exponent: number): boolean {
+		return this.kindOf(exponent) !== "two-trusted";
 	}
 
-	#isDue(now: number, exponent: number): boolean {
-		const { kind, since } = this.#byExponent.get(exponent)!;
-		const seconds = this.#dependencies.secondsPerTest(exponent);
-		const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
+	/** Whether this node has to decide the dispute now. That may change while its check waits. */
+	isDue(now: number, exponent: number): boolean {
+		const { activeKeys, hasBeenOnline, isReservedByOthers, secondsPerTest, trust } = this.#dependencies;
+		const dispute = this.#byExponent.get(exponent);
+		if (dispute === undefined) return false;
+		const seconds = secondsPerTest(exponent);
+		const isLong = isLongTest(exponent, seconds);
+		const timeoutMs = TIMEOUT_MS + (isLong ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
 		// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among
 		// many trusted keys by its own check. A time in the future comes from a clock that was wrong.
-		return kind === "many-trusted" || Math.abs(now - since) >= timeoutMs || this.#isResponsible(exponent);
+		if (dispute.kind === "many-trusted" || Math.abs(now - dispute.since) >= timeoutMs) return true;
+		// The responsible node may be switched off, or its lease may not have arrived yet.
+		if (isLong && isReservedByOthers(now, exponent)) return false;
+		const knowsLeases = !isLong || hasBeenOnline(now, LEASE_PROPAGATION_MS);
+		return this.#isResponsible(exponent, knowsLeases ? activeKeys() : trust.trustedKeys);
 	}
 
 	/**
@@ -111,14 +144,14 @@ export class Disputes {
 	 * weight is responsible (rendezvous hashing). So is this node if a trusted key has repeated its
 	 * residue: that may be a copy, so only a second test lets it reject anybody.
 	 */
-	#isResponsible(exponent: number): boolean {
-		const { activeKeys, keyHashOf, knowledge, trust } = this.#dependencies;
+	#isResponsible(exponent: number, workingKeys: Iterable<number>): boolean {
+		const { keyHashOf, knowledge, trust } = this.#dependencies;
 		const records = knowledge.records(exponent);
 		const own = records.find(({ key }) => key === OWN);
 		if (own !== undefined)
 			return records.some(({ key, res64 }) => key !== OWN && res64 === own.res64 && trust.isTrusted(key));
 		const involved = new Set(records.map(({ key }) => key));
-		const others = [...activeKeys()].filter((key) => !involved.has(key) && trust.isTrusted(key));
+		const others = [...workingKeys].filter((key) => !involved.has(key) && trust.isTrusted(key));
 		return others.every((key) => weight(keyHashOf(key), exponent) < weight(keyHashOf(OWN), exponent));
 	}
 }

@@ -21,6 +21,7 @@ import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import {
 	FACTOR,
+	findersIn,
 	isResidueOfPrime,
 	PACKED_NUMBERS,
 	packRecord,
@@ -34,12 +35,13 @@ import { event, type Journal, type TestKind } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { Postponed } from "./postponed.ts";
 import { RepeatedTests } from "./repeated-tests.ts";
-import type { CheckReason } from "./stored-agenda.ts";
+import type { CheckReason, Test } from "./stored-agenda.ts";
 import { OWN, Trust } from "./trust.ts";
 
-interface Dependencies extends Omit<PartDependencies, "ask" | "hasBeenOnline" | "hash" | "shareDone" | "sign"> {
+interface Dependencies extends Omit<PartDependencies, "ask" | "hash" | "shareDone" | "sign"> {
 	/** Whether this node has given up the key after a mistake. */
 	readonly isRetired: (key: number) => boolean;
+	readonly isReservedByOthers: (now: number, exponent: number) => boolean;
 }
 
 /** The nodes that were online when an older batch was written have drawn its double checks. */
@@ -54,7 +56,7 @@ export class Consequences {
 	readonly trusted: number[] = [];
 	readonly rejected: number[] = [];
 	/**
-	 * Primes that this node has verified. isFound: the test was not the check of another key's claim.
+	 * Primes that this node has verified. isFound: it is to announce the prime as its own find.
 	 */
 	readonly primes: { readonly exponent: number; readonly isFound: boolean }[] = [];
 	/**
@@ -90,7 +92,7 @@ export class Evidence {
 	#isReviewDeferred = false;
 
 	constructor(dependencies: Dependencies) {
-		const { activeKeys, isListedComposite, isRetired, options, secondsPerTest } = dependencies;
+		const { isListedComposite, isRetired, options, secondsPerTest } = dependencies;
 		const { from, to, doubleCheck } = options;
 		this.#dependencies = dependencies;
 		const evaluator = {
@@ -113,11 +115,10 @@ export class Evidence {
 		});
 		const { checks, knowledge, trust } = this;
 		this.disputes = new Disputes({
+			...dependencies,
 			checks,
 			knowledge,
 			trust,
-			activeKeys,
-			secondsPerTest,
 			keyHashOf: (key) => this.#journalOf(key).keyHash,
 		});
 	}
@@ -135,6 +136,17 @@ export class Evidence {
 	isResolved(exponent: number): boolean {
 		const state = this.knowledge.state(exponent);
 		return state !== "open" && state !== "disputed";
+	}
+
+	/** Each node decides a dispute among many trusted keys itself, even if they have a majority. */
+	needsTest(exponent: number): boolean {
+		return !this.isResolved(exponent) || this.disputes.kindOf(exponent) === "many-trusted";
+	}
+
+	/** Whether a trusted key has checked the proof of a long test. */
+	isProved(exponent: number): boolean {
+		const isLong = 1_000 * this.#dependencies.secondsPerTest(exponent) > MAX_TRUST_CHECK_MS;
+		return isLong && this.knowledge.state(exponent) === "double-checked";
 	}
 
 	/** Another key that calls the exponent a prime and is not rejected, preferably a trusted one. */
@@ -161,7 +173,7 @@ export class Evidence {
 		const contradicted = kinds.find(differsAmong(trusted)) ?? kinds.find(differsAmong(records));
 		if (contradicted !== undefined) return contradicted;
 		if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
-		const checked = reason === "untrusted" ? records.filter(({ key }) => this.trust.isUntrusted(key)) : trusted;
+		const checked = reason === "untrusted" ? records.filter(({ key }) => key === this.checks.keyUnderCheck) : trusted;
 		return kinds.find((kind) => checked.some((record) => record.kind === kind && record.key !== OWN)) ?? kinds[0];
 	}
 
@@ -177,10 +189,16 @@ export class Evidence {
 			event("page-taken", { key, seq: batch.seq, written: batch.time, records: records.length, squarings }),
 		);
 		const isOld = this.#dependencies.unixMs(now) - 1_000 * batch.time > MAX_NEW_BATCH_AGE_MS;
+		const added: number[] = [];
 		for (const record of records)
-			if (!this.trust.isRejected(number)) this.#addFetchedResult(now, number, record, isOld);
-		if (isOld && number !== OWN && this.trust.isTrusted(number))
-			this.#drawFromEarlierResults(records.map(({ exponent }) => exponent));
+			if (!this.trust.isRejected(number) && this.#addFetchedResult(now, number, record, isOld))
+				added.push(record.exponent);
+		if (isOld && number !== OWN && this.trust.isTrusted(number)) this.#drawFromEarlierResults(added);
+		// After a lost database, the node's own statement tells which of its primes it had found.
+		for (const { exponent } of number === OWN ? records.filter(claimsPrime) : []) {
+			const statement = batch.records.map(findersIn).find((each) => each?.exponent === exponent);
+			this.#consequences.primes.push({ exponent, isFound: statement?.keys[0] === key });
+		}
 		return this.#takeConsequences();
 	}
 
@@ -195,18 +213,19 @@ export class Evidence {
 
 	/**
 	 * Adds the result of a test of this node, and publishes it if it is new. `reason` is why the test
-	 * was run.
+	 * was run; "claim" if the protocol ran it for a peer's PRIME.
 	 */
 	onTested(
 		now: number,
 		result: ResultRecord & { readonly proof?: Proof },
-		reason: CheckReason | "own-block",
+		reason: Test["reason"] | "claim",
 	): Consequences {
 		const { journals, options, secondsPerTest } = this.#dependencies;
 		const { exponent, proof } = result;
 		// Anybody can write the residue of a prime into a journal, so that takes nothing from a node
 		// that came to the exponent in its own search.
-		const isFound = reason === "own-block" || (reason !== "prime" && this.claimantOf(exponent) === undefined);
+		const isAnnounced = reason === "claim" || reason === "confirmation";
+		const isFound = reason === "own-block" || (!isAnnounced && this.claimantOf(exponent) === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
 		if (isRepeated) this.#onRepeated(now, result);
 		else {
@@ -241,7 +260,7 @@ export class Evidence {
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
 		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
 		else this.#onRepeated(now, record);
-		if (claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
+		if (claimsPrime(record)) this.#addUnannouncedPrime(exponent);
 		return this.#takeConsequences();
 	}
 
@@ -259,7 +278,7 @@ export class Evidence {
 		const consequences = this.#consequences;
 		this.#consequences = new Consequences();
 		// A later result in the same batch may have reopened an exponent.
-		consequences.resolved = consequences.resolved.filter((exponent) => this.isResolved(exponent));
+		consequences.resolved = consequences.resolved.filter((exponent) => !this.needsTest(exponent));
 		return consequences;
 	}
 
@@ -278,23 +297,28 @@ export class Evidence {
 		return hasConflict(this.knowledge.table.of(exponent).filter(({ key }) => key === OWN));
 	}
 
-	/** The key may be this node's own, when it fetches its journal back after losing its database. */
-	#addFetchedResult(now: number, key: number, record: ResultRecord, isOld: boolean): void {
+	/**
+	 * Returns whether the result is new and matters. The key may be this node's own, when it fetches
+	 * its journal back after losing its database.
+	 */
+	#addFetchedResult(now: number, key: number, record: ResultRecord, isOld: boolean): boolean {
 		const { exponent } = record;
 		const { emit, isFactor } = this.#dependencies;
-		if (!isSharedResult(exponent, record.kind === "factor")) return;
+		if (!isSharedResult(exponent, record.kind === "factor")) return false;
 		if (record.kind === "factor" && !isFactor(exponent, record.factor)) {
 			emit(event("factor-refused", { key: this.#journalOf(key).key, exponent }));
-			return this.#reject(now, key, "false-factor", exponent);
+			this.#reject(now, key, "false-factor", exponent);
+			return false;
 		}
 		const effect = this.knowledge.add(key, record);
+		const isNew = effect.type === "first" || effect.type === "compared";
 		if (effect.type === "first") this.#consequences.newResults++;
-		if (key !== OWN && (effect.type === "first" || effect.type === "compared")) {
+		if (key !== OWN && isNew) {
 			this.#postponeIfUntrusted(now, key, exponent);
 			this.checks.onResult(now, key, record, { isOld });
 		}
-		if (key === OWN && claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: false });
 		this.#applyEffect(now, key, exponent, effect);
+		return isNew;
 	}
 
 	/** Treats a known residue of an untrusted key like one that has just arrived. */
@@ -362,6 +386,11 @@ export class Evidence {
 		);
 	}
 
+	/** This node is the finder unless another key has published the prime. */
+	#addUnannouncedPrime(exponent: number): void {
+		this.#consequences.primes.push({ exponent, isFound: this.claimantOf(exponent) === undefined });
+	}
+
 	#onResolved(exponent: number): void {
 		this.postponed.delete(exponent);
 		this.#consequences.resolved.push(exponent);
@@ -377,7 +406,9 @@ export class Evidence {
 	}
 
 	#drawFromEarlierResults(exponents: readonly number[]): void {
-		this.checks.drawFromEarlierResults(exponents.filter((exponent) => this.knowledge.state(exponent) === "tested"));
+		const isUnconfirmed = (exponent: number): boolean =>
+			this.knowledge.state(exponent) === "tested" && !this.isTestedHere(exponent);
+		this.checks.drawFromEarlierResults(exponents.filter(isUnconfirmed));
 	}
 
 	// Keys
@@ -530,8 +561,7 @@ export class Evidence {
 		this.postponed.deleteIf((exponent) => this.isResolved(exponent));
 		this.checks.limitRestoredPause(now);
 		// A prime that was found together with a mistake under an earlier key has not been reported.
-		for (const { exponent } of unwritten.filter(claimsPrime))
-			this.#consequences.primes.push({ exponent, isFound: false });
+		for (const { exponent } of unwritten.filter(claimsPrime)) this.#addUnannouncedPrime(exponent);
 		return this.#takeConsequences();
 	}
 }

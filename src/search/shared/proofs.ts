@@ -305,11 +305,13 @@ export class Proofs {
 
 	/**
 	 * Only one proof of each key is handled at a time. A proof of an untrusted key waits while half
-	 * of the slots are in use, unless it replaces a test.
+	 * of the slots are in use, unless it replaces a test that is not cheap to provoke.
 	 */
-	#hasFreeSlot({ journal, hash }: Offer, reason: Job["reason"], running: readonly Offer[]): boolean {
+	#hasFreeSlot({ exponent, journal, hash }: Offer, reason: Job["reason"], running: readonly Offer[]): boolean {
 		if (running.some((other) => other.journal === journal || other.hash === hash)) return false;
-		const isLowPriority = reason === "turn" && !this.#dependencies.evidence.trust.isTrusted(journal.number);
+		const { disputes, trust } = this.#dependencies.evidence;
+		const isUnsolicited = reason === "turn" || (reason === "dispute" && disputes.isRateLimited(exponent));
+		const isLowPriority = isUnsolicited && !trust.isTrusted(journal.number);
 		return running.length < (isLowPriority ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
 	}
 
@@ -346,7 +348,8 @@ export class Proofs {
 	 */
 	#fallBack(offer: Offer, reason: CheckReason): void {
 		this.#drop(offer);
-		if (!this.checkInsteadOfTest(offer.exponent, reason))
+		// A dispute queues its test itself, within its rate limit.
+		if (!this.checkInsteadOfTest(offer.exponent, reason) && reason !== "dispute")
 			this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 

@@ -10,6 +10,7 @@
 //    reserved meanwhile (reservations.ts).
 // Nodes are known by their signing keys. A key is trusted once some of its results have been
 // confirmed.
+import { dropOldest } from "../../common/drop-oldest.ts";
 import {
 	LEASE_PROPAGATION_MS,
 	MAX_BLOCKS_PER_LEASE,
@@ -85,8 +86,8 @@ export class Scheduler {
 	/** No blocks are taken before this time. */
 	#retryAt = Number.NEGATIVE_INFINITY;
 	#isFirstLease = true;
-	/** The key whose conflicting lease this node has answered last. */
-	#answered: { readonly key: number; readonly at: number } | undefined;
+	/** When this node last answered a conflicting lease of each key. */
+	readonly #answeredAt = new Map<number, number>();
 	/**
 	 * The average work in a block. The low initial value makes the first window wide, so that nodes
 	 * that start together choose different blocks.
@@ -252,9 +253,10 @@ export class Scheduler {
 		const isConflictLeft = resolveConflicts(now, journal, this.#conflictDependencies);
 		// If this node's lease has had time to spread, the other node has probably missed it. So it is
 		// announced again. Over a slow link that node does the same, so its answer is not answered.
-		const isAnswer = this.#answered?.key === key && now - this.#answered.at < MAX_ANSWER_DELAY_MS;
+		const isAnswer = now < (this.#answeredAt.get(key) ?? Number.NEGATIVE_INFINITY) + MAX_ANSWER_DELAY_MS;
 		if (isConflictLeft && !isAnswer && now - this.own.renewedAt >= LEASE_PROPAGATION_MS) {
-			this.#answered = { key, at: now };
+			this.#answeredAt.set(key, now);
+			dropOldest(this.#answeredAt, MAX_BLOCKS_PER_LEASE);
 			this.own.renew(now);
 		}
 		// An empty lease means that the other node has run out of work, so this node hands over some of

@@ -14,7 +14,7 @@ import { type Batch, recordsOf } from "../batch.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
 import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
 import { Journals } from "../journals/journals.ts";
-import { CONFIRMATIONS_FOR_TRUST, isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { CONFIRMATIONS_FOR_TRUST, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, MAX_FACTOR_DIGITS, packFactors } from "../record.ts";
@@ -100,9 +100,9 @@ export class SharedSearch {
 
 	constructor(configured: SharedSearchOptions, dependencies: SharedSearchDependencies) {
 		// A node without workers could never learn the results for the small exponents, so it skips
-		// them.
-		const options =
-			configured.workers > 0 ? configured : { ...configured, from: Math.max(configured.from, MIN_SHARED_EXPONENT) };
+		// them. Nor does it collect double checks for a later run.
+		const withoutWorkers = { from: Math.max(configured.from, MIN_SHARED_EXPONENT), doubleCheck: 0 };
+		const options = configured.workers > 0 ? configured : { ...configured, ...withoutWorkers };
 		const { from, to, testsAtOnce } = options;
 		this.options = options;
 		this.#secondsPerTest = dependencies.secondsPerTest;
@@ -126,7 +126,11 @@ export class SharedSearch {
 			activeKeys: () => this.scheduler.leases.active,
 			activeTrustedCount: () => this.scheduler.activeTrustedCount,
 		};
-		this.evidence = new Evidence({ ...common, isRetired: (key) => this.mistakes.isRetired(key) });
+		this.evidence = new Evidence({
+			...common,
+			isRetired: (key) => this.mistakes.isRetired(key),
+			isReservedByOthers: (now, exponent) => this.scheduler.reservations.rivalsOf(now, exponent).length > 0,
+		});
 		this.tests = new RunningTests(common);
 		this.scheduler = new Scheduler({
 			...common,
@@ -301,7 +305,7 @@ export class SharedSearch {
 			}
 			case "storage":
 				journals.fetcher.isStorageWorking = input.works;
-				return;
+				return journals.fetcher.rounds.request(now);
 			case "drained":
 				return journals.server.onDrained(now, input.link);
 			default: {
@@ -350,17 +354,11 @@ export class SharedSearch {
 		scheduler.onTick(now);
 		if (!this.mistakes.isFound) proofs.onTick(now);
 		if (this.options.workers > 0) evidence.storeTrust();
-		evidence.disputes.queueChecks(now);
-		this.#decideDisputesByProofs();
+		evidence.disputes.queueChecks(now, {
+			isOffered: (exponent) => proofs.isOffered(exponent) && !this.tests.has(exponent),
+			check: (exponent) => proofs.checkInsteadOfTest(exponent, "dispute"),
+		});
 		this.#agenda.store(now, { isUrgent: false });
-	}
-
-	/** The check of a proof needs no worker, so it does not wait for the end of a long test. */
-	#decideDisputesByProofs(): void {
-		const { evidence, proofs, tests } = this;
-		for (const { exponent, reason } of evidence.checks.queued)
-			if (reason === "dispute" && !tests.has(exponent) && proofs.checkInsteadOfTest(exponent, reason))
-				evidence.checks.cancel(exponent, reason);
 	}
 
 	// Start-up
@@ -435,14 +433,14 @@ export class SharedSearch {
 		const mustWait = ({ exponent, reason }: QueuedCheck): boolean =>
 			tests.has(exponent) ||
 			scheduler.begun.isPaused(now, exponent) ||
-			(skipsDoubleChecks && reason === "double-check");
+			(reason === "dispute" && !evidence.disputes.isDue(now, exponent)) ||
+			(reason === "double-check" && (skipsDoubleChecks || scheduler.reservations.rivalsOf(now, exponent).length > 0));
 		for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
 			const { exponent, reason } = check;
 			// A double check waits for a free worker. If tests are long, somebody has usually checked the
 			// proof by then. A factor may have arrived, too.
-			const state = evidence.knowledge.state(exponent);
-			const isProved = state === "double-checked" && 1_000 * this.#secondsPerTest(exponent) > MAX_TRUST_CHECK_MS;
-			const isDone = state === "factored" ? this.#isLong(exponent) : reason === "double-check" && isProved;
+			const isFactored = evidence.knowledge.state(exponent) === "factored";
+			const isDone = isFactored ? this.#isLong(exponent) : reason === "double-check" && evidence.isProved(exponent);
 			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
 			return { exponent, reason, kind: evidence.kindToCheck(exponent, reason) };
@@ -508,7 +506,7 @@ export class SharedSearch {
 	/** The second run of a prime that this node has published with its proof. */
 	#onSecondRun(now: number, exponent: number, outcome: TestOutcome): void {
 		const result = { ...outcome, exponent };
-		this.#apply(now, this.evidence.onTested(now, result, "prime"));
+		this.#apply(now, this.evidence.onTested(now, result, "confirmation"));
 		if (claimsPrime(result)) this.#emit(event("second-run-agrees", { exponent }));
 		else this.#onMistake(now, exponent);
 	}
@@ -524,7 +522,7 @@ export class SharedSearch {
 		// The engine may have taken an equal result from the last save of the earlier test.
 		const result = { ...outcome, exponent };
 		if (!this.evidence.isTestedHere(exponent) || this.evidence.isContradictedHere(result))
-			this.#apply(now, this.evidence.onTested(now, result, "prime"));
+			this.#apply(now, this.evidence.onTested(now, result, "claim"));
 	}
 
 	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */

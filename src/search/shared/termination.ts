@@ -66,6 +66,6 @@ export class Termination {
 		if (isConfirmingPrime()) return false;
 		if (now - this.#resolvedSince >= EXIT_TIMEOUT_MS) return true;
 		if (journals.writer.pendingCount > 0 || isAnybodyBusy(now)) return false;
-		return !journals.fetcher.isBehind && journals.isReplicated;
+		return !journals.fetcher.isBehind && journals.isReplicated(now);
 	}
 }

@@ -14,6 +14,6 @@ describe("message kinds", () => {
 
 	it("wait for earlier records to be stored, except those that do not depend on any", () => {
 		const waiting = Object.entries(KINDS).filter(([, { waitsForRecords }]) => waitsForRecords);
-		expect(waiting.map(([type]) => type).toSorted()).toEqual(["HAVE", "LEASE", "PIECE", "PRIME", "WANT"]);
+		expect(waiting.map(([type]) => type).toSorted()).toEqual(["HAVE", "LEASE", "PRIME", "WANT"]);
 	});
 });

@@ -1,7 +1,7 @@
 // Tests how a node requests batches from its partners, and how it answers their requests.
 import { describe, expect, it } from "vitest";
 import type { Want } from "../../../src/search/payloads.ts";
-import { MINUTE, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { type Author, LIE, ll, OPEN, type Peer, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
@@ -357,4 +357,14 @@ it("a batch of another key that a partner has been sent is announced to it all t
 	peer.send("WANT", [[node.author("ann").key, 1, 1]]);
 	node.pass(SECOND);
 	expect(peer.got("HAVE").at(-1).data.heads).toEqual([node.author("ann").head]);
+});
+
+it("a RESULT that repeats its first batch is not discarded", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [peer, ann] = [node.partner(), node.author("ann")];
+	peer.servesBatches = false;
+	ann.publish(ll(OPEN[0]!));
+	// The answer to a request that timed out and to its repetition.
+	peer.send("RESULT", [ann.batches[0], ann.batches[0]]);
+	expect(node.events("page-taken")).toHaveLength(1);
 });

@@ -799,3 +799,15 @@ it("a test that has to start again after a failure gives way to a key that is re
 	node.pass(2 * SECOND);
 	expect(node.tests).not.toContain(exponent);
 });
+
+it("a test that has started again keeps its worker at a single failure days later", () => {
+	const node = new ScriptedNode({ secondsPerTest: (30 * DAY) / SECOND });
+	node.pass(0);
+	const [exponent] = node.tests as [number];
+	for (const done of [0.8, 0.1]) {
+		node.progress.set(exponent, done);
+		node.jump(3 * DAY);
+		node.fail(exponent);
+		expect(node.tests, `after the failure at ${done}`).toEqual([exponent]);
+	}
+});

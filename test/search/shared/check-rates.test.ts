@@ -1,6 +1,6 @@
 // Tests which results of other keys a node tests again, how often, and in which order.
 import { describe, expect, it } from "vitest";
-import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import {
 	checked,
 	factor,
@@ -394,4 +394,44 @@ it("the check of an untrusted key has the kind of that key's test", () => {
 		if (node.tests.length > 0) node.finish();
 	}
 	expect([newcomer.trust, node.core.status().checksDone]).toEqual(["trusted", 3]);
+});
+
+function publishOld(
+	node: ScriptedNode,
+	author: ReturnType<ScriptedNode["author"]>,
+	records: ReturnType<typeof ll>[],
+): void {
+	author.sign(records, { time: Math.floor((node.now - HOUR) / SECOND) });
+	author.deliver();
+}
+
+it("a newcomer queues at most 2 double checks of old results, also of those that were far ahead", () => {
+	const node = new ScriptedNode({ from: 5_000, doubleCheck: 1, searches: false, secondsPerTest: 100 });
+	const ann = node.trusted("ann");
+	const exponents = openFrom(5_100, 1_000);
+	for (const exponent of exponents.slice(-20)) publishOld(node, ann, [ll(exponent)]);
+	publishOld(
+		node,
+		ann,
+		openFrom(5_000, 500).map((exponent) => ll(exponent)),
+	);
+	node.search();
+	for (let count = 0; count < 40; count++) if (node.msUntil(() => node.tests.length > 0) < Infinity) node.finish();
+	expect(node.core.status().checksDone).toBeLessThanOrEqual(4);
+});
+
+it("repeating a record in a backdated batch does not draw the double checks away from a false one", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, workers: 2 });
+	publishOld(node, node.trusted("eve"), [ll(A, WRONG), ...times(100, () => ll(B))]);
+	node.pass(2 * SECOND);
+	expect(node.tests.toSorted((a, b) => a - b)).toEqual([A, B]);
+});
+
+it("an untrusted key is checked with its own kind of test, whatever other strangers publish", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const exponents = OPEN.slice(0, 3);
+	node.author("ann").publish(...exponents.map((exponent) => prp(exponent)));
+	for (const exponent of exponents) node.author(`stranger ${exponent}`).publish(ll(exponent));
+	while (node.msUntil(() => node.tests.length > 0, 10 * MINUTE) < Infinity) node.finish();
+	expect(node.author("ann").trust).toBe("trusted");
 });

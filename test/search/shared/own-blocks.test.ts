@@ -374,3 +374,17 @@ it("two nodes that both keep a block do not answer each other's leases without e
 	});
 	expect(answers).toEqual([1, 0]);
 });
+
+it("a node does not answer the leases of two slow rivals without end", () => {
+	const node = new ScriptedNode({ secondsPerTest: 50 });
+	node.pass(0);
+	const rivals = [node.trusted("ann"), node.trusted("bob")];
+	const [exponent] = node.tests as [number];
+	node.progress.set(exponent, 0.5);
+	node.clear();
+	for (let turn = 0; turn < 4; turn++) {
+		node.pass(4 * SECOND);
+		rivals[turn % 2]!.lease([exponent]);
+	}
+	expect(node.stores("lease").length).toBeLessThanOrEqual(2);
+});

@@ -83,6 +83,16 @@ class Checker extends ScriptedNode {
 		return this.published.filter(([, kind]) => kind === "T");
 	}
 
+	/** The partner says that it has the node's whole journal, and closes its link. */
+	leave(): void {
+		const { batch, hash } =
+			this.stores("batches")
+				.flatMap(({ change }) => change.batches!)
+				.findLast((each) => each.batch.key === this.key) ?? {};
+		if (batch !== undefined) this.carrier.have({ heads: [[this.key, batch.seq, hash!.slice(0, 6)]] });
+		this.carrier.close();
+	}
+
 	judge(type: ProofVerdict["type"], exponent = A, res64 = prpResidueOf(exponent)): void {
 		this.feed({ type: "proof-checked", exponent, verdict: { type, res64 } as ProofVerdict });
 	}
@@ -114,7 +124,7 @@ describe("a proof", () => {
 		expect(node.events("proof-verified")).toEqual([{ key: ann.key, exponent: A }]);
 		expect([node.published.at(-1), node.dropped, node.checks]).toEqual([checked(A), [], [A]]);
 		expect([node.core.status().largest.exponent, node.events("prime-confirmed")]).toEqual([2, []]);
-		node.carrier.close();
+		node.leave();
 		expect(node.core.isDone).toBe(true);
 	});
 
@@ -184,7 +194,7 @@ describe("a proof", () => {
 			act(node);
 			node.jump(5 * SECOND);
 			expect([node.downloads, node.dropped]).toEqual(isBegun ? [1, [hash]] : [0, []]);
-			node.carrier.close();
+			node.leave();
 			node.pass(SECOND);
 			expect(node.core.isDone).toBe(true);
 		}
@@ -656,13 +666,14 @@ describe("at the end of its range a node stays", () => {
 	function alone(prepare: (node: Checker) => void): Checker {
 		const node = new Checker(QUICK);
 		prepare(node);
-		node.carrier.close();
+		node.pass(0);
+		node.leave();
 		return node;
 	}
 
 	it("while it checks a proof", () => {
 		const { node } = checking(QUICK);
-		node.carrier.close();
+		node.leave();
 		node.pass(SECOND);
 		expect(node.core.isDone).toBe(false);
 	});
@@ -701,7 +712,7 @@ it("the check of a proof that replaces a test comes before one whose turn it is,
 	for (const [index, author] of [ann, bob, node.author("dan")].entries()) node.offer(author, FACTORABLE[index]);
 	node.jump(5 * SECOND);
 	expect(node.downloads).toBe(2);
-	const disputed = node.offer(node.author("eve"), FACTORABLE[4], { res64: WRONG });
+	const disputed = node.offer(node.trusted("eve"), FACTORABLE[4], { res64: WRONG });
 	node.trusted("joe").publish(prp(FACTORABLE[4]!));
 	node.search();
 	node.pass(2 * SECOND);

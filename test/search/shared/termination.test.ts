@@ -130,9 +130,18 @@ it("a node stays for its last proof, however many of its earlier ones are unchec
 	while (node.msUntil(() => node.tests.length > 0, node.shared.frontier === null ? 0 : MINUTE) < Infinity) finish();
 	node.carrier.send("WANT", [[node.key, 1, 1]]);
 	node.pass(SECOND);
-	const own = node.stores("batches").at(-1)!.change.batches!.at(-1);
+	const own = node.stores("batches").at(-1).change.batches.at(-1);
 	node.carrier.have({ heads: [[node.key, own.batch.seq, own.hash.slice(0, 6)]] });
 	node.pass(10 * SECOND);
 	expect(node.shared.frontier).toBeNull();
 	expect(node.core.isDone).toBe(false);
+});
+
+it("a node waits 10 s for its only partner if their link ends before its last result is delivered", () => {
+	const node = new ScriptedNode({ from: OPEN[0]!, to: OPEN[0]! });
+	const peer = node.partner();
+	node.pass(0);
+	node.finish();
+	peer.close();
+	node.expectFrom(node.now + 10 * SECOND, () => node.core.isDone);
 });

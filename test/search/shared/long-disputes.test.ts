@@ -1,0 +1,137 @@
+// Tests disputes about tests of a month: who decides them while machines are off, and how they
+// share their rate limit with the checks of proofs.
+import { expect, it } from "vitest";
+import { fnv1a, weight } from "../../../src/search/blocks.ts";
+import type { WireRecord } from "../../../src/search/record.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { checked, factor, FACTORABLE, ll, OPEN, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const [A, B, C] = FACTORABLE as [number, number, number];
+const MONTH = { secondsPerTest: (30 * DAY) / SECOND };
+const weightOf = (name: string): number => weight(fnv1a(keyOf(name)), A);
+/** A key that comes before this node in the order of who decides A. */
+const BEFORE = times(40, (index) => `key ${index}`).find((name) => weightOf(name) > weightOf("own"))!;
+const proof = (exponent: number): WireRecord => [
+	exponent,
+	"P",
+	5,
+	6 * Math.ceil(exponent / 8) + 100,
+	keyOf(`${exponent}`),
+];
+
+/** Two trusted keys disagree about A, and another node is responsible for it. */
+function disputeOfAnotherNode(options: Options = NO_WORK): ScriptedNode {
+	const node = new ScriptedNode({ ...options, ...MONTH });
+	node.trusted(BEFORE).lease([400_000], 3_600);
+	node.trusted("ann").publish(ll(A));
+	node.trusted("eve").publish(ll(A, WRONG));
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+	return node;
+}
+
+it("a node does not take over a dispute because it knows no leases in the first second after a start", () => {
+	const node = disputeOfAnotherNode();
+	node.restart();
+	node.pass(SECOND);
+	node.author(BEFORE).lease([400_000], 3_600);
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+});
+
+it("a dispute is left to the node that has reserved it, even while that node is off for the night", () => {
+	const node = disputeOfAnotherNode({ from: A, to: A, searches: false });
+	node.author(BEFORE).publish([A, "A", 900_000]);
+	node.search();
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+	node.jump(8 * HOUR);
+	node.pass(2 * MINUTE);
+	expect(node.shared.reservations.map(({ key }) => key)).toContain(keyOf(BEFORE));
+	expect(node.tests).toEqual([]);
+});
+
+it("a dispute that waits for its proof does not hold up the next one", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent === A ? 32_000 : 10) });
+	node.trusted("ann").publish(prp(A), proof(A), ll(B));
+	node.author("stranger").publish(prp(A, WRONG));
+	node.author("newcomer").publish(ll(B, WRONG));
+	expect(node.msUntil(() => node.running.has(B), 10 * MINUTE)).toBeLessThan(Infinity);
+});
+
+it("the pause after the test of one dispute does not delay the proof that decides another", () => {
+	const node = new ScriptedNode({ ...NO_WORK, ...MONTH });
+	node.trusted("ann").publish(ll(B));
+	node.author("stranger").publish(ll(B, WRONG));
+	node.pass(2 * SECOND);
+	expect(node.tests).toEqual([B]);
+	node.author("ann").publish(prp(A), proof(A));
+	node.trusted("bob").publish(checked(A));
+	node.trusted("cat").publish(prp(A, WRONG));
+	node.pass(2 * MINUTE);
+	expect(node.carrier.got("PIECE")).not.toEqual([]);
+});
+
+it("a run without workers leaves no double checks for a later run", () => {
+	const node = new ScriptedNode({ from: 400_000, ...MONTH, workers: 0, doubleCheck: 1 });
+	node.author("ann").publish(...OPEN.slice(0, 50).map((exponent) => ll(exponent)));
+	node.restart({ workers: 1, doubleCheck: 0 });
+	node.pass(SECOND);
+	expect(times(10, () => node.finish()).filter((exponent) => exponent < 400_000)).toEqual([]);
+});
+
+it("the double check of a rejected key does not start while another key has reserved the exponent", () => {
+	const node = new ScriptedNode({ from: A, to: 310_000, ...MONTH, doubleCheck: 1 });
+	node.pass(SECOND);
+	const eve = node.trusted("eve");
+	eve.publish(ll(A));
+	eve.fork();
+	expect(node.core.isResolved(A)).toBe(false);
+	node.trusted("ann").publish([A, "A", 500_000]);
+	node.finish();
+	node.pass(5 * SECOND);
+	expect(node.tests).not.toContain(A);
+});
+
+it("a nearly finished test of a disputed exponent is kept if the node still has to decide the dispute", () => {
+	const node = new ScriptedNode({ from: A, to: B, ...MONTH, searches: false });
+	const [ann, eve, dan] = ["ann", "eve", "dan"].map((name) => node.trusted(name));
+	node.trusted(BEFORE).lease([400_000], 3_600);
+	ann!.publish(ll(A));
+	eve!.publish(ll(A, WRONG));
+	node.random = () => 0;
+	node.search();
+	expect([node.tests, node.core.isCheck(A)]).toEqual([[A], false]);
+	node.progress.set(A, 0.95);
+	node.pass(2 * SECOND);
+	dan!.publish(ll(A));
+	node.pass(2 * SECOND);
+	expect({ tests: node.tests, areSavesDeleted: node.core.isSuperseded(A) }).toEqual({
+		tests: [A],
+		areSavesDeleted: false,
+	});
+});
+
+it("the proof of a dispute far above a new range is not checked", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 32_000 });
+	node.trusted("ann").publish(prp(A), proof(A));
+	node.author("eve").publish(prp(A, WRONG));
+	node.pass(2 * SECOND);
+	node.restart({ from: 20_000, to: 20_000 });
+	const peer = node.partner();
+	node.pass(MINUTE);
+	expect(peer.got("PIECE").length).toBe(0);
+});
+
+it("the pause after a finished dispute stays when the test of an earlier one is cancelled", () => {
+	const node = new ScriptedNode({ ...NO_WORK, workers: 2, secondsPerTest: 1_000 });
+	node.trusted("ann").publish(ll(A), ll(B), ll(C));
+	node.trusted("bob").publish(ll(A, WRONG));
+	node.author("eve").publish(ll(B, WRONG));
+	node.pass(2 * SECOND);
+	node.finish(B);
+	node.author("mal").publish(ll(C, WRONG), factor(A));
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([]);
+});
