@@ -28,6 +28,7 @@ import type { Want } from "../search/payloads.ts";
 import type { Identity } from "../storage/identity.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
 import { hashText } from "../storage/signatures.ts";
+import { StorageError } from "../storage/types.ts";
 import { EngineAdapter, secondsPerCheck } from "./engine-adapter.ts";
 import { KnownLists } from "./known-lists.ts";
 import { LinkConditioner } from "./link-conditioner.ts";
@@ -177,6 +178,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		checkEngine: sharedChecks,
 		proofs,
 		feed,
+		isCompositeHere: (exponent) => core.isCompositeHere(exponent),
 		triedElsewhere: (exponent) => lists.triedElsewhere(exponent),
 		// Logs whether the number that our test ended with (its residue) matches the one in the lists.
 		onResidue: (exponent, outcome) => {
@@ -204,6 +206,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			() => null,
 			(reason: Error) => reason,
 		);
+		if (error !== null && !(error instanceof StorageError) && !isStopping()) throw error;
 		done(error);
 		if (error !== null) return;
 		for (const { batch } of records.batches ?? [])

@@ -180,17 +180,14 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
  * results and any imported GIMPS lists are read.
  */
 async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngine }: Resources): Promise<void> {
-	const { core, database, driver } = node;
+	const { database, driver } = node;
 	driver.feed({ type: "start", restored: restoreCore(database.restored, identity.publicKey) });
 	node.transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
 	if (config.search === "shared") {
-		// A crash may have left the last save of a stored result. It would answer a second test, so
-		// that a wrong residue would confirm itself.
-		for (const { exponent } of await searchEngine.savedTests())
-			if (core.isCompositeHere(exponent)) await searchEngine.forgetFinishedTests(exponent);
-		driver.feed({ type: "files-found", saves: await searchEngine.savedTests(), downloads: node.proofs.interrupted });
+		const saves = await searchEngine.savedTests();
+		driver.feed({ type: "files-found", saves, downloads: node.proofs.interrupted });
 	}
 	driver.feed({ type: "loaded" });
 }
@@ -212,7 +209,7 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers): Promise<voi
 }
 
 function maintain(
-	{ core, clock, engines, database, tests, proofs, recorder, workDone }: DaemonNode,
+	{ core, clock, driver, engines, database, tests, proofs, recorder, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
@@ -221,7 +218,8 @@ function maintain(
 		engine
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
-	if (core.unpublishedRecords === 0) void proofs.removeNew((exponent) => core.isSuperseded(exponent));
+	if (core.unpublishedRecords === 0 && !driver.isStorageFailing)
+		void proofs.removeNew((exponent) => core.isSuperseded(exponent));
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
 	database.write({ peers: core.addressesToStore() }, { durable: false }).catch(() => {});
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);

@@ -3,7 +3,7 @@
 // - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled
 //   test is never answered.
 // - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It
-//   should not wait behind other, long tests of the search.
+//   has an engine of its own, so that it and the search do not wait for each other.
 // A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times;
 // the final value (the residue) shows whether 2^p - 1 is prime.
 import type { NodeConfig } from "../config/options.ts";
@@ -27,11 +27,6 @@ import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
 
-/**
- * If the search engine is busy but will be free within this time, it also tests claims. That saves
- * starting a process of the check engine.
- */
-const MAX_CLAIM_WAIT_SECONDS = 3;
 /**
  * Claims of smaller exponents are tested in the daemon's own process, which takes up to about 2 ms.
  */
@@ -61,7 +56,10 @@ interface SearchTest extends RunningTest {
 
 interface Dependencies {
 	readonly config: Pick<NodeConfig, "kind" | "search" | "prove-above">;
-	readonly searchEngine: Pick<Engine, "test" | "resumableKinds" | "estimateSeconds" | "forgetFinishedTests">;
+	readonly searchEngine: Pick<
+		Engine,
+		"parallel" | "test" | "resumableKinds" | "estimateSeconds" | "forgetFinishedTests"
+	>;
 	readonly checkEngine: Pick<Engine, "test">;
 	readonly proofs: Pick<ProofFiles, "plan" | "isBegun" | "addOwn" | "removeNew" | "drop">;
 	readonly feed: (input: Input) => void;
@@ -69,6 +67,8 @@ interface Dependencies {
 	 * How far others have already looked for factors, according to imported lists of GIMPS results.
 	 */
 	readonly triedElsewhere: (exponent: number) => TriedElsewhere | undefined;
+	/** Whether the core has a result of this node's own test that shows a composite number. */
+	readonly isCompositeHere: (exponent: number) => boolean;
 	/** Called when a test of the search has ended with a residue, not with a factor. */
 	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
 	readonly onFailure: (name: "search-failed" | "check-failed", error: Error) => void;
@@ -141,8 +141,9 @@ export class EngineAdapter {
 
 	/** The tests that have reported progress or will take long, for GET /state. */
 	running(): TestingState[] {
+		const { parallel } = this.#dependencies.searchEngine;
 		const searches = [...this.#searchTests.values()].flatMap(
-			(test) => testingState(test, "search") ?? this.#startingState(test) ?? [],
+			(test, index) => testingState(test, "search") ?? (index < parallel ? this.#startingState(test) : null) ?? [],
 		);
 		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
 	}
@@ -205,7 +206,7 @@ export class EngineAdapter {
 	 * opinion to be believed, so it is returned before that run.
 	 */
 	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
-		const { searchEngine, triedElsewhere } = this.#dependencies;
+		const { isCompositeHere, searchEngine, triedElsewhere } = this.#dependencies;
 		const { exponent, abort } = test;
 		const run = (request: TestOptions): Promise<TestResult> =>
 			searchEngine.test(exponent, {
@@ -215,6 +216,8 @@ export class EngineAdapter {
 				...request,
 			});
 		if (isConfirmation) return run({ kind: kind ?? "PRP", factorFirst: false });
+		// An earlier run may have ended before it could delete the last save.
+		if (isCompositeHere(exponent)) this.#answered.add(exponent);
 		if (this.#answered.has(exponent)) await this.forget([exponent]);
 		const plan = await this.#chooseKindAndProof(exponent, kind);
 		if (plan.proof === undefined) return run(plan);
@@ -255,7 +258,7 @@ export class EngineAdapter {
 	 * like a result of its search.
 	 */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
-		const { searchEngine, checkEngine, onFailure } = this.#dependencies;
+		const { checkEngine, onFailure } = this.#dependencies;
 		if (exponent < MIN_ENGINE_EXPONENT) {
 			this.testsDone++;
 			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
@@ -264,16 +267,10 @@ export class EngineAdapter {
 		// or fails.
 		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
-		const queuedSeconds = [...this.#searchTests.keys()].reduce(
-			(sum, queued) => sum + searchEngine.estimateSeconds(queued),
-			0,
-		);
-		// An idle search engine is not used, because its processes may have exited.
-		const engine = this.#searchTests.size > 0 && queuedSeconds < MAX_CLAIM_WAIT_SECONDS ? searchEngine : checkEngine;
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);
 		try {
-			const result = await engine.test(exponent, {
+			const result = await checkEngine.test(exponent, {
 				signal: AbortSignal.timeout(CLAIM_TIMEOUT_MS),
 				...trackProgress(test),
 			});

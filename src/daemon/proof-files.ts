@@ -13,7 +13,7 @@ import { copyFile, link, mkdir, readdir, stat, statfs, writeFile } from "node:fs
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { EngineError, type Engine, type ProofOptions, type ProofSummary } from "../engine/engine.ts";
-import { powerForSpeed, powerWithin, residueDiskBytes, residueFolder } from "../engine/proof-power.ts";
+import { MAX_PROOF_POWER, powerForSpeed, powerWithin, residueDiskBytes, residueFolder } from "../engine/proof-power.ts";
 import { proofSpace } from "../engine/proof-space.ts";
 import type { Input } from "../node/events.ts";
 import { isSystemError } from "../platform/file-error.ts";
@@ -75,6 +75,8 @@ export class ProofFiles {
 	 */
 	async plan(exponent: number, testSeconds: number): Promise<ProofOptions | undefined> {
 		const { folder, maxBytes, workers = 1, onPlan } = this.#options;
+		const finished = this.#finishedProof(exponent);
+		if (finished !== undefined) return finished;
 		const wanted = powerForSpeed(exponent, testSeconds);
 		const power = powerWithin(
 			exponent,
@@ -87,12 +89,23 @@ export class ProofFiles {
 			wanted,
 			disk_mb: power === 0 ? 0 : Math.ceil(residueDiskBytes(exponent, power) / 1e6),
 		});
-		return power === 0 ? undefined : { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
+		return power === 0 ? undefined : this.#planWith(exponent, power);
 	}
 
-	/** Whether an interrupted test has stored residues for its proof. */
+	/** Whether an interrupted test has stored residues for its proof, or the proof itself. */
 	isBegun(exponent: number): boolean {
-		return existsSync(residueFolder(dirname(this.#options.folder), exponent));
+		return (
+			existsSync(residueFolder(dirname(this.#options.folder), exponent)) || this.#finishedProof(exponent) !== undefined
+		);
+	}
+
+	#finishedProof(exponent: number): ProofOptions | undefined {
+		const plans = Array.from({ length: MAX_PROOF_POWER }, (_, index) => this.#planWith(exponent, index + 1));
+		return plans.find(({ file }) => existsSync(file));
+	}
+
+	#planWith(exponent: number, power: number): ProofOptions {
+		return { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
 	}
 
 	/**

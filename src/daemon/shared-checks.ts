@@ -31,7 +31,7 @@ export class SharedChecks {
 
 	test(exponent: number, options: TestOptions = {}): Promise<TestResult> {
 		const seconds = this.#ownEngine.estimateSeconds(exponent);
-		if (this.sendToCluster === null || seconds > MAX_SHARED_SECONDS) return this.#ownEngine.test(exponent, options);
+		if (this.sendToCluster === null || seconds > MAX_SHARED_SECONDS) return this.#testHere(exponent, options);
 		const answer = this.#pending.get(exponent) ?? Promise.withResolvers();
 		this.#pending.set(exponent, answer);
 		this.sendToCluster({ type: "check", exponent });
@@ -42,8 +42,16 @@ export class SharedChecks {
 	}
 
 	onAnswer({ exponent, result }: CheckAnswer): void {
-		this.#pending.get(exponent)?.resolve(result ?? this.#ownEngine.test(exponent));
+		this.#pending.get(exponent)?.resolve(result ?? this.#testHere(exponent));
 		this.#pending.delete(exponent);
+	}
+
+	/** The last save is deleted, since it would answer a later test even if its residue is wrong. */
+	async #testHere(exponent: number, options: TestOptions = {}): Promise<TestResult> {
+		const result = await this.#ownEngine.test(exponent, options);
+		// If that fails, the save is deleted later with other superseded ones.
+		await this.#ownEngine.forgetFinishedTests(exponent).catch(() => {});
+		return result;
 	}
 }
 

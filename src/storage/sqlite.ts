@@ -4,7 +4,7 @@ import { accessSync, constants, existsSync, rmSync } from "node:fs";
 import { dirname, join, toNamespacedPath } from "node:path";
 import { DatabaseSync, type DatabaseSyncOptions, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
-import { explainFileError, obstacleAt } from "../platform/file-error.ts";
+import { explainFileError, isSystemError, obstacleAt } from "../platform/file-error.ts";
 import { StorageError } from "./types.ts";
 
 /**
@@ -80,6 +80,8 @@ export function toStorageError(error: unknown, path: string): StorageError {
 	const { message } = error as Error;
 	if (DAMAGED.includes(code) || isIntegerOverflow(error) || (code !== undefined && DAMAGED_SCHEMA.test(message)))
 		return new StorageError("damaged", `${path} is damaged: ${message}`);
+	if (isSystemError(error))
+		return new StorageError("unusable", `cannot use the database: ${explainFileError(error, path)}`);
 	if (REFUSED.includes(code))
 		return new StorageError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
 	throw error;

@@ -28,6 +28,7 @@ function start(
 		feed: (input: Input) => inputs.push(input),
 		onFailure: (name: string, error: Error) => inputs.push(`${name}: ${error.message}`),
 		onResidue: () => {},
+		isCompositeHere: (exponent: number) => exponent === 2_207,
 		triedElsewhere: () => undefined,
 	} as const;
 	return { adapter: new EngineAdapter(options), inputs };
@@ -101,9 +102,10 @@ test("shows the running tests with their progress and remaining time", async () 
 	expect(adapter.running()).toEqual([]);
 });
 
-test("shows a test of a month before its first report", () => {
-	const { adapter } = start(new FakeEngine({ secondsPerTest: 2_592_000 }));
+test("shows a test of a month before its first report, unless it waits for a worker", () => {
+	const { adapter } = start(new FakeEngine({ secondsPerTest: 2_592_000, parallel: 1 }));
 	adapter.test(521);
+	adapter.test(607);
 	expect(adapter.running()).toMatchObject([{ exponent: 521, step: "tuning", done: 0, to_go: 2_592_000 }]);
 	adapter.cancelAll();
 });
@@ -150,17 +152,23 @@ test("while every test fails, the failures are answered ever more slowly, until 
 	expect(await countFailures(2)).toBe(2);
 });
 
-test("a claimed prime is tested by the processes of the search if their tests are short, and otherwise in another one", async () => {
-	for (const secondsPerTest of [0.1, 10]) {
-		const engine = new FakeEngine({ secondsPerTest });
-		const checkEngine = new FakeEngine();
-		const { adapter } = start(engine, checkEngine);
-		adapter.test(607);
-		await nextTurn();
-		adapter.check(2203);
-		await nextTurn();
-		expect([engine.running, checkEngine.running]).toEqual(secondsPerTest < 1 ? [[607, 2203], []] : [[607], [2203]]);
-	}
+test("a claimed prime is tested in another process, however short the tests of the search are", async () => {
+	const [engine, checkEngine] = [new FakeEngine({ secondsPerTest: 0.1 }), new FakeEngine()];
+	const { adapter } = start(engine, checkEngine);
+	adapter.test(607);
+	await nextTurn();
+	adapter.check(2203);
+	await nextTurn();
+	expect([engine.running, checkEngine.running]).toEqual([[607], [2203]]);
+});
+
+test("the last save of a stored result is deleted before the exponent is tested again, also in a later run", async () => {
+	const engine = new FakeEngine({ automatic: true });
+	const forget = vi.spyOn(engine, "forgetFinishedTests");
+	const { adapter, inputs } = start(engine);
+	for (const exponent of [2_203, 2_207]) adapter.test(exponent);
+	await nextTurn();
+	expect([forget.mock.calls, inputs.length]).toEqual([[[2_207]], 2]);
 });
 
 test("a claimed prime is tested in another process if the search is idle", async () => {

@@ -8,7 +8,7 @@ import type { MessageEntry } from "../../http/contract.ts";
 import { KEY_REASONS } from "../../net/handshake.ts";
 import type { Output } from "../../node/events.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
-import { unixSeconds } from "../system-clock.ts";
+import { clockLagMs, unixSeconds } from "../system-clock.ts";
 import type { Logger } from "./log.ts";
 import { LOG_LINES, type LogName, shortKey } from "./log-lines.ts";
 import { increment, MessageLog } from "./message-log.ts";
@@ -166,7 +166,7 @@ export class EventRecorder {
 		if (output.event === "peer-joined") messageLog.peers.setEvicted(output.facts.peer, null);
 		if (output.event === "page-taken") {
 			const { key, written, records, squarings } = output.facts;
-			this.searchRate.addBatch(this.#now(), { key, at: written * 1_000, tests: records, squarings });
+			this.searchRate.addBatch(this.#now(), { key, at: written * 1_000 - clockLagMs(), tests: records, squarings });
 		}
 		this.write(output.event, output.facts);
 	}

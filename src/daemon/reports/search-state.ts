@@ -7,6 +7,7 @@ import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
 import type { DaemonNode } from "../create-node.ts";
 import { shortKey } from "./log-lines.ts";
+import { unixSeconds } from "../system-clock.ts";
 import type { SearchRate } from "./search-rate.ts";
 import { stripBounds, stripState } from "./strip.ts";
 
@@ -112,7 +113,7 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 			key: shortKey(lease.key),
 			cells: lease.blocks.length,
 			from: lease.blocks[0]!,
-			until: Math.round(lease.until / 1_000),
+			until: Math.round(unixSeconds(lease.until)),
 		})),
 		reservations: reservations.slice(0, MAX_RESERVATIONS).map(({ exponent, key, done, lastSeenAt }) => ({
 			exponent,

@@ -7,11 +7,12 @@ import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 
 /**
  * The exponents with a save of a whole test or of P-1, each with the completed share of the test.
+ * An exponent occurs once for each save, including the one before the latest.
  */
 export async function savedTests(folder: string): Promise<{ readonly exponent: number; readonly done: number }[]> {
 	const tests = [];
 	for (const name of await namesIn(folder)) {
-		const [, exponent, kind] = /^M(\d+)-(?:(ll|prp)|p-1-\d+)\.save$/.exec(name) ?? [];
+		const [, exponent, kind] = /^M(\d+)-(?:(ll|prp)|p-1-\d+)(?:\.previous)?\.save$/.exec(name) ?? [];
 		// The engine reports a save that cannot be read when it tries to continue from it.
 		const summary = exponent === undefined ? undefined : await readSummary(join(folder, name)).catch(() => undefined);
 		if (summary !== undefined) tests.push({ exponent: Number(exponent), done: kind === undefined ? 0 : summary.done });
