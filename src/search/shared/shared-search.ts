@@ -265,7 +265,7 @@ export class SharedSearch {
 				return;
 			case "pause":
 				if (this.#mode === "searching") this.#mode = "paused";
-				return;
+				return this.#feedSmallSearch({ type: "stop-search" });
 			case "stop-search":
 				// A node that is asleep gets no timers, and misses messages however short its sleep is.
 				this.#lastTimerAt = Number.NEGATIVE_INFINITY;
