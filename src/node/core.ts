@@ -205,8 +205,6 @@ export class Core {
 				break;
 			}
 			case "confirmed":
-				this.#toNode(now, { ...output, claimant: this.#shared?.evidence.claimantOf(output.exponent) });
-				break;
 			case "search-ended":
 			case "bad-signature":
 				this.#toNode(now, output);

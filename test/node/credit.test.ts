@@ -211,12 +211,6 @@ describe.for([false, true])("a prime is announced (a larger one is known: %s)", 
 	});
 });
 
-it.for(["own", "finder"])("a node that fetches its journal back announces only its own finds: %s", (finder) => {
-	const node = new ScriptedNode(NO_WORK);
-	node.author("own").publish(ll(86_243), [86_243, "C", keyOf(finder)]);
-	expect(node.events("prime-found")).toHaveLength(finder === "own" ? 1 : 0);
-});
-
 it("a reset during the second run does not announce the prime again", () => {
 	const node = new ScriptedNode({ from: 86_243, to: 86_243, secondsPerTest: 96 });
 	node.pass(0);
@@ -225,4 +219,43 @@ it("a reset during the second run does not announce the prime again", () => {
 	node.msUntil(() => node.tests.includes(86_243));
 	node.finish(86_243, { kind: "LL" });
 	expect(node.events("prime-found")).toHaveLength(1);
+});
+
+it("a node that fetches its journal back does not announce its old finds below the largest prime again", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.carrier.sendSigned(110_503, keyOf("neighbour"));
+	node.clear();
+	node.author("own").publish(ll(9_689), [9_689, "C", node.key], ll(110_503), [110_503, "C", keyOf("neighbour")]);
+	expect(node.core.status().largest.exponent).toBe(110_503);
+	expect.soft(node.events("prime-found")).toEqual([]);
+	expect(node.carrier.got("PRIME")).toEqual([]);
+});
+
+it("a node that fetches its journal back keeps a prime that it found against another key's residue", () => {
+	const [unlisted] = openFrom(100_000_000, 1) as [number];
+	const options = { from: unlisted, to: unlisted, secondsPerTest: 1e6 };
+	const before = new ScriptedNode(options);
+	before.pass(2 * SECOND);
+	before.author("stranger").publish(ll(unlisted, WRONG));
+	before.finish(unlisted, { res64: PRIME_RESIDUE });
+	before.pass(MINUTE);
+	expect(before.core.status().largest.exponent).toBe(unlisted);
+
+	const after = new ScriptedNode({ ...options, searches: false });
+	const batches = before.stores("batches").flatMap(({ change }) => change.batches!.map(({ batch }) => batch));
+	after.author("own").batches.push(...batches.filter(({ key }) => key === before.key));
+	after.author("own").deliver();
+	after.pass(MINUTE);
+	expect(after.shared.frontier).toBeNull();
+	expect(after.core.status().largest.exponent).toBe(unlisted);
+});
+
+it("a node that has only verified a peer's prime does not name itself as the finder after a restart", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.author("own").fork();
+	node.connect().send("PRIME", 86_243);
+	node.learn(86_243);
+	node.restart();
+	node.pass(MINUTE);
+	expect(node.published.filter(([, kind]) => kind === "C")).toEqual([]);
 });

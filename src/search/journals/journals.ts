@@ -33,7 +33,8 @@ export class Journals {
 	readonly fetcher: Fetcher;
 	readonly server: Server;
 	readonly recovery: Recovery;
-	#awaitedUntil = Number.NEGATIVE_INFINITY;
+	/** The partner whose link ended last. `seq`: this node's last batch then, if the partner had it. */
+	#lastPartner = { leftAt: Number.NEGATIVE_INFINITY, seq: null as number | null };
 
 	constructor(ownKey: string, dependencies: JournalsDependencies) {
 		this.#dependencies = dependencies;
@@ -78,7 +79,8 @@ export class Journals {
 	 */
 	isReplicated(now: number): boolean {
 		const partners = this.partners.active();
-		return partners.length > 0 ? partners.every((partner) => this.#hasOwnJournal(partner)) : now >= this.#awaitedUntil;
+		if (partners.length > 0) return partners.every((partner) => this.#hasOwnJournal(partner));
+		return now >= this.#lastPartner.leftAt + RECONNECT_MS || this.#lastPartner.seq === this.table.own.seq;
 	}
 
 	/** An equal checksum of all trusted journals implies that. */
@@ -132,8 +134,8 @@ export class Journals {
 
 	onUnlinked(now: number, link: number): void {
 		const partner = this.partners.get(link);
-		if (partner?.isActive === true && (this.writer.pendingCount > 0 || !this.#hasOwnJournal(partner)))
-			this.#awaitedUntil = now + RECONNECT_MS;
+		if (partner?.isActive === true)
+			this.#lastPartner = { leftAt: now, seq: this.#hasOwnJournal(partner) ? this.table.own.seq : null };
 		this.partners.remove(link);
 		this.server.onUnlinked(link);
 		this.fetcher.onUnlinked(now, link);

@@ -265,12 +265,14 @@ export class BegunTests {
 		return exponent < from || exponent > (to ?? exponent);
 	}
 
-	#isNeeded({ exponent, reason }: Entry): boolean {
+	#isNeeded({ exponent, reason, isLeft = false }: Entry): boolean {
 		const { evidence, secondsPerTest } = this.#dependencies;
 		if (reason === "own-block") {
 			// Such a test is not worth a result that the user has not asked for.
 			const isTrifling = this.#isOutsideRange(exponent) && 1_000 * secondsPerTest(exponent) < REMEMBER_AFTER_MS;
-			return !isTrifling && evidence.needsTest(exponent);
+			// A crash can leave the last save of a stored result behind.
+			const isFinished = isLeft && evidence.isTestedHere(exponent);
+			return !isTrifling && !isFinished && evidence.needsTest(exponent);
 		}
 		if (evidence.knowledge.state(exponent) === "factored") return false;
 		if (reason === "double-check" && evidence.isProved(exponent)) return false;

@@ -13,7 +13,7 @@ import type { PartDependencies } from "./part-dependencies.ts";
 import type { Dispute } from "./stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
-interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "secondsPerTest"> {
+interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest"> {
 	readonly checks: Checks;
 	readonly knowledge: Pick<Knowledge, "records">;
 	readonly trust: Trust;
@@ -124,7 +124,7 @@ export class Disputes {
 
 	/** Whether this node has to decide the dispute now. That may change while its check waits. */
 	isDue(now: number, exponent: number): boolean {
-		const { activeKeys, hasBeenOnline, isReservedByOthers, secondsPerTest, trust } = this.#dependencies;
+		const { activeKeys, hasBeenOnline, isReservedByOthers, journals, secondsPerTest, trust } = this.#dependencies;
 		const dispute = this.#byExponent.get(exponent);
 		if (dispute === undefined) return false;
 		const seconds = secondsPerTest(exponent);
@@ -135,7 +135,7 @@ export class Disputes {
 		if (dispute.kind === "many-trusted" || Math.abs(now - dispute.since) >= timeoutMs) return true;
 		// The responsible node may be switched off, or its lease may not have arrived yet.
 		if (isLong && isReservedByOthers(now, exponent)) return false;
-		const knowsLeases = !isLong || hasBeenOnline(now, LEASE_PROPAGATION_MS);
+		const knowsLeases = !isLong || (journals.partners.active().length > 0 && hasBeenOnline(now, LEASE_PROPAGATION_MS));
 		return this.#isResponsible(exponent, knowsLeases ? activeKeys() : trust.trustedKeys);
 	}
 

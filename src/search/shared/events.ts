@@ -283,7 +283,7 @@ export type SharedOutput =
 	 * Another node had claimed the prime, and this node has confirmed it by a test or by checking a
 	 * proof.
 	 */
-	| { readonly type: "confirmed"; readonly exponent: number }
+	| { readonly type: "confirmed"; readonly exponent: number; readonly claimant?: string | undefined }
 	/**
 	 * Write-ahead: the change is stored before any later message that depends on it is sent.
 	 * isDurable: by then it must even survive a power failure.

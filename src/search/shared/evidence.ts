@@ -21,7 +21,6 @@ import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import {
 	FACTOR,
-	findersIn,
 	isResidueOfPrime,
 	PACKED_NUMBERS,
 	packRecord,
@@ -47,6 +46,16 @@ interface Dependencies extends Omit<PartDependencies, "ask" | "hash" | "shareDon
 /** The nodes that were online when an older batch was written have drawn its double checks. */
 const MAX_NEW_BATCH_AGE_MS = 600_000;
 
+interface VerifiedPrime {
+	readonly exponent: number;
+	/** Whether this node is to announce it as its own find. */
+	readonly isFound: boolean;
+	/** The key that is credited until a PRIME names the finder. */
+	readonly claimant: string | undefined;
+	/** Set if an earlier run has verified it, and has written what it witnessed. */
+	readonly isRestored?: true;
+}
+
 export class Consequences {
 	/** Exponents that need no test any more. */
 	resolved: number[] = [];
@@ -55,10 +64,7 @@ export class Consequences {
 	/** Keys that have become trusted, and keys that were rejected. */
 	readonly trusted: number[] = [];
 	readonly rejected: number[] = [];
-	/**
-	 * Primes that this node has verified. isFound: it is to announce the prime as its own find.
-	 */
-	readonly primes: { readonly exponent: number; readonly isFound: boolean }[] = [];
+	readonly primes: VerifiedPrime[] = [];
 	/**
 	 * How many of the results were new to this node. A fetched result counts only if there was no
 	 * other to compare it with.
@@ -194,11 +200,9 @@ export class Evidence {
 			if (!this.trust.isRejected(number) && this.#addFetchedResult(now, number, record, isOld))
 				added.push(record.exponent);
 		if (isOld && number !== OWN && this.trust.isTrusted(number)) this.#drawFromEarlierResults(added);
-		// After a lost database, the node's own statement tells which of its primes it had found.
-		for (const { exponent } of number === OWN ? records.filter(claimsPrime) : []) {
-			const statement = batch.records.map(findersIn).find((each) => each?.exponent === exponent);
-			this.#consequences.primes.push({ exponent, isFound: statement?.keys[0] === key });
-		}
+		// These primes were announced before the database was lost.
+		for (const { exponent } of number === OWN ? records.filter(claimsPrime) : [])
+			this.#consequences.primes.push({ exponent, isFound: false, claimant: this.claimantOf(exponent) ?? key });
 		return this.#takeConsequences();
 	}
 
@@ -225,7 +229,8 @@ export class Evidence {
 		// Anybody can write the residue of a prime into a journal, so that takes nothing from a node
 		// that came to the exponent in its own search.
 		const isAnnounced = reason === "claim" || reason === "confirmation";
-		const isFound = reason === "own-block" || (!isAnnounced && this.claimantOf(exponent) === undefined);
+		const claimant = claimsPrime(result) ? this.claimantOf(exponent) : undefined;
+		const isFound = reason === "own-block" || (!isAnnounced && claimant === undefined);
 		const isRepeated = !this.#addOwnResult(now, result);
 		if (isRepeated) this.#onRepeated(now, result);
 		else {
@@ -237,7 +242,7 @@ export class Evidence {
 		}
 		if (reason === "untrusted" && result.kind !== "factor")
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed: this.trust.hasChecked(exponent) });
-		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: isFound && !isRepeated });
+		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: isFound && !isRepeated, claimant });
 		return this.#takeConsequences();
 	}
 
@@ -260,7 +265,8 @@ export class Evidence {
 		const record: ResultRecord = { kind: "PRP", exponent, res64: proved, shift: 0, isByProof: true };
 		if (this.#addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
 		else this.#onRepeated(now, record);
-		if (claimsPrime(record)) this.#addUnannouncedPrime(exponent);
+		const claimant = this.claimantOf(exponent) ?? (proved === claimed ? journal.key : undefined);
+		if (claimsPrime(record)) this.#consequences.primes.push({ exponent, isFound: claimant === undefined, claimant });
 		return this.#takeConsequences();
 	}
 
@@ -384,11 +390,6 @@ export class Evidence {
 			earlier.map(asOwn).filter((other) => other !== later),
 			exponent,
 		);
-	}
-
-	/** This node is the finder unless another key has published the prime. */
-	#addUnannouncedPrime(exponent: number): void {
-		this.#consequences.primes.push({ exponent, isFound: this.claimantOf(exponent) === undefined });
 	}
 
 	#onResolved(exponent: number): void {
@@ -561,7 +562,10 @@ export class Evidence {
 		this.postponed.deleteIf((exponent) => this.isResolved(exponent));
 		this.checks.limitRestoredPause(now);
 		// A prime that was found together with a mistake under an earlier key has not been reported.
-		for (const { exponent } of unwritten.filter(claimsPrime)) this.#addUnannouncedPrime(exponent);
+		for (const { exponent } of unwritten.filter(claimsPrime)) {
+			const claimant = this.claimantOf(exponent);
+			this.#consequences.primes.push({ exponent, isFound: claimant === undefined, claimant, isRestored: true });
+		}
 		return this.#takeConsequences();
 	}
 }

@@ -16,7 +16,7 @@ import type { FirstReserved } from "./stored-agenda.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "options" | "secondsPerTest" | "unixMs"> {
-	readonly evidence: Pick<Evidence, "knowledge" | "trust">;
+	readonly evidence: Pick<Evidence, "disputes" | "knowledge" | "trust">;
 	/** Whether this node has begun to test the exponent. */
 	readonly isBegun: (exponent: number) => boolean;
 }
@@ -134,7 +134,13 @@ export class Reservations {
 	}
 
 	isReservable(key: number, exponent: number): boolean {
-		return !this.#dependencies.evidence.knowledge.states.hasResult(exponent) && this.#mayMatter(key, exponent);
+		return !this.#isDecided(exponent) && this.#mayMatter(key, exponent);
+	}
+
+	/** The test that decides a dispute is reserved too, even if the exponent counts as resolved. */
+	#isDecided(exponent: number): boolean {
+		const { disputes, knowledge } = this.#dependencies.evidence;
+		return knowledge.states.hasResult(exponent) && !disputes.has(exponent);
 	}
 
 	/**
@@ -198,8 +204,7 @@ export class Reservations {
 		this.#pruneAt = now + PRUNE_INTERVAL_MS;
 		for (const [key, reservations] of this.#byKey)
 			for (const exponent of reservations.keys()) this.deleteIfEnded(now, key, exponent);
-		for (const exponent of this.#firstReservedAt.keys())
-			if (this.#dependencies.evidence.knowledge.states.hasResult(exponent)) this.#forgetFirst(exponent);
+		for (const exponent of this.#firstReservedAt.keys()) if (this.#isDecided(exponent)) this.#forgetFirst(exponent);
 	}
 
 	/** Call this for each result too, so that finished tests do not count towards the limits. */
@@ -253,7 +258,7 @@ export class Reservations {
 	#isLive(now: number, reservation: Reservation): boolean {
 		const { evidence, secondsPerTest, unixMs } = this.#dependencies;
 		const { key, exponent, since } = reservation;
-		if (evidence.knowledge.states.hasResult(exponent)) return false;
+		if (this.#isDecided(exponent)) return false;
 		const first = this.#firstReservedAt.get(exponent);
 		const [firstAt, tests] = evidence.trust.isTrusted(key)
 			? [first?.byTrusted, TIMEOUT.trustedTests]

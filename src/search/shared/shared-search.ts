@@ -553,10 +553,10 @@ export class SharedSearch {
 			for (const { exponent } of primes) this.evidence.checks.add(exponent, "prime");
 			return this.#onMistake(now, ownMistake);
 		}
-		for (const { exponent, isFound } of primes) {
-			const statement = finders.onPrimeProved(exponent, isFound);
+		for (const { exponent, isFound, claimant, isRestored = false } of primes) {
+			const statement = isRestored ? null : finders.onPrimeProved(exponent, isFound);
 			if (statement !== null) journals.writer.add(now, statement);
-			this.#emit({ type: isFound ? "found" : "confirmed", exponent });
+			this.#emit(isFound ? { type: "found", exponent } : { type: "confirmed", exponent, claimant });
 		}
 	}
 

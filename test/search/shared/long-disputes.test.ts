@@ -135,3 +135,44 @@ it("the pause after a finished dispute stays when the test of an earlier one is 
 	node.pass(MINUTE);
 	expect(node.tests).toEqual([]);
 });
+
+it("a node does not take over a dispute because its first partner connects 10 s after the start", () => {
+	const node = new ScriptedNode({ ...NO_WORK, ...MONTH });
+	node.trusted(BEFORE).lease([400_000], 3_600);
+	node.trusted("ann").publish(ll(A));
+	node.trusted("eve").publish(ll(A, WRONG));
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+	node.restart();
+	node.pass(10 * SECOND);
+	node.author(BEFORE).lease([400_000], 3_600);
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([]);
+});
+
+it("a dispute with an untrusted key is left to the node that tests it, even while that node is off for the night", () => {
+	const node = new ScriptedNode({ from: A, to: A, searches: false, ...MONTH });
+	node.trusted(BEFORE).lease([400_000], 3_600);
+	node.trusted("ann").publish(ll(A));
+	node.author("newcomer").publish(ll(A, WRONG));
+	node.author(BEFORE).publish([A, "A", 900_000]);
+	node.search();
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+	node.jump(8 * HOUR);
+	node.pass(2 * MINUTE);
+	expect(node.tests).toEqual([]);
+});
+
+it("a node does not test a disputed exponent again because a crash left the last save of its result", () => {
+	const node = new ScriptedNode({ ...NO_WORK, ...MONTH });
+	node.learn(A);
+	node.trusted(BEFORE).lease([400_000], 3_600);
+	node.trusted("eve").publish(ll(A, WRONG));
+	node.pass(10 * SECOND);
+	node.restart({ loadsLate: true });
+	node.feed({ type: "files-found", saves: [{ exponent: A, done: 1 }], downloads: [] });
+	node.load();
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+});

@@ -145,3 +145,14 @@ it("a node waits 10 s for its only partner if their link ends before its last re
 	peer.close();
 	node.expectFrom(node.now + 10 * SECOND, () => node.core.isDone);
 });
+
+it("a node waits for its only partner if their link ends a second before its last result", () => {
+	const node = new ScriptedNode({ from: OPEN[0]!, to: OPEN[0]! });
+	const peer = node.partner();
+	node.pass(9 * SECOND);
+	peer.close();
+	node.pass(SECOND);
+	node.finish();
+	node.pass(2 * SECOND);
+	expect(node.core.isDone).toBe(false);
+});
