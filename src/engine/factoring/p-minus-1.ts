@@ -11,7 +11,7 @@
 // B2 = 2677 find it.
 import { EngineError } from "../engine.ts";
 import { runInThread } from "../host/thread-task.ts";
-import { gcd, HALF_GCD_MODULE } from "../integers/half-gcd.ts";
+import { gcd, HALF_GCD_MODULE, inverse } from "../integers/half-gcd.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { type SaveStore, saveStoreFor } from "../saves/saves.ts";
 import { runSequence, type WorkContext } from "../sequence/sequence-run.ts";
@@ -53,9 +53,7 @@ export async function searchPMinusOne(
 	const secondStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}-${b2}`, context.onWarning);
 
 	const gcdWithModulus = async (value: bigint): Promise<bigint> => {
-		const usesThread = exponent > MAX_EXPONENT_WITHOUT_THREAD;
-		const pause = reportingPause(exponent, "gcd", context);
-		const divisor = usesThread ? await runInThread(HALF_GCD_MODULE, gcd, [value, modulus], pause) : gcd(value, modulus);
+		const divisor = await runEuclid(gcd, value, exponent, context);
 		if (modulus % divisor !== 0n) throw new Error(`the divisor found for M${exponent} does not divide it: ${divisor}`);
 		return divisor;
 	};
@@ -74,6 +72,18 @@ export async function searchPMinusOne(
 	// finds no such B1, no factor is reported.
 	if (divisor === modulus && b1 >= 4) return searchPMinusOne(exponent, { b1: Math.floor(b1 / 2), b2: 0 }, context);
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
+}
+
+/** Calls a function of half-gcd.ts with the value and 2^exponent - 1. */
+async function runEuclid(
+	calculate: typeof gcd,
+	value: bigint,
+	exponent: number,
+	context: WorkContext,
+): Promise<bigint> {
+	const modulus = (1n << BigInt(exponent)) - 1n;
+	if (exponent <= MAX_EXPONENT_WITHOUT_THREAD) return calculate(value, modulus);
+	return await runInThread(HALF_GCD_MODULE, calculate, [value, modulus], reportingPause(exponent, "gcd", context));
 }
 
 type StageContext = WorkContext & { readonly store: SaveStore | undefined };
@@ -109,21 +119,29 @@ async function runStageTwo(
 	const from = stageTwoStart(covered, b2);
 	const start = saved?.state.current.residue ?? bigIntToBytes(first.hMinusOne, first.h.length);
 	if (from >= b2) return bytesToBigInt(start);
-	const plan = chooseStageTwo(covered, b2, squarers.slotsFor(exponent));
+	const sweep = saved?.state.sweep;
+	const plan = chooseStageTwo(covered, b2, squarers.slotsFor(exponent), sweep);
 	if (plan === undefined)
 		throw new EngineError(
 			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
 		);
+	let base = first.h;
+	if (plan.method === "recurrence") {
+		const h = first.hMinusOne + 1n;
+		const sum = h + (await runEuclid(inverse, h, exponent, context));
+		base = bigIntToBytes(sum % ((1n << BigInt(exponent)) - 1n), base.length);
+	}
 	context.onStageTwo?.();
 	const pause = reportingPause(exponent, "tuning", context);
 	const squarer = await squarers.fastest(exponent, { pause, slots: plan.slots, coefficients: plan.length });
 	const stage = new StageTwo({
 		squarer,
-		base: first.h,
+		base,
 		plan,
 		b1,
 		from,
 		b2,
+		sweep,
 		start,
 		costSoFar: saved?.state.current.iteration,
 	});

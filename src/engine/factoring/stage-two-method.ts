@@ -1,9 +1,10 @@
-// The base class of the two methods for the second stage of P-1 factoring (stage-two-pairs.ts and
-// stage-two-polynomials.ts). Each prime of the stage is a multiple of a step size (a "giant step")
-// plus or minus a small offset (a "baby step"). Both methods multiply the squarer's current value x
-// by terms made from these powers of h, the result of the first stage. They hold the powers in the
-// squarer's "slots", its numbered storage cells. The work takes long, so it is written as
-// generators: each one yields after every small piece, with that piece's cost in squarings.
+// The base class of the methods for the second stage of P-1 factoring (see stage-two.ts). Each prime
+// of the stage is a multiple of a step size (a "giant step") plus or minus a small offset (a "baby
+// step"). All methods multiply the squarer's current value x by terms made from these powers of h,
+// the result of the first stage. They hold the powers in the squarer's "slots", its numbered
+// storage cells. The work takes long, so it is written as generators: each one yields after every
+// small piece, with that piece's cost in squarings.
+import type { Sweep } from "../saves/save-file.ts";
 import type { Product, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, convolutionCost, COST, FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
@@ -15,15 +16,21 @@ export interface StageTwoRange {
 	readonly b1: number;
 	readonly from: number;
 	readonly b2: number;
+	/** Work beyond `from` that is done already. */
+	readonly sweep?: Sweep | undefined;
 }
 
 /** The slots that hold 1 and h. */
 export const ONE = 0;
 export const BASE = 1;
+/** In place of a slot: the number 0, or a result that is not needed. */
+export const NONE = -1;
 
 export abstract class StageTwoMethod {
 	/** x has the terms for the numbers up to this one. */
 	coveredUpTo: number;
+	/** With the recurrence, x has these terms too. */
+	sweep: Sweep | undefined;
 	protected readonly squarer: Squarer;
 	protected readonly step: number;
 	protected readonly babySteps: readonly number[];
@@ -33,7 +40,7 @@ export abstract class StageTwoMethod {
 		this.coveredUpTo = range.from;
 		this.squarer = squarer;
 		this.step = plan.step;
-		this.babySteps = babyStepsOf(plan.step, plan.length === 1 ? plan.slots - FIXED_SLOTS : undefined);
+		this.babySteps = babyStepsOf(plan.step, plan.method === "pairs" ? plan.slots - FIXED_SLOTS : undefined);
 		this.range = range;
 	}
 

@@ -4,16 +4,19 @@
 //
 // The stage (stage-two.ts) multiplies a running product by a term for each prime up to a bound B2.
 // It writes each prime as a "giant step", a multiple of `step`, plus or minus a small "baby step".
-// The pair method does one multiplication for each prime or pair of primes. The polynomial
-// method works in "passes", each of which gets the terms of many giant steps from one product of
-// polynomials; it needs more memory and more preparation.
+// The pair method does one multiplication for each prime or pair of primes. The recurrence gets the
+// terms of many baby steps from one sum of products. The polynomial method works in "passes", each
+// of which gets those of many giant steps from one product of polynomials; it needs most memory.
+import { MAX_SUMS } from "../kernel/kernel.ts";
 import { polynomialLength } from "../kernel/points.ts";
+import type { Sweep } from "../saves/save-file.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
 
 export interface StageTwoPlan {
+	readonly method: "pairs" | "recurrence" | "polynomials";
 	/** Distance between two giant steps. */
 	readonly step: number;
-	/** The number of coefficients of the polynomials, or 1 for the pair method. */
+	/** The number of coefficients of the polynomials or of the recurrence, or 1 for pairs. */
 	readonly length: number;
 	/** The total memory, and the total cost. */
 	readonly slots: number;
@@ -22,12 +25,27 @@ export interface StageTwoPlan {
 
 /** Slots of the pair method that are not for baby steps. */
 export const FIXED_SLOTS = 5;
+/** Slots of the recurrence that are not for its coefficients and values. */
+export const RECURRENCE_SLOTS = 5;
 /**
  * Measured costs. product: multiplying two slots. carry: normalizing one coefficient of a product
  * of polynomials. term: multiplying the running product by a slot. pair: multiplying it by the
  * difference of two slots. power: raising a slot to a small power. slot: allocating a slot.
+ * sum: normalizing a sum of products. read: reading a slot for it. summand: one of its products.
+ * inverse: the modular inverse that the recurrence begins with.
  */
-export const COST = { product: 1.5, carry: 1.4, term: 1.2, pair: 1.25, power: 25, slot: 8 } as const;
+export const COST = {
+	product: 1.5,
+	carry: 1.4,
+	term: 1.2,
+	pair: 1.25,
+	power: 25,
+	slot: 8,
+	sum: 1.3,
+	read: 0.12,
+	summand: 0.04,
+	inverse: 4_500,
+} as const;
 
 /**
  * The primes up to B2 divided by this are covered by multiples of theirs, as in mprime. It is the
@@ -64,20 +82,26 @@ const CHAINS = { slots: 50, min: 2, max: 16 } as const;
  */
 const MAX_PARTNERS = 8;
 
+/** The most baby steps in a sweep of the recurrence. With more, polynomials are faster. */
+const MAX_WIDTH = 128;
+/** A short stage may be cheaper with a smaller share of those that fit, which needs less setup. */
+const WIDTH_SHARES = [1, 0.75, 0.5] as const;
+
 /** The results of buildCost(), computed on first use. */
 const buildCosts = new Map<number, number>();
 
 /**
  * Returns the cheapest plan for the primes from `from` to `b2`, or undefined if none fits into the
- * slots.
+ * slots. `sweep` is work that the recurrence has done already.
  */
-export function chooseStageTwo(from: number, b2: number, maxSlots: number): StageTwoPlan | undefined {
+export function chooseStageTwo(from: number, b2: number, maxSlots: number, sweep?: Sweep): StageTwoPlan | undefined {
 	const giantStepsOf = (step: number): number => Math.round(b2 / step) - Math.round(stageTwoStart(from, b2) / step) + 1;
 	// About x / (ln x - 1) primes are below x.
 	const primesUpTo = (x: number): number => x / Math.max(1, Math.log(x) - 1);
 	const primes = Math.max(1, primesUpTo(b2) - primesUpTo(from));
 	const plans = [
 		...STEPS.flatMap((step) => pairPlans(step, giantStepsOf(step), primes, maxSlots)),
+		...STEPS.flatMap((step) => recurrencePlans(step, giantStepsOf(step), maxSlots, sweep)),
 		...STEPS.flatMap((step) => polynomialPlans(step, giantStepsOf(step), maxSlots)),
 	];
 	return plans.reduce<StageTwoPlan | undefined>(
@@ -97,7 +121,38 @@ function pairPlans(step: number, giantSteps: number, primes: number, maxSlots: n
 		const singles = (1 - primeShare) / (1 - primeShare + (primeShare * babySteps) / needed);
 		const squarings =
 			COST.power * (babySteps + 12) + 2 * COST.product * giantSteps + (COST.pair * primes * (1 + singles)) / 2;
-		return { step, length: 1, slots: FIXED_SLOTS + babySteps, squarings };
+		return { method: "pairs", step, length: 1, slots: FIXED_SLOTS + babySteps, squarings };
+	});
+}
+
+/**
+ * The recurrence computes its values in blocks of this length. Longer blocks read the older values
+ * less often, and their own more often.
+ */
+export function blockLength(babySteps: number): number {
+	return Math.min(MAX_SUMS, babySteps, Math.round(Math.sqrt(3 * babySteps)));
+}
+
+/** The cost of sums that are computed together, with this many slots and products in all. */
+export function sumCost(slots: number, products: number): number {
+	return COST.sum + COST.read * slots + COST.summand * products;
+}
+
+function recurrencePlans(step: number, giantSteps: number, maxSlots: number, sweep?: Sweep): StageTwoPlan[] {
+	const maxWidth = Math.min(MAX_WIDTH, (maxSlots - RECURRENCE_SLOTS - 1) / 3);
+	const babySteps = neededBabySteps(step) - (sweep?.step === step ? sweep.start : 0);
+	return WIDTH_SHARES.flatMap((share) => {
+		if (maxWidth * share < 1) return [];
+		const sweeps = Math.ceil(babySteps / Math.floor(maxWidth * share));
+		const n = Math.ceil(babySteps / sweeps);
+		const length = 2 * n + 1;
+		const block = blockLength(n);
+		const setup = sumCost(3, 1) * (2.5 * n * n + 8 * n + step / 4 + 2 * Math.log2(giantSteps));
+		const value = sumCost((3 * n) / block + block, n + block / 2);
+		const slots = RECURRENCE_SLOTS + n + length;
+		const perSweep = setup + value * Math.max(0, giantSteps - length) + COST.term * giantSteps;
+		const squarings = COST.inverse + slots * COST.slot + sweeps * perSweep;
+		return [{ method: "recurrence", step, length, slots, squarings }];
 	});
 }
 
@@ -122,7 +177,7 @@ function polynomialPlans(step: number, giantSteps: number, maxSlots: number): St
 		const setup = buildCost(babySteps) + 2 * degree * product + 2 * chains * power + slots * slot;
 		const passes = Math.ceil(giantSteps / (window - degree));
 		const squarings = setup + (2 * product + carry + term) * giantSteps + passes * convolutionCost(length);
-		return [{ step, length, slots, squarings }];
+		return [{ method: "polynomials", step, length, slots, squarings }];
 	});
 }
 

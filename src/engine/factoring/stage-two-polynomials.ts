@@ -27,16 +27,11 @@
 // not values.
 import { polynomialLength } from "../kernel/points.ts";
 import type { Product, Squarer } from "../squaring/squarer.ts";
-import { BASE, ONE, StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
+import { BASE, NONE, ONE, StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
 import { COST, polynomialSlots, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The slot with the constant by which the ratios grow. */
 const GROWTH = 2;
-/**
- * In the lists of a product of polynomials: a coefficient that is zero, or a result that is not
- * needed.
- */
-const NONE = -1;
 
 /** Extends a list of result slots to a length that the squarer supports. */
 function padded(slots: readonly number[]): number[] {

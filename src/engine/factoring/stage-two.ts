@@ -9,9 +9,9 @@
 // 127 are 120 - 7 and 120 + 7. As h^r - 1 divides h^(13 r) - 1, the stage begins at B2 / 13, and
 // covers a smaller prime by its product with a power of 13.
 //
-// Two methods compute the terms: stage-two-pairs.ts needs little memory, and
-// stage-two-polynomials.ts is faster if there is enough. This class wraps them as a Sequence that
-// can be saved, resumed and rolled back.
+// Three methods compute the terms. In the order of the memory with which each is the fastest, they
+// are stage-two-pairs.ts, stage-two-recurrence.ts and stage-two-polynomials.ts. This class wraps
+// them as a Sequence that can be saved, resumed and rolled back.
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import type { Point, Save, SequenceState } from "../saves/save-file.ts";
@@ -22,10 +22,13 @@ import { BASE, ONE, type StageTwoMethod, type StageTwoRange } from "./stage-two-
 import { PairMethod } from "./stage-two-pairs.ts";
 import type { StageTwoPlan } from "./stage-two-plan.ts";
 import { PolynomialMethod } from "./stage-two-polynomials.ts";
+import { RecurrenceMethod } from "./stage-two-recurrence.ts";
+
+const METHODS = { pairs: PairMethod, recurrence: RecurrenceMethod, polynomials: PolynomialMethod } as const;
 
 interface StageTwoOptions extends StageTwoRange {
 	readonly squarer: Squarer;
-	/** h, the result of the first stage. */
+	/** h, the result of the first stage, or h + 1/h for the recurrence. */
 	readonly base: Uint8Array;
 	readonly plan: StageTwoPlan;
 	/** The product so far, which is h - 1 unless the stage is resumed, and its cost in squarings. */
@@ -38,8 +41,8 @@ export class StageTwo extends PMinusOneStage {
 	readonly kind = "P-1 stage 2";
 	readonly #options: StageTwoOptions;
 	#method: StageTwoMethod;
-	/** What the method had covered at the last check, for rollBack(). */
-	#verifiedUpTo: number;
+	/** What remained to be covered at the last check, for rollBack(). */
+	#verifiedRange: StageTwoRange;
 	/** Each call of next() does a small piece of the work and yields its cost. */
 	#pieces: Iterator<number, void>;
 	#costSoFar: number;
@@ -47,12 +50,12 @@ export class StageTwo extends PMinusOneStage {
 	#isPreparing = true;
 
 	constructor(options: StageTwoOptions) {
-		const { squarer, plan, from, start, costSoFar = 0 } = options;
+		const { squarer, plan, b1, from, b2, sweep, start, costSoFar = 0 } = options;
 		const first = { iteration: costSoFar, shift: 0, residue: start };
 		const resume = { current: first, verified: first };
 		super({ squarer, iterations: costSoFar + Math.ceil(plan.squarings), shift: 0, resume }, start);
 		this.#options = options;
-		this.#verifiedUpTo = from;
+		this.#verifiedRange = { b1, from, b2, sweep };
 		this.#method = this.#createMethod();
 		this.#costSoFar = costSoFar;
 		this.#pieces = this.#compute();
@@ -73,7 +76,8 @@ export class StageTwo extends PMinusOneStage {
 
 	override async check(): Promise<boolean> {
 		const passed = await super.check();
-		if (passed) this.#verifiedUpTo = this.#method.coveredUpTo;
+		const { coveredUpTo: from, sweep } = this.#method;
+		if (passed) this.#verifiedRange = { ...this.#verifiedRange, from, sweep };
 		return passed;
 	}
 
@@ -85,7 +89,7 @@ export class StageTwo extends PMinusOneStage {
 	}
 
 	override state(): SequenceState {
-		return { ...super.state(), coveredUpTo: this.#method.coveredUpTo };
+		return { ...super.state(), coveredUpTo: this.#method.coveredUpTo, sweep: this.#method.sweep };
 	}
 
 	protected override point(): Point {
@@ -93,9 +97,8 @@ export class StageTwo extends PMinusOneStage {
 	}
 
 	#createMethod(): StageTwoMethod {
-		const { plan, b1, b2 } = this.#options;
-		const Method = plan.length === 1 ? PairMethod : PolynomialMethod;
-		return new Method(this.squarer, plan, { b1, from: this.#verifiedUpTo, b2 });
+		const { plan } = this.#options;
+		return new METHODS[plan.method](this.squarer, plan, this.#verifiedRange);
 	}
 
 	*#compute(): Generator<number, void> {

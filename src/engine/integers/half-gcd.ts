@@ -1,6 +1,6 @@
-// The greatest common divisor (gcd) and the Jacobi symbol of numbers with millions of bits. P-1
-// factoring needs the first. The second is a sign that the Lucas-Lehmer test uses as an error
-// check; it can be tracked along the steps of a gcd computation.
+// The greatest common divisor (gcd), the modular inverse and the Jacobi symbol of numbers with
+// millions of bits. P-1 factoring needs the first two. The third is a sign that the Lucas-Lehmer
+// test uses as an error check; it can be tracked along the steps of a gcd computation.
 //
 // Euclid's algorithm subtracts a multiple of the smaller number from the larger one until one is
 // zero, which takes quadratic time. But the multiples depend almost only on the leading bits. So
@@ -38,12 +38,27 @@ export function gcd(a: bigint, b: bigint): bigint {
 	return reduce(a, b, undefined);
 }
 
-/** Returns the greatest common divisor, and updates the Jacobi symbol on the way. */
-function reduce(a: bigint, b: bigint, symbol: SymbolState | undefined): bigint {
+/** Returns 1 / value, from 0 to modulus - 1. The two numbers must be positive and coprime. */
+export function inverse(value: bigint, modulus: bigint): bigint {
+	const matrices: Matrix[] = [];
+	reduce(value, modulus, undefined, matrices);
+	// The steps end with (1, 0) or (0, 1). Going back through them keeps x a + y b = 1.
+	let [x, y] = [1n, 1n];
+	for (const [m00, m01, m10, m11] of matrices.toReversed()) [x, y] = [x * m11 - y * m10, y * m00 - x * m01];
+	return ((x % modulus) + modulus) % modulus;
+}
+
+/**
+ * Returns the greatest common divisor. On the way it updates the Jacobi symbol, and appends its
+ * steps to `matrices`.
+ */
+function reduce(a: bigint, b: bigint, symbol: SymbolState | undefined, matrices?: Matrix[]): bigint {
 	while (a !== 0n && b !== 0n) {
-		({ a, b } = halfGcd(a, b, symbol));
+		const half = halfGcd(a, b, symbol);
 		// One step of Euclid's algorithm continues where the half-gcd stops.
-		[a, b] = applySteps(euclidStep(a, b, 0n, symbol) ?? IDENTITY, a, b);
+		const step = euclidStep(half.a, half.b, 0n, symbol) ?? IDENTITY;
+		[a, b] = applySteps(step, half.a, half.b);
+		matrices?.push(half.matrix, step);
 	}
 	return a + b;
 }

@@ -79,6 +79,7 @@ export const FIELDS = {
 	polynomial: "address of the POLYNOMIAL record",
 	polynomialRoots: "address of the twiddles of the FFT over the coefficients of a polynomial, stage by stage",
 	polynomialArea: "address of this thread's work area for products of polynomials",
+	sums: "address of the list of sums of products (END_OF_LIST)",
 } as const;
 
 export type Field = keyof typeof FIELDS;
@@ -107,6 +108,11 @@ export interface KernelFunctions {
 	 * and this also does the work of convolve().
 	 */
 	settle(isProduct: number): void;
+	/**
+	 * Does a SUM_PHASE for one of as many parts as there are segments. `main` must be the slot that
+	 * gets the first sum.
+	 */
+	sumPhase(phase: number, part: number): void;
 	/** Weights and transforms the columns of a group, after the host has written words there. */
 	loadGroup(group: number): void;
 	/** The reverse, which leaves the words there for the host to read. */
@@ -210,6 +216,20 @@ export const CONVOLVE_PARTS = 16;
 export const POLYNOMIAL_CACHE_BYTES = 2 ** 19;
 /** But it takes no smaller pieces of a slot than this, because memory delivers them too slowly. */
 export const POLYNOMIAL_PIECE_BYTES = 256;
+
+/**
+ * `sums` is a list of i32. Each of its sums has the slot for the result, and three lists: products
+ * a (b + c) of three slots each, where c may be -1 for none; slots to add; and slots to subtract.
+ * This number ends every list.
+ */
+export const END_OF_LIST = -2;
+export const MAX_SUMS = 16;
+
+/**
+ * `add` computes all sums, and transforms the rows of the first one back. `turn` and `finish` are
+ * its column pass, which carries, and `prepare` transforms its rows again.
+ */
+export const SUM_PHASE = { add: 0, turn: 1, finish: 2, prepare: 3 } as const;
 
 /**
  * Offsets of the two counters of the threads' barrier, and of the counter of work items. They are

@@ -34,6 +34,7 @@ const TRANSFORM_SIGNATURES = {
 	prepareMultiplier: [],
 	convolve: ["i32", "i32", "i32"],
 	settle: ["i32"],
+	sumPhase: ["i32", "i32"],
 	loadGroup: ["i32"],
 	readGroup: ["i32"],
 } as const;
@@ -182,6 +183,7 @@ export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Ke
 			prepareMultiplier: () => void entries.prepareMultiplier(globalsAddress),
 			convolve: (count, firstRadix, part) => void entries.convolve(globalsAddress, count, firstRadix, part),
 			settle: (isProduct) => void entries.settle(globalsAddress, isProduct),
+			sumPhase: (phase, part) => void entries.sumPhase(globalsAddress, phase, part),
 			loadGroup: (group) => void entries.loadGroup(globalsAddress, group),
 			readGroup: (group) => void entries.readGroup(globalsAddress, group),
 		},

@@ -39,6 +39,19 @@ export interface SequenceState {
 	 * `doneUpTo`, smaller primes may still wait for a multiple of theirs.
 	 */
 	readonly coveredUpTo?: number | undefined;
+	readonly sweep?: Sweep | undefined;
+}
+
+/**
+ * What the second stage of P-1 has done beyond `coveredUpTo` (factoring/stage-two-recurrence.ts).
+ * With this step, the baby steps before the index `start` are complete, and those before `end` are
+ * done for the numbers up to `upTo`.
+ */
+export interface Sweep {
+	readonly step: number;
+	readonly start: number;
+	readonly end: number;
+	readonly upTo: number;
 }
 
 /** The value of the sequence at one iteration, with its bits rotated left by `shift`. */
@@ -75,7 +88,7 @@ type PointHeader = readonly [iteration: number, shift: number];
 
 interface Header
 	extends
-		Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo" | "coveredUpTo">,
+		Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo" | "coveredUpTo" | "sweep">,
 		Pick<Save, "iterations" | "history"> {
 	readonly current: PointHeader;
 	readonly verified: PointHeader;
@@ -86,7 +99,7 @@ interface Header
 }
 
 export function* encodeSave({ iterations, state, history }: Save): Generator<Uint8Array> {
-	const { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo } = state;
+	const { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo, sweep } = state;
 	const { final, block, checkDue, product } = gerbicz ?? {};
 	const headerOf = ({ iteration, shift }: Point): PointHeader => [iteration, shift];
 	const points = { current: headerOf(current), verified: headerOf(verified), final: final && headerOf(final) };
@@ -100,6 +113,7 @@ export function* encodeSave({ iterations, state, history }: Save): Generator<Uin
 		pairing,
 		doneUpTo,
 		coveredUpTo,
+		sweep,
 		history,
 	};
 	const text = Buffer.from(`${MAGIC}${JSON.stringify(header)}\n`);
@@ -118,7 +132,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const body = file.subarray(0, file.length - DIGEST_BYTES);
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
-	const { kind, exponent, iterations, history, block, checkDue, pairing, doneUpTo, coveredUpTo } = header;
+	const { kind, exponent, iterations, history, block, checkDue, pairing, doneUpTo, coveredUpTo, sweep } = header;
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
@@ -135,7 +149,11 @@ export function decodeSave(file: Uint8Array): Save {
 	const final = header.final && nextPoint(header.final);
 	const gerbicz = block === undefined ? undefined : { block, product: nextResidue(), checkDue, final };
 	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
-	return { iterations, state: { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo }, history };
+	return {
+		iterations,
+		state: { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo, sweep },
+		history,
+	};
 }
 
 /**

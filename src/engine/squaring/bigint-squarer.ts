@@ -2,7 +2,7 @@
 // and slow, and simple enough to be checked by reading. It is used for small exponents, for moduli
 // other than 2^p - 1, as the reference for the fast code, and as a last resort.
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
-import type { Digits, Product, Residue, Squarer } from "./squarer.ts";
+import type { Digits, Product, Residue, Squarer, Sum } from "./squarer.ts";
 
 export class BigIntSquarer implements Squarer {
 	/** Number of bits of the modulus. */
@@ -105,6 +105,16 @@ export class BigIntSquarer implements Squarer {
 	multiplySlots(products: readonly Product[]): Iterable<number> {
 		for (const [to, a, b] of products) this.#slots[to] = this.#reduce(this.#slot(a) * this.#slot(b));
 		return [1];
+	}
+
+	sumProducts(sums: readonly Sum[]): void {
+		for (const { to, products = [], plus = [], minus = [] } of sums) {
+			let sum = 0n;
+			for (const [a, b, c] of products) sum += this.#slot(a) * (this.#slot(b) + (c < 0 ? 0n : this.#slot(c)));
+			for (const slot of plus) sum += this.#slot(slot);
+			for (const slot of minus) sum += this.#modulus - this.#slot(slot);
+			this.#slots[to] = this.#reduce(sum);
+		}
 	}
 
 	takeRoundOff(): number {

@@ -10,7 +10,7 @@ import { isNative, type KernelName, type LaneKernelName } from "../kernel/varian
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { type Shape, shapesFor } from "../transform/shape.ts";
 import { defaultShape } from "./default-shape.ts";
-import { ROUND_OFF_LIMIT } from "./squarer.ts";
+import { ROUND_OFF_LIMIT, type Sum } from "./squarer.ts";
 import { LaneSquarer } from "./transform-squarer.ts";
 
 /** The length of a short transform that every kernel supports. */
@@ -27,6 +27,16 @@ const BITS_PER_WORD = 19;
  * Coefficient 1 is stored in slot 0, and -1 discards the others.
  */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? 0 : -1));
+/** A sum with every kind of term. */
+const CHECK_SUM: Sum = {
+	to: 0,
+	products: [
+		[0, 0, 0],
+		[0, 0, -1],
+	],
+	plus: [0, 0],
+	minus: [0],
+};
 
 /**
  * A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check
@@ -166,8 +176,11 @@ function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, mul
 		for (const tested of [squarer, ...references]) {
 			tested.raise(Uint8Array.of(1, 0));
 			tested.keep(0);
-			// The kernel does the work only while its result is iterated.
-			if (multipliesPolynomials) void [...tested.multiplyPolynomials([0, 0], [0, 0], RESULT_SLOTS)];
+			if (multipliesPolynomials) {
+				// The kernel does the work only while its result is iterated.
+				void [...tested.multiplyPolynomials([0, 0], [0, 0], RESULT_SLOTS)];
+				tested.sumProducts([CHECK_SUM]);
+			}
 			tested.multiplyByKept(0);
 			tested.keep(1);
 			tested.multiplyByKept(0, 1);

@@ -2,6 +2,9 @@
 // the "residue", which its methods change in place. It may also have numbered "slots" that store
 // other residues to multiply by. BigIntSquarer is the simple implementation, and TransformSquarer
 // the fast one, based on a floating-point Fourier transform. Both must agree in every bit.
+import type { Sum } from "../transform/transform.ts";
+
+export type { Sum };
 
 /** A residue in the internal format of a squarer. Another squarer may use another format. */
 export type Digits = Int32Array;
@@ -21,9 +24,12 @@ export type Product = readonly [to: number, a: number, b: number];
  */
 export const ROUND_OFF_LIMIT = 0.4;
 
-/** The longest polynomials for a number of slots. With fewer than 64, P-1 is faster without. */
+/**
+ * The most coefficients that P-1 uses with a number of slots. With fewer than 64 it multiplies no
+ * polynomials, and a recurrence needs three slots for two coefficients.
+ */
 export function maxCoefficients(slots: number): number {
-	return slots < 64 ? 1 : slots;
+	return slots < 64 ? Math.floor((2 * slots) / 3) : slots;
 }
 
 /**
@@ -68,7 +74,7 @@ export interface Squarer {
 	keep(slot: number): void;
 	/** x := x * slot, or x * (slot - subtractedSlot). This takes little more time than a squaring. */
 	multiplyByKept(slot: number, subtractedSlot?: number): void;
-	/** The maximum number of coefficients in multiplyPolynomials(). */
+	/** The maximum number of coefficients in multiplyPolynomials(); sums may have half as many products. */
 	readonly coefficients: number;
 	/**
 	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n =
@@ -79,6 +85,11 @@ export interface Squarer {
 	multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Iterable<number>;
 	/** The products must not depend on each other. Iterate as for multiplyPolynomials(). */
 	multiplySlots(products: readonly Product[]): Iterable<number>;
+	/**
+	 * Computes up to MAX_SUMS sums in their order, which takes less time than one by one. Only the
+	 * first is a normal residue. The others must not depend on it, and can later only be added.
+	 */
+	sumProducts(sums: readonly Sum[]): void;
 	/**
 	 * Returns and resets the largest rounding error that was measured: the distance of a result from
 	 * an integer, 0 to 0.5. It is 0 for BigInt.

@@ -7,6 +7,7 @@ import {
 	CONSTANTS_END,
 	COUNTERS,
 	MAX_RAISE_BITS,
+	MAX_SUMS,
 	POLYNOMIAL,
 	POLYNOMIAL_CACHE_BYTES,
 	POLYNOMIAL_PIECE_BYTES,
@@ -48,6 +49,11 @@ export const PRODUCT_BYTES = POLYNOMIAL.entries + POLYNOMIAL.entryBytes;
  */
 const SEGMENTS_PER_THREAD = 4;
 
+/** Room for the list of MAX_SUMS sums, each with a few more slots than there are coefficients. */
+export function sumsLength(coefficients: number): number {
+	return MAX_SUMS * (2 * coefficients + 12);
+}
+
 export interface LayoutOptions {
 	readonly shape: Shape;
 	readonly threads: number;
@@ -73,7 +79,8 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const complexBytes = 2 * vectorBytes;
 	const rowBytes = shape.columns * complexBytes;
 	const pitch = rowBytes + (shape.rows * rowBytes > MAX_UNPADDED_BYTES ? ROW_PADDING_BYTES : 0);
-	const slotBytes = Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
+	// An odd number of lines, for the same reason as the padding of the rows.
+	const slotBytes = (Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) | 1) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
 	/**
 	 * The kernel's convolve() needs at least four pieces for each coefficient. For the special rows,
@@ -102,6 +109,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		polynomialRoots: allocate(2 * coefficients * DOUBLE_BYTES),
 		/** A record for a product of two slots, for each thread. */
 		products: allocate(multipliesPolynomials ? threads * PRODUCT_BYTES : 0),
+		sums: allocate(4 * sumsLength(coefficients)),
 		tables: mapTables(shape, (size) => allocate(size * DOUBLE_BYTES)),
 		threads: Array.from({ length: threads }, (_, thread) => ({
 			scratch: allocate(3 * rowBytes),

@@ -14,13 +14,14 @@ import { root } from "./roots.ts";
 /**
  * The kinds of work items. `convolve` does one of CONVOLVE_PARTS shares of the FFT work, and
  * `carry` then completes one coefficient of the result. `multiplySlots` does both for a plain
- * product of two residues. The numbers are negative, to differ from the kernel's OPERATION.
+ * product of two residues. `sums` does a part of a SUM_PHASE. The numbers are negative, to differ
+ * from the kernel's OPERATION.
  */
-export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3 } as const;
+export const POLYNOMIAL_OPERATION = { convolve: -1, carry: -2, multiplySlots: -3, sums: -4 } as const;
 
 /**
- * A command for all threads. `count` is the number of iterations or, for polynomials, of
- * coefficients. The two addresses serve multiplications (transform.ts).
+ * A command for all threads. `count` is the number of iterations, the number of coefficients of a
+ * polynomial, or the SUM_PHASE. The two addresses serve multiplications (transform.ts).
  */
 export type Command = readonly [operation: number, count: number, multiplier: number, subtrahend: number];
 
@@ -36,6 +37,11 @@ export function runPolynomialItem(
 	item: number,
 ): void {
 	const [operation, count] = command;
+	if (operation === POLYNOMIAL_OPERATION.sums) {
+		kernel.setField("main", fields.slots + new Int32Array(buffer, fields.sums, 1)[0]! * fields.slotBytes);
+		kernel.functions.sumPhase(count, item);
+		return kernel.setField("main", fields.main);
+	}
 	const resultSlot = (descriptor: number, entry: number): number =>
 		new Int32Array(buffer, descriptor + POLYNOMIAL.entries + entry * POLYNOMIAL.entryBytes + POLYNOMIAL.result, 1)[0] ??
 		-1;

@@ -8,7 +8,16 @@
 // completed. Kernels with independent lanes hold one residue in each lane of their vectors, each
 // with its own exponent.
 import { compileKernel, HAS_SHARED_MEMORY } from "../host/flags.ts";
-import { CONVOLVE_PARTS, type Kernel, MAX_RAISE_BITS, OPERATION, POLYNOMIAL, SUBTRACTION } from "../kernel/kernel.ts";
+import {
+	CONVOLVE_PARTS,
+	END_OF_LIST,
+	type Kernel,
+	MAX_RAISE_BITS,
+	OPERATION,
+	POLYNOMIAL,
+	SUBTRACTION,
+	SUM_PHASE,
+} from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import { createKernel } from "./instance.ts";
 import {
@@ -17,6 +26,7 @@ import {
 	layOut,
 	type LayoutOptions,
 	PRODUCT_BYTES,
+	sumsLength,
 	type ThreadFields,
 	viewTables,
 } from "./layout.ts";
@@ -31,6 +41,17 @@ import { fillRootTables } from "./roots.ts";
 import { StackTuner } from "./stack-tuner.ts";
 import { Team } from "./team.ts";
 import { fillCarryTables } from "./weights.ts";
+
+/**
+ * Slot `to` becomes the sum of the products a (b + c) and of the slots in `plus`, less those in
+ * `minus`. c may be -1 for none.
+ */
+export interface Sum {
+	readonly to: number;
+	readonly products?: readonly (readonly [a: number, b: number, c: number])[];
+	readonly plus?: readonly number[];
+	readonly minus?: readonly number[];
+}
 
 export interface TransformSettings extends LayoutOptions {
 	/** One exponent, or one for each independent lane. */
@@ -198,20 +219,38 @@ export class Transform {
 		}
 	}
 
+	/** Computes the sums in their order, but carries only the first. */
+	sumProducts(sums: readonly Sum[]): void {
+		const list: number[] = [];
+		for (const { to, products = [], plus = [], minus = [] } of sums) {
+			list.push(to);
+			for (const product of products) list.push(...product);
+			list.push(END_OF_LIST, ...plus, END_OF_LIST, ...minus, END_OF_LIST);
+		}
+		list.push(END_OF_LIST);
+		new Int32Array(this.#buffer, this.#layout.sums, sumsLength(this.coefficients)).set(list);
+		const { segments } = this.#layout;
+		for (const phase of Object.values(SUM_PHASE)) this.#share([POLYNOMIAL_OPERATION.sums, phase, 0, 0], 0, segments);
+	}
+
 	/**
 	 * Runs work items in rounds, with one item for each thread. After each round it yields that
 	 * round's share of all items.
 	 */
 	*#runItems(operation: number, coefficients: number, items: number): Generator<number> {
 		const { threads } = this.#settings;
-		const command: Command = [operation, coefficients, 0, 0];
-		const runItem = (item: number): void => runPolynomialItem(this.#kernel, this.#fields, this.#buffer, command, item);
 		for (let first = 0; first < items; first += threads) {
 			const end = Math.min(items, first + threads);
-			if (this.#team === undefined) runItem(first);
-			else this.#team.share(command, first, end, runItem);
+			this.#share([operation, coefficients, 0, 0], first, end);
 			yield (end - first) / items;
 		}
+	}
+
+	/** Runs the work items from `first` to before `end`. Without a team, there must be only one. */
+	#share(command: Command, first: number, end: number): void {
+		const runItem = (item: number): void => runPolynomialItem(this.#kernel, this.#fields, this.#buffer, command, item);
+		if (this.#team === undefined) runItem(first);
+		else this.#team.share(command, first, end, runItem);
 	}
 
 	/**

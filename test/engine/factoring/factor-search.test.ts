@@ -10,11 +10,11 @@ import { StageOne, stageOneExponent } from "../../../src/engine/factoring/stage-
 import { searchPMinusOne } from "../../../src/engine/factoring/p-minus-1.ts";
 import type { Bounds } from "../../../src/engine/factoring/p-minus-1-bound.ts";
 import { coveredUpTo, StageTwo } from "../../../src/engine/factoring/stage-two.ts";
-import { chooseStageTwo, stageTwoStart } from "../../../src/engine/factoring/stage-two-plan.ts";
-import { decodeSave, encodeSave } from "../../../src/engine/saves/save-file.ts";
+import { chooseStageTwo, type StageTwoPlan, stageTwoStart } from "../../../src/engine/factoring/stage-two-plan.ts";
+import { decodeSave, encodeSave, type SequenceState } from "../../../src/engine/saves/save-file.ts";
 import { bytesToBigInt } from "../../../src/engine/integers/residue-bytes.ts";
 import type { WorkContext } from "../../../src/engine/sequence/sequence-run.ts";
-import { gcd } from "../../../src/engine/integers/half-gcd.ts";
+import { gcd, inverse } from "../../../src/engine/integers/half-gcd.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
 import { createSquarer } from "../squaring/create-squarer.ts";
@@ -282,6 +282,8 @@ describe("both stages of P-1", () => {
 	);
 
 	it.each([
+		{ slots: 40, later: 40 },
+		{ slots: 40, later: 12 },
 		{ slots: 100, later: 100 },
 		{ slots: 100, later: 30 },
 		{ slots: 100, later: 500 },
@@ -316,10 +318,10 @@ describe("both stages of P-1", () => {
 	);
 
 	it.each([
-		{ step: 30, length: 1, slots: 9 },
-		{ step: 30, length: 1, slots: 12 },
-		{ step: 30, length: 16, slots: 26 },
-	])("can stop anywhere, with %o", async (sizes) => {
+		{ method: "pairs", step: 30, length: 1, slots: 9 },
+		{ method: "pairs", step: 30, length: 1, slots: 12 },
+		{ method: "polynomials", step: 30, length: 16, slots: 26 },
+	] as const)("can stop anywhere, with %o", async (sizes) => {
 		const [b1, b2] = [20, 400];
 		// If the estimated cost were below the real one, a single advance(1) could run to the end.
 		const plan = { ...sizes, squarings: 1e6 };
@@ -344,6 +346,37 @@ describe("both stages of P-1", () => {
 		}
 	});
 
+	it.each([[1], [2], [3], [8], [4, 1, 3, 2], [2, 8]])(
+		"can stop anywhere in the sweeps of the recurrence, and go on with other widths: %j",
+		async (...widths) => {
+			const [b1, b2] = [20, 1_200];
+			for (const order of sophieGermainPrimes(b1, b2)) {
+				const exponent = 2 * order;
+				const options = { base: baseFor("recurrence", order), b1, b2 };
+				let state: Pick<SequenceState, "coveredUpTo" | "sweep"> = { coveredUpTo: b1 };
+				let start = residueBytes(1n, exponent);
+				// The stages end after more and more giant steps, so that some get beyond the first values.
+				for (let stages = 0; state.coveredUpTo! < b2; stages++) {
+					const width = widths[stages % widths.length]!;
+					const plan = { method: "recurrence", step: 60, length: 2 * width + 1, slots: 30, squarings: 1e6 } as const;
+					const { coveredUpTo: from = 0, sweep } = state;
+					const stage = new StageTwo({ ...options, squarer: new BigIntSquarer(exponent), plan, from, sweep, start });
+					const positions = new Set<string>();
+					while (!stage.finished && positions.size < 3 * stages + 3) {
+						await (stage.checkDue ? stage.check() : stage.advance(1));
+						positions.add(JSON.stringify(stage.state().sweep));
+					}
+					const history = { seconds: 0, errors: 0, roundOff: 0 };
+					const save = decodeSave(Buffer.concat([...encodeSave({ iterations: 1e9, state: stage.state(), history })]));
+					[state, start] = [save.state, save.state.current.residue];
+				}
+				const product = bytesToBigInt(start);
+				expect(product, `${order}`).not.toBe(0n);
+				expect(product % BigInt(2 * order + 1), `${order}`).toBe(0n);
+			}
+		},
+	);
+
 	it.each([
 		{ step: 6, length: 4, slots: 10 },
 		{ step: 30, length: 10, slots: 19 },
@@ -357,14 +390,14 @@ describe("both stages of P-1", () => {
 		for (const order of orders) {
 			const squarer = new BigIntSquarer(2 * order);
 			const [base, start] = [residueBytes(9n, 2 * order), residueBytes(1n, 2 * order)];
-			const plan = { ...sizes, squarings: 1 };
+			const plan = { method: "polynomials", ...sizes, squarings: 1 } as const;
 			const stage = new StageTwo({ squarer, base, plan, b1, from: b1, b2, start });
 			while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
 			expect(bytesToBigInt(stage.result().residue) % BigInt(2 * order + 1), `${order}`).toBe(0n);
 		}
 	});
 
-	it.each([100, 500])(
+	it.each([40, 100, 500])(
 		"roll back to the last verified point if the round-off is too large, with %i residues",
 		async (slots) => {
 			const exponent = 1213;
@@ -391,7 +424,7 @@ describe("both stages of P-1", () => {
 		const orders = sophieGermainPrimes(b1, 1_000);
 		expect(orders.filter((order) => 13 * 13 * order <= b2).length).toBeGreaterThan(1);
 		for (const order of orders) {
-			const [base, start] = [residueBytes(9n, 2 * order), residueBytes(1n, 2 * order)];
+			const [base, start] = [baseFor(plan.method, order), residueBytes(1n, 2 * order)];
 			const stage = new StageTwo({ squarer: new BigIntSquarer(2 * order), base, plan, b1, from, b2, start });
 			while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
 			expect(bytesToBigInt(stage.result().residue) % BigInt(2 * order + 1), `${order}`).toBe(0n);
@@ -443,6 +476,11 @@ function mustBeFound(q: bigint, exponent: number, { b1, b2 }: Bounds): boolean {
  */
 function sophieGermainPrimes(b1: number, b2: number): number[] {
 	return Array.from({ length: b2 }, (_, i) => i + 1).filter((r) => r > b1 && isPrime(r) && isPrime(2 * r + 1));
+}
+
+/** The base of a second stage with h = 9. The recurrence needs h + 1/h, here only modulo q. */
+function baseFor(method: StageTwoPlan["method"], order: number): Uint8Array {
+	return residueBytes(method === "recurrence" ? 9n + inverse(9n, BigInt(2 * order + 1)) : 9n, 2 * order);
 }
 
 /** P-1 written directly from its definition. Returns the gcd, which is 1 if no factor was found. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { gcd, jacobi } from "../../../src/engine/integers/half-gcd.ts";
+import { gcd, inverse, jacobi } from "../../../src/engine/integers/half-gcd.ts";
 import { lucasLehmerResidue, seeded } from "../reference.ts";
 
 describe("jacobi", () => {
@@ -44,6 +44,18 @@ describe("the greatest common divisor", () => {
 		}
 		expect([gcd(0n, 7n), gcd(7n, 0n), gcd(1n, 1n)]).toEqual([7n, 7n, 1n]);
 	});
+});
+
+it("the inverse times the number is 1, for long and short numbers", () => {
+	const random = seeded(22);
+	for (const exponent of [2, 3, 31, 61, 521, 1279, 9689]) {
+		const prime = (1n << BigInt(exponent)) - 1n;
+		for (const value of [1n, 2n, prime - 1n, ...[1, 0.5, 0.1].map((share) => randomBits(random, share * exponent))]) {
+			if (value % prime === 0n) continue;
+			expect(inverse(value, prime)).toBeLessThan(prime);
+			expect((inverse(value, prime) * value) % prime).toBe(1n);
+		}
+	}
 });
 
 function randomBits(random: () => number, count: number): bigint {

@@ -58,12 +58,19 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 			{ kernel: "wasm-128", shape: defaultShape(length, "wasm-128") },
 		] as const;
 		const [actual, expected] = choices.map((choice) => {
-			const squarer = new TransformSquarer({ ...choice, exponent: 18 * length + 1, threads: 1, slots: 2 });
+			const squarer = new TransformSquarer({
+				...choice,
+				exponent: 18 * length + 1,
+				threads: 1,
+				slots: 2,
+				coefficients: 3,
+			});
 			squarer.load(3n ** 1_000n);
 			squarer.square(13);
 			squarer.keep(0);
 			squarer.square(1);
 			squarer.keep(1);
+			squarer.sumProducts([{ to: 0, products: [[0, 1, 0]], minus: [1] }]);
 			squarer.multiplyByKept(0);
 			squarer.multiplyByKept(0, 1);
 			return squarer.readBytes();

@@ -75,6 +75,9 @@ export class FaultySquarer implements Squarer {
 	multiplySlots(...args: Parameters<Squarer["multiplySlots"]>): Iterable<number> {
 		return this.#inner.multiplySlots(...args);
 	}
+	sumProducts(...args: Parameters<Squarer["sumProducts"]>): void {
+		this.#inner.sumProducts(...args);
+	}
 	takeRoundOff(): number {
 		return this.#inner.takeRoundOff();
 	}

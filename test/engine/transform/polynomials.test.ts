@@ -18,7 +18,7 @@ const COUNTS = [32, 1, 2, 3, 5, 6, 7, 10, 12, 16];
 
 describe("products of polynomials", () => {
 	it.each(availableKernels())(
-		"agree with BigInt for %s, as do products of slots, in every shape, with one thread or several",
+		"agree with BigInt for %s, as do products of slots and their sums, in every shape, with one thread or several",
 		(kernel) => {
 			const shapes = WORDS.flatMap((words) => shapesFor(words, lanesOf(kernel)));
 			expect(shapes.length).toBeGreaterThanOrEqual(COUNTS.length);
@@ -30,7 +30,7 @@ describe("products of polynomials", () => {
 					shape,
 					kernel,
 					threads: i % 7 === 2 ? 3 : 1,
-					slots: 2 * count,
+					slots: 2 * count + 1,
 					coefficients: count,
 				});
 				const reference = new BigIntSquarer(exponent);
@@ -47,8 +47,14 @@ describe("products of polynomials", () => {
 					void [...each.multiplyPolynomials(first, first, second)];
 					void [...each.multiplySlots(first.map((slot) => [slot, slot, count] as const).slice(1))];
 					void [...each.multiplySlots([[0, count, 0]]), ...each.multiplySlots([[count, 0, 0]])];
+					const products = first.slice(0, count / 2 + 1).map((a) => [a, count + a, a % 2 === 0 ? 0 : -1] as const);
+					each.sumProducts([
+						{ to: 2 * count, products, minus: [0] },
+						{ to: count, products, plus: [0, count] },
+					]);
+					each.sumProducts([{ to: count, products: [[2 * count, 0, -1]], plus: [count] }]);
 				}
-				for (let slot = 0; slot < 2 * count; slot++) {
+				for (let slot = 0; slot <= 2 * count; slot++) {
 					for (const each of [squarer, reference]) {
 						each.load(1n);
 						each.multiplyByKept(slot);

@@ -17,6 +17,7 @@ import { Emitter } from "./emitter.ts";
 import { emitLocateTwo, emitSubtractTwo } from "./minus-two.ts";
 import { emitPolynomials } from "./polynomials.ts";
 import { emitRowPass } from "./row-pass.ts";
+import { emitSums } from "./sums.ts";
 import { emitTurns } from "./turn.ts";
 
 export function describeKernel(variant: Variant): Description {
@@ -32,6 +33,7 @@ export function describeKernel(variant: Variant): Description {
 	emitRowPass(e);
 	emitIteration(e);
 	emitPolynomials(e);
+	emitSums(e);
 	return e.description();
 }
 

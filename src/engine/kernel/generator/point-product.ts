@@ -90,17 +90,18 @@ interface PointPair {
  * zeta) / 4.
  */
 export function pointProduct(e: Emitter, first: PointPair, second: PointPair | undefined, weight: Complex): PointPair {
-	// Z - conj M
-	const differenceOf = ({ point, mirror }: PointPair): Complex => ({
-		re: e.sub(point.re, mirror.re),
-		im: e.add(point.im, mirror.im),
-	});
-	const difference = differenceOf(first);
-	const d = mul(e, weight, second === undefined ? square(e, difference) : mul(e, difference, differenceOf(second)));
+	const difference = mirrorDifference(e, first);
+	const product = second === undefined ? square(e, difference) : mul(e, difference, mirrorDifference(e, second));
+	const d = mul(e, weight, product);
 	return {
 		point: productMinus(e, first.point, second?.point, d, false),
 		mirror: productMinus(e, first.mirror, second?.mirror, d, true),
 	};
+}
+
+/** Z - conj M */
+export function mirrorDifference(e: Emitter, { point, mirror }: PointPair): Complex {
+	return { re: e.sub(point.re, mirror.re), im: e.add(point.im, mirror.im) };
 }
 
 function square(e: Emitter, z: Complex): Complex {
