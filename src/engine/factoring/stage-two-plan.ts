@@ -42,8 +42,8 @@ export const COST = {
 	power: 25,
 	slot: 8,
 	sum: 1.3,
-	read: 0.12,
-	summand: 0.04,
+	read: 0.07,
+	summand: 0.11,
 	inverse: 4_500,
 } as const;
 
@@ -83,7 +83,7 @@ const CHAINS = { slots: 50, min: 2, max: 16 } as const;
 const MAX_PARTNERS = 8;
 
 /** The most baby steps in a sweep of the recurrence. With more, polynomials are faster. */
-const MAX_WIDTH = 128;
+const MAX_WIDTH = 64;
 /** A short stage may be cheaper with a smaller share of those that fit, which needs less setup. */
 const WIDTH_SHARES = [1, 0.75, 0.5] as const;
 
