@@ -40,7 +40,7 @@ const CHECK_SUM: Sum = {
 
 /**
  * A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check
- * usually takes a few milliseconds.
+ * takes a few milliseconds, or up to a second for the longest transforms.
  */
 export class TrustedKernels {
 	readonly #candidates: readonly KernelName[];
@@ -84,10 +84,11 @@ export class TrustedKernels {
 		shape = defaultShape(SHORT_LENGTH, kernel),
 		multipliesPolynomials = false,
 	): boolean {
-		const smallest = smallestEquivalent(shape);
-		const key = JSON.stringify([kernel, smallest, multipliesPolynomials]);
-		if (!this.#checked.has(key) && !agreesWithBigInt(kernel, smallest, multipliesPolynomials)) this.#failed.add(kernel);
-		this.#checked.add(key);
+		for (const small of [smallestEquivalent(shape), ...shapesForLongCode(shape)]) {
+			const key = JSON.stringify([kernel, small, multipliesPolynomials]);
+			if (!this.#checked.has(key) && !agreesWithBigInt(kernel, small, multipliesPolynomials)) this.#failed.add(kernel);
+			this.#checked.add(key);
+		}
 		return !this.#failed.has(kernel);
 	}
 }
@@ -127,16 +128,29 @@ function smallestEquivalent(shape: Shape): Shape {
 	}
 }
 
-/**
- * Rows with one or two stages can have separate code (short-rows.ts). The check treats all longer
- * rows alike.
- */
-const LONG_ROW_STAGES = 3;
+/** A further check must be this many times shorter than the transform, to take little time. */
+const MIN_LENGTH_RATIO = 16;
 
 /**
- * Two shapes with the same key run the same code, except for the branches for long rows
- * (row-pass.ts, long-rows.ts), which use the same instructions and would take too long to check.
+ * Long rows and long columns have further code (long-rows.ts, column-pass.ts). A shape with both
+ * would take too long to check, so this returns one with such rows, and one with such columns.
  */
+function shapesForLongCode({ length, lanes, independentLanes, rowStages, columnStages }: Shape): Shape[] {
+	const shapeWith = (columnStages: number, rowStages: number): Shape[] =>
+		shapesFor(8 * lanes * 4 ** (columnStages + rowStages), lanes)
+			.filter((shape) => shape.rowStages === rowStages && MIN_LENGTH_RATIO * shape.length <= length)
+			.slice(0, 1);
+	if (independentLanes) return [];
+	return [
+		...(rowStages > LONG_ROW_STAGES ? shapeWith(0, rowStages) : []),
+		...(columnStages > 1 ? shapeWith(columnStages, 1) : []),
+	];
+}
+
+/** Rows with fewer stages can have separate code (short-rows.ts), and so can those with more. */
+const LONG_ROW_STAGES = 3;
+
+/** Two shapes with the same key run the same code, except for that of shapesForLongCode(). */
 function codePathKey(shape: Shape): string {
 	const { length, points, oddRadix, columnStages, rowStages } = shape;
 	const rows = Math.min(rowStages, LONG_ROW_STAGES);
