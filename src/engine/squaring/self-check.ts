@@ -136,9 +136,9 @@ const MIN_LENGTH_RATIO = 16;
  * would take too long to check, so this returns one with such rows, and one with such columns.
  */
 function shapesForLongCode({ length, lanes, independentLanes, rowStages, columnStages }: Shape): Shape[] {
-	const shapeWith = (columnStages: number, rowStages: number): Shape[] =>
-		shapesFor(8 * lanes * 4 ** (columnStages + rowStages), lanes)
-			.filter((shape) => shape.rowStages === rowStages && MIN_LENGTH_RATIO * shape.length <= length)
+	const shapeWith = (alongColumns: number, alongRows: number): Shape[] =>
+		shapesFor(8 * lanes * 4 ** (alongColumns + alongRows), lanes)
+			.filter((shape) => shape.rowStages === alongRows && MIN_LENGTH_RATIO * shape.length <= length)
 			.slice(0, 1);
 	if (independentLanes) return [];
 	return [
