@@ -259,3 +259,14 @@ it("a node that has only verified a peer's prime does not name itself as the fin
 	node.pass(MINUTE);
 	expect(node.published.filter(([, kind]) => kind === "C")).toEqual([]);
 });
+
+it("a prime that contradicts another key is stored before its result, and that together with the witness record", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+	node.trusted("ann").publish(ll(216_091, WRONG));
+	node.pass(2 * SECOND);
+	node.clear();
+	node.finish(216_091);
+	const [prime, batch] = [node.of("record")[0]!, node.stores("batches")[0]!];
+	expect(node.outputs.indexOf(prime)).toBeLessThan(node.outputs.indexOf(batch));
+	expect(node.published.slice(-2).map(([, kind]) => kind)).toEqual(["L", "C"]);
+});

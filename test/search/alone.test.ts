@@ -154,3 +154,11 @@ it.for(["a failure", "Sleep"])("a node that searches alone does not repeat finis
 	node.msUntil(() => node.tests.length > 0);
 	expect(node.tests[0]).toBeGreaterThan(finished.at(-1));
 });
+
+it("a search above a range that is done starts no test", () => {
+	const driver = new Driver(1, 102);
+	driver.feed({ type: "search", above: 100 });
+	driver.runToEnd();
+	driver.feed({ type: "search", above: 100 });
+	expect([driver.started, driver.ended.length]).toEqual([[101], 1]);
+});

@@ -166,7 +166,7 @@ export class TcpAddresses {
 	 */
 	#setId(entry: Entry, id: number): void {
 		for (const other of this.#where((each) => each.id === id && each.isConfigured && each.state !== "open"))
-			if (other !== entry) other.hasAnswered = false;
+			other.hasAnswered = false;
 		entry.id = id;
 	}
 

@@ -79,7 +79,7 @@ export class BegunTests {
 
 	/**
 	 * Adds the saves on the disk. One that the agenda does not list, as after an upgrade, continues
-	 * unless another key has taken its exponent. A test outside the range ends if it has no save, so
+	 * unless another key is about as far. A test outside the range ends if it has no save, so
 	 * that a user can get rid of it. The saves decide how far each test is.
 	 */
 	addSaves(saves: readonly SavedTest[]): void {
@@ -213,7 +213,7 @@ export class BegunTests {
 		const pendingBefore = journals.writer.pendingCount;
 		for (const entry of this.#entries.values()) {
 			const { exponent } = entry;
-			if (entry.isLeft === true && this.#isFree(now, exponent)) entry.isLeft = undefined;
+			if (entry.isLeft === true && this.#isFree(now, entry)) entry.isLeft = undefined;
 			if (entry.isLeft === true || !reservations.isReservable(OWN, exponent)) continue;
 			if (entry.reason === "own-block" && this.#isOutdone(now, entry)) this.#giveWay(now, entry);
 			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry))
@@ -286,20 +286,25 @@ export class BegunTests {
 	 * A test continues even outside the range. But a long one far above it waits until the range is
 	 * done, which might otherwise take months instead of minutes.
 	 */
-	#mayContinue(now: number, { exponent, reason, isLeft = false }: Entry): boolean {
+	#mayContinue(now: number, entry: Entry): boolean {
+		const { exponent, reason, isLeft = false } = entry;
 		const { evidence, options, secondsPerTest } = this.#dependencies;
 		if (this.isPaused(now, exponent)) return false;
 		if (reason === "confirmation") return true;
 		const isFarAbove = exponent > MAX_CHECK_FRONTIER_RATIO * (options.to ?? exponent);
 		if (isFarAbove && isLongTest(exponent, secondsPerTest(exponent)) && evidence.knowledge.frontier !== null)
 			return false;
-		return !isLeft || this.#isFree(now, exponent);
+		return !isLeft || this.#isFree(now, entry);
 	}
 
-	/** Whether no other key has reserved the exponent, or has a result that may yet be trusted. */
-	#isFree(now: number, exponent: number): boolean {
+	/**
+	 * Whether the keys that have reserved the exponent are far behind, and none has a result that may
+	 * yet be trusted.
+	 */
+	#isFree(now: number, { exponent, done }: Entry): boolean {
 		const { evidence, reservations } = this.#dependencies;
-		return reservations.rivalsOf(now, exponent).length === 0 && !evidence.postponed.has(now, exponent);
+		const isBehind = (rival: Reservation): boolean => done > rival.done + REPEAT.step;
+		return reservations.rivalsOf(now, exponent).every(isBehind) && !evidence.postponed.has(now, exponent);
 	}
 
 	// Reservations

@@ -79,11 +79,6 @@ export class Checks {
 	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
 	/** The key whose results are in the queue "untrusted". */
 	keyUnderCheck: number | null = null;
-	/**
-	 * Each check of an untrusted key replaces later double checks of about as much work, so that it
-	 * counts towards the share of repeated tests.
-	 */
-	#secondsToSkip = 0;
 	/** How many of the tests that were started last are double checks. */
 	doubleChecksInARow = 0;
 
@@ -104,7 +99,6 @@ export class Checks {
 				if (mustWait({ exponent, reason }) || this.isTooFarAhead(exponent)) continue;
 				queue.delete(exponent);
 				if (reason !== "dispute" && this.#dependencies.isTestedHere(exponent)) continue;
-				if (reason === "untrusted") this.#secondsToSkip += this.#dependencies.secondsPerTest(exponent);
 				return { exponent, reason };
 			}
 		}
@@ -134,7 +128,7 @@ export class Checks {
 		if (record.kind === "factor") return;
 		if (claimsPrime(record)) this.onPrimeClaimed(key, exponent);
 		if (this.#dependencies.trust.isUntrusted(key)) return this.sample(now, key, exponent);
-		if (!isOld && this.#isDrawn()) this.#doubleCheck(exponent);
+		if (!isOld && this.#isDrawn()) this.add(exponent, "double-check");
 	}
 
 	onPrimeClaimed(key: number, exponent: number): void {
@@ -155,7 +149,7 @@ export class Checks {
 			const candidates = drawn.filter(isAlike);
 			const room = MAX_CHECKS_OF_EARLIER_RESULTS - [...this.#queues.get("double-check")!].filter(isAlike).length;
 			for (let count = Math.min(candidates.length, room); count > 0; count--)
-				this.#doubleCheck(candidates.splice(Math.floor(this.#dependencies.random() * candidates.length), 1)[0]!);
+				this.add(candidates.splice(Math.floor(this.#dependencies.random() * candidates.length), 1)[0]!, "double-check");
 		}
 	}
 
@@ -163,12 +157,6 @@ export class Checks {
 	#isDrawn(): boolean {
 		const { activeTrustedCount, doubleCheck, random } = this.#dependencies;
 		return random() < doubleCheck / Math.max(1, activeTrustedCount());
-	}
-
-	#doubleCheck(exponent: number): void {
-		const seconds = this.#dependencies.secondsPerTest(exponent);
-		if (this.#secondsToSkip > seconds / 2) this.#secondsToSkip -= seconds;
-		else this.add(exponent, "double-check");
 	}
 
 	/** If the queue overflows, its highest exponents are dropped: the search reaches them last. */

@@ -84,7 +84,8 @@ export class Disputes {
 
 	/**
 	 * Starts a check for each dispute that this node has to decide now. That of a proof needs neither
-	 * a worker nor a pause. Of the tests, one rate-limited at most is queued.
+	 * a worker nor a pause. Of the tests, one rate-limited at most is queued: the oldest dispute among trusted
+	 * keys, or else the oldest.
 	 */
 	queueChecks(now: number, proofs?: ProofChecks): void {
 		const { checks } = this.#dependencies;
@@ -95,6 +96,8 @@ export class Disputes {
 				checks.cancel(exponent, "dispute");
 			else toTest.push(exponent);
 		}
+		const isUntrusted = (exponent: number): number => Number(this.kindOf(exponent) === "untrusted");
+		toTest.sort((a, b) => isUntrusted(a) - isUntrusted(b));
 		const isQueued = (exponent: number): boolean => checks.isQueued(exponent, "dispute");
 		for (const exponent of toTest.filter(isQueued)) if (!this.isDue(now, exponent)) checks.cancel(exponent, "dispute");
 		let isBlocked =

@@ -70,6 +70,8 @@ export class Consequences {
 	 * other to compare it with.
 	 */
 	newResults = 0;
+	/** Set if this node's new result contradicts another key, so that a crash must not lose it. */
+	isEvidence = false;
 	/** An exponent for which one of this node's own residues is certainly wrong. */
 	ownMistake: number | null = null;
 }
@@ -237,8 +239,7 @@ export class Evidence {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
-			// A crash must not lose the only evidence against another key.
-			if (this.disputes.has(exponent) && this.#consequences.ownMistake === null) journals.writer.write(now);
+			this.#consequences.isEvidence = this.disputes.has(exponent);
 		}
 		if (reason === "untrusted" && result.kind !== "factor")
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed: this.trust.hasChecked(exponent) });

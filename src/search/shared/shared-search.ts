@@ -537,7 +537,8 @@ export class SharedSearch {
 	}
 
 	/** Adjusts this node's own work to new results, and reports primes. */
-	#apply(now: number, { resolved, postponed, trusted, rejected, primes, ownMistake }: Consequences): void {
+	#apply(now: number, consequences: Consequences): void {
+		const { resolved, postponed, trusted, rejected, primes, isEvidence, ownMistake } = consequences;
 		const { finders, journals, scheduler, tests } = this;
 		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
 		for (const key of trusted) scheduler.onKeyTrusted(now, key);
@@ -558,6 +559,7 @@ export class SharedSearch {
 			if (statement !== null) journals.writer.add(now, statement);
 			this.#emit(isFound ? { type: "found", exponent } : { type: "confirmed", exponent, claimant });
 		}
+		if (isEvidence) journals.writer.write(now);
 	}
 
 	#onMistake(now: number, exponent: number): void {

@@ -408,3 +408,15 @@ it("a configured peer that is connected is not reported as missed", () => {
 	node.pass(15 * SECOND);
 	expect([node.core.status().links.length, node.events("peer-missed")]).toEqual([1, []]);
 });
+
+it("a configured address stays bound to its node when another node answers elsewhere", () => {
+	const [a, b] = ["203.0.113.1:5001", "203.0.113.2:5001"];
+	const node = new ScriptedNode({ ...NO_WORK, peers: [a, b] });
+	const first = node.connect({ direction: "dialled", address: a, id: 7_001 });
+	first.close();
+	node.connect({ id: 7_001 });
+	node.connect({ direction: "dialled", address: b, id: 7_002 });
+	node.clear();
+	node.pass(11 * MINUTE);
+	expect(dialledSoFar(node)).toEqual([]);
+});

@@ -115,9 +115,9 @@ describe("a begun test", () => {
 		expect(node.tests).toEqual([B]);
 	});
 
-	it("continues from a save that only the disk knows, unless another key has reserved it or it is small", () => {
+	it("continues from a save that only the disk knows, unless another key is about as far or it is small", () => {
 		const node = testing(0.1, { from: B, to: B, secondsPerTest: 100 });
-		node.author("ann").publish(reserve(C), ll(OPEN[3]!));
+		node.author("ann").publish(reserve(C, 0.46), reserve(A, 0.44), ll(OPEN[3]!));
 		node.restart({ from: 4_093, to: OPEN[3]!, workers: 5, loadsLate: true, searches: false, afterMs: MINUTE });
 		const saves = [4_093, A, B, C, OPEN[3]!].map((exponent) => ({ exponent, done: 0.5 }));
 		node.feed({ type: "files-found", saves, downloads: [] });
@@ -810,4 +810,23 @@ it("a test that has started again keeps its worker at a single failure days late
 		node.fail(exponent);
 		expect(node.tests, `after the failure at ${done}`).toEqual([exponent]);
 	}
+});
+
+it("a test that was left at 40 % is not left to a further key that has just begun", () => {
+	const node = new ScriptedNode({ secondsPerTest: (30 * DAY) / SECOND });
+	const ann = node.trusted("ann");
+	node.pass(SECOND);
+	const exponent = node.tests[0]!;
+	node.progress.set(exponent, 0.4);
+	node.pass(SECOND);
+	ann.publish([exponent, "A", 450_000]);
+	expect(node.tests).not.toContain(exponent);
+	// Both records arrive after the night.
+	ann.sign([[exponent, "A"]]);
+	node.restart({ afterMs: 12 * HOUR });
+	node.author("bob").publish([exponent, "A", 0]);
+	ann.deliver();
+	node.pass(MINUTE);
+	node.finish();
+	expect(node.tests).toEqual([exponent]);
 });

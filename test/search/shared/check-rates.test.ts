@@ -86,16 +86,6 @@ describe("a result of a trusted key", () => {
 			expect(node.tests).toEqual(tests);
 		},
 	);
-
-	it("is not checked for each check of an untrusted key", () => {
-		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: 1 });
-		const ann = node.author("ann");
-		ann.publish(...results(0, 3));
-		node.pass(5 * SECOND);
-		times(3, () => node.finish());
-		ann.publish(...results(3, 4));
-		expect([node.finish(), node.tests]).toEqual([OPEN[6], []]);
-	});
 });
 
 describe("an untrusted key", () => {

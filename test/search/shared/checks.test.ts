@@ -83,3 +83,9 @@ test("a queue of over 4,096 exponents loses its highest 256", () => {
 	checks.add(4_096, "double-check");
 	expect([3_840, 3_841].map((exponent) => checks.isQueued(exponent, "double-check"))).toEqual([true, false]);
 });
+
+test("4,096 disputes are kept, and one that finds no room is not reported", () => {
+	const disputes = newDisputes(newChecks());
+	const reported = Array.from({ length: 4_097 }, (_, index) => disputes.add(0, 5_000 + index, "untrusted"));
+	expect([reported.indexOf(false), disputes.all.length]).toEqual([4_096, 4_097 - 256]);
+});

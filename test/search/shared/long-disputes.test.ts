@@ -176,3 +176,12 @@ it("a node does not test a disputed exponent again because a crash left the last
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([]);
 });
+
+it("a dispute that the stored agenda lacks is found again at a restart", () => {
+	const node = new ScriptedNode({ ...NO_WORK, workers: 0 });
+	const exponents = OPEN.slice(0, 257);
+	node.author("ann").publish(...exponents.map((exponent) => ll(exponent)));
+	node.author("eve").publish(...exponents.map((exponent) => ll(exponent, WRONG)));
+	node.restart();
+	expect(node.events("disputed")).toEqual([{ exponent: exponents.at(-1) }]);
+});

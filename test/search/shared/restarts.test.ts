@@ -183,3 +183,10 @@ it("restarts do not prolong a postponement after 256 residues far ahead", () => 
 	const tested = Array.from({ length: 20 }, () => (node.pass(SECOND), node.finish()));
 	expect(tested).toContain(OPEN[0]);
 });
+
+it("the postponements of short tests are not stored", () => {
+	const node = new ScriptedNode({ searches: false });
+	node.author("ann").publish(ll(OPEN[0]!));
+	node.feed({ type: "stop" });
+	expect(node.database.state.agenda?.postponed).toBeUndefined();
+});

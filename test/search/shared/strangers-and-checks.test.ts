@@ -1,7 +1,7 @@
 // Keys cost nothing, so they must not be able to switch off a node's checks, or to multiply them.
 import { expect, test } from "vitest";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
-import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, times, WRONG } from "../../node/scripted-peers.ts";
 
 const SECONDS_PER_DAY = DAY / SECOND;
@@ -88,4 +88,40 @@ test("scattered residues of an untrusted key take no memory for the exponents be
 	for (const exponent of times(50, (index) => 8_192 * (100 + index) + 1))
 		for (const kind of ["LL", "PRP"] as const) knowledge.add(1, { kind, exponent, res64: WRONG, shift: 0 });
 	expect(knowledge.states.bytes).toBe(before);
+});
+
+/** Lets the time pass, with tests of 10 s. Returns the exponents that were tested. */
+function work(node: ScriptedNode, ms: number): number[] {
+	const tested: number[] = [];
+	for (let passed = 0; passed < ms; passed += 10 * SECOND) {
+		node.pass(10 * SECOND);
+		if (node.tests.length > 0) tested.push(node.finish());
+	}
+	return tested;
+}
+
+test("false results of 10 new keys do not save a trusted key its double checks", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 / 20 });
+	const ann = node.trusted("ann");
+	for (let key = 0; key < 10; key++)
+		node.author(`new ${key}`).publish(...OPEN.slice(3 * key, 3 * key + 3).map((exponent) => ll(exponent, WRONG)));
+	work(node, HOUR);
+	// One in 20 is drawn.
+	let draws = 0;
+	node.random = () => (++draws % 20) / 20;
+	ann.publish(...OPEN.slice(100, 300).map((exponent) => ll(exponent, WRONG)));
+	work(node, 30 * MINUTE);
+	expect(ann.trust).toBe("rejected");
+});
+
+test("a dispute among trusted keys does not wait behind those of untrusted keys", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const [ann, bob, eve] = [node.trusted("ann"), node.trusted("bob"), node.trusted("eve")];
+	for (const exponent of OPEN.slice(1, 21)) {
+		node.author(`a ${exponent}`).publish(ll(exponent, WRONG));
+		node.author(`b ${exponent}`).publish(ll(exponent, "00000000DEADBEE0"));
+	}
+	for (const liar of [bob, eve]) liar.publish(ll(OPEN[0]!, WRONG));
+	ann.publish(ll(OPEN[0]!));
+	expect(work(node, HOUR).indexOf(OPEN[0]!)).toBeOneOf([0, 1]);
 });

@@ -156,3 +156,11 @@ it("a node waits for its only partner if their link ends a second before its las
 	node.pass(2 * SECOND);
 	expect(node.core.isDone).toBe(false);
 });
+
+it("a node whose journal has forked does not exit before it has a new key", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.author("own").fork();
+	node.jump(SECOND);
+	node.pass(2 * MINUTE);
+	expect([node.core.needsNewKey, node.core.isDone]).toEqual([true, false]);
+});
