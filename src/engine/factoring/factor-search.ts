@@ -5,7 +5,7 @@
 import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { MAX_B2, MAX_K_BITS, MIN_B1_WITH_B2 } from "../limits.ts";
-import { savedB1 } from "../saves/saves.ts";
+import { savedBounds } from "../saves/saves.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Factoring } from "./factoring.ts";
 import { bestBounds, type Bounds, costInSquarings } from "./p-minus-1-bound.ts";
@@ -95,12 +95,12 @@ async function runTrialFactoring(
 async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
 	const slots = context.squarers.slotsFor(exponent);
 	const chosen = boundsFor(exponent, search, slots);
-	// The best B1 depends on the memory and may have changed, but a first stage that has begun is
-	// worth more.
-	const begun = search.b1 === "auto" ? savedB1(context.dataDir, exponent) : undefined;
-	const b1 = begun !== undefined && begun >= chosen.b1 / 2 ? begun : chosen.b1;
+	// The best bounds depend on the memory and may have changed, but a stage that has begun is worth
+	// more.
+	const begun = search.b1 === "auto" ? savedBounds(context.dataDir, exponent) : undefined;
+	const { b1, b2 } = begun !== undefined && begun.b1 >= chosen.b1 / 2 ? { ...chosen, ...begun } : chosen;
 	const bounds =
-		b1 === chosen.b1 ? chosen : { b1, b2: Number.isFinite(costInSquarings(slots, { ...chosen, b1 })) ? chosen.b2 : 0 };
+		begun === undefined || Number.isFinite(costInSquarings(slots, { b1, b2 })) ? { b1, b2 } : { b1, b2: 0 };
 	const found =
 		bounds.b1 === 0 ? { factor: undefined, transformLength: 0 } : await searchPMinusOne(exponent, bounds, context);
 	return { method: "P-1", ...bounds, ...found } as const;

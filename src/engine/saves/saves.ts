@@ -38,11 +38,15 @@ export function hasSave(dataDir: string | null, exponent: number, kind: TestKind
 	return saveStoreFor(dataDir, saveName(exponent, kind), () => {})?.exists ?? false;
 }
 
-/** The bound B1 of a first stage of P-1 that has a save, if there is one. */
-export function savedB1(dataDir: string | null, exponent: number): number | undefined {
+/** The bounds of a P-1 that has a save, if there is one. B2 is known only in the second stage. */
+export function savedBounds(dataDir: string | null, exponent: number): { b1: number; b2?: number } | undefined {
 	const names = dataDir === null ? [] : attempt(() => readdirSync(testsFolder(dataDir)), []);
-	const pattern = new RegExp(`^M${exponent}-p-1-(\\d+)\\.save$`);
-	return names.flatMap((name) => pattern.exec(name)?.[1] ?? []).map(Number)[0];
+	const find = (pattern: string): number | undefined =>
+		names.flatMap((name) => new RegExp(`^M${exponent}-p-1-${pattern}\\.save$`).exec(name)?.[1] ?? []).map(Number)[0];
+	const b1 = find(String.raw`(\d+)`);
+	if (b1 === undefined) return undefined;
+	const b2 = find(String.raw`${b1}-(\d+)`);
+	return b2 === undefined ? { b1 } : { b1, b2 };
 }
 
 interface SavedWork extends Pick<SequenceState, "exponent" | "kind"> {

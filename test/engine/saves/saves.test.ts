@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "../../../src/engine/saves/save-file.ts";
 import { removeFinishedSaves, removeOldSaves, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
 import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
-import { SaveStore } from "../../../src/engine/saves/saves.ts";
+import { savedBounds, SaveStore } from "../../../src/engine/saves/saves.ts";
 import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { powerResidue, residueBytes, seeded } from "../reference.ts";
 
@@ -206,7 +206,7 @@ describe("the saves of a test", () => {
 				JSON.stringify(new URL(`../../../src/engine/saves/${name}`, import.meta.url).href);
 			const script = `
 				import { writeFileSync } from "node:fs";
-				import { SaveStore } from ${source("saves.ts")};
+				import { savedBounds, SaveStore } from ${source("saves.ts")};
 				const store = new SaveStore(${JSON.stringify(folder)}, "M150001-ll", console.error);
 				const point = (iteration) => ({ iteration, shift: 0, residue: new Uint8Array(18_751) });
 				const history = { seconds: 0, errors: 0, roundOff: 0 };
@@ -233,4 +233,19 @@ describe("the saves of a test", () => {
 		await rm(path("M521-prp.save"));
 		expect(await readIteration()).toBe(10);
 	});
+});
+
+it("finds the bounds of a P-1 that has begun, in either stage", async () => {
+	const dataDir = await mkdtemp(join(tmpdir(), "bounds-"));
+	try {
+		expect(savedBounds(dataDir, 521)).toBeUndefined();
+		await mkdir(join(dataDir, "tests"));
+		for (const name of ["M521-p-1-100.save", "M521-p-1-50-7000.save", "M5210-p-1-100-9000.save"])
+			await writeFile(join(dataDir, "tests", name), "");
+		expect(savedBounds(dataDir, 521)).toEqual({ b1: 100 });
+		await writeFile(join(dataDir, "tests", "M521-p-1-100-3000.save"), "");
+		expect(savedBounds(dataDir, 521)).toEqual({ b1: 100, b2: 3_000 });
+	} finally {
+		await rm(dataDir, { recursive: true });
+	}
 });
