@@ -101,15 +101,17 @@ export class RecurrenceMethod extends StageTwoMethod {
 		babySteps: readonly number[],
 		babies: readonly number[],
 	): Generator<number, void> {
-		yield* this.#jumpTo(0, BASE, SPARE);
+		yield* this.#jumpTo(1, BASE, SPARE);
 		for (let d = 1; d <= babySteps.at(-1)!; d++) {
-			const [current, previous] = [SPARE[d % 2]!, SPARE[1 - (d % 2)]!];
+			const [current, next] = [SPARE[1 - (d % 2)]!, SPARE[d % 2]!];
 			// The slots of the baby steps get -V[d].
 			if (babySteps.includes(d)) yield* this.#sum({ to: babies[babySteps.indexOf(d)]!, minus: [current] });
-			yield* this.#add(previous, current, BASE, [previous]);
+			yield* this.#add(current, next, BASE, current);
 		}
-		yield* this.#jumpTo(first, STEP, [window[0]!, window[1]!]);
-		for (let i = 2; i < window.length; i++) yield* this.#add(window[i]!, window[i - 1]!, STEP, [window[i - 2]!]);
+		// The first giant step is computed backwards, because it may be V[0].
+		yield* this.#jumpTo(first + 1, STEP, [window[1]!, window[2]!]);
+		yield* this.#add(window[0]!, window[1]!, STEP, window[2]!);
+		for (let i = 3; i < window.length; i++) yield* this.#add(window[i]!, window[i - 1]!, STEP, window[i - 2]!);
 		const [product] = SPARE;
 		for (const [i, giant] of window.entries()) {
 			for (const [j, baby] of babies.entries())
@@ -120,23 +122,20 @@ export class RecurrenceMethod extends StageTwoMethod {
 
 	/** Computes e[1] to e[n], by multiplying -z - 1 by one quadratic factor after another. */
 	*#computeCoefficients(slots: readonly number[]): Generator<number, void> {
-		yield* this.#jumpTo(0, STEP, SPARE);
+		yield* this.#jumpTo(1, STEP, SPARE);
 		for (let t = 1; t <= slots.length; t++) {
-			const [current, previous] = [SPARE[t % 2]!, SPARE[1 - (t % 2)]!];
+			const [current, next] = [SPARE[1 - (t % 2)]!, SPARE[t % 2]!];
 			// e[j] becomes e[j] + V[t step] e[j - 1] + e[j - 2]. The polynomial so far has the degree
 			// 2 t - 1, so e[t] is the same as e[t - 1]. And e[0] = -1 has no slot.
-			for (let j = t; j > 0; j--) {
-				const indices = [Math.min(j, t - 1), j - 2];
-				const plus = indices.filter((index) => index > 0).map((index) => slots[index - 1]!);
-				const minus = indices.filter((index) => index === 0).map(() => ONE);
+			for (let j = t; j > 1; j--) {
 				const to = slots[j - 1]!;
-				yield* this.#sum(
-					j === 1
-						? { to, plus, minus: [...minus, current] }
-						: { to, plus, minus, products: [[current, slots[j - 2]!, NONE]] },
-				);
+				const plus = [Math.min(j, t - 1), j - 2].flatMap((index) => slots[index - 1] ?? []);
+				yield* this.#sum({ to, plus, products: [[current, slots[j - 2]!, NONE]] });
+				if (j === 2) yield* this.#sum({ to, plus: [to], minus: [ONE] });
 			}
-			yield* this.#add(previous, current, STEP, [previous]);
+			const to = slots[0]!;
+			yield* this.#sum(t === 1 ? { to, minus: [ONE, current] } : { to, plus: [to], minus: [current] });
+			yield* this.#add(current, next, STEP, current);
 		}
 	}
 
@@ -146,14 +145,18 @@ export class RecurrenceMethod extends StageTwoMethod {
 		yield* this.#sum({ to: upper, plus: [base] });
 		for (const bit of k.toString(2)) {
 			const [doubled, other] = bit === "1" ? [upper, lower] : [lower, upper];
-			yield* this.#add(other, lower, upper, [base]);
-			yield* this.#add(doubled, doubled, doubled, [ONE, ONE]);
+			yield* this.#add(other, lower, upper, base);
+			yield* this.#sum({ to: doubled, products: [[doubled, doubled, NONE]] });
+			yield* this.#sum({ to: doubled, plus: [doubled], minus: [ONE, ONE] });
 		}
 	}
 
-	/** V[a + b] = V[a] V[b] - V[a - b], where the slots of `difference` add up to V[a - b]. */
-	*#add(to: number, a: number, b: number, difference: readonly number[]): Generator<number, void> {
-		yield* this.#sum({ to, minus: difference, products: [[a, b, NONE]] });
+	/**
+	 * V[a + b] = V[a] V[b] - V[a - b]. The slot `difference` must not hold V[0] = 2, because a small
+	 * number cannot be added to a product (Squarer).
+	 */
+	*#add(to: number, a: number, b: number, difference: number): Generator<number, void> {
+		yield* this.#sum({ to, minus: [difference], products: [[a, b, NONE]] });
 	}
 
 	*#sum(...sums: readonly Sum[]): Generator<number, void> {

@@ -87,7 +87,9 @@ export interface Squarer {
 	multiplySlots(products: readonly Product[]): Iterable<number>;
 	/**
 	 * Computes up to MAX_SUMS sums in their order, which takes less time than one by one. Only the
-	 * first is a normal residue. The others must not depend on it, and can later only be added.
+	 * first is a normal residue. The others must not depend on it, and can later only be added. A
+	 * sum with products must not add or subtract a small number: its transform is the same at all
+	 * points, so it is rounded away at all of them alike, which the round-off need not reveal.
 	 */
 	sumProducts(sums: readonly Sum[]): void;
 	/**

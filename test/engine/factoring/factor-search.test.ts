@@ -377,6 +377,31 @@ describe("both stages of P-1", () => {
 		},
 	);
 
+	it.each([11, 500])("add no small number to a product, which long transforms would lose, from %i on", async (from) => {
+		const exponent = 1213;
+		const modulus = (1n << BigInt(exponent)) - 1n;
+		const squarer = new BigIntSquarer(exponent);
+		const added: bigint[] = [];
+		squarer.sumProducts = (sums) => {
+			const x = squarer.read();
+			for (const { products, plus = [], minus = [] } of sums) {
+				for (const slot of products === undefined ? [] : [...plus, ...minus]) {
+					squarer.load(1n);
+					squarer.multiplyByKept(slot);
+					added.push(squarer.read());
+				}
+			}
+			squarer.load(x);
+			BigIntSquarer.prototype.sumProducts.call(squarer, sums);
+		};
+		const base = residueBytes(3n ** 5_000n % modulus, exponent);
+		const plan = { method: "recurrence", step: 60, length: 9, slots: 18, squarings: 1 } as const;
+		const stage = new StageTwo({ squarer, base, plan, b1: 11, from, b2: 2_000, start: base });
+		while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
+		expect(added.length).toBeGreaterThan(100);
+		expect(added.filter((value) => value < 2n ** 64n || modulus - value < 2n ** 64n)).toEqual([]);
+	});
+
 	it.each([
 		{ step: 6, length: 4, slots: 10 },
 		{ step: 30, length: 10, slots: 19 },
