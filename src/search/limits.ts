@@ -94,3 +94,8 @@ export const DOUBLE_CHECK_SHARE = 1 / 20;
  * exponent, so results far above cannot stall the search.
  */
 export const MAX_CHECK_FRONTIER_RATIO = 2;
+/**
+ * A check that any key can provoke is followed by a pause of this many times its duration. There
+ * are three kinds of such test, which thus leave three quarters of a worker to the search.
+ */
+export const PAUSE_FACTOR = 11;

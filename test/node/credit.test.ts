@@ -1,5 +1,6 @@
 // Tests that a prime is reported and credited to its finder, despite thieves and interruptions.
 import { describe, expect, it } from "vitest";
+import { idOfKey } from "../../src/protocol/links/key-proof.ts";
 import { MAX_PENDING_SIGNATURES } from "../../src/protocol/limits.ts";
 import { base64Length } from "../../src/search/payloads.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
@@ -269,4 +270,13 @@ it("a prime that contradicts another key is stored before its result, and that t
 	const [prime, batch] = [node.of("record")[0]!, node.stores("batches")[0]!];
 	expect(node.outputs.indexOf(prime)).toBeLessThan(node.outputs.indexOf(batch));
 	expect(node.published.slice(-2).map(([, kind]) => kind)).toEqual(["L", "C"]);
+});
+
+it("a node that fetches its journal back does not take the credit for a prime that it had only checked", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const finder = node.author("finder");
+	node.author("own").publish(ll(110_503), [110_503, "C", finder.key]);
+	finder.publish(ll(110_503), [110_503, "C", finder.key]);
+	node.pass(MINUTE);
+	expect(node.core.status().largest).toEqual({ exponent: 110_503, finder: idOfKey(finder.key) });
 });

@@ -15,6 +15,7 @@ import {
 	EVICTION_FRACTION,
 	MAX_CHECK_FRONTIER_RATIO,
 	MAX_TRUST_CHECK_MS,
+	PAUSE_FACTOR,
 } from "../limits.ts";
 import { type ResultRecord, claimsPrime } from "../record.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
@@ -41,8 +42,6 @@ const MAX_CLAIMED_PRIMES_PER_KEY = 64;
  * such results fill the queue only up to this length.
  */
 const MAX_CHECKS_OF_EARLIER_RESULTS = 2;
-/** A rate-limited check is followed by a pause of this many times its duration. */
-const PAUSE_FACTOR = 7;
 /** How many random results of each untrusted key are held ready for checking. */
 const SAMPLE_SIZE = 2 * CONFIRMATIONS_FOR_TRUST;
 /**
@@ -253,7 +252,7 @@ export class Checks {
 	 * each skips, so a new key costs only a few tests.
 	 */
 	#startRound(now: number): void {
-		const { random, activeTrustedCount, trust } = this.#dependencies;
+		const { random, activeTrustedCount, secondsPerTest, trust } = this.#dependencies;
 		this.#nextRoundAt = now + this.#roundIntervalMs;
 		if (random() >= Math.max(NODES_PER_ROUND / (1 + activeTrustedCount()), MIN_ROUND_PROBABILITY)) return;
 		const key = this.#keyClosestToTrust();
@@ -265,8 +264,10 @@ export class Checks {
 		const { exponents } = this.#samples.get(key)!;
 		const confirmed = trust.confirmedExponents(key);
 		exponents.sort((a, b) => Number(confirmed.has(a)) - Number(confirmed.has(b)));
-		for (const exponent of exponents.splice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key)))
-			this.add(exponent, "untrusted");
+		const chosen = exponents.splice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key));
+		for (const exponent of chosen) this.add(exponent, "untrusted");
+		const workMs = 1_000 * chosen.reduce((sum, exponent) => sum + secondsPerTest(exponent), 0);
+		this.#nextRoundAt = Math.max(this.#nextRoundAt, now + MIN_ROUND_INTERVAL_MS + workMs);
 		if (exponents.length === 0) this.#samples.delete(key);
 	}
 

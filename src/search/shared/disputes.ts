@@ -21,10 +21,12 @@ interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnl
 	readonly isReservedByOthers: (now: number, exponent: number) => boolean;
 }
 
-interface ProofChecks {
-	readonly isOffered: (exponent: number) => boolean;
+/** What the rest of the search is doing about an exponent, or could do. */
+interface Work {
+	readonly isBeingTested: (exponent: number) => boolean;
+	readonly hasProof: (exponent: number) => boolean;
 	/** Returns false if the proof cannot replace a test. */
-	readonly check: (exponent: number) => boolean;
+	readonly checkProof: (exponent: number) => boolean;
 }
 
 const MAX_DISPUTES = 4_096;
@@ -84,26 +86,18 @@ export class Disputes {
 
 	/**
 	 * Starts a check for each dispute that this node has to decide now. That of a proof needs neither
-	 * a worker nor a pause. Of the tests, one rate-limited at most is queued: the oldest dispute among trusted
-	 * keys, or else the oldest.
+	 * a worker nor a pause. Of the tests, one rate-limited at most is queued: the oldest dispute
+	 * among trusted keys, or else the oldest.
 	 */
-	queueChecks(now: number, proofs?: ProofChecks): void {
+	queueChecks(now: number, work?: Work): void {
 		const { checks } = this.#dependencies;
-		const toTest: number[] = [];
-		for (const exponent of this.#byExponent.keys()) {
-			if (checks.isTooFarAhead(exponent)) continue;
-			if (proofs?.isOffered(exponent) === true && this.isDue(now, exponent) && proofs.check(exponent))
-				checks.cancel(exponent, "dispute");
-			else toTest.push(exponent);
-		}
 		const isUntrusted = (exponent: number): number => Number(this.kindOf(exponent) === "untrusted");
-		toTest.sort((a, b) => isUntrusted(a) - isUntrusted(b));
-		const isQueued = (exponent: number): boolean => checks.isQueued(exponent, "dispute");
-		for (const exponent of toTest.filter(isQueued)) if (!this.isDue(now, exponent)) checks.cancel(exponent, "dispute");
-		let isBlocked =
-			now < checks.pausedUntil.dispute || toTest.some((each) => this.isRateLimited(each) && isQueued(each));
-		for (const exponent of toTest) {
-			if ((isBlocked && this.isRateLimited(exponent)) || isQueued(exponent) || !this.isDue(now, exponent)) continue;
+		let isBlocked = now < checks.pausedUntil.dispute;
+		for (const exponent of [...this.#byExponent.keys()].sort((a, b) => isUntrusted(a) - isUntrusted(b))) {
+			checks.cancel(exponent, "dispute");
+			if (checks.isTooFarAhead(exponent) || work?.isBeingTested(exponent) === true) continue;
+			if (work?.hasProof(exponent) === true && this.isDue(now, exponent) && work.checkProof(exponent)) continue;
+			if ((isBlocked && this.isRateLimited(exponent)) || !this.isDue(now, exponent)) continue;
 			checks.add(exponent, "dispute");
 			isBlocked ||= this.isRateLimited(exponent);
 		}

@@ -21,6 +21,7 @@ import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { type Proof, proofToWire } from "../payloads.ts";
 import {
 	FACTOR,
+	findersIn,
 	isResidueOfPrime,
 	PACKED_NUMBERS,
 	packRecord,
@@ -178,11 +179,16 @@ export class Evidence {
 		const differsAmong = (some: readonly KnownRecord[]) => (kind: TestKind) =>
 			new Set(some.filter((record) => record.kind === kind).map(({ res64 }) => res64)).size > 1;
 		const trusted = records.filter(({ key }) => this.trust.isTrusted(key));
-		const contradicted = kinds.find(differsAmong(trusted)) ?? kinds.find(differsAmong(records));
-		if (contradicted !== undefined) return contradicted;
+		const kindOf = (some: readonly KnownRecord[]): TestKind | undefined =>
+			kinds.find((kind) => some.some((record) => record.kind === kind && record.key !== OWN));
+		// Other keys must not draw a double check away to the other kind.
+		const isDoubleCheck = reason === "double-check" || this.checks.isQueued(exponent, "double-check");
+		const doubleChecked = isDoubleCheck && !this.isTestedHere(exponent) ? kindOf(trusted) : undefined;
+		const urgent = kinds.find(differsAmong(trusted)) ?? doubleChecked ?? kinds.find(differsAmong(records));
+		if (urgent !== undefined) return urgent;
 		if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
 		const checked = reason === "untrusted" ? records.filter(({ key }) => key === this.checks.keyUnderCheck) : trusted;
-		return kinds.find((kind) => checked.some((record) => record.kind === kind && record.key !== OWN)) ?? kinds[0];
+		return kindOf(checked) ?? kinds[0];
 	}
 
 	/**
@@ -203,8 +209,11 @@ export class Evidence {
 				added.push(record.exponent);
 		if (isOld && number !== OWN && this.trust.isTrusted(number)) this.#drawFromEarlierResults(added);
 		// These primes were announced before the database was lost.
-		for (const { exponent } of number === OWN ? records.filter(claimsPrime) : [])
-			this.#consequences.primes.push({ exponent, isFound: false, claimant: this.claimantOf(exponent) ?? key });
+		for (const { exponent } of number === OWN ? records.filter(claimsPrime) : []) {
+			const statement = batch.records.map(findersIn).find((each) => each?.exponent === exponent);
+			const claimant = statement?.keys[0] ?? this.claimantOf(exponent);
+			this.#consequences.primes.push({ exponent, isFound: false, claimant });
+		}
 		return this.#takeConsequences();
 	}
 
@@ -241,8 +250,12 @@ export class Evidence {
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
 			this.#consequences.isEvidence = this.disputes.has(exponent);
 		}
-		if (reason === "untrusted" && result.kind !== "factor")
-			this.checks.onUntrustedChecked(now, exponent, { isConfirmed: this.trust.hasChecked(exponent) });
+		if (reason === "untrusted" && result.kind !== "factor") {
+			const isConfirmed = this.knowledge
+				.records(exponent)
+				.some(({ key, res64 }) => key === this.checks.keyUnderCheck && res64 === result.res64);
+			this.checks.onUntrustedChecked(now, exponent, { isConfirmed });
+		}
 		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: isFound && !isRepeated, claimant });
 		return this.#takeConsequences();
 	}
@@ -530,7 +543,7 @@ export class Evidence {
 	 * indexes in the records to key numbers.
 	 */
 	restoreRecords(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
-		const records = { ...stored, rows: sharedRows(stored.rows) };
+		const records = { ...stored, rows: sharedRows(stored.rows, (index) => this.trust.isRejected(keyNumbers[index]!)) };
 		const newlyTrusted: number[] = [];
 		this.#isReviewDeferred = true;
 		this.knowledge.addPacked(records, keyNumbers, (key, exponent, agrees, isUnanimous) => {
@@ -579,12 +592,16 @@ function isSharedResult(exponent: number, isFactor: boolean): boolean {
 	return isFactor || exponent >= MIN_SHARED_EXPONENT;
 }
 
-/** The stored records without those that this node ignored when it received them. */
-function sharedRows(rows: Uint32Array): Uint32Array {
+/**
+ * The stored records without those that this node ignored when it received them, and without the
+ * factors in the journals of rejected keys, which may be millions of false ones.
+ */
+function sharedRows(rows: Uint32Array, isRejected: (journalIndex: number) => boolean): Uint32Array {
 	const kept = new Uint32Array(rows.length);
 	let length = 0;
 	for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
-		if (!isSharedResult(rows[row + 1]!, rows[row + 2] === FACTOR)) continue;
+		const isFactor = rows[row + 2] === FACTOR;
+		if (!isSharedResult(rows[row + 1]!, isFactor) || (isFactor && isRejected(rows[row]!))) continue;
 		for (let field = 0; field < PACKED_NUMBERS; field++) kept[length++] = rows[row + field]!;
 	}
 	return kept.subarray(0, length);

@@ -53,13 +53,15 @@ interface Holder {
 
 export class Leases {
 	readonly #secondsPerTest: (exponent: number) => number;
+	readonly #isTrusted: (key: number) => boolean;
 	readonly #byKey = new Map<number, Holder>();
 	/** The keys that hold each block, usually just one. */
 	readonly #keysByBlock = new Map<number, readonly number[]>();
 	/** The keys that hold any blocks. */
 	readonly active = new Set<number>();
 
-	constructor(secondsPerTest: (exponent: number) => number) {
+	constructor(secondsPerTest: (exponent: number) => number, isTrusted: (key: number) => boolean = () => false) {
+		this.#isTrusted = isTrusted;
 		this.#secondsPerTest = secondsPerTest;
 	}
 
@@ -70,7 +72,7 @@ export class Leases {
 	add(now: number, key: number, lease: SignedLease): boolean {
 		let holder = this.#byKey.get(key);
 		if (holder === undefined) {
-			if (this.#byKey.size >= MAX_KEYS) this.#evictEarliestToExpire();
+			if (this.#byKey.size >= MAX_KEYS) this.#evict();
 			holder = {
 				key,
 				lease,
@@ -201,8 +203,10 @@ export class Leases {
 		else this.active.delete(key);
 	}
 
-	#evictEarliestToExpire(): void {
-		const holders = [...this.#byKey.values()].sort((a, b) => a.until - b.until);
+	/** Evicts the leases that end first, but those that trusted keys hold last. */
+	#evict(): void {
+		const rankOf = ({ key, blocks }: Holder): number => Number(blocks.length > 0 && this.#isTrusted(key));
+		const holders = [...this.#byKey.values()].sort((a, b) => rankOf(a) - rankOf(b) || a.until - b.until);
 		for (const { key } of holders.slice(0, EVICTION_FRACTION * MAX_KEYS)) this.forget(key);
 	}
 }

@@ -21,7 +21,7 @@ const MIN_BYTES_PER_MS = 16;
 const REQUEST_RATE = { intervalMs: 1_000 / 48, burstMs: 800 };
 /** A partner counts as downloading for this long after its latest request. */
 const SHARED_RATE_MS = 2_000;
-/** This many interrupted downloads stay on the disk. */
+/** This many interrupted downloads stay on the disk: the largest. */
 const MAX_INTERRUPTED = MAX_CONCURRENT_PROOFS;
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
@@ -62,10 +62,10 @@ export class ProofFetcher {
 	/** When the partner on each link last requested a piece. */
 	readonly #askedAt = new Map<number, number>();
 	/**
-	 * The exponents whose files are being checked, even if their downloads were aborted since.
-	 * proofs.ts removes each when its verdict arrives.
+	 * The exponents whose files are being checked, and since when, even if their downloads were
+	 * aborted since. proofs.ts removes each when its verdict arrives.
 	 */
-	readonly awaitingVerdict = new Set<number>();
+	readonly awaitingVerdict = new Map<number, number>();
 	/** When the rate limit allows a request that is waiting for it. */
 	timerAt = Number.POSITIVE_INFINITY;
 
@@ -139,7 +139,7 @@ export class ProofFetcher {
 			download.receivedBytes += expectedBytes;
 			download.hasPieces = download.isDelivering = true;
 			if (download.receivedBytes < proof.bytes) return this.#requestPiece(now, download, source);
-			this.awaitingVerdict.add(proof.exponent);
+			this.awaitingVerdict.set(proof.exponent, now);
 			return this.#dependencies.emit({ type: "check-proof", exponent: proof.exponent, hash });
 		}
 	}
@@ -210,7 +210,9 @@ export class ProofFetcher {
 
 	#keep(hash: string, bytes: number): void {
 		this.#interrupted.set(hash, bytes);
-		if (this.#interrupted.size > MAX_INTERRUPTED) this.discard(this.#interrupted.keys().next().value!);
+		if (this.#interrupted.size <= MAX_INTERRUPTED) return;
+		const [smallest] = [...this.#interrupted].reduce((a, b) => (b[1] < a[1] ? b : a));
+		this.discard(smallest);
 	}
 
 	#shuffledPartners(): Partner[] {

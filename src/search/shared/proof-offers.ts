@@ -82,6 +82,10 @@ export class ProofOffers {
 		return this.#offersOf(exponent).some((offer) => offer.journal === journal);
 	}
 
+	hasTrusted(exponent: number): boolean {
+		return this.#offersOf(exponent).some(({ journal }) => this.#dependencies.evidence.trust.isTrusted(journal.number));
+	}
+
 	/**
 	 * That of a trusted key, or else any. Among them, the oldest whose download has failed least
 	 * often: anybody can offer a file that does not exist. Offers that others have checked come

@@ -68,7 +68,7 @@ export class ProofTurns {
 
 	/** Whether downloading and checking the proof may take longer than a quick turn. */
 	isSlow(proof: PublishedProof): boolean {
-		return 2 * this.#checkMs(proof) > QUICK_TURN_MS;
+		return 2 * this.checkMs(proof) > QUICK_TURN_MS;
 	}
 
 	/**
@@ -90,7 +90,7 @@ export class ProofTurns {
 		);
 		const earlierTurns = others.filter((key) => weightOf(key) > weightOf(OWN)).length;
 		if (!isSlow) return BATCH_INTERVAL_MS + QUICK_TURN_MS * earlierTurns;
-		const turnMs = Math.max(QUICK_TURN_MS, SLOW_TURN_SHARE * this.#checkMs(offer));
+		const turnMs = Math.max(QUICK_TURN_MS, SLOW_TURN_SHARE * this.checkMs(offer));
 		return BATCH_INTERVAL_MS + turnMs * earlierTurns * Math.min(1, MAX_SLOW_TURNS / (1 + others.length));
 	}
 
@@ -130,7 +130,7 @@ export class ProofTurns {
 	announce(now: number, offer: OfferedProof, checks: number): void {
 		const { journals, unixMs } = this.#dependencies;
 		const { exponent } = offer;
-		const checkMs = this.#checkMs(offer);
+		const checkMs = this.checkMs(offer);
 		if (!this.isSlow(offer) || (this.#liveTurn(now, OWN, exponent)?.until ?? 0) > unixMs(now) + checkMs / 2) return;
 		const record = turnToWire(exponent, ((1 + checks) * checkMs + QUICK_TURN_MS) / 1_000);
 		this.onNotice({ key: OWN, time: Math.floor(unixMs(now) / 1_000), record });
@@ -159,7 +159,7 @@ export class ProofTurns {
 		return turn !== undefined && turn.until > this.#dependencies.unixMs(now) ? turn : undefined;
 	}
 
-	#checkMs({ exponent, power, bytes }: PublishedProof): number {
+	checkMs({ exponent, power, bytes }: PublishedProof): number {
 		return 1_000 * this.#dependencies.secondsPerTest(exponent) * 2 ** -power + bytes / DOWNLOAD_BYTES_PER_MS;
 	}
 }

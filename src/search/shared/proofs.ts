@@ -8,7 +8,7 @@
 // evidence.ts draws the conclusions from the verdict.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import type { Entry } from "../knowledge/table.ts";
-import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS } from "../limits.ts";
+import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import type { Proof } from "../payloads.ts";
 import { isResidueOfPrime } from "../record.ts";
@@ -62,6 +62,8 @@ export class Proofs {
 	readonly #jobs = new Map<number, Job>();
 	/** This node's own proofs, by exponent, until the exponent is double-checked or factored. */
 	readonly #ownProofs = new Map<number, { readonly hash: string; readonly madeAt: number }>();
+	/** A false proof costs an untrusted key nothing, so its check is followed by a pause. */
+	#untrustedPausedUntil = Number.NEGATIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -85,9 +87,11 @@ export class Proofs {
 		return this.#offers.best(exponent) !== undefined;
 	}
 
-	/** The repeated tests that jobs have taken over. */
+	/**
+	 * The double checks that jobs have taken over. Other checks return by themselves after a restart.
+	 */
 	get replacedChecks(): QueuedCheck[] {
-		return [...this.#jobs].flatMap(([exponent, { reason }]) => (reason === "turn" ? [] : { exponent, reason }));
+		return [...this.#jobs].flatMap(([exponent, { reason }]) => (reason === "double-check" ? { exponent, reason } : []));
 	}
 
 	/**
@@ -160,6 +164,8 @@ export class Proofs {
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
+		// New keys could offer missing files without end.
+		if (reason === "double-check" && !this.#offers.hasTrusted(exponent)) return false;
 		const job = this.#jobs.get(exponent);
 		// The other reasons can end at another key's will, and they return by themselves.
 		const isDoubleCheck = job?.reason === "double-check";
@@ -190,6 +196,7 @@ export class Proofs {
 	 * job's proof.
 	 */
 	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
+		const checkMs = now - (this.fetcher.awaitingVerdict.get(exponent) ?? now);
 		this.fetcher.awaitingVerdict.delete(exponent);
 		const job = this.#jobs.get(exponent);
 		if (job === undefined || job.started === null) return;
@@ -209,6 +216,8 @@ export class Proofs {
 		// invalid.
 		const proved = verdict.type === "holds" ? verdict.res64 : null;
 		if (proved !== null) this.fetcher.finish(exponent);
+		if (proved === null && !this.#dependencies.evidence.trust.isTrusted(offer.journal.number))
+			this.#untrustedPausedUntil = now + PAUSE_FACTOR * Math.min(checkMs, this.#turns.checkMs(offer));
 		if (proved === offer.res64) this.#endJob(exponent);
 		else this.#drop(offer);
 		return this.#dependencies.evidence.onProofChecked(now, offer.journal, exponent, offer.res64, proved);
@@ -295,7 +304,7 @@ export class Proofs {
 			// The file of an ended job may still be under check. Its verdict must not be taken for that
 			// of another key's proof.
 			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent)) continue;
-			if (!this.#hasFreeSlot(offer, reason, running)) continue;
+			if (!this.#hasFreeSlot(now, offer, reason, running)) continue;
 			if (awaitsRetry(now, offer) && (reason === "turn" || this.#turns.isSlow(offer))) continue;
 			this.#jobs.set(exponent, { reason, started: offer });
 			running.push(offer);
@@ -307,11 +316,17 @@ export class Proofs {
 	 * Only one proof of each key is handled at a time. A proof of an untrusted key waits while half
 	 * of the slots are in use, unless it replaces a test that is not cheap to provoke.
 	 */
-	#hasFreeSlot({ exponent, journal, hash }: Offer, reason: Job["reason"], running: readonly Offer[]): boolean {
+	#hasFreeSlot(
+		now: number,
+		{ exponent, journal, hash }: Offer,
+		reason: Job["reason"],
+		running: readonly Offer[],
+	): boolean {
 		if (running.some((other) => other.journal === journal || other.hash === hash)) return false;
 		const { disputes, trust } = this.#dependencies.evidence;
 		const isUnsolicited = reason === "turn" || (reason === "dispute" && disputes.isRateLimited(exponent));
 		const isLowPriority = isUnsolicited && !trust.isTrusted(journal.number);
+		if (isLowPriority && now < this.#untrustedPausedUntil) return false;
 		return running.length < (isLowPriority ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
 	}
 

@@ -105,7 +105,7 @@ export class Reservations {
 		if (earlier === undefined && key !== OWN && failsQuickCheck(exponent)) return;
 		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
 		this.#add({ key, exponent, done, since, writtenAt });
-		const reservedAt = isRestored ? writtenAt : Math.max(writtenAt, unixMs(now));
+		const reservedAt = isRestored ? Math.min(writtenAt, unixMs(now)) : unixMs(now);
 		const isFirst = earlier === undefined || (earlier.isStated === true && earlier.key !== key);
 		const first: FirstTimes = isFirst ? { byAny: reservedAt, key, isStated: isRestored } : earlier;
 		if (earlier !== undefined && earlier.key !== key && first.isStated !== true) first.key = null;
@@ -150,7 +150,7 @@ export class Reservations {
 	#mayMatter(key: number, exponent: number): boolean {
 		const { evidence, isBegun, options } = this.#dependencies;
 		const isInRange = exponent >= options.from && exponent <= (options.to ?? exponent);
-		if (!isInRange && key !== OWN && !isBegun(exponent)) return false;
+		if (!isInRange && key !== OWN && !isBegun(exponent) && !evidence.disputes.has(exponent)) return false;
 		if (evidence.trust.isRejected(key) || evidence.knowledge.states.state(exponent) === FACTORED) return false;
 		return !evidence.knowledge.records(exponent).some((record) => record.key === key);
 	}

@@ -101,7 +101,7 @@ export class Scheduler {
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 		this.own = new OwnBlocks({ ...dependencies, announce: (lease) => this.gossip.announce(lease) });
-		this.leases = new Leases(dependencies.secondsPerTest);
+		this.leases = new Leases(dependencies.secondsPerTest, (key) => dependencies.evidence.trust.isTrusted(key));
 		this.reservations = new Reservations({ ...dependencies, isBegun: (exponent) => this.begun.has(exponent) });
 		const common = { ...dependencies, leases: this.leases, own: this.own, reservations: this.reservations };
 		this.begun = new BegunTests(common);

@@ -355,8 +355,9 @@ export class SharedSearch {
 		if (!this.mistakes.isFound) proofs.onTick(now);
 		if (this.options.workers > 0) evidence.storeTrust();
 		evidence.disputes.queueChecks(now, {
-			isOffered: (exponent) => proofs.isOffered(exponent) && !this.tests.has(exponent),
-			check: (exponent) => proofs.checkInsteadOfTest(exponent, "dispute"),
+			isBeingTested: (exponent) => this.tests.has(exponent) || scheduler.begun.isPaused(now, exponent),
+			hasProof: (exponent) => proofs.isOffered(exponent),
+			checkProof: (exponent) => proofs.checkInsteadOfTest(exponent, "dispute"),
 		});
 		this.#agenda.store(now, { isUrgent: false });
 	}

@@ -201,10 +201,10 @@ describe("a claimed prime", () => {
 		expect(node.tests).toEqual([A, D, B, C]);
 	});
 
-	it("of an untrusted key is tested once in the time of 8 tests", () => {
+	it("of an untrusted key is tested once in the time of 12 tests", () => {
 		const node = new ScriptedNode({ ...NO_WORK, workers: 9 });
 		node.author("ann").publish(...primes(A, B));
-		node.expectFrom(node.now + 80 * SECOND, () => node.running.has(B));
+		node.expectFrom(node.now + 120 * SECOND, () => node.running.has(B));
 	});
 
 	it.for([false, true])("is one of at most 64 of its key (restart: %s)", (restarts) => {
@@ -242,12 +242,12 @@ it("after 4 double checks in a row a node runs one test of its own, if it has an
 it.for([
 	["exposes a false result", OPEN.slice(0, 3).map((exponent) => ll(exponent, WRONG))],
 	["lies far above the search", openFrom(600_000, 3).map((exponent) => ll(exponent))],
-] as const)("after a check of an untrusted key that %s, the next key waits for 21 tests", ([, records]) => {
+] as const)("after a check of an untrusted key that %s, the next key waits for 33 tests", ([, records]) => {
 	const node = new ScriptedNode({ ...NO_WORK, workers: 3 });
 	node.author("eve").publish(...records);
 	node.jump(MINUTE);
 	times(3, () => node.finish());
-	const end = node.now + 210 * SECOND;
+	const end = node.now + 330 * SECOND;
 	node.author("eve").publish(LIE);
 	node.author("ann").publish(...results(10, 3));
 	node.expectFrom(end, () => node.running.has(OPEN[10]!));

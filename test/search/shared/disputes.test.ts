@@ -190,7 +190,7 @@ describe("a node that has a result of its own", () => {
 });
 
 describe("a dispute with an untrusted key", () => {
-	it("is checked at most once in the time of 8 tests", () => {
+	it("is checked at most once in the time of 12 tests", () => {
 		const node = new ScriptedNode({ ...NO_WORK, workers: 2 });
 		node.trusted("ann").publish(ll(A), ll(B));
 		node.author("eve").publish(ll(A, WRONG), ll(B, WRONG));
@@ -198,7 +198,7 @@ describe("a dispute with an untrusted key", () => {
 		node.finish(A);
 		expect(node.author("eve").trust).toBe("rejected");
 		node.author("mal").publish(ll(B, WRONG));
-		expect(node.msUntil(() => node.running.has(B), 2 * MINUTE)).toBeCloseTo(80 * SECOND, -3.3);
+		expect(node.msUntil(() => node.running.has(B), 3 * MINUTE)).toBeCloseTo(120 * SECOND, -3.3);
 	});
 
 	it("is reported again when a trusted key joins it", () => {
@@ -412,7 +412,7 @@ describe("the pause after the test of a dispute", () => {
 		node.finish(A);
 		node.restart({ afterMs: -365 * DAY });
 		node.author("mal").publish(ll(B, WRONG));
-		expect(node.msUntil(() => node.tests.length > 0, HOUR)).toBeLessThan(15 * MINUTE);
+		expect(node.msUntil(() => node.tests.length > 0, HOUR)).toBeLessThan(21 * MINUTE);
 	});
 });
 

@@ -185,3 +185,42 @@ it("a dispute that the stored agenda lacks is found again at a restart", () => {
 	node.restart();
 	expect(node.events("disputed")).toEqual([{ exponent: exponents.at(-1) }]);
 });
+
+it("a dispute below the node's range is left to the node that tests it, even while that is off for the night", () => {
+	const node = new ScriptedNode({ from: 400_000, to: 400_000, ...MONTH });
+	node.trusted(BEFORE).lease([500_000], 3_600);
+	node.trusted("ann").publish(ll(A));
+	node.trusted("eve").publish(ll(A, WRONG));
+	node.author(BEFORE).publish([A, "A", 900_000]);
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+	node.jump(8 * HOUR);
+	node.pass(2 * MINUTE);
+	expect(node.tests).toEqual([]);
+});
+
+it("a dispute among trusted keys comes before that of a stranger which is still waiting for a worker", () => {
+	const node = new ScriptedNode({ from: OPEN.at(-1)!, to: OPEN.at(-1)!, ...MONTH });
+	node.trusted("ann").publish(ll(A), ll(B));
+	node.trusted("bob").publish(ll(B));
+	node.pass(10 * SECOND);
+	node.author("stranger").publish(ll(A, WRONG));
+	node.pass(10 * SECOND);
+	node.trusted("eve").publish(ll(B, WRONG));
+	node.pass(10 * SECOND);
+	expect(node.finish()).toBe(OPEN.at(-1));
+	expect(node.tests).toEqual([B]);
+});
+
+it("a dispute whose test keeps failing does not hold up the other disputes", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.trusted("ann").publish(ll(A), ll(B));
+	node.author("eve").publish(ll(A, WRONG));
+	node.pass(2 * SECOND);
+	node.author("mal").publish(ll(B, WRONG));
+	for (let round = 0; round < 1_000 && !node.tests.includes(B); round++) {
+		if (node.tests.includes(A)) node.fail(A);
+		node.jump(MINUTE);
+	}
+	expect(node.tests).toContain(B);
+});

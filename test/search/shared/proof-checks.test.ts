@@ -861,7 +861,8 @@ it("a V record without a test behind it is double-checked like any other result"
 it("a double check is run as a test if the proof of another key that replaced it is invalid", () => {
 	const node = new Checker({ ...SLOW, doubleCheck: 1 });
 	const eve = node.trusted("eve");
-	node.offer(node.author("mal"), A, { res64: WRONG });
+	node.random = () => 0;
+	node.offer(node.trusted("mal"), A, { res64: WRONG });
 	eve.publish(prp(A, WRONG));
 	node.pass(2 * SECOND);
 	expect(node.checks).toEqual([A]);

@@ -191,6 +191,6 @@ it("after a restart, a flood of newer offers does not displace those of other ke
 		return { key: journal.number, time: 0, record };
 	});
 	search.proofs.restore(0, notices, []);
-	const isOffered = (exponent: number): boolean => search.proofs.checkInsteadOfTest(exponent, "double-check");
+	const isOffered = (exponent: number): boolean => search.proofs.isOffered(exponent);
 	expect([...exponents.slice(0, 4), ...exponents.slice(-1)].map(isOffered)).toEqual([true, true, true, false, true]);
 });

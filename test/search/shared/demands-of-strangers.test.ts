@@ -1,0 +1,183 @@
+// Tests what keys that are not trusted can do to a node with well-formed records and leases.
+import { expect, it } from "vitest";
+import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
+import { base64Length } from "../../../src/search/payloads.ts";
+import type { WireRecord } from "../../../src/search/record.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { ll, OPEN, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
+
+const A = OPEN[0]!;
+const OTHER_WRONG = "00000000BADC0FFE";
+const bytesOf = (exponent: number, power = 5): number => (power + 1) * Math.ceil(exponent / 8) + 100;
+const offer = (exponent: number, res64?: string, power = 5): WireRecord[] => [
+	prp(exponent, res64),
+	[exponent, "P", power, bytesOf(exponent, power), keyOf(`file ${exponent}`)],
+];
+
+/** Lets each test take 20 s. Returns the share of the tests that were the node's own work. */
+function ownShare(node: ScriptedNode, tests: number, beforeEach: (index: number) => void): number {
+	let own = 0;
+	for (let index = 0; index < tests; index++) {
+		beforeEach(index);
+		node.pass(20 * SECOND);
+		own += Number(!node.core.isCheck(node.tests[0]!));
+		node.finish();
+	}
+	return own / tests;
+}
+
+it("a check that exposes a stranger's false copy of a known result is followed by a pause", () => {
+	const node = new ScriptedNode({ from: 400_000, secondsPerTest: (exponent) => (exponent < 10_000 ? 0.01 : 20) });
+	node.trusted("ann").publish(...OPEN.map((exponent) => ll(exponent)));
+	const share = ownShare(node, 60, (index) =>
+		node
+			.author(`new ${index}`)
+			.publish(...OPEN.slice(3 * index, 3 * index + 3).map((p) => ll(p, WRONG)), ll(9_689, WRONG)),
+	);
+	expect(share).toBeGreaterThanOrEqual(0.75);
+});
+
+it("the search keeps about three quarters of its speed if new keys cause all kinds of check at once", () => {
+	const node = new ScriptedNode({ from: 400_000, secondsPerTest: 20 });
+	const exponents = openFrom(100_000, 400);
+	const share = ownShare(node, 160, (index) => {
+		if (index % 4 > 0) return;
+		const [a, b, ...others] = exponents.splice(0, 8) as [number, number];
+		node.author(`one ${index}`).publish(ll(a, WRONG), ll(b, PRIME_RESIDUE));
+		node.author(`two ${index}`).publish(ll(a, OTHER_WRONG));
+		node.author(`three ${index}`).publish(...others.map((exponent) => ll(exponent, WRONG)));
+	});
+	expect(share).toBeCloseTo(0.75, 1);
+});
+
+it("a trusted finder keeps the credit after the leases of 4,400 new keys", { tags: "long" }, () => {
+	const count = 4_400;
+	const p = 86_243;
+	const node = new ScriptedNode(NO_WORK);
+	const [finder, thief] = [node.trusted("finder"), node.author("thief")];
+	const [honest, flooders] = [node.carrier, times(8, () => node.partner())];
+	node.pass(2 * MINUTE);
+	thief.lease([p], 3_600);
+	finder.lease([p]);
+	for (let sent = 0; sent < count; sent += 50) {
+		const leases = times(50, (index) => node.author(`new ${sent + index}`).signLease([], 3_000));
+		flooders[(sent / 50) % 8]!.send("LEASE", leases);
+		node.pass(400);
+	}
+	honest.sendSigned(p, finder.key, { ttl: 2 });
+	node.learn(p, PRIME_RESIDUE);
+	finder.publish(ll(p, PRIME_RESIDUE), [p, "C", finder.key]);
+	flooders[0]!.sendSigned(p, thief.key);
+	node.pass(MINUTE);
+	expect.soft(node.published.find(([, kind]) => kind === "C")).toContain(finder.key);
+	expect(node.core.status().largest).toEqual({ exponent: p, finder: honest.id });
+});
+
+it.each([0, 23])(
+	"a stranger's reservation that is dated %i hours ahead times out after 5 minutes and 8 tests",
+	(hours) => {
+		const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 120, searches: false });
+		const eve = node.author("eve");
+		eve.sign([[A, "A", 0]], { time: (node.now + hours * HOUR) / SECOND });
+		eve.deliver();
+		node.search();
+		node.jump(22 * MINUTE);
+		node.pass(2 * SECOND);
+		expect(node.tests).toEqual([A]);
+	},
+);
+
+it.each([false, true])(
+	"a double check exposes a trusted liar (a stranger has two residues of the other kind: %s)",
+	(has) => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+		const liar = node.trusted("liar");
+		if (has) node.author("stranger").publish(prp(A, WRONG), prp(A, OTHER_WRONG));
+		liar.publish(ll(A, WRONG));
+		while (node.msUntil(() => node.tests.length > 0, 10 * MINUTE) < Infinity) node.finish();
+		expect(liar.trust).toBe("rejected");
+	},
+);
+
+it.each([1, 10])("offers without a file by %i strangers in turn delay a double check only once", (count) => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: DAY / SECOND, doubleCheck: 1 });
+	const liar = node.trusted("liar");
+	for (let day = 0; day < 60; day++) {
+		if (day % 6 === 0 && day / 6 < count) node.author(`new ${day}`).publish(...offer(A, WRONG));
+		if (day === 0) liar.publish(ll(A, WRONG));
+		node.jump(DAY);
+		node.partner();
+		node.pass(30 * SECOND);
+	}
+	expect(node.tests).toEqual([A]);
+});
+
+it.each([0, 256])("a restart keeps a waiting double check beside %i disputes of strangers with offers", (count) => {
+	const node = new ScriptedNode({ from: 400_000, secondsPerTest: 32_000, doubleCheck: 1 });
+	node.pass(SECOND);
+	node.trusted("ann").publish(ll(A));
+	const disputed = OPEN.slice(1, 1 + count);
+	for (const half of [disputed.slice(0, 128), disputed.slice(128)]) {
+		node.author("eve").publish([3, "X"], ...half.flatMap((exponent) => offer(exponent, WRONG)));
+		node.author("mal").publish([3, "X"], ...half.map((exponent) => prp(exponent, OTHER_WRONG)));
+	}
+	node.pass(20 * SECOND);
+	node.restart();
+	node.pass(20 * SECOND);
+	const tested = times(3, () => (node.pass(SECOND), node.finish()));
+	expect(tested).toContain(A);
+});
+
+it("false proofs of new keys are checked with pauses", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
+	const exponents = OPEN.slice(0, 20);
+	const source = node.partner();
+	source.listen = ({ msg_type, data }) => {
+		if (msg_type !== "PIECE") return;
+		const size = bytesOf(
+			exponents.find((exponent) => keyOf(`file ${exponent}`) === data.hash)!,
+			1,
+		);
+		source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(PROOF_PIECE_BYTES, size - data.at))) });
+	};
+	for (const exponent of exponents) node.author(`new ${exponent}`).publish(...offer(exponent, WRONG, 1));
+	// Each check takes half a test, and is followed by a pause.
+	let checks = 0;
+	for (let seconds = 0; seconds < 500; seconds += 50) {
+		node.pass(50 * SECOND);
+		const started = node.of("check-proof");
+		node.clear();
+		for (const { exponent } of started) node.feed({ type: "proof-checked", exponent, verdict: { type: "false" } });
+		checks += started.length;
+	}
+	expect(checks).toBeLessThanOrEqual(4);
+});
+
+it("pieces of strangers' files do not displace a larger interrupted download", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
+	const source = node.partner();
+	source.listen = ({ msg_type, data }) => {
+		if (msg_type !== "PIECE") return;
+		const available = data.hash === keyOf(`file ${A}`) ? 2 * PROOF_PIECE_BYTES : 1;
+		source.send("PIECE", { ...data, bytes: data.at < available ? "A".repeat(base64Length(PROOF_PIECE_BYTES)) : "" });
+	};
+	node.trusted("ann").publish(...offer(A));
+	node.pass(7 * SECOND);
+	expect(node.of("store-piece")).toHaveLength(2);
+	node.author("eve").publish(...OPEN.slice(1, 5).flatMap((exponent) => offer(exponent, WRONG)));
+	node.pass(20 * SECOND);
+	expect(node.of("drop-proof").map(({ hash }) => hash)).not.toContain(keyOf(`file ${A}`));
+});
+
+it("a restart does not load the false factors that were ignored when they arrived", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const list = `0 1${" 1 1".repeat(7_900)}`;
+	for (let index = 0; index < 10; index++)
+		node.author(`new ${index}`).publish([1_000_001 + 16_000 * index, "K", 280_000_000, list]);
+	const count = (): number =>
+		times(10, (index) => node.author(`new ${index}`).status?.records ?? 0).reduce((a, b) => a + b);
+	const before = count();
+	node.restart();
+	expect(count()).toBe(before);
+});
