@@ -280,3 +280,26 @@ it("a node that fetches its journal back does not take the credit for a prime th
 	node.pass(MINUTE);
 	expect(node.core.status().largest).toEqual({ exponent: 110_503, finder: idOfKey(finder.key) });
 });
+
+it("a node that decides the dispute about a trusted key's prime does not announce it as its find", () => {
+	const p = 110_503;
+	const node = new ScriptedNode({ from: p, to: p, secondsPerTest: 100, searches: false });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	ann.publish(ll(p), [p, "C", ann.key]);
+	bob.publish(ll(p, WRONG));
+	node.search();
+	node.pass(100 * SECOND);
+	node.finish(p);
+	node.pass(10 * SECOND);
+	expect.soft(node.published).not.toContainEqual([p, "C", node.key]);
+	expect(node.events("prime-found")).toEqual([]);
+});
+
+it("a fetched journal brings back a largest prime that has no statement", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const finder = node.author("finder");
+	node.author("own").publish(ll(110_503));
+	finder.publish(ll(110_503), [110_503, "C", finder.key]);
+	node.pass(10 * MINUTE);
+	expect(node.core.status().largest.exponent).toBe(110_503);
+});

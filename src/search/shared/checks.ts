@@ -69,7 +69,7 @@ export class Checks {
 	/** The rate limits: no further check for this reason is queued before this time. */
 	readonly pausedUntil = { prime: Number.NEGATIVE_INFINITY, dispute: Number.NEGATIVE_INFINITY };
 	/** For each untrusted key, a random sample of its exponents, and how many it was drawn from. */
-	readonly #samples = new Map<number, { readonly exponents: number[]; seen: number }>();
+	readonly #samples = new Map<number, { exponents: number[]; seen: number }>();
 	/**
 	 * When the next round of checks of an untrusted key is due; null until the first result is
 	 * sampled.
@@ -261,14 +261,22 @@ export class Checks {
 			return;
 		}
 		this.keyUnderCheck = key;
-		const { exponents } = this.#samples.get(key)!;
-		const confirmed = trust.confirmedExponents(key);
-		exponents.sort((a, b) => Number(confirmed.has(a)) - Number(confirmed.has(b)));
-		const chosen = exponents.splice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key));
+		const sample = this.#samples.get(key)!;
+		const chosen = this.#unconfirmed(key).slice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key));
+		sample.exponents = sample.exponents.filter((exponent) => !chosen.includes(exponent));
 		for (const exponent of chosen) this.add(exponent, "untrusted");
 		const workMs = 1_000 * chosen.reduce((sum, exponent) => sum + secondsPerTest(exponent), 0);
 		this.#nextRoundAt = Math.max(this.#nextRoundAt, now + MIN_ROUND_INTERVAL_MS + workMs);
-		if (exponents.length === 0) this.#samples.delete(key);
+		if (sample.exponents.length === 0) this.#samples.delete(key);
+	}
+
+	/**
+	 * The sampled exponents whose checks bring the key closer to trust: any, if it waits for room.
+	 */
+	#unconfirmed(key: number): number[] {
+		const confirmed = this.#dependencies.trust.confirmedExponents(key);
+		const { exponents } = this.#samples.get(key)!;
+		return confirmed.size >= CONFIRMATIONS_FOR_TRUST ? exponents : exponents.filter((each) => !confirmed.has(each));
 	}
 
 	/**
@@ -278,11 +286,11 @@ export class Checks {
 	#keyClosestToTrust(): number | undefined {
 		const { random, trust } = this.#dependencies;
 		let best: { readonly key: number; readonly score: number } | undefined;
-		for (const [key, { exponents }] of this.#samples) {
+		for (const key of this.#samples.keys()) {
 			const confirmed = trust.confirmed(key);
 			const score = confirmed + random();
-			if (confirmed + exponents.length >= CONFIRMATIONS_FOR_TRUST && (best === undefined || score > best.score))
-				best = { key, score };
+			if (best !== undefined && score <= best.score) continue;
+			if (confirmed + this.#unconfirmed(key).length >= CONFIRMATIONS_FOR_TRUST) best = { key, score };
 		}
 		return best?.key;
 	}

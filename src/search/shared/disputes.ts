@@ -119,17 +119,21 @@ export class Disputes {
 		return this.kindOf(exponent) !== "two-trusted";
 	}
 
+	/** A time in the future comes from a clock that was wrong. */
+	hasTimedOut(now: number, exponent: number): boolean {
+		const seconds = this.#dependencies.secondsPerTest(exponent);
+		const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
+		return Math.abs(now - (this.#byExponent.get(exponent)?.since ?? now)) >= timeoutMs;
+	}
+
 	/** Whether this node has to decide the dispute now. That may change while its check waits. */
 	isDue(now: number, exponent: number): boolean {
 		const { activeKeys, hasBeenOnline, isReservedByOthers, journals, secondsPerTest, trust } = this.#dependencies;
-		const dispute = this.#byExponent.get(exponent);
-		if (dispute === undefined) return false;
-		const seconds = secondsPerTest(exponent);
-		const isLong = isLongTest(exponent, seconds);
-		const timeoutMs = TIMEOUT_MS + (isLong ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
+		if (!this.has(exponent)) return false;
 		// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among
-		// many trusted keys by its own check. A time in the future comes from a clock that was wrong.
-		if (dispute.kind === "many-trusted" || Math.abs(now - dispute.since) >= timeoutMs) return true;
+		// many trusted keys by its own check.
+		if (this.kindOf(exponent) === "many-trusted" || this.hasTimedOut(now, exponent)) return true;
+		const isLong = isLongTest(exponent, secondsPerTest(exponent));
 		// The responsible node may be switched off, or its lease may not have arrived yet.
 		if (isLong && isReservedByOthers(now, exponent)) return false;
 		const knowsLeases = !isLong || (journals.partners.active().length > 0 && hasBeenOnline(now, LEASE_PROPAGATION_MS));

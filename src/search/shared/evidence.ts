@@ -211,7 +211,7 @@ export class Evidence {
 		// These primes were announced before the database was lost.
 		for (const { exponent } of number === OWN ? records.filter(claimsPrime) : []) {
 			const statement = batch.records.map(findersIn).find((each) => each?.exponent === exponent);
-			const claimant = statement?.keys[0] ?? this.claimantOf(exponent);
+			const claimant = statement?.keys[0] ?? this.claimantOf(exponent) ?? key;
 			this.#consequences.primes.push({ exponent, isFound: false, claimant });
 		}
 		return this.#takeConsequences();
@@ -237,11 +237,11 @@ export class Evidence {
 	): Consequences {
 		const { journals, options, secondsPerTest } = this.#dependencies;
 		const { exponent, proof } = result;
-		// Anybody can write the residue of a prime into a journal, so that takes nothing from a node
-		// that came to the exponent in its own search.
-		const isAnnounced = reason === "claim" || reason === "confirmation";
 		const claimant = claimsPrime(result) ? this.claimantOf(exponent) : undefined;
-		const isFound = reason === "own-block" || (!isAnnounced && claimant === undefined);
+		// Anybody can write the residue of a prime into a journal, so an untrusted claim takes nothing
+		// from a node that came to the exponent in its own search.
+		const isIgnored = reason === "own-block" && journals.table.find(claimant ?? "")?.trust !== "trusted";
+		const isFound = reason !== "claim" && reason !== "confirmation" && (claimant === undefined || isIgnored);
 		const isRepeated = !this.#addOwnResult(now, result);
 		if (isRepeated) this.#onRepeated(now, result);
 		else {
@@ -251,9 +251,9 @@ export class Evidence {
 			this.#consequences.isEvidence = this.disputes.has(exponent);
 		}
 		if (reason === "untrusted" && result.kind !== "factor") {
-			const isConfirmed = this.knowledge
-				.records(exponent)
-				.some(({ key, res64 }) => key === this.checks.keyUnderCheck && res64 === result.res64);
+			// The test may agree with one key and expose the one under check.
+			const hasExposed = this.#consequences.rejected.length > 0 || this.disputes.has(exponent);
+			const isConfirmed = this.trust.hasChecked(exponent) && !hasExposed;
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed });
 		}
 		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: isFound && !isRepeated, claimant });

@@ -161,11 +161,12 @@ export class Proofs {
 	 * Tries to replace a repeated test by the check of a proof. Returns false if the caller has to
 	 * run the test, as it does for a claimed prime.
 	 */
-	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
+	checkInsteadOfTest(now: number, exponent: number, reason: CheckReason): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
 		// New keys could offer missing files without end.
-		if (reason === "double-check" && !this.#offers.hasTrusted(exponent)) return false;
+		const isOverdue = reason === "dispute" && this.#dependencies.evidence.disputes.hasTimedOut(now, exponent);
+		if ((reason === "double-check" || isOverdue) && !this.#offers.hasTrusted(exponent)) return false;
 		const job = this.#jobs.get(exponent);
 		// The other reasons can end at another key's will, and they return by themselves.
 		const isDoubleCheck = job?.reason === "double-check";
@@ -208,7 +209,7 @@ export class Proofs {
 			if (isUnsolicited && !this.#turns.isSlow(offer)) return this.#drop(offer);
 			// The cause, such as a full disk, may pass. A quick proof is not worth waiting for, since its
 			// test is cheap too.
-			if (!this.#turns.isSlow(offer)) return this.#fallBack(offer, reason === "turn" ? "double-check" : reason);
+			if (!this.#turns.isSlow(offer)) return this.#fallBack(now, offer, reason === "turn" ? "double-check" : reason);
 			this.fetcher.abort(exponent);
 			return this.#onDownloadFailed(now, exponent);
 		}
@@ -217,7 +218,8 @@ export class Proofs {
 		const proved = verdict.type === "holds" ? verdict.res64 : null;
 		if (proved !== null) this.fetcher.finish(exponent);
 		if (proved === null && !this.#dependencies.evidence.trust.isTrusted(offer.journal.number))
-			this.#untrustedPausedUntil = now + PAUSE_FACTOR * Math.min(checkMs, this.#turns.checkMs(offer));
+			this.#untrustedPausedUntil =
+				Math.max(now, this.#untrustedPausedUntil) + PAUSE_FACTOR * Math.min(checkMs, this.#turns.checkMs(offer));
 		if (proved === offer.res64) this.#endJob(exponent);
 		else this.#drop(offer);
 		return this.#dependencies.evidence.onProofChecked(now, offer.journal, exponent, offer.res64, proved);
@@ -354,17 +356,17 @@ export class Proofs {
 		const isLost = isOld && offer.failedDownloads >= LOST.downloads;
 		if (reason === "turn") return isLost ? this.#drop(offer) : this.#endJob(exponent);
 		// A slow proof is worth waiting for, because the test that it replaces takes days.
-		if (isLost || !this.#turns.isSlow(offer)) return this.#fallBack(offer, reason);
+		if (isLost || !this.#turns.isSlow(offer)) return this.#fallBack(now, offer, reason);
 		this.#jobs.set(exponent, { reason, started: null });
 	}
 
 	/**
 	 * The proof cannot be checked. Falls back on another proof of the exponent, or else on a test.
 	 */
-	#fallBack(offer: Offer, reason: CheckReason): void {
+	#fallBack(now: number, offer: Offer, reason: CheckReason): void {
 		this.#drop(offer);
 		// A dispute queues its test itself, within its rate limit.
-		if (!this.checkInsteadOfTest(offer.exponent, reason) && reason !== "dispute")
+		if (!this.checkInsteadOfTest(now, offer.exponent, reason) && reason !== "dispute")
 			this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 

@@ -357,7 +357,7 @@ export class SharedSearch {
 		evidence.disputes.queueChecks(now, {
 			isBeingTested: (exponent) => this.tests.has(exponent) || scheduler.begun.isPaused(now, exponent),
 			hasProof: (exponent) => proofs.isOffered(exponent),
-			checkProof: (exponent) => proofs.checkInsteadOfTest(exponent, "dispute"),
+			checkProof: (exponent) => proofs.checkInsteadOfTest(now, exponent, "dispute"),
 		});
 		this.#agenda.store(now, { isUrgent: false });
 	}
@@ -442,7 +442,7 @@ export class SharedSearch {
 			// proof by then. A factor may have arrived, too.
 			const isFactored = evidence.knowledge.state(exponent) === "factored";
 			const isDone = isFactored ? this.#isLong(exponent) : reason === "double-check" && evidence.isProved(exponent);
-			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
+			if (isDone || proofs.checkInsteadOfTest(now, exponent, reason)) continue;
 			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
 			return { exponent, reason, kind: evidence.kindToCheck(exponent, reason) };
 		}

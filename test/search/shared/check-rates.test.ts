@@ -425,3 +425,31 @@ it("an untrusted key is checked with its own kind of test, whatever other strang
 	while (node.msUntil(() => node.tests.length > 0, 10 * MINUTE) < Infinity) node.finish();
 	expect(node.author("ann").trust).toBe("trusted");
 });
+
+it.each([false, true])("a check that confirms a newcomer is followed by no pause (restart: %s)", (restarts) => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 50 });
+	const ann = node.author("ann");
+	ann.publish(...OPEN.slice(0, 6).map((exponent) => ll(exponent)));
+	node.msUntil(() => node.tests.length > 0, 5 * MINUTE);
+	if (restarts) node.restart();
+	for (let tests = 0; tests < 15; tests++) {
+		node.pass(50 * SECOND);
+		if (node.tests.length > 0) node.finish();
+	}
+	expect(ann.trust).toBe("trusted");
+});
+
+it("checks that wait in the engine beyond the next round cause no pause", () => {
+	const node = new ScriptedNode({ from: 400_000, secondsPerTest: 5, testsAtOnce: 12 });
+	let seed = 1;
+	node.random = () => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647 / 2;
+	node.pass(SECOND);
+	const newcomers = times(6, (index) => node.author(`new ${index}`));
+	for (const [index, author] of newcomers.entries())
+		author.publish(...OPEN.slice(3 * index, 3 * index + 3).map((exponent) => ll(exponent)));
+	for (let tests = 0; tests < 60; tests++) {
+		node.pass(5 * SECOND);
+		node.finish();
+	}
+	expect(newcomers.map(({ trust }) => trust)).toEqual(times(6, () => "trusted"));
+});

@@ -181,3 +181,52 @@ it("a restart does not load the false factors that were ignored when they arrive
 	node.restart();
 	expect(count()).toBe(before);
 });
+
+it.each([1, 10])("offers without a file by %i strangers in turn delay a dispute only once", (count) => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent < 10_000 ? 1 : DAY / SECOND) });
+	const [ann, bob, cy] = [node.trusted("ann"), node.trusted("bob"), node.trusted("cy")];
+	ann.publish(ll(A, WRONG));
+	bob.publish(ll(A, WRONG));
+	for (let day = 0; day < 60; day++) {
+		if (day % 6 === 0 && day / 6 < count) node.author(`new ${day}`).publish(...offer(A, WRONG));
+		if (day === 0) cy.publish(ll(A));
+		node.jump(DAY);
+		node.partner();
+		node.pass(30 * SECOND);
+	}
+	expect(node.tests).toEqual([A]);
+});
+
+it("a quick false proof does not end the pause after a slow one", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent === A ? 100 : 1) });
+	const source = node.partner();
+	source.listen = ({ msg_type, data }) => {
+		if (msg_type !== "PIECE") return;
+		const size = bytesOf(
+			OPEN.find((exponent) => keyOf(`file ${exponent}`) === data.hash)!,
+			1,
+		);
+		source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(PROOF_PIECE_BYTES, size - data.at))) });
+	};
+	for (const exponent of OPEN.slice(0, 2)) node.author(`new ${exponent}`).publish(...offer(exponent, WRONG, 1));
+	node.pass(MINUTE);
+	expect(node.of("check-proof")).toHaveLength(2);
+	for (const exponent of OPEN.slice(0, 2)) node.feed({ type: "proof-checked", exponent, verdict: { type: "false" } });
+	node.clear();
+	node.author("eve").publish(...offer(OPEN[2]!, WRONG, 1));
+	node.pass(20 * SECOND);
+	expect(node.of("check-proof")).toEqual([]);
+});
+
+it("new keys that copy two known residues leave the search three quarters of its speed", () => {
+	const node = new ScriptedNode({ from: 400_000, secondsPerTest: (exponent) => (exponent < 10_000 ? 0.01 : 20) });
+	node.trusted("ann").publish(...OPEN.map((exponent) => ll(exponent)));
+	let own = 0;
+	for (let index = 0; index < 60; index++) {
+		node.author(`new ${index}`).publish(ll(OPEN[index]!), ll(5_009));
+		node.pass(20 * SECOND);
+		own += Number(!node.core.isCheck(node.tests[0]!));
+		node.finish();
+	}
+	expect(own / 60).toBeGreaterThanOrEqual(0.75);
+});
