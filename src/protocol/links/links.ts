@@ -165,10 +165,11 @@ export class Links extends Map<number, PeerLink> {
 	/** Binds the link to the id in its first message, if the sender may use that id. */
 	#onFirstMessage(now: number, link: PeerLink, id: number, message: AnyMessage | null): void {
 		const { address, direction } = link.opened;
-		const { requiredId } = link.keyProof;
+		const requiredId = link.keyProof.requiredId ?? link.keyProof.claimed?.id ?? null;
 		if (requiredId !== null && id !== requiredId) {
 			// A connection over the DHT proves the peer's key, and the id must be the one that is derived
-			// from that key.
+			// from that key. A link that has named an id in a KEY must keep it too, or binding it would
+			// release the proof that is withheld for that id.
 			this.penalise(now, link, { code: "wrong-forwarder", forwarder: id });
 			this.close(now, link, "not its id");
 		} else if (id === this.#options.id) {

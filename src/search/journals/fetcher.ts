@@ -22,6 +22,7 @@ const MAX_IN_FLIGHT_PER_LINK = 24;
  * room for trusted journals during a flood.
  */
 const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
+/** Beyond this, only idle links are asked for them. So silent links cannot hold up the others. */
 const MAX_IN_FLIGHT = 256;
 /** Waiting after an announcement lets one WANT request many batches. */
 const ROUND_TIMING = { delayMs: 50, minIntervalMs: 500 };
@@ -168,7 +169,7 @@ export class Fetcher {
 		if (queues.some(({ size }) => size > MAX_JOURNALS_PER_ROUND) && this.isStorageWorking) this.rounds.request(now);
 		const wants = new Map<PartnerState, Want[]>();
 		for (const key of this.#keysOfRound()) {
-			if ((totalInFlight >= MAX_IN_FLIGHT && !this.#trustedQueue.has(key)) || !this.isStorageWorking) break;
+			if (!this.isStorageWorking) break;
 			this.forget(key);
 			const journal = table.find(key);
 			const nextSeq = (journal?.seq ?? 0) + 1;
@@ -181,7 +182,8 @@ export class Fetcher {
 				this.rounds.request(now);
 				continue;
 			}
-			const maxInFlight = journal?.trust === "trusted" ? MAX_IN_FLIGHT_PER_LINK : MAX_IN_FLIGHT_FOR_UNTRUSTED;
+			const maxForUntrusted = totalInFlight < MAX_IN_FLIGHT ? MAX_IN_FLIGHT_FOR_UNTRUSTED : 1;
+			const maxInFlight = journal?.trust === "trusted" ? MAX_IN_FLIGHT_PER_LINK : maxForUntrusted;
 			const partner = this.#chooseSource(sources.filter(({ link }) => inFlightOn(link) < maxInFlight));
 			if (partner === undefined || (!wants.has(partner) && !this.#passRateLimit(now, partner))) {
 				this.#queueFor(key).add(key);

@@ -127,7 +127,9 @@ export class BegunTests {
 	cancelNeedlessChecks(): void {
 		const { secondsPerTest, tests } = this.#dependencies;
 		for (const entry of this.#entries.values()) {
-			const { exponent } = entry;
+			const { exponent, reason } = entry;
+			// The pause after the check of an untrusted key begins with its result.
+			if (reason === "untrusted") continue;
 			if (tests.isCheck(exponent) && isLongTest(exponent, secondsPerTest(exponent)) && !this.#isNeeded(entry))
 				tests.cancelCheck(exponent);
 		}

@@ -49,10 +49,13 @@ const ENOUGH_KNOWN_FRACTION = 3 / 4;
  */
 const WARM_UP_MS = 10_000;
 
+/** An honest partner forwards the leases of new keys too, which must not crowd out the others. */
+type LinkBuckets = Readonly<Record<"trusted" | "untrusted", TokenBucket>>;
+
 export class LeaseGossip {
 	readonly #dependencies: Dependencies;
 	#pendingVerifications = 0;
-	readonly #linkBuckets = new Map<number, TokenBucket>();
+	readonly #linkBuckets = new Map<number, LinkBuckets>();
 	readonly #untrustedBucket = new TokenBucket(0, VERIFY_RATE_UNTRUSTED);
 	/**
 	 * By the number of the lease's key. The senders are the peers that are known to have the lease
@@ -118,12 +121,11 @@ export class LeaseGossip {
 				if (waiting?.lease.number === lease.number) waiting.senders.add(from.peer);
 				continue;
 			}
-			if (
-				this.#pendingVerifications + toVerify.length >= MAX_PENDING_VERIFICATIONS ||
-				!this.#bucketOf(now, from.link).take(now)
-			)
-				break;
-			if (journal?.trust === "trusted" || this.#untrustedBucket.take(now)) toVerify.push(lease);
+			if (this.#pendingVerifications + toVerify.length >= MAX_PENDING_VERIFICATIONS) break;
+			const { trusted, untrusted } = this.#bucketsOf(now, from.link);
+			const isAllowed =
+				journal?.trust === "trusted" ? trusted.take(now) : untrusted.take(now) && this.#untrustedBucket.take(now);
+			if (isAllowed) toVerify.push(lease);
 		}
 		if (toVerify.length === 0) return;
 		this.#pendingVerifications += toVerify.length;
@@ -157,8 +159,9 @@ export class LeaseGossip {
 		);
 	}
 
-	#bucketOf(now: number, link: number): TokenBucket {
-		if (!this.#linkBuckets.has(link)) this.#linkBuckets.set(link, new TokenBucket(now, VERIFY_RATE_PER_LINK));
+	#bucketsOf(now: number, link: number): LinkBuckets {
+		const create = (): TokenBucket => new TokenBucket(now, VERIFY_RATE_PER_LINK);
+		if (!this.#linkBuckets.has(link)) this.#linkBuckets.set(link, { trusted: create(), untrusted: create() });
 		return this.#linkBuckets.get(link)!;
 	}
 

@@ -531,10 +531,16 @@ export class SharedSearch {
 		const useful = factors.filter(
 			({ exponent, factor }) => factor.length <= MAX_FACTOR_DIGITS && !this.evidence.isResolved(exponent),
 		);
-		const records = useful.map((factor) => ({ kind: "factor", ...factor, isListed: true }) as const);
-		this.#apply(now, this.evidence.addOwnResults(now, records));
-		for (const list of packFactors(useful)) this.journals.writer.add(now, list);
+		this.#addListedFactors(now, useful);
 		this.journals.writer.flush(now);
+	}
+
+	#addListedFactors(now: number, factors: readonly ListedFactor[]): void {
+		const records = factors.map(
+			({ exponent, factor }) => ({ kind: "factor", exponent, factor, isListed: true }) as const,
+		);
+		this.#apply(now, this.evidence.addOwnResults(now, records));
+		for (const list of packFactors(factors)) this.journals.writer.add(now, list);
 	}
 
 	/** Adjusts this node's own work to new results, and reports primes. */
@@ -581,6 +587,7 @@ export class SharedSearch {
 		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number)) evidence.trustUnchecked([journal.number]);
 		const consequences = evidence.addBatch(now, journal, batch);
 		scheduler.leases.onResults(now, journal.number, consequences.newResults);
+		if (journal.trust === "untrusted") this.#adoptFactors(now, batch);
 		this.#apply(now, consequences);
 		finders.onBatch(now, journal, batch);
 		const notices = batch.records.filter(isNotice).map((record) => ({ key: journal.number, time: batch.time, record }));
@@ -593,6 +600,18 @@ export class SharedSearch {
 		// The batch is stored now, and a restart would not draw the checks from it again.
 		this.#agenda.store(now, { isUrgent: false });
 		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "credit", link, credit: { kind: "useful" } });
+	}
+
+	/**
+	 * Publishes the verified factors that end tests of this node as its own too. Otherwise new keys
+	 * could end a test again and again, since a factor stops counting when its key is rejected.
+	 */
+	#adoptFactors(now: number, batch: Batch): void {
+		for (const record of recordsOf(batch)) {
+			const { exponent } = record;
+			if (record.kind !== "factor" || !this.tests.has(exponent) || this.evidence.isTestedHere(exponent)) continue;
+			this.#addListedFactors(now, [record]);
+		}
 	}
 
 	#onJournalsDeleted(journals: readonly Journal[]): void {

@@ -341,3 +341,21 @@ it("a node that is asleep keeps only the first HAVE, KEY and PROOF of a link for
 		.filter((type) => type !== "PONG");
 	expect(types).toEqual(["HAVE", "KEY", "PROOF", ...times(32, () => "HAVE")]);
 });
+
+it("a node withholds its proof for a proved id although the link continues under another id", () => {
+	const [a, b] = [5000, 5001].map((id) => new ScriptedNode({ id, key: keyOf(`${id}`), workers: 0 })) as [
+		ScriptedNode,
+		ScriptedNode,
+	];
+	const [bAtA, aAtB] = [a.connect({ id: 5001 }), b.connect({ id: 5000 })];
+	bAtA.proveKey(b.key);
+	aAtB.proveKey(a.key);
+	const [toA, toB] = [a.open({ id: 5001 }), b.open({ id: 5000 })];
+	toB.send("KEY", { key: a.key, challenge: keyOf("any") });
+	toA.send("KEY", toB.got("KEY")[0]!.data);
+	expect(toA.got("PROOF")).toEqual([]);
+	toA.send("PING", null, { msg_forwarder: 7777, msg_originator: 7777 });
+	for (const { data } of toA.got("PROOF")) toB.send("PROOF", data);
+	b.pass(30 * SECOND);
+	expect({ real: aAtB.isOpen, impostor: toB.isOpen }).toEqual({ real: true, impostor: false });
+});

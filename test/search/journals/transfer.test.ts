@@ -63,12 +63,12 @@ describe("a node requests", () => {
 		expect(wantsAt(peer).map(([, , count]) => count)).toEqual([7, 7, 7, 3]);
 	});
 
-	it("at most 256 batches in all", () => {
+	it("256 batches in all, and beyond that one from each idle partner", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const heads = (link: number) => times(2, (index) => [keyOf(`${link} ${index}`), 8, "abcdef"]);
 		const peers = times(17, (link) => node.partner({ heads: heads(link) }));
 		node.pass(SECOND);
-		expect(peers.map(countAt)).toEqual([...times(16, () => 16), 0]);
+		expect(peers.map(countAt)).toEqual([...times(16, () => 16), 1]);
 	});
 
 	it("what another partner has announced in the meantime, as soon as the first request is answered", () => {

@@ -4,8 +4,20 @@ import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, OPEN, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import {
+	factor,
+	FACTORABLE,
+	LIE,
+	ll,
+	OPEN,
+	openFrom,
+	PRIME_RESIDUE,
+	prp,
+	times,
+	WRONG,
+} from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
+import { factorOf } from "../../simulation/small-factors.ts";
 
 const A = OPEN[0]!;
 const OTHER_WRONG = "00000000BADC0FFE";
@@ -229,4 +241,60 @@ it("new keys that copy two known residues leave the search three quarters of its
 		node.finish();
 	}
 	expect(own / 60).toBeGreaterThanOrEqual(0.75);
+});
+
+it("a node fetches the journal of a newcomer while 17 links announce journals that do not exist", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const honest = node.partner();
+	const flooders = times(17, () => Object.assign(node.partner(), { servesBatches: false }));
+	const author = node.author("newcomer");
+	author.sign();
+	let count = 0;
+	for (let second = 0; second < 360; second++) {
+		for (const peer of flooders) peer.have({ heads: times(2, () => [String(count++).padStart(43, "k"), 8, "abcdef"]) });
+		if (second >= 60 && second % 30 === 0) honest.have({ heads: [author.head] });
+		node.pass(SECOND);
+	}
+	expect(node.events("page-taken").length).toBe(1);
+});
+
+it("a node finishes a range although new keys publish a true factor and are then rejected", () => {
+	const p = FACTORABLE[0]!;
+	const node = new ScriptedNode({ from: p, to: p, secondsPerTest: 50 });
+	for (let round = 0; round < 20 && node.msUntil(() => node.tests.includes(p)) < Infinity; round++) {
+		node.pass(45 * SECOND);
+		node.author(`key ${round}`).publish(factor(p));
+		node.author(`key ${round}`).publish(LIE);
+	}
+	expect(node.of("test").length).toBeLessThanOrEqual(3);
+});
+
+it("a node keeps three quarters of a worker although new keys end their checks with a factor", () => {
+	const node = new ScriptedNode({ from: 900_000, secondsPerTest: 50 });
+	const baits = openFrom(800_000, 1_000).filter((exponent) => factorOf(exponent) !== null);
+	for (let index = 0; index < 45; index += 3)
+		node.author(`key ${index}`).publish(...baits.slice(index, index + 3).map((bait) => ll(bait, WRONG)));
+	let ownTests = 0;
+	for (let turn = 0; turn < 40; turn++) {
+		node.pass(SECOND);
+		const [exponent] = node.tests as [number];
+		node.pass(48 * SECOND);
+		if (baits.includes(exponent)) node.author("factors").publish(factor(exponent));
+		else ownTests++;
+		if (node.tests.includes(exponent)) node.finish(exponent);
+	}
+	expect(ownTests).toBeGreaterThanOrEqual(30);
+});
+
+it("a node accepts the lease of a trusted key that a partner forwards among those of new keys", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const trusted = node.trusted("trusted");
+	let count = 0;
+	const junk = () => times(50, () => node.author(`key ${count++}`).signLease([OPEN[1]!]));
+	for (let second = 0; second < 20; second++) {
+		node.pass(SECOND);
+		node.carrier.send("LEASE", junk());
+		node.carrier.send("LEASE", second < 19 ? junk() : [...junk(), trusted.signLease([OPEN[0]!])]);
+	}
+	expect(node.shared.leases.some(({ key }) => key === trusted.key)).toBe(true);
 });

@@ -200,7 +200,7 @@ it("a dispute below the node's range is left to the node that tests it, even whi
 });
 
 it("a dispute among trusted keys comes before that of a stranger which is still waiting for a worker", () => {
-	const node = new ScriptedNode({ from: OPEN.at(-1)!, to: OPEN.at(-1)!, ...MONTH });
+	const node = new ScriptedNode({ from: OPEN.at(-1), to: OPEN.at(-1), ...MONTH });
 	node.trusted("ann").publish(ll(A), ll(B));
 	node.trusted("bob").publish(ll(B));
 	node.pass(10 * SECOND);
