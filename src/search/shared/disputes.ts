@@ -120,7 +120,7 @@ export class Disputes {
 	}
 
 	/** A time in the future comes from a clock that was wrong. */
-	hasTimedOut(now: number, exponent: number): boolean {
+	#hasTimedOut(now: number, exponent: number): boolean {
 		const seconds = this.#dependencies.secondsPerTest(exponent);
 		const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
 		return Math.abs(now - (this.#byExponent.get(exponent)?.since ?? now)) >= timeoutMs;
@@ -132,7 +132,7 @@ export class Disputes {
 		if (!this.has(exponent)) return false;
 		// Keys cost nothing, so a majority proves nothing. Every node therefore decides a dispute among
 		// many trusted keys by its own check.
-		if (this.kindOf(exponent) === "many-trusted" || this.hasTimedOut(now, exponent)) return true;
+		if (this.kindOf(exponent) === "many-trusted" || this.#hasTimedOut(now, exponent)) return true;
 		const isLong = isLongTest(exponent, secondsPerTest(exponent));
 		// The responsible node may be switched off, or its lease may not have arrived yet.
 		if (isLong && isReservedByOthers(now, exponent)) return false;

@@ -252,8 +252,7 @@ export class Evidence {
 		}
 		if (reason === "untrusted" && result.kind !== "factor") {
 			// The test may agree with one key and expose the one under check.
-			const hasExposed = this.#consequences.rejected.length > 0 || this.disputes.has(exponent);
-			const isConfirmed = this.trust.hasChecked(exponent) && !hasExposed;
+			const isConfirmed = this.trust.hasChecked(exponent) && !hasConflict(this.knowledge.table.of(exponent));
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed });
 		}
 		if (claimsPrime(result)) this.#consequences.primes.push({ exponent, isFound: isFound && !isRepeated, claimant });

@@ -62,6 +62,11 @@ export class Proofs {
 	readonly #jobs = new Map<number, Job>();
 	/** This node's own proofs, by exponent, until the exponent is double-checked or factored. */
 	readonly #ownProofs = new Map<number, { readonly hash: string; readonly madeAt: number }>();
+	/**
+	 * The exponents for which a proof has replaced a test in vain. New keys could offer missing files
+	 * without end, so only that of a trusted key may do so again.
+	 */
+	readonly #failedBefore = new Set<number>();
 	/** A false proof costs an untrusted key nothing, so its check is followed by a pause. */
 	#untrustedPausedUntil = Number.NEGATIVE_INFINITY;
 
@@ -161,12 +166,10 @@ export class Proofs {
 	 * Tries to replace a repeated test by the check of a proof. Returns false if the caller has to
 	 * run the test, as it does for a claimed prime.
 	 */
-	checkInsteadOfTest(now: number, exponent: number, reason: CheckReason): boolean {
+	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
-		// New keys could offer missing files without end.
-		const isOverdue = reason === "dispute" && this.#dependencies.evidence.disputes.hasTimedOut(now, exponent);
-		if ((reason === "double-check" || isOverdue) && !this.#offers.hasTrusted(exponent)) return false;
+		if (this.#failedBefore.has(exponent) && !this.#offers.hasTrusted(exponent)) return false;
 		const job = this.#jobs.get(exponent);
 		// The other reasons can end at another key's will, and they return by themselves.
 		const isDoubleCheck = job?.reason === "double-check";
@@ -209,7 +212,7 @@ export class Proofs {
 			if (isUnsolicited && !this.#turns.isSlow(offer)) return this.#drop(offer);
 			// The cause, such as a full disk, may pass. A quick proof is not worth waiting for, since its
 			// test is cheap too.
-			if (!this.#turns.isSlow(offer)) return this.#fallBack(now, offer, reason === "turn" ? "double-check" : reason);
+			if (!this.#turns.isSlow(offer)) return this.#fallBack(offer, reason === "turn" ? "double-check" : reason);
 			this.fetcher.abort(exponent);
 			return this.#onDownloadFailed(now, exponent);
 		}
@@ -356,17 +359,17 @@ export class Proofs {
 		const isLost = isOld && offer.failedDownloads >= LOST.downloads;
 		if (reason === "turn") return isLost ? this.#drop(offer) : this.#endJob(exponent);
 		// A slow proof is worth waiting for, because the test that it replaces takes days.
-		if (isLost || !this.#turns.isSlow(offer)) return this.#fallBack(now, offer, reason);
+		if (isLost || !this.#turns.isSlow(offer)) return this.#fallBack(offer, reason);
 		this.#jobs.set(exponent, { reason, started: null });
 	}
 
 	/**
 	 * The proof cannot be checked. Falls back on another proof of the exponent, or else on a test.
 	 */
-	#fallBack(now: number, offer: Offer, reason: CheckReason): void {
+	#fallBack(offer: Offer, reason: CheckReason): void {
 		this.#drop(offer);
 		// A dispute queues its test itself, within its rate limit.
-		if (!this.checkInsteadOfTest(now, offer.exponent, reason) && reason !== "dispute")
+		if (!this.checkInsteadOfTest(offer.exponent, reason) && reason !== "dispute")
 			this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 
@@ -392,6 +395,7 @@ export class Proofs {
 		const { checks, knowledge, trust } = this.#dependencies.evidence;
 		const { reason, started } = this.#jobs.get(exponent)!;
 		const isOfAnother = ({ key }: Entry): boolean => key !== started?.journal.number && trust.isTrusted(key);
+		if (reason !== "turn") dropOldest(this.#failedBefore.add(exponent), MAX_OFFERS);
 		if (reason === "double-check" && knowledge.table.of(exponent).some(isOfAnother)) checks.add(exponent, reason);
 		this.#endJob(exponent);
 	}

@@ -357,7 +357,7 @@ export class SharedSearch {
 		evidence.disputes.queueChecks(now, {
 			isBeingTested: (exponent) => this.tests.has(exponent) || scheduler.begun.isPaused(now, exponent),
 			hasProof: (exponent) => proofs.isOffered(exponent),
-			checkProof: (exponent) => proofs.checkInsteadOfTest(now, exponent, "dispute"),
+			checkProof: (exponent) => proofs.checkInsteadOfTest(exponent, "dispute"),
 		});
 		this.#agenda.store(now, { isUrgent: false });
 	}
@@ -442,7 +442,7 @@ export class SharedSearch {
 			// proof by then. A factor may have arrived, too.
 			const isFactored = evidence.knowledge.state(exponent) === "factored";
 			const isDone = isFactored ? this.#isLong(exponent) : reason === "double-check" && evidence.isProved(exponent);
-			if (isDone || proofs.checkInsteadOfTest(now, exponent, reason)) continue;
+			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
 			return { exponent, reason, kind: evidence.kindToCheck(exponent, reason) };
 		}
@@ -587,7 +587,7 @@ export class SharedSearch {
 		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number)) evidence.trustUnchecked([journal.number]);
 		const consequences = evidence.addBatch(now, journal, batch);
 		scheduler.leases.onResults(now, journal.number, consequences.newResults);
-		if (journal.trust === "untrusted") this.#adoptFactors(now, batch);
+		if (journal.trust !== "rejected") this.#adoptFactors(now, batch);
 		this.#apply(now, consequences);
 		finders.onBatch(now, journal, batch);
 		const notices = batch.records.filter(isNotice).map((record) => ({ key: journal.number, time: batch.time, record }));
@@ -609,7 +609,8 @@ export class SharedSearch {
 	#adoptFactors(now: number, batch: Batch): void {
 		for (const record of recordsOf(batch)) {
 			const { exponent } = record;
-			if (record.kind !== "factor" || !this.tests.has(exponent) || this.evidence.isTestedHere(exponent)) continue;
+			if (record.kind !== "factor" || !this.scheduler.begun.has(exponent) || this.evidence.isTestedHere(exponent))
+				continue;
 			this.#addListedFactors(now, [record]);
 		}
 	}

@@ -48,13 +48,12 @@ it("a node that stops signs the results that are waiting", () => {
 });
 
 it("imported factors are published at once, if their exponents are open", () => {
-	const node = new ScriptedNode({ to: FACTORABLE[1]!, workers: 8 });
-	node.trusted("ann").publish(factor(FACTORABLE[0]!));
+	const node = new ScriptedNode({ to: FACTORABLE[1]!, workers: 8, searches: false });
+	node.author("ann").publish(factor(FACTORABLE[0]!));
+	node.search();
 	const factors = FACTORABLE.slice(0, 2).map((exponent) => ({ exponent, factor: factorOf(exponent)! }));
 	node.feed({ type: "factors-listed", factors });
-	expect(node.published.filter(([, kind]) => kind === "K")).toEqual([
-		[FACTORABLE[1], "K", FACTORABLE[1], expect.stringMatching(/^0 \d+$/)],
-	]);
+	expect(node.published).toEqual([[FACTORABLE[1], "K", FACTORABLE[1], expect.stringMatching(/^0 \d+$/)]]);
 	expect([node.core.isResolved(FACTORABLE[1]!), node.running.has(FACTORABLE[1]!)]).toEqual([true, false]);
 });
 

@@ -298,3 +298,30 @@ it("a node accepts the lease of a trusted key that a partner forwards among thos
 	}
 	expect(node.shared.leases.some(({ key }) => key === trusted.key)).toBe(true);
 });
+
+it("false copies leave the search three quarters of its speed although their keys give up during the check", () => {
+	const node = new ScriptedNode({ from: 400_000, secondsPerTest: (exponent) => (exponent < 10_000 ? 0.01 : 50) });
+	node.trusted("ann").publish(...OPEN.map((exponent) => ll(exponent)));
+	for (let index = 0; index < 40; index++)
+		node.author(`new ${index}`).publish(ll(OPEN[index]!, WRONG), ll(5_009), ll(5_023));
+	let own = 0;
+	for (let turn = 0; turn < 40; turn++) {
+		node.pass(50 * SECOND);
+		const index = OPEN.indexOf(node.tests[0]!);
+		if (index < 0) own++;
+		else node.author(`new ${index}`).publish(LIE);
+		node.finish();
+	}
+	expect(own / 40).toBeGreaterThanOrEqual(0.75);
+});
+
+it("a node finishes a range although new keys copy three residues, publish a true factor and are then rejected", () => {
+	const p = FACTORABLE[0]!;
+	const node = new ScriptedNode({ from: p, to: p, secondsPerTest: 50 });
+	for (let round = 0; round < 20 && node.msUntil(() => node.tests.includes(p)) < Infinity; round++) {
+		node.pass(45 * SECOND);
+		node.trusted(`key ${round}`).publish(factor(p));
+		node.author(`key ${round}`).publish(LIE);
+	}
+	expect(node.of("test").length).toBeLessThanOrEqual(3);
+});

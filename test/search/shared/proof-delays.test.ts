@@ -103,3 +103,29 @@ it("the proof of a prime is checked although a key has confirmed an older proof 
 	node.pass(10 * MINUTE);
 	expect(peer.got("PIECE").map(({ data }) => data.hash)).toContain(HASH);
 });
+
+it("the double check of a newcomer's proof that a trusted key has checked uses that proof", () => {
+	const node = new ScriptedNode({ ...NO_WORK, ...SLOW, doubleCheck: 1 });
+	const ann = node.trusted("ann");
+	source(node);
+	node.author("newcomer").publish(prp(A), proof());
+	ann.publish(checked(A));
+	node.pass(10 * MINUTE);
+	expect({ tests: node.tests, proofs: node.of("check-proof").length }).toEqual({ tests: [], proofs: 1 });
+});
+
+it("a dispute that has timed out is decided by a newcomer's proof that can be fetched", () => {
+	const node = new ScriptedNode({ ...NO_WORK, ...SLOW });
+	const ann = node.trusted("ann");
+	node.author("newcomer").publish(prp(A), proof());
+	ann.publish(checked(A));
+	// The reservation of the responsible key keeps this node waiting until the timeout.
+	const bob = node.trusted("bob");
+	node.author("wrong").publish(prp(A, WRONG));
+	bob.publish([A, "A", 0]);
+	node.pass(MINUTE);
+	node.jump(2 * DAY);
+	source(node);
+	node.pass(10 * MINUTE);
+	expect({ tests: node.tests, proofs: node.of("check-proof").length }).toEqual({ tests: [], proofs: 1 });
+});
