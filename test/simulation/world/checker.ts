@@ -489,6 +489,7 @@ export class Checker {
 		const { shared } = this.#core;
 		if (shared === null) return;
 		for (const exponent of this.#facts.exponents) {
+			checkConclusions(shared, exponent);
 			const state = shared.evidence.knowledge.state(exponent);
 			if (state === "factored")
 				assert(factorOf(exponent) !== null || refutes(exponent), `a false factor of M${exponent} counts`);
@@ -503,6 +504,15 @@ export class Checker {
 			);
 		}
 	}
+}
+
+/**
+ * Whatever the order of events, every disagreement is a dispute, and every proven liar rejected.
+ */
+function checkConclusions({ evidence: { disputes, knowledge, trust } }: SharedSearch, exponent: number): void {
+	assert.equal(disputes.kindOf(exponent) ?? null, knowledge.dispute(exponent), `the dispute about ${exponent}`);
+	for (const key of knowledge.wrongKeys(exponent))
+		assert(key === OWN || trust.isRejected(key), `a key that is wrong about ${exponent} is not rejected`);
 }
 
 /**
