@@ -7,6 +7,7 @@
 // old, so a node that is further than the other's record first publishes its progress. It does so
 // again only if its lead is too large to be due to the age of that record: otherwise two nodes that
 // work in shifts would overtake each other forever.
+import { dropOldest } from "../../common/drop-oldest.ts";
 import { blockOf, weight } from "../blocks.ts";
 import { DAY_MS, isLongTest, LEASE_PROPAGATION_MS, MAX_CHECK_FRONTIER_RATIO, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { reservationToWire } from "../notices.ts";
@@ -44,6 +45,7 @@ type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
 const REMEMBER_AFTER_MS = 3_000;
 /** After a failure of the engine, a test waits at most this long. */
 const MAX_PAUSE_MS = 3_600_000;
+const MAX_FAILED_STARTS = 1_024;
 /**
  * Less work counts as none. So a node that chose an exponent before it had met its peers leaves it
  * to whoever reserved it earlier.
@@ -65,6 +67,8 @@ const MIN_LOST_SHARE = 1 / 256;
 export class BegunTests {
 	readonly #dependencies: Dependencies;
 	readonly #entries = new Map<number, Entry>();
+	/** The exponents whose tests have failed with no work in them, and since when. */
+	readonly #failedStarts = new Map<number, { readonly since: number; readonly retryAt: number }>();
 	/** How much of a test this node has left to others since its last result. */
 	lostShare = 0;
 
@@ -137,7 +141,7 @@ export class BegunTests {
 
 	/** Whether the test has to wait, because the engine has failed in it. */
 	isPaused(now: number, exponent: number): boolean {
-		return now < (this.#entries.get(exponent)?.retryAt ?? now);
+		return now < (this.#entries.get(exponent)?.retryAt ?? this.#failedStarts.get(exponent)?.retryAt ?? now);
 	}
 
 	get isConfirmingPrime(): boolean {
@@ -185,7 +189,7 @@ export class BegunTests {
 	onFailed(now: number, exponent: number): void {
 		const entry = this.#entries.get(exponent);
 		if (entry === undefined) return;
-		if (entry.reason === "own-block" && this.#countedShare(entry) === 0) return void this.#entries.delete(exponent);
+		if (entry.reason === "own-block" && this.#countedShare(entry) === 0) return this.#onFailedStart(now, exponent);
 		entry.isRunning = false;
 		const first = entry.firstFailure;
 		if (first === undefined || entry.done > first.done || entry.done < first.done / 2 || now < first.at)
@@ -193,6 +197,14 @@ export class BegunTests {
 		const failingMs = now - entry.firstFailure!.at;
 		const workMs = 1_000 * this.#countedShare(entry) * this.#dependencies.secondsPerTest(exponent);
 		entry.retryAt = failingMs < Math.min(workMs, DAY_MS) ? now : now + Math.min(MAX_PAUSE_MS, failingMs);
+	}
+
+	/** The test is forgotten, so that other nodes can take it. This one tries others first. */
+	#onFailedStart(now: number, exponent: number): void {
+		const { since = now } = this.#failedStarts.get(exponent) ?? {};
+		this.#entries.delete(exponent);
+		this.#failedStarts.set(exponent, { since, retryAt: now + Math.min(MAX_PAUSE_MS, now - since) });
+		dropOldest(this.#failedStarts, MAX_FAILED_STARTS);
 	}
 
 	/**

@@ -33,8 +33,6 @@ export class OwnBlocks {
 	readonly #dependencies: Dependencies;
 	/** The exponents that still need a test, by block. */
 	readonly #open = new Map<number, Set<number>>();
-	/** This exponent comes last if its block is taken again, so that it cannot hold up the others. */
-	#lastFailed: number | undefined;
 	/** Whether the lease lists a block that was dropped. Usually the next lease follows at once. */
 	#hasDropped = false;
 	readonly #finishedAt = new Map<number, number>();
@@ -80,8 +78,7 @@ export class OwnBlocks {
 	}
 
 	add({ start, open }: OpenBlock): void {
-		const isFailing = (exponent: number): number => Number(exponent === this.#lastFailed);
-		this.#open.set(start, new Set(open.toSorted((a, b) => isFailing(a) - isFailing(b))));
+		this.#open.set(start, new Set(open));
 	}
 
 	/** Takes the exponent of a begun test, and leases its block if necessary. */
@@ -113,7 +110,6 @@ export class OwnBlocks {
 	/** Leaves the block of a failed test to other nodes, unless another test is running in it. */
 	onFailed(now: number, exponent: number): void {
 		const { start } = blockOf(exponent);
-		this.#lastFailed = exponent;
 		if (this.runningIn(start).length === 0) this.giveUp(now, [start]);
 		else this.removeExponent(exponent);
 	}

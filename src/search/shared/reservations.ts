@@ -60,7 +60,9 @@ export const MAX_RESERVATIONS_PER_KEY = 2 * MAX_BLOCKS_PER_LEASE;
 const MAX_UNTRUSTED_RESERVATIONS = 16_384;
 const MAX_REMEMBERED_EXPONENTS = 65_536;
 const MAX_STORED_EXPONENTS = 128;
-/** A reservation from further in the future is ignored, because it would not expire in time. */
+/**
+ * A reservation from further in the future does not count yet. Either node's clock may be wrong.
+ */
 const MAX_CLOCK_ERROR_MS = DAY_MS;
 const PRUNE_INTERVAL_MS = 60_000;
 
@@ -99,8 +101,7 @@ export class Reservations {
 		const since =
 			previous !== undefined && writtenAt - previous.writtenAt < EXPIRES_AFTER_MS ? previous.since : writtenAt;
 		this.#delete(key, exponent);
-		const age = unixMs(now) - writtenAt;
-		if (done === null || age < -MAX_CLOCK_ERROR_MS || !this.#mayMatter(key, exponent)) return;
+		if (done === null || !this.#mayMatter(key, exponent)) return;
 		const earlier = this.#firstReservedAt.get(exponent);
 		if (earlier === undefined && key !== OWN && failsQuickCheck(exponent)) return;
 		if (this.#count >= MAX_UNTRUSTED_RESERVATIONS && !evidence.trust.isTrusted(key)) return;
@@ -258,7 +259,7 @@ export class Reservations {
 	#isLive(now: number, reservation: Reservation): boolean {
 		const { evidence, secondsPerTest, unixMs } = this.#dependencies;
 		const { key, exponent, since } = reservation;
-		if (this.#isDecided(exponent)) return false;
+		if (this.#isDecided(exponent) || reservation.writtenAt > unixMs(now) + MAX_CLOCK_ERROR_MS) return false;
 		const first = this.#firstReservedAt.get(exponent);
 		const [firstAt, tests] = evidence.trust.isTrusted(key)
 			? [first?.byTrusted, TIMEOUT.trustedTests]

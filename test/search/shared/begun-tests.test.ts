@@ -830,3 +830,15 @@ it("a test that was left at 40 % is not left to a further key that has just begu
 	node.finish();
 	expect(node.tests).toEqual([exponent]);
 });
+
+it("a reservation that arrived while the clock was behind counts once the clock is corrected", () => {
+	const [exponent] = OPEN as [number];
+	const node = new ScriptedNode({ from: exponent, to: exponent, secondsPerTest: 30 * 86_400, searches: false });
+	const holder = node.trusted("holder");
+	holder.sign([[exponent, "A", 500_000]], { time: Math.floor((node.now + 2 * DAY) / SECOND) });
+	holder.deliver();
+	node.clockLagMs = 2 * DAY;
+	node.pass(MINUTE);
+	node.search();
+	expect(node.tests).toEqual([]);
+});

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import type { SavedTest } from "../../../src/search/shared/events.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
+import { LIE, ll, OPEN, openFrom, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
 
 const MONTH_SECONDS = (30 * DAY) / SECOND;
 
@@ -185,4 +185,29 @@ it("a recovering node signs nothing if its only peer left before it could answer
 	node.partner({ sum: 12_345 }).close();
 	node.pass(30 * SECOND);
 	expect(node.events("page-written")).toEqual([]);
+});
+
+it("a test that always fails at its start leaves its worker to other blocks", () => {
+	const node = new ScriptedNode({ from: 1_000_000, secondsPerTest: 300 });
+	node.pass(SECOND);
+	const [broken] = node.tests;
+	let finished = 0;
+	for (let step = 0; step < 60; step++) {
+		node.jump(5 * MINUTE);
+		if (node.tests[0] === broken) node.fail();
+		else if (node.tests.length > 0 && node.finish()) finished++;
+	}
+	expect(finished).toBeGreaterThan(20);
+});
+
+it("two failing exponents do not keep the rest of their block from being tested", () => {
+	const broken = openFrom(8_192, 2);
+	const node = new ScriptedNode({ from: 8_192, to: 8_703, secondsPerTest: 0.01 });
+	let finished = 0;
+	for (let step = 0; step < 100; step++) {
+		node.pass(SECOND);
+		if (broken.includes(node.tests[0]!)) node.fail();
+		else if (node.tests.length > 0 && node.finish()) finished++;
+	}
+	expect(finished).toBeGreaterThan(0);
 });
