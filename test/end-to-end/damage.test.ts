@@ -19,47 +19,51 @@ function files(folder: string): string[] {
 	return all.filter((file) => file.isFile()).map(({ parentPath, name }) => join(parentPath, name));
 }
 
-test("a node with a truncated database and damaged saves keeps its identity and its published results; without its key it does not start", async () => {
-	const port = await freePorts(2);
-	const folder = bed.folder();
-	// All waits are for signed batches, which are written at fixed times, however many tests run.
-	const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--throttle", "10", "--nice", "0"];
-	await bed.run(["--port", String(port), ...common, "--workers", "0"]).listening();
-	const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
-	const start = (): DaemonProcess =>
-		bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
-	const victim = await start().listening();
-	const key = String((await victim.logged("listening"))["key"]);
-	await until("the witness has one of its batches", () => storedBatches(witnessFolder, key).length > 0);
-	await victim.end("SIGKILL");
-	const published = storedBatches(witnessFolder, key);
+test(
+	"a node with a truncated database and damaged saves keeps its identity and its published results; without its key it does not start",
+	{ tags: "long" },
+	async () => {
+		const port = await freePorts(2);
+		const folder = bed.folder();
+		// All waits are for signed batches, which are written at fixed times, however many tests run.
+		const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--throttle", "10", "--nice", "0"];
+		await bed.run(["--port", String(port), ...common, "--workers", "0"]).listening();
+		const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
+		const start = (): DaemonProcess =>
+			bed.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1"]);
+		const victim = await start().listening();
+		const key = String((await victim.logged("listening"))["key"]);
+		await until("the witness has one of its batches", () => storedBatches(witnessFolder, key).length > 0);
+		await victim.end("SIGKILL");
+		const published = storedBatches(witnessFolder, key);
 
-	for (const file of files(victimFolder).filter((name) => name.includes("/tests/"))) writeFileSync(file, "garbage");
-	const database = join(victimFolder, "ledger.sqlite");
-	// The latest data is in the write-ahead log. Without that and the header the database cannot be
-	// read.
-	writeFileSync(`${database}-wal`, "");
-	truncateSync(database, 100);
-	const again = start();
-	expect(await again.logged("listening")).toMatchObject({ key });
-	expect(String((await again.logged("ledger"))["ledger"])).toContain("damaged");
-	await until(
-		"it has its own journal back, and signs more batches",
-		() => storedBatches(victimFolder, key).length > published.length,
-	);
-	expect(storedBatches(victimFolder, key).slice(0, published.length)).toEqual(published);
-	expect(again.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
-	await again.end("SIGTERM");
+		for (const file of files(victimFolder).filter((name) => name.includes("/tests/"))) writeFileSync(file, "garbage");
+		const database = join(victimFolder, "ledger.sqlite");
+		// The latest data is in the write-ahead log. Without that and the header the database cannot be
+		// read.
+		writeFileSync(`${database}-wal`, "");
+		truncateSync(database, 100);
+		const again = start();
+		expect(await again.logged("listening")).toMatchObject({ key });
+		expect(String((await again.logged("ledger"))["ledger"])).toContain("damaged");
+		await until(
+			"it has its own journal back, and signs more batches",
+			() => storedBatches(victimFolder, key).length > published.length,
+		);
+		expect(storedBatches(victimFolder, key).slice(0, published.length)).toEqual(published);
+		expect(again.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
+		await again.end("SIGTERM");
 
-	const identity = join(victimFolder, "identity.pem");
-	const truncated = readFileSync(identity, "utf8").slice(0, 60);
-	writeFileSync(identity, truncated);
-	const keyless = start();
-	expect(await keyless.ended).toMatchObject({ code: 1 });
-	const remedy = "restore it from a backup, or move it away to continue with a new key";
-	expect(keyless.stderr).toBe(`gimps-node: cannot use the key ${identity}: it is damaged; ${remedy}\n`);
-	expect(readFileSync(identity, "utf8")).toBe(truncated);
-});
+		const identity = join(victimFolder, "identity.pem");
+		const truncated = readFileSync(identity, "utf8").slice(0, 60);
+		writeFileSync(identity, truncated);
+		const keyless = start();
+		expect(await keyless.ended).toMatchObject({ code: 1 });
+		const remedy = "restore it from a backup, or move it away to continue with a new key";
+		expect(keyless.stderr).toBe(`gimps-node: cannot use the key ${identity}: it is damaged; ${remedy}\n`);
+		expect(readFileSync(identity, "utf8")).toBe(truncated);
+	},
+);
 
 test(
 	"a node without peers that lost its database continues with a new key, and completes its range",

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Input that is far too large, endless, or of another program gets one short line, and never a
 // stack trace. Clients and pipes that people really use work.
 import { spawn, spawnSync } from "node:child_process";

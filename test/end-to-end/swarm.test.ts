@@ -103,6 +103,7 @@ test.skipIf(dht === null)(
 
 test.skipIf(dht === null)(
 	"a private network's node sends no message to a peer without the network key, and no peer can use another's id",
+	{ tags: "long" },
 	async () => {
 		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));

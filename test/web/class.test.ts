@@ -53,54 +53,58 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 	// The class would remember the students of the failed try.
 	beforeRetry(() => stop().then(start));
 
-	test("students write their nodes in the page, in JavaScript or Python, and keep their place in the class when the teacher's program restarts", async () => {
-		const open = (name: string) => openPage(browser, `http://127.0.0.1:${visitors}/?name=${name}`);
-		const [anna, ben] = [await open("Anna"), await open("")];
-		// Ben's browser stores nothing.
-		await ben.page.addInitScript(
-			"Object.defineProperty(self, 'localStorage', { get() { throw new Error('not allowed'); } })",
-		);
-		await ben.page.goto(`http://127.0.0.1:${visitors}/?name=Ben`);
-		await until("the class knows which rule Anna's function breaks", async () =>
-			(await student("Anna"))?.next.includes("alive"),
-		);
-		expect(await student("Anna")).toMatchObject({ level: 0, condition: "judged" });
+	test(
+		"students write their nodes in the page, in JavaScript or Python, and keep their place in the class when the teacher's program restarts",
+		{ tags: "long" },
+		async () => {
+			const open = (name: string) => openPage(browser, `http://127.0.0.1:${visitors}/?name=${name}`);
+			const [anna, ben] = [await open("Anna"), await open("")];
+			// Ben's browser stores nothing.
+			await ben.page.addInitScript(
+				"Object.defineProperty(self, 'localStorage', { get() { throw new Error('not allowed'); } })",
+			);
+			await ben.page.goto(`http://127.0.0.1:${visitors}/?name=Ben`);
+			await until("the class knows which rule Anna's function breaks", async () =>
+				(await student("Anna"))?.next.includes("alive"),
+			);
+			expect(await student("Anna")).toMatchObject({ level: 0, condition: "judged" });
 
-		const carl = await open("Carl");
-		await write(carl.page, "export default function respond() { while (true); }");
-		await carl.page.reload();
-		await until("the class sees that Carl's function never ends", async () => {
-			const { condition, last_words: reason } = (await student("Carl")) ?? {};
-			return condition === "ended" && reason!.includes("never ends");
-		});
-
-		await write(anna.page, solutionOf("js"));
-		await ben.page.getByRole("button", { name: "Python" }).click();
-		await write(ben.page, solutionOf("py"));
-		await until(
-			"both functions are right",
-			async () => (await student("Anna"))?.level === 7 && (await student("Ben"))?.level === 7,
-		);
-		const ids = { Anna: (await student("Anna"))!.id, Ben: (await student("Ben"))!.id };
-		await until("a student is credited with a prime by the teacher's nodes", async () => {
-			const { students } = (await getJson<ClusterState>("cluster")).lesson!;
-			const { biggest_prime_sender: finder } = await getJson<NodeState>(`${options[1]}/state`);
-			return students.some((one) => one.id === finder);
-		});
-		await anna.page.getByRole("button", { name: "Class" }).click();
-		await anna.page.getByText("The class has").waitFor();
-		expect(await accessibilityViolations(anna.page)).toEqual([]);
-
-		await teacher.end("SIGTERM");
-		expect(await readFile(join(folder, "results.csv"), "utf8")).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));
-		teacher = new DaemonProcess(["class", ...options]);
-		for (const [name, id] of Object.entries(ids))
-			await until(`${name} is back with the same number`, async () => {
-				const back = await student(name);
-				return back?.id === id && back.condition === "judged";
+			const carl = await open("Carl");
+			await write(carl.page, "export default function respond() { while (true); }");
+			await carl.page.reload();
+			await until("the class sees that Carl's function never ends", async () => {
+				const { condition, last_words: reason } = (await student("Carl")) ?? {};
+				return condition === "ended" && reason!.includes("never ends");
 			});
-		expect([...anna.problems, ...ben.problems]).toEqual([]);
-	});
+
+			await write(anna.page, solutionOf("js"));
+			await ben.page.getByRole("button", { name: "Python" }).click();
+			await write(ben.page, solutionOf("py"));
+			await until(
+				"both functions are right",
+				async () => (await student("Anna"))?.level === 7 && (await student("Ben"))?.level === 7,
+			);
+			const ids = { Anna: (await student("Anna"))!.id, Ben: (await student("Ben"))!.id };
+			await until("a student is credited with a prime by the teacher's nodes", async () => {
+				const { students } = (await getJson<ClusterState>("cluster")).lesson!;
+				const { biggest_prime_sender: finder } = await getJson<NodeState>(`${options[1]}/state`);
+				return students.some((one) => one.id === finder);
+			});
+			await anna.page.getByRole("button", { name: "Class" }).click();
+			await anna.page.getByText("The class has").waitFor();
+			expect(await accessibilityViolations(anna.page)).toEqual([]);
+
+			await teacher.end("SIGTERM");
+			expect(await readFile(join(folder, "results.csv"), "utf8")).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));
+			teacher = new DaemonProcess(["class", ...options]);
+			for (const [name, id] of Object.entries(ids))
+				await until(`${name} is back with the same number`, async () => {
+					const back = await student(name);
+					return back?.id === id && back.condition === "judged";
+				});
+			expect([...anna.problems, ...ben.problems]).toEqual([]);
+		},
+	);
 
 	test("the class's page fits on a phone, even if a program ended with a long message", async () => {
 		const socket = connect(Number(options.at(options.indexOf("--port") + 1)), "127.0.0.1");

@@ -1,7 +1,7 @@
-// The base class of the methods for the second stage of P-1 factoring (see stage-two.ts). Each prime
-// of the stage is a multiple of a step size (a "giant step") plus or minus a small offset (a "baby
-// step"). All methods multiply the squarer's current value x by terms made from these powers of h,
-// the result of the first stage. They hold the powers in the squarer's "slots", its numbered
+// The base class of the methods for the second stage of P-1 factoring (see stage-two.ts). Each
+// prime of the stage is a multiple of a step size (a "giant step") plus or minus a small offset (a
+// "baby step"). All methods multiply the squarer's current value x by terms made from these powers
+// of h, the result of the first stage. They hold the powers in the squarer's "slots", its numbered
 // storage cells. The work takes long, so it is written as generators: each one yields after every
 // small piece, with that piece's cost in squarings.
 import type { Sweep } from "../saves/save-file.ts";

@@ -66,8 +66,8 @@ export class RecurrenceMethod extends StageTwoMethod {
 		yield* this.#computeCoefficients(coefficients);
 		// With i counted from the first giant step, y[i] replaces y[i - N].
 		const y = (i: number): number => window[i % order]!;
-		// To read the memory less often, a block of values is computed at once from the values before it.
-		// The k-th value of the block then lacks only k products.
+		// To read the memory less often, a block of values is computed at once from the values before
+		// it. The k-th value of the block then lacks only k products.
 		const begin = (i: number, k: number): Sum => ({
 			to: y(i),
 			minus: [y(i)],

@@ -74,7 +74,10 @@ export interface Squarer {
 	keep(slot: number): void;
 	/** x := x * slot, or x * (slot - subtractedSlot). This takes little more time than a squaring. */
 	multiplyByKept(slot: number, subtractedSlot?: number): void;
-	/** The maximum number of coefficients in multiplyPolynomials(); sums may have half as many products. */
+	/**
+	 * The maximum number of coefficients in multiplyPolynomials(); sums may have half as many
+	 * products.
+	 */
 	readonly coefficients: number;
 	/**
 	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n =

@@ -22,7 +22,9 @@ const MAX_IN_FLIGHT_PER_LINK = 24;
  * room for trusted journals during a flood.
  */
 const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
-/** Beyond this, only idle links are asked for them. So silent links cannot hold up the others. */
+/**
+ * Beyond this, an untrusted batch is requested only on an idle link, which a flood cannot block.
+ */
 const MAX_IN_FLIGHT = 256;
 /** Waiting after an announcement lets one WANT request many batches. */
 const ROUND_TIMING = { delayMs: 50, minIntervalMs: 500 };

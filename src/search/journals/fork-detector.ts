@@ -49,7 +49,8 @@ export class ForkDetector {
 	onResult(from: Partner, batches: readonly Batch[]): readonly Batch[] {
 		const [first, second] = batches;
 		const isPair = first !== undefined && first.key === second?.key && first.seq === second.seq;
-		// Two batches with the same key and number answer the request for a proof, which has the number 0.
+		// Two batches with the same key and number answer the request for a proof, which has the number
+		// 0.
 		if (isPair && this.#markAnswered(from, first.key, 0)) {
 			this.#verifyFork(first, second);
 			return [];

@@ -33,7 +33,9 @@ export class Journals {
 	readonly fetcher: Fetcher;
 	readonly server: Server;
 	readonly recovery: Recovery;
-	/** The partner whose link ended last. `seq`: this node's last batch then, if the partner had it. */
+	/**
+	 * The partner whose link ended last. `seq`: this node's last batch then, if the partner had it.
+	 */
 	#lastPartner = { leftAt: Number.NEGATIVE_INFINITY, seq: null as number | null };
 
 	constructor(ownKey: string, dependencies: JournalsDependencies) {

@@ -199,7 +199,9 @@ export class Checks {
 		this.pausedUntil.dispute = Math.min(this.pausedUntil.dispute, now + (1 + PAUSE_FACTOR) * seconds * 1_000);
 	}
 
-	/** A stored pause may come from a clock that was ahead. No check causes a longer one than this. */
+	/**
+	 * A stored pause may come from a clock that was ahead. No check causes a longer one than this.
+	 */
 	limitRestoredPause(now: number): void {
 		if (now >= this.pausedUntil.dispute) return;
 		const { frontier, secondsPerTest } = this.#dependencies;

@@ -372,8 +372,8 @@ export class Evidence {
 
 	/**
 	 * Rejects the keys that the results for these exponents show to be wrong, and starts or ends
-	 * their disputes. Each rejection adds further exponents, which wait in a queue, since there may be
-	 * a chain of thousands.
+	 * their disputes. Each rejection adds further exponents, which wait in a queue, since there may
+	 * be a chain of thousands.
 	 */
 	#review(now: number, exponents: Iterable<number>): void {
 		const { disputes, knowledge } = this;
@@ -565,7 +565,9 @@ export class Evidence {
 		this.#takeConsequences();
 	}
 
-	/** Call this once all stored results are added. `unwritten`: those that are not in a batch yet. */
+	/**
+	 * Call this once all stored results are added. `unwritten`: those that are not in a batch yet.
+	 */
 	finishRestoring(now: number, unwritten: readonly ResultRecord[]): Consequences {
 		this.#isReviewDeferred = true;
 		for (const { exponent } of this.disputes.all) this.#toReview.add(exponent);

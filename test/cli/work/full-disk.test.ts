@@ -28,42 +28,46 @@ const BLOCK_BEFORE_TEST = preloadArgs(`
 const obstacle = diskSkipReason();
 if (obstacle !== undefined) process.stderr.write(`skipped: a proof on a full disk: ${obstacle}\n`);
 
-it.skipIf(obstacle !== undefined)("a result waits until there is disk space for its proof", async () => {
-	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
-	const disk = await SmallDisk.open(folder, 2_048);
-	const [nsenter, ...args] = disk.program;
-	const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --proof-power 3`;
-	const child = spawn(nsenter, [
-		...args,
-		"sh",
-		"-ec",
-		script,
-		"sh",
-		process.execPath,
-		...BLOCK_BEFORE_TEST,
-		CLI,
-		"work",
-	]);
-	const ended = once(child, "close");
-	let [out, stderr] = ["", ""];
-	child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
-	child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-	try {
-		// At this power there are so few residues that all of them fit into memory.
-		await until("the proof is chosen", () => stderr.includes("a proof of power 3"));
-		disk.fill();
-		child.stdin.write("\n");
-		await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
-		expect(out).toBe("");
-		disk.empty();
-		expect(await ended, stderr).toEqual([0, null]);
-		expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });
-	} finally {
-		child.kill();
-		await disk.close();
-		await rm(folder, { recursive: true });
-	}
-});
+it.skipIf(obstacle !== undefined)(
+	"a result waits until there is disk space for its proof",
+	{ tags: "long" },
+	async () => {
+		const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+		const disk = await SmallDisk.open(folder, 2_048);
+		const [nsenter, ...args] = disk.program;
+		const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --proof-power 3`;
+		const child = spawn(nsenter, [
+			...args,
+			"sh",
+			"-ec",
+			script,
+			"sh",
+			process.execPath,
+			...BLOCK_BEFORE_TEST,
+			CLI,
+			"work",
+		]);
+		const ended = once(child, "close");
+		let [out, stderr] = ["", ""];
+		child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
+		child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+		try {
+			// At this power there are so few residues that all of them fit into memory.
+			await until("the proof is chosen", () => stderr.includes("a proof of power 3"));
+			disk.fill();
+			child.stdin.write("\n");
+			await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
+			expect(out).toBe("");
+			disk.empty();
+			expect(await ended, stderr).toEqual([0, null]);
+			expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });
+		} finally {
+			child.kill();
+			await disk.close();
+			await rm(folder, { recursive: true });
+		}
+	},
+);
 
 it.skipIf(obstacle !== undefined)(
 	"a test frees its own residues if another program fills the disk for good",
