@@ -57,17 +57,23 @@ describe("proofs on the command line", () => {
 		expect(JSON.parse(bad.out)).not.toHaveProperty("status");
 	});
 
-	it("the power depends on the exponent and the disk space, and with power 0 there is no proof", async () => {
-		const byDefault = await gimpsNode("test", "9689", "--type", "prp");
-		expect(JSON.parse(byDefault.out)).toMatchObject({ status: "P", proof: { power: 3 } });
-		expect((await gimpsNode("verify", join(dataDir, "proof", "M9689-3.proof"))).stderr).toContain("a probable prime");
-		const small = await gimpsNode("test", "9689", "--type", "prp", "--proof-disk", "0.00001");
-		expect(small.stderr).toContain("a proof of power 2 instead of 3, because only 10.5 KiB of disk space can be used");
-		expect(JSON.parse(small.out)).toMatchObject({ proof: { power: 2 } });
-		const none = await gimpsNode("test", "4409", "--type", "prp", "--proof-power", "0");
-		expect(none.stderr).toContain("M4409: no proof");
-		expect(JSON.parse(none.out)).not.toHaveProperty("proof");
-	});
+	it(
+		"the power depends on the exponent and the disk space, and with power 0 there is no proof",
+		{ tags: "long" },
+		async () => {
+			const byDefault = await gimpsNode("test", "9689", "--type", "prp");
+			expect(JSON.parse(byDefault.out)).toMatchObject({ status: "P", proof: { power: 3 } });
+			expect((await gimpsNode("verify", join(dataDir, "proof", "M9689-3.proof"))).stderr).toContain("a probable prime");
+			const small = await gimpsNode("test", "9689", "--type", "prp", "--proof-disk", "0.00001");
+			expect(small.stderr).toContain(
+				"a proof of power 2 instead of 3, because only 10.5 KiB of disk space can be used",
+			);
+			expect(JSON.parse(small.out)).toMatchObject({ proof: { power: 2 } });
+			const none = await gimpsNode("test", "4409", "--type", "prp", "--proof-power", "0");
+			expect(none.stderr).toContain("M4409: no proof");
+			expect(JSON.parse(none.out)).not.toHaveProperty("proof");
+		},
+	);
 
 	it.skipIf(obstacle !== undefined)(
 		"the power depends on the disk of the data folder, also if the folder does not exist yet",
@@ -97,21 +103,25 @@ describe("proofs on the command line", () => {
 		expect(existsSync(unused)).toBe(false);
 	});
 
-	it("verify accepts a proof of mprime, and prints one line for a file that is not a proof", async () => {
-		const good = await gimpsNode("verify", F14, "--json");
-		expect([good.code, good.stderr]).toEqual([0, ""]);
-		expect(JSON.parse(good.out)).toMatchObject({
-			exponent: 16384,
-			verified: true,
-			"residue-type": 5,
-			proof: { power: 5 },
-		});
-		const path = join(dataDir, "strange.proof");
-		await writeFile(path, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=60\nNUMBER=M9999999999\n");
-		const bad = await gimpsNode("verify", path);
-		expect([bad.code, bad.out]).toEqual([1, ""]);
-		expect(bad.stderr).toBe(`gimps-node: ${path}: its POWER is not between 1 and 16\n`);
-	});
+	it(
+		"verify accepts a proof of mprime, and prints one line for a file that is not a proof",
+		{ tags: "long" },
+		async () => {
+			const good = await gimpsNode("verify", F14, "--json");
+			expect([good.code, good.stderr]).toEqual([0, ""]);
+			expect(JSON.parse(good.out)).toMatchObject({
+				exponent: 16384,
+				verified: true,
+				"residue-type": 5,
+				proof: { power: 5 },
+			});
+			const path = join(dataDir, "strange.proof");
+			await writeFile(path, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=60\nNUMBER=M9999999999\n");
+			const bad = await gimpsNode("verify", path);
+			expect([bad.code, bad.out]).toEqual([1, ""]);
+			expect(bad.stderr).toBe(`gimps-node: ${path}: its POWER is not between 1 and 16\n`);
+		},
+	);
 
 	it("certify prints the hash of the last residue", async () => {
 		const start = join(dataDir, "start");

@@ -158,7 +158,7 @@ describe("the commands test and factor", () => {
 		expect(Number(/continues from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 
-	it("saves stage 2 of P-1 when interrupted, and continues it", async () => {
+	it("saves stage 2 of P-1 when interrupted, and continues it", { tags: "long" }, async () => {
 		const args = ["factor", "1257787", "--b1", "100", "--b2", "3000000", "--memory", "64"];
 		const first = await gimpsNode(args, /P-1 stage 2.*iteration [1-9]/);
 		expect([first.code, first.out]).toEqual([130, ""]);

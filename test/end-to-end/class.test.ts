@@ -48,6 +48,7 @@ afterAll(async () => {
 
 test.skipIf(skipReason !== undefined)(
 	"three machines join with the printed command, get different numbers, and rejoin after they or the teacher have restarted",
+	{ tags: "long" },
 	async () => {
 		const teach = (): DaemonProcess => on("teacher", ["class", "--data-dir", join(folder, "class")]);
 		let teacher = teach();

@@ -131,7 +131,7 @@ test("two nodes complete a range together, end by themselves, and have results f
 	for (const [exponent, ours, theirs] of compared) expect([exponent, ours]).toEqual([exponent, theirs]);
 });
 
-test("a killed node keeps its identity and its published results, and continues", async () => {
+test("a killed node keeps its identity and its published results, and continues", { tags: "long" }, async () => {
 	const group = new NodeGroup(await freePorts(2), ["--from", "20000", "--to", "22000", "--exit-when-done"]);
 	const one = group.start(0);
 	const two = group.start(1);

@@ -77,18 +77,22 @@ describe("a node", () => {
 		expect([node.stderr, node.log.filter(({ msg }) => msg === "engine")]).toEqual(["", []]);
 	});
 
-	test("ends by itself when its range is done, and does not pause after primes before that", async () => {
-		const where = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
-		// The node is first stopped before it has any result.
-		await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
-		const node = bed.run([...where, ...ONE_WORKER, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
-		expect(await node.ended).toEqual({ code: 0, signal: null });
-		// With the default pause all finds would be ten seconds apart. The shortest gap is checked,
-		// because a busy machine may stretch the others.
-		const foundAt = node.log.filter(({ msg }) => msg === "prime found").map(({ time }) => Date.parse(time));
-		expect(Math.min(...foundAt.slice(1).map((time, index) => time - foundAt[index]!))).toBeLessThan(5_000);
-		expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);
-	});
+	test(
+		"ends by itself when its range is done, and does not pause after primes before that",
+		{ tags: "long" },
+		async () => {
+			const where = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
+			// The node is first stopped before it has any result.
+			await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
+			const node = bed.run([...where, ...ONE_WORKER, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
+			expect(await node.ended).toEqual({ code: 0, signal: null });
+			// With the default pause all finds would be ten seconds apart. The shortest gap is checked,
+			// because a busy machine may stretch the others.
+			const foundAt = node.log.filter(({ msg }) => msg === "prime found").map(({ time }) => Date.parse(time));
+			expect(Math.min(...foundAt.slice(1).map((time, index) => time - foundAt[index]!))).toBeLessThan(5_000);
+			expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);
+		},
+	);
 
 	test("shuts down cleanly if it is asked to twice", async () => {
 		const node = await bed.node(ONE_WORKER, { tied: false });

@@ -150,6 +150,7 @@ test.skipIf(dht === null)(
 
 test.skipIf(dht === null)(
 	"a node logs once that the DHT is unreachable, and once that it has reached it",
+	{ tags: "long" },
 	async () => {
 		const later = await freePorts();
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);

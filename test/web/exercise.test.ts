@@ -279,7 +279,7 @@ if __name__ == "__main__":
 		},
 	);
 
-	test("a network that the visitor left while Python was loading does not start", async () => {
+	test("a network that the visitor left while Python was loading does not start", { tags: "long" }, async () => {
 		const server = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [] });
 		try {
 			page = await open({}, `${server.url}/gossip.html`);

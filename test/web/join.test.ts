@@ -172,7 +172,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		}
 	});
 
-	test("a second tab takes the node over from the first, which can take it back", async () => {
+	test("a second tab takes the node over from the first, which can take it back", { tags: "long" }, async () => {
 		const { page: first } = await open("Finn");
 		const id = await idOf("Finn");
 		const second = await first.context().newPage();

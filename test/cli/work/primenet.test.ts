@@ -144,7 +144,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		}
 	});
 
-	it("does not repeat a request that the server has permanently refused", async () => {
+	it("does not repeat a request that the server has permanently refused", { tags: "long" }, async () => {
 		for (const code of [40, 44, 46]) {
 			writeFileSync(join(folder, "autoprimenet.py"), `print("PrimeNet error ${code}: refused")\n`);
 			expect(await start("--exit-when-done")).toBe(0);

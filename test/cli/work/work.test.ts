@@ -218,33 +218,37 @@ describe("the command work", () => {
 		expect(await text()).toBe("");
 	});
 
-	it("saves when interrupted, locks its saves against other processes, and resumes from them", async () => {
-		await put("PRP=1,2,1257787,-1\n");
-		const first = start([]);
-		await until("it makes progress", () => /iteration \d/.test(first.stderr()));
-		const [second, test] = [start([]), start(["61"], "test")];
-		for (const [refused, option] of [
-			[second, "--dir"],
-			[test, "--data-dir"],
-		] as const) {
-			expect(await refused.ended).toBe(1);
-			const inUse = `the data folder ${join(folder, "gimps-data")} is in use by process ${first.child.pid}`;
-			expect(refused.stderr()).toBe(
-				`gimps-node: ${inUse}: stop that process first, or give another folder with ${option}\n`,
-			);
-		}
-		// A command that only reads needs no lock.
-		const verify = start([PROOF], "verify");
-		expect(await verify.ended, verify.stderr()).toBe(0);
-		first.child.kill("SIGTERM");
-		expect(await first.ended).toBe(130);
-		expect(first.stderr()).toContain("the same command continues");
-		const reached = Number(/iteration (\d+)/.exec(first.stderr())?.[1]);
-		const again = start([]);
-		await until("it continues", () => /iteration \d/.test(again.stderr()));
-		expect(Number(/continues from iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
-		expect(await text()).toBe("PRP=1,2,1257787,-1\n");
-	});
+	it(
+		"saves when interrupted, locks its saves against other processes, and resumes from them",
+		{ tags: "long" },
+		async () => {
+			await put("PRP=1,2,1257787,-1\n");
+			const first = start([]);
+			await until("it makes progress", () => /iteration \d/.test(first.stderr()));
+			const [second, test] = [start([]), start(["61"], "test")];
+			for (const [refused, option] of [
+				[second, "--dir"],
+				[test, "--data-dir"],
+			] as const) {
+				expect(await refused.ended).toBe(1);
+				const inUse = `the data folder ${join(folder, "gimps-data")} is in use by process ${first.child.pid}`;
+				expect(refused.stderr()).toBe(
+					`gimps-node: ${inUse}: stop that process first, or give another folder with ${option}\n`,
+				);
+			}
+			// A command that only reads needs no lock.
+			const verify = start([PROOF], "verify");
+			expect(await verify.ended, verify.stderr()).toBe(0);
+			first.child.kill("SIGTERM");
+			expect(await first.ended).toBe(130);
+			expect(first.stderr()).toContain("the same command continues");
+			const reached = Number(/iteration (\d+)/.exec(first.stderr())?.[1]);
+			const again = start([]);
+			await until("it continues", () => /iteration \d/.test(again.stderr()));
+			expect(Number(/continues from iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
+			expect(await text()).toBe("PRP=1,2,1257787,-1\n");
+		},
+	);
 
 	it("waits for another program's lock, and continues when it is gone", async () => {
 		await put("Test=61\n");
@@ -273,28 +277,37 @@ describe("the command work", () => {
 		expect(await work.ended).toBe(130);
 	});
 
-	it("pauses on the command pause, even across a restart, and shows that in its status file", async () => {
-		await put("PRP=1,2,1257787,-1\n");
-		const status = async (): Promise<{ readonly running: boolean }> => JSON.parse(await text("status.json"));
-		const args = ["--status", join(folder, "status.json")];
-		const work = start(args);
-		await until("it makes progress", () => /iteration \d/.test(work.stderr()));
-		expect(await status()).toMatchObject({ program: { name: "gimps-node" }, running: true, paused: null, results: 0 });
-		await start([], "pause").ended;
-		await until("it pauses", () => work.stderr().includes("pausing: until gimps-node resume"));
-		work.child.kill("SIGINT");
-		expect(await work.ended).toBe(130);
-		expect((await status()).running).toBe(false);
-		const again = start(args);
-		await until("it is still paused", () => again.stderr().includes("paused and saved"));
-		const resume = start([], "resume");
-		expect([await resume.ended, resume.stderr()]).toEqual([0, expect.stringContaining("continues")]);
-		await until("it continues from its save", () =>
-			/continuing[^]*continues from iteration [1-9]/.test(again.stderr()),
-		);
-		again.child.kill("SIGINT");
-		expect(await again.ended).toBe(130);
-	});
+	it(
+		"pauses on the command pause, even across a restart, and shows that in its status file",
+		{ tags: "long" },
+		async () => {
+			await put("PRP=1,2,1257787,-1\n");
+			const status = async (): Promise<{ readonly running: boolean }> => JSON.parse(await text("status.json"));
+			const args = ["--status", join(folder, "status.json")];
+			const work = start(args);
+			await until("it makes progress", () => /iteration \d/.test(work.stderr()));
+			expect(await status()).toMatchObject({
+				program: { name: "gimps-node" },
+				running: true,
+				paused: null,
+				results: 0,
+			});
+			await start([], "pause").ended;
+			await until("it pauses", () => work.stderr().includes("pausing: until gimps-node resume"));
+			work.child.kill("SIGINT");
+			expect(await work.ended).toBe(130);
+			expect((await status()).running).toBe(false);
+			const again = start(args);
+			await until("it is still paused", () => again.stderr().includes("paused and saved"));
+			const resume = start([], "resume");
+			expect([await resume.ended, resume.stderr()]).toEqual([0, expect.stringContaining("continues")]);
+			await until("it continues from its save", () =>
+				/continuing[^]*continues from iteration [1-9]/.test(again.stderr()),
+			);
+			again.child.kill("SIGINT");
+			expect(await again.ended).toBe(130);
+		},
+	);
 
 	it.each([
 		[["--hours", "22"], "two different full hours"],

@@ -385,7 +385,7 @@ describe("the pool", () => {
 		await expect(pool.factor(1009, { method: "TF", bits: 80 })).rejects.toThrow(EngineError);
 	});
 
-	it("saves the progress of trial factoring when aborted, and resumes from there", async () => {
+	it("saves the progress of trial factoring when aborted, and resumes from there", { tags: "long" }, async () => {
 		const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
 		/** Aborts the search after this many reports. Returns the completed share in the first one. */
 		const firstReportedShare = async (reports: number): Promise<number> => {
