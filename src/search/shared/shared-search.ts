@@ -611,7 +611,8 @@ export class SharedSearch {
 			const { exponent } = record;
 			if (record.kind !== "factor" || !this.scheduler.begun.has(exponent) || this.evidence.isTestedHere(exponent))
 				continue;
-			this.#addListedFactors(now, [record]);
+			// A shorter test ends before anybody can interfere.
+			if (this.#secondsPerTest(exponent) >= 1) this.#addListedFactors(now, [record]);
 		}
 	}
 

@@ -35,7 +35,7 @@ it.skipIf(obstacle !== undefined)(
 		const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
 		const disk = await SmallDisk.open(folder, 2_048);
 		const [nsenter, ...args] = disk.program;
-		const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --proof-power 3`;
+		const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --nice 0 --proof-power 3`;
 		const child = spawn(nsenter, [
 			...args,
 			"sh",
