@@ -18,7 +18,7 @@ interface Dependencies extends Pick<PartDependencies, "emit"> {
 }
 
 const EMPTY: StoredAgenda = { tests: [], lostShare: 0, checks: [], disputes: [], mistakes: [] };
-/** Of checks, and of disputes. Each change rewrites the whole agenda. */
+/** The most checks, and the most disputes, to store. Each change rewrites the whole agenda. */
 const MAX_STORED = 256;
 
 export class Agenda {

@@ -63,8 +63,8 @@ export class Proofs {
 	/** This node's own proofs, by exponent, until the exponent is double-checked or factored. */
 	readonly #ownProofs = new Map<number, { readonly hash: string; readonly madeAt: number }>();
 	/**
-	 * The exponents for which a proof has replaced a test in vain. New keys could offer missing files
-	 * without end, so only that of a trusted key may do so again.
+	 * The exponents for which a proof was to replace a test, but decided nothing. New keys could offer
+	 * missing files without end, so from then on only a trusted key's proof replaces the test.
 	 */
 	readonly #failedBefore = new Set<number>();
 	/** A false proof costs an untrusted key nothing, so its check is followed by a pause. */
