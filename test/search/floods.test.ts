@@ -18,7 +18,7 @@ function searchWith(keys: number) {
 	const search = new SharedSearch(options, { ...pure, secondsPerTest });
 	const { evidence, journals } = search;
 	for (let key = 1; key <= keys; key++) journals.table.admit(0, `key ${key}`);
-	if (keys > 0) evidence.trustUnchecked([1]);
+	if (keys > 0) evidence.review.trustUnchecked([1]);
 	return { search, evidence, journals, secondsPerTest, unixMs, activeKeys: () => [] };
 }
 

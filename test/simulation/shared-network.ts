@@ -154,7 +154,7 @@ export class SharedNetwork {
 		for (const daemon of this.daemons) {
 			const { evidence, journals } = daemon.core.shared!;
 			const others = this.daemons.filter((other) => other !== daemon);
-			evidence.trustUnchecked(others.map(({ key }) => journals.table.admit(this.clock.now, key)!.number));
+			evidence.review.trustUnchecked(others.map(({ key }) => journals.table.admit(this.clock.now, key)!.number));
 			evidence.trust.isDirty = true;
 		}
 	}

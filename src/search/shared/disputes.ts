@@ -2,7 +2,7 @@
 // contradicting results. A node decides a dispute by a check: it tests the exponent itself, or
 // checks a proof. So that usually only one node does this work, all nodes compute which of them is
 // responsible. Whether there is a dispute follows from the results and the trust alone
-// (../knowledge/evaluation.ts), and evidence.ts keeps this list up to date. checks.ts queues the
+// (../knowledge/evaluation.ts), and review.ts keeps this list up to date. checks.ts queues the
 // checks. Keys are identified by small numbers.
 import { weight } from "../blocks.ts";
 import type { DisputeKind } from "../knowledge/evaluation.ts";

@@ -12,8 +12,9 @@ import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../li
 import type { Notice } from "../notices.ts";
 import type { Proof } from "../payloads.ts";
 import { isResidueOfPrime } from "../record.ts";
+import type { Consequences } from "./consequences.ts";
 import type { Journal, PartialDownload, ProofVerdict } from "./events.ts";
-import type { Consequences, Evidence } from "./evidence.ts";
+import type { Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
 import { awaitsRetry, MAX_OFFERS, type Offer, ProofOffers } from "./proof-offers.ts";

@@ -19,6 +19,7 @@ import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, MAX_FACTOR_DIGITS, packFactors } from "../record.ts";
 import { Agenda } from "./agenda.ts";
+import type { Consequences } from "./consequences.ts";
 import {
 	type Ask,
 	event,
@@ -31,8 +32,9 @@ import {
 	type SharedSearchOptions,
 	type TestOutcome,
 } from "./events.ts";
-import { type Consequences, Evidence } from "./evidence.ts";
+import { Evidence } from "./evidence.ts";
 import { Finders } from "./finders.ts";
+import { kindToCheck } from "./kind-to-check.ts";
 import { Mistakes } from "./mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { Proofs } from "./proofs.ts";
@@ -272,7 +274,7 @@ export class SharedSearch {
 				return this.#stopTests(now);
 			case "stop":
 				this.#stopTests(now);
-				if (this.options.workers > 0) evidence.storeTrust();
+				if (this.options.workers > 0) evidence.review.storeTrust();
 				return journals.writer.flush(now);
 			case "tested":
 				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);
@@ -353,7 +355,7 @@ export class SharedSearch {
 		this.#nextTickAt = now + TICK_INTERVAL_MS;
 		scheduler.onTick(now);
 		if (!this.mistakes.isFound) proofs.onTick(now);
-		if (this.options.workers > 0) evidence.storeTrust();
+		if (this.options.workers > 0) evidence.review.storeTrust();
 		evidence.disputes.queueChecks(now, {
 			isBeingTested: (exponent) => this.tests.has(exponent) || scheduler.begun.isPaused(now, exponent),
 			hasProof: (exponent) => proofs.isOffered(exponent),
@@ -377,9 +379,9 @@ export class SharedSearch {
 		this.#startUp = null;
 		this.#isLoaded = true;
 		this.#nextTickAt = now;
-		this.#apply(now, this.evidence.finishRestoring(now, recordsOf({ records: startUp.restored.unwritten })));
+		this.#apply(now, startUp.results.finish(now, recordsOf({ records: startUp.restored.unwritten })));
 		startUp.finish(now);
-		if (this.evidence.restoredMistake !== null) this.#onMistake(now, this.evidence.restoredMistake);
+		if (startUp.results.ownMistake !== null) this.#onMistake(now, startUp.results.ownMistake);
 	}
 
 	// Tests
@@ -444,7 +446,7 @@ export class SharedSearch {
 			const isDone = isFactored ? this.#isLong(exponent) : reason === "double-check" && evidence.isProved(exponent);
 			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
 			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
-			return { exponent, reason, kind: evidence.kindToCheck(exponent, reason) };
+			return { exponent, reason, kind: kindToCheck(evidence, exponent, reason) };
 		}
 		return undefined;
 	}
@@ -457,7 +459,7 @@ export class SharedSearch {
 		return {
 			exponent,
 			reason: "own-block",
-			kind: evidence.knowledge.state(exponent) === "disputed" ? evidence.kindToCheck(exponent) : undefined,
+			kind: evidence.knowledge.state(exponent) === "disputed" ? kindToCheck(evidence, exponent) : undefined,
 		};
 	}
 
@@ -584,7 +586,8 @@ export class SharedSearch {
 
 	#onBatch(now: number, journal: Journal, batch: Batch, link: number): void {
 		const { evidence, finders, options, proofs, scheduler } = this;
-		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number)) evidence.trustUnchecked([journal.number]);
+		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number))
+			evidence.review.trustUnchecked([journal.number]);
 		const consequences = evidence.addBatch(now, journal, batch);
 		scheduler.leases.onResults(now, journal.number, consequences.newResults);
 		if (journal.trust !== "rejected") this.#adoptFactors(now, batch);
@@ -618,7 +621,7 @@ export class SharedSearch {
 
 	#onJournalsDeleted(journals: readonly Journal[]): void {
 		const numbers = journals.map(({ number }) => number);
-		const consequences = this.evidence.forget(this.#now, numbers);
+		const consequences = this.evidence.review.forget(this.#now, numbers);
 		this.proofs.forget(journals);
 		for (const number of numbers) {
 			this.scheduler.leases.forget(number);

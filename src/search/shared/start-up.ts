@@ -14,6 +14,7 @@ import type { Mistakes } from "./mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { Proofs } from "./proofs.ts";
 import { RestoredNotices } from "./restored-notices.ts";
+import { RestoredResults } from "./restored-results.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options"> {
@@ -27,6 +28,7 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "opt
 
 export class StartUp {
 	readonly restored: RestoredSearch;
+	readonly results: RestoredResults;
 	/** The incomplete proof files on the disk. */
 	downloads: readonly PartialDownload[] = [];
 	readonly #dependencies: Dependencies;
@@ -34,6 +36,7 @@ export class StartUp {
 
 	constructor(restored: RestoredSearch, dependencies: Dependencies) {
 		this.restored = restored;
+		this.results = new RestoredResults(dependencies.evidence);
 		this.#dependencies = dependencies;
 		this.#notices = new RestoredNotices([dependencies.options.key, ...restored.known]);
 	}
@@ -46,11 +49,11 @@ export class StartUp {
 	}
 
 	addRecords(now: number, records: PackedRecords): void {
-		const { evidence, finders, journals } = this.#dependencies;
+		const { finders, journals } = this.#dependencies;
 		// The records refer to journals by their index in the restored list. A journal may have been
 		// evicted since.
 		const numbers = Uint32Array.from(this.restored.journals, ({ key }) => journals.table.find(key)?.number ?? NOBODY);
-		evidence.restoreRecords(now, records, numbers);
+		this.results.add(now, records, numbers);
 		finders.restore(records, numbers);
 		for (const notice of records.notices ?? []) this.#notices.add(this.restored.journals[notice.key]!.key, notice);
 	}
@@ -94,7 +97,10 @@ export class StartUp {
 		const retired = mistakes.recent.map(({ key }) => key).filter((key) => key !== options.key);
 		for (const key of retired)
 			if (!restored.wrong.includes(key)) emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
-		evidence.restoreTrust(numbersOf(trusted), numbersOf([...restored.wrong, ...retired, ...journals.forks.keys()]));
+		evidence.review.restoreTrust(
+			numbersOf(trusted),
+			numbersOf([...restored.wrong, ...retired, ...journals.forks.keys()]),
+		);
 	}
 
 	/**

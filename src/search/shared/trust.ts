@@ -1,7 +1,7 @@
 // Decides which keys this node trusts: a web of trust rooted in its own key. A trusted key confirms
 // a result of another key by publishing the same residue for the exponent, and a key with
 // CONFIRMATIONS_FOR_TRUST confirmed results becomes trusted. A key that is caught lying is
-// rejected, and its confirmations no longer count. evidence.ts reports agreements and lies. Keys
+// rejected, and its confirmations no longer count. review.ts reports agreements and lies. Keys
 // are given by the numbers of their journals (journals/journal-table.ts).
 import { CONFIRMATIONS_FOR_TRUST, MAX_JOURNALS } from "../limits.ts";
 import type { TrustLevel } from "./events.ts";

@@ -5,7 +5,8 @@ import { failsQuickCheck } from "../../../src/search/exponents.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { Journal } from "../../../src/search/shared/events.ts";
 import { Journals } from "../../../src/search/journals/journals.ts";
-import { type Consequences, Evidence } from "../../../src/search/shared/evidence.ts";
+import type { Consequences } from "../../../src/search/shared/consequences.ts";
+import { Evidence } from "../../../src/search/shared/evidence.ts";
 import { primesBetween } from "../primes.ts";
 
 const TRUE = "1111111111111111";
@@ -181,7 +182,7 @@ test("copied residues make only a few keys of a long chain trusted, and a key th
 
 test("a key that was trusted before a restart loses that trust with the key that confirmed it", () => {
 	const node = new EvidenceUnderTest();
-	node.evidence.restoreTrust(
+	node.evidence.review.restoreTrust(
 		["liar", "accomplice", "honest"].map((key) => node.numberOf(key)),
 		[],
 	);

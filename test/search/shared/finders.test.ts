@@ -93,23 +93,23 @@ it("a finder that becomes trusted later is preferred to an untrusted key that le
 	lease("thief", BLOCK);
 	lease("finder", BLOCK);
 	search.finders.onPrimeClaimed(now, BLOCK);
-	search.evidence.restoreTrust([search.journals.table.find("finder")!.number], []);
+	search.evidence.review.restoreTrust([search.journals.table.find("finder")!.number], []);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
 
 it("a trusted key cannot take the credit from a new one by leasing the same exponent later", () => {
 	for (const key of ["finder", "thief"]) lease(key, BLOCK);
 	const [finder, thief] = ["finder", "thief"].map((key) => search.journals.table.find(key)!.number);
-	search.evidence.restoreTrust([thief!], []);
+	search.evidence.review.restoreTrust([thief!], []);
 	search.finders.onPrimeClaimed(now, BLOCK);
-	search.evidence.restoreTrust([finder!], []);
+	search.evidence.review.restoreTrust([finder!], []);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("thief", BLOCK));
 });
 
 it("a trusted finder is named even if many untrusted keys had leased the exponent before", () => {
 	for (let index = 0; index < 20; index++) lease(`untrusted ${index}`, BLOCK);
 	lease("finder", BLOCK);
-	search.evidence.restoreTrust([search.journals.table.find("finder")!.number], []);
+	search.evidence.review.restoreTrust([search.journals.table.find("finder")!.number], []);
 	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(scoreOf("untrusted 0", BLOCK));
 });
@@ -117,7 +117,7 @@ it("a trusted finder is named even if many untrusted keys had leased the exponen
 it("an untrusted finder is named beside the trusted keys that had leased the exponent", () => {
 	const trusted = ["trusted 1", "trusted 2", "trusted 3"];
 	for (const key of [...trusted, "finder"]) lease(key, BLOCK);
-	search.evidence.restoreTrust(
+	search.evidence.review.restoreTrust(
 		trusted.map((key) => search.journals.table.find(key)!.number),
 		[],
 	);
@@ -148,7 +148,7 @@ it("a node keeps the credit for a find that it made alone, unless a trusted key 
 	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
 	expect(scoreOf("own", BLOCK)).toBeGreaterThan(scoreOf("another", BLOCK));
 	// Both found it: all nodes that trust both credit the lower id.
-	search.evidence.restoreTrust([number], []);
+	search.evidence.review.restoreTrust([number], []);
 	expect(scoreOf("own", BLOCK)).toBe(scoreOf("another", BLOCK));
 });
 
@@ -161,7 +161,7 @@ it("a new node relies on the leases that it received until other journals say wh
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
 	lease("witness", 2 * BLOCK);
 	const { number } = search.journals.table.find("witness")!;
-	search.evidence.restoreTrust([number], []);
+	search.evidence.review.restoreTrust([number], []);
 	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
 	expect(scoreOf("finder", BLOCK)).toBe(0);
 	expect(scoreOf("another", BLOCK)).toBeGreaterThan(0);

@@ -174,7 +174,7 @@ describe("a begun test", () => {
 		];
 		world.run(HOUR_MS);
 		const { evidence, journals } = checker.search;
-		evidence.trustUnchecked([journals.table.find(prover.key)!.number]);
+		evidence.review.trustUnchecked([journals.table.find(prover.key)!.number]);
 		world.run(0.3 * DAY_MS + DAY_MS);
 		prover.stop();
 		const results = prover.tested.map(({ exponent }) => exponent);

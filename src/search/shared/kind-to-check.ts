@@ -1,0 +1,33 @@
+// Chooses between a Lucas-Lehmer and a PRP test for a check, since only residues of the same kind
+// can be compared.
+import type { KnownRecord } from "../knowledge/table.ts";
+import type { TestKind } from "./events.ts";
+import type { Evidence } from "./evidence.ts";
+import type { CheckReason } from "./stored-agenda.ts";
+import { OWN } from "./trust.ts";
+
+/**
+ * The kind of test that gives a residue comparable with those of other keys, preferably one whose
+ * residues differ; undefined if they have none. A node that has run both kinds repeats the one
+ * that is contradicted, or else the one that can err. That ends its tests of the exponent.
+ */
+export function kindToCheck(evidence: Evidence, exponent: number, reason?: CheckReason): TestKind | undefined {
+	const { checks, knowledge, trust } = evidence;
+	const records = knowledge.records(exponent).filter(({ key }) => !trust.isRejected(key));
+	const kinds = (["LL", "PRP"] as const).filter((kind) =>
+		records.some((record) => record.kind === kind && record.key !== OWN),
+	);
+	const differsAmong = (some: readonly KnownRecord[]) => (kind: TestKind) =>
+		new Set(some.filter((record) => record.kind === kind).map(({ res64 }) => res64)).size > 1;
+	const trusted = records.filter(({ key }) => trust.isTrusted(key));
+	const kindOf = (some: readonly KnownRecord[]): TestKind | undefined =>
+		kinds.find((kind) => some.some((record) => record.kind === kind && record.key !== OWN));
+	// Other keys must not draw a double check away to the other kind.
+	const isDoubleCheck = reason === "double-check" || checks.isQueued(exponent, "double-check");
+	const doubleChecked = isDoubleCheck && !evidence.isTestedHere(exponent) ? kindOf(trusted) : undefined;
+	const urgent = kinds.find(differsAmong(trusted)) ?? doubleChecked ?? kinds.find(differsAmong(records));
+	if (urgent !== undefined) return urgent;
+	if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
+	const checked = reason === "untrusted" ? records.filter(({ key }) => key === checks.keyUnderCheck) : trusted;
+	return kindOf(checked) ?? kinds[0];
+}

@@ -1,0 +1,89 @@
+// Adds the results in the database to the Evidence at a start. They arrive in portions and in no
+// particular order, so no key is rejected and no dispute is started until all are known. Nor are
+// double checks drawn again: the agenda has those that are still due.
+import { isPrimeEntry } from "../knowledge/evaluation.ts";
+import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { claimsPrime, FACTOR, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
+import type { Consequences } from "./consequences.ts";
+import { type Evidence, isSharedResult } from "./evidence.ts";
+import { OWN } from "./trust.ts";
+
+export class RestoredResults {
+	readonly #evidence: Evidence;
+	/**
+	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases
+	 * kept their key after such a mistake.
+	 */
+	ownMistake: number | null = null;
+
+	constructor(evidence: Evidence) {
+		this.#evidence = evidence;
+	}
+
+	/**
+	 * Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal
+	 * indexes in the records to key numbers.
+	 */
+	add(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
+		const { checks, knowledge, review, trust } = this.#evidence;
+		const rows = sharedRows(stored.rows, (index) => trust.isRejected(keyNumbers[index]!));
+		const newlyTrusted: number[] = [];
+		review.isDeferred = true;
+		knowledge.addPacked({ ...stored, rows }, keyNumbers, (key, exponent, agrees, isUnanimous) => {
+			newlyTrusted.push(...review.addAgreements(key, agrees, exponent));
+			if (!isUnanimous) review.run(now, [exponent]);
+		});
+		for (const key of newlyTrusted) review.onKeyTrusted(now, key, { isRestored: true });
+		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
+			const key = keyNumbers[rows[row]!]!;
+			const exponent = rows[row + 1]!;
+			const kind = rows[row + 2]!;
+			if (key === NOBODY || kind === FACTOR || trust.isRejected(key)) continue;
+			if (key === OWN && this.#evidence.contradictsItself(exponent)) this.ownMistake = exponent;
+			const isClaim = key !== OWN && isPrimeEntry({ kind, high: rows[row + 3]!, low: rows[row + 4]! });
+			if (isClaim && knowledge.needsResidue(exponent)) checks.onPrimeClaimed(key, exponent);
+			review.awaitTrust(now, key, exponent);
+		}
+		// No test has started yet, so the consequences can be discarded.
+		review.takeConsequences();
+	}
+
+	/**
+	 * Call this once all stored results are added. `unwritten`: those that are not in a batch yet.
+	 */
+	finish(now: number, unwritten: readonly ResultRecord[]): Consequences {
+		const evidence = this.#evidence;
+		const { checks, disputes, postponed, review } = evidence;
+		review.isDeferred = true;
+		review.run(
+			now,
+			disputes.all.map(({ exponent }) => exponent),
+		);
+		for (const record of unwritten) evidence.addOwnResult(now, record);
+		review.isDeferred = false;
+		review.run(now, []);
+		postponed.deleteIf((exponent) => evidence.isResolved(exponent));
+		checks.limitRestoredPause(now);
+		// A prime that was found together with a mistake under an earlier key has not been reported.
+		for (const { exponent } of unwritten.filter(claimsPrime)) {
+			const claimant = evidence.claimantOf(exponent);
+			review.consequences.primes.push({ exponent, isFound: claimant === undefined, claimant, isRestored: true });
+		}
+		return review.takeConsequences();
+	}
+}
+
+/**
+ * The stored records without those that this node ignored when it received them, and without the
+ * factors in the journals of rejected keys, which may be millions of false ones.
+ */
+function sharedRows(rows: Uint32Array, isRejected: (journalIndex: number) => boolean): Uint32Array {
+	const kept = new Uint32Array(rows.length);
+	let length = 0;
+	for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
+		const isFactor = rows[row + 2] === FACTOR;
+		if (!isSharedResult(rows[row + 1]!, isFactor) || (isFactor && isRejected(rows[row]!))) continue;
+		for (let field = 0; field < PACKED_NUMBERS; field++) kept[length++] = rows[row + field]!;
+	}
+	return kept.subarray(0, length);
+}
