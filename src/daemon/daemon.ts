@@ -41,7 +41,11 @@ const MAINTENANCE_INTERVAL_MS = 60_000;
 const DONE_DELAY_MS = 250;
 const POLL_INTERVAL_MS = 100;
 
-type Dependencies = Omit<DaemonLog, "end"> & { readonly respond?: Respond | undefined };
+type Dependencies = Omit<DaemonLog, "end"> & {
+	readonly respond?: Respond | undefined;
+	/** Shortens the start of a node that has been asked to stop. */
+	readonly signal?: AbortSignal;
+};
 
 export type Daemon = Awaited<ReturnType<typeof startNode>>;
 
@@ -71,7 +75,7 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 	const database = await openNodeDatabase({ folder, onReport, hasThread: given.throttle === 100 });
 	try {
 		const identity = openIdentity({ folder, whyRetired: (key) => whyRetired(database.restored, key), onReport });
-		const config = await withCores(given, folder, log);
+		const config = await withCores(given, folder, dependencies);
 		const { workers, threads, nice, throttle, kernel, memory } = config;
 		const limits = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
 		const onReady = (report: object): void => log.debug(report, LOG_LINES.kernels.text);
@@ -91,12 +95,12 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 }
 
 /** Returns the config with the workers and threads that --cores stands for. */
-async function withCores(config: NodeConfig, dataDir: string, log: DaemonLog["log"]): Promise<NodeConfig> {
+async function withCores(config: NodeConfig, dataDir: string, { log, signal }: Dependencies): Promise<NodeConfig> {
 	const { cores, from, kernel } = config;
 	if (cores === null) return config;
 	const onMeasure = (): void => log.info({}, LOG_LINES["measuring-cores"].text);
-	const choice = await divideCores({ cores, exponent: from, kernel, dataDir, onMeasure });
-	log.info(choice, LOG_LINES["cores-divided"].text);
+	const choice = await divideCores({ cores, exponent: from, kernel, dataDir, onMeasure, signal });
+	if (signal?.aborted !== true) log.info(choice, LOG_LINES["cores-divided"].text);
 	return { ...config, workers: choice.workers, threads: choice.threads };
 }
 

@@ -34,8 +34,11 @@ export function runNode(config: NodeConfig, log: Omit<DaemonLog, "end">): Runnin
 	checkNode(config);
 	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
 	const respond = config.respond === null ? undefined : readRespond(config.respond);
+	const stopping = new AbortController();
+	void stopRequested.then(() => stopping.abort());
 	let daemon: Daemon;
-	const start = async (): Promise<Daemon> => (daemon = await startDaemon(config, { ...log, respond: await respond }));
+	const start = async (): Promise<Daemon> =>
+		(daemon = await startDaemon(config, { ...log, respond: await respond, signal: stopping.signal }));
 	let starting = start();
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {

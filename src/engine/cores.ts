@@ -47,6 +47,8 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 	readonly dataDir: string;
 	/** Called before a measurement, which takes about ten seconds for each division. */
 	readonly onMeasure: () => void;
+	/** Ends a measurement early. The choice is then a guess. */
+	readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -155,18 +157,19 @@ async function measureAll(divisions: readonly Division[], request: Request): Pro
 /** Runs the start of a test in each worker. The window begins when all of them are squaring. */
 async function measure(
 	{ workers, threads }: Division,
-	{ exponent, kernel = "auto" }: Request,
+	{ exponent, kernel = "auto", signal: interruption }: Request,
 ): Promise<{ rate: number; cpuShare: number }> {
 	let prime = Math.min(exponent, MAX_TRANSFORM_EXPONENT);
 	while (!isPrime(prime)) prime--;
 	const engine = await createEngine({ workers, threads, kernel, nice: 0 });
 	const stop = new AbortController();
+	const signal = interruption === undefined ? stop.signal : AbortSignal.any([stop.signal, interruption]);
 	const latest = new Map<number, { readonly iteration: number; readonly at: number }>();
 	let start: { readonly reports: typeof latest; readonly at: number; readonly cpuSeconds: number } | undefined;
 	let result = { rate: 0, cpuShare: 0 };
 	const record = (worker: number, iteration: number): void => {
 		const at = performance.now() / 1_000;
-		if (latest.set(worker, { iteration, at }).size < workers || stop.signal.aborted) return;
+		if (latest.set(worker, { iteration, at }).size < workers || signal.aborted) return;
 		const {
 			reports,
 			cpuSeconds,
@@ -182,7 +185,7 @@ async function measure(
 		result = { rate, cpuShare: (engine.cpuSeconds() - cpuSeconds) / seconds };
 		stop.abort();
 	};
-	const options = { kind: "PRP", factorFirst: false, iterations: MAX_SQUARINGS, signal: stop.signal } as const;
+	const options = { kind: "PRP", factorFirst: false, iterations: MAX_SQUARINGS, signal } as const;
 	const run = (worker: number) =>
 		engine.test(prime, { ...options, onProgress: ({ iteration }) => record(worker, iteration) });
 	try {
@@ -190,7 +193,7 @@ async function measure(
 	} catch (error) {
 		// If the machine cannot run the tests now, the result is that of a busy one. The real work
 		// reports the cause.
-		if (!stop.signal.aborted && !(error instanceof EngineError)) throw error;
+		if (!signal.aborted && !(error instanceof EngineError)) throw error;
 	} finally {
 		stop.abort();
 		await engine.close();

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
@@ -60,6 +60,13 @@ describe("the division of cores into workers and threads", () => {
 			onMeasure: () => expect.unreachable(),
 		});
 		expect(choice).toMatchObject({ workers: 2, threads: 3 });
+	});
+
+	it("is not measured to its end, nor stored, if the start is interrupted", async () => {
+		const stop = new AbortController();
+		rmSync(join(dataDir, "cores.json"), { force: true });
+		await divideCores({ cores: 2, exponent: 20_000_000, dataDir, onMeasure: () => stop.abort(), signal: stop.signal });
+		expect(existsSync(join(dataDir, "cores.json"))).toBe(false);
 	});
 
 	it(
