@@ -29,9 +29,12 @@ function createRun() {
 		active: -1,
 		steps: 0,
 		maxSteps: Infinity,
+		maxBytes: Infinity,
 	};
 	const step = (): void => {
 		if (++run.steps > run.maxSteps) throw new Error("an endless loop");
+		if (run.active >= 0 && run.steps % 4_096 === 0 && process.memoryUsage.rss() > run.maxBytes)
+			throw new Error("an endless loop that allocates memory");
 	};
 	const mutant = (number: number, left: number, right: number): unknown => {
 		const change = changes[number]!;
@@ -52,7 +55,7 @@ export default class MutantRunner extends TestRunner {
 	async runTask(test: RunnerTestCase): Promise<void> {
 		const body = TestRunner.getTestFn(test);
 		const passesWith = async (active: number): Promise<boolean> => {
-			Object.assign(run, { active, steps: 0 });
+			Object.assign(run, { active, steps: 0, maxBytes: process.memoryUsage.rss() + 2 ** 30 });
 			try {
 				await body();
 				return true;
