@@ -135,6 +135,7 @@ export class Core {
 			case "start":
 				this.#toNode(now, { type: "start", restored: input.restored.node });
 				if (input.restored.search !== null) this.#toSearch(now, { type: "start", restored: input.restored.search });
+				if (this.#outputs.some(({ type }) => type === "dial")) this.#toSearch(now, { type: "peers-expected" });
 				return;
 			case "timer":
 				this.#toNode(now, input);

@@ -4,7 +4,8 @@ import { type AnyMessage, type MessageOf, type MessageType, primeText } from "..
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { type Batch, batchText } from "../../src/search/batch.ts";
 import { blockOf } from "../../src/search/blocks.ts";
-import { type Head, leaseText, type SignedLease } from "../../src/search/payloads.ts";
+import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
+import { base64Length, type Head, leaseText, type SignedLease } from "../../src/search/payloads.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 import { prpResidueOf, residueOf } from "../simulation/residues.ts";
 import { hashOf, keyOf, signature } from "../simulation/simulated-crypto.ts";
@@ -70,6 +71,20 @@ export class Peer {
 		this.send("KEY", { key, challenge: keyOf("own challenge") });
 		const text = JSON.stringify(["gimps-node link", key, this.id, other, options.id ?? 5000, keyOf("challenge"), ""]);
 		this.send("PROOF", { sig: signature(key, text) });
+	}
+
+	/** Answers a request for a piece of a file of this size. */
+	sendPiece(request: { readonly at: number }, fileBytes: number): void {
+		const length = Math.max(0, Math.min(PROOF_PIECE_BYTES, fileBytes - request.at));
+		this.send("PIECE", { ...request, bytes: "A".repeat(base64Length(length)) });
+	}
+
+	/** From now on it delivers the files that proof() describes. It ignores requests for others. */
+	serveProofs(exponents: readonly number[], power?: number): void {
+		this.listen = ({ msg_type, data }) => {
+			const exponent = msg_type === "PIECE" ? exponents.find((each) => proofHash(each) === data.hash) : undefined;
+			if (exponent !== undefined) this.sendPiece(data, proofBytes(exponent, power));
+		};
 	}
 
 	close(): void {
@@ -176,6 +191,15 @@ export const ll = (exponent: number, res64 = residueOf(exponent)): WireRecord =>
 export const prp = (exponent: number, res64 = prpResidueOf(exponent)): WireRecord => [exponent, "R", res64, 2];
 export const checked = (exponent: number, res64 = prpResidueOf(exponent)): WireRecord => [exponent, "V", res64];
 export const factor = (exponent: number): WireRecord => [exponent, "F", factorOf(exponent)!];
+export const proofBytes = (exponent: number, power = 5): number => (power + 1) * Math.ceil(exponent / 8) + 100;
+export const proofHash = (exponent: number): string => keyOf(`file ${exponent}`);
+export const proof = (exponent: number, power = 5): WireRecord => [
+	exponent,
+	"P",
+	power,
+	proofBytes(exponent, power),
+	proofHash(exponent),
+];
 /** A false factor, for which a key is rejected at once. */
 export const LIE: WireRecord = [299_993, "F", "7"];
 

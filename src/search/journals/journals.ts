@@ -85,6 +85,11 @@ export class Journals {
 		return now >= this.#lastPartner.leftAt + RECONNECT_MS || this.#lastPartner.seq === this.table.own.seq;
 	}
 
+	/** The first partner after a start gets the same time, unless there is nothing to send to it. */
+	expectPartner(now: number): void {
+		this.#lastPartner = { leftAt: now, seq: 0 };
+	}
+
 	/** An equal checksum of all trusted journals implies that. */
 	#hasOwnJournal(partner: PartnerState): boolean {
 		const { own, checksum } = this.table;

@@ -3,15 +3,17 @@
 // whenever it has changed.
 import type { BegunTests } from "./begun-tests.ts";
 import type { Evidence } from "./evidence.ts";
+import type { Finders } from "./finders.ts";
 import type { Mistakes } from "./mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { Proofs } from "./proofs.ts";
 import type { Reservations } from "./reservations.ts";
 import type { StoredAgenda } from "./stored-agenda.ts";
 
-interface Dependencies extends Pick<PartDependencies, "emit"> {
+interface Dependencies extends Pick<PartDependencies, "emit" | "options"> {
 	readonly begun: BegunTests;
 	readonly evidence: Pick<Evidence, "checks" | "disputes" | "postponed" | "repeated">;
+	readonly finders: Pick<Finders, "restoreWitnessed" | "witnessed">;
 	readonly mistakes: Mistakes;
 	readonly proofs: Pick<Proofs, "replacedChecks">;
 	readonly reservations: Pick<Reservations, "passedOn" | "restore">;
@@ -30,17 +32,21 @@ export class Agenda {
 	}
 
 	restore(stored: StoredAgenda = EMPTY): void {
-		const { begun, evidence, mistakes, reservations } = this.#dependencies;
+		const { begun, evidence, finders, mistakes, options, reservations } = this.#dependencies;
 		this.#storedText = JSON.stringify(stored);
 		begun.restore(stored.tests);
 		begun.lostShare = stored.lostShare;
-		for (const { exponent, reason } of stored.checks) evidence.checks.add(exponent, reason);
+		// A node without workers keeps the waiting double checks for a later run.
+		const dropsDoubleChecks = options.doubleCheck === 0 && options.workers > 0;
+		for (const { exponent, reason } of stored.checks)
+			if (reason !== "double-check" || !dropsDoubleChecks) evidence.checks.add(exponent, reason);
 		evidence.checks.doubleChecksInARow = stored.doubleChecksInARow ?? 0;
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
 		evidence.postponed.restore(stored.postponed ?? []);
 		for (const test of stored.repeated ?? []) evidence.repeated.add(test);
 		evidence.checks.pausedUntil.dispute = stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY;
 		mistakes.recent = stored.mistakes;
+		finders.restoreWitnessed(stored.witnessed ?? []);
 		reservations.restore(stored.firstReserved ?? []);
 	}
 
@@ -49,7 +55,7 @@ export class Agenda {
 	 * durably.
 	 */
 	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
-		const { begun, emit, evidence, mistakes, proofs, reservations } = this.#dependencies;
+		const { begun, emit, evidence, finders, mistakes, proofs, reservations } = this.#dependencies;
 		const postponed = evidence.postponed.toStore;
 		const repeated = evidence.repeated.all;
 		const agenda: StoredAgenda = {
@@ -63,6 +69,7 @@ export class Agenda {
 			postponed: postponed.length > 0 ? postponed : undefined,
 			repeated: repeated.length > 0 ? repeated : undefined,
 			firstReserved: reservations.passedOn.length > 0 ? reservations.passedOn : undefined,
+			witnessed: finders.witnessed.length > 0 ? finders.witnessed : undefined,
 		};
 		const text = JSON.stringify(agenda);
 		if (text !== this.#storedText) emit({ type: "store", change: { agenda }, isDurable: isUrgent });

@@ -187,6 +187,8 @@ export type SharedInput =
 	  }
 	/** All stored records have been passed in, so the search may begin. */
 	| { readonly type: "loaded" }
+	/** The node has begun to dial its peers. */
+	| { readonly type: "peers-expected" }
 	| { readonly type: "timer" }
 	/** Starts or resumes the search. */
 	| { readonly type: "search" }

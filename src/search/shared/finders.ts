@@ -27,6 +27,7 @@ import {
 import type { Journal } from "./events.ts";
 import type { Leases } from "./leases.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
+import type { Witnessed } from "./stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals" | "secondsPerTest"> {
@@ -37,6 +38,7 @@ interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journal
 
 /** A limit is needed because anybody can claim false primes. */
 const MAX_OBSERVATIONS = 4_096;
+const MAX_STORED_OBSERVATIONS = 16;
 /**
  * Only a key's statements about the highest primes are remembered, because the protocol revises the
  * credit only for the largest prime.
@@ -65,6 +67,11 @@ export class Finders {
 	readonly #observations = new Map<number, Observation>();
 	/** The statements in each journal, by the journal's number. */
 	readonly #statements = new Map<number, readonly FinderRecord[]>();
+	/**
+	 * The latest observations that are not in a statement yet. The agenda stores them, because the
+	 * check of a large prime may outlast this run.
+	 */
+	witnessed: readonly Witnessed[] = [];
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -81,7 +88,18 @@ export class Finders {
 		if (isTestedHere(exponent)) return;
 		const hasPartners = journals.partners.active().length > 0;
 		const keys = hasPartners && hasBeenOnline(now, LEASE_PROPAGATION_MS) ? this.#leaseHolders(now, exponent) : [];
-		this.#addObservation(exponent, { keys, isReliable: hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) });
+		const isReliable = hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000);
+		this.#addObservation(exponent, { keys, isReliable });
+		if (!isReliable || keys.length === 0) return;
+		const all = [...this.witnessed, { exponent, keys }];
+		const cheapest = all.find((each) => !each.keys.some((key) => this.#isTrusted(key))) ?? all[0];
+		this.witnessed = all.length > MAX_STORED_OBSERVATIONS ? all.filter((each) => each !== cheapest) : all;
+	}
+
+	/** Call this before restore(). */
+	restoreWitnessed(witnessed: readonly Witnessed[]): void {
+		this.witnessed = witnessed;
+		for (const { exponent, keys } of witnessed) this.#observations.set(exponent, { keys, isReliable: true });
 	}
 
 	/**
@@ -115,7 +133,7 @@ export class Finders {
 		if (claimant === OWN || journals.isKeyUnusable) return testimonies;
 		const seen = this.#observations.get(exponent);
 		const isUsable = seen !== undefined && seen.keys.length > 0 && (seen.isReliable || testimonies.length === 0);
-		// Observations are lost in a restart, but the statement in this node's journal is not.
+		// After a restart only the statement in this node's journal is left of the observation.
 		return [...testimonies, isUsable ? seen.keys : this.#keysNamedBy(OWN, exponent)];
 	}
 
@@ -128,7 +146,7 @@ export class Finders {
 
 	/**
 	 * Reads the stored statements and claims. `keyNumbers` maps the journal indexes in the records to
-	 * key numbers. Who held the leases at those claims is no longer known.
+	 * key numbers. Who held the leases at those claims is known only from `witnessed`.
 	 */
 	restore({ rows, finders }: PackedRecords, keyNumbers: Uint32Array): void {
 		for (const { key, ...statement } of finders)
@@ -136,7 +154,7 @@ export class Finders {
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const exponent = rows[row + 1]!;
 			const isClaim = isPrimeEntry({ kind: rows[row + 2]!, high: rows[row + 3]!, low: rows[row + 4]! });
-			if (isClaim) this.#addObservation(exponent, { keys: [], isReliable: false });
+			if (isClaim && !this.#observations.has(exponent)) this.#addObservation(exponent, { keys: [], isReliable: false });
 		}
 	}
 
@@ -151,6 +169,7 @@ export class Finders {
 	 * journal; null if it saw no finder, or not reliably, or has written one.
 	 */
 	onPrimeProved(exponent: number, isFoundHere: boolean): WireRecord | null {
+		this.witnessed = this.witnessed.filter((each) => each.exponent !== exponent);
 		if (this.#keysNamedBy(OWN, exponent).length > 0) return null;
 		const ownKey = this.#dependencies.journals.table.own.key;
 		const holders = this.#observations.get(exponent)?.keys ?? [];

@@ -123,6 +123,7 @@ export class Reservations {
 	get passedOn(): readonly FirstReserved[] {
 		this.#passedOn ??= [...this.#firstReservedAt]
 			.flatMap(([exponent, { key, byAny, byTrusted }]) => (key === null ? { exponent, byAny, byTrusted } : []))
+			.filter(({ exponent }) => this.#isOfConcern(exponent))
 			.sort((a, b) => a.exponent - b.exponent)
 			.slice(0, MAX_STORED_EXPONENTS);
 		return this.#passedOn;
@@ -146,14 +147,20 @@ export class Reservations {
 
 	/**
 	 * Whether the exponent concerns this node, and has neither a factor nor a result of this key.
-	 * The residue of another key may yet prove false.
+	 * The residue of another key may yet prove false. What a trusted key reserves outside the range
+	 * may be a dispute whose results have not arrived yet.
 	 */
 	#mayMatter(key: number, exponent: number): boolean {
-		const { evidence, isBegun, options } = this.#dependencies;
-		const isInRange = exponent >= options.from && exponent <= (options.to ?? exponent);
-		if (!isInRange && key !== OWN && !isBegun(exponent) && !evidence.disputes.has(exponent)) return false;
+		const { evidence } = this.#dependencies;
+		if (!evidence.trust.isTrusted(key) && !this.#isOfConcern(exponent)) return false;
 		if (evidence.trust.isRejected(key) || evidence.knowledge.states.state(exponent) === FACTORED) return false;
 		return !evidence.knowledge.records(exponent).some((record) => record.key === key);
+	}
+
+	#isOfConcern(exponent: number): boolean {
+		const { evidence, isBegun, options } = this.#dependencies;
+		const isInRange = exponent >= options.from && exponent <= (options.to ?? exponent);
+		return isInRange || isBegun(exponent) || evidence.disputes.has(exponent);
 	}
 
 	of(key: number, exponent: number): Reservation | undefined {
@@ -226,7 +233,8 @@ export class Reservations {
 		const { states } = this.#dependencies.evidence.knowledge;
 		const kept = MAX_REMEMBERED_EXPONENTS * (1 - EVICTION_FRACTION);
 		for (const exponent of this.#firstReservedAt.keys())
-			if ((states.state(exponent) ?? UNCHECKED) < UNCHECKED) this.#forgetFirst(exponent);
+			if ((states.state(exponent) ?? UNCHECKED) < UNCHECKED || !this.#isOfConcern(exponent))
+				this.#forgetFirst(exponent);
 		for (const exponent of [...this.#firstReservedAt.keys()].sort((a, b) => a - b).slice(kept))
 			this.#forgetFirst(exponent);
 	}
@@ -253,7 +261,9 @@ export class Reservations {
 
 	#live(now: number): Reservation[] {
 		const all = [...this.#byKey.values()].flatMap((reservations) => [...reservations.values()]);
-		return all.filter((reservation) => this.#isLive(now, reservation)).sort((a, b) => a.exponent - b.exponent);
+		return all
+			.filter((each) => (each.key === OWN || this.#isOfConcern(each.exponent)) && this.#isLive(now, each))
+			.sort((a, b) => a.exponent - b.exponent);
 	}
 
 	#isLive(now: number, reservation: Reservation): boolean {

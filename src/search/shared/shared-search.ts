@@ -148,9 +148,9 @@ export class SharedSearch {
 		});
 		this.proofs = new Proofs({ ...common, evidence: this.evidence });
 		this.mistakes = new Mistakes({ ...common, evidence: this.evidence });
-		const { evidence, mistakes, proofs } = this;
+		const { evidence, finders, mistakes, proofs } = this;
 		const { begun, reservations } = this.scheduler;
-		this.#agenda = new Agenda({ ...common, begun, evidence, mistakes, proofs, reservations });
+		this.#agenda = new Agenda({ ...common, begun, evidence, finders, mistakes, proofs, reservations });
 		const smallRange = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT) };
 		this.#smallDoneUpTo = smallRange.from - 1;
 		this.small = new SoloSearch({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
@@ -293,6 +293,8 @@ export class SharedSearch {
 				return this.#onClaimTested(now, input.exponent, input.outcome);
 			case "factors-listed":
 				return this.#publishListedFactors(now, input.factors);
+			case "peers-expected":
+				return journals.expectPartner(now);
 			case "linked":
 				return journals.announcer.greet(journals.partners.add(input.partner), scheduler.gossip.reportedCount(now));
 			case "unlinked":

@@ -17,6 +17,13 @@ export interface StoredAgenda {
 	readonly firstReserved?: readonly FirstReserved[] | undefined;
 	readonly postponed?: readonly Postponement[] | undefined;
 	readonly repeated?: readonly RepeatedTest[] | undefined;
+	readonly witnessed?: readonly Witnessed[] | undefined;
+}
+
+/** The keys that held the lease when a prime was first announced (finders.ts). */
+export interface Witnessed {
+	readonly exponent: number;
+	readonly keys: readonly string[];
 }
 
 /** A residue that this node has computed twice (repeated-tests.ts). */

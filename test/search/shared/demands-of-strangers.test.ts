@@ -12,6 +12,7 @@ import {
 	OPEN,
 	openFrom,
 	PRIME_RESIDUE,
+	proof,
 	prp,
 	times,
 	WRONG,
@@ -21,10 +22,9 @@ import { factorOf } from "../../simulation/small-factors.ts";
 
 const A = OPEN[0]!;
 const OTHER_WRONG = "00000000BADC0FFE";
-const bytesOf = (exponent: number, power = 5): number => (power + 1) * Math.ceil(exponent / 8) + 100;
 const offer = (exponent: number, res64?: string, power = 5): WireRecord[] => [
 	prp(exponent, res64),
-	[exponent, "P", power, bytesOf(exponent, power), keyOf(`file ${exponent}`)],
+	proof(exponent, power),
 ];
 
 /** Lets each test take 20 s. Returns the share of the tests that were the node's own work. */
@@ -145,14 +145,7 @@ it("false proofs of new keys are checked with pauses", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
 	const exponents = OPEN.slice(0, 20);
 	const source = node.partner();
-	source.listen = ({ msg_type, data }) => {
-		if (msg_type !== "PIECE") return;
-		const size = bytesOf(
-			exponents.find((exponent) => keyOf(`file ${exponent}`) === data.hash)!,
-			1,
-		);
-		source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(PROOF_PIECE_BYTES, size - data.at))) });
-	};
+	source.serveProofs(exponents, 1);
 	for (const exponent of exponents) node.author(`new ${exponent}`).publish(...offer(exponent, WRONG, 1));
 	// Each check takes half a test, and is followed by a pause.
 	let checks = 0;
@@ -212,14 +205,7 @@ it.each([1, 10])("offers without a file by %i strangers in turn delay a dispute 
 it("a quick false proof does not end the pause after a slow one", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent === A ? 100 : 1) });
 	const source = node.partner();
-	source.listen = ({ msg_type, data }) => {
-		if (msg_type !== "PIECE") return;
-		const size = bytesOf(
-			OPEN.find((exponent) => keyOf(`file ${exponent}`) === data.hash)!,
-			1,
-		);
-		source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(PROOF_PIECE_BYTES, size - data.at))) });
-	};
+	source.serveProofs(OPEN, 1);
 	for (const exponent of OPEN.slice(0, 2)) node.author(`new ${exponent}`).publish(...offer(exponent, WRONG, 1));
 	node.pass(MINUTE);
 	expect(node.of("check-proof")).toHaveLength(2);

@@ -1,28 +1,11 @@
 // Residues and offers of proofs cost an untrusted key nothing, so they must not stop a node's work.
 import { expect, it } from "vitest";
-import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
-import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { OPEN, openFrom, prp, WRONG } from "../../node/scripted-peers.ts";
-import { keyOf } from "../../simulation/simulated-crypto.ts";
-
-const POWER = 5;
-const bytesOf = (exponent: number): number => (POWER + 1) * Math.ceil(exponent / 8) + 100;
-const hashOf = (exponent: number): string => keyOf(`file ${exponent}`);
+import { OPEN, openFrom, proof, prp, WRONG } from "../../node/scripted-peers.ts";
 
 function offer(exponent: number, res64?: string): WireRecord[] {
-	return [prp(exponent, res64), [exponent, "P", POWER, bytesOf(exponent), hashOf(exponent)]];
-}
-
-/** Gives the node a partner that has the file for this exponent, and ignores other requests. */
-function serve(node: ScriptedNode, exponent: number): void {
-	const source = node.partner();
-	source.listen = ({ msg_type, data }) => {
-		if (msg_type !== "PIECE" || data.hash !== hashOf(exponent)) return;
-		const length = Math.min(PROOF_PIECE_BYTES, bytesOf(exponent) - data.at);
-		source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(length)) });
-	};
+	return [prp(exponent, res64), proof(exponent)];
 }
 
 it("a residue postpones a test only once, even on a machine that is off every night", () => {
@@ -38,7 +21,7 @@ it("a residue postpones a test only once, even on a machine that is off every ni
 
 it("offers without a file do not hold up the check of a trusted key's prime", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent < 100_000 ? 1 : 32_000) });
-	serve(node, 216_091);
+	node.partner().serveProofs([216_091]);
 	const ann = node.trusted("ann");
 	node.author("eve").publish(...openFrom(6_000, 50).flatMap((exponent) => offer(exponent)));
 	node.pass(10 * SECOND);
@@ -49,7 +32,7 @@ it("offers without a file do not hold up the check of a trusted key's prime", ()
 
 it("the proof of an exponent that is not prime is ignored", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
-	serve(node, 300_002);
+	node.partner().serveProofs([300_002]);
 	node.author("eve").publish(...offer(300_002, WRONG));
 	node.pass(20 * SECOND);
 	expect(node.of("check-proof")).toEqual([]);
@@ -57,7 +40,7 @@ it("the proof of an exponent that is not prime is ignored", () => {
 
 it("an untrusted key's file that the engine cannot read causes no test", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
-	serve(node, OPEN[0]);
+	node.partner().serveProofs([OPEN[0]]);
 	node.author("eve").publish(...offer(OPEN[0], WRONG));
 	node.pass(20 * SECOND);
 	expect(node.of("check-proof")).toHaveLength(1);

@@ -2,9 +2,8 @@
 // share their rate limit with the checks of proofs.
 import { expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, factor, FACTORABLE, ll, OPEN, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { checked, factor, FACTORABLE, ll, OPEN, proof, prp, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B, C] = FACTORABLE as [number, number, number];
@@ -12,13 +11,6 @@ const MONTH = { secondsPerTest: (30 * DAY) / SECOND };
 const weightOf = (name: string): number => weight(fnv1a(keyOf(name)), A);
 /** A key that comes before this node in the order of who decides A. */
 const BEFORE = times(40, (index) => `key ${index}`).find((name) => weightOf(name) > weightOf("own"))!;
-const proof = (exponent: number): WireRecord => [
-	exponent,
-	"P",
-	5,
-	6 * Math.ceil(exponent / 8) + 100,
-	keyOf(`${exponent}`),
-];
 
 /** Two trusted keys disagree about A, and another node is responsible for it. */
 function disputeOfAnotherNode(options: Options = NO_WORK): ScriptedNode {
@@ -186,12 +178,14 @@ it("a dispute that the stored agenda lacks is found again at a restart", () => {
 	expect(node.events("disputed")).toEqual([{ exponent: exponents.at(-1) }]);
 });
 
-it("a dispute below the node's range is left to the node that tests it, even while that is off for the night", () => {
+it.for([false, true])("a dispute below the range is left to a node that is off (reserved first: %s)", (isFirst) => {
 	const node = new ScriptedNode({ from: 400_000, to: 400_000, ...MONTH });
 	node.trusted(BEFORE).lease([500_000], 3_600);
+	if (isFirst) node.author(BEFORE).publish([A, "A", 900_000]);
+	expect(node.shared.reservations).toEqual([]);
 	node.trusted("ann").publish(ll(A));
 	node.trusted("eve").publish(ll(A, WRONG));
-	node.author(BEFORE).publish([A, "A", 900_000]);
+	if (!isFirst) node.author(BEFORE).publish([A, "A", 900_000]);
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([]);
 	node.jump(8 * HOUR);

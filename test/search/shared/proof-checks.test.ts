@@ -2,7 +2,6 @@
 import { describe, expect, it } from "vitest";
 import { batchText } from "../../../src/search/batch.ts";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { ProofVerdict } from "../../../src/search/shared/events.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
@@ -15,6 +14,7 @@ import {
 	ll,
 	OPEN,
 	openFrom,
+	proofBytes,
 	prp,
 	times,
 	WRONG,
@@ -28,8 +28,7 @@ const PRIME = 216_091;
 const QUICK = { secondsPerTest: 96 };
 const SLOW = { secondsPerTest: 32_000 };
 const TEST_MS = 1_000 * SLOW.secondsPerTest;
-const bytesOf = (exponent: number, power = 5): number => (power + 1) * Math.ceil(exponent / 8) + 100;
-const slowCheckMs = TEST_MS / 32 + bytesOf(A) / 1_000;
+const slowCheckMs = TEST_MS / 32 + proofBytes(A) / 1_000;
 
 /** A node with a partner that serves the files of all offers. */
 class Checker extends ScriptedNode {
@@ -46,16 +45,15 @@ class Checker extends ScriptedNode {
 		const source = this.partner();
 		source.listen = ({ msg_type, data }) => {
 			if (msg_type !== "PIECE" || (this.serves === "first" && data.at > 0)) return;
-			const length = this.serves === "none" ? 0 : Math.min(24_576, this.#sizes.get(data.hash)! - data.at);
-			source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(length)) });
+			source.sendPiece(data, this.serves === "none" ? 0 : this.#sizes.get(data.hash)!);
 		};
 	}
 
 	/** The records of a test and its proof. */
 	proof(author: Author, exponent = A, { res64 = prpResidueOf(exponent), power = 5 } = {}): WireRecord[] {
 		const hash = keyOf(`${author.key} ${exponent}`);
-		this.#sizes.set(hash, bytesOf(exponent, power));
-		return [prp(exponent, res64), [exponent, "P", power, bytesOf(exponent, power), hash]];
+		this.#sizes.set(hash, proofBytes(exponent, power));
+		return [prp(exponent, res64), [exponent, "P", power, proofBytes(exponent, power), hash]];
 	}
 
 	/** Returns the hash of the file. */
@@ -446,7 +444,7 @@ describe("a double check", () => {
 		node.offer(ann);
 		node.pass(SECOND);
 		expect([node.checks, node.tests]).toEqual([[A], []]);
-		node.restart({ isCrash: true, doubleCheck: 0 });
+		node.restart({ isCrash: true, doubleCheck: 0.001 });
 		node.connectSource();
 		node.pass(SECOND);
 		expect([node.checks, node.tests]).toEqual([[A], []]);
@@ -514,7 +512,7 @@ it("a quick claim of a prime is tested, even if it has a proof", () => {
 });
 
 describe("the node's own proof", () => {
-	const proof = { power: 5, bytes: bytesOf(A), hash: keyOf("own proof") };
+	const proof = { power: 5, bytes: proofBytes(A), hash: keyOf("own proof") };
 
 	function proving(exponent = A, outcome: object = {}): Checker {
 		const node = new Checker({ from: exponent, to: exponent, ...QUICK });
@@ -645,7 +643,7 @@ describe("a piece of a proof", () => {
 		const node = new Checker(QUICK);
 		const hashes = times(5, (index) => node.offer(node.author("ann"), FACTORABLE[index]));
 		node.restart({ loadsLate: true });
-		node.feed({ type: "files-found", saves: [], downloads: hashes.map((hash) => ({ hash, bytes: bytesOf(A) })) });
+		node.feed({ type: "files-found", saves: [], downloads: hashes.map((hash) => ({ hash, bytes: proofBytes(A) })) });
 		node.load();
 		expect(node.dropped).toEqual(hashes.slice(0, 1));
 	});
@@ -696,7 +694,7 @@ describe("at the end of its range a node stays", () => {
 	it("for at most a minute after its own proof", () => {
 		const node = new Checker({ from: A, to: OPEN[1]!, workers: 2, ...QUICK });
 		node.pass(0);
-		node.finish(A, { kind: "PRP", proof: { power: 5, bytes: bytesOf(A), hash: node.key } });
+		node.finish(A, { kind: "PRP", proof: { power: 5, bytes: proofBytes(A), hash: node.key } });
 		const end = node.now + MINUTE;
 		node.jump(MINUTE / 2);
 		node.finish();
@@ -733,7 +731,7 @@ it("two keys cannot make the node fetch one file twice at a time", () => {
 	const node = new Checker(QUICK);
 	node.serves = "first";
 	const hash = node.offer(node.trusted("ann"));
-	node.trusted("bob").publish(prp(B), [B, "P", 5, bytesOf(B), hash]);
+	node.trusted("bob").publish(prp(B), [B, "P", 5, proofBytes(B), hash]);
 	node.jump(6 * SECOND);
 	expect(node.downloads).toBe(1);
 });
@@ -797,7 +795,7 @@ it("the oldest offer of a key gives way to its 1,025th", () => {
 it("the proof of a prime is checked although other keys have confirmed it", () => {
 	const node = new Checker(QUICK);
 	const bob = node.trusted("bob");
-	node.trusted("ann").publish(prp(PRIME), [PRIME, "P", 5, bytesOf(PRIME), keyOf("file")]);
+	node.trusted("ann").publish(prp(PRIME), [PRIME, "P", 5, proofBytes(PRIME), keyOf("file")]);
 	bob.publish(checked(PRIME));
 	expect(node.msUntil(() => node.carrier.got("PIECE").length > 0)).toBeLessThan(Infinity);
 });

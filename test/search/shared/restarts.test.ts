@@ -3,29 +3,15 @@
 import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
-import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, ll, OPEN, openFrom, prp, WRONG } from "../../node/scripted-peers.ts";
+import { checked, ll, OPEN, openFrom, proof, prp, WRONG } from "../../node/scripted-peers.ts";
 
 const HUNT = 160_000_000;
 const MONTHS = { from: HUNT, secondsPerTest: (20 * DAY) / SECOND };
 const [A] = OPEN as [number];
 
-const proofBytes = (exponent: number, power: number): number => (power + 1) * Math.ceil(exponent / 8) + 100;
-const withProof = (exponent: number, power: number): WireRecord[] => [
-	prp(exponent),
-	[exponent, "P", power, proofBytes(exponent, power), keyOf("proof")],
-];
-
-function connectSource(node: ScriptedNode, bytes: number): void {
-	const source = node.partner();
-	source.listen = ({ msg_type, data }) => {
-		if (msg_type !== "PIECE") return;
-		source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(24_576, bytes - data.at))) });
-	};
-}
+const withProof = (exponent: number, power: number): WireRecord[] => [prp(exponent), proof(exponent, power)];
 
 function work(node: ScriptedNode) {
 	return { tests: node.tests, proofChecks: node.of("check-proof").map(({ exponent }) => exponent) };
@@ -33,7 +19,7 @@ function work(node: ScriptedNode) {
 
 it.for([false, true])("a dispute is decided by the proof on offer, not by a test (restart: %s)", (restarts) => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: MONTHS.secondsPerTest });
-	connectSource(node, proofBytes(A, 9));
+	node.partner().serveProofs([A], 9);
 	node.pass(SECOND);
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	ann.publish(...withProof(A, 9));
@@ -41,7 +27,7 @@ it.for([false, true])("a dispute is decided by the proof on offer, not by a test
 	node.pass(10 * SECOND);
 	if (restarts) {
 		node.restart();
-		connectSource(node, proofBytes(A, 9));
+		node.partner().serveProofs([A], 9);
 	}
 	node.pass(10 * SECOND);
 	node.author("faulty").publish(prp(A, WRONG));
@@ -95,6 +81,17 @@ it.for([false, true])("after four double checks a node runs a test of its own (r
 	expect(areChecks).toContain(false);
 });
 
+it.for([0, 0.05])("--double-check %s decides whether a waiting double check is still done", (doubleCheck) => {
+	const node = new ScriptedNode({ ...MONTHS, doubleCheck: 1 });
+	node.pass(SECOND);
+	const [other] = openFrom(HUNT + 500_000, 1) as [number];
+	node.trusted("ann").publish(ll(other));
+	node.restart({ doubleCheck });
+	node.pass(SECOND);
+	node.finish();
+	expect(node.tests[0] === other).toBe(doubleCheck > 0);
+});
+
 it.for([false, true])("a test that ends without a result is no longer reserved (dropped: %s)", (isDropped) => {
 	const node = new ScriptedNode(MONTHS);
 	node.pass(SECOND);
@@ -115,13 +112,13 @@ it.for([false, true])("a test that ends without a result is no longer reserved (
 
 it.for([false, true])("a double check by proof does not turn into a test (restart: %s)", (restarts) => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 1_800, doubleCheck: 1 });
-	connectSource(node, proofBytes(A, 7));
+	node.partner().serveProofs([A], 7);
 	node.pass(SECOND);
 	node.trusted("ann").publish(...withProof(A, 7));
 	if (restarts) {
 		node.restart();
 		node.pass(2 * SECOND);
-		connectSource(node, proofBytes(A, 7));
+		node.partner().serveProofs([A], 7);
 	}
 	node.pass(MINUTE);
 	expect(work(node)).toEqual({ tests: [], proofChecks: [A] });
@@ -129,7 +126,7 @@ it.for([false, true])("a double check by proof does not turn into a test (restar
 
 it.for([false, true])("a newcomer's result is left alone for a while (it has published factors: %s)", (hasFactors) => {
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_800, searches: false });
-	connectSource(node, proofBytes(A, 7));
+	node.partner().serveProofs([A], 7);
 	const ann = node.author("ann");
 	const factors: WireRecord[] = [];
 	for (let exponent = 400_003; factors.length < (hasFactors ? 1_100 : 0); exponent += 4)

@@ -21,6 +21,19 @@ it("a node without peers is done with its last test, and reports that once", () 
 	expect(node.events("range-settled")).toEqual([{ from: A, to: A }]);
 });
 
+it("a node that starts with a finished range gives its peers 10 s to connect and fetch its results", () => {
+	const node = lastTest();
+	node.finish();
+	node.restart({ peers: ["203.0.113.7:5001"] });
+	expect(node.msUntil(() => node.core.isDone)).toBe(10 * SECOND);
+	node.restart();
+	const ann = node.partner();
+	expect(node.core.isDone).toBe(false);
+	ann.send("WANT", [[node.key, 1, 1]]);
+	expect(node.core.isDone).toBe(true);
+	expect(new ScriptedNode({ ...NO_WORK, peers: ["203.0.113.7:5001"] }).core.isDone).toBe(true);
+});
+
 it("a node is not done before it has loaded its results", () => {
 	const node = new ScriptedNode({ ...NO_WORK, loadsLate: true });
 	node.jump(SECOND);

@@ -3,27 +3,22 @@
 // after each. Both must run the same tests, check the same proofs and draw the same conclusions.
 // Other keys reserve nothing here, because a restart may extend the timeouts of their reservations.
 import { expect, it } from "vitest";
-import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
-import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { SeededRandom } from "../../../src/simulation/random.ts";
 import { DAY, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, ll, OPEN, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { checked, ll, OPEN, proof, prp, times, WRONG } from "../../node/scripted-peers.ts";
 import { prpResidueOf } from "../../simulation/residues.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
-import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 /** One in each block. */
 const EXPONENTS = OPEN.slice(0, 7);
 const TRUSTED = ["ann", "bob"];
 const NAMES = [...TRUSTED, "cat", "dan"];
 const POWER = 8;
-const proofBytes = (exponent: number): number => (POWER + 1) * Math.ceil(exponent / 8) + 100;
-const proofHash = (exponent: number): string => keyOf(`proof ${exponent}`);
 
 const RECORDS: Record<string, (exponent: number) => WireRecord[]> = {
 	residue: (exponent) => [ll(exponent)],
-	proof: (exponent) => [prp(exponent), [exponent, "P", POWER, proofBytes(exponent), proofHash(exponent)]],
+	proof: (exponent) => [prp(exponent), proof(exponent, POWER)],
 	"checked proof": (exponent) => [checked(exponent)],
 	"wrong residue": (exponent) => [ll(exponent, WRONG)],
 	"wrong PRP residue": (exponent) => [prp(exponent, WRONG)],
@@ -67,11 +62,7 @@ class Twin {
 
 	#connect(): void {
 		const source = this.node.partner();
-		source.listen = ({ msg_type, data }) => {
-			if (msg_type !== "PIECE") return;
-			const bytes = proofBytes(EXPONENTS.find((exponent) => proofHash(exponent) === data.hash)!);
-			source.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(PROOF_PIECE_BYTES, bytes - data.at))) });
-		};
+		source.serveProofs(EXPONENTS, POWER);
 	}
 }
 

@@ -64,6 +64,22 @@ describe("a node that has verified a prime", () => {
 		expect(statements(node)).toEqual([says(...names.slice(0, 4), "late", "greedy")]);
 	});
 
+	it.for([false, true])("names them even if it was restarted during its check (crash: %s)", (isCrash) => {
+		const node = online(MINUTE);
+		node.trusted("bob").lease([PRIME]);
+		node.author("bob").publish(ll(PRIME));
+		// Claims of untrusted keys do not displace it.
+		const others = times(16, (index) => 200_000 + 8 * index);
+		node.author("eve").lease(others);
+		for (const exponent of others) node.author("eve").publish(ll(exponent, PRIME_RESIDUE));
+		node.pass(SECOND);
+		node.restart({ isCrash });
+		node.learn(PRIME);
+		expect(statements(node)).toEqual([says("bob")]);
+		node.pass(SECOND);
+		expect(node.database.state.agenda!.witnessed).toHaveLength(15);
+	});
+
 	it("goes by its own statement after a restart", () => {
 		const node = online(MINUTE);
 		node.author("bob").lease([PRIME]);
