@@ -76,7 +76,7 @@ const MAX_QUEUE_LENGTH = 10_000;
 
 interface Write {
 	readonly type: "write";
-	readonly records: Records;
+	records: Records;
 	readonly isDurable: boolean;
 }
 type Send = Extract<Output, { readonly type: "send" }>;
@@ -136,7 +136,7 @@ export class Driver {
 	#perform(output: Output, now: number): void {
 		if (output.type === "send")
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
-		if (output.type === "record") this.#enqueue({ type: "write", records: { primes: [output] }, isDurable: true });
+		if (output.type === "record") this.#storePrime(output);
 		else if (output.type === "store")
 			this.#enqueue({ type: "write", records: output.change, isDurable: output.isDurable });
 		// A read must see the earlier writes. But a full disk does not keep peers from fetching what is
@@ -145,6 +145,16 @@ export class Driver {
 		else if (output.type === "read-batches") this.#dependencies.storage?.["read-batches"](output);
 		else this.#handlers[output.type]?.(output);
 		this.#dependencies.observer.performed(output, now);
+	}
+
+	/** Peers can move the credit for a prime faster than a disk writes, so only its latest waits. */
+	#storePrime(prime: AcceptedPrime): void {
+		const records = { primes: [prime] };
+		const waiting = this.#queue.find(
+			(item) => item.type === "write" && item.records.primes?.[0]?.exponent === prime.exponent,
+		);
+		if (waiting?.type === "write") waiting.records = records;
+		else this.#enqueue({ type: "write", records, isDurable: true });
 	}
 
 	#send(output: Send, now: number): void {

@@ -1,7 +1,7 @@
 // The queue of claims: PRIME messages from peers whose exponents this node has not verified yet.
 // node.ts add()s them, asks next() which to decide, and reports the result with decide(). Each
 // claim remembers who announced it, so that the finder is known once the prime is verified. A claim
-// below a prime that this node has tested is only remembered. For the others the list of known
+// of a listed prime below one that this node has tested is only remembered. For the others the list of known
 // Mersenne primes is consulted. It is complete up to KNOWN_LIST_COMPLETE_TO, as GIMPS has verified
 // that range, so a claim in that range is refuted at once unless it is on the list. The remaining
 // claims are tested if that is quick. If it is not, they are accepted if they are on the list, and
@@ -69,7 +69,7 @@ export class Claims {
 				this.#byExponent.set(exponent, { ...claim, message });
 			return false;
 		}
-		const isQueued = this.#isWorthTesting(exponent);
+		const isQueued = this.#needsVerdict(exponent);
 		this.#byExponent.set(exponent, { message, first: message, link, state: isQueued ? "waiting" : "remembered" });
 		if (this.#byExponent.size > MAX_CLAIMS) this.#dropOldestInactive();
 		return isQueued;
@@ -82,7 +82,7 @@ export class Claims {
 	next(): { readonly exponent: number; readonly verdict: Verdict | null } | null {
 		let smallest = Infinity;
 		for (const [exponent, { state }] of this.#byExponent) {
-			if (state !== "waiting" || exponent === this.#testing || !this.#isWorthTesting(exponent)) continue;
+			if (state !== "waiting" || exponent === this.#testing || !this.#needsVerdict(exponent)) continue;
 			const verdict = this.#lookUp(exponent);
 			if (verdict !== null) return { exponent, verdict };
 			smallest = Math.min(smallest, exponent);
@@ -125,11 +125,11 @@ export class Claims {
 
 	/**
 	 * A claim is not worth a test if it is verified already, or not above the largest prime that this
-	 * node has tested.
+	 * node has tested. But the list refutes a false one for free.
 	 */
-	#isWorthTesting(exponent: number): boolean {
+	#needsVerdict(exponent: number): boolean {
 		const { primes } = this.#dependencies;
-		return exponent > primes.testedUpTo && !primes.isVerified(exponent);
+		return (exponent > primes.testedUpTo || isRefutedByList(exponent)) && !primes.isVerified(exponent);
 	}
 
 	/**

@@ -32,6 +32,7 @@ export interface CustomRespondDependencies
 	/** The same object for all calls at this node. */
 	readonly memory: State["memory"];
 	readonly base: BaseNode;
+	readonly withoutDoubtfulSignature: (message: Message) => Message;
 	/** Passes an input to the base protocol, and performs its outputs. */
 	readonly toBase: (input: Input) => void;
 	/** Performs an output as if the base protocol had requested it. */
@@ -107,11 +108,15 @@ function send(
 	to: readonly number[],
 	message: Message,
 	received: Message | null,
-	{ id, base, perform }: CustomRespondDependencies,
+	{ id, base, perform, withoutDoubtfulSignature }: CustomRespondDependencies,
 ): void {
 	const isCopy = message.msg_originator === received?.msg_originator && message.msg_id === received.msg_id;
 	const isNew = message.msg_originator === id && !isCopy;
-	perform({ type: "send", to, message: isNew ? { ...message, msg_id: base.messageId++ } : message });
+	perform({
+		type: "send",
+		to,
+		message: withoutDoubtfulSignature(isNew ? { ...message, msg_id: base.messageId++ } : message),
+	});
 }
 
 /**

@@ -5,11 +5,12 @@
 // answer as the input "verified".
 import { dropOldest } from "../common/drop-oldest.ts";
 import type { Rules } from "./base/events.ts";
+import type { Message } from "./base/messages.ts";
 import type { NodeDependencies, NodeOptions, NodeOutput } from "./events.ts";
 import { MAX_CLAIMS, MAX_PENDING_SIGNATURES } from "./limits.ts";
 import type { Signature } from "./links/key-proof.ts";
 import type { PeerLink } from "./links/peer-link.ts";
-import { isSigned, type PrimeMessage, primeText, type SignedPrimeMessage } from "./messages/kinds.ts";
+import { isSigned, type PrimeMessage, primeText, type SignedPrimeMessage, unsigned } from "./messages/kinds.ts";
 
 interface Verification {
 	readonly link: PeerLink;
@@ -33,6 +34,8 @@ export class Keys {
 	 * evidence of who found the largest prime arrives later.
 	 */
 	readonly #highestSigned = new Map<string, PrimeMessage>();
+	/** The latest valid signatures, each after its text. */
+	readonly #valid = new Set<string>();
 	readonly #pending = new Map<number, Verification>();
 	#lastRequestId = 0;
 	readonly #emit: (output: NodeOutput) => void;
@@ -73,10 +76,20 @@ export class Keys {
 	/** Remembers a PRIME with a valid signature, unless it is below the largest known prime. */
 	rememberSigned(message: SignedPrimeMessage, largestExponent: number): void {
 		const key = message.msg_originator_key;
+		dropOldest(this.#valid.add(signedText(message)), MAX_CLAIMS);
 		if (message.data >= Math.max(largestExponent, this.#highestSigned.get(key)?.data ?? 0))
 			this.#highestSigned.set(key, message);
 		dropOldest(this.#highestSigned, MAX_CLAIMS);
 	}
+
+	/**
+	 * Removes a signature that is not known to be valid. Duplicates are not verified, and a user's
+	 * function may have changed the signed fields.
+	 */
+	readonly withoutDoubtfulSignature = (message: Message): Message =>
+		message.msg_type === "PRIME" && isSigned(message) && !this.#valid.has(signedText(message))
+			? unsigned(message)
+			: message;
 
 	/** The remembered PRIMEs for this exponent, at most one per key. */
 	signedPrimesFor(exponent: number): PrimeMessage[] {
@@ -106,4 +119,8 @@ export class Keys {
 		this.#pending.delete(id);
 		return verification;
 	}
+}
+
+function signedText(message: SignedPrimeMessage): string {
+	return primeText(message, message.msg_originator_key) + message.msg_originator_sig;
 }

@@ -294,7 +294,7 @@ export class Node {
 		this.#replyLink = link;
 		const { respond } = this.#dependencies;
 		if (respond === undefined) this.#toBase(now, { type: "message", message });
-		else runCustomRespond(respond, message, this.#forUser(now));
+		else runCustomRespond(respond, this.#keys.withoutDoubtfulSignature(message), this.#forUser(now));
 		this.#replyLink = null;
 		this.#decideClaims(now);
 	}
@@ -321,6 +321,7 @@ export class Node {
 			refutes,
 			random,
 			...this.#keys.rules,
+			withoutDoubtfulSignature: this.#keys.withoutDoubtfulSignature,
 			toBase,
 			perform,
 			addOwnClaim,
@@ -388,7 +389,9 @@ export class Node {
 		const isUsers = isReplaced(respond, routine);
 		if (isUsers) runCustomRoutine(respond!, routine, this.#forUser(now));
 		// A user's evict routine alone decides when a peer has been silent for too long.
-		if (routine === "evict") this.links.evict(now, ({ peer }) => isUsers && peer !== null && this.base.peers.has(peer));
+		const isLastOfPeer = ({ peer }: PeerLink): boolean =>
+			peer !== null && this.base.peers.has(peer) && this.links.allTo(peer).length === 1;
+		if (routine === "evict") this.links.evict(now, (link) => isUsers && isLastOfPeer(link));
 		else if (routine === "catchUp") this.#catchUp(now);
 	}
 
@@ -411,7 +414,7 @@ export class Node {
 			const { peer } = output.facts;
 			this.#keys.peerKeys.delete(peer);
 			this.#outbox.introductions.delete(peer);
-			this.links.close(now, this.links.linkTo(peer), "stale");
+			for (const link of this.links.allTo(peer)) this.links.close(now, link, "stale");
 		} else if (output.event === "largest-prime" || output.event === "finder-settled") {
 			// The link that delivered this news is less likely to be closed when there are too many.
 			const forwarder = this.links.linkTo(output.facts.forwarder);

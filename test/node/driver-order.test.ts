@@ -2,8 +2,10 @@
 import { expect, it } from "vitest";
 import { type Done, Driver } from "../../src/node/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
+import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 import { times } from "./scripted-peers.ts";
+import { NO_WORK, ScriptedNode } from "./scripted-node.ts";
 
 const store = (name: string, isDurable = false): object => ({
 	type: "store",
@@ -110,4 +112,30 @@ it.for([
 	times(2, () => driver.stop());
 	clock.runUntil(20_000);
 	expect(emit(send("PING"), { type: "ban" })).toEqual(handed);
+});
+
+it("PRIMEs with ever lower ids do not queue one durable write each", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
+	const { link, id } = node.connect();
+	const writes: Done[] = [];
+	const driver = new Driver(node.core, {
+		clock: { now: () => node.now, setTimer: () => {}, after: () => {} },
+		connections: { send: () => {} } as never,
+		storage: { write: (_records, _isDurable, done) => void writes.push(done), "read-batches": () => {} },
+		observer: { performed: () => {}, write: () => {} },
+	});
+	// The disk is busy with the first write.
+	for (let index = 0; index < 100; index++, node.now += 10) {
+		const prime = {
+			msg_type: "PRIME",
+			msg_id: 1,
+			msg_forwarder: id,
+			msg_originator: 1e9 - index,
+			ttl: 0,
+			data: 756_839,
+		};
+		driver.feed({ type: "received", link, received: parseMessage(JSON.stringify(prime)) });
+	}
+	for (const done of writes) done(null);
+	expect(writes.length).toBe(2);
 });

@@ -1,5 +1,6 @@
 // One real core whose links close, or that restarts, at an awkward moment.
 import { expect, test } from "vitest";
+import { TIMING } from "../../src/protocol/base/routines.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 import { NO_WORK, ScriptedNode, SECOND } from "./scripted-node.ts";
 import { PRIME_RESIDUE, times } from "./scripted-peers.ts";
@@ -53,4 +54,12 @@ test("a node that is restarted during the second run of its prime is not done", 
 	node.pass(20 * SECOND);
 	node.restart();
 	expect(node.core.isDone).toBe(false);
+});
+
+test("a suspension evicts nobody if the routine evict runs rarely", () => {
+	const node = new ScriptedNode({ ...NO_WORK, timing: { ...TIMING, evictEveryMs: 30 * SECOND } });
+	node.connect();
+	node.pass(12 * SECOND);
+	node.jump(20 * SECOND);
+	expect(node.events("peer-evicted")).toEqual([]);
 });

@@ -142,3 +142,24 @@ test("the credit survives a restart during which a thief announces", () => {
 	node.pass(5 * MINUTE);
 	expect(node.core.status()).toMatchObject({ largest: { finder: 5000 } });
 });
+
+test("a false claim below a tested prime is refuted, with the hint for a peer that sent the prime itself", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.connect().send("PRIME", 9_689);
+	node.learn(9_689, PRIME_RESIDUE);
+	node.connect().send("PRIME", 8_191);
+	expect(node.of("fault")).toMatchObject([{ fault: { code: "false-claim", hint: expect.stringContaining("13") } }]);
+});
+
+test("a peer cannot make a node dial more than 20 new addresses within any minute", () => {
+	const node = new ScriptedNode({ ...NO_WORK, links: 64 });
+	const peer = node.connect();
+	const name = (port: number) =>
+		peer.send("PRIME", 2, { msg_originator: port, msg_originator_addr: `198.51.100.1:${port}` });
+	name(1);
+	node.pass(MINUTE - 2 * SECOND);
+	node.clear();
+	times(40, (index) => name(2 + index));
+	node.pass(4 * SECOND);
+	expect(node.of("dial").length).toBeLessThanOrEqual(20);
+});

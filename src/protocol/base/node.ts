@@ -47,8 +47,7 @@ export class BaseNode {
 			case "start":
 				return this.#start(now);
 			case "timer":
-				if (this.awake) for (const { routine, lateMs } of this.routines.due(now)) this.#run(now, routine, lateMs);
-				return;
+				return this.awake ? this.#onTimer(now) : undefined;
 			case "alive":
 				return void this.#markSeen(now, input.peer, true);
 			case "message":
@@ -82,8 +81,13 @@ export class BaseNode {
 	// The four routines of the protocol (generate, evict, ping, respond), and a fifth for nodes that
 	// the flood does not reach. Intervals are the defaults.
 
-	#run(now: number, routine: Routine, lateMs: number): void {
-		if (routine === "evict" && lateMs > SUSPENDED_MS) this.#extendDeadline(now, lateMs);
+	#onTimer(now: number): void {
+		const lateMs = now - this.routines.nextAt;
+		if (lateMs > SUSPENDED_MS) this.#extendDeadline(now, lateMs);
+		for (const routine of this.routines.due(now)) this.#run(now, routine);
+	}
+
+	#run(now: number, routine: Routine): void {
 		this.#emit({ type: "runs", routine });
 		if (this.#dependencies.isReplaced?.(routine) === true) return;
 		if (routine === "evict") this.#evict(now);

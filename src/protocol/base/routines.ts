@@ -51,19 +51,16 @@ export class Routines {
 		this.nextAt = Math.min(...this.#dueAt.values());
 	}
 
-	/**
-	 * Returns the routines that are due and how late each is, and schedules their next runs. Missed
-	 * runs are skipped.
-	 */
-	due(now: number): { readonly routine: Routine; readonly lateMs: number }[] {
+	/** Returns the routines that are due, and schedules their next runs. Missed runs are skipped. */
+	due(now: number): Routine[] {
 		if (now < this.nextAt) return [];
-		const due = [];
+		const due: Routine[] = [];
 		for (const [routine, dueAt] of this.#dueAt) {
 			if (now < dueAt) continue;
 			const lateMs = now - dueAt;
 			const intervalMs = this.#intervalMs[routine] || SEARCH_RETRY_INTERVAL_MS;
 			this.#dueAt.set(routine, dueAt + intervalMs * (Math.floor(lateMs / intervalMs) + 1));
-			due.push({ routine, lateMs });
+			due.push(routine);
 		}
 		this.nextAt = Math.min(...this.#dueAt.values());
 		return due;

@@ -82,6 +82,10 @@ export class Links extends Map<number, PeerLink> {
 		return this.#duplicates.active.get(id);
 	}
 
+	allTo(id: number): PeerLink[] {
+		return this.linkTo(id) === undefined ? [] : [...this.values()].filter(({ peer }) => peer === id);
+	}
+
 	start(now: number, restoredPeers: RestoredNode["peers"]): void {
 		const { peers } = this.#options;
 		const { tcp } = this.addressBook;

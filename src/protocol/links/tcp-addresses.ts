@@ -87,7 +87,7 @@ export class TcpAddresses {
 	readonly #random: () => number;
 	/** As given to takeDue(). */
 	#wantedLinks = Infinity;
-	#unprovenDials = { windowStart: -Infinity, count: 0 };
+	#unprovenDials: readonly number[] = [];
 	#rotation = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS };
 
 	constructor(random: () => number) {
@@ -267,13 +267,12 @@ export class TcpAddresses {
 		return { from: oldest, to: learned[Math.floor(this.#random() * learned.length)]! };
 	}
 
-	/**
-	 * Counts in fixed windows, because a token bucket would allow twice the limit in its first
-	 * minute.
-	 */
+	/** A token bucket would allow twice the limit in its first minute. */
 	#allowUnprovenDial(now: number): boolean {
-		if (now - this.#unprovenDials.windowStart >= 60_000) this.#unprovenDials = { windowStart: now, count: 0 };
-		return ++this.#unprovenDials.count <= MAX_UNPROVEN_DIALS_PER_MINUTE;
+		const recent = this.#unprovenDials.filter((time) => now - time < 60_000);
+		const isAllowed = recent.length < MAX_UNPROVEN_DIALS_PER_MINUTE;
+		this.#unprovenDials = isAllowed ? [...recent, now] : recent;
+		return isAllowed;
 	}
 
 	// The results of dials

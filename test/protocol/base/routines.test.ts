@@ -6,8 +6,6 @@ import { Routines, TIMING } from "../../../src/protocol/base/routines.ts";
 /** The routines in the order in which they run. */
 const NAMES = ["evict", "ping", "generate", "catchUp"] as const;
 
-const routinesDue = (routines: Routines, now: number): string[] => routines.due(now).map(({ routine }) => routine);
-
 describe("the routines", () => {
 	it("begin at a random time within 2 s after the start", async () => {
 		await fc.assert(
@@ -16,7 +14,7 @@ describe("the routines", () => {
 				expect(routines.nextAt).toBe(Number.POSITIVE_INFINITY);
 				routines.start(1_000);
 				expect(routines.nextAt).toBeLessThan(1_000 + START_JITTER_MS);
-				expect(routinesDue(routines, 1_000 + START_JITTER_MS)).toEqual([...NAMES]);
+				expect(routines.due(1_000 + START_JITTER_MS)).toEqual([...NAMES]);
 			}),
 		);
 	});
@@ -24,7 +22,7 @@ describe("the routines", () => {
 	it("start the search immediately if the node does not pause between searches", () => {
 		const routines = new Routines({ ...TIMING, generateEveryMs: 0 }, () => 0.5);
 		routines.start(1_000);
-		expect(routinesDue(routines, 1_000)).toEqual(["generate"]);
+		expect(routines.due(1_000)).toEqual(["generate"]);
 	});
 
 	it("are due once in each period, even if they are called late", async () => {
@@ -44,10 +42,10 @@ describe("the routines", () => {
 		);
 		const regular = new Routines(TIMING, () => 0);
 		regular.start(0);
-		expect(regular.due(300)).toContainEqual({ routine: "evict", lateMs: 300 });
+		expect(regular.due(300)).toContainEqual("evict");
 		expect(regular.due(999)).toEqual([]);
-		expect(regular.due(7_500)).toContainEqual({ routine: "evict", lateMs: 6_500 });
+		expect(regular.due(7_500)).toContainEqual("evict");
 		expect(regular.due(7_999)).toEqual([]);
-		expect(regular.due(8_000)).toEqual([{ routine: "evict", lateMs: 0 }]);
+		expect(regular.due(8_000)).toEqual(["evict"]);
 	});
 });
