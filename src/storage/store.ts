@@ -166,7 +166,7 @@ export class Store {
 				rows.set([journal.index, record.exponent, kind, high, low, shift], count * PACKED_NUMBERS);
 				count++;
 			}
-			if (count + notices.length >= RECORDS_PER_CHUNK) return chunk(id);
+			if (count + notices.length + finders.length >= RECORDS_PER_CHUNK) return chunk(id);
 		}
 		return chunk(null);
 	}

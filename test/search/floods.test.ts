@@ -118,9 +118,9 @@ describe("a node remembers at most", () => {
 		const [trusted, few, many] = [offersOf(1, 1_020), offersOf(2, 2), offersOf(3, 3)] as [Offer[], Offer[], Offer[]];
 		expect(offers.toKeep([...many, ...few, ...trusted])).toEqual([...many.slice(1), ...few, ...trusted]);
 		for (const offer of [...few, ...many, ...trusted]) offers.add(offer);
-		expect(offers.toEvict()).toBe(many[0]);
+		expect(offers.toEvict(() => false)).toBe(many[0]);
 		trusted[5]!.turnAt = "never";
-		expect(offers.toEvict()).toBe(trusted[5]);
+		expect(offers.toEvict(() => false)).toBe(trusted[5]);
 	});
 
 	it("the last batches of 16,384 deleted journals", () => {

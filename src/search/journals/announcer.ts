@@ -149,7 +149,12 @@ export class Announcer {
 	#sendHeads(partner: PartnerState, journals: readonly Journal[]): void {
 		for (const { key, seq } of journals) partner.announcedHeads.set(key, seq);
 		const heads = journals.map(({ key, seq, hash }) => headOf(key, seq, hash));
-		while (heads.length > 0) this.#send([partner], { heads: heads.splice(0, MAX_HEADS_PER_MESSAGE), forks: [] });
+		while (heads.length > 0) {
+			const part = heads.splice(0, MAX_HEADS_PER_MESSAGE);
+			// The checksum comes with only the latest forks.
+			const forks = part.map(([key]) => key).filter((key) => this.#dependencies.forks.has(key));
+			this.#send([partner], { heads: part, forks });
+		}
 	}
 
 	#send(to: readonly PartnerState[], have: Have): void {

@@ -15,7 +15,7 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "options"> {
 	readonly evidence: Pick<Evidence, "checks" | "disputes" | "postponed" | "repeated">;
 	readonly finders: Pick<Finders, "restoreWitnessed" | "witnessed">;
 	readonly mistakes: Mistakes;
-	readonly proofs: Pick<Proofs, "replacedChecks">;
+	readonly proofs: Pick<Proofs, "failedBefore" | "replacedChecks">;
 	readonly reservations: Pick<Reservations, "passedOn" | "restore">;
 }
 
@@ -32,7 +32,7 @@ export class Agenda {
 	}
 
 	restore(stored: StoredAgenda = EMPTY): void {
-		const { begun, evidence, finders, mistakes, options, reservations } = this.#dependencies;
+		const { begun, evidence, finders, mistakes, options, proofs, reservations } = this.#dependencies;
 		this.#storedText = JSON.stringify(stored);
 		begun.restore(stored.tests);
 		begun.lostShare = stored.lostShare;
@@ -40,6 +40,7 @@ export class Agenda {
 		const dropsDoubleChecks = options.doubleCheck === 0 && options.workers > 0;
 		for (const { exponent, reason } of stored.checks)
 			if (reason !== "double-check" || !dropsDoubleChecks) evidence.checks.add(exponent, reason);
+		for (const exponent of stored.failedProofs ?? []) proofs.failedBefore.add(exponent);
 		evidence.checks.doubleChecksInARow = stored.doubleChecksInARow ?? 0;
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
 		evidence.postponed.restore(stored.postponed ?? []);
@@ -58,10 +59,13 @@ export class Agenda {
 		const { begun, emit, evidence, finders, mistakes, proofs, reservations } = this.#dependencies;
 		const postponed = evidence.postponed.toStore;
 		const repeated = evidence.repeated.all;
+		const checks = [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED);
+		const failedProofs = checks.map(({ exponent }) => exponent).filter((exponent) => proofs.failedBefore.has(exponent));
 		const agenda: StoredAgenda = {
 			tests: begun.toStore(now, isUrgent),
 			lostShare: begun.lostShare,
-			checks: [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED),
+			checks,
+			failedProofs: failedProofs.length > 0 ? failedProofs : undefined,
 			doubleChecksInARow: evidence.checks.doubleChecksInARow || undefined,
 			disputes: evidence.disputes.all.slice(0, MAX_STORED),
 			disputesPausedUntil: now < evidence.checks.pausedUntil.dispute ? evidence.checks.pausedUntil.dispute : undefined,

@@ -90,9 +90,9 @@ export class Leases {
 		const { blocks, listedAt } = holder;
 		holder.listedAt = lease.cells.map((block) => listedAt[blocks.indexOf(block)] ?? now);
 		this.#setBlocks(holder, lease.cells);
-		const [firstBlock] = holder.blocks;
-		if (firstBlock === undefined) return true;
-		if (holder.renewedAt < this.#recentSince(now, firstBlock)) holder.activeSince = now;
+		const lastBlock = holder.blocks.at(-1);
+		if (lastBlock === undefined) return true;
+		if (holder.renewedAt < this.#recentSince(now, lastBlock)) holder.activeSince = now;
 		holder.renewedAt = now;
 		return true;
 	}

@@ -28,6 +28,8 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
 	readonly journals: Pick<Journals, "partners">;
 }
 
+type OnFailure = (now: number, exponent: number, receivedBytes: number) => void;
+
 interface Download {
 	readonly proof: PublishedProof;
 	untried: Partner[];
@@ -52,7 +54,7 @@ interface Download {
 
 export class ProofFetcher {
 	readonly #dependencies: Dependencies;
-	readonly #onFailure: (now: number, exponent: number) => void;
+	readonly #onFailure: OnFailure;
 	/** By exponent. A complete download stays here until its proof has been checked. */
 	readonly #downloads = new Map<number, Download>();
 	/** How many bytes of each interrupted download are on the disk, by hash; the oldest first. */
@@ -70,7 +72,7 @@ export class ProofFetcher {
 	timerAt = Number.POSITIVE_INFINITY;
 
 	/** onFailure is called when no partner could deliver the rest of a file. */
-	constructor(dependencies: Dependencies, onFailure: (now: number, exponent: number) => void) {
+	constructor(dependencies: Dependencies, onFailure: OnFailure) {
 		this.#dependencies = dependencies;
 		this.#onFailure = onFailure;
 	}
@@ -205,7 +207,7 @@ export class ProofFetcher {
 		this.#downloads.delete(exponent);
 		if (download.hasPieces) this.#keep(hash, download.receivedBytes);
 		if (download.receivedBytes === 0) this.discard(hash);
-		this.#onFailure(now, exponent);
+		this.#onFailure(now, exponent, download.receivedBytes);
 	}
 
 	#keep(hash: string, bytes: number): void {

@@ -1,6 +1,7 @@
 // The proofs that other keys have offered in their journals, as far as they are worth checking. An
 // offer is remembered even after somebody has checked it, because it may be needed for a dispute or
 // a double check. proofs.ts works through them.
+import { dropOldest } from "../../common/drop-oldest.ts";
 import { type Entry, isByProof } from "../knowledge/table.ts";
 import { DAY_MS, MAX_TRUST_CHECK_MS } from "../limits.ts";
 import type { Notice } from "../notices.ts";
@@ -21,8 +22,13 @@ export interface Offer extends OfferedProof {
 	 * never: the check has become unnecessary.
 	 */
 	turnAt: number | "unscheduled" | "never";
+	/** How many have failed since one got further than all before it, that one included. */
 	failedDownloads: number;
+	/** The most bytes that a failed download has had. */
+	reachedBytes: number;
 }
+
+type OfferFilter = (offer: Offer) => boolean;
 
 export const MAX_OFFERS = 1_024;
 /**
@@ -40,6 +46,11 @@ export class ProofOffers {
 	/** At most one for each key and exponent, the oldest first. */
 	readonly #all = new Set<Offer>();
 	readonly #byExponent = new Map<number, readonly Offer[]>();
+	/**
+	 * The deleted offers of trusted keys, by key and exponent. A key must not avoid the test of its
+	 * result by offering a missing proof again and again.
+	 */
+	readonly #deleted = new Set<string>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -57,6 +68,8 @@ export class ProofOffers {
 	delete(offer: Offer): void {
 		const others = this.#offersOf(offer.exponent).filter((other) => other !== offer);
 		this.#all.delete(offer);
+		if (offer.journal.trust === "trusted")
+			dropOldest(this.#deleted.add(`${offer.journal.key} ${offer.exponent}`), MAX_OFFERS);
 		if (others.length > 0) this.#byExponent.set(offer.exponent, others);
 		else this.#byExponent.delete(offer.exponent);
 	}
@@ -74,12 +87,14 @@ export class ProofOffers {
 		if (res64 === null || !this.#isWorthChecking(proof)) return undefined;
 		// An offer from far in the future counts as old, since each restart would make it new again.
 		const offeredAt = 1_000 * time > unixMs(now) + DAY_MS ? 0 : Math.min(1_000 * time, unixMs(now));
-		return { ...proof, journal: journals.table.get(key), res64, offeredAt, turnAt: "unscheduled", failedDownloads: 0 };
+		const journal = journals.table.get(key);
+		return { ...proof, journal, res64, offeredAt, turnAt: "unscheduled", failedDownloads: 0, reachedBytes: 0 };
 	}
 
 	/** Whether the same key has offered a proof for the exponent before. */
 	isRepeated({ exponent, journal }: Offer): boolean {
-		return this.#offersOf(exponent).some((offer) => offer.journal === journal);
+		const isDeleted = this.#deleted.has(`${journal.key} ${exponent}`);
+		return isDeleted || this.#offersOf(exponent).some((offer) => offer.journal === journal);
 	}
 
 	hasTrusted(exponent: number): boolean {
@@ -91,9 +106,11 @@ export class ProofOffers {
 	 * often: anybody can offer a file that does not exist. Offers that others have checked come
 	 * later, and if `now` is given, those that wait for a retry come last.
 	 */
-	best(exponent: number, now = Number.POSITIVE_INFINITY): Offer | undefined {
+	best(exponent: number, now = Number.POSITIVE_INFINITY, isSuitable: OfferFilter = () => true): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
-		const offers = this.#offersOf(exponent).filter(({ journal }) => !trust.isRejected(journal.number));
+		const offers = this.#offersOf(exponent).filter(
+			(offer) => !trust.isRejected(offer.journal.number) && isSuitable(offer),
+		);
 		offers.sort((a, b) => a.failedDownloads - b.failedDownloads);
 		const rankOf = (offer: Offer): number =>
 			4 * Number(awaitsRetry(now, offer)) +
@@ -126,12 +143,13 @@ export class ProofOffers {
 
 	/**
 	 * An offer that needs no check, or else the oldest offer of the key that has the most. Untrusted
-	 * keys lose theirs first.
+	 * keys lose theirs first. An offer stays while it is in use, or its key could avoid the verdict.
 	 */
-	toEvict(): Offer {
+	toEvict(isInUse: OfferFilter): Offer {
 		const { trust } = this.#dependencies.evidence;
-		for (const offer of this.all) if (offer.turnAt === "never") return offer;
-		const offersByKey = [...Map.groupBy(this.all, ({ journal }) => journal).values()];
+		const unused = [...this.all].filter((offer) => !isInUse(offer));
+		for (const offer of unused) if (offer.turnAt === "never") return offer;
+		const offersByKey = [...Map.groupBy(unused, ({ journal }) => journal).values()];
 		const rankOf = (offers: Offer[]): number =>
 			offers.length + (trust.isTrusted(offers[0]!.journal.number) ? 0 : MAX_OFFERS);
 		return offersByKey.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a))[0]!;

@@ -7,6 +7,7 @@
 // says so in its journal (notices.ts), and the others wait. Keys are given by their journals'
 // numbers.
 import { dropOldest } from "../../common/drop-oldest.ts";
+import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { fnv1a, weight } from "../blocks.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
 import { type Notice, turnIn, turnToWire } from "../notices.ts";
@@ -54,13 +55,20 @@ const DOWNLOAD_BYTES_PER_MS = 1_000;
  * They may be the prover's accomplices.
  */
 const MAX_DELAY_TESTS = 3;
+/**
+ * How often this node announces checks for untrusted keys. Each costs a batch in its journal, even
+ * if the file never arrives in full.
+ */
+const UNTRUSTED_TURN_RATE: Rate = { burst: 8, perSecond: 1 / 60 };
 const MAX_EXPONENTS = 4_096;
 const MAX_TURNS_PER_EXPONENT = 8;
 
 export class ProofTurns {
 	readonly #dependencies: Dependencies;
-	/** By exponent and key. */
+	/** By exponent and key. Those of this node are separate, so that no flood can evict them. */
 	readonly #turns = new Map<number, Map<number, Turn>>();
+	readonly #ownTurns = new Map<number, Map<number, Turn>>();
+	#untrustedRate: TokenBucket | undefined;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -104,12 +112,12 @@ export class ProofTurns {
 		if (!this.isSlow(offer) || isResidueOfPrime("PRP", offer.res64)) return 0;
 		const testMs = 1_000 * secondsPerTest(exponent);
 		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, exponent);
-		const ownSince = this.#liveTurn(now, OWN, exponent)?.since ?? Number.POSITIVE_INFINITY;
+		const ownSince = this.#ownTurn(now, exponent)?.since ?? Number.POSITIVE_INFINITY;
 		// A check by an untrusted key is repeated in the end, which is how a node that trusts nobody
 		// begins to. Each node waits for a different time.
 		let until = this.isCheckedByOthers(offer) ? offeredAt + testMs * (1 + (MAX_DELAY_TESTS - 1) * weightOf(OWN)) : 0;
 		for (const [key, turn] of this.#turns.get(exponent) ?? []) {
-			if (key === OWN || key === offer.journal.number || evidence.trust.isRejected(key)) continue;
+			if (key === offer.journal.number || evidence.trust.isRejected(key)) continue;
 			if ((ownSince - turn.since || weightOf(key) - weightOf(OWN)) > 0) until = Math.max(until, turn.until);
 		}
 		return Math.min(until, offeredAt + MAX_DELAY_TESTS * testMs) - unixMs(now);
@@ -131,7 +139,9 @@ export class ProofTurns {
 		const { journals, unixMs } = this.#dependencies;
 		const { exponent } = offer;
 		const checkMs = this.checkMs(offer);
-		if (!this.isSlow(offer) || (this.#liveTurn(now, OWN, exponent)?.until ?? 0) > unixMs(now) + checkMs / 2) return;
+		if (!this.isSlow(offer) || (this.#ownTurn(now, exponent)?.until ?? 0) > unixMs(now) + checkMs / 2) return;
+		this.#untrustedRate ??= new TokenBucket(now, UNTRUSTED_TURN_RATE);
+		if (offer.journal.trust !== "trusted" && !this.#untrustedRate.take(now)) return;
 		const record = turnToWire(exponent, ((1 + checks) * checkMs + QUICK_TURN_MS) / 1_000);
 		this.onNotice({ key: OWN, time: Math.floor(unixMs(now) / 1_000), record });
 		journals.writer.add(now, record, Number.POSITIVE_INFINITY);
@@ -141,21 +151,22 @@ export class ProofTurns {
 	onNotice({ key, time, record }: Notice): void {
 		const read = turnIn(record);
 		if (read === undefined) return;
-		const turns = this.#turns.get(read.exponent) ?? new Map<number, Turn>();
+		const byExponent = key === OWN ? this.#ownTurns : this.#turns;
+		const turns = byExponent.get(read.exponent) ?? new Map<number, Turn>();
 		const earlier = turns.get(key);
 		const since = earlier !== undefined && earlier.until >= 1_000 * time ? earlier.since : 1_000 * time;
 		turns.delete(key);
-		this.#turns.set(read.exponent, turns.set(key, { since, until: 1_000 * (time + read.seconds) }));
+		byExponent.set(read.exponent, turns.set(key, { since, until: 1_000 * (time + read.seconds) }));
 		dropOldest(turns, MAX_TURNS_PER_EXPONENT);
-		dropOldest(this.#turns, MAX_EXPONENTS);
+		dropOldest(byExponent, MAX_EXPONENTS);
 	}
 
 	forget(key: number): void {
 		for (const turns of this.#turns.values()) turns.delete(key);
 	}
 
-	#liveTurn(now: number, key: number, exponent: number): Turn | undefined {
-		const turn = this.#turns.get(exponent)?.get(key);
+	#ownTurn(now: number, exponent: number): Turn | undefined {
+		const turn = this.#ownTurns.get(exponent)?.get(OWN);
 		return turn !== undefined && turn.until > this.#dependencies.unixMs(now) ? turn : undefined;
 	}
 

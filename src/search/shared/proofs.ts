@@ -67,13 +67,13 @@ export class Proofs {
 	 * The exponents for which a proof was to replace a test, but decided nothing. New keys could offer
 	 * missing files without end, so from then on only a trusted key's proof replaces the test.
 	 */
-	readonly #failedBefore = new Set<number>();
+	readonly failedBefore = new Set<number>();
 	/** A false proof costs an untrusted key nothing, so its check is followed by a pause. */
 	#untrustedPausedUntil = Number.NEGATIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
-		this.fetcher = new ProofFetcher(dependencies, (now, exponent) => this.#onDownloadFailed(now, exponent));
+		this.fetcher = new ProofFetcher(dependencies, this.#onDownloadFailed.bind(this));
 		this.#offers = new ProofOffers(dependencies);
 		this.#turns = new ProofTurns(dependencies);
 	}
@@ -141,7 +141,8 @@ export class Proofs {
 	onKeysRejected(now: number, keys: readonly number[]): void {
 		const { table } = this.#dependencies.evidence.knowledge;
 		for (const offer of this.#offers.all) {
-			const { exponent, turnAt } = offer;
+			const { exponent, journal, turnAt } = offer;
+			if (keys.includes(journal.number)) this.#noteFailure(exponent);
 			if (turnAt === "unscheduled" || !this.#offers.needsCheck(offer)) continue;
 			if (turnAt === "never") offer.turnAt = now + this.#turns.waitMs(offer);
 			else if (table.of(exponent).some(({ key }) => keys.includes(key)))
@@ -170,7 +171,7 @@ export class Proofs {
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
-		if (this.#failedBefore.has(exponent) && !this.#offers.hasTrusted(exponent)) return false;
+		if (this.failedBefore.has(exponent) && !this.#offers.hasTrusted(exponent)) return false;
 		const job = this.#jobs.get(exponent);
 		// The other reasons can end at another key's will, and they return by themselves.
 		const isDoubleCheck = job?.reason === "double-check";
@@ -235,7 +236,8 @@ export class Proofs {
 
 	#add(offer: Offer): void {
 		if (this.#offers.isRepeated(offer)) return;
-		if (this.#offers.all.size >= MAX_OFFERS) this.#drop(this.#offers.toEvict());
+		if (this.#offers.all.size >= MAX_OFFERS)
+			this.#drop(this.#offers.toEvict((each) => this.#jobs.get(each.exponent)?.started === each));
 		this.#offers.add(offer);
 	}
 
@@ -262,10 +264,13 @@ export class Proofs {
 			// one, because after three it trusts them.
 			const maxJobs =
 				this.#turns.isCheckedByOthers(offer) && !isResidueOfPrime("PRP", offer.res64) ? 1 : MAX_CONCURRENT_PROOFS;
-			// Offers cost nothing, so those of less trusted keys do not make a node busy.
-			const counts = ({ journal }: Offer): boolean =>
-				trust.isTrusted(journal.number) || !trust.isTrusted(offer.journal.number);
-			if (slowTurns.filter(counts).length >= maxJobs) return;
+			// Offers cost nothing, so all those of another untrusted key count as one, and as none if this
+			// key is trusted.
+			const { counted = [], cheap = [] } = Object.groupBy(slowTurns, ({ journal }) =>
+				journal === offer.journal || trust.isTrusted(journal.number) ? "counted" : "cheap",
+			);
+			const cheapKeys = trust.isTrusted(offer.journal.number) ? 0 : new Set(cheap.map(({ journal }) => journal)).size;
+			if (counted.length + cheapKeys >= maxJobs) return;
 			slowTurns.push(offer);
 		}
 		this.#jobs.set(offer.exponent, { reason: "turn", started: null });
@@ -283,11 +288,20 @@ export class Proofs {
 	/** A job ends if another node does its work, unless the engine is already checking the file. */
 	#endNeedlessJobs(now: number): void {
 		for (const [exponent, { reason, started }] of this.#jobs) {
-			const offer = started ?? this.#offers.best(exponent, now);
+			const offer = started ?? this.#bestFor(now, exponent, reason);
 			if (started !== null && this.fetcher.awaitingVerdict.has(exponent)) continue;
 			if (offer === undefined || offer.journal.trust === "rejected") this.#abandonJob(exponent);
 			else if (!this.#isNeeded(now, offer, reason)) this.#endJob(exponent);
 		}
+	}
+
+	/** The proof that a waiting job would check. */
+	#bestFor(now: number, exponent: number, reason: Job["reason"]): Offer | undefined {
+		return this.#offers.best(exponent, now, (offer) =>
+			reason === "turn"
+				? this.#isNeeded(now, offer, reason)
+				: !this.failedBefore.has(exponent) || offer.journal.trust === "trusted",
+		);
 	}
 
 	#isNeeded(now: number, offer: Offer, reason: Job["reason"]): boolean {
@@ -306,7 +320,7 @@ export class Proofs {
 		waiting.sort(([, a], [, b]) => Number(a.reason === "turn") - Number(b.reason === "turn"));
 		const running = [...this.#jobs.values()].flatMap((job) => job.started ?? []);
 		for (const [exponent, { reason }] of waiting) {
-			const offer = this.#offers.best(exponent, now);
+			const offer = this.#bestFor(now, exponent, reason);
 			// The file of an ended job may still be under check. Its verdict must not be taken for that
 			// of another key's proof.
 			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent)) continue;
@@ -349,10 +363,11 @@ export class Proofs {
 			this.#turns.announce(now, offer, index + 1);
 	}
 
-	#onDownloadFailed(now: number, exponent: number): void {
+	#onDownloadFailed(now: number, exponent: number, receivedBytes = 0): void {
 		const { secondsPerTest, unixMs } = this.#dependencies;
 		const { reason, started } = this.#jobs.get(exponent)!;
 		const offer = started!;
+		if (receivedBytes > offer.reachedBytes) Object.assign(offer, { reachedBytes: receivedBytes, failedDownloads: 0 });
 		offer.turnAt = now + Math.min(RETRY.firstMs * 2 ** offer.failedDownloads, RETRY.maxMs);
 		// An attempt without any partner says nothing about the file.
 		if (this.#hasPartners || offer.failedDownloads === 0) offer.failedDownloads++;
@@ -384,6 +399,7 @@ export class Proofs {
 	}
 
 	#drop(offer: Offer): void {
+		this.#noteFailure(offer.exponent);
 		this.#offers.delete(offer);
 		this.fetcher.discard(offer.hash);
 		if (this.#jobs.get(offer.exponent)?.started === offer) this.#abandonJob(offer.exponent);
@@ -396,9 +412,14 @@ export class Proofs {
 		const { checks, knowledge, trust } = this.#dependencies.evidence;
 		const { reason, started } = this.#jobs.get(exponent)!;
 		const isOfAnother = ({ key }: Entry): boolean => key !== started?.journal.number && trust.isTrusted(key);
-		if (reason !== "turn") dropOldest(this.#failedBefore.add(exponent), MAX_OFFERS);
+		this.#noteFailure(exponent);
 		if (reason === "double-check" && knowledge.table.of(exponent).some(isOfAnother)) checks.add(exponent, reason);
 		this.#endJob(exponent);
+	}
+
+	#noteFailure(exponent: number): void {
+		const { reason = "turn" } = this.#jobs.get(exponent) ?? {};
+		if (reason !== "turn") dropOldest(this.failedBefore.add(exponent), MAX_OFFERS);
 	}
 
 	#endJob(exponent: number): void {

@@ -8,6 +8,8 @@ export interface StoredAgenda {
 	/** How much of a test this node has left to others since its last result (begun-tests.ts). */
 	readonly lostShare: number;
 	readonly checks: readonly QueuedCheck[];
+	/** The exponents of those for which only a trusted key's proof may replace the test. */
+	readonly failedProofs?: readonly number[] | undefined;
 	readonly doubleChecksInARow?: number | undefined;
 	readonly disputes: readonly Dispute[];
 	/** The rate limit of the checks of disputes (checks.ts). */

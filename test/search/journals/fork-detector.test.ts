@@ -1,6 +1,6 @@
 // Tests how a node finds out that a key has signed two batches with the same number.
 import { expect, it } from "vitest";
-import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { Author, type Peer, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
@@ -101,4 +101,18 @@ it("a request that got no answer is repeated after 2 minutes", () => {
 		return wantsAt(peer).length;
 	});
 	expect(counts).toEqual([1, 2]);
+});
+
+it("a new partner is told of the fork of a journal that it is offered, however many keys have forked since", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const ann = node.trusted("ann");
+	ann.fork();
+	for (const name of times(256, (index) => `eve ${index}`)) {
+		node.carrier.close();
+		node.author(name).fork();
+	}
+	node.pass(5 * SECOND);
+	const haves = node.partner({ sum: 1 }).got("HAVE");
+	expect(haves.flatMap(({ data }) => data.heads.map(([key]) => key))).toContain(ann.key);
+	expect(haves.some(({ data }) => data.forks.includes(ann.key))).toBe(true);
 });

@@ -311,3 +311,19 @@ it("a node finishes a range although new keys copy three residues, publish a tru
 	}
 	expect(node.of("test").length).toBeLessThanOrEqual(3);
 });
+
+it("a key without results does not stay new by leasing a low block too", () => {
+	const node = new ScriptedNode({
+		secondsPerTest: (exponent) => (exponent < 100_000 ? 1 : 30),
+		to: null,
+		searches: false,
+	});
+	const ann = node.trusted("ann");
+	for (let renewal = 0; renewal < 12; renewal++) {
+		node.pass(90 * SECOND);
+		ann.lease([5_009, ...OPEN.slice(0, 15)], 120);
+	}
+	node.search();
+	node.pass(SECOND);
+	expect(node.tests[0]).toBeLessThan(OPEN[14]!);
+});

@@ -68,7 +68,7 @@ it("the pause after the test of one dispute does not delay the proof that decide
 it("a run without workers leaves no double checks for a later run", () => {
 	const node = new ScriptedNode({ from: 400_000, ...MONTH, workers: 0, doubleCheck: 1 });
 	node.author("ann").publish(...OPEN.slice(0, 50).map((exponent) => ll(exponent)));
-	node.restart({ workers: 1, doubleCheck: 0 });
+	node.restart({ workers: 1, doubleCheck: 0.001 });
 	node.pass(SECOND);
 	expect(times(10, () => node.finish()).filter((exponent) => exponent < 400_000)).toEqual([]);
 });
