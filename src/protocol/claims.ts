@@ -1,11 +1,11 @@
 // The queue of claims: PRIME messages from peers whose exponents this node has not verified yet.
 // node.ts add()s them, asks next() which to decide, and reports the result with decide(). Each
 // claim remembers who announced it, so that the finder is known once the prime is verified. A claim
-// of a listed prime below one that this node has tested is only remembered. For the others the list of known
-// Mersenne primes is consulted. It is complete up to KNOWN_LIST_COMPLETE_TO, as GIMPS has verified
-// that range, so a claim in that range is refuted at once unless it is on the list. The remaining
-// claims are tested if that is quick. If it is not, they are accepted if they are on the list, and
-// otherwise stay "unverified".
+// of a listed prime below one that this node has tested is only remembered. For the others the list
+// of known Mersenne primes is consulted. It is complete up to KNOWN_LIST_COMPLETE_TO, as GIMPS has
+// verified that range, so a claim in that range is refuted at once unless it is on the list. The
+// remaining claims are tested if that is quick. If it is not, they are accepted if they are on the
+// list, and otherwise stay "unverified".
 import { isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../search/exponents.ts";
 import type { Rules, Verdict } from "./base/events.ts";
 import type { Prime } from "./base/messages.ts";

@@ -214,8 +214,8 @@ export class Node {
 	 * rate-limited, and signed ones wait for their verification.
 	 */
 	#onPrime(now: number, link: PeerLink, message: PrimeMessage): void {
-		if (this.base.hasSeen(message) && !this.claims.wouldChangeLargest(message))
-			return this.#respond(now, link, message);
+		const isDuplicate = this.base.hasSeen(message) && this.base.hasSeen(this.#keys.withoutDoubtfulSignature(message));
+		if (isDuplicate && !this.claims.wouldChangeLargest(message)) return this.#respond(now, link, message);
 		if (!this.links.withinRate(now, link, "PRIME")) return;
 		if (this.#awaitsSignedCopy(now, link, message)) return void link.heldMessages.push(message);
 		if (!isSigned(message)) return this.#respond(now, link, message);

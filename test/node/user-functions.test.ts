@@ -61,3 +61,17 @@ it("a peer that a user's routine evicts while it has two links loses both", () =
 	times(12, () => (node.pass(5 * SECOND), second.send("PING")));
 	expect(second.isOpen).toBe(false);
 });
+
+it("a used signature does not take new PRIMEs past the rate limit to a respond function", () => {
+	let fresh = 0;
+	const respond: Respond = ({ hasSeen }, message) => {
+		if (message.msg_type === "PRIME" && !hasSeen(message)) fresh++;
+		return [{ do: "remember" }];
+	};
+	const source = new ScriptedNode({ ...NO_WORK, respond }).connect();
+	for (const key of ["a", "b", "c"]) {
+		const prime = source.sendSigned(2, keyOf(key));
+		for (let id = 10_000; id < 11_000; id++) source.sendLine(JSON.stringify({ ...prime, msg_originator: id }));
+	}
+	expect(fresh).toBeLessThanOrEqual(1_000);
+});

@@ -111,6 +111,7 @@ export class Journals {
 			// If the journal has batches, its stored size already includes the proof.
 			if (journal?.seq === 0) this.table.addBytes(longAgo, journal, forkBytes(fork));
 		}
+		if (stored.journals.some(({ key }) => key !== this.table.own.key)) this.expectPartner(now);
 		this.recovery.isNeeded = stored.needsRecovery;
 		this.writer.restore(now, stored.unwritten);
 	}

@@ -88,9 +88,16 @@ export class Finders {
 		if (isTestedHere(exponent)) return;
 		const hasPartners = journals.partners.active().length > 0;
 		const keys = hasPartners && hasBeenOnline(now, LEASE_PROPAGATION_MS) ? this.#leaseHolders(now, exponent) : [];
-		const isReliable = hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000);
-		this.#addObservation(exponent, { keys, isReliable });
-		if (!isReliable || keys.length === 0) return;
+		this.#addObservation(exponent, { keys, isReliable: hasPartners && hasBeenOnline(now, MIN_LEASE_SECONDS * 1_000) });
+	}
+
+	/** Anybody can announce a prime, so only a lease holder's own claim is worth a restart. */
+	#onClaimInJournal(now: number, exponent: number, claimant: string): void {
+		this.onPrimeClaimed(now, exponent);
+		const { keys, isReliable } = this.#observations.get(exponent) ?? { keys: [], isReliable: false };
+		const isKnown =
+			this.#dependencies.isTestedHere(exponent) || this.witnessed.some((each) => each.exponent === exponent);
+		if (!isReliable || isKnown || !keys.includes(claimant)) return;
 		const all = [...this.witnessed, { exponent, keys }];
 		const cheapest = all.find((each) => !each.keys.some((key) => this.#isTrusted(key))) ?? all[0];
 		this.witnessed = all.length > MAX_STORED_OBSERVATIONS ? all.filter((each) => each !== cheapest) : all;
@@ -133,13 +140,13 @@ export class Finders {
 		if (claimant === OWN || journals.isKeyUnusable) return testimonies;
 		const seen = this.#observations.get(exponent);
 		const isUsable = seen !== undefined && seen.keys.length > 0 && (seen.isReliable || testimonies.length === 0);
-		// After a restart only the statement in this node's journal is left of the observation.
+		// Once the statement is in this node's journal, a restart forgets the observation.
 		return [...testimonies, isUsable ? seen.keys : this.#keysNamedBy(OWN, exponent)];
 	}
 
 	/** Reads the claims of primes and the statements about finders in a batch of a journal. */
 	onBatch(now: number, journal: Journal, batch: Batch): void {
-		for (const { exponent } of recordsOf(batch).filter(claimsPrime)) this.onPrimeClaimed(now, exponent);
+		for (const { exponent } of recordsOf(batch).filter(claimsPrime)) this.#onClaimInJournal(now, exponent, journal.key);
 		for (const statement of batch.records.map(findersIn))
 			if (statement !== null) this.addStatement(journal.number, statement);
 	}

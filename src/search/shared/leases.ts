@@ -45,6 +45,8 @@ interface Holder {
 	until: number;
 	/** When the key began to hold blocks, for the first time or after a long break. */
 	activeSince: number;
+	/** The highest that it has ever held. Tests of that size measure a break. */
+	highestBlock: number;
 	/** When its latest lease with any blocks arrived. */
 	renewedAt: number;
 	/** When its latest results arrived. */
@@ -80,6 +82,7 @@ export class Leases {
 				listedAt: [],
 				until: now,
 				activeSince: now,
+				highestBlock: 0,
 				renewedAt: Number.NEGATIVE_INFINITY,
 				resultTimes: [],
 			};
@@ -90,9 +93,9 @@ export class Leases {
 		const { blocks, listedAt } = holder;
 		holder.listedAt = lease.cells.map((block) => listedAt[blocks.indexOf(block)] ?? now);
 		this.#setBlocks(holder, lease.cells);
-		const lastBlock = holder.blocks.at(-1);
-		if (lastBlock === undefined) return true;
-		if (holder.renewedAt < this.#recentSince(now, lastBlock)) holder.activeSince = now;
+		if (holder.blocks.length === 0) return true;
+		holder.highestBlock = Math.max(holder.highestBlock, ...holder.blocks);
+		if (holder.renewedAt < this.#recentSince(now, holder.highestBlock)) holder.activeSince = now;
 		holder.renewedAt = now;
 		return true;
 	}

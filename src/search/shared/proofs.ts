@@ -171,7 +171,7 @@ export class Proofs {
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
-		if (this.failedBefore.has(exponent) && !this.#offers.hasTrusted(exponent)) return false;
+		if (!this.#mayReplaceTest(exponent)) return false;
 		const job = this.#jobs.get(exponent);
 		// The other reasons can end at another key's will, and they return by themselves.
 		const isDoubleCheck = job?.reason === "double-check";
@@ -185,7 +185,7 @@ export class Proofs {
 	 */
 	onTick(now: number): void {
 		const knowsPeers = this.#hasPartners && this.#dependencies.hasBeenOnline(now, LEASE_PROPAGATION_MS);
-		const slowTurns = this.#slowTurns();
+		const slowTurns = this.#slowTurns(now);
 		for (const offer of this.#offers.all) {
 			if (offer.turnAt === "unscheduled" && knowsPeers) offer.turnAt = now + this.#turns.waitMs(offer);
 			if (this.#isTurnAt(now, offer) && !this.#jobs.has(offer.exponent)) this.#takeTurn(now, offer, slowTurns);
@@ -264,8 +264,8 @@ export class Proofs {
 			// one, because after three it trusts them.
 			const maxJobs =
 				this.#turns.isCheckedByOthers(offer) && !isResidueOfPrime("PRP", offer.res64) ? 1 : MAX_CONCURRENT_PROOFS;
-			// Offers cost nothing, so all those of another untrusted key count as one, and as none if this
-			// key is trusted.
+			// Offers cost nothing, so all those of another untrusted key count as one, and as none if
+			// this key is trusted.
 			const { counted = [], cheap = [] } = Object.groupBy(slowTurns, ({ journal }) =>
 				journal === offer.journal || trust.isTrusted(journal.number) ? "counted" : "cheap",
 			);
@@ -277,31 +277,36 @@ export class Proofs {
 	}
 
 	/** The slow proofs that this node is checking because it is its turn. */
-	#slowTurns(): Offer[] {
+	#slowTurns(now: number): Offer[] {
 		return [...this.#jobs]
-			.flatMap(([exponent, { reason, started }]) =>
-				reason === "turn" ? (started ?? this.#offers.best(exponent) ?? []) : [],
-			)
+			.flatMap(([exponent, job]) => (job.reason === "turn" ? (this.#offerOf(now, exponent, job) ?? []) : []))
 			.filter((offer) => this.#turns.isSlow(offer));
 	}
 
 	/** A job ends if another node does its work, unless the engine is already checking the file. */
 	#endNeedlessJobs(now: number): void {
-		for (const [exponent, { reason, started }] of this.#jobs) {
-			const offer = started ?? this.#bestFor(now, exponent, reason);
+		for (const [exponent, job] of this.#jobs) {
+			const { reason, started } = job;
 			if (started !== null && this.fetcher.awaitingVerdict.has(exponent)) continue;
+			const offer = this.#offerOf(now, exponent, job);
 			if (offer === undefined || offer.journal.trust === "rejected") this.#abandonJob(exponent);
 			else if (!this.#isNeeded(now, offer, reason)) this.#endJob(exponent);
 		}
 	}
 
-	/** The proof that a waiting job would check. */
-	#bestFor(now: number, exponent: number, reason: Job["reason"]): Offer | undefined {
-		return this.#offers.best(exponent, now, (offer) =>
-			reason === "turn"
-				? this.#isNeeded(now, offer, reason)
-				: !this.failedBefore.has(exponent) || offer.journal.trust === "trusted",
+	/** The proof that the job is checking, or would check now. */
+	#offerOf(now: number, exponent: number, { reason, started }: Job): Offer | undefined {
+		if (started !== null) return started;
+		if (reason !== "turn") return this.#mayReplaceTest(exponent) ? this.#offers.best(exponent, now) : undefined;
+		return this.#offers.best(
+			exponent,
+			now,
+			(offer) => this.#isTurnAt(now, offer) && this.#isNeeded(now, offer, reason),
 		);
+	}
+
+	#mayReplaceTest(exponent: number): boolean {
+		return !this.failedBefore.has(exponent) || this.#offers.hasTrusted(exponent);
 	}
 
 	#isNeeded(now: number, offer: Offer, reason: Job["reason"]): boolean {
@@ -319,8 +324,9 @@ export class Proofs {
 		const waiting = [...this.#jobs].filter(([, job]) => job.started === null);
 		waiting.sort(([, a], [, b]) => Number(a.reason === "turn") - Number(b.reason === "turn"));
 		const running = [...this.#jobs.values()].flatMap((job) => job.started ?? []);
-		for (const [exponent, { reason }] of waiting) {
-			const offer = this.#bestFor(now, exponent, reason);
+		for (const [exponent, job] of waiting) {
+			const { reason } = job;
+			const offer = this.#offerOf(now, exponent, job);
 			// The file of an ended job may still be under check. Its verdict must not be taken for that
 			// of another key's proof.
 			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent)) continue;
@@ -355,7 +361,7 @@ export class Proofs {
 	 * file does not hold up those that can.
 	 */
 	#announceTurns(now: number): void {
-		const offers = [...this.#jobs].flatMap(([exponent, { started }]) => started ?? this.#offers.best(exponent) ?? []);
+		const offers = [...this.#jobs].flatMap(([exponent, job]) => this.#offerOf(now, exponent, job) ?? []);
 		const reachable = new Set(
 			offers.filter(({ exponent }) => this.fetcher.hasSource(exponent)).map(({ journal }) => journal),
 		);

@@ -117,14 +117,15 @@ export class Reservations {
 	}
 
 	/**
-	 * The first times of the lowest exponents that several keys have reserved. The agenda stores
-	 * them, so that a new key after each restart cannot hold an exponent forever.
+	 * The first times of the exponents that several keys have reserved, from the start of the range
+	 * up. The agenda stores them, so that a new key after each restart cannot hold an exponent
+	 * forever.
 	 */
 	get passedOn(): readonly FirstReserved[] {
+		const { from } = this.#dependencies.options;
 		this.#passedOn ??= [...this.#firstReservedAt]
 			.flatMap(([exponent, { key, byAny, byTrusted }]) => (key === null ? { exponent, byAny, byTrusted } : []))
-			.filter(({ exponent }) => this.#isOfConcern(exponent))
-			.sort((a, b) => a.exponent - b.exponent)
+			.sort((a, b) => Number(a.exponent < from) - Number(b.exponent < from) || a.exponent - b.exponent)
 			.slice(0, MAX_STORED_EXPONENTS);
 		return this.#passedOn;
 	}

@@ -321,6 +321,7 @@ it("a key without results does not stay new by leasing a low block too", () => {
 	const ann = node.trusted("ann");
 	for (let renewal = 0; renewal < 12; renewal++) {
 		node.pass(90 * SECOND);
+		ann.lease([5_009]);
 		ann.lease([5_009, ...OPEN.slice(0, 15)], 120);
 	}
 	node.search();

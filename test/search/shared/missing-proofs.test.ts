@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import {
 	type Author,
 	checked,
@@ -154,4 +154,37 @@ it("a key whose files never arrive in full cannot make the node sign a batch eve
 			for (const hash of asked.splice(0)) source.send("PIECE", { hash, at: PROOF_PIECE_BYTES, bytes: "" });
 	}
 	expect(node.events("page-written").length).toBeLessThan(20);
+});
+
+it.for([false, true])(
+	"a trusted key's missing proof does not hold up a newcomer's prime (other offer: %s)",
+	(isOffered) => {
+		const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(32_000) });
+		const source = node.partner();
+		let hasFile = false;
+		source.listen = ({ msg_type, data }) => {
+			if (msg_type === "PIECE")
+				source.sendPiece(data, hasFile && data.hash === proofHash(PRIME) ? proofBytes(PRIME) : 0);
+		};
+		node.trusted("bob").publish(prp(PRIME, WRONG), [PRIME, "P", 5, proofBytes(PRIME), proofHash(0)]);
+		node.author("ann").publish(prp(PRIME), proof(PRIME));
+		node.pass(MINUTE);
+		if (isOffered) node.author("eve").publish(prp(PRIME, WRONG), [PRIME, "P", 5, proofBytes(PRIME), proofHash(1)]);
+		node.author("eve").publish(LIE);
+		hasFile = true;
+		node.pass(HOUR);
+		expect(node.of("check-proof")).toMatchObject([{ exponent: PRIME }]);
+	},
+);
+
+it("a quick offer does not start the long check of another proof far ahead of the search", () => {
+	const [far] = openFrom(700_000, 1) as [number];
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(200_000) });
+	node.partner().serveProofs([far]);
+	node.author("eve").publish(prp(far, WRONG), proof(far, 5));
+	node.pass(MINUTE);
+	expect(node.of("check-proof")).toEqual([]);
+	node.author("mallory").publish(prp(far, "00000000DEADBEE1"), [far, "P", 12, proofBytes(far, 12), proofHash(0)]);
+	node.pass(MINUTE);
+	expect(node.of("check-proof")).toEqual([]);
 });

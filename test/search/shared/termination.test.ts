@@ -34,6 +34,16 @@ it("a node that starts with a finished range gives its peers 10 s to connect and
 	expect(new ScriptedNode({ ...NO_WORK, peers: ["203.0.113.7:5001"] }).core.isDone).toBe(true);
 });
 
+it("a node that dials nobody waits for a first partner only if it has the journal of another key", () => {
+	const node = lastTest();
+	node.finish();
+	node.restart();
+	expect(node.core.isDone).toBe(true);
+	node.author("ann").publish(ll(B));
+	node.restart();
+	expect(node.msUntil(() => node.core.isDone)).toBe(10 * SECOND);
+});
+
 it("a node is not done before it has loaded its results", () => {
 	const node = new ScriptedNode({ ...NO_WORK, loadsLate: true });
 	node.jump(SECOND);

@@ -205,3 +205,19 @@ it("a rejected key's record about itself does not win the credit", () => {
 	node.carrier.sendSigned(PRIME, eve.key, { msg_originator: 7_002 });
 	expect(node.core.status().largest.finder).toBe(7_001);
 });
+
+it("refuted PRIMEs do not make a witness forget a finder in a restart", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent < 100_000 ? 1 : 600) });
+	node.partner();
+	const bob = node.trusted("bob");
+	node.pass(2 * MINUTE);
+	bob.lease([PRIME, 200_000, 200_008]);
+	bob.publish(ll(PRIME));
+	const stranger = node.connect();
+	for (const index of times(16, (each) => each)) stranger.send("PRIME", 200_000 + index, { msg_originator: 7 });
+	node.pass(SECOND);
+	node.restart();
+	node.learn(PRIME);
+	node.pass(10 * SECOND);
+	expect(node.published).toContainEqual([PRIME, "C", bob.key]);
+});
