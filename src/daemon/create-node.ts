@@ -16,7 +16,7 @@ import type { SwarmOptions } from "../net/swarm/swarm.ts";
 import { Transport } from "../net/transport.ts";
 import { type CoreOptions, createCore } from "../node/create-core.ts";
 import { type Done, Driver, type Records } from "../node/driver.ts";
-import type { Input } from "../node/events.ts";
+import type { Input, RestoredCore } from "../node/events.ts";
 import { TIMING } from "../protocol/base/routines.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import { wireForm } from "../protocol/messages/kinds.ts";
@@ -79,9 +79,17 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	const logFailure = (name: LogName, facts: object): void => {
 		if (!isStopping()) recorder.write(name, facts);
 	};
+	// Peers can connect while the daemon is still opening its HTTP servers. Until start(), their
+	// inputs wait here.
+	let early: Input[] | null = [];
 	// Callbacks like this one may name components that are created further down, since those are not
 	// needed before createNode() has returned.
-	const feed = (input: Input): void => driver.feed(input);
+	const feed = (input: Input): void => (early === null ? driver.feed(input) : void early.push(input));
+	const start = (restored: RestoredCore): void => {
+		driver.feed({ type: "start", restored });
+		for (const input of early!) driver.feed(input);
+		early = null;
+	};
 
 	// The core gets randomness, cryptography, arithmetic and time estimates as synchronous functions,
 	// which a simulation can replace.
@@ -157,6 +165,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		key: identity.publicKey,
 		feed,
 		hasRoom: () => core.hasRoomForListedFactors,
+		checkpoint: () => driver.checkpoint(),
 		unpublishedRecords: () => core.unpublishedRecords,
 		isResolved: (exponent) => core.isResolved(exponent),
 		onFailure: (error) => logFailure("ledger", { ledger: error.message }),
@@ -249,6 +258,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		squarings: engines.reduce((sum, engine) => sum + engine.squarings(), 0),
 	});
 	return {
+		start,
 		core,
 		driver,
 		clock,

@@ -9,6 +9,7 @@ import type { NodeConfig } from "../config/options.ts";
 import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import { loadDht } from "../net/swarm/dht.ts";
+import type { Driver } from "../node/driver.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
@@ -145,6 +146,8 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);
+	const waitUntil = (condition: () => boolean, forMs: number): Promise<void> =>
+		pollUntil(condition, forMs, driver, timers);
 	return {
 		/** Plain data: the answer to GET /state. */
 		status: () => view.state(),
@@ -152,11 +155,11 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		 * Resolves when the search has finished its range and, if it is shared, has waited up to a
 		 * minute for its peers (search/shared/termination.ts). Its results must be stored.
 		 */
-		done: () => waitUntil(() => core.isDone && !driver.isStorageFailing, DONE_DELAY_MS, timers),
+		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => waitUntil(() => core.needsNewKey, 0, timers),
+		keySpent: () => waitUntil(() => core.needsNewKey, 0),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
-		gaveUp: () => waitUntil(() => core.hasGivenUp, 0, timers),
+		gaveUp: () => waitUntil(() => core.hasGivenUp, 0),
 		/**
 		 * Handles a message from the cluster that started this node. `sendToCluster` is used for all
 		 * later messages in the other direction.
@@ -185,7 +188,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
  */
 async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngine }: Resources): Promise<void> {
 	const { database, driver } = node;
-	driver.feed({ type: "start", restored: restoreCore(database.restored, identity.publicKey) });
+	node.start(restoreCore(database.restored, identity.publicKey));
 	node.transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
@@ -232,15 +235,21 @@ function maintain(
 }
 
 /**
- * Polls the condition, and resolves once it has been true at every poll for `durationMs`. Adds its
- * timer to `timers`.
+ * Polls the condition, and resolves once it has been true at every poll for `durationMs`, and the
+ * driver has written what the core had stored when it became true. Adds its timer to `timers`.
  */
-function waitUntil(condition: () => boolean, durationMs: number, timers: NodeJS.Timeout[]): Promise<void> {
-	let trueSince: number | null = null;
+function pollUntil(
+	condition: () => boolean,
+	durationMs: number,
+	driver: Driver,
+	timers: NodeJS.Timeout[],
+): Promise<void> {
+	let since: { readonly at: number; readonly isStored: () => boolean } | null = null;
 	return new Promise((resolve) => {
 		const poll = (): void => {
-			trueSince = condition() ? (trueSince ?? performance.now()) : null;
-			if (trueSince !== null && performance.now() - trueSince >= durationMs) resolve();
+			since = condition() ? (since ?? { at: performance.now(), isStored: driver.checkpoint() }) : null;
+			if (since === null || performance.now() - since.at < durationMs) return;
+			if (since.isStored() && !driver.isStorageFailing) resolve();
 		};
 		timers.push(setInterval(poll, POLL_INTERVAL_MS).unref());
 	});

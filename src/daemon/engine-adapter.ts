@@ -258,14 +258,15 @@ export class EngineAdapter {
 	 * like a result of its search.
 	 */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
-		const { checkEngine, onFailure } = this.#dependencies;
+		const { checkEngine, searchEngine, onFailure } = this.#dependencies;
 		if (exponent < MIN_ENGINE_EXPONENT) {
 			this.testsDone++;
 			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
 		}
 		// If the search is testing the same exponent, we use its result, unless that test is cancelled
-		// or fails.
-		const searchResult = await this.#searchTests.get(exponent)?.result?.catch(() => undefined);
+		// or fails, or is still waiting for a worker.
+		const underWay = [...this.#searchTests.values()].slice(0, searchEngine.parallel);
+		const searchResult = await underWay.find((each) => each.exponent === exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);

@@ -7,6 +7,7 @@
 // The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { NodeConfig } from "../config/options.ts";
+import type { Driver } from "../node/driver.ts";
 import type { Input } from "../node/events.ts";
 import { KnownStore, type ReportedWork } from "../gimps/known/known-store.ts";
 import { dividesMersenne } from "../search/exponents.ts";
@@ -17,7 +18,7 @@ const POLL_INTERVAL_MS = 10_000;
 const FACTORS_PER_STEP = 2_500;
 /** Twenty milliseconds of work. */
 const COMPOSITES_PER_STEP = 50_000;
-/** After each step we poll at this interval until its factors are in the journal. */
+/** After each step we poll at this interval until its factors are in the stored journal. */
 const JOURNAL_POLL_INTERVAL_MS = 5;
 
 interface KnownListsOptions {
@@ -29,6 +30,7 @@ interface KnownListsOptions {
 	 * because it searches alone.
 	 */
 	readonly unpublishedRecords: () => number | null;
+	readonly checkpoint: Driver["checkpoint"];
 	/** Whether the journal takes further factors now. */
 	readonly hasRoom: () => boolean;
 	readonly isResolved: (exponent: number) => boolean;
@@ -171,7 +173,7 @@ export class KnownLists {
 
 	/** Returns false if it had to stop early. */
 	async #publishBetween(start: number, end: number): Promise<boolean> {
-		const { key, hasRoom, isResolved, feed, unpublishedRecords } = this.#options;
+		const { checkpoint, key, hasRoom, isResolved, feed, unpublishedRecords } = this.#options;
 		for (let above = start; !this.#isStopped && hasRoom();) {
 			const step = this.#store!.factors(this.#store!.lastImportPublishedBy(key), above, FACTORS_PER_STEP);
 			const factors = step.filter(({ exponent }) => exponent <= end);
@@ -185,6 +187,8 @@ export class KnownLists {
 			if (newFactors.length > 0) feed({ type: "factors-listed", factors: newFactors });
 			do await sleep(JOURNAL_POLL_INTERVAL_MS);
 			while (!this.#isStopped && (unpublishedRecords() ?? 0) > 0);
+			const isStored = checkpoint();
+			while (!this.#isStopped && !isStored()) await sleep(JOURNAL_POLL_INTERVAL_MS);
 		}
 		return false;
 	}

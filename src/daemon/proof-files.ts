@@ -53,6 +53,8 @@ export class ProofFiles {
 	readonly #options: ProofFilesOptions;
 	/** The hashes of the .part files. */
 	readonly #downloads: Set<string>;
+	/** Those of which a piece could not be written. */
+	readonly #incomplete = new Set<string>();
 	/** The .part files that earlier runs have left. The search continues or drops each. */
 	readonly interrupted: readonly PartialDownload[];
 	/**
@@ -153,9 +155,12 @@ export class ProofFiles {
 	storePiece(hash: string, offset: number, base64url: string): void {
 		this.#downloads.add(hash);
 		this.#enqueue(async () => {
+			if (offset > 0 && this.#incomplete.has(hash)) return;
+			this.#incomplete.add(hash);
 			const piece = Buffer.from(base64url, "base64url");
 			await using file = await open(this.#path(hash, "part"), offset === 0 ? "w" : "r+");
-			await file.write(piece, 0, piece.length, offset);
+			const { bytesWritten } = await file.write(piece, 0, piece.length, offset);
+			if (bytesWritten === piece.length) this.#incomplete.delete(hash);
 		});
 	}
 
@@ -172,11 +177,15 @@ export class ProofFiles {
 	/** Deletes the download with this hash if there is one, otherwise the stored proof. */
 	drop(hash: string): void {
 		const path = this.#path(hash, this.#downloads.delete(hash) ? "part" : "proof");
-		this.#enqueue(() => remove(path));
+		this.#enqueue(() => {
+			this.#incomplete.delete(hash);
+			return remove(path);
+		});
 	}
 
 	async #verify(exponent: number, hash: string): Promise<ProofVerdict> {
 		await this.#queue;
+		if (this.#incomplete.has(hash)) return { type: "failed" };
 		const path = this.#path(hash, "part");
 		if ((await hashFile(path)) !== hash) return { type: "wrong-file" };
 		if (!(await looksLikeProofOf(exponent, path))) return { type: "false" };

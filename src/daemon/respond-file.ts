@@ -45,6 +45,8 @@ const WATCH_INTERVAL_MS = 500;
  * with that.
  */
 const latestVersions = new WeakMap<UserRespond, UserRespond>();
+/** When the file of each version was saved. */
+const savedAt = new WeakMap<UserRespond, number>();
 
 /**
  * The function that the file exports as its default or as "respond", with its routines. Throws
@@ -54,10 +56,12 @@ export async function readRespond(file: string): Promise<UserRespond> {
 	const path = resolve(file);
 	// Checked here because the error of import() would name one of our own files, which confuses
 	// users.
-	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
-		throw new RespondFileError({ at: file, reason: "there is no such file" });
+	const stats = statSync(path, { throwIfNoEntry: false });
+	if (stats?.isFile() !== true) throw new RespondFileError({ at: file, reason: "there is no such file" });
 	try {
-		return await loadRespond(path);
+		const version = await loadRespond(path);
+		savedAt.set(version, stats.mtimeMs);
+		return version;
 	} catch (error) {
 		throw new RespondFileError(describeError(error, file), { cause: error });
 	}
@@ -74,7 +78,8 @@ export function withReloading(
 	isStopping: () => boolean,
 ): UserRespond {
 	const onProblem = (problem: RespondProblem): void => recorder.write("respond-failed", problem);
-	const { respond, replace } = replaceable(guarded(latestVersions.get(first) ?? first, file, onProblem));
+	const latest = latestVersions.get(first) ?? first;
+	const { respond, replace } = replaceable(guarded(latest, file, onProblem));
 	const reload = async (): Promise<void> => {
 		try {
 			const version = await readRespond(file);
@@ -95,6 +100,9 @@ export function withReloading(
 		else if (mtimeMs > 0) loading = loading.then(reload);
 	};
 	watchFile(file, { interval: WATCH_INTERVAL_MS, persistent: false }, onChange);
+	// The file may have been saved while the node was starting.
+	const mtimeMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+	if (mtimeMs !== (savedAt.get(latest) ?? mtimeMs)) setImmediate(onChange, { mtimeMs });
 	return respond;
 }
 

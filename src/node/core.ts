@@ -55,6 +55,11 @@ export class Core {
 		return { ...protocolStatus(this.#node), searchedAbove, checksDone: this.#shared?.tests.checksDone ?? 0 };
 	}
 
+	/** The highest exponent that a search alone has left behind; null for any other search. */
+	get passedUpTo(): number | null {
+		return this.#alone?.passedUpTo ?? null;
+	}
+
 	/** Null unless the search is shared. It takes time in proportion to the number of keys. */
 	sharedStatus(now: number): SharedStatus | null {
 		return this.#shared && sharedStatus(this.#shared, now);

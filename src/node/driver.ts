@@ -99,6 +99,8 @@ export class Driver {
 	#isWorking = false;
 	#isFailing = false;
 	#droppedMessages = 0;
+	#writesRequested = 0;
+	#writesDone = 0;
 	#isStopped = false;
 	readonly #onTimer = (): void => this.feed({ type: "timer" });
 
@@ -111,6 +113,12 @@ export class Driver {
 
 	get isStorageFailing(): boolean {
 		return this.#isFailing;
+	}
+
+	/** Returns a function that says whether everything that the core has stored so far is written. */
+	checkpoint(): () => boolean {
+		const requested = this.#dependencies.storage === undefined ? 0 : this.#writesRequested;
+		return () => this.#writesDone >= requested;
 	}
 
 	feed(input: Input): void {
@@ -173,6 +181,7 @@ export class Driver {
 	}
 
 	#enqueue(item: Queued): void {
+		if (item.type === "write") this.#writesRequested++;
 		this.#queue.push(item);
 		this.#workOffQueue();
 	}
@@ -211,6 +220,7 @@ export class Driver {
 		storage.write(write.records, write.isDurable, (error) => {
 			if (error === null) {
 				this.#currentWrite = null;
+				this.#writesDone++;
 				return this.#workOffQueue();
 			}
 			this.#isWaitingForRetry = true;

@@ -38,6 +38,10 @@ export class SoloSearch {
 	 * over.
 	 */
 	#withoutPrime = { above: 0, upTo: 0 };
+	/** Composites above that interval, whose tests had ended when a search was interrupted. */
+	readonly #compositesAhead = new Set<number>();
+	/** The search has left the exponents up to this one behind. */
+	passedUpTo: number;
 	#candidates: Iterator<number, undefined> | null = null;
 	/**
 	 * The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null
@@ -49,6 +53,7 @@ export class SoloSearch {
 	constructor(options: SoloOptions, onDone: (exponent: number, isPrime: boolean) => void = () => {}) {
 		this.#options = options;
 		this.#onDone = onDone;
+		this.passedUpTo = options.from - 1;
 		this.isDone = options.from > (options.to ?? LARGEST_EXPONENT);
 	}
 
@@ -87,6 +92,8 @@ export class SoloSearch {
 			this.#withoutPrime = { above, upTo: above };
 		if (this.#tests.size === 0) this.#candidates = candidatesAbove(this.#withoutPrime.upTo);
 		this.above = above;
+		this.passedUpTo = this.#withoutPrime.upTo;
+		for (const exponent of this.#compositesAhead) if (exponent <= above) this.#compositesAhead.delete(exponent);
 		this.#advance();
 	}
 
@@ -97,6 +104,7 @@ export class SoloSearch {
 		for (const [exponent, isPrime] of this.#tests) {
 			if (isPrime === null) break;
 			this.#tests.delete(exponent);
+			this.passedUpTo = exponent;
 			this.#onDone(exponent, isPrime);
 			if (isPrime) {
 				this.#stop();
@@ -108,9 +116,11 @@ export class SoloSearch {
 		while (this.#tests.size < testsAtOnce) {
 			const exponent = this.#candidates?.next().value;
 			if (exponent === undefined || exponent > (to ?? LARGEST_EXPONENT)) break;
-			this.#tests.set(exponent, null);
-			this.#outputs.push({ type: "test", exponent });
+			const isComposite = this.#compositesAhead.delete(exponent);
+			this.#tests.set(exponent, isComposite ? false : null);
+			if (!isComposite) this.#outputs.push({ type: "test", exponent });
 		}
+		if (this.#tests.values().next().value === false) return this.#advance();
 		// If no test is running, the candidates are used up, unless this node runs no tests at all.
 		if (this.#tests.size > 0 || testsAtOnce === 0) return;
 		// A range without an upper bound cannot be completed: the larger exponents remain, but the
@@ -138,6 +148,7 @@ export class SoloSearch {
 			if (exponent > maxExponent) break;
 			this.#tests.delete(exponent);
 			if (isPrime === null) this.#outputs.push({ type: "cancel", exponent });
+			else if (!isPrime) this.#compositesAhead.add(exponent);
 		}
 	}
 }

@@ -120,12 +120,16 @@ function assertHealthy(path: string): void {
 	if (verdict !== "ok") throw new StorageError("damaged", `${path} is damaged: ${verdict.replaceAll("\n", " ")}`);
 }
 
+function ownKeyIn(folder: string): string {
+	return hasIdentity(folder) ? readPublicKey(folder) : "";
+}
+
 /** Creates the database if it is missing. */
 function openForWriting(path: string): OpenedDatabase {
 	const folder = dirname(path);
 	// The key is generated after the first database. So if a key exists when migrate() creates the
 	// tables, an earlier database was lost.
-	const key = hasIdentity(folder) ? readPublicKey(folder) : "";
+	const key = ownKeyIn(folder);
 	const noteLossSql =
 		key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;
 	const database = openSqlite(path, { timeout: BUSY_TIMEOUT_MS });
@@ -157,9 +161,9 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 	try {
 		using database = openForWriting(newPath).database;
 		const store = new Store(database);
-		const { batchCount, isComplete } = salvage(path, store);
+		const { batchCount, isComplete } = salvage(path, store, ownKeyIn(dirname(path)));
 		// If the node has a key, openForWriting() has noted a loss. We clear that note if salvage()
-		// found the journals complete.
+		// found its journal complete.
 		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
 		store.sync();
 		store.close();

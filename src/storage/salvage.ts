@@ -14,12 +14,13 @@ import { checksum, type Store, toBatch, toRow } from "./store.ts";
 const EMPTY_JOURNAL = { seq: 0, hash: "" };
 
 /**
- * Returns the number of batches copied, and whether all journals are complete, so that nothing has
- * to be fetched from peers.
+ * Returns the number of batches copied, and whether the journal of `ownKey` is certainly complete,
+ * so that the node may continue it without asking its peers.
  */
 export function salvage(
 	damagedPath: string,
 	target: Store,
+	ownKey: string,
 ): { readonly batchCount: number; readonly isComplete: boolean } {
 	using database = openSqlite(damagedPath, { readOnly: true, defensive: false });
 	// With a writable schema SQLite also reads a truncated file, as far as it goes.
@@ -50,10 +51,12 @@ export function salvage(
 		const head = heads.get(String(key)) ?? EMPTY_JOURNAL;
 		return head.seq === seq && head.hash === hash;
 	};
-	// The note `lostKey` is not empty if the damaged database was itself still recovering from an
-	// earlier loss.
-	const hadNoEarlierLoss = lostKey === "" && areNotesIntact;
-	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && journals.rows.every(isCopiedToItsEnd) };
+	// The note `lostKey` names the key if the damaged database was itself still recovering.
+	const hadNoEarlierLoss = lostKey !== ownKey && areNotesIntact;
+	// If no row has the key, the damage may be in that very row.
+	const own = journals.rows.filter(([_id, key]) => key === ownKey);
+	const isWhole = (own.length > 0 ? own : journals.rows).every(isCopiedToItsEnd);
+	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && isWhole };
 }
 
 function hasFalseFactor(batch: Batch): boolean {

@@ -274,3 +274,13 @@ test("if the test of a claimed prime fails, that is reported, and the claim stay
 		{ type: "verdict", exponent: 2207, verdict: "unverified", outcome: null },
 	]);
 });
+
+test("a claimed prime does not wait for a test of the search that has no worker yet", async () => {
+	const [engine, checkEngine] = [new FakeEngine({ parallel: 1 }), new FakeEngine()];
+	const { adapter } = start(engine, checkEngine);
+	for (const exponent of [2_179, 2_203]) adapter.test(exponent);
+	await nextTurn();
+	adapter.check(2_203);
+	await nextTurn();
+	expect([engine.waiting, checkEngine.running]).toEqual([[2_203], [2_203]]);
+});

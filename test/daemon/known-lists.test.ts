@@ -56,6 +56,7 @@ function openLists(
 		config: { "data-dir": dataDir, from, to: 20_050 },
 		key,
 		hasRoom,
+		checkpoint: () => () => true,
 		unpublishedRecords: () => 0,
 		isResolved,
 		feed,

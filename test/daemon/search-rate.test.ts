@@ -23,3 +23,10 @@ it("the rate of the network is calculated from recent results of trusted keys", 
 	expect(rate.othersRate(now, isTrusted)).toEqual({ tests: 1, squarings: 100 });
 	expect(rate.othersRate(now + 10 * MINUTE_MS, isTrusted)).toEqual({ tests: 0, squarings: 0 });
 });
+
+it("the rate of a peer whose clock is an hour ahead is still right", () => {
+	const rate = new SearchRate();
+	for (let now = 0; now < 60 * MINUTE_MS; now += 5_000)
+		rate.addBatch(now, { key: "ann", at: now + 60 * MINUTE_MS, tests: 5, squarings: 5 });
+	expect(rate.othersRate(60 * MINUTE_MS, () => true).tests).toBe(1);
+});

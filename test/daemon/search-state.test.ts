@@ -7,6 +7,7 @@ import { stripBounds, stripState } from "../../src/daemon/reports/strip.ts";
 import { Knowledge } from "../../src/search/knowledge/knowledge.ts";
 import type { SimulatedDaemon } from "../simulation/simulated-daemon.ts";
 import { SharedNetwork } from "../simulation/shared-network.ts";
+import { ScriptedNode, SECOND } from "../node/scripted-node.ts";
 
 const SEED = 7;
 const RANGE = { from: 20_000, to: 24_000 };
@@ -169,4 +170,23 @@ it("a column contains the results and the leases of its exponents", () => {
 	]);
 	expect(strip).toMatchObject({ primes: [1, 0], tested: [0, 1], holders: [[0], [0, 1]] });
 	expect(strip.open.every((open) => open > 20)).toBe(true);
+});
+
+function frontierOf({ core, key, now }: ScriptedNode, from: number, to: number | null) {
+	const rest = { searchRate: new SearchRate(), lists: { counts: null }, workDone: () => ({ tests: 0, squarings: 0 }) };
+	return createSearchReport({ core, key, from, to, now: () => now, ...rest })().frontier;
+}
+
+it("the frontier of a search alone passes the composites that it has tested", () => {
+	const node = new ScriptedNode({ search: "alone" });
+	node.pass(SECOND);
+	const tested = Array.from({ length: 50 }, () => node.finish());
+	expect(frontierOf(node, 300_000, null)).toBeGreaterThan(tested.at(-1)!);
+});
+
+it("the frontier of a search alone stays in its range while it pauses", () => {
+	const node = new ScriptedNode({ search: "alone", from: 10_000, to: 20_000, secondsPerTest: 100 });
+	node.connect().send("PRIME", 216_091);
+	node.feed({ type: "sleep" });
+	expect(frontierOf(node, 10_000, 20_000)).toBe(10_000);
 });

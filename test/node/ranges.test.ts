@@ -59,3 +59,14 @@ it("a begun test in the range continues from its start if its save is gone", () 
 	node.pass(0);
 	expect(node.tests).toEqual(tests);
 });
+
+it.for(["Sleep", "a failure"])("a search alone does not repeat a finished test after %s", (cause) => {
+	const node = new ScriptedNode({ search: "alone", workers: 2, testsAtOnce: 40, secondsPerTest: 100_000 });
+	node.pass(SECOND);
+	const finished = node.finish(node.tests[1]);
+	if (cause === "Sleep") for (const type of ["sleep", "wake-up"] as const) node.feed({ type });
+	else node.fail();
+	node.pass(3 * SECOND);
+	expect(node.tests.length).toBeGreaterThan(0);
+	expect(node.tests).not.toContain(finished);
+});

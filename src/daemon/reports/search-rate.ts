@@ -37,7 +37,7 @@ export class SearchRate {
 	 * speed.
 	 */
 	addBatch(now: number, batch: BatchWork): void {
-		if (now - batch.at <= MAX_OTHERS_WINDOW_MS) this.#batches.push(batch);
+		if (now - batch.at <= MAX_OTHERS_WINDOW_MS) this.#batches.push({ ...batch, at: Math.min(now, batch.at) });
 		if (this.#batches.length > MAX_BATCHES) this.#batches.splice(0, MAX_BATCHES / 2);
 	}
 

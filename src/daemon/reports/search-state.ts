@@ -71,9 +71,11 @@ function computeState(now: number, options: SearchReportOptions): SearchState {
 }
 
 /** A node that searches alone has no leases, and lists no key except its own. */
-function soloState({ core, from, key }: SearchReportOptions): Partial<SearchState> {
+function soloState({ core, from, to, key }: SearchReportOptions): Partial<SearchState> {
 	const { searchedAbove, largest } = core.status();
-	const searchedUpTo = Math.max(searchedAbove ?? largest.exponent, from - 1);
+	// Without an upper bound, the next search begins above the largest prime.
+	const nextStart = searchedAbove === null && to === null ? largest.exponent : from - 1;
+	const searchedUpTo = Math.max(core.passedUpTo ?? 0, nextStart);
 	const standing = [{ key: shortKey(key), pages: 0, records: 0, state: "own" } as const];
 	return { mode: "alone", frontier: core.isDone ? null : searchedUpTo + 1, standing };
 }

@@ -68,8 +68,9 @@ export class KnownStore {
 	 */
 	constructor(dataDir: string) {
 		this.#path = pathIn(dataDir);
+		let opened: DatabaseSync | undefined;
 		try {
-			this.#database = openSqlite(this.#path, { timeout: BUSY_TIMEOUT_MS });
+			this.#database = opened = openSqlite(this.#path, { timeout: BUSY_TIMEOUT_MS });
 			this.#database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
 			const [version] = query<[number]>(this.#database, "PRAGMA user_version")[0]!;
 			if (version > VERSION)
@@ -78,6 +79,7 @@ export class KnownStore {
 			this.#inode = inodeOf(this.#path);
 			this.#reported = this.#database.prepare("SELECT bits, b1, b2, ll, prp FROM known WHERE exponent = ?");
 		} catch (error) {
+			opened?.close();
 			throw toStorageError(error, this.#path);
 		}
 	}
