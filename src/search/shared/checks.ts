@@ -22,12 +22,13 @@ import type { PartDependencies } from "./part-dependencies.ts";
 import type { CheckReason, QueuedCheck } from "./stored-agenda.ts";
 import type { Trust } from "./trust.ts";
 
-interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "random" | "secondsPerTest"> {
+interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "options" | "random" | "secondsPerTest"> {
 	/** The share of the results of trusted keys that all nodes together check. */
 	readonly doubleCheck: number;
 	readonly trust: Pick<Trust, "confirmed" | "confirmedExponents" | "isUntrusted">;
 	/** The exponent at which the search is working, or the end of its range. */
 	readonly frontier: () => number;
+	readonly isRangeResolved: () => boolean;
 	readonly isTestedHere: (exponent: number) => boolean;
 }
 
@@ -78,7 +79,7 @@ export class Checks {
 	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
 	/** The key whose results are in the queue "untrusted". */
 	keyUnderCheck: number | null = null;
-	/** How many of the tests that were started last are double checks. */
+	/** How many double checks were started since the last test of this node's own blocks. */
 	doubleChecksInARow = 0;
 
 	constructor(dependencies: Dependencies) {
@@ -298,12 +299,14 @@ export class Checks {
 	}
 
 	/**
-	 * A check that exposes a false result, or that lies far above the search, costs the untrusted key
-	 * nothing. So the next round waits as if each of its checks were rate-limited.
+	 * A check that exposes a false result, or that only delays this node's search, may cost the
+	 * untrusted key nothing. So the next round waits as if each of its checks were rate-limited.
 	 */
 	onUntrustedChecked(now: number, exponent: number, { isConfirmed }: { readonly isConfirmed: boolean }): void {
-		const { frontier, secondsPerTest } = this.#dependencies;
-		if (isConfirmed && exponent <= MAX_CHECK_FRONTIER_RATIO * frontier()) return;
+		const { frontier, isRangeResolved, options, secondsPerTest } = this.#dependencies;
+		const isInRange = exponent >= options.from && exponent <= (options.to ?? exponent);
+		const isNear = exponent <= MAX_CHECK_FRONTIER_RATIO * frontier();
+		if (isConfirmed && isNear && (isInRange || isRangeResolved())) return;
 		const pauseMs = PAUSE_FACTOR * CONFIRMATIONS_FOR_TRUST * secondsPerTest(exponent) * 1_000;
 		this.#nextRoundAt = Math.max(this.#nextRoundAt ?? now, now + pauseMs);
 	}

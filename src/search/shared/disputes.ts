@@ -7,7 +7,9 @@
 import { weight } from "../blocks.ts";
 import type { DisputeKind } from "../knowledge/evaluation.ts";
 import type { Knowledge } from "../knowledge/knowledge.ts";
+import type { KnownRecord } from "../knowledge/table.ts";
 import { EVICTION_FRACTION, isLongTest, LEASE_PROPAGATION_MS } from "../limits.ts";
+import { isResidueOfPrime } from "../record.ts";
 import type { Checks } from "./checks.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import type { Dispute } from "./stored-agenda.ts";
@@ -101,6 +103,29 @@ export class Disputes {
 			checks.add(exponent, "dispute");
 			isBlocked ||= this.isRateLimited(exponent);
 		}
+	}
+
+	/**
+	 * Whether the search must not take the exponent as ordinary work, because a long test of it would
+	 * duplicate the responsible node's check. Two nodes that have nobody else both test again.
+	 */
+	isLeftToCheck(exponent: number): boolean {
+		const { knowledge, secondsPerTest, trust } = this.#dependencies;
+		if (this.kindOf(exponent) !== "two-trusted" || !isLongTest(exponent, secondsPerTest(exponent))) return false;
+		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
+		return [OWN, ...trust.trustedKeys].some((key) => !involved.has(key));
+	}
+
+	/** Whether a majority has overruled a trusted key's prime, and this node has yet to test it. */
+	hasOverruledPrime(from: number, to: number | null): boolean {
+		const { knowledge, trust } = this.#dependencies;
+		const isTrustedClaim = ({ key, kind, res64 }: KnownRecord): boolean =>
+			trust.isTrusted(key) && isResidueOfPrime(kind, res64);
+		for (const [exponent, { kind }] of this.#byExponent) {
+			const isInRange = exponent >= from && exponent <= (to ?? exponent);
+			if (kind === "many-trusted" && isInRange && knowledge.records(exponent).some(isTrustedClaim)) return true;
+		}
+		return false;
 	}
 
 	onTestStarted(now: number, exponent: number): void {

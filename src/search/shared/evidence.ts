@@ -67,6 +67,7 @@ export class Evidence {
 			trust: this.trust,
 			doubleCheck,
 			frontier: () => this.knowledge.unlistedFrontier ?? to ?? Number.POSITIVE_INFINITY,
+			isRangeResolved: () => this.knowledge.frontier === null,
 			isTestedHere: (exponent) => this.isTestedHere(exponent),
 		});
 		const { checks, knowledge, trust } = this;

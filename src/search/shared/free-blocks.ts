@@ -68,7 +68,7 @@ export class FreeBlocks {
 
 	/** Returns the lowest blocks that this node may take, at most `limit`. */
 	find(now: number, limit: number): FreeBlock[] {
-		const { begun, evidence, options, own, reservations } = this.#dependencies;
+		const { evidence, options, own, reservations } = this.#dependencies;
 		const { knowledge, trust } = evidence;
 		const begunByOthers = reservations.blocksOfOthers(now);
 		const visited = new Set<number>();
@@ -96,7 +96,7 @@ export class FreeBlocks {
 			blocks = knowledge.openBlocks(
 				limit,
 				isTakenInEndgame,
-				(exponent) => this.#isPostponedInEndgame(now, exponent) || begun.isPaused(now, exponent),
+				(exponent) => this.#isPostponedInEndgame(now, exponent) || this.#mustWait(now, exponent),
 			);
 		}
 		// Forget the blocks that are finished or outside of the window.
@@ -110,14 +110,19 @@ export class FreeBlocks {
 	}
 
 	/**
-	 * Whether an untrusted key has tested the exponent, an imported list calls it composite, or its
-	 * test keeps failing.
+	 * Whether an untrusted key has tested the exponent, an imported list calls it composite, its
+	 * test keeps failing, or a check will decide it.
 	 */
 	isLeftForLater(now: number, exponent: number): boolean {
-		const { begun, evidence, isListedComposite } = this.#dependencies;
+		const { evidence, isListedComposite } = this.#dependencies;
 		return (
-			isListedComposite?.(exponent) === true || evidence.postponed.has(now, exponent) || begun.isPaused(now, exponent)
+			isListedComposite?.(exponent) === true || evidence.postponed.has(now, exponent) || this.#mustWait(now, exponent)
 		);
+	}
+
+	#mustWait(now: number, exponent: number): boolean {
+		const { begun, evidence } = this.#dependencies;
+		return begun.isPaused(now, exponent) || evidence.disputes.isLeftToCheck(exponent);
 	}
 
 	/**

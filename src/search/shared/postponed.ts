@@ -82,6 +82,12 @@ export class Postponed {
 		return this.has(now + POSTPONE_MS - ENDGAME_POSTPONE_MS, exponent);
 	}
 
+	/** Unlike after delete(), no key can postpone the exponent again. */
+	end(exponent: number): void {
+		const postponed = this.#byExponent.get(exponent);
+		if (postponed !== undefined) postponed.until = Number.NEGATIVE_INFINITY;
+	}
+
 	delete(exponent: number): void {
 		this.#byExponent.delete(exponent);
 		if (this.#long.delete(exponent)) this.#lowestLong = null;
@@ -97,9 +103,6 @@ export class Postponed {
 	 */
 	cancel(key: number, exponents: Iterable<number>): void {
 		this.#countByKey.delete(key);
-		for (const exponent of exponents) {
-			const postponed = this.#byExponent.get(exponent);
-			if (postponed?.key === key) postponed.until = Number.NEGATIVE_INFINITY;
-		}
+		for (const exponent of exponents) if (this.#byExponent.get(exponent)?.key === key) this.end(exponent);
 	}
 }

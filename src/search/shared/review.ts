@@ -75,7 +75,10 @@ export class Review {
 	}
 
 	onResolved(exponent: number): void {
-		this.#evidence.postponed.delete(exponent);
+		const { knowledge, postponed } = this.#evidence;
+		// A new key can publish a factor and then get itself rejected, which opens the exponent again.
+		if (knowledge.state(exponent) === "factored") postponed.end(exponent);
+		else postponed.delete(exponent);
 		this.consequences.resolved.push(exponent);
 	}
 

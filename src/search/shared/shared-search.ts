@@ -159,7 +159,10 @@ export class SharedSearch {
 		});
 		this.#termination = new Termination({
 			...common,
-			isRangeResolved: () => this.small.isDone && this.evidence.knowledge.frontier === null,
+			isRangeResolved: () =>
+				this.small.isDone &&
+				evidence.knowledge.frontier === null &&
+				(options.workers === 0 || !evidence.disputes.hasOverruledPrime(from, to)),
 			// After a restart the second run continues only when the search starts.
 			isConfirmingPrime: () =>
 				this.scheduler.begun.isConfirmingPrime &&
@@ -427,8 +430,9 @@ export class SharedSearch {
 			this.#nextCheck(now, { skipsDoubleChecks: isOwnTurn }) ??
 			this.#nextOwnTest(now) ??
 			(isOwnTurn ? this.#nextCheck(now, { skipsDoubleChecks: false }) : undefined);
-		if (test !== undefined)
-			checks.doubleChecksInARow = test.reason === "double-check" ? checks.doubleChecksInARow + 1 : 0;
+		// Anybody can provoke another kind of check, so that does not end the row.
+		if (test?.reason === "own-block") checks.doubleChecksInARow = 0;
+		else if (test?.reason === "double-check" && !isOwnTurn) checks.doubleChecksInARow++;
 		return test;
 	}
 
@@ -498,7 +502,7 @@ export class SharedSearch {
 		this.scheduler.own.onResolved(now, exponent);
 		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason);
 		this.#apply(now, consequences);
-		if (outcome.kind === "factor") return;
+		if (outcome.kind === "factor" || this.mistakes.isFound) return;
 		if (outcome.proof !== undefined && consequences.newResults > 0)
 			this.proofs.addOwnProof(now, exponent, outcome.proof);
 		if (outcome.isUnconfirmed !== true) return;

@@ -328,3 +328,45 @@ it("a key without results does not stay new by leasing a low block too", () => {
 	node.pass(SECOND);
 	expect(node.tests[0]).toBeLessThan(OPEN[14]!);
 });
+
+it("new keys with true residues below the range leave the search three quarters of its speed", () => {
+	const node = new ScriptedNode({ from: 400_000, secondsPerTest: 20 });
+	for (let index = 0; index < 60; index += 3)
+		node.author(`new ${index}`).publish(...OPEN.slice(index, index + 3).map((p) => ll(p)));
+	let own = 0;
+	for (let turn = 0; turn < 60; turn++) {
+		node.pass(20 * SECOND);
+		own += Number(node.finish() >= 400_000);
+	}
+	expect(own / 60).toBeGreaterThanOrEqual(0.75);
+});
+
+it("a factor of a key that is rejected at once does not let new keys postpone an exponent again", () => {
+	const p = FACTORABLE[0]!;
+	const node = new ScriptedNode({ from: p, to: p, secondsPerTest: 50, searches: false });
+	for (let round = 0; round < 6; round++) {
+		const [reset, postponer] = [node.author(`reset ${round}`), node.author(`postponer ${round}`)];
+		reset.sign([factor(p), LIE]);
+		postponer.sign([ll(p, WRONG), ll(10_000), ll(10_002)]);
+		node.carrier.have({ heads: [reset.head, postponer.head] });
+		node.pass(SECOND);
+		node.search();
+		node.pass(5 * MINUTE);
+	}
+	expect(node.tests).toEqual([p]);
+});
+
+it("a node runs its own test after four double checks, even if a stranger provokes tiny checks between them", () => {
+	const node = new ScriptedNode({ from: 400_000, doubleCheck: 1, secondsPerTest: (p) => (p < 10_000 ? 0.01 : 20) });
+	node.pass(SECOND);
+	node.trusted("ann").publish(...OPEN.slice(0, 40).map((p) => ll(p)));
+	node.finish();
+	const tested = openFrom(6_000, 20).map((bait) => {
+		node.author(`new ${bait}`).publish(ll(bait, PRIME_RESIDUE));
+		node.pass(20 * SECOND);
+		const exponent = node.finish();
+		while (node.tests[0]! < 10_000) node.finish();
+		return exponent;
+	});
+	expect(tested.filter((exponent) => exponent >= 400_000).length).toBeGreaterThanOrEqual(3);
+});

@@ -251,8 +251,8 @@ describe("a dispute with an untrusted key", () => {
 	});
 });
 
-it("a long test ends when the rejection of a key resolves its disputed exponent", () => {
-	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
+it("a test ends when the rejection of a key resolves its disputed exponent", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 50, searches: false });
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	// One of these is responsible for the dispute, so this node runs no check.
 	for (const other of times(8, (index) => node.trusted(`other ${index}`))) other.lease([OPEN[50]!], 3_600);

@@ -87,7 +87,7 @@ it("the double check of a rejected key does not start while another key has rese
 });
 
 it("a nearly finished test of a disputed exponent is kept if the node still has to decide the dispute", () => {
-	const node = new ScriptedNode({ from: A, to: B, ...MONTH, searches: false });
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 50, searches: false });
 	const [ann, eve, dan] = ["ann", "eve", "dan"].map((name) => node.trusted(name));
 	node.trusted(BEFORE).lease([400_000], 3_600);
 	ann!.publish(ll(A));
@@ -217,4 +217,29 @@ it("a dispute whose test keeps failing does not hold up the other disputes", () 
 		node.jump(MINUTE);
 	}
 	expect(node.tests).toContain(B);
+});
+
+it("a node does not repeat its own long test of a dispute that another node has to decide", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: (p) => (p < 10_000 ? 1 : DAY / SECOND) });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	node.pass(SECOND);
+	node.finish(A);
+	node.pass(10 * SECOND);
+	bob.lease([400_000], 3_600);
+	ann.publish(ll(A, WRONG));
+	node.pass(2 * SECOND);
+	bob.publish([A, "A", 0]);
+	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([]);
+});
+
+it("a disputed exponent whose proof is being checked is not tested as well", () => {
+	const node = new ScriptedNode({ from: A, to: A, searches: false, secondsPerTest: (p) => (p < 10_000 ? 1 : 3_600) });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	node.carrier.serveProofs([A]);
+	ann.publish(prp(A), proof(A));
+	bob.publish(prp(A, WRONG));
+	node.search();
+	node.pass(MINUTE);
+	expect([node.of("check-proof").length, node.tests]).toEqual([1, []]);
 });

@@ -2,7 +2,8 @@
 import { expect, it } from "vitest";
 import type { SavedTest } from "../../../src/search/shared/events.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, OPEN, openFrom, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
+import { LIE, ll, OPEN, openFrom, PRIME_RESIDUE, prp, WRONG } from "../../node/scripted-peers.ts";
+import { prpResidueOf } from "../../simulation/residues.ts";
 
 const MONTH_SECONDS = (30 * DAY) / SECOND;
 
@@ -210,4 +211,19 @@ it("two failing exponents do not keep the rest of their block from being tested"
 		else if (node.tests.length > 0 && node.finish()) finished++;
 	}
 	expect(finished).toBeGreaterThan(0);
+});
+
+it("a prime with a proof that a node computes while it finds its own mistake is announced", () => {
+	const node = new ScriptedNode({ from: 216_091, to: 216_091, secondsPerTest: 96 });
+	node.pass(0);
+	const ann = node.trusted("ann");
+	node.finish(216_091, { kind: "PRP", res64: WRONG });
+	node.pass(10 * SECOND);
+	ann.publish(prp(216_091, "00000000BADC0FFE"));
+	node.pass(5 * SECOND);
+	node.finish(216_091, { kind: "PRP", res64: prpResidueOf(216_091), isUnconfirmed: true });
+	expect(node.core.needsNewKey).toBe(true);
+	node.restart();
+	while (node.msUntil(() => node.tests.length > 0, 10 * MINUTE) < Infinity) node.finish();
+	expect(node.events("prime-found")).toMatchObject([{ exponent: 216_091 }]);
 });

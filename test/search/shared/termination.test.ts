@@ -187,3 +187,23 @@ it("a node whose journal has forked does not exit before it has a new key", () =
 	node.pass(2 * MINUTE);
 	expect([node.core.needsNewKey, node.core.isDone]).toEqual([true, false]);
 });
+
+it("a node does not leave while it tests a trusted key's prime that a majority has overruled", () => {
+	const node = new ScriptedNode({
+		from: 216_091,
+		to: 216_091,
+		searches: false,
+		secondsPerTest: (p) => (p < 10_000 ? 1 : 3_600),
+	});
+	const [ann, bob, cy] = [node.trusted("ann"), node.trusted("bob"), node.trusted("cy")];
+	ann.publish(ll(216_091, PRIME_RESIDUE));
+	bob.publish(ll(216_091, WRONG));
+	node.search();
+	node.pass(5 * SECOND);
+	expect(node.tests).toEqual([216_091]);
+	cy.publish(ll(216_091, WRONG));
+	node.pass(2 * MINUTE);
+	expect([node.tests, node.core.isDone]).toEqual([[216_091], false]);
+	while (node.msUntil(() => node.core.isDone || node.tests.length > 0) < Infinity && !node.core.isDone) node.finish();
+	expect([node.core.isDone, node.author("cy").trust]).toEqual([true, "rejected"]);
+});
