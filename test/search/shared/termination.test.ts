@@ -204,6 +204,9 @@ it("a node does not leave while it tests a trusted key's prime that a majority h
 	cy.publish(ll(216_091, WRONG));
 	node.pass(2 * MINUTE);
 	expect([node.tests, node.core.isDone]).toEqual([[216_091], false]);
-	while (node.msUntil(() => node.core.isDone || node.tests.length > 0) < Infinity && !node.core.isDone) node.finish();
+	node.finish();
+	node.pass(2 * MINUTE);
+	if (node.tests.length > 0) node.finish();
+	node.pass(2 * MINUTE);
 	expect([node.core.isDone, node.author("cy").trust]).toEqual([true, "rejected"]);
 });
