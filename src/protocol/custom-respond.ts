@@ -32,7 +32,8 @@ export interface CustomRespondDependencies
 	/** The same object for all calls at this node. */
 	readonly memory: State["memory"];
 	readonly base: BaseNode;
-	readonly withoutDoubtfulSignature: (message: Message) => Message;
+	/** Not needed where no message is signed. */
+	readonly withoutDoubtfulSignature?: (message: Message) => Message;
 	/** Passes an input to the base protocol, and performs its outputs. */
 	readonly toBase: (input: Input) => void;
 	/** Performs an output as if the base protocol had requested it. */
@@ -108,7 +109,7 @@ function send(
 	to: readonly number[],
 	message: Message,
 	received: Message | null,
-	{ id, base, perform, withoutDoubtfulSignature }: CustomRespondDependencies,
+	{ id, base, perform, withoutDoubtfulSignature = (each) => each }: CustomRespondDependencies,
 ): void {
 	const isCopy = message.msg_originator === received?.msg_originator && message.msg_id === received.msg_id;
 	const isNew = message.msg_originator === id && !isCopy;

@@ -181,7 +181,7 @@ it("the frontier of a search alone passes the composites that it has tested", ()
 	const node = new ScriptedNode({ search: "alone" });
 	node.pass(SECOND);
 	const tested = Array.from({ length: 50 }, () => node.finish());
-	expect(frontierOf(node, 300_000, null)).toBeGreaterThan(tested.at(-1)!);
+	expect(frontierOf(node, 300_000, null)).toBeGreaterThan(tested.at(-1));
 });
 
 it("the frontier of a search alone stays in its range while it pauses", () => {

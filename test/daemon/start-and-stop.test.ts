@@ -44,7 +44,8 @@ it("a peer that connects while the HTTP server opens is greeted with the stored 
 	const ping = (msg_id: number) =>
 		`${JSON.stringify({ msg_type: "PING", msg_id, msg_forwarder: 7, msg_originator: 7, ttl: 0, data: null })}\n`;
 	socket.write(ping(1));
-	await using _node = await starting;
+	const node = await starting;
+	onTestFinished(() => node.stop());
 	socket.write(ping(2));
 	await expect.poll(() => received.match(/PONG/g)?.length).toBe(2);
 	socket.destroy();
