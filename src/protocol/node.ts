@@ -6,11 +6,11 @@
 //   keys.ts      on the way in: has the signature of a PRIME verified
 //   base/        the base protocol: the peer list, gossip, the largest prime and its finder
 //   claims.ts    on the way out: queues the "claims" that the base protocol wants checked, which are primes that peers announced
+//   finds.ts     on the way in: hands it the primes of the search
 //   outbox.ts    on the way out: sends each peer what it understands, and introduces peers to each other
 //
 // The messages by which nodes share the search (HAVE, LEASE and others) bypass the base protocol,
 // and leave as "shared-message" outputs for src/search.
-import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { SHARED_VERSION, versionOf } from "../search/payloads.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
 import { type Input as BaseInput, NO_OUTPUTS, type Output as BaseOutput, type Verdict } from "./base/events.ts";
@@ -19,17 +19,10 @@ import { BaseNode } from "./base/node.ts";
 import type { Routine } from "./base/routines.ts";
 import { Claims } from "./claims.ts";
 import { type CustomRespondDependencies, isReplaced, runCustomRespond, runCustomRoutine } from "./custom-respond.ts";
-import {
-	event,
-	type NodeDependencies,
-	type NodeInput,
-	type NodeOptions,
-	type NodeOutput,
-	type RestoredNode,
-} from "./events.ts";
+import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput } from "./events.ts";
+import { Finds } from "./finds.ts";
 import { Keys } from "./keys.ts";
 import { KEY_PROOF_WAIT_MS, MAX_HELD_MESSAGES, TEST_BROADCAST_RATE } from "./limits.ts";
-import { idOfKey } from "./links/key-proof.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { Links, peersAssumedAlive } from "./links/links.ts";
 import { type AnyMessage, isSharedType, isSigned, type PrimeMessage } from "./messages/kinds.ts";
@@ -44,6 +37,7 @@ export class Node {
 	readonly #dependencies: NodeDependencies;
 	readonly #keys: Keys;
 	readonly #outbox: Outbox;
+	readonly #finds: Finds;
 	/**
 	 * The base protocol knows peers but not links. While it handles a message, this is the link that
 	 * gets the replies and any penalty.
@@ -78,6 +72,8 @@ export class Node {
 			emit,
 		});
 		this.#outbox = new Outbox(options, { base: this.base, links: this.links, emit });
+		const parts = { base: this.base, claims: this.claims, keys: this.#keys, outbox: this.#outbox };
+		this.#finds = new Finds(options, { ...dependencies, ...parts, toBase: this.#toBase.bind(this), emit });
 	}
 
 	handle(now: number, input: NodeInput): NodeOutput[] {
@@ -100,10 +96,7 @@ export class Node {
 		const { awake } = this.base;
 		switch (input.type) {
 			case "start":
-				for (const prime of input.restored.primes) this.#restorePrime(prime);
-				// A stored prime may come from a run with another range, so it does not show that this
-				// range was tested up to it.
-				if (this.#hasRange) this.base.primes.testedUpTo = 2;
+				this.#finds.restore(input.restored.primes);
 				this.#toBase(now, { type: "start" });
 				return this.links.start(now, input.restored.peers);
 			case "timer":
@@ -129,10 +122,10 @@ export class Node {
 			case "verified":
 				if (!awake) return void this.#postponed.push(input);
 				if (input.type === "verified") return this.#onSignatureVerified(now, input.id, input.isValid);
-				return this.#onFound(now, input.exponent, input.isOutOfOrder ?? false);
+				return this.#finds.onFound(now, input.exponent, input.isOutOfOrder ?? false);
 			case "confirmed":
 				// This sends nothing, so it need not wait until the node is awake.
-				return this.#onConfirmed(now, input.exponent, input.claimant);
+				return this.#finds.onConfirmed(now, input.exponent, input.claimant);
 			case "search-ended":
 			case "sleep":
 				return this.#toBase(now, input);
@@ -423,7 +416,7 @@ export class Node {
 		}
 	}
 
-	// Claims and finds
+	// Claims
 
 	/**
 	 * Passes the verdict to the base protocol. A false claim is penalised only if it came directly
@@ -454,91 +447,7 @@ export class Node {
 		}
 	}
 
-	/**
-	 * The search has found a prime. If a peer had announced it, this confirms that claim. Otherwise
-	 * this node is the finder, and announces it.
-	 */
-	#onFound(now: number, exponent: number, isOutOfOrder: boolean): void {
-		const { primes, peers } = this.base;
-		const { primeTtl, timing } = this.#options;
-		// Anybody can claim every exponent that is too large for a quick test. Such a claim takes
-		// nothing from the finder until the two announcements are compared.
-		if (this.claims.isUnverified(exponent)) this.claims.decide(exponent);
-		const claim = this.#takeClaim(exponent);
-		if (claim === undefined && !isOutOfOrder)
-			return this.claims.knowsPrimeAbove(exponent)
-				? this.#onOvertaken(now, exponent)
-				: this.#toBase(now, { type: "found", exponent });
-		if (claim === undefined && this.#isBelowOutsidePrime(exponent))
-			return this.#toBase(now, {
-				type: "verdict",
-				claim: this.base.createPrime(/* ttl */ 0, exponent),
-				verdict: "prime",
-			});
-		// The base protocol expects only finds of the next prime that nobody has announced. For any
-		// other find, do what it would do: pause the search, accept the prime, and announce it if it is
-		// new.
-		if (!primes.isVerified(exponent) && timing.generateEveryMs > 0) this.#toBase(now, { type: "search-ended" });
-		const message = claim ?? this.base.createPrime(primeTtl, exponent);
-		this.#toBase(now, { type: "verdict", claim: message, verdict: "prime" });
-		if (claim === undefined) this.#outbox.send(now, peers.linked(), message);
-	}
-
-	/**
-	 * The base protocol announces only primes above the largest one. A smaller one is still logged
-	 * and stored if it took real work, or lies in a range that the user chose.
-	 */
-	#onOvertaken(now: number, exponent: number): void {
-		const { isSearching, testedUpTo } = this.base.primes;
-		const isWorthKeeping = this.#hasRange || exponent >= MIN_SHARED_EXPONENT;
-		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping)
-			return this.#toBase(now, { type: "overtaken", exponent });
-		this.#toBase(now, { type: "verdict", claim: this.base.createPrime(/* ttl */ 0, exponent), verdict: "prime" });
-	}
-
-	/**
-	 * The shared search finds neighbouring primes in any order, and announces each for its credit.
-	 * But a quick find is not announced below a prime from outside that search: one that is unsigned,
-	 * or too large to test.
-	 */
-	#isBelowOutsidePrime(exponent: number): boolean {
-		const { primes } = this.base;
-		const { exponent: largest, message } = primes.largest;
-		if (largest <= exponent || this.#dependencies.secondsPerCheck(exponent) === 0) return false;
-		return !primes.isTested(largest) || message === null || !(isSigned(message) || isSubstitute(message));
-	}
-
-	get #hasRange(): boolean {
-		return typeof this.#options.searchesUpTo === "number";
-	}
-
-	/**
-	 * Returns the PRIME that announced this exponent, if any, and removes it from the queue of
-	 * claims.
-	 */
-	#takeClaim(exponent: number): PrimeMessage | undefined {
-		return this.claims.decide(exponent)?.message ?? this.base.primes.creditedMessage(exponent);
-	}
-
-	/**
-	 * The shared search has confirmed a prime that another node published in its results. There may
-	 * be no PRIME message that names the finder.
-	 */
-	#onConfirmed(now: number, exponent: number, claimant: string | undefined): void {
-		const claim = this.#takeClaim(exponent);
-		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
-		// The PRIME may never come, but this is now the largest prime. Any real PRIME takes precedence
-		// over the substitute, which is unsigned and has a high id.
-		if (claimant !== undefined && !this.claims.knowsPrimeAbove(exponent))
-			return this.#toBase(now, {
-				type: "verdict",
-				claim: substitutePrime(exponent, idOfKey(claimant)),
-				verdict: "prime",
-			});
-		this.base.primes.markVerified(exponent, /* isTested */ true);
-		this.base.primes.reported.add(exponent);
-		this.#emit(event("prime-confirmed", { exponent, finder: null }));
-	}
+	// Commands of the user
 
 	/**
 	 * Starts a test broadcast with 2^2 - 1, which every node knows from the start, so that it changes
@@ -550,23 +459,6 @@ export class Node {
 		const message = this.base.createPrime(ttl, 2);
 		this.#emit(event("rumour-started", { msg_id: message.msg_id, ttl }));
 		this.#outbox.send(now, this.base.peers.linked(), message);
-	}
-
-	/**
-	 * Restores a prime that was accepted before a restart, by replaying its verdict. If its PRIME was
-	 * not stored, or is damaged, a substitute names the finder.
-	 */
-	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
-		// Until the journals are loaded, any signed PRIME with a lower id takes the credit.
-		if (this.#options.key !== null && message?.data === exponent && isSigned(message))
-			this.#keys.rememberSigned(message, exponent);
-		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the
-		// find as long past.
-		this.base.handle(-Infinity, {
-			type: "verdict",
-			claim: message?.data === exponent ? message : substitutePrime(exponent, finder),
-			verdict: isTested ? "prime" : "known",
-		});
 	}
 
 	/**
@@ -583,16 +475,4 @@ export class Node {
 		this.#outbox.reset();
 		this.links.start(now, []);
 	}
-}
-
-/**
- * Stands in for a PRIME that this node does not have. The exponent serves as the msg_id, so that
- * all nodes make the same message.
- */
-function substitutePrime(exponent: number, finder: number): PrimeMessage {
-	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent };
-}
-
-function isSubstitute({ msg_id, data }: PrimeMessage): boolean {
-	return msg_id === data;
 }

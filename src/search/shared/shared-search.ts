@@ -34,14 +34,13 @@ import {
 } from "./events.ts";
 import { Evidence } from "./evidence.ts";
 import { Finders } from "./finders.ts";
-import { kindToCheck } from "./kind-to-check.ts";
 import { Mistakes } from "./mistakes.ts";
+import { nextTest } from "./next-test.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
 import { Proofs } from "./proofs.ts";
 import { RunningTests } from "./running-tests.ts";
 import { Scheduler } from "./scheduler.ts";
 import { StartUp } from "./start-up.ts";
-import type { QueuedCheck, Test } from "./stored-agenda.ts";
 import { Termination } from "./termination.ts";
 import { OWN } from "./trust.ts";
 
@@ -54,10 +53,6 @@ const TICK_INTERVAL_MS = 1_000;
 const MAX_TIMER_GAP_MS = 10_000;
 /** Lets deadlines that are close together share one timer. */
 const MIN_TIMER_INTERVAL_MS = 250;
-/**
- * Faster nodes can supply double checks without end, which must not stop this node's own search.
- */
-const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 /** The room that imported factors leave in the quota of an untrusted journal. */
 const BYTES_FOR_RESIDUES = 2 * 1_048_576;
 
@@ -405,10 +400,10 @@ export class SharedSearch {
 		const { begun } = this.scheduler;
 		let hasLongTest = false;
 		this.tests.fill(() => {
-			const test = this.#nextTest(now);
+			const test = nextTest(now, this);
 			if (test === undefined) return undefined;
 			begun.onStarted(now, test);
-			hasLongTest ||= this.#isLong(test.exponent);
+			hasLongTest ||= this.isLong(test.exponent);
 			return test;
 		});
 		if (!hasLongTest) return;
@@ -416,57 +411,8 @@ export class SharedSearch {
 		this.#agenda.store(now, { isUrgent: false });
 	}
 
-	#isLong(exponent: number): boolean {
+	isLong(exponent: number): boolean {
 		return isLongTest(exponent, this.#secondsPerTest(exponent));
-	}
-
-	/** Begun tests come first, then checks of other keys' results, then this node's own blocks. */
-	#nextTest(now: number): Test | undefined {
-		const begun = this.scheduler.begun.next(now, this.isSearching);
-		if (begun !== undefined) return begun;
-		const { checks } = this.evidence;
-		const isOwnTurn = checks.doubleChecksInARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
-		const test =
-			this.#nextCheck(now, { skipsDoubleChecks: isOwnTurn }) ??
-			this.#nextOwnTest(now) ??
-			(isOwnTurn ? this.#nextCheck(now, { skipsDoubleChecks: false }) : undefined);
-		// Anybody can provoke another kind of check, so that does not end the row.
-		if (test?.reason === "own-block") checks.doubleChecksInARow = 0;
-		else if (test?.reason === "double-check" && !isOwnTurn) checks.doubleChecksInARow++;
-		return test;
-	}
-
-	#nextCheck(now: number, { skipsDoubleChecks }: { readonly skipsDoubleChecks: boolean }): Test | undefined {
-		const { evidence, proofs, scheduler, tests } = this;
-		// A running test of the exponent may still be cancelled, so the check stays queued.
-		const mustWait = ({ exponent, reason }: QueuedCheck): boolean =>
-			tests.has(exponent) ||
-			scheduler.begun.isPaused(now, exponent) ||
-			(reason === "dispute" && !evidence.disputes.isDue(now, exponent)) ||
-			(reason === "double-check" && (skipsDoubleChecks || scheduler.reservations.rivalsOf(now, exponent).length > 0));
-		for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
-			const { exponent, reason } = check;
-			// A double check waits for a free worker. If tests are long, somebody has usually checked the
-			// proof by then. A factor may have arrived, too.
-			const isFactored = evidence.knowledge.state(exponent) === "factored";
-			const isDone = isFactored ? this.#isLong(exponent) : reason === "double-check" && evidence.isProved(exponent);
-			if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
-			if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
-			return { exponent, reason, kind: kindToCheck(evidence, exponent, reason) };
-		}
-		return undefined;
-	}
-
-	#nextOwnTest(now: number): Test | undefined {
-		const { evidence, scheduler } = this;
-		const exponent = this.isSearching ? scheduler.next(now) : undefined;
-		if (exponent === undefined) return undefined;
-		// Only the disputed kind of test can decide a dispute.
-		return {
-			exponent,
-			reason: "own-block",
-			kind: evidence.knowledge.state(exponent) === "disputed" ? kindToCheck(evidence, exponent) : undefined,
-		};
 	}
 
 	#stopTests(now: number): void {

@@ -1,0 +1,161 @@
+// Hands the primes of the search to the base protocol: those that this node has found, those that
+// it has confirmed for another node, and those of earlier runs. The base protocol expects only the
+// next prime in order, but a search can find any prime, and one that a peer has already announced.
+import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
+import type { Input as BaseInput } from "./base/events.ts";
+import type { BaseNode } from "./base/node.ts";
+import type { Claims } from "./claims.ts";
+import { event, type NodeDependencies, type NodeOptions, type NodeOutput, type RestoredNode } from "./events.ts";
+import type { Keys } from "./keys.ts";
+import { idOfKey } from "./links/key-proof.ts";
+import { isSigned, type PrimeMessage } from "./messages/kinds.ts";
+import type { Outbox } from "./outbox.ts";
+
+interface Dependencies extends Pick<NodeDependencies, "secondsPerCheck"> {
+	readonly base: BaseNode;
+	readonly claims: Claims;
+	readonly keys: Keys;
+	readonly outbox: Outbox;
+	/** Passes an input to the base protocol, and performs its outputs. */
+	readonly toBase: (now: number, input: BaseInput) => void;
+	readonly emit: (output: NodeOutput) => void;
+}
+
+export class Finds {
+	readonly #options: NodeOptions;
+	readonly #dependencies: Dependencies;
+	readonly #base: BaseNode;
+	readonly #claims: Claims;
+	readonly #toBase: Dependencies["toBase"];
+
+	constructor(options: NodeOptions, dependencies: Dependencies) {
+		this.#options = options;
+		this.#dependencies = dependencies;
+		this.#base = dependencies.base;
+		this.#claims = dependencies.claims;
+		this.#toBase = dependencies.toBase;
+	}
+
+	/** Call this before the base protocol starts. */
+	restore(primes: RestoredNode["primes"]): void {
+		for (const prime of primes) this.#restorePrime(prime);
+		// A stored prime may come from a run with another range, so it does not show that this
+		// range was tested up to it.
+		if (this.#hasRange) this.#base.primes.testedUpTo = 2;
+	}
+
+	/**
+	 * The search has found a prime. If a peer had announced it, this confirms that claim. Otherwise
+	 * this node is the finder, and announces it.
+	 */
+	onFound(now: number, exponent: number, isOutOfOrder: boolean): void {
+		const { primes, peers } = this.#base;
+		const { primeTtl, timing } = this.#options;
+		// Anybody can claim every exponent that is too large for a quick test. Such a claim takes
+		// nothing from the finder until the two announcements are compared.
+		if (this.#claims.isUnverified(exponent)) this.#claims.decide(exponent);
+		const claim = this.#takeClaim(exponent);
+		if (claim === undefined && !isOutOfOrder)
+			return this.#claims.knowsPrimeAbove(exponent)
+				? this.#onOvertaken(now, exponent)
+				: this.#toBase(now, { type: "found", exponent });
+		if (claim === undefined && this.#isBelowOutsidePrime(exponent))
+			return this.#toBase(now, {
+				type: "verdict",
+				claim: this.#base.createPrime(/* ttl */ 0, exponent),
+				verdict: "prime",
+			});
+		// The base protocol expects only finds of the next prime that nobody has announced. For any
+		// other find, do what it would do: pause the search, accept the prime, and announce it if it is
+		// new.
+		if (!primes.isVerified(exponent) && timing.generateEveryMs > 0) this.#toBase(now, { type: "search-ended" });
+		const message = claim ?? this.#base.createPrime(primeTtl, exponent);
+		this.#toBase(now, { type: "verdict", claim: message, verdict: "prime" });
+		if (claim === undefined) this.#dependencies.outbox.send(now, peers.linked(), message);
+	}
+
+	/**
+	 * The base protocol announces only primes above the largest one. A smaller one is still logged
+	 * and stored if it took real work, or lies in a range that the user chose.
+	 */
+	#onOvertaken(now: number, exponent: number): void {
+		const { isSearching, testedUpTo } = this.#base.primes;
+		const isWorthKeeping = this.#hasRange || exponent >= MIN_SHARED_EXPONENT;
+		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping)
+			return this.#toBase(now, { type: "overtaken", exponent });
+		this.#toBase(now, { type: "verdict", claim: this.#base.createPrime(/* ttl */ 0, exponent), verdict: "prime" });
+	}
+
+	/**
+	 * The shared search finds neighbouring primes in any order, and announces each for its credit.
+	 * But a quick find is not announced below a prime from outside that search: one that is unsigned,
+	 * or too large to test.
+	 */
+	#isBelowOutsidePrime(exponent: number): boolean {
+		const { primes } = this.#base;
+		const { exponent: largest, message } = primes.largest;
+		if (largest <= exponent || this.#dependencies.secondsPerCheck(exponent) === 0) return false;
+		return !primes.isTested(largest) || message === null || !(isSigned(message) || isSubstitute(message));
+	}
+
+	get #hasRange(): boolean {
+		return typeof this.#options.searchesUpTo === "number";
+	}
+
+	/**
+	 * Returns the PRIME that announced this exponent, if any, and removes it from the queue of
+	 * claims.
+	 */
+	#takeClaim(exponent: number): PrimeMessage | undefined {
+		return this.#claims.decide(exponent)?.message ?? this.#base.primes.creditedMessage(exponent);
+	}
+
+	/**
+	 * The shared search has confirmed a prime that another node published in its results. There may
+	 * be no PRIME message that names the finder.
+	 */
+	onConfirmed(now: number, exponent: number, claimant: string | undefined): void {
+		const claim = this.#takeClaim(exponent);
+		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
+		// The PRIME may never come, but this is now the largest prime. Any real PRIME takes precedence
+		// over the substitute, which is unsigned and has a high id.
+		if (claimant !== undefined && !this.#claims.knowsPrimeAbove(exponent))
+			return this.#toBase(now, {
+				type: "verdict",
+				claim: substitutePrime(exponent, idOfKey(claimant)),
+				verdict: "prime",
+			});
+		this.#base.primes.markVerified(exponent, /* isTested */ true);
+		this.#base.primes.reported.add(exponent);
+		this.#dependencies.emit(event("prime-confirmed", { exponent, finder: null }));
+	}
+
+	/**
+	 * Restores a prime that was accepted before a restart, by replaying its verdict. If its PRIME was
+	 * not stored, or is damaged, a substitute names the finder.
+	 */
+	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
+		// Until the journals are loaded, any signed PRIME with a lower id takes the credit.
+		if (this.#options.key !== null && message?.data === exponent && isSigned(message))
+			this.#dependencies.keys.rememberSigned(message, exponent);
+		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the
+		// find as long past.
+		this.#base.handle(-Infinity, {
+			type: "verdict",
+			claim: message?.data === exponent ? message : substitutePrime(exponent, finder),
+			verdict: isTested ? "prime" : "known",
+		});
+	}
+}
+
+/**
+ * Stands in for a PRIME that this node does not have. The exponent serves as the msg_id, so that
+ * all nodes make the same message.
+ */
+function substitutePrime(exponent: number, finder: number): PrimeMessage {
+	return { msg_type: "PRIME", msg_id: exponent, msg_forwarder: finder, msg_originator: finder, ttl: 0, data: exponent };
+}
+
+function isSubstitute({ msg_id, data }: PrimeMessage): boolean {
+	return msg_id === data;
+}
