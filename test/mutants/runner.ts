@@ -29,12 +29,9 @@ function createRun() {
 		active: -1,
 		steps: 0,
 		maxSteps: Infinity,
-		maxBytes: Infinity,
 	};
 	const step = (): void => {
 		if (++run.steps > run.maxSteps) throw new Error("an endless loop");
-		if (run.active >= 0 && run.steps % 4_096 === 0 && process.memoryUsage.rss() > run.maxBytes)
-			throw new Error("an endless loop that allocates memory");
 	};
 	const mutant = (number: number, left: number, right: number): unknown => {
 		const change = changes[number]!;
@@ -44,7 +41,12 @@ function createRun() {
 		if (run.active < 0 && run.differs[number] === 0 && change[1](left, right) !== value) run.differs[number] = 1;
 		return value;
 	};
-	Object.assign(globalThis, { mutant, step });
+	// A mutant that doubles a table at every insertion would fill the memory within a few steps.
+	const construct = (target: typeof Uint32Array, given: [number]): object => {
+		if (run.active >= 0 && typeof given[0] === "number" && given[0] > 2 ** 26) throw new Error("a huge array");
+		return new target(...given);
+	};
+	Object.assign(globalThis, { mutant, step, Uint32Array: new Proxy(Uint32Array, { construct }) });
 	return run;
 }
 
@@ -55,7 +57,7 @@ export default class MutantRunner extends TestRunner {
 	async runTask(test: RunnerTestCase): Promise<void> {
 		const body = TestRunner.getTestFn(test);
 		const passesWith = async (active: number): Promise<boolean> => {
-			Object.assign(run, { active, steps: 0, maxBytes: process.memoryUsage.rss() + 2 ** 30 });
+			Object.assign(run, { active, steps: 0 });
 			try {
 				await body();
 				return true;
