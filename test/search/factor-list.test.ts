@@ -17,6 +17,7 @@ describe("a list of factors in one record", () => {
 	});
 
 	it("is read back unchanged, and marks the factors as imported", () => {
+		expect(packFactors([])).toEqual([]);
 		const record = packFactors(FACTORS)[0]!;
 		expect(isWireRecord(JSON.parse(JSON.stringify(record)))).toBe(true);
 		const read = recordsOf({ records: [record, [127, "L", "0000000000000000", 5]] });

@@ -2,7 +2,7 @@
 // docs/EXTENSIONS.md gives them: the last value that is valid, and the first that is not.
 import { describe, expect, it } from "vitest";
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
-import { turnIn } from "../../src/search/notices.ts";
+import { reservationIn, turnIn } from "../../src/search/notices.ts";
 import { proofIn } from "../../src/search/payloads.ts";
 import { claimsPrime, findersIn, resultsIn, toWire, type WireRecord } from "../../src/search/record.ts";
 
@@ -34,7 +34,7 @@ const have = (fields: object): object => ({ heads: [], forks: [], ...fields });
 const HEAD = [KEY, 1, "abc-_9"];
 describeFields("HAVE", [
 	["data", (data) => data, [have({})], [null, 1, []]],
-	["heads", (heads) => have({ heads }), [many(256, HEAD)], [many(257, HEAD), "", [[...HEAD, 1]], ["abc"]]],
+	["heads", (heads) => have({ heads }), [many(256, HEAD)], [many(257, HEAD), "", [[...HEAD, 1]], ["abc"], [null]]],
 	["key of a head", (key) => have({ heads: [HEAD, [key, 1, "abcdef"]] }), [KEY], NOT_KEYS],
 	["number of a head", (seq) => have({ heads: [[KEY, seq, "abcdef"]] }), [1], [0, ...NOT_COUNTS]],
 	["hash of a head", (hash) => have({ heads: [[KEY, 1, hash]] }), ["abcdef"], ["abcde", "abcdefg", 123_456]],
@@ -164,6 +164,10 @@ describe("a record", () => {
 	it("names finders only if it is of the kind C and has nothing but keys", () => {
 		expect(findersIn([7, "C", KEY])).toEqual({ exponent: 7, keys: [KEY] });
 		expect([findersIn([7, "C"]), findersIn([7, "C", KEY, 1]), findersIn([7, "D", KEY])]).toEqual([null, null, null]);
+	});
+
+	it("is a reservation only if it is of the kind A", () => {
+		expect([reservationIn([7, "A", 0]), reservationIn([7, "T", 0])]).toEqual([{ exponent: 7, done: 0 }, undefined]);
 	});
 
 	it("announces a check only if it is of the kind T and has whole seconds", () => {

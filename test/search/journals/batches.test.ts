@@ -62,7 +62,7 @@ it("500 records are signed at once", () => {
 	const add = (): void => node.run(() => node.journals.writer.add(0, [3, "X"]));
 	times(499, add);
 	expect(batchesOf(node)).toEqual([]);
-	times(2, add);
+	add();
 	expect(batchesOf(node).map(({ records }) => records.length)).toEqual([500]);
 });
 

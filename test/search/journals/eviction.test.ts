@@ -5,6 +5,7 @@ import { JournalTable } from "../../../src/search/journals/journal-table.ts";
 import type { Journal, TrustLevel } from "../../../src/search/shared/events.ts";
 import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { JournalsUnderTest } from "./journals-under-test.ts";
 
 const MIB = 2 ** 20;
 const [A, B, C] = FACTORABLE as [number, number, number];
@@ -34,11 +35,13 @@ describe("the table of journals", () => {
 	});
 
 	it("has at most 10,000 keys, and frees 625 more places than it needs", () => {
-		const table = new JournalTable("own");
+		const { journals } = new JournalsUnderTest();
+		const { table } = journals;
 		for (let index = 1; index < 10_000; index++) table.admit(0, String(index));
 		expect([table.admit(0, "new"), evicted(table, 0, 0), evicted(table, 1, 0).length]).toEqual([undefined, [], 626]);
 		table.delete(table.find("17")!);
 		expect(table.admit(0, "new")?.number).toBe(17);
+		expect([journals.admit(0, "leaser")?.key, table.size]).toEqual(["leaser", 9_375]);
 	});
 
 	it("wants a deleted journal again once it has grown, unless its key was rejected", () => {

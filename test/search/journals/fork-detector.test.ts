@@ -1,8 +1,10 @@
 // Tests how a node finds out that a key has signed two batches with the same number.
 import { expect, it } from "vitest";
+import { batchText } from "../../../src/search/batch.ts";
 import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { Author, type Peer, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
+import { batchOf, JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 
 const wantsAt = (peer: Peer): unknown[] => peer.got("WANT").flatMap(({ data }) => data);
 
@@ -115,4 +117,46 @@ it("a new partner is told of the fork of a journal that it is offered, however m
 	const haves = node.partner({ sum: 1 }).got("HAVE");
 	expect(haves.flatMap(({ data }) => data.heads.map(([key]) => key))).toContain(ann.key);
 	expect(haves.some(({ data }) => data.forks.includes(ann.key))).toBe(true);
+});
+
+const FORK = { key: "eve", batches: [batchOf("eve", 1), { ...batchOf("eve", 1), time: 1 }] } as const;
+const FORK_BYTES = 2 * batchText(FORK.batches[0]).length;
+
+it("requested batches of a key are not mistaken for the proof of its fork, and none follow that proof", () => {
+	const node = new JournalsUnderTest();
+	const partner = node.connect(1);
+	node.announce(partner, ["eve"], 3, ["eve"]);
+	node.sleep(50);
+	node.deliver(partner, [batchOf("eve", 1), batchOf("eve", 2)]);
+	node.deliver(partner, FORK.batches);
+	node.deliver(partner, [batchOf("eve", 3)]);
+	node.announce(partner, ["eve"], 4);
+	expect(messagesIn(node.sleep(1_000), "WANT")).toEqual([]);
+	expect(node.journals.table.find("eve")).toMatchObject({ seq: 2, bytes: 2 * node.batchBytes + FORK_BYTES });
+});
+
+it("after a restart, the proof of a fork counts once towards the quota", () => {
+	const bytes = [[], [{ key: "eve", seq: 1, hash: "hash", bytes: 5_000 }]].map(
+		(journals) => new JournalsUnderTest({ journals, forks: [FORK] }).journals.table.find("eve")?.bytes,
+	);
+	expect(bytes).toEqual([FORK_BYTES, 5_000]);
+});
+
+it("a batch that is missing from the database proves no fork, and is not served", () => {
+	const node = new JournalsUnderTest({ journals: [{ key: "eve", seq: 1, hash: "other", bytes: 1 }] });
+	const partner = node.connect(1);
+	node.announce(partner, ["eve"]);
+	node.deliver(partner, [batchOf("eve", 1)]);
+	node.run(() => node.journals.server.onWant(0, partner, [["eve", 1, 1]]));
+	expect(messagesIn(node.outputs, "WANT")).toMatchObject([{ data: [["eve", 1, 1]] }]);
+	expect([node.outputsOfType("forked"), messagesIn(node.outputs, "RESULT")]).toEqual([[], []]);
+});
+
+it("a request for the proof of a fork is dropped if that is deleted while the request waits", () => {
+	const node = new JournalsUnderTest({ forks: [FORK] });
+	const [partner, { server, forks }] = [node.connect(1), node.journals];
+	times(2, () => server.onWant(0, partner, [["eve", 0, 1]]));
+	forks.delete("eve");
+	server.onDrained(0, partner.link);
+	expect(messagesIn(node.outputs, "RESULT")).toMatchObject([{ data: FORK.batches }]);
 });

@@ -4,7 +4,7 @@ import type { JournalsOutput } from "../../../src/search/journals/dependencies.t
 import { headOf, type JournalsPayload } from "../../../src/search/payloads.ts";
 import { Journals } from "../../../src/search/journals/journals.ts";
 import type { Batch } from "../../../src/search/batch.ts";
-import type { Ask, Partner } from "../../../src/search/shared/events.ts";
+import type { Ask, BatchesRead, Partner } from "../../../src/search/shared/events.ts";
 
 type Output<Type extends JournalsOutput["type"]> = Extract<JournalsOutput, { readonly type: Type }>;
 
@@ -59,6 +59,8 @@ export class JournalsUnderTest {
 	now = 0;
 	/** The size that the fake signature check reports for each batch. */
 	batchBytes = 1_000;
+	/** What the database returns for any request for batches. */
+	read: Pick<BatchesRead, "batches" | "bytes"> = { batches: [], bytes: 0 };
 	/** Callbacks that run after the current call has returned. */
 	readonly #queue: (() => void)[] = [];
 
@@ -68,6 +70,7 @@ export class JournalsUnderTest {
 				type: "batches-verified",
 				answers: batches.map(({ key, seq }) => ({ hash: hashOf(key, seq), bytes: this.batchBytes })),
 			}),
+			"read-batches": () => ({ type: "batches-read", ...this.read, remaining: [] }),
 		};
 		this.journals = new Journals("own", {
 			random: () => 0,
@@ -142,6 +145,21 @@ export class JournalsUnderTest {
 			this.now = Math.min(end, this.now + everyMs);
 			this.run(() => this.journals.onTimer(this.now));
 		}
+		return this.outputs.slice(before);
+	}
+
+	/**
+	 * Like advance(), but fires the timer only when it is due. Throws if it is then still due, which
+	 * would keep a real node busy.
+	 */
+	sleep(ms: number): readonly JournalsOutput[] {
+		const [before, end] = [this.outputs.length, this.now + ms];
+		while (this.journals.timerAt <= end) {
+			this.now = Math.max(this.now, this.journals.timerAt);
+			this.run(() => this.journals.onTimer(this.now));
+			if (this.journals.timerAt <= this.now) throw new Error("the timer is still due");
+		}
+		this.now = end;
 		return this.outputs.slice(before);
 	}
 

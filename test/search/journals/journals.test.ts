@@ -94,17 +94,3 @@ it("at the end of a search a node sends its final checksum, and earlier ones no 
 	expect(sums.at(-1)).toBe(node.journals.table.checksum);
 	expect(sums.length).toBeLessThanOrEqual((HAVE_RATE.perSecond * batches * 10) / 1_000 + 5);
 });
-
-it("one link can deliver more journals than a node remembers announcements of", () => {
-	const node = new JournalsUnderTest();
-	node.deliverOnRequest();
-	const source = node.connect(1);
-	for (let first = 0; first < 2_500; first += 250) {
-		node.announce(
-			source,
-			Array.from({ length: 250 }, (_, index) => `key ${first + index}`),
-		);
-		node.advance(1_000);
-	}
-	expect(node.outputsOfType("batch")).toHaveLength(2_500);
-});

@@ -1,6 +1,6 @@
 // Tests how a node continues its journal after the end of it may have been lost.
 import { expect, it } from "vitest";
-import { JournalsUnderTest } from "./journals-under-test.ts";
+import { batchOf, JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 
 const MINUTE_MS = 60_000;
 const RECORD = [300_007, "F", "7"] as const;
@@ -79,4 +79,50 @@ it("the node continues its journal after the last batch that a peer has", () => 
 	expect(
 		node.outputsOfType("event").flatMap(({ event, facts }) => (event === "journal-recovered" ? [facts.seq] : [])),
 	).toEqual([20]);
+});
+
+/** Lets the node wait until it signs a batch or gives up its key, and returns the time in seconds. */
+function endOfWait(node: JournalsUnderTest): number {
+	while (node.signedCount === 0 && !node.journals.isKeyUnusable && node.now < 5 * MINUTE_MS) node.sleep(1_000);
+	return node.now / 1_000;
+}
+
+it("a node whose last partner leaves waits 40 s for another one, and then gives up its key", () => {
+	const node = recoveringNode();
+	node.connect(1);
+	node.sleep(9_500);
+	node.journals.onUnlinked(node.now, 1);
+	node.sleep(500);
+	expect([endOfWait(node), node.signedCount]).toEqual([50, 0]);
+});
+
+it.for([
+	[5, 15],
+	[6, 21],
+] as const)("a node that was suspended for %i s signs after %i s", ([seconds, end]) => {
+	const node = recoveringNode();
+	node.connect(1);
+	node.advance(1_000 * (1 + seconds), MINUTE_MS);
+	expect(endOfWait(node)).toBe(end);
+});
+
+it("the node waits for a batch even if the partner that announced it has left at once", () => {
+	const node = recoveringNode();
+	node.connect(1);
+	node.announce(node.connect(2), ["own"]);
+	node.journals.onUnlinked(0, 2);
+	expect(endOfWait(node)).toBe(134);
+});
+
+it("the node requests a batch of its journal once, and waits another 2 minutes after each that arrives", () => {
+	const node = recoveringNode();
+	node.onOutput = () => {};
+	const partner = node.connect(1);
+	for (let count = 0; count < 5; count++) {
+		node.announce(partner, ["own"], 2);
+		node.sleep(1_000);
+	}
+	expect(messagesIn(node.outputs, "WANT")).toHaveLength(1);
+	node.deliver(partner, [batchOf("own", 1)]);
+	expect(endOfWait(node)).toBe(6 + 134);
 });

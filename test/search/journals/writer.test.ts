@@ -20,3 +20,32 @@ test("a stop writes the results that wait behind long lists of factors", () => {
 	node.journals.writer.flush(0);
 	expect(node.outputsOfType("store").at(-1)?.change.batches?.[0]?.batch.records).toContain(result);
 });
+
+test.for([
+	["all were saved", 2],
+	["only the wrong one was saved", 1],
+] as const)("a retired key leaves the right results if %s", ([, savedCount]) => {
+	const records: WireRecord[] = [
+		[5_003, "L", "2222222222222222", 1],
+		[5_009, "L", "1111111111111111", 1],
+	];
+	const node = new JournalsUnderTest({ needsRecovery: true, unwritten: records.slice(0, savedCount) });
+	for (const record of records.slice(savedCount)) node.journals.writer.add(0, record);
+	node.journals.writer.retire(0, ([exponent]) => exponent !== 5_003);
+	expect(node.outputsOfType("store").at(-1)?.change).toEqual({ unwritten: records.slice(1) });
+});
+
+test("during a recovery, many results are saved together", () => {
+	const node = new JournalsUnderTest({ needsRecovery: true });
+	for (let count = 0; count < 502; count++) node.journals.writer.add(0, [3, "X"]);
+	node.sleep(2_000);
+	expect(node.outputsOfType("store").map(({ change }) => change.unwritten?.length)).toEqual([502]);
+});
+
+test("only a residue of its own test counts as a waiting result of an exponent", () => {
+	const { writer } = new JournalsUnderTest().journals;
+	writer.add(0, [3, "L", "1111111111111111", 1]);
+	writer.add(0, [5, "R", "1111111111111111", 1]);
+	writer.add(0, [7, "A", 1]);
+	expect([3, 5, 7, 11].map((exponent) => writer.isPending(exponent))).toEqual([true, true, false, false]);
+});

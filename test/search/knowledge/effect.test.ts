@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { DUPLICATE, type Effect } from "../../../src/search/knowledge/evaluation.ts";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
-import type { ResultRecord } from "../../../src/search/record.ts";
+import { LL, type ResultRecord } from "../../../src/search/record.ts";
 
 const P = 9_689;
 const RIGHT = "AAAAAAAAAAAAAAAA";
@@ -63,6 +63,7 @@ describe("a new record", () => {
 			state: "double-checked",
 			effect: { ...none, type: "compared", agrees: [1] },
 		});
+		expect(after([1, ll(ZERO)], [2, ll(ZERO)]).state).toBe("prime");
 		expect(after([6, ll(RIGHT)], [2, ll(RIGHT)])).toEqual({
 			state: "tested",
 			effect: { ...none, type: "compared", agrees: [6] },
@@ -109,7 +110,7 @@ describe("a new record", () => {
 	});
 
 	it("does not confirm another record of the same key", () => {
-		expect(after([1, ll(RIGHT)], [1, ll(WRONG)]).state).toBe("disputed");
+		expect(after([1, ll(RIGHT)], [1, ll(WRONG)])).toMatchObject({ state: "disputed", effect: { type: "first" } });
 		expect(after([1, ll(RIGHT)], [1, prp(RIGHT)]).state).toBe("tested");
 	});
 
@@ -123,6 +124,29 @@ describe("a new record", () => {
 			state: "double-checked",
 			effect: { wrongKeys: [2] },
 		});
+		expect(after([2, ll(ZERO)], [3, ll(ZERO)], [4, prp(RIGHT)], [5, prp(RIGHT)]).state).toBe("disputed");
+		expect(after([1, ll(RIGHT)], [2, prp(OTHER)], [3, prp(OTHER)], [6, ll(WRONG)]).effect.wrongKeys).toEqual([]);
+	});
+
+	it("from the node's check of a proof is a double check once the prover's result is there too", () => {
+		expect(after([1, proved(RIGHT)], [6, prp(RIGHT)]).state).toBe("double-checked");
+		const knowledge = new Knowledge({ evaluator: { ownKey: 1 } });
+		knowledge.add(1, proved(RIGHT));
+		knowledge.setTrusted(1, true);
+		expect(knowledge.state(P)).toBe("tested");
+	});
+
+	it("from the database is compared with the earlier ones, if there are any", () => {
+		const rows = [7, 7, 8, 7].flatMap((low, key) => [key, P, LL, 0, low, 0]);
+		const compared: unknown[] = [];
+		new Knowledge({}).addPacked({ rows: Uint32Array.from(rows), finders: [] }, Uint32Array.of(0, 1, 2, 3), (...facts) =>
+			compared.push(facts),
+		);
+		expect(compared).toEqual([
+			[1, P, [0], true],
+			[2, P, [], false],
+			[3, P, [0, 1], false],
+		]);
 	});
 
 	it("is irrelevant once a factor is known, except that a claimed prime is then known to be false", () => {
@@ -138,10 +162,12 @@ describe("a new record", () => {
 		});
 	});
 
-	it("of an exponent that is not prime is irrelevant", () => {
+	it("is irrelevant if its exponent is not prime, has a small factor, or is too small to share", () => {
 		const knowledge = new Knowledge({});
 		knowledge.setTrusted(1, true);
-		expect(knowledge.add(1, { kind: "LL", exponent: 9_687, res64: RIGHT, shift: 0 }).type).toBe("irrelevant");
+		knowledge.setSmallResult(13, true);
+		for (const exponent of [9_687, 11, 13])
+			expect(knowledge.add(1, { kind: "LL", exponent, res64: ZERO, shift: 0 }).type).toBe("irrelevant");
 		expect(knowledge.state(9_687)).toBe("none");
 	});
 
@@ -199,6 +225,7 @@ describe("a node for which a test would take long", () => {
 	it("regards agreeing results as one test, unless one of the keys has checked a proof", () => {
 		expect(evaluated([1, prp(RIGHT)], [2, prp(RIGHT)])).toEqual(["tested", []]);
 		expect(evaluated([1, prp(RIGHT)], [2, proved(RIGHT)])).toEqual(["double-checked", []]);
+		expect(evaluated([6, proved(RIGHT)], [1, prp(RIGHT)], [2, prp(RIGHT)])).toEqual(["tested", []]);
 	});
 
 	it("rejects no key because two others agree, even if they claim to have checked a proof", () => {

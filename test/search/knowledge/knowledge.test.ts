@@ -233,7 +233,7 @@ describe("Knowledge", () => {
 	});
 
 	it("has no open exponents above the largest one that can be tested", () => {
-		const knowledge = new Knowledge({ from: LARGEST_EXPONENT - 100 });
+		const knowledge = new Knowledge({ from: LARGEST_EXPONENT - 100, to: LARGEST_EXPONENT + 1_000 });
 		const open = knowledge.openBlocks(100, () => false).flatMap((block) => block.open);
 		expect(open).toEqual(
 			numbersIn({ start: LARGEST_EXPONENT - 100, end: LARGEST_EXPONENT }).filter(

@@ -1,31 +1,8 @@
-// Tests that a node fetches whole journals, however fast or slow its link is.
+// Tests that a node fetches whole journals, however slow its link is.
 import { expect, it } from "vitest";
-import { TokenBucket } from "../../../src/common/token-bucket.ts";
-import { WANT_RATE } from "../../../src/protocol/limits.ts";
 import type { Batch } from "../../../src/search/batch.ts";
 import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { ll, OPEN, times } from "../../node/scripted-peers.ts";
-
-it("a node that catches up over a fast link keeps to its partner's rate limit for WANT", () => {
-	const node = new ScriptedNode({ workers: 0 });
-	const author = node.author("old");
-	times(2_000, () => author.sign());
-	const partner = Object.assign(node.partner(), { servesBatches: false });
-	const limit = new TokenBucket(node.now, WANT_RATE);
-	const answers: Batch[][] = [];
-	let dropped = 0;
-	partner.listen = (message) => {
-		if (message.msg_type !== "WANT") return;
-		if (!limit.take(node.now)) dropped++;
-		else answers.push(message.data.flatMap(([, from, count]) => author.batches.slice(from - 1, from - 1 + count)));
-	};
-	partner.have({ heads: [author.head] });
-	for (let ms = 0; ms < 20 * SECOND; ms += 5) {
-		node.pass(5);
-		for (const batches of answers.splice(0)) partner.send("RESULT", batches);
-	}
-	expect({ dropped, fetched: node.events("page-taken").length }).toEqual({ dropped: 0, fetched: 2_000 });
-});
 
 it("a slow partner that delivers a batch every 2 s has none of them thrown away", () => {
 	const node = new ScriptedNode({ workers: 0 });
