@@ -2,9 +2,10 @@
 import { describe, expect, it } from "vitest";
 import { idOfKey } from "../../src/protocol/links/key-proof.ts";
 import { FailurePause } from "../../src/search/failure-pause.ts";
+import { prpResidueOf } from "../simulation/residues.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "./scripted-node.ts";
-import { factor, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, WRONG } from "./scripted-peers.ts";
+import { factor, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, proof, prp, WRONG } from "./scripted-peers.ts";
 
 const PRIME = 216_091;
 const AT_PRIME = { from: PRIME, to: PRIME };
@@ -355,4 +356,24 @@ it("a node knows whose last saves must not answer a second test: those of its ow
 	node.trusted("ann").publish(ll(others));
 	node.restart();
 	expect([own, 216_091, others].map((exponent) => node.core.isCompositeHere(exponent))).toEqual([true, false, false]);
+});
+
+it("a composite whose proof the node has only checked is not one of those", () => {
+	const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
+	const exponent = OPEN[0]!;
+	node.carrier.serveProofs([exponent]);
+	node.author("ann").publish(prp(exponent), proof(exponent));
+	node.msUntil(() => node.of("check-proof").length > 0);
+	node.feed({ type: "proof-checked", exponent, verdict: { type: "holds", res64: prpResidueOf(exponent) } });
+	expect([node.core.isResolved(exponent), node.core.isCompositeHere(exponent)]).toEqual([true, false]);
+});
+
+it("a node that is put to sleep while it reads batches for a peer does not send them", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	node.author("ann").publish([3, "X"]);
+	node.delayed.add("read-batches");
+	node.carrier.send("WANT", [[keyOf("ann"), 1, 1]]);
+	node.feed({ type: "sleep" });
+	node.release();
+	expect([node.of("read-batches").length, node.carrier.got("RESULT")]).toEqual([1, []]);
 });

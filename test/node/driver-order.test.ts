@@ -2,10 +2,8 @@
 import { expect, it } from "vitest";
 import { type Done, Driver } from "../../src/node/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
-import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 import { times } from "./scripted-peers.ts";
-import { NO_WORK, ScriptedNode } from "./scripted-node.ts";
 
 const store = (name: string, isDurable = false): object => ({
 	type: "store",
@@ -32,7 +30,7 @@ function createDriver({ hasStorage = true } = {}) {
 			log.push(isDurable ? `${rejectedKey}, durably` : rejectedKey);
 			writes.push(done);
 		},
-		"read-batches": () => log.push("read"),
+		"read-batches": (): void => void log.push("read"),
 	};
 	const driver = new Driver(core, {
 		clock: { now: () => clock.now, after: (ms, callback) => clock.after(ms, callback), setTimer: () => {} },
@@ -46,6 +44,7 @@ function createDriver({ hasStorage = true } = {}) {
 	return {
 		driver,
 		clock,
+		storage,
 		observed,
 		/** Each of these returns what the driver has done since the last call. */
 		emit: (...outputs: object[]): string[] => [driver.feed({ type: "timer", outputs } as Input), log.splice(0)][1]!,
@@ -71,7 +70,45 @@ it("writes run one at a time; reads and messages that depend on them wait, and n
 });
 
 it("without storage nothing waits", () => {
-	expect(createDriver({ hasStorage: false }).emit(store("a"), READ, send("HAVE"))).toEqual(["HAVE"]);
+	const { driver, emit } = createDriver({ hasStorage: false });
+	expect([emit(store("a"), READ, send("HAVE")), driver.checkpoint()()]).toEqual([["HAVE"], true]);
+});
+
+it("a checkpoint is reached when the writes before it have succeeded, whatever follows", () => {
+	const { driver, emit, endWrite, clock } = createDriver();
+	emit(store("a"), send("HAVE"), store("b"));
+	const isReached = driver.checkpoint();
+	emit(store("c"));
+	const reached = [null, "full", null].map((error) => {
+		clock.runUntil(clock.now + 5_000);
+		endWrite(error);
+		return isReached();
+	});
+	expect(reached).toEqual([false, false, true]);
+});
+
+it("of the finders of a prime that wait to be stored only the latest is written, and no other prime is lost", () => {
+	const written: unknown[] = [];
+	const { driver, emit, storage } = createDriver();
+	const record = (exponent: number, finder: number): object => ({ type: "record", exponent, finder });
+	emit(store("a"), store("b"), record(13, 3), record(17, 3), record(13, 2), record(13, 1));
+	storage.write = (records) => void written.push(records);
+	driver.stop();
+	expect(written).toEqual([{ rejectedKey: "b" }, { primes: [record(13, 1)] }, { primes: [record(17, 3)] }]);
+});
+
+it("a long queue does not overflow the stack if the storage answers at once", () => {
+	const { driver, emit, endWrite, storage } = createDriver();
+	emit(...times(10_000, () => store("a")));
+	storage.write = (_records, _isDurable, done) => done(null);
+	endWrite();
+	expect(driver.checkpoint()()).toBe(true);
+});
+
+it("a node that is stopped while it performs an output sends nothing after that", () => {
+	const { driver, emit, storage } = createDriver();
+	storage["read-batches"] = () => driver.stop();
+	expect(emit(send("PING"), READ, send("PONG"))).toEqual(["PING"]);
 });
 
 it("a failed write is repeated every 5 s and reported once; meanwhile reads are served", () => {
@@ -112,30 +149,4 @@ it.for([
 	times(2, () => driver.stop());
 	clock.runUntil(20_000);
 	expect(emit(send("PING"), { type: "ban" })).toEqual(handed);
-});
-
-it("PRIMEs with ever lower ids do not queue one durable write each", () => {
-	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
-	const { link, id } = node.connect();
-	const writes: Done[] = [];
-	const driver = new Driver(node.core, {
-		clock: { now: () => node.now, setTimer: () => {}, after: () => {} },
-		connections: { send: () => {} } as never,
-		storage: { write: (_records, _isDurable, done) => void writes.push(done), "read-batches": () => {} },
-		observer: { performed: () => {}, write: () => {} },
-	});
-	// The disk is busy with the first write.
-	for (let index = 0; index < 100; index++, node.now += 10) {
-		const prime = {
-			msg_type: "PRIME",
-			msg_id: 1,
-			msg_forwarder: id,
-			msg_originator: 1e9 - index,
-			ttl: 0,
-			data: 756_839,
-		};
-		driver.feed({ type: "received", link, received: parseMessage(JSON.stringify(prime)) });
-	}
-	for (const done of writes) done(null);
-	expect(writes.length).toBe(2);
 });

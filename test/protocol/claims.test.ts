@@ -26,16 +26,16 @@ function secondsPerCheck(exponent: number): number {
 	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;
 }
 
-function createClaims(): Claims {
+function createClaims({ testedUpTo = 2, verified = 2, secondsOf = secondsPerCheck } = {}): Claims {
 	const primes = {
-		isVerified: (exponent: number) => exponent === 2,
+		isVerified: (exponent: number) => exponent === verified,
 		largest: { exponent: 2, finder: 1, message: null },
-		testedUpTo: 2,
+		testedUpTo,
 	};
 	return new Claims({
 		primes,
 		takesPrecedence: (one, other) => one.msg_originator < other.msg_originator,
-		secondsPerCheck,
+		secondsPerCheck: secondsOf,
 	});
 }
 
@@ -57,6 +57,42 @@ describe("announced primes", () => {
 			claims.decide(next.exponent, "prime");
 		}
 		expect(tested).toEqual([31, 127, 521]);
+	});
+
+	it("wait for a running test, although the search has decided its exponent or the estimate has changed", () => {
+		let seconds = 1;
+		const claims = createClaims({ secondsOf: () => seconds });
+		claims.add(prime(31, 5));
+		claims.next();
+		seconds = 0;
+		expect(claims.next()).toBeNull();
+		seconds = 1;
+		claims.add(prime(127, 5));
+		claims.decide(31);
+		expect(claims.next()).toBeNull();
+		claims.decide(31, "unverified");
+		expect([claims.next(), claims.unverified]).toEqual([{ exponent: 127, verdict: null }, []]);
+	});
+
+	it("are queued only above the largest tested prime, and only if they are not verified", () => {
+		const claims = createClaims({ testedUpTo: 31, verified: 127 });
+		expect([19, 31, 61, 127].map((exponent) => claims.add(prime(exponent, 5)))).toEqual([false, false, true, false]);
+	});
+
+	it("count as unverified if they are unlisted and will not be tested; the oldest of them is forgotten", () => {
+		const claims = createClaims({ testedUpTo: 136_279_841 });
+		const exponents = [80_000_000, 82_589_933, 140_000_000];
+		for (const exponent of exponents) claims.add(prime(exponent, 5));
+		expect(exponents.map((exponent) => claims.isUnverified(exponent))).toEqual([true, false, false]);
+		for (let count = 3; count <= 1_024; count++) claims.add(prime(90_000_000 + count, 5));
+		expect(exponents.map((exponent) => claims.decide(exponent) !== undefined)).toEqual([false, true, true]);
+	});
+
+	it("overtake only the finds below them", () => {
+		const claims = createClaims();
+		expect(claims.knowsPrimeAbove(2)).toBe(false);
+		claims.add(prime(13, 5));
+		expect([7, 13, 17].map((exponent) => claims.knowsPrimeAbove(exponent))).toEqual([true, false, false]);
 	});
 
 	it("are refuted without a test where the list of known primes is complete, even while another claim is being tested", () => {

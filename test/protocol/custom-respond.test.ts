@@ -154,3 +154,21 @@ it("an honest peer is not banned for a wrong exponent that the user's function b
 	for (let count = 0; count < 10; count++) peer.send("PRIME", 2);
 	expect(node.of("ban")).toEqual([]);
 });
+
+it("a function may believe a prime with another finder, and go on with the message after that", () => {
+	const node = new ScriptedNode({
+		...NO_WORK,
+		secondsPerTest: 100,
+		respond: (_state, { msg_type, data, msg_originator: peer }) =>
+			msg_type === "PRIME"
+				? [
+						{ do: "believe", exponent: data, sender: 42 },
+						{ do: "hear", peer },
+					]
+				: [],
+	});
+	node.connect({ id: 70_000 }).send("PRIME", 216_091, { msg_originator: 7000, msg_originator_addr: "198.51.100.1:1" });
+	node.pass(0);
+	expect(node.core.status().largest).toEqual({ exponent: 216_091, finder: 42 });
+	expect(node.of("dial")).toMatchObject([{ address: "198.51.100.1:1" }]);
+});

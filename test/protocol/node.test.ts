@@ -5,10 +5,11 @@ import { CATCH_UP_INTERVAL_MS, MAX_PEERS, MAX_INDIRECT_PEERS } from "../../src/p
 import { FORWARD_RATE, PRIME_RATE } from "../../src/protocol/limits.ts";
 import type { AnyMessage, MessageOf } from "../../src/protocol/messages/kinds.ts";
 import { Node } from "../../src/protocol/node.ts";
+import type { Respond } from "../../src/protocol/respond.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import { failsQuickCheck } from "../../src/search/exponents.ts";
 
-function createNode(evidenceFor?: (exponent: number, key: string) => number): Node {
+function createNode(evidenceFor?: (exponent: number, key: string) => number, respond?: Respond): Node {
 	const options = {
 		id: 5_001,
 		key: null,
@@ -26,6 +27,7 @@ function createNode(evidenceFor?: (exponent: number, key: string) => number): No
 		challenge: () => "",
 		sign: () => "",
 		...(evidenceFor && { evidenceFor }),
+		...(respond && { respond }),
 	});
 	created.handle(0, { type: "start", restored: { primes: [], peers: [] } });
 	return created;
@@ -95,6 +97,28 @@ describe("a node", () => {
 		expect(finder.base.primes.largest.exponent).toBe(9_689);
 	});
 
+	it("stores no find below its largest prime from a search that has stopped or has moved past it", () => {
+		const node = createNode();
+		const isStored = (exponent: number): boolean =>
+			node.handle(1, { type: "found", exponent }).some(({ type }) => type === "record");
+		open(node, 0, 1);
+		receive(node, 0, 1, prime(0, 7_000, 11_213));
+		node.handle(0, { type: "verdict", exponent: 11_213, verdict: "known" });
+		expect(isStored(4_423)).toBe(false);
+		node.base.primes.startSearch();
+		expect([4_253, 4_423, 9_689].map(isStored)).toEqual([false, false, true]);
+	});
+
+	it("needs no timer while it is asleep, and a reset drops the finds that it has postponed", () => {
+		const node = createNode();
+		node.handle(0, { type: "addresses-found", addresses: [`dht:${"A".repeat(43)}`], isBack: false });
+		node.handle(0, { type: "sleep" });
+		expect(node.timerAt()).toBe(Infinity);
+		node.handle(0, { type: "found", exponent: 4_253, isOutOfOrder: true });
+		for (const type of ["reset", "sleep", "wake-up"] as const) node.handle(0, { type });
+		expect(node.base.primes.largest.exponent).toBe(2);
+	});
+
 	it("credits the finder with the most evidence, whoever else signs the same claim, and otherwise the lowest id", () => {
 		const finder = "f".repeat(43);
 		const signed = (id: number, originator: number, key: string): AnyMessage => ({
@@ -162,6 +186,34 @@ describe("a node", () => {
 		open(crowded, 1, link);
 		receive(crowded, 1, link, prime(0, 300_000, 2, 300_000));
 		expect([crowded.links.get(link)?.peer, crowded.base.peers.size]).toEqual([300_000, MAX_PEERS]);
+	});
+
+	it.for<[string, Respond | undefined]>([
+		["the built-in routine", undefined],
+		["a user's function", (_state, { msg_originator: peer }) => [{ do: "hear", peer }]],
+	])("with 896 peers and %s neither lists nor dials the originator of a PRIME", ([, respond]) => {
+		const node = createNode(undefined, respond);
+		for (let id = 0; id < 894; id++) node.base.peers.markSeen(0, id, false);
+		open(node, 0, 1);
+		for (const id of [7_001, 7_002]) {
+			const message = { ...(prime(0, id, 2, 70_000) as MessageOf<"PRIME">), msg_originator_addr: `10.0.0.2:${id}` };
+			receive(node, 0, 1, message);
+		}
+		const dials = node.handle(0, { type: "timer" }).filter(({ type }) => type === "dial");
+		expect([node.base.peers.size, dials]).toMatchObject([896, [{ address: "10.0.0.2:7001" }]]);
+	});
+
+	it("with 1,024 peers evicts the newest one without a link for a new link", () => {
+		const node = createNode();
+		for (let id = 1; id <= 1_023; id++) node.base.peers.markSeen(0, id, true);
+		const evicted = [70_000, 1, 80_000].map((id, link) => {
+			open(node, 0, link);
+			const outputs = receive(node, 0, link, prime(0, id, 2, id));
+			return outputs.flatMap((output) =>
+				output.type === "event" && output.event === "peer-evicted" ? output.facts.peer : [],
+			);
+		});
+		expect([evicted, node.links.size, node.base.peers.has(80_000)]).toEqual([[[], [], [1_023]], 3, true]);
 	});
 
 	it("answers every PING of a flood, and prints the average time per PING", () => {

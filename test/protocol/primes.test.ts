@@ -73,6 +73,7 @@ describe("a claim", () => {
 		const node = new ScriptedNode(PLAIN);
 		const ann = node.connect();
 		for (const exponent of [13, 17, 19]) ann.send("PRIME", exponent);
+		ann.close();
 		verdict(node, 13);
 		node.feed({ type: "sleep" });
 		verdict(node, 17);
@@ -117,6 +118,41 @@ describe("the credit", () => {
 		ann.sendLine(JSON.stringify({ ...message, data: 17, ttl: 2 }));
 		verdict(node, 17);
 		expect([largest(node), primesAt(bob)]).toEqual([[17, 7000], []]);
+	});
+
+	it("goes to a lower id that reuses a msg_id, but a duplicate below the largest prime is not tested", () => {
+		const node = new ScriptedNode({ ...PLAIN, secondsPerTest });
+		const ann = node.connect();
+		ann.send("PRIME", 216_091, { msg_originator: 7000 });
+		for (const data of [2, 13, 216_091]) ann.send("PRIME", data, { msg_id: 0 });
+		expect([largest(node), node.of("check")]).toEqual([[216_091, ann.id], []]);
+	});
+
+	it("is not checked again for each copy of a signed PRIME", () => {
+		const { node, ann } = knowing13({ workers: 0 });
+		ann.sendLine(JSON.stringify(ann.sendSigned(13, ANN)));
+		expect([largest(node), node.of("verify").length]).toEqual([[13, ann.id], 1]);
+	});
+
+	it("that returns to the node itself after a restart is not reported as a new find", () => {
+		const node = new ScriptedNode({ from: 216_091, to: 216_091, secondsPerTest: 10 });
+		node.pass(0);
+		node.finish(216_091);
+		node.restart({ loadsLate: true });
+		node.connect().sendSigned(216_091, ANN, { msg_originator: 1 });
+		node.load();
+		node.jump(30 * SECOND);
+		expect(node.events("finder-settled")).toMatchObject([{ originator: 1 }, { originator: 5000 }]);
+		expect(node.events("prime-found")).toEqual([]);
+	});
+
+	it("is not given for a PRIME whose signature was being verified during a reset", () => {
+		const { node, ann } = knowing13({ workers: 0 });
+		node.delayed.add("verify");
+		ann.sendSigned(13, ANN);
+		node.feed({ type: "reset" });
+		node.release();
+		expect(largest(node)).toEqual([2, 5000]);
 	});
 
 	it.for<[string, Options, (peer: Peer) => unknown, object, boolean]>([
@@ -196,6 +232,7 @@ describe("the search of a single node", () => {
 		[3_217, null, 0],
 		[3_217, 5_000, 1],
 		[4_253, null, 1],
+		[110_503, null, 1],
 	] as const)(
 		"does not announce %i below a larger prime; with a range up to %s it stores it %i times",
 		([from, to, count]) => {
@@ -234,6 +271,16 @@ it("a shared search without pauses goes on after a prime, and announces one belo
 	node.clear();
 	times(2, () => node.finish());
 	expect([primesAt(node.carrier), node.tests.length]).toEqual([[[110_503, 5000]], 1]);
+});
+
+it("a shared search announces a prime from 4,096 up below a signed neighbour that it has tested", () => {
+	const node = new ScriptedNode({ from: 4_253, to: 4_253 });
+	node.pass(0);
+	node.carrier.sendSigned(4_423, ANN);
+	verdict(node, 4_423);
+	node.clear();
+	node.finish(4_253);
+	expect(primesAt(node.carrier)).toEqual([[4_253, 5000]]);
 });
 
 it("a prime below the largest that a check has confirmed needs no test, and no second report, when its PRIME arrives", () => {
@@ -290,6 +337,30 @@ describe("a node passes on", () => {
 		node.connect().close();
 		const expected = [[13, 6001], [2, 5000], [13, 6001], ...peers.slice(1, 16).map(({ id }) => [2, id])];
 		expect(primesAt(node.connect())).toEqual(expected);
+	});
+
+	it("the latest hello of a peer, and its largest prime once although that introduces a peer too", () => {
+		const { node, ann } = knowing13();
+		ann.send("PRIME", 13);
+		const bob = node.connect();
+		for (const port of [1, 2]) bob.send("PRIME", 2, { msg_originator_addr: `198.51.100.1:${port}` });
+		expect(node.connect().got("PRIME")).toMatchObject([
+			{ data: 13, msg_originator: ann.id },
+			{ data: 2, msg_originator: 5000 },
+			{ data: 2, msg_originator_addr: "198.51.100.1:2" },
+		]);
+	});
+
+	it.for([
+		["is intact", { data: 13 }, 41],
+		["names another exponent", { data: 17 }, 13],
+		["is missing", null, 13],
+	] as const)("its stored prime after a restart; if the stored PRIME %s", ([, fields, msg_id]) => {
+		const node = new ScriptedNode(PLAIN);
+		const envelope = { msg_type: "PRIME", msg_id: 41, msg_forwarder: 7000, msg_originator: 7000, ttl: 2 } as const;
+		const primes = [{ exponent: 13, finder: 7000, message: fields && { ...envelope, ...fields }, isTested: true }];
+		node.feed({ type: "start", restored: { node: { primes, peers: [] }, search: null } });
+		expect(node.connect().got("PRIME")[0]).toMatchObject({ data: 13, msg_originator: 7000, msg_id });
 	});
 
 	it("no introduction to the peer that it came from, or that has just sent it", () => {

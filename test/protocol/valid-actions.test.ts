@@ -44,7 +44,8 @@ it.for<[string, Message | null, ...unknown[]]>([
 
 it("a function must return a list, and not a promise", () => {
 	expect(() => call(undefined, PING)).toThrow("not a list of actions");
-	expect(() => call(Promise.resolve([]), PING)).toThrow("must not be async");
+	// If this rejection went unhandled, it would fail the run.
+	expect(() => call(Promise.reject(new Error("a mistake")), PING)).toThrow("must not be async");
 });
 
 it("a file must export respond, and has only the routines that it exports as functions", () => {

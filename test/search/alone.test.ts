@@ -88,7 +88,7 @@ describe("the search of one node", () => {
 		const driver = new Driver(4);
 		driver.feed({ type: "search", above: 1_000 });
 		const [first, second, third, fourth] = driver.started as [number, number, number, number];
-		driver.feed({ type: "search", above: second });
+		times(2, () => driver.feed({ type: "search", above: second }));
 		expect(driver.running.has(first)).toBe(false);
 		expect(driver.started.filter((exponent) => exponent === third || exponent === fourth)).toHaveLength(2);
 		expect([...driver.running].slice(0, 2)).toEqual([third, fourth]);
@@ -101,10 +101,49 @@ describe("the search of one node", () => {
 		driver.feed({ type: "search", above: 61 });
 		driver.feed({ type: "test-failed", exponent: 9_941 });
 		driver.tested(9_941, true);
+		expect(driver.search.handle({ type: "prime-claimed", exponent: driver.started[0]! })).toEqual([]);
 		expect(driver.ended).toEqual([]);
 		driver.feed({ type: "test-failed", exponent: driver.started[1]! });
+		driver.tested(driver.started[0]!, true);
 		expect(driver.ended).toEqual([{ type: "search-ended", above: 61 }]);
 		expect(driver.running.size).toBe(0);
+	});
+
+	it("keeps the composites that had ended ahead of an interruption, but does not take a prime for one", () => {
+		const driver = new Driver(3);
+		driver.feed({ type: "search", above: 100 });
+		expect(driver.started).toEqual([101, 103, 107]);
+		driver.tested(103, false);
+		driver.tested(107, true);
+		driver.feed({ type: "stop-search" });
+		driver.feed({ type: "search", above: 100 });
+		expect([...driver.running]).toEqual([101, 107]);
+		expect(driver.runToEnd()).toEqual({ type: "found", exponent: 107 });
+	});
+
+	it("does not stall if it resumes at a composite that had ended ahead", () => {
+		const driver = new Driver(2);
+		driver.feed({ type: "search", above: 100 });
+		driver.tested(103, false);
+		driver.feed({ type: "stop-search" });
+		driver.feed({ type: "search", above: 101 });
+		expect([...driver.running]).toEqual([107, 109]);
+	});
+
+	it("reports how far it has come, and repeats nothing if it is moved there and back", () => {
+		const search = new SoloSearch({ from: 101, to: null, testsAtOnce: 1 });
+		expect(search.passedUpTo).toBe(100);
+		search.handle({ type: "search", above: 102 });
+		expect([search.passedUpTo, ...[100, 101, 103].map((each) => search.hasPassed(each))]).toEqual([
+			102,
+			false,
+			true,
+			false,
+		]);
+		search.handle({ type: "tested", exponent: 103, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
+		expect(search.passedUpTo).toBe(103);
+		search.handle({ type: "search", above: 103 });
+		expect(search.handle({ type: "search", above: 102 }).at(-1)).toEqual({ type: "test", exponent: 107 });
 	});
 
 	it("ends at the largest exponent that can be tested", () => {
@@ -155,10 +194,12 @@ it.for(["a failure", "Sleep"])("a node that searches alone does not repeat finis
 	expect(node.tests[0]).toBeGreaterThan(finished.at(-1));
 });
 
-it("a search above a range that is done starts no test", () => {
+it("a search above a range that is done starts no test, and ends one that runs below", () => {
 	const driver = new Driver(1, 102);
 	driver.feed({ type: "search", above: 100 });
 	driver.runToEnd();
 	driver.feed({ type: "search", above: 100 });
 	expect([driver.started, driver.ended.length]).toEqual([[101], 1]);
+	for (const above of [61, 100]) driver.feed({ type: "search", above });
+	expect(driver.running.has(driver.started[1]!)).toBe(false);
 });

@@ -43,3 +43,9 @@ it("forgets the oldest originators when there are too many", () => {
 	expect(seen.has(1, 1)).toBe(true);
 	expect(seen.has(MAX_ORIGINATORS, 1)).toBe(true);
 });
+
+it("remembers the latest 256 messages of an originator", () => {
+	const seen = new SeenMessages();
+	for (let id = 0; id <= 256; id++) seen.remember(1, id);
+	expect([seen.has(1, 0), seen.has(1, 1)]).toEqual([false, true]);
+});

@@ -39,6 +39,10 @@ describe("a node guesses", () => {
 		const node = plain();
 		node.connect({ id, host: "198.51.100.1" }).close();
 		expect(dials(node)).toEqual(addresses);
+		node.now += 2 * SECOND;
+		for (const address of addresses) node.feed({ type: "dial-failed", address, reason: "refused" });
+		node.jump(MINUTE);
+		expect(dials(node)).toEqual(addresses);
 	});
 
 	it("both loopback addresses for a node on this machine, one at a time, and gives up after 4 failures", () => {
@@ -83,6 +87,22 @@ describe("a node stores the addresses at which nodes have answered", () => {
 		expect(next.of("dial")).toEqual(peers.map(({ address }) => ({ type: "dial", address, learnedFrom: "private" })));
 		answer(next, addresses[1]!, 7001);
 		expect(next.core.addressesToStore()).toEqual(peers.slice(1));
+	});
+
+	it("also if one node has answered at several", () => {
+		const node = plain({
+			peers: ["a.example:1", "b.example:1"],
+			restoredPeers: [{ address: "198.51.100.1:1", id: 7000 }],
+		});
+		answer(node, "198.51.100.1:1", 7000).close();
+		for (const address of ["a.example:1", "b.example:1"]) answer(node, address, 7000);
+		expect(node.core.addressesToStore()).toHaveLength(3);
+	});
+
+	it("but never one without an id", () => {
+		const address = "a.example:1";
+		const node = plain({ peers: [address], restoredPeers: [{ address, id: 7000 }] });
+		expect(node.core.addressesToStore()).not.toContainEqual({ address, id: null });
 	});
 });
 
@@ -261,6 +281,38 @@ describe("the list of TCP addresses", () => {
 		expect(take(list, 100, 30)).toEqual([...times(20, (index) => String(29 - index)), "0"]);
 	});
 
+	it("redials a configured address although a peer names a linked node there, or its node is dialled elsewhere", () => {
+		const list = listOf();
+		list.addConfigured(0, "configured:7");
+		pauseAfterFailure(list);
+		for (const address of ["elsewhere", "configured:7"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
+		list.addLearned(0, "configured:7", { ...LEARNED, id: 9 });
+		const dialled = [0, SECOND].map((now) => list.takeDue(now, now + 1, 8, (id) => id === 9));
+		expect(dialled).toEqual([["elsewhere"], ["configured:7"]]);
+	});
+
+	it("with too many links closes the oldest other one, and counts only those on which a node has answered", () => {
+		const list = listOf("1", "2", "3", "4", "5");
+		take(list, 0, 2);
+		list.onLost(0, "5");
+		for (const [time, address] of ["5", "3", "2", "1"].entries()) list.onOpened(time, address);
+		list.onLost(0, "1");
+		expect(list.onAnswered("2", 2)).toBeNull();
+		list.onOpened(4, "1");
+		list.onAnswered("1", 1);
+		expect(list.onAnswered("3", 3)).toBe("2");
+	});
+
+	it("neither rotates nor closes a link for a configured address, and loses no rotation to it", () => {
+		const list = new TcpAddresses(() => 0);
+		list.addLearned(0, "1", LEARNED);
+		link(list, 0, take(list, 0, 1)[0]!);
+		list.addConfigured(0, "2");
+		expect(link(list, 0, take(list, 0, 1)[0]!)).toBeNull();
+		list.addLearned(1, "3", LEARNED);
+		expect(take(list, 1, 2)).toEqual(["3"]);
+	});
+
 	it("rotates only with exactly enough links: at once, then after 2 s and 4 s, and afresh after a reset", () => {
 		const list = new TcpAddresses(() => 0);
 		for (let round = 0; round < 2; round++, list.clear()) {
@@ -338,8 +390,20 @@ describe("the list of nodes in the DHT", () => {
 		expect(Math.round(list.nextDueAt)).toBe(15 * MINUTE);
 		expect(list.onLinked(15 * MINUTE, "later inbound")).toBeNull();
 		expect(list.onLinked(15 * MINUTE, take(list, 15 * MINUTE)[0]!)).toBe("later inbound");
-		const alone = listOf({ min: 2, max: 9 }, "a", "b");
-		expect(take(alone, 20 * MINUTE).map((address) => alone.onLinked(20 * MINUTE, address))).toEqual([null, null]);
+		const alone = listOf({ min: 2, max: 9 }, "a");
+		alone.onLinked(0, "inbound");
+		expect(take(alone, 20 * MINUTE).map((address) => alone.onLinked(20 * MINUTE, address))).toEqual([null]);
+	});
+
+	it("closes no link when a dial succeeds before a rotation is due, and no dialled one for an inbound one", () => {
+		const list = new DhtAddresses({ min: 1, max: 2 }, () => 0);
+		list.onFound(0, ["dialled"], false);
+		take(list, 0);
+		expect(["inbound", "dialled", "another"].map((address) => list.onLinked(0, address))).toEqual([
+			null,
+			null,
+			"inbound",
+		]);
 	});
 
 	it("takes 64 nodes from a search, and keeps those that were found again", () => {

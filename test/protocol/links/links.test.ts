@@ -138,11 +138,10 @@ it("time asleep does not count as silence, but the time before and after it does
 	expect(node.msUntil(() => !ann.isOpen)).toBe(4_500);
 });
 
-it("a peer without a link gives way to a new link if the peer list is full", () => {
-	const node = new ScriptedNode({ ...PLAIN, peers: times(896, (index) => `127.0.0.1:${10_000 + index}`) });
-	for (let count = 0; count < 128; count++) node.connect({ id: 70_000 + count }).close();
-	expect([node.connect({ id: 70_000 }).isOpen, node.connect({ id: 80_000 }).isOpen]).toEqual([true, true]);
-	expect(reasons(node)).toEqual([]);
+it("a connection from the port of a configured peer says nothing about that peer", () => {
+	const node = new ScriptedNode({ ...PLAIN, peers: ["127.0.0.1:40000"] });
+	const ann = node.connect();
+	expect(node.core.status().peers.map(({ id }) => id)).toEqual([40_000, ann.id]);
 });
 
 describe("a second link to a peer", () => {
@@ -173,13 +172,47 @@ describe("a second link to a peer", () => {
 	it("that proves a key takes the place of one that has not, and keeps it", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const first = node.connect({ id: 1, answersPings: false });
+		node.pass(3_500);
 		const second = node.connect({ id: first.id });
 		second.proveKey(ANN);
 		node.clear();
 		node.feed({ type: "rumour" });
 		expect([first.got("PRIME").length, second.got("PRIME").length]).toEqual([0, 1]);
-		node.pass(3 * SECOND);
+		expect(node.msUntil(() => !first.isOpen)).toBe(2 * SECOND);
 		expect(reasons(node)).toEqual([[first.link, "its id is taken"]]);
+	});
+
+	it.for(["outlasted the first", "proved a key"])("that has %s is left for the lower id to close", (how) => {
+		const node = new ScriptedNode({ workers: 0 });
+		const dial = (): Peer => node.connect({ id: 1, direction: "dialled", answersPings: false });
+		const [, second] = [dial(), dial()];
+		if (how === "proved a key") second.proveKey(ANN);
+		node.pass(3 * SECOND);
+		const third = node.connect({ id: 1 });
+		third.proveKey(ANN);
+		third.send("PING");
+		expect([second.isOpen, third.isOpen]).toEqual([true, true]);
+	});
+
+	it("is not closed because a PRIME that the first one sent earlier has stopped waiting for its signed copy", () => {
+		const node = new ScriptedNode({ workers: 0, secondsPerTest: 100 });
+		node.connect().send("PRIME", 216_091, { msg_originator: 7000 });
+		const first = node.connect({ answersPings: false });
+		first.send("PRIME", 216_091);
+		node.pass(SECOND);
+		node.connect({ id: first.id });
+		node.pass(3 * SECOND);
+		expect([node.core.status().largest.finder, reasons(node)]).toEqual([first.id, [[first.link, "gave way"]]]);
+	});
+
+	it("over the DHT needs no KEY, and its end does not make the node dial another one", () => {
+		const node = new ScriptedNode({ workers: 0, dhtLinks: { min: 1, max: 2 } });
+		const [first, second] = times(2, () => node.connect({ swarmKey: ANN, id: idOfKey(ANN) })) as [Peer, Peer];
+		second.have();
+		first.close();
+		node.feed({ type: "addresses-found", addresses: [addressOfKey(EVE)], isBack: false });
+		node.pass(0);
+		expect([second.isOpen, second.got("KEY"), node.of("dial")]).toEqual([true, [], []]);
 	});
 
 	it("over the DHT keeps the node from dialling that key while either link is open", () => {
@@ -220,6 +253,34 @@ describe("while another link has proved its id, a link", () => {
 		second.proveKey(ANN);
 		expect([node.core.status().peers.length, second.got("WANT").length, second.got("PONG")]).toEqual([30, 1, []]);
 		expect(node.of("message-received").filter(({ message }) => message.msg_type === "PONG")).toEqual([]);
+	});
+
+	it("has no more of these messages handled once they have cost it 100 penalty points", () => {
+		const { node, second } = taken();
+		times(10, () => second.send("PRIME", 4));
+		second.send("PRIME", 13);
+		second.proveKey(ANN);
+		expect([reasons(node), node.of("check")]).toEqual([[[second.link, "too many faults"]], []]);
+	});
+
+	it("cannot pass off a PRIME as that id's by going on under another", () => {
+		const { node, second } = taken();
+		second.send("PRIME", 13);
+		second.send("PING", null, { msg_forwarder: 7777, msg_originator: 7777 });
+		expect([node.of("fault"), node.of("check")]).toMatchObject([[{ fault: { code: "wrong-forwarder" } }], []]);
+	});
+
+	it("that proves its key after that link has closed outlasts one that has only claimed the id meanwhile", () => {
+		const node = new ScriptedNode({ workers: 0 });
+		const first = node.connect({ id: 1 });
+		first.proveKey(ANN);
+		node.delayed.add("verify");
+		node.open({ id: 1, direction: "dialled" }).proveKey(ANN);
+		first.close();
+		const impostor = node.connect({ id: 1 });
+		node.release();
+		node.pass(3 * SECOND);
+		expect(reasons(node)).toEqual([[impostor.link, "its id is taken"]]);
 	});
 
 	it("is closed if it proves another key, and its messages have no effect", () => {

@@ -110,7 +110,7 @@ describe("a line", () => {
 		expect(violationOf("[".repeat(100_000))).toEqual({ code: "too-deep" });
 		expect(violationOf(`{"a":`.repeat(17))).toEqual({ code: "too-deep" });
 		expect(violationOf(`{"a":${"[".repeat(15)}${"]".repeat(15)}}`)).toEqual({ code: "bad-field", field: "msg_type" });
-		expect(violationOf(`{"a":"${"[".repeat(50)}\\"[","b":[],"c":{}}`)).toEqual({
+		expect(violationOf(`{"a":"${"[".repeat(50)}\\"${"[".repeat(50)}","b":[],"c":{}}`)).toEqual({
 			code: "bad-field",
 			field: "msg_type",
 		});
@@ -154,6 +154,7 @@ describe("a line", () => {
 			type: "CLAIM",
 			forwarder: 5001,
 		});
+		expect(violationOf('{"msg_type":"CLAIM"}')).toEqual({ code: "bad-field", field: "msg_forwarder" });
 		const long = parseMessage(JSON.stringify({ msg_type: "X".repeat(9_999), msg_forwarder: 1 }));
 		expect(long).toEqual({ kind: "unknown", type: "X".repeat(MAX_LOGGED_TYPE_LENGTH), forwarder: 1 });
 	});
