@@ -182,3 +182,57 @@ it("a complete file is checked only once, even if the partner sends a further, e
 	fetcher.onPiece(2, partner, { hash, at: PROOF_PIECE_BYTES, bytes: "" });
 	expect(outputs.filter(({ type }) => type === "check-proof")).toHaveLength(1);
 });
+
+it("a wrong file from one partner is deleted, and that partner is not asked again", () => {
+	const { fetcher, outputs, answer, requests } = manualFetcher(1);
+	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES });
+	answer(1, true);
+	fetcher.onWrongFile(2, 3);
+	expect([requests(), outputs.at(-1)]).toEqual([[[0, 0]], { type: "drop-proof", hash: proof(3).hash }]);
+});
+
+it("a complete file of an earlier run gets its last piece again, only from its source, and is then kept", () => {
+	const { fetcher, outputs, answer, requests } = manualFetcher(2);
+	const { hash } = proof(3);
+	fetcher.restore([{ hash, bytes: BYTES }], () => true);
+	fetcher.start(0, proof(3));
+	fetcher.onPiece(1, { link: 0, peer: 0 }, { hash, at: BYTES - PROOF_PIECE_BYTES, bytes: "" });
+	answer(1, true);
+	fetcher.finish(3);
+	fetcher.discard(hash);
+	expect([requests(), outputs.at(-1)?.type]).toEqual([[[1, 399]], "check-proof"]);
+});
+
+it("a download without any piece leaves nothing to delete", () => {
+	const { fetcher, outputs, answer } = manualFetcher(1);
+	fetcher.start(0, proof(3));
+	answer(1, false);
+	expect(outputs.map(({ type }) => type)).toEqual(["send"]);
+});
+
+it("each new source has 10 s for its first piece, and must then send 16 bytes a millisecond", () => {
+	const { fetcher, answer, requests } = manualFetcher(4);
+	fetcher.start(0, proof(3));
+	for (const hasFile of [true, false]) answer(5_000, hasFile);
+	for (const now of [14_999, 15_000]) fetcher.onTimer(now);
+	answer(20_000, true);
+	const end = 25_000 + PROOF_PIECE_BYTES / 16;
+	fetcher.onTimer(end);
+	expect(requests().join(" ")).toBe("3,0 3,1 2,1 1,1 1,2");
+	fetcher.onTimer(end + 1);
+	expect(requests().at(-1)).toEqual([0, 2]);
+});
+
+it("an idle link allows only one burst, and the wait for its rate is not held against the partner", () => {
+	const { fetcher, answer, requests } = manualFetcher(1);
+	fetcher.start(0, proof(7));
+	fetcher.abort(7);
+	fetcher.start(60_000, proof(3));
+	for (let piece = 0; piece < 45; piece++) answer(60_000, true);
+	fetcher.start(60_000, proof(5));
+	expect(requests()).toHaveLength(1 + 39);
+	fetcher.onTimer(61_000);
+	expect(fetcher.timerAt).toBe(Infinity);
+	fetcher.onTimer(71_000);
+	expect(requests().slice(40).join(" ")).toBe("0,39 0,0 0,39");
+});

@@ -234,7 +234,16 @@ describe("the number of trusted keys", () => {
 		expect(trust.addAgreement(OWN, 100, D)).toHaveLength(32);
 		expect([trust.isTrusted(100), trust.confirmed(100)]).toEqual([true, 3]);
 		expect(trust.addAgreement(OWN, 99, D)).toEqual([]);
-		expect(trust.addAgreement(OWN, 99, E)).toHaveLength(32);
+		expect(trust.addAgreements(OWN, [99], E)).toHaveLength(32);
+	});
+
+	it("is at most 7,500 with the node's own, and includes no rejected key, even if none is checked", () => {
+		const trust = new Trust();
+		trust.reject(1);
+		for (const key of [1, 2, 3]) trust.trustUnchecked(key);
+		trust.reject(2);
+		expect(trust.trustedKeys).toEqual([3]);
+		expect(times(7_500, (index) => trust.trustUnchecked(4 + index)).indexOf(false)).toBe(7_498);
 	});
 
 	it("does not shrink further when a key is rejected, and the keys that wait stay untrusted", () => {
@@ -251,6 +260,10 @@ describe("the number of trusted keys", () => {
 		expect([17, 18].map((key) => [trust.levelOf(key), trust.confirmed(key)])).toEqual(times(2, () => ["untrusted", 0]));
 		trust.addAgreement(18, OWN, D);
 		expect(trust.confirmed(18)).toBe(1);
+		trust.addAgreement(19, 20, A);
+		trust.forget(19);
+		trust.trustUnchecked(19);
+		expect(trust.confirmed(20)).toBe(0);
 	});
 
 	it("does not grow if two keys agree on one exponent again and again", () => {

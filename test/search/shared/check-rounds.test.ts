@@ -1,0 +1,133 @@
+// Tests the rounds and pauses of checks with the class alone. A test of the exponent p takes p ms.
+import { describe, expect, it } from "vitest";
+import { LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
+import { Checks } from "../../../src/search/shared/checks.ts";
+import { OWN, Trust } from "../../../src/search/shared/trust.ts";
+import { DAY, HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
+import { times } from "../../node/scripted-peers.ts";
+
+const [EVE, BOB, TRUSTED] = [101, 102, 103];
+
+function newChecks(dependencies: Partial<ConstructorParameters<typeof Checks>[0]> = {}, trust = new Trust()): Checks {
+	trust.trustUnchecked(TRUSTED);
+	return new Checks({
+		options: { from: 1_000, to: 2_000 },
+		random: () => 0.5,
+		secondsPerTest: (exponent) => exponent / 1_000,
+		doubleCheck: 0.1,
+		trust,
+		frontier: () => 1_500,
+		isRangeResolved: () => false,
+		isTestedHere: () => false,
+		activeTrustedCount: () => 0,
+		...dependencies,
+	});
+}
+
+/** Takes the checks that are due. */
+function due(checks: Checks, now: number): number[] {
+	const exponents: number[] = [];
+	for (let check; (check = checks.next(now));) exponents.push(check.exponent);
+	return exponents;
+}
+
+function sample(checks: Checks, key: number, from: number, count = 3): number[] {
+	return times(count, (index) => (checks.sample(0, key, from + index), from + index));
+}
+
+describe("a round of checks", () => {
+	it.for([
+		[20_000, 1_000],
+		[1_000, 19_999],
+	] as const)("from %i, with a latest result from %i, is followed 10 s after the longer 3 tests", ([first, next]) => {
+		const checks = newChecks();
+		const [ofEve, ofBob] = [sample(checks, EVE, first), sample(checks, BOB, next)];
+		expect([HOUR, HOUR + 70_002, HOUR + 70_004].map((now) => due(checks, now))).toEqual([ofEve, [], ofBob]);
+	});
+
+	it("is taken by 1 in 50 nodes of a large network, and the others draw again after 10 s and 3 tests", () => {
+		let lot = 0.02;
+		const checks = newChecks({ random: () => lot, activeTrustedCount: () => 4_000 });
+		const exponents = sample(checks, EVE, 1_998);
+		expect(due(checks, HOUR)).toEqual([]);
+		lot = 0.019;
+		expect([due(checks, HOUR + 16 * SECOND - 1), due(checks, HOUR + 16 * SECOND)]).toEqual([[], exponents]);
+	});
+
+	it("waits as a whole, holds up the next one, and is not stored", () => {
+		const checks = newChecks();
+		const exponents = [...sample(checks, EVE, 1_000), ...sample(checks, BOB, 1_100)];
+		expect([checks.next(HOUR, () => true), checks.queued]).toEqual([undefined, []]);
+		expect([checks.next(DAY, () => true), checks.keyUnderCheck]).toEqual([undefined, EVE]);
+		expect(due(checks, DAY)).toEqual(exponents);
+	});
+
+	it("has only the checks that its key lacks, from a sample of 6, and none of a trusted key", () => {
+		const trust = new Trust();
+		for (const exponent of [500, 501]) trust.addAgreement(EVE, OWN, exponent);
+		const checks = newChecks({ random: () => 0.9 }, trust);
+		sample(checks, TRUSTED, 1_100);
+		sample(checks, EVE, 1_000, 7);
+		expect(times(7, (index) => due(checks, (index + 1) * HOUR).length)).toEqual([1, 1, 1, 1, 1, 1, 0]);
+	});
+
+	it("has one check for a confirmed key that waits for room among the trusted ones", () => {
+		const trust = new Trust();
+		for (const key of [...times(16, (index) => index + 1), EVE])
+			for (const exponent of [1_000, 1_001, 1_002]) trust.addAgreement(key, OWN, exponent);
+		const checks = newChecks({}, trust);
+		sample(checks, EVE, 1_000);
+		expect(due(checks, HOUR)).toEqual([1_000]);
+	});
+
+	it.for([
+		[999, false, 33],
+		[1_000, false, 0],
+		[2_001, false, 33],
+		[3_000, true, 0],
+		[3_001, true, 33],
+	] as const)("that confirms %i (range done: %s) is followed by a pause of %i tests", ([exponent, isDone, tests]) => {
+		const checks = newChecks({ isRangeResolved: () => isDone });
+		sample(checks, EVE, 1_000);
+		checks.onUntrustedChecked(HOUR, exponent, { isConfirmed: true });
+		checks.onUntrustedChecked(HOUR - MINUTE, 1, { isConfirmed: false });
+		if (tests > 0) expect(due(checks, HOUR + tests * exponent - 1)).toEqual([]);
+		expect(due(checks, HOUR + tests * exponent + 1)).toHaveLength(3);
+	});
+});
+
+it("only a claimed prime of an untrusted key that needs a test causes a pause, and only for such keys", () => {
+	const checks = newChecks({ isTestedHere: (exponent) => exponent === 1_001 });
+	checks.onPrimeClaimed(TRUSTED, 1_000);
+	checks.onPrimeClaimed(EVE, 1_001);
+	checks.onPrimeClaimed(BOB, 1_002);
+	expect(due(checks, 0)).toEqual([1_000, 1_002]);
+	checks.onPrimeClaimed(EVE, 1_003);
+	checks.onPrimeClaimed(TRUSTED, 1_004);
+	expect(due(checks, 0)).toEqual([1_004]);
+});
+
+it("of the exponents that the node has tested, only disputed ones are checked", () => {
+	const checks = newChecks({ isTestedHere: () => true });
+	checks.add(1_000, "double-check");
+	checks.add(1_001, "dispute");
+	expect(due(checks, 0)).toEqual([1_001]);
+});
+
+it("a node that knows of no working key does not double-check everything", () => {
+	const checks = newChecks();
+	checks.onResult(0, TRUSTED, { kind: "LL", exponent: 1_000, res64: "1".repeat(16), shift: 0 });
+	expect(due(checks, 0)).toEqual([]);
+});
+
+it.for([
+	[1_000, Infinity, 12 * MINUTE],
+	[100_000, Infinity, 12 * 200_000],
+	[Infinity, Infinity, 12 * LARGEST_EXPONENT],
+	[1_000, MINUTE, MINUTE],
+] as const)("with the search at %d, a stored pause of %d ms lasts %i: 12 of the longest checks at most", (row) => {
+	const checks = newChecks({ frontier: () => row[0] });
+	checks.pausedUntil.dispute = row[1];
+	checks.limitRestoredPause(0);
+	expect(checks.pausedUntil.dispute).toBeCloseTo(row[2]);
+});

@@ -1,0 +1,312 @@
+// Tests what follows from the results for an exponent, whether they are new or stored, without a core.
+import { describe, expect, it } from "vitest";
+import { recordsOf } from "../../../src/search/batch.ts";
+import { fnv1a, weight } from "../../../src/search/blocks.ts";
+import { NOBODY } from "../../../src/search/knowledge/table.ts";
+import { packRecord, type WireRecord } from "../../../src/search/record.ts";
+import { kindToCheck } from "../../../src/search/shared/kind-to-check.ts";
+import { Mistakes } from "../../../src/search/shared/mistakes.ts";
+import { Postponed } from "../../../src/search/shared/postponed.ts";
+import { RepeatedTests } from "../../../src/search/shared/repeated-tests.ts";
+import { RestoredResults } from "../../../src/search/shared/restored-results.ts";
+import { HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
+import { times } from "../../node/scripted-peers.ts";
+import { A, B, C, checked, D, EXPONENTS, factor, ll, Parts, PRIME, prp, RIGHT, WRONG } from "./evidence-parts.ts";
+
+type Results = Record<string, readonly WireRecord[]>;
+
+/** Ann, Dan and Joe are trusted, and all other keys are not. */
+function knowing(results: Results, options?: ConstructorParameters<typeof Parts>[0]): Parts {
+	const parts = new Parts(options).trust("ann", "dan", "joe");
+	for (const [name, records] of Object.entries(results)) parts.publish(name, ...records);
+	return parts;
+}
+
+describe("a fetched result", () => {
+	it.for([
+		[10 * MINUTE, 4],
+		[10 * MINUTE + SECOND, 2],
+	] as const)("that is %i ms old: of 4, %i are double-checked", ([ageMs, count]) => {
+		const parts = knowing({}, { doubleCheck: 1 });
+		parts.batchAgeMs = ageMs;
+		parts.publish("ann", ll(A), ll(B), ll(C), ll(D));
+		expect(parts.takeChecks()).toHaveLength(count);
+	});
+
+	it("has one chance of a double check, and none if it is old and another test is known", () => {
+		const parts = knowing({ own: [prp(B)] }, { doubleCheck: 0.5 });
+		const lots = [0.9, 0.9];
+		parts.random = () => lots.pop() ?? 0;
+		parts.publish("dan", ll(C), ll(D));
+		parts.batchAgeMs = HOUR;
+		parts.publish("ann", ll(A), ll(B), ll(C));
+		expect(parts.evidence.checks.queued).toEqual([{ exponent: A, reason: "double-check" }]);
+	});
+
+	it("counts as new only if there was no other to compare it with", () => {
+		expect(knowing({ ann: [ll(A)] }).publish("eve", ll(A), ll(B), ll(C), ll(C)).newResults).toBe(2);
+	});
+
+	it("is confirmed by a test that the node has not published yet only if they agree", () => {
+		const parts = knowing({});
+		for (const exponent of [A, B]) parts.tested(exponent);
+		parts.publish("eve", ll(A), ll(B, WRONG));
+		expect([...parts.evidence.trust.confirmedExponents(parts.journal("eve").number)]).toEqual([A]);
+	});
+});
+
+describe("a result of the node", () => {
+	it.for([
+		[1.6, SECOND],
+		[2.4, 0],
+	] as const)("from one of two workers with tests of %f s waits %i ms for the first batch", ([seconds, ms]) => {
+		const parts = new Parts({ seconds, workers: 2 });
+		parts.tested(A);
+		expect(parts.journals.writer.timerAt).toBe(parts.now + ms);
+	});
+
+	it.for(["a test", "a proof"])("that %s repeats decides a dispute, and is not published again", (how) => {
+		const parts = knowing({ own: [prp(A)], eve: [prp(A, WRONG)] });
+		const { evidence, journals, now } = parts;
+		const { resolved, rejected } =
+			how === "a test" ? parts.tested(A, "PRP") : evidence.onProofChecked(now, parts.journal("bob"), A, RIGHT, RIGHT);
+		expect([resolved.includes(A), rejected]).toEqual([true, [parts.journal("eve").number]]);
+		expect([evidence.knowledge.state(A), journals.writer.pendingCount]).toEqual(["double-checked", 0]);
+	});
+
+	it.for<[Results, number]>([
+		[{ eve: [ll(A)] }, 3],
+		[{ eve: [ll(A, WRONG)], mal: [ll(A)] }, 0],
+		[{ eve: [prp(A)] }, 0],
+	])("from the check of %j lets the next key have %i checks after 4 tests", ([results, count]) => {
+		const parts = knowing({ ...results, bob: [ll(B), ll(C), ll(D)] });
+		parts.tested(A, "LL", RIGHT, "untrusted");
+		parts.now += 4 * SECOND;
+		expect(parts.takeChecks()).toHaveLength(count);
+	});
+
+	it("that a proof has shown is kept for the next key, although no other key has it", () => {
+		const parts = knowing({ own: [prp(A, WRONG)] });
+		parts.evidence.onProofChecked(parts.now, parts.journal("eve"), A, WRONG, RIGHT);
+		new Mistakes(parts.dependencies).onFound(parts.now, A);
+		expect(parts.journals.writer.pendingCount).toBe(1);
+	});
+
+	it("counts as repeated only with the same kind and residue, and only the latest 256 do", () => {
+		const repeated = new RepeatedTests();
+		for (const exponent of EXPONENTS.slice(0, 257)) repeated.add({ exponent, kind: "LL", res64: RIGHT });
+		const records = [ll(B), ll(A), prp(B), ll(B, "1111111122222222"), ll(B, "2222222211111111")];
+		const areRepeated = recordsOf({ records }).map((record) => repeated.has(record.exponent, packRecord(record)));
+		expect(areRepeated).toEqual([true, false, false, false, false]);
+	});
+});
+
+it.for([
+	[PRIME.PRP, { isFound: false, claimant: "eve" }],
+	[WRONG, { isFound: true, claimant: undefined }],
+] as const)("a prime in the proof of a rejected key that has claimed %s is %j", ([claimed, credit]) => {
+	const parts = knowing({ eve: [prp(A, claimed)] });
+	parts.reject("eve");
+	const { primes } = parts.evidence.onProofChecked(parts.now, parts.journal("eve"), A, claimed, PRIME.PRP);
+	expect(primes).toEqual([{ exponent: A, ...credit }]);
+});
+
+it.for<[string | undefined, string, Results, "double-check" | "queued" | "dispute" | "untrusted"]>([
+	[undefined, "no other key has a residue", { own: [ll(A)], eve: [factor(A)] }, "dispute"],
+	["PRP", "only a rejected key has the other kind", { mal: [ll(A)], eve: [prp(A)] }, "dispute"],
+	["PRP", "a trusted key has it", { eve: [ll(A)], ann: [prp(A)] }, "dispute"],
+	["PRP", "another trusted key has it", { own: [ll(A)], eve: [ll(A)], ann: [prp(A)] }, "dispute"],
+	["PRP", "its double check waits", { ann: [prp(A)], eve: [ll(A)], bob: [ll(A, WRONG)] }, "queued"],
+	["LL", "it is disputed", { own: [prp(A)], ann: [prp(A)], eve: [ll(A)], bob: [ll(A, WRONG)] }, "double-check"],
+	["LL", "the node has run both", { own: [ll(A), prp(A)], ann: [prp(A)] }, "dispute"],
+])("a check has the kind %s if %s", ([kind, , results, reason]) => {
+	const parts = knowing(results);
+	parts.reject("mal");
+	if (reason === "queued") parts.evidence.checks.add(A, "double-check");
+	expect(kindToCheck(parts.evidence, A, reason === "queued" ? "dispute" : reason)).toBe(kind);
+});
+
+describe("a dispute", () => {
+	const claim = ll(A, PRIME.LL);
+	/** A key that comes before the node in the order of who decides A. */
+	const before = times(40, (index) => `key${index}`).find((name) => weight(fnv1a(name), A) > weight(fnv1a("own"), A))!;
+
+	it.for<[string, Results, boolean]>([
+		["a trusted key's prime", { ann: [ll(A)], dan: [ll(A)], joe: [claim] }, true],
+		["an untrusted key's prime", { ann: [ll(A)], dan: [ll(A)], joe: [ll(A, WRONG)], eve: [claim] }, false],
+	])("in which a majority overrules %s needs a test; it holds up the end of its range: %s", ([, results, isHeld]) => {
+		const { evidence } = knowing(results);
+		expect([evidence.isResolved(A), evidence.needsTest(A)]).toEqual([true, true]);
+		const { disputes } = evidence;
+		expect([disputes.hasOverruledPrime(A, A), disputes.hasOverruledPrime(A, null)]).toEqual([isHeld, isHeld]);
+		expect([disputes.hasOverruledPrime(A + 1, null), disputes.hasOverruledPrime(0, A - 1)]).toEqual([false, false]);
+	});
+
+	it("with a stranger does not overrule a prime", () => {
+		expect(knowing({ ann: [claim], eve: [ll(A)] }).evidence.disputes.hasOverruledPrime(0, null)).toBe(false);
+	});
+
+	it("is left to the responsible node for 2 minutes from its start, even if it has a proof", () => {
+		const parts = knowing({ ann: [ll(A)], dan: [ll(A, WRONG)] }).trust(before);
+		parts.working = [before];
+		parts.now += MINUTE;
+		parts.publish("eve", ll(A));
+		const workAfter = (ms: number): unknown[] => {
+			const proofs: number[] = [];
+			const checkProof = (exponent: number): boolean => (proofs.push(exponent), false);
+			parts.evidence.disputes.queueChecks(parts.now + ms, {
+				isBeingTested: () => false,
+				hasProof: () => true,
+				checkProof,
+			});
+			return [...proofs, ...parts.takeChecks()];
+		};
+		expect([workAfter(MINUTE - 1), workAfter(MINUTE)]).toEqual([[], [A, `dispute ${A}`]]);
+	});
+
+	it.for([
+		[60, 0, true],
+		[61, 2_999, false],
+		[61, 3_000, true],
+	] as const)("about a test of %i s is taken from a key without a lease %i ms after the start: %s", (row) => {
+		const parts = knowing({ ann: [ll(A)], dan: [ll(A, WRONG)] }, { seconds: row[0] }).trust(before);
+		expect(parts.evidence.disputes.isDue(parts.now + row[1], A)).toBe(row[2]);
+	});
+
+	it("about a result of the node is not due at once because a stranger has repeated that", () => {
+		const parts = knowing({ own: [ll(A)], ann: [ll(A, WRONG)], eve: [ll(A)] });
+		expect([A, B].map((exponent) => parts.evidence.disputes.isDue(parts.now, exponent))).toEqual([false, false]);
+	});
+
+	it("between two trusted keys is checked during a pause, until it ends", () => {
+		const parts = knowing({ ann: [ll(A), ll(B)], dan: [ll(A, WRONG), ll(B, WRONG)] });
+		parts.evidence.checks.pauseAfter(parts.now, "dispute", C);
+		parts.evidence.disputes.queueChecks(parts.now);
+		parts.publish("eve", factor(A));
+		expect(parts.takeChecks()).toEqual([`dispute ${B}`]);
+	});
+
+	it("is more important if it is near the search, then if it is among trusted keys, then if it is lower", () => {
+		const { disputes } = knowing({}, { seconds: 100 }).evidence;
+		const ordered = [
+			{ exponent: C, kind: "two-trusted", since: 0 },
+			{ exponent: A, kind: "untrusted", since: 0 },
+			{ exponent: B, kind: "untrusted", since: 0 },
+			{ exponent: 100_003, kind: "many-trusted", since: 0 },
+		] as const;
+		for (const { exponent, kind } of ordered.toReversed()) disputes.add(0, exponent, kind);
+		expect(disputes.all).toEqual(ordered);
+	});
+});
+
+describe("a postponement", () => {
+	it.for<[string, number[], (parts: Parts) => unknown]>([
+		["a residue", [A], (parts) => parts.publish("ann", ll(A))],
+		["a factor", [], (parts) => parts.publish("ann", factor(A))],
+	])("that %s has ended is followed, once that no longer counts, by %j", ([, postponed, resolve]) => {
+		const parts = knowing({ eve: [ll(A)] });
+		resolve(parts);
+		expect(parts.publish("mal", ll(A, WRONG)).postponed).toEqual([]);
+		parts.reject("ann");
+		expect(parts.evidence.postponed.has(parts.now, A)).toBe(false);
+		expect(parts.publish("bob", ll(A)).postponed).toEqual(postponed);
+	});
+
+	it("ends with its key's journal, and the next key with that number has a quota of its own", () => {
+		const parts = knowing({ eve: [ll(A)] });
+		for (const exponent of EXPONENTS.slice(2)) parts.evidence.postponed.add(0, exponent, parts.journal("eve").number);
+		parts.forget("eve");
+		expect(parts.publish("eve", ll(A), ll(B)).postponed).toEqual([B]);
+	});
+
+	it("is stored for the lowest 256 long or restored tests from the start of the range, with 0 if it has ended", () => {
+		const secondsPerTest = (exponent: number): number => (exponent > B ? 100 : 1);
+		const postponed = new Postponed({ options: { from: A }, secondsPerTest, unixMs: (time) => time });
+		postponed.restore([A - 1, B].map((exponent) => ({ exponent, until: 7 })));
+		for (const exponent of [A - 1, ...EXPONENTS.slice(0, 300)]) postponed.add(0, exponent, 1);
+		postponed.end(C);
+		expect(postponed.toStore.map(({ exponent }) => exponent)).toEqual(EXPONENTS.slice(1, 257));
+		expect(postponed.toStore.slice(0, 3).map(({ until }) => until)).toEqual([7, 0, 30 * MINUTE]);
+	});
+});
+
+describe("the lists of trusted and rejected keys", () => {
+	const stored = ({ outputs }: Parts): unknown[] =>
+		outputs.flatMap((output) => (output.type === "store" ? (output.change.standing ?? []) : []));
+
+	it.for([
+		[1, [A, B, C], [{ known: [], wrong: ["ann"] }]],
+		[1, [A, B], []],
+		[0, [A, B, C], []],
+	] as const)("are stored at once only if a rejection takes trust from others (%i workers, %j)", (row) => {
+		const parts = new Parts({ workers: row[0] }).trust("ann");
+		for (const name of ["ann", "bob"]) parts.publish(name, ...row[1].map((exponent) => ll(exponent)));
+		parts.reject("ann");
+		expect(stored(parts)).toEqual(row[2]);
+	});
+
+	it("are restored with a key in both as rejected, and are stored again only after a change", () => {
+		const parts = new Parts();
+		const { review } = parts.evidence;
+		const [ann, eve, mal] = ["ann", "eve", "mal"].map((name) => parts.journal(name));
+		review.restoreTrust([ann!.number, eve!.number], [eve!.number, mal!.number]);
+		expect([ann!.trust, eve!.trust, mal!.trust]).toEqual(["trusted", "rejected", "rejected"]);
+		parts.evidence.knowledge.add(eve!.number, { kind: "LL", exponent: A, res64: RIGHT, shift: 1 });
+		expect(parts.evidence.isResolved(A)).toBe(false);
+		review.storeTrust();
+		parts.reject("bob");
+		review.storeTrust();
+		parts.forget("mal");
+		review.storeTrust();
+		expect(stored(parts)).toEqual([
+			{ known: ["ann"], wrong: ["eve", "mal", "bob"] },
+			{ known: ["ann"], wrong: ["eve", "bob"] },
+		]);
+	});
+});
+
+describe("stored results", () => {
+	/** Loads each record as a portion of its own. The journal of the key "gone" has been deleted. */
+	function load(parts: Parts, stored: Results, unwritten: readonly WireRecord[] = []) {
+		const results = new RestoredResults(parts.evidence);
+		for (const [name, records] of Object.entries(stored))
+			for (const record of recordsOf({ records })) {
+				const { kind, high, low, shift } = packRecord(record);
+				const rows = Uint32Array.of(0, record.exponent, kind, high, low, shift);
+				const key = name === "gone" ? NOBODY : parts.journal(name).number;
+				results.add(parts.now, { rows, finders: [] }, Uint32Array.of(key));
+			}
+		return results.finish(parts.now, recordsOf({ records: unwritten }));
+	}
+
+	it("reject nobody before all are known", () => {
+		const parts = knowing({});
+		load(parts, { own: [prp(A)], ann: [prp(A)], dan: [prp(A, WRONG)], joe: [prp(A, WRONG)] });
+		expect([parts.evidence.trust.rejectedKeys, parts.evidence.disputes.kindOf(A)]).toEqual([[], "many-trusted"]);
+	});
+
+	it("end the disputes and postponements that they, or the unwritten ones, have settled", () => {
+		const parts = knowing({}, { seconds: 100 });
+		const { disputes, postponed } = parts.evidence;
+		disputes.add(parts.now, A, "two-trusted");
+		load(parts, { eve: [ll(C), ll(D)], ann: [prp(B), ll(C)], dan: [prp(B, WRONG)] }, [checked(B)]);
+		expect([disputes.all, postponed.toStore.map(({ exponent }) => exponent)]).toEqual([[], [D]]);
+		expect(parts.outputs).not.toContainEqual(expect.objectContaining({ event: "disputed" }));
+	});
+
+	it("cause no test of a prime that a rejected or deleted key claims, or that is small or cannot be one", () => {
+		const parts = knowing({});
+		parts.reject("mal");
+		const primes = (...exponents: number[]): WireRecord[] => exponents.map((exponent) => ll(exponent, PRIME.LL));
+		load(parts, { mal: primes(A), gone: primes(B), ann: primes(127, 5_001, C) });
+		expect(parts.takeChecks()).toEqual([`prime ${C}`]);
+	});
+
+	it("leave the node the credit for an unwritten prime, unless another key claims it", () => {
+		const { primes } = load(knowing({}), { eve: [ll(B, PRIME.LL)] }, [ll(A, PRIME.LL), ll(B, PRIME.LL)]);
+		expect(primes).toEqual([
+			{ exponent: A, isFound: true, claimant: undefined, isRestored: true },
+			{ exponent: B, isFound: false, claimant: "eve", isRestored: true },
+		]);
+	});
+});
