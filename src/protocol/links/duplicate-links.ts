@@ -79,7 +79,7 @@ export class DuplicateLinks {
 	onKeyProved(link: PeerLink): void {
 		const active = this.active.get(link.peer!)!;
 		link.isContender = false;
-		if (active !== link && active.provedKey === null) this.#activate(link, active);
+		if (active.provedKey === null) this.#activate(link, active);
 	}
 
 	/**

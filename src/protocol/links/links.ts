@@ -227,7 +227,7 @@ export class Links extends Map<number, PeerLink> {
 		this.#emit(event("link-opened", { peer: id, address, direction, ...overDht }));
 		const earlier = this.linkTo(id);
 		this.#duplicates.add(now, link);
-		if (swarmKey !== undefined) this.#duplicates.onKeyProved(link);
+		if (link.provedKey !== null) this.#duplicates.onKeyProved(link);
 		// Two links claim the same id without a proof. Find out whether the earlier one still works.
 		if (link.isContender && earlier !== undefined) this.#ping(now, earlier);
 		// Both ends may have withheld their proofs for a link that has closed since.

@@ -94,7 +94,7 @@ export class JournalTable {
 				bytes: 0,
 				trust: "untrusted",
 				lastSeenAt: 0,
-				throttledUntil: 0,
+				throttledUntil: Number.NEGATIVE_INFINITY,
 			};
 			this.#byKey.set(key, entry);
 			this.#byNumber[number] = entry;

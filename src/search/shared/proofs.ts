@@ -331,7 +331,7 @@ export class Proofs {
 			// of another key's proof.
 			if (offer === undefined || this.fetcher.awaitingVerdict.has(exponent)) continue;
 			if (!this.#hasFreeSlot(now, offer, reason, running)) continue;
-			if (awaitsRetry(now, offer) && (reason === "turn" || this.#turns.isSlow(offer))) continue;
+			if (awaitsRetry(now, offer) && this.#turns.isSlow(offer)) continue;
 			this.#jobs.set(exponent, { reason, started: offer });
 			running.push(offer);
 			this.fetcher.start(now, offer);

@@ -275,10 +275,13 @@ describe("while another link has proved its id, a link", () => {
 		const first = node.connect({ id: 1 });
 		first.proveKey(ANN);
 		node.delayed.add("verify");
-		node.open({ id: 1, direction: "dialled" }).proveKey(ANN);
+		const proved = node.open({ id: 1, direction: "dialled" });
+		proved.proveKey(ANN);
 		first.close();
 		const impostor = node.connect({ id: 1 });
 		node.release();
+		node.feed({ type: "rumour" });
+		expect(proved.got("PRIME").filter(({ ttl }) => ttl > 0)).toHaveLength(1);
 		node.pass(3 * SECOND);
 		expect(reasons(node)).toEqual([[impostor.link, "its id is taken"]]);
 	});
