@@ -3,7 +3,19 @@ import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import {
+	checked,
+	factor,
+	FACTORABLE,
+	LIE,
+	ll,
+	OPEN,
+	openFrom,
+	PRIME_RESIDUE,
+	prp,
+	times,
+	WRONG,
+} from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
 
@@ -18,6 +30,19 @@ function testing(done: number, options: Options = {}): ScriptedNode {
 	node.pass(0);
 	node.progress.set(node.tests[0]!, done);
 	return node;
+}
+
+/** Restarts the node, which finds this save of its test, or none. The search does not start yet. */
+function restartWithSave(
+	node: ScriptedNode,
+	done: number | null,
+	options: Parameters<ScriptedNode["restart"]>[0] = {},
+): void {
+	const saves = done === null ? [] : node.tests.map((exponent) => ({ exponent, done }));
+	node.restart({ ...options, loadsLate: true, searches: false });
+	node.progress.clear();
+	node.feed({ type: "files-found", saves, downloads: [] });
+	node.load();
 }
 
 describe("a begun test", () => {
@@ -127,6 +152,115 @@ describe("a begun test", () => {
 		expect(node.events("test-continued")).toEqual([B, A].map((exponent) => ({ exponent, done: 0.5 })));
 	});
 
+	it("continues from a save of the lowest shared exponent", () => {
+		const node = new ScriptedNode({ loadsLate: true });
+		node.feed({ type: "files-found", saves: [{ exponent: 4_111, done: 0.5 }], downloads: [] });
+		node.load();
+		node.pass(0);
+		expect(node.tests).toEqual([4_111]);
+	});
+
+	it("stays in the agenda, without progress, if its save is lost", () => {
+		const node = testing(0.25);
+		restartWithSave(node, null);
+		node.pass(0);
+		expect(stored(node)).toMatchObject([{ exponent: A, done: 0 }]);
+	});
+
+	it("is not stored again while it waits after a restart", () => {
+		const node = testing(0.375);
+		node.restart({ searches: false });
+		node.pass(0);
+		expect(node.stores("agenda")).toEqual([]);
+	});
+
+	it("is forgotten once its block is left to another key", () => {
+		const node = testing(0.1, { secondsPerTest: 30 });
+		node.author("ann").lease([A]);
+		node.jump(3 * SECOND);
+		node.author("ann").lease([A]);
+		node.jump(SECOND);
+		expect([node.tests, stored(node)]).toEqual([[], []]);
+	});
+
+	it.for<[string, WireRecord]>([
+		["is just behind", reserve(A, 0.18)],
+		["has a result that is not trusted", ll(A)],
+	])("continues after a restart although another key %s", ([, record]) => {
+		const node = testing(0.2);
+		node.author("ann").publish(record);
+		node.restart();
+		node.pass(0);
+		expect(node.events("test-continued")).toEqual([{ exponent: A, done: 0.2 }]);
+	});
+
+	it("that repeats a disputed test of this node continues after a restart, and is not reserved", () => {
+		const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
+		node.learn(A, WRONG);
+		node.trusted("ann").publish(ll(A));
+		node.search();
+		node.progress.set(A, 0.5);
+		node.restart();
+		node.search();
+		expect([node.events("test-continued"), reservations(node)]).toEqual([[{ exponent: A, done: 0.5 }], []]);
+	});
+
+	it.for([
+		["running", "settled"],
+		["running", "leased"],
+		["waiting", "settled"],
+		["waiting", "leased"],
+	] as const)("that is %s is logged once when it is given up as %s", ([state, why]) => {
+		const node = testing(0.123_456);
+		const ann = node.trusted("ann");
+		node.restart({ searches: false });
+		if (state === "running") node.search();
+		expect(node.events("test-continued")).toEqual(state === "running" ? [{ exponent: A, done: 0.1235 }] : []);
+		if (why === "leased") ann.publish(reserve(A, 0.9));
+		ann.publish(ll(A));
+		node.jump(SECOND);
+		expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.123, why }]);
+	});
+
+	it("keeps its worker for at most a day of failures", () => {
+		const node = testing(0.5, { secondsPerTest: 30 * 86_400 });
+		const keepsWorker = (afterMs: number): boolean => {
+			node.jump(afterMs);
+			return node.running.has(node.fail());
+		};
+		expect([SECOND, DAY - 1, 1].map(keepsWorker)).toEqual([true, true, false]);
+	});
+
+	it.for([
+		[0.05, false, []],
+		[0.049, false, [A]],
+		[0.05, true, []],
+		[0.049, true, [A]],
+	] as const)(
+		"that fails at 0.1 and falls back to %f (restart: %s) leaves %j running at a later failure",
+		([done, restarts, tests]) => {
+			const node = testing(0.1);
+			node.jump(SECOND);
+			node.fail();
+			if (restarts) {
+				restartWithSave(node, done);
+				node.search();
+			}
+			node.progress.set(A, restarts ? 0.1 : done);
+			node.jump(200 * SECOND);
+			node.fail();
+			expect(node.tests).toEqual(tests);
+		},
+	);
+
+	it("that keeps failing at its start is tried again after at most an hour", () => {
+		const node = testing(0);
+		node.fail();
+		node.jump(DAY);
+		node.fail();
+		node.expectFrom(node.now + HOUR, () => node.running.has(A));
+	});
+
 	it("with 30 s of work in it continues at once after a failure, even if another key has leased it", () => {
 		const node = testing(0.03, { to: null });
 		const exponent = node.tests[0]!;
@@ -153,8 +287,9 @@ describe("a begun test", () => {
 });
 
 describe("a begun check", () => {
-	function checking(exponent = FACTORABLE[1]!): ScriptedNode {
-		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+	function checking(secondsPerTest = 10): ScriptedNode {
+		const exponent = FACTORABLE[1]!;
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest });
 		node.trusted("ann").publish(ll(exponent));
 		expect(node.tests).toEqual([exponent]);
 		return node;
@@ -163,7 +298,7 @@ describe("a begun check", () => {
 	it("continues after a failure and after a restart, and keeps its save", () => {
 		const node = checking();
 		const exponent = node.fail();
-		expect([node.tests, node.core.status().checksDone]).toEqual([[exponent], 0]);
+		expect([node.tests, node.core.status().checksDone, node.stores("lease")]).toEqual([[exponent], 0, []]);
 		node.restart();
 		node.pass(0);
 		expect([node.tests, node.blocks, node.core.isSuperseded(exponent)]).toEqual([[exponent], [], false]);
@@ -173,6 +308,66 @@ describe("a begun check", () => {
 		const node = checking();
 		node.trusted("bob").publish(ll(node.tests[0]!));
 		expect(node.tests).toHaveLength(1);
+	});
+
+	it.for([
+		[60, 1],
+		[61, 0],
+	] as const)("of %i s leaves %i tests running when a factor arrives, and no loss in the log", ([seconds, count]) => {
+		const node = checking(seconds);
+		node.progress.set(FACTORABLE[1]!, 0.9);
+		node.jump(SECOND);
+		expect(reservations(node)).toEqual([]);
+		node.author("bob").publish(factor(FACTORABLE[1]!));
+		expect(node.tests).toHaveLength(count);
+		node.restart({ searches: false });
+		node.jump(SECOND);
+		expect(node.events("test-given-up")).toEqual([]);
+	});
+
+	it.for([
+		[0.99, 0],
+		[1, 1],
+	] as const)("of %f s makes the node republish %i factors that end it", ([seconds, count]) => {
+		const node = checking(seconds);
+		node.restart({ searches: false });
+		node.author("bob").publish(factor(FACTORABLE[1]!));
+		node.search();
+		expect([node.tests, node.published.filter(([, kind]) => kind === "K").length]).toEqual([[], count]);
+	});
+
+	it("ends when a trusted key has checked the proof, unless it decides a dispute", () => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: 1_000 });
+		const ann = node.trusted("ann");
+		ann.publish(prp(A));
+		expect(node.tests).toEqual([A]);
+		node.trusted("bob").publish(checked(A));
+		expect(node.tests).toEqual([]);
+		node.author("eve").publish(prp(A, WRONG));
+		node.jump(2 * HOUR);
+		ann.publish(ll(1_000_003));
+		expect([node.tests, node.of("cancel").length]).toEqual([[A], 1]);
+	});
+
+	it.for([
+		[61, 0.1, false],
+		[61, 0, true],
+		[60, 0.1, true],
+	] as const)("of %i s at %f, outside the range and without a save, continues: %s", ([seconds, done, continues]) => {
+		const node = checking(seconds);
+		node.progress.set(FACTORABLE[1]!, done);
+		restartWithSave(node, null);
+		node.search();
+		expect(node.running.has(FACTORABLE[1]!)).toBe(continues);
+	});
+
+	it("is cancelled if the test of a peer's claim brings the result, and otherwise goes on", () => {
+		const node = checking();
+		const exponent = FACTORABLE[1]!;
+		node.feed({ type: "verdict", exponent, verdict: "known", outcome: null });
+		expect([node.tests, node.of("test").length]).toEqual([[exponent], 1]);
+		node.learn(exponent);
+		expect(node.tests).toEqual([]);
 	});
 
 	it.for(["a factor", "an own result"])("does not continue once there is %s", (cause) => {
@@ -215,6 +410,22 @@ describe("a node reserves", () => {
 		expect(node.shared.reservations).toEqual([{ exponent: A, key: node.key, done, lastSeenAt: node.now }]);
 	});
 
+	it("a long test as soon as it starts", () => {
+		const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
+		node.search();
+		expect(reservations(node)).toEqual([reserve(A)]);
+	});
+
+	it.for([
+		[0.25, 0.5],
+		[0.24, 0.24],
+	] as const)("a half-finished test that falls back to a save at %f with a progress of %f", ([saved, done]) => {
+		const node = testing(0.5);
+		node.jump(HOUR);
+		restartWithSave(node, saved);
+		expect(reservations(node).at(-1)).toEqual(reserve(A, done));
+	});
+
 	it("nothing again after a restart, and nothing without workers", () => {
 		const node = testing(0);
 		node.restart();
@@ -247,6 +458,8 @@ describe("of two keys that have reserved an exponent", () => {
 		["came earlier", 0, 0, 5, HIGHER, true],
 		["has the lower weight", 0, 0, 0, HIGHER, false],
 		["has the higher weight", 0, 0, 0, LOWER, true],
+		["has the lower weight, and came only 3 s earlier", 0, 0, 3, HIGHER, false],
+		["has the higher weight, and came only 3 s later", 0, 0, -3, LOWER, true],
 	] as const)("this node, which %s, acts as the other expects", ([, own, others, laterBy, name, continues]) => {
 		const node = testing(own);
 		node.author(name).sign([reserve(A, others)], { time: node.now / 1_000 + laterBy });
@@ -266,6 +479,12 @@ describe("of two keys that have reserved an exponent", () => {
 		node.restart();
 		node.author("ann").publish(reserve(A, 0.3));
 		expect([node.tests, reservations(node)]).toEqual([tests, [reserve(A), reserve(A, 0.2), last]]);
+	});
+
+	it("the one that gives way takes the block out of its lease at once", () => {
+		const node = testing(0, { to: B, workers: 2 });
+		node.author("ann").publish(reserve(A, 0.2));
+		expect(node.stores("lease").at(-1).change.lease!.cells).toEqual([blockOf(B).start]);
 	});
 
 	it.for([0.1, 0.01])("this node continues from %f if the other's reservation ends", (done) => {
@@ -307,6 +526,16 @@ describe("of two keys that have reserved an exponent", () => {
 		node.finish();
 		expect(givesWay(0)).toBe(true);
 	});
+});
+
+it("the result of a check does not make a node give way again", () => {
+	const node = testing(0.5, { to: null, doubleCheck: 1 });
+	const ann = node.trusted("ann");
+	ann.publish(ll(OPEN[300]!), reserve(node.tests[0]!, 0.9));
+	expect(node.finish()).toBe(OPEN[300]);
+	const { tests } = node;
+	ann.publish(reserve(tests[0]!, 0.9));
+	expect(node.tests).toEqual(tests);
 });
 
 describe("the reservation of another key", () => {
@@ -370,7 +599,9 @@ describe("the reservation of another key", () => {
 			{ exponent: A, key, done: 0.25, lastSeenAt },
 			{ exponent: B, key, done: 1, lastSeenAt },
 		];
-		expect(node.shared.reservations).toEqual(shown(node.now));
+		const seenAt = node.now;
+		node.jump(SECOND);
+		expect(node.shared.reservations).toEqual(shown(seenAt));
 		node.restart();
 		node.clockLagMs = writtenAt + 1;
 		node.now = 0;
@@ -393,6 +624,24 @@ describe("the reservation of another key", () => {
 		node.author("bob").sign([reserve(B)], { time: node.now / 1_000 + 86_400 });
 		for (const name of ["ann", "bob"]) node.author(name).deliver();
 		expect(node.shared.reservations).toMatchObject([{ exponent: B }]);
+	});
+
+	it("is not shown once a trusted key has a result", () => {
+		const node = waiting();
+		node.author("bob").publish(reserve(A));
+		node.trusted("ann").publish(ll(A));
+		expect(node.shared.reservations).toEqual([]);
+	});
+
+	it.for(["this node has begun", "is disputed"])("counts outside the range for an exponent that %s", (cause) => {
+		const node = cause === "is disputed" ? waiting() : testing(0.1);
+		node.restart({ from: B, to: B, searches: false });
+		if (cause === "is disputed") {
+			node.author("bob").publish(ll(A));
+			node.author("eve").publish(ll(A, WRONG));
+		}
+		node.author("ann").publish(reserve(A, 0.2));
+		expect(node.shared.reservations).toMatchObject([{ key: node.author("ann").key }]);
 	});
 
 	it("is one of at most 128, the latest", () => {
@@ -439,6 +688,30 @@ describe("a begun test outside a new range", () => {
 		node.pass(0);
 		expect(node.running.has(A)).toBe(continues);
 		expect(node.events("test-continued")).toEqual(continues && saved.length > 0 ? [{ exponent: A, done: 0.1 }] : []);
+	});
+
+	it.for([
+		[2.9, B, false],
+		[3, B, true],
+		[2.9, A, true],
+	] as const)("of %f s, if the range begins at %i, continues: %s", ([secondsPerTest, from, continues]) => {
+		const node = testing(0.5, { secondsPerTest });
+		node.jump(3 * SECOND);
+		node.restart({ from, to: B, afterMs: HOUR, searches: false });
+		node.feed({ type: "stop" });
+		expect(node.database.state.agenda?.tests).toHaveLength(Number(continues));
+	});
+
+	it("that is the second run of a prime comes before the range, even without a save", () => {
+		const node = testing(0, { from: 216_091, to: 216_091 });
+		node.finish(216_091, { kind: "PRP", isUnconfirmed: true });
+		node.pass(SECOND);
+		node.progress.set(216_091, 0.5);
+		restartWithSave(node, null, { from: 100_000, to: 100_100 });
+		node.search();
+		expect([...node.running.values()]).toEqual([
+			{ type: "test", exponent: 216_091, kind: "PRP", isConfirmation: true },
+		]);
 	});
 
 	it.for([
@@ -489,7 +762,7 @@ it("a check is not given up for the reservation of another key", () => {
 	node.pass(SECOND);
 	node.search();
 	node.trusted("bob").publish(reserve(A, 0.9));
-	expect([node.tests, node.core.isCheck(A)]).toEqual([[A], true]);
+	expect([node.tests, node.core.isCheck(A), reservations(node)]).toEqual([[A], true, [reserve(A)]]);
 });
 
 it("only checks continue while the search pauses after a prime", () => {
@@ -500,6 +773,25 @@ it("only checks continue while the search pauses after a prime", () => {
 	node.pass(2 * SECOND);
 	expect(node.tests).toEqual([]);
 	node.pass(10 * SECOND);
+	expect(node.tests).toEqual([A]);
+});
+
+it("a begun check continues during the pause after a shared prime, and other begun tests do not", () => {
+	const node = new ScriptedNode({
+		from: 216_091,
+		secondsPerTest: 1_000,
+		doubleCheck: 1,
+		loadsLate: true,
+		generateEveryMs: 10_000,
+	});
+	const saves = [216_091, B, C].map((exponent, index) => ({ exponent, done: 0.9 - index / 10 }));
+	node.feed({ type: "files-found", saves, downloads: [] });
+	node.load();
+	node.msUntil(() => node.tests.length > 0);
+	// The worker gets its next test before the protocol learns of the prime.
+	expect([node.finish(), node.finish(), node.tests]).toEqual([216_091, B, []]);
+	node.trusted("ann").publish(ll(A));
+	node.fail(A);
 	expect(node.tests).toEqual([A]);
 });
 
@@ -532,11 +824,14 @@ it("the node's own reservation is shown as alive, although it was written long a
 	expect(node.shared.reservations).toMatchObject([{ lastSeenAt: node.now }]);
 });
 
-it("the first time of a reservation is stored only if a second key has reserved the exponent", () => {
+it("the first time of a reservation is stored only if a second key has reserved the exponent, until it is decided", () => {
 	const node = new ScriptedNode({ secondsPerTest: 100, searches: false });
 	times(2, () => node.author("ann").publish(reserve(A), reserve(B)));
 	node.author("bob").publish(reserve(B));
 	expect(node.database.state.agenda?.firstReserved).toMatchObject([{ exponent: B }]);
+	node.learn(B);
+	node.jump(MINUTE);
+	expect(node.database.state.agenda?.firstReserved).toBeUndefined();
 });
 
 it("a node that has done 90 % does not give way to one that has done 5 %", () => {

@@ -37,6 +37,15 @@ describe("the choice of blocks", () => {
 		);
 	});
 
+	it("has no more blocks than fit into the lease, however little work they are", () => {
+		expect(
+			chooseBlocks(
+				windowOf(() => 0),
+				{ ...choice, keyHash: 1, seconds: 20 },
+			),
+		).toHaveLength(3);
+	});
+
 	it("is different for nodes that choose at the same time", () => {
 		const window = windowOf(() => 0);
 		const taken = Array.from({ length: 10 }, (_, key) => chooseBlocks(window, { ...choice, keyHash: key * 7_919 }));

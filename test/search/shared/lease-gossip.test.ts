@@ -113,6 +113,18 @@ describe("a new partner", () => {
 	});
 });
 
+it.for([
+	[10_000, 1],
+	[10_001, 0],
+] as const)("after a suspension of %i ms a node reports that it knows %i leases", ([ms, count]) => {
+	const node = new ScriptedNode({ workers: 0 });
+	node.jump(0);
+	node.author("ann").lease([OPEN[0]!]);
+	node.jump(10 * SECOND);
+	node.clockLagMs += ms;
+	expect(node.partner().got("HAVE")[0]!.data.leases).toBe(count);
+});
+
 describe("signature checks", () => {
 	/** Sends new leases of one key, and returns how many the node wants verified. None is valid. */
 	function flood(node: ScriptedNode, peer: Peer, count: number, key = keyOf("flood")): number {

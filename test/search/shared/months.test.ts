@@ -49,6 +49,13 @@ it("the failure of one test does not end the other test in its block", () => {
 	});
 });
 
+it("a test that fails at its start is not repeated while another test of its block is running", () => {
+	const node = new ScriptedNode({ from: 8_192, secondsPerTest: 30, workers: 2 });
+	node.pass(0);
+	const failed = node.fail();
+	expect(node.tests).not.toContain(failed);
+});
+
 it.for([false, true])("a waiting check of a dispute is run in the end (nightly restarts: %s)", (restarts) => {
 	const testDays = 5;
 	const node = new ScriptedNode({ from: HUNT, secondsPerTest: (testDays * DAY) / SECOND });

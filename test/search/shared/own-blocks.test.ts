@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { StoredLease } from "../../../src/search/shared/events.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, ll, OPEN, openFrom, times } from "../../node/scripted-peers.ts";
+import { checked, LIE, ll, OPEN, openFrom, prp, times } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const startOf = (exponent: number): number => blockOf(exponent).start;
@@ -46,6 +46,57 @@ describe("a node takes", () => {
 		node.expectFrom(node.now + 3 * SECOND, () => node.tests.length > 0);
 	});
 
+	it("a finished block out of its full lease only after it has published the results", () => {
+		// One test keeps running, because an idle node publishes at once.
+		const node = searching({ from: 2_000_000, secondsPerTest: 0.1, workers: 2 });
+		const finished: number[] = [];
+		while (node.tests.length > 1) finished.push(node.finish(node.tests[1]));
+		node.now += 3 * SECOND;
+		node.search();
+		const { cells } = leasesOf(node).at(-1);
+		const released = finished.filter((exponent) => !cells.includes(startOf(exponent)));
+		expect(released).not.toEqual([]);
+		expect(node.published.map(([exponent]) => exponent)).toEqual(expect.arrayContaining(released));
+	});
+
+	it("new blocks without writing its results, which it collects for 5 s", () => {
+		const node = searching({ from: 2_000_000, secondsPerTest: 1 });
+		node.finish();
+		node.msUntil(() => node.published.length > 0);
+		node.now += 300;
+		times(3, () => node.finish());
+		const { cells } = leasesOf(node).at(-1);
+		expect(taken(node)).toHaveLength(2);
+		for (const blocks of [cells, node.blocks]) expect(blocks).toEqual(blocks.toSorted((a, b) => a - b));
+		expect(node.msUntil(() => node.published.length > 1)).toBe(5 * SECOND);
+		expect(node.core.status().checksDone).toBe(0);
+	});
+
+	it("no more than its usual work, even if that is less than a quarter of what is left", () => {
+		const node = searching({ from: 2_000_000, to: 2_000_200, secondsPerTest: 7 });
+		expect(node.blocks).toHaveLength(1);
+	});
+
+	it("the last block of a range once, although a worker is idle", () => {
+		const node = searching({ from: A, to: A, workers: 2 });
+		node.jump(SECOND);
+		expect(taken(node)).toHaveLength(1);
+	});
+
+	it.for([
+		[60, []],
+		[61, [A]],
+	] as const)(
+		"of a last test of %i s, for which a key with three results waits for trust, %j",
+		([secondsPerTest, tests]) => {
+			const node = new ScriptedNode({ from: A, to: A, secondsPerTest, searches: false });
+			node.author("ann").publish(...OPEN.slice(0, 3).map((exponent) => prp(exponent)));
+			node.search();
+			// An undisputed result does not decide the kind of the test.
+			expect([...node.running.values()]).toEqual(tests.map((exponent) => ({ type: "test", exponent })));
+		},
+	);
+
 	it.for([
 		[96, 96],
 		[200, 128],
@@ -55,6 +106,8 @@ describe("a node takes", () => {
 		const reserved = node.published.filter(([, kind]) => kind === "A");
 		expect([node.tests.length, reserved.length]).toEqual([workers, count]);
 		expect(leasesOf(node).at(-1).cells).toHaveLength(64);
+		node.jump(7 * DAY);
+		expect(node.published).toHaveLength(2 * count);
 	});
 
 	it("a quarter of its share of the work that is left at the end of a range", () => {
@@ -135,6 +188,36 @@ describe("the lease of a node", () => {
 		expect(node.core.isResolved(finished)).toBe(true);
 	});
 
+	it.for([
+		["if its blocks lie below the range", A, 200_000],
+		["before the small exponents are done", 4_000, 4_096],
+	] as const)("is not taken up again %s", ([, from, block]) => {
+		const node = new ScriptedNode({ from, searches: false });
+		const lease = { number: 1, cells: [block], until: node.now + MINUTE, from: block };
+		node.database.write({ lease }, true, () => {});
+		node.restart();
+		expect([node.blocks, leasesOf(node)]).toEqual([[], []]);
+	});
+
+	it("tells a restarted node that the small exponents of its range are done", () => {
+		const node = new ScriptedNode({ from: 2, searches: false });
+		node.database.write({ lease: { number: 1, cells: [], until: 0, from: 2 } }, true, () => {});
+		node.restart();
+		expect(node.core.countStates([3, 4_096])).toMatchObject([{ primes: 17, open: 0 }]);
+	});
+
+	it("lists a finished block once if it needs a test again", () => {
+		const node = searching({ from: A, to: B, workers: 2 });
+		const eve = node.trusted("eve");
+		eve.publish(ll(A));
+		eve.publish(LIE);
+		node.jump(SECOND);
+		expect([node.tests, leasesOf(node).at(-1).cells]).toEqual([
+			[B, A],
+			[startOf(A), startOf(B)],
+		]);
+	});
+
 	it("is not offered to new partners while the node is not searching", () => {
 		const node = searching({ generateEveryMs: 10_000 });
 		node.pass(2 * SECOND);
@@ -163,6 +246,24 @@ describe("the lease of a node", () => {
 		ann.lease([]);
 		expect(node.blocks).toEqual(blocks.slice(0, blocks.length - lost));
 		expect(leasesOf(node).at(-1).cells).toEqual(node.blocks);
+	});
+
+	it("gives an idle key half a second to take those blocks", () => {
+		const node = searching({ from: 2_000_000, to: 2_001_000, secondsPerTest: 1 });
+		node.trusted("ann").lease([]);
+		const takenAfter = (ms: number): number => {
+			node.now += ms;
+			node.finish();
+			return taken(node).length;
+		};
+		expect([499, 1].map(takenAfter)).toEqual([1, 2]);
+	});
+
+	it("loses no block with a running test to an idle key", () => {
+		const node = searching({ from: A, to: B, workers: 2 });
+		node.clear();
+		node.trusted("ann").lease([]);
+		expect([node.of("cancel"), leasesOf(node)]).toEqual([[], []]);
 	});
 });
 
@@ -193,9 +294,10 @@ describe("a block that another key leases too", () => {
 
 	it("leaves the lease of the node that gives it up", () => {
 		const node = searching({ from: A, to: B, workers: 2, secondsPerTest: 10_000 });
+		node.clear();
 		node.author(rival(true, A)).lease([A]);
-		node.pass(SECOND);
-		expect(leasesOf(node).at(-1).cells).toEqual([startOf(B)]);
+		node.pass(2 * SECOND);
+		expect(leasesOf(node)).toMatchObject([{ cells: [startOf(B)] }]);
 	});
 
 	it.for([
@@ -221,7 +323,7 @@ describe("a block that another key leases too", () => {
 	it("is kept if it lies beyond that key's quota", () => {
 		const node = searching({ from: A, to: A, secondsPerTest: 30 });
 		node.author(rival(true, A)).lease([...times(16, (index) => 200_000 + 8 * index), A]);
-		expect(node.tests).toEqual([A]);
+		expect([node.tests, node.of("cancel")]).toEqual([[A], []]);
 	});
 
 	it("costs the node one running test between two results, and any number of waiting blocks", () => {
@@ -366,13 +468,13 @@ it("two nodes that both keep a block do not answer each other's leases without e
 	const [peer, other] = [node.partner(), node.author("other")];
 	node.pass(0);
 	node.progress.set(OPEN[0]!, 0.5);
-	const answers = times(2, () => {
-		node.pass(8 * SECOND);
+	const answers = [8_000, 19_999, 1].map((ms) => {
+		node.jump(ms);
 		node.clear();
 		other.lease([OPEN[0]!]);
 		return peer.got("LEASE").length;
 	});
-	expect(answers).toEqual([1, 0]);
+	expect(answers).toEqual([1, 0, 1]);
 });
 
 it("a node does not answer the leases of two slow rivals without end", () => {

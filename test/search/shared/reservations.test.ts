@@ -1,10 +1,10 @@
 // Tests when the reservations of other keys time out.
 import { expect, it } from "vitest";
-import { isPrime } from "../../../src/search/exponents.ts";
 import { DAY_MS } from "../../../src/search/limits.ts";
 import { type Notice, reservationToWire } from "../../../src/search/notices.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import type { StoredAgenda } from "../../../src/search/shared/stored-agenda.ts";
+import { openFrom, times } from "../../node/scripted-peers.ts";
 
 const EXPONENT = 5_000_077;
 const NOW = 100 * DAY_MS;
@@ -40,6 +40,7 @@ function start(stored: readonly Notice[] = [], agenda?: StoredAgenda) {
 	const { reservations } = search.scheduler;
 	return {
 		reservations,
+		evidence: search.evidence,
 		holdersAt: (now: number) => reservations.rivalsOf(now, EXPONENT).map(({ key }) => key),
 		/** Returns the agenda that the node stores. */
 		stop: () =>
@@ -63,6 +64,7 @@ it("a backdated reservation does not shorten those of other keys", () => {
 it.each([TRUSTED, HONEST])("after a restart, a backdated reservation does not shorten that of key %i", (key) => {
 	const backdated = notice(LIAR, NOW - 50 * DAY_MS);
 	expect(start([backdated, notice(key, NOW)]).holdersAt(NOW)).toEqual([key]);
+	expect(start([notice(key, NOW), backdated]).holdersAt(NOW)).toEqual([key]);
 	const { reservations, holdersAt } = start([backdated]);
 	reservations.onNotice(NOW, notice(key, NOW));
 	expect(holdersAt(NOW)).toEqual([key]);
@@ -82,12 +84,53 @@ it("a key cannot restart the timeout by ending its reservation while the node is
 	expect([holdersAt(NOW), holdersAt(NOW + 2 * DAY_MS)]).toEqual([[LIAR], []]);
 });
 
-it("reserving very many other exponents does not restart the timeout", () => {
+it.for([
+	[59, []],
+	[60, [LIAR]],
+] as const)("a reservation that is repeated after %i days is held by %j", ([days, holders]) => {
 	const { reservations, holdersAt } = start();
-	const later = NOW + 9 * DAY_MS;
-	reservations.onNotice(NOW, notice(LIAR, NOW));
-	for (let exponent = EXPONENT + 2; exponent < 6_100_000; exponent += 2)
-		if (isPrime(exponent)) reservations.onNotice(later, notice(LIAR, later, exponent));
-	reservations.onNotice(later, notice(LIAR, later));
-	expect(holdersAt(later)).toEqual([]);
+	for (const writtenAt of [NOW - days * DAY_MS, NOW]) reservations.onNotice(NOW, notice(LIAR, writtenAt));
+	expect(holdersAt(NOW)).toEqual(holders);
+});
+
+it("a stored reservation that is dated ahead times out no later than one that arrives now", () => {
+	const { holdersAt } = start([notice(LIAR, NOW + DAY_MS)]);
+	expect([8, 8.5].map((days) => holdersAt(NOW + days * DAY_MS))).toEqual([[LIAR], []]);
+});
+
+it("the times that keys have stated themselves are not stored as those of the first reservation", () => {
+	expect(start([notice(LIAR, NOW - DAY_MS), notice(HONEST, NOW)]).stop()?.firstReserved).toBeUndefined();
+});
+
+it("the reservation of an untrusted key is not kept if it lies outside the range, or has a factor", () => {
+	const { reservations, evidence } = start();
+	const exponents = [...openFrom(4_000_000, 1), ...openFrom(EXPONENT, 2)];
+	evidence.addOwnResults(NOW, [{ kind: "factor", exponent: EXPONENT, factor: "7" }]);
+	for (const exponent of exponents) reservations.onNotice(NOW, notice(LIAR, NOW, exponent));
+	expect(exponents.filter((exponent) => reservations.of(LIAR, exponent))).toEqual(exponents.slice(2));
+});
+
+/** First times that lie so far back that every reservation of these exponents has timed out. */
+const longAgo = (exponents: readonly number[]) => exponents.map((exponent) => ({ exponent, byAny: 0, byTrusted: 0 }));
+const oddFrom = (from: number, count: number): number[] => times(count, (index) => from + 1 + 2 * index);
+
+it("the first times of 128 exponents are stored: the lowest of the range, and then those below it", () => {
+	const { reservations } = start();
+	const [below, inRange] = [oddFrom(4_000_000, 100), [5_000_000, ...oddFrom(5_000_000, 99)]];
+	reservations.restore(longAgo(inRange.flatMap((exponent, index) => [exponent, below[index]!]).toReversed()));
+	expect(reservations.passedOn).toEqual(longAgo([...inRange, ...below.slice(0, 28)]));
+});
+
+it("of over 65,536 timeouts, those of the lowest 61,440 exponents that the search needs are remembered", () => {
+	const { reservations } = start();
+	const [kept, forgotten, last] = openFrom(7_000_000, 3) as [number, number, number];
+	const needless = [4_000_001, 6_000_000];
+	reservations.restore(
+		longAgo([forgotten, kept, ...needless, ...oddFrom(6_000_000, 61_439), ...oddFrom(8_000_000, 4_093)]),
+	);
+	const isRespected = (exponent: number): boolean => {
+		reservations.onNotice(NOW, notice(TRUSTED, NOW, exponent));
+		return reservations.rivalsOf(NOW, exponent).length > 0;
+	};
+	expect([forgotten, last, kept, forgotten].map(isRespected)).toEqual([false, true, false, true]);
 });

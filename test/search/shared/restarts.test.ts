@@ -187,3 +187,31 @@ it("the postponements of short tests are not stored", () => {
 	node.feed({ type: "stop" });
 	expect(node.database.state.agenda?.postponed).toBeUndefined();
 });
+
+it("a run without workers keeps the waiting double checks, of which at most 256 are stored", () => {
+	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, searches: false });
+	node.trusted("ann").publish(...OPEN.slice(0, 257).map((exponent) => ll(exponent)));
+	node.restart({ workers: 0 });
+	node.feed({ type: "stop" });
+	const { checks, failedProofs } = node.database.state.agenda!;
+	expect([checks.length, failedProofs]).toEqual([256, undefined]);
+});
+
+it("the pause after a dispute of untrusted keys outlasts a restart, and the end of another test", () => {
+	const node = new ScriptedNode({ from: OPEN[100]!, workers: 2, secondsPerTest: 100 });
+	const dispute = (exponent: number): void => {
+		node.author(`right about ${exponent}`).publish(ll(exponent));
+		node.author(`wrong about ${exponent}`).publish(ll(exponent, WRONG));
+	};
+	dispute(A);
+	node.jump(SECOND);
+	node.finish();
+	node.finish(A);
+	node.restart();
+	node.pass(0);
+	node.trusted("ann").publish(ll(node.tests[0]!));
+	dispute(OPEN[1]!);
+	node.jump(10 * MINUTE);
+	node.finish();
+	expect(node.tests.map((exponent) => node.core.isCheck(exponent))).toEqual([false, false]);
+});

@@ -2,15 +2,26 @@
 import { expect, test } from "vitest";
 import { MAX_RESTORED_NOTICES, RestoredNotices } from "../../../src/search/shared/restored-notices.ts";
 
-test("a key with too many notices loses its oldest, and other keys lose none", () => {
-	const restored = new RestoredNotices();
-	const record = [5_000_077, "A", 0] as const;
-	const flood = 3 * MAX_RESTORED_NOTICES;
-	for (let time = 1; time <= 100; time++) restored.add("honest", { key: 1, time, record });
-	for (let time = 1; time <= flood; time++) restored.add("flooding", { key: 2, time, record });
-	const timesOf = (key: string): number[] => restored.byKey.get(key)!.map(({ time }) => time);
-	expect([timesOf("honest").length, timesOf("flooding").at(-1)]).toEqual([100, flood]);
-	expect(timesOf("flooding").length).toBeLessThan(MAX_RESTORED_NOTICES);
+test("at over 131,072 notices the longest lists share half of the room, with 128 current reservations each", () => {
+	const restored = new RestoredNotices(["trusted"]);
+	const add = (key: string, count: number): void => {
+		for (let time = 1; time <= count; time++) restored.add(key, { key: 1, time, record: [129, "T"] });
+	};
+	const lengths = (): number[] => [...restored.byKey.values()].map(({ length }) => length);
+	for (let exponent = 1; exponent <= 129; exponent++)
+		restored.add("flooding", { key: 1, time: 0, record: [exponent, "A", 0] });
+	add("honest", 100);
+	add("trusted", 40_000);
+	add("flooding", 90_843);
+	expect(lengths()).toEqual([90_972, 100, 40_000]);
+	add("trusted", 1);
+	expect(lengths()).toEqual([32_718, 100, 32_718]);
+	const kept = restored.byKey.get("flooding")!;
+	expect([kept[0]!.record[0], kept[127]!.record, kept.at(-1).time]).toEqual([2, [129, "A", 0], 90_843]);
+	add("flooding", 65_536);
+	expect(lengths()).toEqual([98_254, 100, 32_718]);
+	add("flooding", 1);
+	expect(lengths()).toEqual([32_718, 100, 32_718]);
 });
 
 test("a reservation outlasts its key's later notices, and those of a trusted key outlast a flood from many keys", () => {

@@ -1,7 +1,7 @@
 // Tests when a node may exit at the end of its range.
 import { expect, it } from "vitest";
 import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
+import { LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B] = OPEN as [number, number];
@@ -84,12 +84,40 @@ it.for(Object.keys(REASONS))("a node waits for %s for a minute", (reason) => {
 	expect(node.msUntil(() => node.core.isDone, 2 * MINUTE)).toBeCloseTo(MINUTE, -3.3);
 });
 
-it("a suspension does not use up that minute", () => {
+it("a suspension of over 10 s does not use up that minute, before or after the last result", () => {
 	const node = lastTest();
 	REASONS["a partner that lacks its results"]!(node);
+	node.now += 60 * MINUTE;
 	node.finish(A);
-	node.jump(60 * MINUTE);
-	expect(node.msUntil(() => node.core.isDone, 2 * MINUTE)).toBeCloseTo(MINUTE, -3.3);
+	node.jump(10 * SECOND + 1);
+	times(5, () => node.jump(10 * SECOND));
+	node.expectFrom(node.now + 10 * SECOND, () => node.core.isDone);
+});
+
+it("a node stays for the second run of its prime, unless that keeps failing or it has no workers", () => {
+	const node = new ScriptedNode({ from: 216_091, to: 216_091 });
+	const isDoneLater = (): boolean => {
+		times(7, () => node.jump(10 * SECOND));
+		return node.core.isDone;
+	};
+	node.pass(0);
+	node.finish(216_091, { kind: "PRP", isUnconfirmed: true });
+	expect(isDoneLater()).toBe(false);
+	node.fail();
+	node.jump(10 * MINUTE);
+	node.fail();
+	expect(isDoneLater()).toBe(true);
+	node.restart({ workers: 0 });
+	expect(isDoneLater()).toBe(true);
+});
+
+it("a node without workers does not stay for a prime that a majority has overruled", () => {
+	const node = new ScriptedNode({ from: 216_091, to: 216_091, workers: 0 });
+	node.author("ann").publish(ll(216_091));
+	for (const name of ["bob", "cy"]) node.author(name).publish(ll(216_091, WRONG));
+	expect(node.events("range-settled")).toHaveLength(1);
+	times(7, () => node.jump(10 * SECOND));
+	expect(node.core.isDone).toBe(true);
 });
 
 it("a node waits for the batches that a partner has announced", () => {

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { chooseAtRandom } from "../../../src/search/shared/free-blocks.ts";
-import { MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { OPEN, times } from "../../node/scripted-peers.ts";
 
 const BLOCKS = [...new Set(OPEN.map((exponent) => blockOf(exponent).start))];
@@ -32,7 +32,7 @@ class Chooser extends ScriptedNode {
 }
 
 it("at its start a node considers 4 times as many blocks as it may need, and takes one of the first quarter if that is enough", () => {
-	for (const name of ["ann", "bob", "dan", "eve"]) {
+	for (const name of "abcdefghij") {
 		const node = new Chooser({ key: name.padEnd(43, "k") });
 		expect(node.window()).toEqual(BLOCKS.slice(0, 80));
 		expect(node.blocks[0]).toBeLessThan(BLOCKS[20]!);
@@ -49,6 +49,31 @@ it("after a restart it expects to need as many blocks as it had", () => {
 	const { length } = node.stores("lease").at(-1).change.lease!.cells;
 	node.restart({ afterMs: 10 * MINUTE, workers: 3 });
 	expect([length, node.window().length]).toEqual([2, 32]);
+});
+
+it("after a restart with a lease of 10 blocks it considers 40", () => {
+	const node = new Chooser();
+	node.database.write({ lease: { number: 1, cells: BLOCKS.slice(0, 10), until: 0 } }, true, () => {});
+	node.restart();
+	expect(node.window()).toHaveLength(40);
+});
+
+it("it takes the blocks that have been free for longest, so that none is left behind", () => {
+	const node = new Chooser();
+	node.window();
+	while (node.events("run-taken").length < 10) {
+		node.jump(20 * SECOND);
+		node.finish();
+	}
+	expect(node.shared.frontier).toBeGreaterThan(BLOCKS[8]!);
+});
+
+it("the time for which a block was free does not count towards the timeout of a lease", () => {
+	const node = new Chooser();
+	const block = node.window().find((each) => !node.blocks.includes(each))!;
+	node.jump(2 * HOUR);
+	node.trusted("ann").lease([block]);
+	expect(node.window()).not.toContain(block);
 });
 
 it.for<[string, number, (node: Chooser) => unknown]>([
@@ -90,6 +115,22 @@ it.for([
 		}
 		const window = node.window();
 		expect([window[0], node.blocks[0]! >= BLOCKS[96]!]).toEqual([BLOCKS[count], true]);
+	},
+);
+
+it.for([
+	["trusted", 0],
+	["untrusted", 8],
+] as const)(
+	"of 13 low blocks that are held by a key that is %s, a window of 9 has %i, and it takes none",
+	([trust, count]) => {
+		const node = new Chooser();
+		const ann = trust === "trusted" ? node.trusted("ann") : node.author("ann");
+		node.window();
+		const held = BLOCKS.filter((block) => !node.blocks.includes(block)).slice(0, 13);
+		ann.lease(held);
+		expect(node.window().filter((block) => held.includes(block))).toHaveLength(count);
+		expect(held).not.toContain(node.blocks[0]);
 	},
 );
 

@@ -1,7 +1,7 @@
 // Tests what a node publishes as the witness of a prime, and how it weighs what others publish.
 import { describe, expect, it } from "vitest";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { LIE, ll, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
@@ -13,8 +13,11 @@ const statements = (node: ScriptedNode): WireRecord[] => node.published.filter((
  * A node that has had a partner for this long. It looks the prime up, so that it has no test to
  * wait for.
  */
-function online(ms: number): ScriptedNode {
-	const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
+function online(ms: number, options: Options = {}): ScriptedNode {
+	return stayOnline(new ScriptedNode({ searches: false, secondsPerTest: 100, ...options }), ms);
+}
+
+function stayOnline(node: ScriptedNode, ms: number): ScriptedNode {
 	node.jump(0);
 	node.partner();
 	for (let left = ms; left > 0; left -= 10 * SECOND) node.jump(Math.min(left, 10 * SECOND));
@@ -80,6 +83,28 @@ describe("a node that has verified a prime", () => {
 		expect(node.database.state.agenda!.witnessed).toHaveLength(15);
 	});
 
+	it.for([
+		[PRIME_RESIDUE, []],
+		["0000000000000001", [says("bob")]],
+		["0000000100000000", [says("bob")]],
+	] as const)("that had the residue %s before its restart names these later holders: %j", ([res64, expected]) => {
+		const node = online(0);
+		node.author("ann").publish(ll(PRIME, res64));
+		node.restart();
+		stayOnline(node, MINUTE).author("bob").lease([PRIME]);
+		node.carrier.send("PRIME", PRIME);
+		node.learn(PRIME);
+		expect(statements(node)).toEqual(expected);
+	});
+
+	it("names the holder of the lowest shared prime too", () => {
+		const node = online(MINUTE);
+		node.author("bob").lease([4_253]);
+		node.carrier.send("PRIME", 4_253);
+		node.learn(4_253);
+		expect(statements(node)).toEqual([[4_253, "C", keyOf("bob")]]);
+	});
+
 	it("goes by its own statement after a restart", () => {
 		const node = online(MINUTE);
 		node.author("bob").lease([PRIME]);
@@ -90,7 +115,75 @@ describe("a node that has verified a prime", () => {
 	});
 });
 
+it.for([
+	[60, "untrusted", "ann"],
+	[61, "untrusted", "own"],
+	[61, "trusted", "ann"],
+] as const)(
+	"a node that finds a claimed prime in %i s, whose other holder is %s, names %s",
+	([secondsPerTest, trust, name]) => {
+		const node = online(MINUTE, { from: PRIME, to: PRIME, secondsPerTest });
+		node.search();
+		node.progress.set(PRIME, 0.9);
+		(trust === "trusted" ? node.trusted("ann") : node.author("ann")).lease([PRIME]);
+		node.author("eve").publish(ll(PRIME));
+		node.finish(PRIME);
+		expect(statements(node)).toEqual([says(name)]);
+	},
+);
+
+it.for<[string, number, (node: ScriptedNode) => void, number]>([
+	["its holder has claimed twice", MINUTE, (node) => times(2, () => node.author("bob").publish(ll(PRIME))), 1],
+	["another key has claimed", MINUTE, (node) => node.author("eve").publish(ll(PRIME)), 0],
+	["was claimed soon after the start", 10 * SECOND, (node) => node.author("bob").publish(ll(PRIME)), 0],
+	[
+		"it has tested before its holder's claim",
+		MINUTE,
+		(node) => {
+			node.carrier.send("PRIME", PRIME);
+			node.learn(PRIME);
+			node.author("bob").publish(ll(PRIME));
+		},
+		0,
+	],
+])("a node stores who held a prime that %s only if it needs that after a restart", ([, ms, claim, count]) => {
+	const node = online(ms);
+	node.author("bob").lease([PRIME]);
+	claim(node);
+	expect(node.stores("agenda").at(-1)?.change.agenda!.witnessed ?? []).toHaveLength(count);
+});
+
 describe("the credit goes", () => {
+	it("to the holder that a new node saw, if no trusted key says anything", () => {
+		const node = online(10 * SECOND);
+		node.trusted("joe");
+		node.author("bob").lease([PRIME]);
+		expect(winner(node, "ann", "bob")).toBe("bob");
+	});
+
+	it("not to a key that leased the prime after this node had tested it", () => {
+		const node = online(MINUTE);
+		node.learn(PRIME);
+		node.author("eve").lease([PRIME]);
+		expect(winner(node, "ann", "eve")).toBe("ann");
+	});
+
+	it("not by the leases that a node knew before it lost its last partner", () => {
+		const node = online(MINUTE);
+		node.author("bob").lease([PRIME]);
+		node.carrier.close();
+		node.connect().send("PRIME", PRIME, { msg_originator: 7_002 });
+		expect(winner(node, "ann", "bob")).toBe("ann");
+	});
+
+	it("by the other witnesses alone if the node's own journal has forked", () => {
+		const node = online(MINUTE);
+		node.author("ann").lease([PRIME]);
+		node.trusted("joe").publish(says("bob"));
+		node.author("own").fork();
+		expect(winner(node, "ann", "bob")).toBe("bob");
+	});
+
 	it.for([
 		[2_999, "ann"],
 		[3_000, "bob"],

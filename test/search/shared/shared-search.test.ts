@@ -1,0 +1,97 @@
+// Tests what the shared search passes between its parts, and when it wants a timer.
+import { expect, it } from "vitest";
+import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
+import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { ll, OPEN, times, WRONG } from "../../node/scripted-peers.ts";
+
+const [A, B] = OPEN as [number, number];
+
+function newSearch(): SharedSearch {
+	const pure = { random: () => 0, sign: () => "", hash: () => "", shareDone: () => 0, isFactor: () => true };
+	const options = { key: "own", from: A, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
+	return new SharedSearch(options, { ...pure, secondsPerTest: () => 1_000 });
+}
+
+it("an idle search wants a timer about once a second, and none within 250 ms of the last", () => {
+	const search = newSearch();
+	const restored = { journals: [], forks: [], needsRecovery: false, unwritten: [], lease: null, known: [], wrong: [] };
+	search.handle(0, { type: "start", restored });
+	search.handle(0, { type: "loaded" });
+	const nextAfter = (now: number): number => {
+		search.handle(now, { type: "timer" });
+		return search.timerAt();
+	};
+	expect([2_000, 2_900].map(nextAfter)).toEqual([3_000, 3_150]);
+});
+
+it("a node fetches what was announced while its database failed as soon as that works again", () => {
+	const node = new ScriptedNode(NO_WORK);
+	node.feed({ type: "storage", works: false });
+	node.author("ann").publish(ll(A));
+	node.pass(2 * SECOND);
+	expect(node.events("page-taken")).toEqual([]);
+	node.feed({ type: "storage", works: true });
+	expect(node.msUntil(() => node.events("page-taken").length > 0)).toBeLessThan(SECOND);
+});
+
+it("a node that finds a mistake of its own cancels its tests at once", () => {
+	const node = new ScriptedNode({ from: B, to: B });
+	node.pass(0);
+	node.learn(A, WRONG);
+	node.learn(A);
+	expect([node.core.needsNewKey, node.tests]).toEqual([true, []]);
+});
+
+it("the same residue from two tests of a peer's claim does not outweigh a trusted key", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const ann = node.trusted("ann");
+	times(2, () => node.learn(A, WRONG));
+	ann.publish(ll(A));
+	expect(ann.trust).toBe("trusted");
+});
+
+it("an imported factor of over 100 digits is not published", () => {
+	const node = new ScriptedNode({ searches: false });
+	const factors = [A, B].map((exponent, index) => ({ exponent, factor: "1".repeat(100 + index) }));
+	node.feed({ type: "factors-listed", factors });
+	expect([node.core.isResolved(A), node.core.isResolved(B), node.published]).toMatchObject([
+		true,
+		false,
+		[[A, "K", A, expect.any(String)]],
+	]);
+});
+
+it("the keys are reported in the order of their arrival, with the confirmed results of untrusted ones", () => {
+	const node = new ScriptedNode({ searches: false });
+	const [bob, eve] = [node.author("bob"), node.author("eve")];
+	bob.lease([A]);
+	const ann = node.trusted("ann");
+	eve.publish(ll(5_009));
+	expect(node.shared.keys.map(({ key, confirmed }) => [key, confirmed])).toEqual([
+		[node.key, 0],
+		[bob.key, 0],
+		[ann.key, 0],
+		[eve.key, 1],
+	]);
+});
+
+it("of over 4,096 claimed primes, 256 are forgotten: first those without a holder, last those with a trusted one", () => {
+	const { evidence, finders, journals } = newSearch();
+	evidence.review.trustUnchecked([journals.table.admit(0, "trusted")!.number]);
+	const holdersOf = (index: number): string[] => (index === 0 ? ["trusted"] : index < 4_000 ? ["untrusted"] : []);
+	finders.restoreWitnessed(times(4_096, (index) => ({ exponent: 10_000 + index, keys: holdersOf(index) })));
+	finders.onPrimeClaimed(0, A);
+	// 97 have no holder.
+	const scores = [0, 159, 160].map((index) => finders.scoreOf(10_000 + index, holdersOf(index)[0]!));
+	expect(scores).toEqual([12, 0, 6]);
+});
+
+it("the pauses of the latest 1,024 tests that fail at their start are remembered", () => {
+	const { begun } = newSearch().scheduler;
+	for (let exponent = 0; exponent <= 1_024; exponent++)
+		for (const now of [0, SECOND]) {
+			begun.onStarted(now, { exponent, reason: "own-block" });
+			begun.onFailed(now, exponent);
+		}
+	expect([0, 1].map((exponent) => begun.isPaused(SECOND, exponent))).toEqual([false, true]);
+});
