@@ -259,6 +259,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	});
 	return {
 		start,
+		feed,
 		core,
 		driver,
 		clock,

@@ -97,16 +97,16 @@ export function mersenneDigits(exponent: number): number {
 	return Math.floor(exponent * Math.LOG10E * Math.LN2) + 1;
 }
 
-export function createControl({ core, driver }: DaemonNode): NodeControl {
+export function createControl({ core, feed }: DaemonNode): NodeControl {
 	return {
 		rumour: (hops) => {
 			// A "rumour" is a test broadcast. If the core sends it, it uses up this message id.
 			const { messageId } = core.status();
-			driver.feed({ type: "rumour", ...(hops === null ? {} : { ttl: hops - 1 }) });
+			feed({ type: "rumour", ...(hops === null ? {} : { ttl: hops - 1 }) });
 			return core.status().messageId === messageId ? null : messageId;
 		},
-		sleep: () => driver.feed({ type: "sleep" }),
-		wakeUp: () => driver.feed({ type: "wake-up" }),
-		reset: () => driver.feed({ type: "reset" }),
+		sleep: () => feed({ type: "sleep" }),
+		wakeUp: () => feed({ type: "wake-up" }),
+		reset: () => feed({ type: "reset" }),
 	};
 }

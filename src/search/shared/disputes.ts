@@ -17,7 +17,7 @@ import { OWN, type Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest"> {
 	readonly checks: Checks;
-	readonly knowledge: Pick<Knowledge, "records">;
+	readonly knowledge: Pick<Knowledge, "records" | "state">;
 	readonly trust: Trust;
 	readonly keyHashOf: (key: number) => number;
 	readonly isReservedByOthers: (now: number, exponent: number) => boolean;
@@ -109,11 +109,14 @@ export class Disputes {
 	 * Whether the search must not take the exponent as ordinary work, because a long test of it would
 	 * duplicate the responsible node's check. Two nodes that have nobody else both test again.
 	 */
-	isLeftToCheck(exponent: number): boolean {
-		const { knowledge, secondsPerTest, trust } = this.#dependencies;
-		if (this.kindOf(exponent) !== "two-trusted" || !isLongTest(exponent, secondsPerTest(exponent))) return false;
+	isLeftToCheck(now: number, exponent: number): boolean {
+		const { activeKeys, knowledge, secondsPerTest, trust } = this.#dependencies;
+		const dispute = this.#byExponent.get(exponent);
+		if (dispute?.kind !== "two-trusted" || !isLongTest(exponent, secondsPerTest(exponent))) return false;
 		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
-		return [OWN, ...trust.trustedKeys].some((key) => !involved.has(key));
+		// An idle node holds no lease until it has begun the check.
+		const others = Math.abs(now - dispute.since) < TIMEOUT_MS ? trust.trustedKeys : activeKeys();
+		return [OWN, ...others].some((key) => trust.isTrusted(key) && !involved.has(key));
 	}
 
 	/** Whether a majority has overruled a trusted key's prime, and this node has yet to test it. */
@@ -123,7 +126,8 @@ export class Disputes {
 			trust.isTrusted(key) && isResidueOfPrime(kind, res64);
 		for (const [exponent, { kind }] of this.#byExponent) {
 			const isInRange = exponent >= from && exponent <= (to ?? exponent);
-			if (kind === "many-trusted" && isInRange && knowledge.records(exponent).some(isTrustedClaim)) return true;
+			if (kind !== "many-trusted" || !isInRange || knowledge.state(exponent) === "prime") continue;
+			if (knowledge.records(exponent).some(isTrustedClaim)) return true;
 		}
 		return false;
 	}

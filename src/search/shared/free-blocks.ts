@@ -122,7 +122,7 @@ export class FreeBlocks {
 
 	#mustWait(now: number, exponent: number): boolean {
 		const { begun, evidence } = this.#dependencies;
-		return begun.isPaused(now, exponent) || evidence.disputes.isLeftToCheck(exponent);
+		return begun.isPaused(now, exponent) || evidence.disputes.isLeftToCheck(now, exponent);
 	}
 
 	/**

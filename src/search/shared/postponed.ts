@@ -82,15 +82,16 @@ export class Postponed {
 		return this.has(now + POSTPONE_MS - ENDGAME_POSTPONE_MS, exponent);
 	}
 
-	/** Unlike after delete(), no key can postpone the exponent again. */
+	/** Unlike after delete(), no key can postpone the exponent again in this run. */
 	end(exponent: number): void {
 		const postponed = this.#byExponent.get(exponent);
 		if (postponed !== undefined) postponed.until = Number.NEGATIVE_INFINITY;
+		if (this.#long.delete(exponent)) this.#lowestLong = null;
 	}
 
 	delete(exponent: number): void {
+		this.end(exponent);
 		this.#byExponent.delete(exponent);
-		if (this.#long.delete(exponent)) this.#lowestLong = null;
 	}
 
 	deleteIf(predicate: (exponent: number) => boolean): void {
@@ -103,6 +104,9 @@ export class Postponed {
 	 */
 	cancel(key: number, exponents: Iterable<number>): void {
 		this.#countByKey.delete(key);
-		for (const exponent of exponents) if (this.#byExponent.get(exponent)?.key === key) this.end(exponent);
+		for (const exponent of exponents) {
+			const postponed = this.#byExponent.get(exponent);
+			if (postponed?.key === key) postponed.until = Number.NEGATIVE_INFINITY;
+		}
 	}
 }

@@ -171,7 +171,7 @@ export class Proofs {
 	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
-		if (!this.#mayReplaceTest(exponent)) return false;
+		if (this.failedBefore.has(exponent) && !this.#offers.hasTrusted(exponent)) return false;
 		const job = this.#jobs.get(exponent);
 		// The other reasons can end at another key's will, and they return by themselves.
 		const isDoubleCheck = job?.reason === "double-check";
@@ -297,16 +297,13 @@ export class Proofs {
 	/** The proof that the job is checking, or would check now. */
 	#offerOf(now: number, exponent: number, { reason, started }: Job): Offer | undefined {
 		if (started !== null) return started;
-		if (reason !== "turn") return this.#mayReplaceTest(exponent) ? this.#offers.best(exponent, now) : undefined;
-		return this.#offers.best(
-			exponent,
-			now,
-			(offer) => this.#isTurnAt(now, offer) && this.#isNeeded(now, offer, reason),
-		);
-	}
-
-	#mayReplaceTest(exponent: number): boolean {
-		return !this.failedBefore.has(exponent) || this.#offers.hasTrusted(exponent);
+		const best = (isSuitable?: (offer: Offer) => boolean): Offer | undefined =>
+			this.#offers.best(exponent, now, isSuitable);
+		if (reason === "turn") return best((offer) => this.#isTurnAt(now, offer) && this.#isNeeded(now, offer, reason));
+		if (!this.failedBefore.has(exponent)) return best();
+		if (!this.#offers.hasTrusted(exponent)) return undefined;
+		// Other keys get a chance only while the trusted ones wait for a retry.
+		return best((offer) => offer.journal.trust === "trusted" && !awaitsRetry(now, offer)) ?? best();
 	}
 
 	#isNeeded(now: number, offer: Offer, reason: Job["reason"]): boolean {

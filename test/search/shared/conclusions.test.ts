@@ -224,7 +224,7 @@ describe("a postponement", () => {
 		const postponed = new Postponed({ options: { from: A }, secondsPerTest, unixMs: (time) => time });
 		postponed.restore([A - 1, B].map((exponent) => ({ exponent, until: 7 })));
 		for (const exponent of [A - 1, ...EXPONENTS.slice(0, 300)]) postponed.add(0, exponent, 1);
-		postponed.end(C);
+		postponed.cancel(1, [C]);
 		expect(postponed.toStore.map(({ exponent }) => exponent)).toEqual(EXPONENTS.slice(1, 257));
 		expect(postponed.toStore.slice(0, 3).map(({ until }) => until)).toEqual([7, 0, 30 * MINUTE]);
 	});

@@ -3,7 +3,18 @@
 import { expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, factor, FACTORABLE, ll, OPEN, proof, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import {
+	checked,
+	factor,
+	FACTORABLE,
+	ll,
+	OPEN,
+	proof,
+	proofBytes,
+	prp,
+	times,
+	WRONG,
+} from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B, C] = FACTORABLE as [number, number, number];
@@ -242,4 +253,41 @@ it("a disputed exponent whose proof is being checked is not tested as well", () 
 	node.search();
 	node.pass(MINUTE);
 	expect([node.of("check-proof").length, node.tests]).toEqual([1, []]);
+});
+
+it("two nodes that disagree test again at once, even if they trust a key that has left long ago", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: (p) => (p < 10_000 ? 1 : DAY / SECOND) });
+	node.trusted("gone");
+	const ann = node.trusted("ann");
+	node.pass(SECOND);
+	node.jump(DAY);
+	node.finish(A);
+	node.pass(2 * MINUTE);
+	ann.publish(ll(A, WRONG));
+	let hours = 0;
+	for (; node.tests.length === 0 && hours < 200; hours++) {
+		node.pass(5 * SECOND);
+		if (node.tests.length === 0) node.jump(HOUR);
+	}
+	expect(hours).toBeLessThan(3);
+});
+
+it("missing proofs of new keys do not keep a trusted key's proof from deciding a dispute", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (p) => (p < 10_000 ? 1 : 32_000) });
+	const [ann, bob, cat] = [node.trusted("ann"), node.trusted("bob"), node.trusted("cat")];
+	node.carrier.serveProofs([A]);
+	bob.publish(checked(A));
+	ann.publish(prp(A), proof(A));
+	node.jump(30 * MINUTE);
+	const offer = (name: string): void =>
+		node.author(name).publish(prp(A, WRONG), [A, "P", 5, proofBytes(A), keyOf(name)]);
+	offer("first");
+	cat.publish(prp(A, WRONG));
+	node.pass(SECOND);
+	node.author("first").fork();
+	for (let round = 0; round < 40; round++) {
+		offer(`new ${round}`);
+		node.pass(3 * SECOND);
+	}
+	expect(node.of("check-proof")).toHaveLength(1);
 });

@@ -5,7 +5,8 @@ import { blockOf } from "../../../src/search/blocks.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, ll, OPEN, openFrom, proof, prp, WRONG } from "../../node/scripted-peers.ts";
+import { checked, factor, ll, OPEN, openFrom, proof, prp, WRONG } from "../../node/scripted-peers.ts";
+import { factorOf } from "../../simulation/small-factors.ts";
 
 const HUNT = 160_000_000;
 const MONTHS = { from: HUNT, secondsPerTest: (20 * DAY) / SECOND };
@@ -214,4 +215,17 @@ it("the pause after a dispute of untrusted keys outlasts a restart, and the end 
 	node.jump(10 * MINUTE);
 	node.finish();
 	expect(node.tests.map((exponent) => node.core.isCheck(exponent))).toEqual([false, false]);
+});
+
+it("factored exponents do not displace the stored postponement of an open one", () => {
+	const exponents = openFrom(300_000, 4_000);
+	const factored = exponents.filter((p) => factorOf(p) !== null).slice(0, 256);
+	const last = exponents.find((p) => p > factored.at(-1)!)!;
+	const node = new ScriptedNode({ secondsPerTest: 3_600, searches: false });
+	expect(factored).toHaveLength(256);
+	node.author("newcomer").publish(...factored.map((p) => ll(p)));
+	node.author("importer").publish(...factored.map(factor));
+	node.author("newcomer").publish(ll(last));
+	node.pass(2 * SECOND);
+	expect(node.stores("agenda").at(-1)!.change.agenda!.postponed).toMatchObject([{ exponent: last }]);
 });

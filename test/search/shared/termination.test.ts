@@ -238,3 +238,19 @@ it("a node does not leave while it tests a trusted key's prime that a majority h
 	node.pass(2 * MINUTE);
 	expect([node.core.isDone, node.author("cy").trust]).toEqual([true, "rejected"]);
 });
+
+it("a node leaves although one key contradicts a prime that the majority has found", () => {
+	const node = new ScriptedNode({
+		from: 216_091,
+		to: 216_091,
+		searches: false,
+		secondsPerTest: (p) => (p < 10_000 ? 1 : 3_600),
+	});
+	const [ann, bob, cy] = [node.trusted("ann"), node.trusted("bob"), node.trusted("cy")];
+	ann.publish(ll(216_091, PRIME_RESIDUE));
+	bob.publish(ll(216_091, PRIME_RESIDUE));
+	cy.publish(ll(216_091, WRONG));
+	node.search();
+	node.pass(2 * MINUTE);
+	expect(node.core.isDone).toBe(true);
+});
