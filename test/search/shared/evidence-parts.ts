@@ -147,7 +147,7 @@ export class Parts {
 	/** Delivers the file that was requested last, and the engine's verdict on it. */
 	judge(type: ProofVerdict["type"], { exponent = A, afterMs = 0 } = {}): void {
 		this.answer(true);
-		this.proofs.onChecked((this.now += afterMs), exponent, { type, res64: RIGHT } as ProofVerdict);
+		this.proofs.onChecked((this.now += afterMs), exponent, { type, res64: RIGHT });
 	}
 
 	get dropped(): string[] {

@@ -220,12 +220,12 @@ it("the pause after a dispute of untrusted keys outlasts a restart, and the end 
 it("factored exponents do not displace the stored postponement of an open one", () => {
 	const exponents = openFrom(300_000, 4_000);
 	const factored = exponents.filter((p) => factorOf(p) !== null).slice(0, 256);
-	const last = exponents.find((p) => p > factored.at(-1)!)!;
+	const last = exponents.find((p) => p > factored.at(-1))!;
 	const node = new ScriptedNode({ secondsPerTest: 3_600, searches: false });
 	expect(factored).toHaveLength(256);
 	node.author("newcomer").publish(...factored.map((p) => ll(p)));
 	node.author("importer").publish(...factored.map(factor));
 	node.author("newcomer").publish(ll(last));
 	node.pass(2 * SECOND);
-	expect(node.stores("agenda").at(-1)!.change.agenda!.postponed).toMatchObject([{ exponent: last }]);
+	expect(node.stores("agenda").at(-1).change.agenda!.postponed).toMatchObject([{ exponent: last }]);
 });
