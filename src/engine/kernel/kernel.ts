@@ -13,7 +13,7 @@
 //   R, CL       the numbers of rows and columns of the matrix of complex vectors
 //   W, group    The column pass works on a group of W neighbouring columns at a time.
 //   T, band     The rows form T bands of successive rows. The first stage of the FFT is a DFT of T points, one from each band.
-//   F, chunk    An optional second stage of odd radix F divides each band into F chunks; without it F = 1. Later stages have radix 4, or L across the lanes.
+//   F, chunk    Up to two stages of odd radix divide each band into F chunks; without them F = 1. Later stages have radix 4, or L across the lanes.
 //   node, zeta  A node is the input of a sub-FFT: a polynomial modulo y^n - zeta. A stage of radix k splits each node into k smaller ones.
 //   twiddles    the factors w, w^2 ... w^(k - 1) by which that stage multiplies the parts of a node, where w^k = zeta
 //   mirror      The mirror of a point, node or row is the one with the conjugate zeta. The two must be squared together, because the words are real.
@@ -32,7 +32,9 @@ export const FIELDS = {
 	carries:
 		"address of the carries: R vectors for each segment, by row of a band and band, and R more for those that wrap around from the last segment to the first",
 	columnRoots: "address of the twiddles of the column pass's radix-4 stages: w, w^2, w^3 for each stage and node",
-	oddRoots: "address of the twiddles of the odd stage: w, w^2 ... w^(F - 1) for each band",
+	carryOrder:
+		"address of an i32 for each row, in the order of the number's words: the index of its vector in the carries",
+	oddRoots: "address of the twiddles of the odd stage, if it has any: w, w^2 ... w^(F - 1) for each band",
 	rowRoots:
 		"address of the factor of the row pass's twiddles that depends on the node: w, w^2, w^3 for each node of the last stage",
 	rowTwiddles:
@@ -57,6 +59,7 @@ export const FIELDS = {
 	flagTable: "address of each of the FLAGGED_VALUES for each of flagBits()",
 	points: "T",
 	oddRadix: "F",
+	hasOddTwiddles: "1 if F is one stage with twiddles, 0 if it is coprime to T",
 	chunks: "T * F; each chunk has 4^columnStages rows",
 	rows: "R = T * F * 4^columnStages",
 	columns: "CL = 4^rowStages",

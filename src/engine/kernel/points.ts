@@ -1,7 +1,7 @@
 // The radices with which a transform can begin, and the order in which these stages leave their
 // results. The kernel generator and the host's tables must agree on both. The first stage of the
-// FFT is a DFT of T points. A stage of odd radix F may follow; later stages have radix 4, or work
-// across the lanes.
+// FFT is a DFT of T points. One or two stages of odd radix may follow, whose product is F; later
+// stages have radix 4, or work across the lanes.
 
 /** The values of T that all squaring kernels support. */
 export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
@@ -12,13 +12,35 @@ export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
  */
 export const WIDE_POINT_COUNTS = [9, 21] as const;
 
-/** Values of F. A transform without an odd stage has F = 1. */
-export const ODD_RADICES = [3, 5, 7] as const;
+/**
+ * The values of F that can be coprime to T, each with the radices of its stages. These are coprime
+ * to each other, too, so they need no twiddles (chunkPositions()).
+ */
+export const COPRIME_STAGES: ReadonlyMap<number, readonly number[]> = new Map([
+	[3, [3]],
+	[5, [5]],
+	[7, [7]],
+	[9, [9]],
+	[25, [25]],
+	[35, [5, 7]],
+	[63, [7, 9]],
+	[75, [3, 25]],
+]);
+
+/** The largest F of the kernels that square several residues at once. */
+export const MAX_ODD_RADIX_OF_LANES = 7;
+
+/** The values of F that may divide T. They are then a single stage with twiddles. */
+export const TWIDDLED_RADICES: readonly number[] = [3, 5];
+
+export function hasOddTwiddles(points: number, oddRadix: number): boolean {
+	return oddRadix > 1 && points % oddRadix === 0;
+}
 
 /**
  * The FFT over the coefficients of polynomials may begin with one of these; the rest is radix 4.
  */
-export const POLYNOMIAL_RADICES: readonly number[] = [...ODD_RADICES, 2, 6, 10];
+export const POLYNOMIAL_RADICES: readonly number[] = [3, 5, 7, 2, 6, 10];
 
 /** Returns the shortest length of that FFT for this many coefficients. */
 export function polynomialLength(coefficients: number): number {
@@ -44,22 +66,46 @@ export function binOrder(points: number): number[] {
 
 /**
  * After the first stage, a bin is a polynomial modulo y^n - zeta, with zeta = exp(2 pi i bin / T).
- * The odd stage splits it with the twiddles w, w^2 ..., where w can be any F-th root of zeta.
- * Returns k for the chosen w = exp(2 pi i k / (T F)). This is k = bin, except for zeta = -1, which
- * gets w = -1.
+ * If F divides T, the odd stage splits it with the twiddles w, w^2 ..., where w can be any F-th
+ * root of zeta. Returns k for the chosen w = exp(2 pi i k / (T F)). This is k = bin, except for
+ * zeta = -1, which gets w = -1.
  */
 export function oddRoot(bin: number, points: number, oddRadix: number): number {
 	return 2 * bin === points ? (points * oddRadix) / 2 : bin;
 }
 
 /**
- * After both stages the data consists of T F chunks. Chunk i is the input modulo y^n - exp(2 pi i k
- * / (T F)), and this returns each chunk's k.
+ * After these stages the data consists of T F chunks. Chunk i is the input modulo y^n - exp(2 pi i
+ * k / (T F)), and this returns each chunk's k.
  */
 export function chunkOrder(points: number, oddRadix: number): number[] {
-	const children = oddRadix === 1 ? [0] : binOrder(oddRadix);
 	const chunks = points * oddRadix;
-	return binOrder(points).flatMap((bin) =>
-		children.map((child) => (oddRoot(bin, points, oddRadix) + points * child) % chunks),
-	);
+	if (hasOddTwiddles(points, oddRadix))
+		return binOrder(points).flatMap((bin) =>
+			binOrder(oddRadix).map((child) => (oddRoot(bin, points, oddRadix) + points * child) % chunks),
+		);
+	// Each stage selects the k that have its bin as their remainder.
+	let groups = [Array.from({ length: chunks }, (_, k) => k)];
+	for (const radix of coprimeRadices(points, oddRadix))
+		groups = groups.flatMap((group) => binOrder(radix).map((bin) => group.filter((k) => k % radix === bin)));
+	return groups.flat();
+}
+
+/**
+ * Returns which of the T F successive parts of the number each chunk holds before the transform.
+ * For coprime radices this is the order of the prime-factor algorithm (I. J. Good 1958), with which
+ * the stages need no twiddles. Any order costs the same, because each row has its own carries.
+ */
+export function chunkPositions(points: number, oddRadix: number): number[] {
+	const chunks = points * oddRadix;
+	let positions = [0];
+	for (const radix of hasOddTwiddles(points, oddRadix) ? [chunks] : coprimeRadices(points, oddRadix))
+		positions = positions.flatMap((first) =>
+			Array.from({ length: radix }, (_, i) => (first + (i * chunks) / radix) % chunks),
+		);
+	return positions;
+}
+
+function coprimeRadices(points: number, oddRadix: number): number[] {
+	return [points, ...(COPRIME_STAGES.get(oddRadix) ?? [])];
 }

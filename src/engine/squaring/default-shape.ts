@@ -36,6 +36,8 @@ export function defaultShape(
 	const fitsCache = length <= MAX_CACHED_LENGTH[isAvx512 ? "avx512" : "other"];
 	const narrowGroupColumns = isNative(kernel) ? NARROW_GROUP_BYTES / (16 * doublesPerVector) : WASM_GROUP_COLUMNS;
 	const groups = threads === 1 ? 1 : 2 ** Math.ceil(Math.log2(GROUPS_PER_THREAD * threads));
+	const startsSlowly = (shape: Shape): boolean =>
+		hasSeparateOddStages(shape) !== prefersSeparateOddStages(shape, isNative(kernel), isAvx512, fitsCache);
 	const penalty = (shape: Shape): number => {
 		const rowStagesError = Math.abs(shape.rowStages - bestRowStages(shape, isAvx512, fitsCache));
 		const bestGroupColumns = fitsCache ? shape.columns / groups : narrowGroupColumns;
@@ -43,7 +45,7 @@ export function defaultShape(
 		const missingRows = isForPolynomials ? Math.max(0, POLYNOMIAL_ROWS - shape.rows) : 0;
 		// The weights rank the criteria: first have enough rows and avoid a slow start, then match the
 		// row stages, then the width of the groups.
-		return 1_000 * (missingRows + Number(!isAvx512 && startsSlowly(shape))) + 100 * rowStagesError + groupError;
+		return 1_000 * (missingRows + Number(startsSlowly(shape))) + 100 * rowStagesError + groupError;
 	};
 	const [best] = shapesFor(length, doublesPerVector, squaresSeveralNumbers).toSorted((a, b) => penalty(a) - penalty(b));
 	if (best === undefined) throw new RangeError(`no transform has ${length} words`);
@@ -54,22 +56,35 @@ export function defaultShape(
  * How many of the shape's radix-4 stages should run along the rows. Each makes a row four times as
  * long, and two rows should fit the second-level cache.
  */
-function bestRowStages({ columnStages, rowStages, oddRadix }: Shape, isAvx512: boolean, fitsCache: boolean): number {
+function bestRowStages(shape: Shape, isAvx512: boolean, fitsCache: boolean): number {
+	const { columnStages, rowStages, oddRadix } = shape;
 	const stages = columnStages + rowStages;
 	if (stages <= 4) return stages;
 	const max = isAvx512 && !fitsCache ? 5 : 6;
 	// With AVX-512, at least one stage is left for the columns. Otherwise at least two are, if the
-	// rows still get 4 (5 with a stage of odd radix).
-	const wanted = isAvx512 ? stages - 1 : Math.max(stages - 2, oddRadix > 1 ? 5 : 4);
-	return Math.min(wanted, max);
+	// rows still get 4 (5 with a stage of odd radix). Separate odd stages count among these.
+	const all = stages + (hasSeparateOddStages(shape) ? Math.floor(Math.log2(oddRadix) / 2) : 0);
+	const wanted = isAvx512 ? all - 1 : Math.max(all - 2, oddRadix > 1 ? 5 : 4);
+	return Math.min(wanted, stages, max);
+}
+
+/** Whether the first stage has radix 4 or 8, and leaves the length's odd factors to later ones. */
+function hasSeparateOddStages({ points: firstRadix, oddRadix }: Shape): boolean {
+	return oddRadix > 1 && (firstRadix === 4 || firstRadix === 8);
 }
 
 /**
- * Some lengths can start with a stage of radix 14, or with radix 8 and then 7. Without AVX-512, 14
- * is slower in long transforms, 8 and 7 in short ones.
+ * Such shapes are slower in short transforms, and with AVX-512 no faster in those that do not fit
+ * the cache. WebAssembly uses them only to avoid a first stage of radix 7 or 14.
  */
-function startsSlowly({ length, points: firstRadix, oddRadix }: Shape): boolean {
-	return length > 2 ** 16 ? firstRadix === 14 : firstRadix === 8 && oddRadix === 7;
+function prefersSeparateOddStages(
+	{ length }: Shape,
+	isMachineCode: boolean,
+	isAvx512: boolean,
+	fitsCache: boolean,
+): boolean {
+	if (isAvx512) return length > 2 ** 17 && fitsCache;
+	return isMachineCode ? length > 2 ** 15 : length > 2 ** 16 && length % 7 === 0;
 }
 
 /**

@@ -6,6 +6,7 @@
 import { EngineError } from "../engine.ts";
 import type { KernelChoice } from "../limits.ts";
 import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
+import { COPRIME_STAGES } from "../kernel/points.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { type Shape, shapesFor } from "../transform/shape.ts";
@@ -153,7 +154,8 @@ const LONG_ROW_STAGES = 3;
 /** Two shapes with the same key run the same code, except for that of shapesForLongCode(). */
 function codePathKey(shape: Shape): string {
 	const { length, points, oddRadix, columnStages, rowStages } = shape;
-	const rows = Math.min(rowStages, LONG_ROW_STAGES);
+	// Shapes with two odd stages always have long rows, and would otherwise take seconds to check.
+	const rows = Math.min(rowStages, COPRIME_STAGES.get(oddRadix)?.length === 2 ? 1 : LONG_ROW_STAGES);
 	return [points, oddRadix, rows, columnStages > 0, length <= maxLengthWithWeightTable(shape), shape.groups === 1].join(
 		" ",
 	);

@@ -8,6 +8,7 @@ import {
 	COUNTERS,
 	MAX_RAISE_BITS,
 	MAX_SUMS,
+	NARROW_GROUP_BYTES,
 	POLYNOMIAL,
 	POLYNOMIAL_CACHE_BYTES,
 	POLYNOMIAL_PIECE_BYTES,
@@ -23,6 +24,7 @@ import {
 	maxLengthWithWeightTable,
 } from "../kernel/kernel.ts";
 import type { FieldValues } from "../kernel/kernel.ts";
+import { hasOddTwiddles } from "../kernel/points.ts";
 import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 
 /** A cache line has 64 bytes, or 128 in Apple's processors. */
@@ -34,6 +36,12 @@ const DOUBLE_BYTES = 8;
  * few cache sets.
  */
 const ROW_PADDING_BYTES = 128;
+/**
+ * From this size, rows get a page and a narrow group more. Otherwise the pages of a column would
+ * compete in the same way for the cache of address translations.
+ */
+const LONG_ROW_BYTES = 2 ** 17;
+const LONG_ROW_PADDING_BYTES = ROW_PADDING_BYTES + 4096 + NARROW_GROUP_BYTES;
 /** Matrices up to this size get no padding. */
 const MAX_UNPADDED_BYTES = 8192;
 
@@ -78,7 +86,8 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const vectorBytes = shape.lanes * DOUBLE_BYTES;
 	const complexBytes = 2 * vectorBytes;
 	const rowBytes = shape.columns * complexBytes;
-	const pitch = rowBytes + (shape.rows * rowBytes > MAX_UNPADDED_BYTES ? ROW_PADDING_BYTES : 0);
+	const padding = rowBytes >= LONG_ROW_BYTES ? LONG_ROW_PADDING_BYTES : ROW_PADDING_BYTES;
+	const pitch = rowBytes + (shape.rows * rowBytes > MAX_UNPADDED_BYTES ? padding : 0);
 	// An odd number of lines, for the same reason as the padding of the rows.
 	const slotBytes = (Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) | 1) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
@@ -145,6 +154,7 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 		...area,
 		...layout.tables,
 		subtrahend: 0,
+		hasOddTwiddles: Number(hasOddTwiddles(shape.points, shape.oddRadix)),
 		pairCount: rowPairs(shape).length,
 		specialRows: specialRows.length,
 		secondSpecialRow: specialRows[1] ?? 0,
@@ -157,13 +167,14 @@ type Table = keyof ReturnType<typeof tableSizes>;
 
 export type TableViews = ReturnType<typeof viewTables>;
 
-/** Returns a typed array for each table in the kernel's memory. All but three are Float64Arrays. */
+/** Returns a typed array for each table in the kernel's memory. All but four are Float64Arrays. */
 export function viewTables(buffer: SharedArrayBuffer, shape: Shape, { tables }: Layout) {
 	const sizes = tableSizes(shape);
 	return {
 		...mapTables(shape, (size, table) => new Float64Array(buffer, tables[table], size)),
 		specialMirrors: new Int32Array(buffer, tables.specialMirrors, sizes.specialMirrors),
 		pairs: new Int32Array(buffer, tables.pairs, sizes.pairs),
+		carryOrder: new Int32Array(buffer, tables.carryOrder, sizes.carryOrder),
 		flags: new Uint8Array(buffer, tables.flags, sizes.flags),
 	};
 }
@@ -181,13 +192,14 @@ function tableSizes(shape: Shape) {
 	const { lanes, points, oddRadix, columnStages, rowStages, rows, columns } = shape;
 	return {
 		columnRoots: (6 * shape.chunks * (4 ** columnStages - 1)) / 3,
-		oddRoots: 2 * points * (oddRadix - 1),
+		oddRoots: hasOddTwiddles(points, oddRadix) ? 2 * points * (oddRadix - 1) : 0,
 		rowRoots: 6 * 4 ** (rowStages - 1),
 		rowTwiddles: rows * rowStages * 6 * lanes,
 		laneRoots: rows * laneRootVectors(lanes) * 2 * lanes,
 		specialWeights: 2 * columns * 2 * lanes,
 		specialMirrors: 2 * columns * lanes,
 		pairs: rows,
+		carryOrder: rows,
 		rowWeights: rows * 2 * lanes,
 		columnWeights: columns * columnWeightDoubles(shape),
 		wordWeights: shape.length <= maxLengthWithWeightTable(shape) ? 2 * shape.length : 0,

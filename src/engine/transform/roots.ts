@@ -11,7 +11,7 @@
 // of its vectors, and each lane into single points. The mirror of a row or point has the opposite
 // angle; a special row is its own mirror.
 import { isWide, laneRootVectors } from "../kernel/kernel.ts";
-import { binOrder, chunkOrder, oddRoot } from "../kernel/points.ts";
+import { binOrder, chunkOrder, hasOddTwiddles, oddRoot } from "../kernel/points.ts";
 import type { TableViews } from "./layout.ts";
 import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
 
@@ -39,7 +39,11 @@ export function fillRootTables(views: TableViews, shape: Shape): void {
 	fillColumnRoots(views, shape);
 	fillSharedRowRoots(views, shape);
 	const mirrored = new Set(pairs.map(([, mirror]) => mirror));
-	for (let row = 0; row < shape.rows; row++) fillRow(views, shape, row, mirrored.has(row));
+	const chunkRows = shape.rows / shape.chunks;
+	chunkOrder(shape.points, shape.oddRadix).forEach((chunkAngle, chunk) => {
+		for (let row = chunk * chunkRows; row < (chunk + 1) * chunkRows; row++)
+			fillRow(views, shape, row, chunkAngle, mirrored.has(row));
+	});
 	specialRowsOf(shape).forEach((_, special) => fillSpecialRow(views, shape, special));
 }
 
@@ -48,6 +52,7 @@ function fillPointRoots(views: TableViews, { points, oddRadix }: Shape): void {
 	binOrder(points).forEach((bin, index) => {
 		for (let input = 0; input < points; input++)
 			views.pointRoots.set(root(input * bin, points), 2 * (input * points + index));
+		if (!hasOddTwiddles(points, oddRadix)) return;
 		for (let power = 1; power < oddRadix; power++) {
 			views.oddRoots.set(
 				root(power * oddRoot(bin, points, oddRadix), points * oddRadix),
@@ -92,10 +97,9 @@ function setTwiddles(view: Float64Array, index: number, numerator: number, denom
  * Sets the twiddles for splitting a row into lanes ("mixing"), and for its later stages. The second
  * row of each pair has its lanes in reverse order.
  */
-function fillRow(views: TableViews, shape: Shape, row: number, isMirrored: boolean): void {
-	const { lanes, lanesPerResidue, rows, rowStages, chunks, points, oddRadix } = shape;
+function fillRow(views: TableViews, shape: Shape, row: number, chunkAngle: number, isMirrored: boolean): void {
+	const { lanes, lanesPerResidue, rows, rowStages, chunks } = shape;
 	const chunkRows = rows / chunks;
-	const chunkAngle = chunkOrder(points, oddRadix)[Math.floor(row / chunkRows)] ?? 0;
 	/** All angles in this function are integers, in units of 1 / denominator. */
 	const denominator = rows * lanesPerResidue;
 	const angleOf = (lane: number): number =>

@@ -2,17 +2,17 @@
 // squaring/tune.ts measures which one is the fastest.
 //
 // The N words of a residue form N / 2 complex numbers, which are stored as a matrix of vectors with
-// L lanes. The stages along its columns are a DFT of T points, an optional stage of odd radix F,
-// and `columnStages` stages of radix 4. The rows then have one stage across the lanes and
-// `rowStages` stages of radix 4. So N = 2 * rows * L * columns, with rows = T * F * 4^columnStages
-// and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
-import { chunkOrder, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
+// L lanes. The stages along its columns are a DFT of T points, up to two stages of odd radices
+// with the product F, and `columnStages` stages of radix 4. The rows then have one stage across the
+// lanes and `rowStages` stages of radix 4. So N = 2 * rows * L * columns, with rows = T * F *
+// 4^columnStages and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
+import { chunkOrder, chunkPositions, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
 import { isWide } from "../kernel/kernel.ts";
 
 export interface Shape {
 	/**
 	 * T and F, which is 1 without an odd stage. Their product is the number of chunks: the ranges of
-	 * rows that these two stages produce.
+	 * rows that their stages produce.
 	 */
 	readonly points: number;
 	readonly oddRadix: number;
@@ -57,10 +57,13 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 ];
 
 /**
- * A pair that is useful only with vectors of up to 4 lanes, whose 16 registers are too few for T
- * = 14.
+ * Further pairs for a single residue. The carry is fastest with T = 4 and 8, which outweighs the
+ * odd stages in all but short transforms.
  */
-const NARROW_RADIX_PAIRS: typeof RADIX_PAIRS = [[8, 7]];
+const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
+	[7, 5],
+	...[5, 7, 9, 25, 35, 63, 75].flatMap((oddRadix) => [4, 8].map((points) => [points, oddRadix] as const)),
+];
 
 const MIN_GROUP_COLUMNS = 4;
 
@@ -69,8 +72,7 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 	const shapes: Shape[] = [];
 	const lanesPerResidue = independentLanes ? 1 : lanes;
 	const wide = isWide(lanes) && !independentLanes ? WIDE_POINT_COUNTS.map((points) => [points, 1] as const) : [];
-	const narrow = isWide(lanes) || independentLanes ? [] : NARROW_RADIX_PAIRS;
-	for (const [points, oddRadix] of [...wide, ...RADIX_PAIRS, ...narrow]) {
+	for (const [points, oddRadix] of [...wide, ...RADIX_PAIRS, ...(independentLanes ? [] : LONG_RADIX_PAIRS)]) {
 		const chunks = points * oddRadix;
 		// The radix-4 stages must account for the rest of the length, and the rows need at least one.
 		const stages = Math.log2(length / 2 / chunks / lanesPerResidue) / 2;
@@ -107,10 +109,10 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 export const MAX_LENGTH = 2 ** 24;
 
 /**
- * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21 and 25. Shorter ones
- * are no faster than the next longer length.
+ * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21, 25, 35, 63 and 75.
+ * Shorter ones are no faster than the next longer length.
  */
-const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800];
+const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800, 35 * 2 ** 17, 63 * 2 ** 16, 75 * 2 ** 16];
 
 /**
  * All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks
@@ -120,6 +122,17 @@ export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortes
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
 }).toSorted((a, b) => a - b);
+
+/**
+ * The number is cut into as many successive parts as there are rows. Returns which of them each row
+ * holds.
+ */
+export function rowPositions({ points, oddRadix, columnStages }: Shape): number[] {
+	const chunkRows = 4 ** columnStages;
+	return chunkPositions(points, oddRadix).flatMap((position) =>
+		Array.from({ length: chunkRows }, (_, row) => position * chunkRows + row),
+	);
+}
 
 /**
  * Returns the pairs of rows whose points have conjugate roots; the kernel must square such a row

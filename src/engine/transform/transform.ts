@@ -38,6 +38,7 @@ import {
 	runPolynomialItem,
 } from "./polynomials.ts";
 import { fillRootTables } from "./roots.ts";
+import { rowPositions } from "./shape.ts";
 import { StackTuner } from "./stack-tuner.ts";
 import { Team } from "./team.ts";
 import { fillCarryTables } from "./weights.ts";
@@ -68,6 +69,7 @@ export class Transform {
 	readonly coefficients: number;
 	readonly #settings: TransformSettings;
 	readonly #layout: Layout;
+	readonly #rowPositions: readonly number[];
 	readonly #buffer: SharedArrayBuffer;
 	readonly #kernel: Kernel;
 	readonly #fields: ThreadFields;
@@ -82,6 +84,7 @@ export class Transform {
 		this.slots = slots;
 		this.coefficients = coefficients;
 		this.#layout = layOut(settings);
+		this.#rowPositions = rowPositions(shape);
 		const memory = allocateMemory(Math.ceil(this.#layout.bytes / PAGE_BYTES), kernel);
 		this.#buffer = memory.buffer as SharedArrayBuffer;
 		const views = viewTables(this.#buffer, shape, this.#layout);
@@ -305,7 +308,7 @@ export class Transform {
 
 	/**
 	 * Copies the words of a group of columns into or out of the kernel's matrix. Pairs of words fill
-	 * a residue's lanes one after another, row by row.
+	 * a residue's lanes one after another, and the rows in the order of rowPositions().
 	 */
 	#copyGroup(address: number, group: number, residues: readonly Int32Array[], direction: "in" | "out"): void {
 		const { shape } = this.#settings;
@@ -313,12 +316,12 @@ export class Transform {
 		const stride = this.#layout.pitch / 8;
 		const start = address / 8 + group * groupColumns * 2 * lanes;
 		const doubles = new Float64Array(this.#buffer);
-		for (let row = 0; row < shape.rows; row++) {
+		for (const [row, position] of this.#rowPositions.entries()) {
 			for (let lane = 0; lane < lanes; lane++) {
 				const words = residues[shape.independentLanes ? lane : 0];
 				if (words === undefined) continue;
 				let index = start + row * stride + lane;
-				let word = 2 * ((row * lanesPerResidue + (lane % lanesPerResidue)) * columns + group * groupColumns);
+				let word = 2 * ((position * lanesPerResidue + (lane % lanesPerResidue)) * columns + group * groupColumns);
 				for (let column = 0; column < groupColumns; column++) {
 					if (direction === "in") {
 						doubles[index] = words[word] ?? 0;

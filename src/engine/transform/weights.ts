@@ -7,11 +7,11 @@
 // others, if s(j) < p mod N.
 //
 // The words are stored in a matrix of vectors. They fill lane 0 of row 0, an even and an odd word
-// in each column, then the residue's next lane or row. The rows form bands (`shape.points` is their
-// number), and the columns form groups. To keep the tables small, j is split into the first word of
-// its lane and row, plus an offset for its column. Then s(j) = s(first) + s(offset) modulo N, and
-// the weight is the product of a row's and a column's weight. If that sum reaches N, the weight
-// "overflows": the product is twice the true weight.
+// in each column, then the residue's next lane, or the next row in the order of rowPositions(). The
+// rows form bands (`shape.points` is their number), and the columns form groups. To keep the tables
+// small, j is split into the first word of its lane and row, plus an offset for its column. Then
+// s(j) = s(first) + s(offset) modulo N, and the weight is the product of a row's and a column's
+// weight. If that sum reaches N, the weight "overflows": the product is twice the true weight.
 import {
 	COLUMN_WEIGHTS,
 	columnWeightDoubles,
@@ -23,7 +23,7 @@ import {
 	isWide,
 } from "../kernel/kernel.ts";
 import type { TableViews } from "./layout.ts";
-import type { Shape } from "./shape.ts";
+import { rowPositions, type Shape } from "./shape.ts";
 
 const MAX_WORD_BITS = 24;
 /** Adding this to a double rounds it to an integer. */
@@ -35,6 +35,9 @@ const WEIGHTS_PER_VECTOR = 4;
 export function fillCarryTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
 	fillConstants(views.constants, shape);
 	fillLaneConstants(views.constants, shape.lanes);
+	rowPositions(shape).forEach((position, row) => {
+		views.carryOrder[position] = rowIndex(shape, row);
+	});
 	const laneExponents = Array.from({ length: shape.lanes }, (_, lane) => exponents[lane % exponents.length] ?? 0);
 	laneExponents.forEach((exponent, lane) => {
 		fillWords(views, shape, exponent, lane);
@@ -103,7 +106,7 @@ function fillFlagTable({ flagTable, flags }: TableViews, { lanes, length }: Shap
 
 /** Sets a lane's bit in the flags. Also fills `wordWeights`, if the shape has it. */
 function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: number, lane: number): void {
-	const { lanes, length, rows, columns } = shape;
+	const { lanes, length, columns } = shape;
 	const laneBit = 2 ** (lanes - 1 - lane);
 	const columnNumerators = Array.from({ length: 2 * columns + 1 }, (_, word) =>
 		weightNumerator(exponent, length, word),
@@ -112,8 +115,8 @@ function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: n
 		if (isSet) flags[index] = (flags[index] ?? 0) + laneBit;
 	};
 	const isTabled = wordWeights.length > 0;
-	for (let row = 0; row < rows; row++) {
-		const rowNumerator = weightNumerator(exponent, length, firstWord(shape, row, lane));
+	for (const [row, position] of rowPositions(shape).entries()) {
+		const rowNumerator = weightNumerator(exponent, length, firstWord(shape, position, lane));
 		for (let column = 0; column < columns; column++) {
 			const vector = carryIndex(shape, row, column);
 			// A column has an even word (part 0) and an odd one. Part 2 is the next column's even word.
@@ -137,11 +140,10 @@ function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: n
  * factor N / 2 that the FFT and its inverse leave.
  */
 function fillWeightFactors(views: TableViews, shape: Shape, exponent: number, lane: number): void {
-	const { lanes, length, rows, columns, points: bands } = shape;
-	const bandRows = rows / bands;
-	for (let row = 0; row < rows; row++) {
-		const weight = 2 ** (weightNumerator(exponent, length, firstWord(shape, row, lane)) / length);
-		const index = ((row % bandRows) * bands + Math.floor(row / bandRows)) * 2 * lanes + lane;
+	const { lanes, length, columns } = shape;
+	for (const [row, position] of rowPositions(shape).entries()) {
+		const weight = 2 ** (weightNumerator(exponent, length, firstWord(shape, position, lane)) / length);
+		const index = rowIndex(shape, row) * 2 * lanes + lane;
 		views.rowWeights[index] = weight;
 		views.rowWeights[index + lanes] = 1 / weight;
 	}
@@ -170,9 +172,15 @@ function weightNumerator(exponent: number, length: number, word: number): number
 	return remainder === 0 ? 0 : length - remainder;
 }
 
-/** Returns the index of a lane's first word in a row. */
-function firstWord(shape: Shape, row: number, lane: number): number {
-	return 2 * (row * shape.lanesPerResidue + (shape.independentLanes ? 0 : lane)) * shape.columns;
+/** Returns the index of a lane's first word in the row with this position (rowPositions()). */
+function firstWord(shape: Shape, position: number, lane: number): number {
+	return 2 * (position * shape.lanesPerResidue + (shape.independentLanes ? 0 : lane)) * shape.columns;
+}
+
+/** The index of a row among the carries and the rows' weights: by row within a band, and band. */
+function rowIndex({ rows, points: bands }: Shape, row: number): number {
+	const bandRows = rows / bands;
+	return (row % bandRows) * bands + Math.floor(row / bandRows);
 }
 
 /**

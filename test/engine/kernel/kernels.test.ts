@@ -49,6 +49,18 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		}
 	});
 
+	test(`${name}: does the same with the large odd radices of long transforms`, () => {
+		const seed = Date.now();
+		const random = seeded(seed);
+		for (const oddRadix of isLong ? [9, 25, 35, 63, 75] : [9, 25, 35]) {
+			for (const powerOfTwo of isLong ? [4, 8, 64] : [4]) {
+				const length = 8 * lanes * powerOfTwo * oddRadix;
+				const shape = shapesFor(length, lanes).findLast((each) => each.oddRadix === oddRadix)!;
+				checkAgainstBigInt(name, shape, 1, random, seed);
+			}
+		}
+	});
+
 	// Machine code combines the stages of long rows. BigInt would take too long at these sizes.
 	test.runIf(isNative(name)).each([4, 5, 6])(`${name}: agrees with WebAssembly on rows of %i stages`, (stages) => {
 		const length = 8 * lanes * 4 ** stages;

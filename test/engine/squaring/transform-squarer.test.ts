@@ -2,6 +2,7 @@
 // lengths and shapes, and the self-check.
 import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { largestExponent, supportedLength, lengthFor, nextLength } from "../../../src/engine/squaring/lengths.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
@@ -50,6 +51,24 @@ describe("the largest exponent of a length", () => {
 			squarer.squareMinusTwo(exponent - 2, 0);
 			expect(squarer.takeRoundOff(), `${kernel}, p = ${exponent}`).toBeLessThan(0.4);
 		}
+	});
+
+	// The shortest lengths with two stages of odd radix.
+	test.for([4032, 4480, 4800])("%iK words: agrees with the next length", { tags: "long" }, (kibiwords) => {
+		const length = 1024 * kibiwords;
+		const kernel = availableKernels()[0]!;
+		const exponent = largestExponent(length, kernel);
+		expect(new TrustedKernels([kernel]).passesCheck(kernel, defaultShape(length, kernel))).toBe(true);
+		const [actual, expected] = [length, nextLength(length)].map((words) => {
+			const squarer = createSquarer(exponent, { length: words, kernel });
+			squarer.load(3n ** 100_000n);
+			squarer.squareMinusTwo(12, Math.floor(exponent / 3));
+			// Tripling measures the round-off of all words.
+			squarer.raise(new Uint8Array(8).fill(1));
+			expect(squarer.takeRoundOff()).toBeLessThan(0.4);
+			return squarer.readBytes();
+		});
+		expect(Buffer.compare(actual!, expected!)).toBe(0);
 	});
 });
 

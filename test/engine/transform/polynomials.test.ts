@@ -6,13 +6,14 @@ import { polynomialLength } from "../../../src/engine/kernel/points.ts";
 import { polynomialTables } from "../../../src/engine/transform/polynomials.ts";
 import { shapesFor } from "../../../src/engine/transform/shape.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
+import { isLong } from "../../long.ts";
 
 const BITS_PER_WORD = 16;
 /**
  * These lengths cover every radix of the first stage, odd radices, rows with one stage and more,
  * and shapes with and without column stages.
  */
-const WORDS = [256, 320, 384, 448, 1152, 1280, 2688];
+const WORDS = [256, 320, 384, 448, 1152, 1280, ...(isLong ? [2688] : [])];
 /** Numbers of coefficients: each first radix, and one and two stages of radix 4 after it. */
 const COUNTS = [32, 1, 2, 3, 5, 6, 7, 10, 12, 16];
 

@@ -3,9 +3,9 @@
 // rows are divided into T bands, and each band into F chunks. The pass takes one group of
 // neighbouring columns at a time, few enough to stay in the cache, and does this:
 //
-//   columnInverse()   the inverse radix-4 stages within each chunk, then the inverse stage of odd radix F within each band
+//   columnInverse()   the inverse radix-4 stages within each chunk, then the inverse stages of odd radix within each band
 //   turnColumns()     the "turn" from inverse to forward: inverse DFT across the T bands, carry into the next column, forward DFT (turn.ts)
-//   columnForward()   the odd stage, then the radix-4 stages
+//   columnForward()   the odd stages, then the radix-4 stages
 //
 // Threads take segments, which are ranges of groups. The carries into a segment's first column are
 // known only when the previous segment is done. So turnSegment() does only the inverse half for
@@ -16,14 +16,16 @@
 // g_NAME is the field NAME of FIELDS in ../kernel.ts; g_points is T. turn.ts emits turnShort() and
 // all functions named ...Columns, and explains their parameters.
 import { columnWeightDoubles, FLAG_BYTES, maxLengthWithWeightTable, NARROW_GROUP_BYTES } from "../kernel.ts";
-import { ODD_RADICES, POLYNOMIAL_RADICES } from "../points.ts";
+import { COPRIME_STAGES, MAX_ODD_RADIX_OF_LANES, POLYNOMIAL_RADICES, TWIDDLED_RADICES } from "../points.ts";
 import { carryForFirstColumn } from "./carry.ts";
 import { type Direction, transformAt, transformSixteen, TWIDDLES_BYTES } from "./dft.ts";
-import { BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
+import { BYTES_PER_DOUBLE, type Complex, type Emitter, PREFETCH_ITERATIONS, range } from "./emitter.ts";
 
 export function emitColumnPass(e: Emitter): void {
 	for (const direction of ["forward", "inverse"] as const) {
-		for (const radix of [4, ...(e.independentLanes ? ODD_RADICES : POLYNOMIAL_RADICES)]) emitStage(e, direction, radix);
+		for (const radix of [4, ...(e.independentLanes ? TWIDDLED_RADICES : POLYNOMIAL_RADICES)])
+			emitStage(e, direction, radix);
+		emitOddStages(e, direction);
 		if (e.avx512) emitDoubleStage(e, direction);
 	}
 	emitCarries(e);
@@ -44,10 +46,8 @@ function emitGroups(e: Emitter): void {
 			const step: usize = width == ${NARROW_GROUP_BYTES} ? stride : 0;
 			const row: i32 = ((g_points + 1) >> 1) * bandRows() + ((k * chunkRows${direction === "forward" ? "" : " + g_rows"}) >> 2);
 			${stageName(direction, 16)}(chunk, n, stride, width, roots, innerRoots, buffer + row * step + ${direction === "forward" ? NARROW_GROUP_BYTES : 0}, step);`;
-	const oddStage = (direction: Direction): string => `if (g_oddRadix > 1) {
-			const node = buffer + first * chunkRows * stride; const oddRoots = g_oddRoots + (first - band) * ${2 * BYTES_PER_DOUBLE};
-			${stageCall(direction, ODD_RADICES, "g_oddRadix", "node, 1, chunkRows, stride, width, oddRoots")}
-		}`;
+	const oddStage = (direction: Direction): string =>
+		`if (g_oddRadix > 1) ${direction}OddStages(buffer + first * chunkRows * stride, chunkRows, width, first - band);`;
 	e.line(`
 function bandRows(): i32 { return g_oddRadix << (2 * g_columnStages); }
 /** The distance between corresponding rows of two successive bands. */
@@ -61,7 +61,7 @@ function flagsOf(g: i32): usize { return g_flags + g * bandRows() * flagStride()
 /** The twiddles of chunk k in the stage with n nodes (sub-FFTs) per chunk. They follow those of the earlier 1 + 4 + ... + n / 4 = (n - 1) / 3 nodes, which the mask computes. */
 function columnRootsOf(n: i32, k: i32): usize { return g_columnRoots + (g_chunks * ((n - 1) & 0x55555555) + k * n) * ${TWIDDLES_BYTES}; }
 
-/** For each band, the radix-4 stages of its chunks, and then its odd stage. These loops avoid divisions, which are slow. */
+/** For each band, the radix-4 stages of its chunks, and then its odd stages. These loops avoid divisions, which are slow. */
 function columnInverse(buffer: usize): void {
 	const stride = g_pitch; const width: usize = g_groupColumns * ${e.complexBytes};
 	const chunkRows: i32 = 1 << (2 * g_columnStages);
@@ -155,7 +155,7 @@ function finishSegment(s: i32): void {
 	if (s == 0) {
 		// The carries from the end of each lane continue at the start of the next one. The rotated copy goes into a spare array.
 		carries = g_carries + g_segments * arrayBytes;
-		rotateCarries(g_carries + (g_segments - 1) * arrayBytes, carries, g_rows);
+		rotateCarries(g_carries + (g_segments - 1) * arrayBytes, carries);
 	}
 	const g = firstGroup(s); const buffer = groupAddress(g);
 	openColumns(buffer, 1, g_pitch, getBandStride(), carries, columnWeightsOf(g), flagsOf(g), flagStride());
@@ -169,15 +169,15 @@ function columnPass(checkAll: i32): void {${longestShort > 0 ? shortPass : ""}
 
 /**
  * Emits rotateCarries(), which moves the carries out of the last column to where the next words
- * are: to the next lane of the row, from the last lane to the next row, and from the last row to
- * the first. If each lane holds a separate residue, they move to the same lane of the next row.
+ * are: to the next lane of the row, from the last lane to the next row in g_carryOrder, and from
+ * the last row to the first. If each lane holds a separate residue, they stay in their lane.
  */
 function emitCarries(e: Emitter): void {
-	e.block("function rotateCarries(from: usize, to: usize, rows: i32): void", () => {
-		e.block("for (let i: i32 = 0; i < rows; i++)", () => {
-			// The carries are in the order of the row within the band, and then of the band.
-			e.line(`const before: i32 = i >= g_points ? i - g_points : i > 0 ? rows - g_points + i - 1 : rows - 1;`);
-			e.line(`const previous: usize = from + (before - i) * ${e.vectorBytes};`);
+	e.block("function rotateCarries(carries: usize, rotated: usize): void", () => {
+		const offsetOf = (position: string): string => `load<i32>(g_carryOrder + ${position} * 4) * ${e.vectorBytes}`;
+		e.line(`let previous: usize = carries + ${offsetOf("(g_rows - 1)")};`);
+		e.block("for (let i: i32 = 0; i < g_rows; i++)", () => {
+			e.line(`const offset: usize = ${offsetOf("i")}; const from = carries + offset; const to = rotated + offset;`);
 			if (e.independentLanes) e.store("to", e.load("previous"));
 			else if (e.native) e.store("to", e.shiftLanes(e.load("from"), e.load("previous")));
 			else {
@@ -188,39 +188,75 @@ function emitCarries(e: Emitter): void {
 					e.line(`store<f64>(to, load<f64>(from, ${offset}), ${offset + BYTES_PER_DOUBLE});`);
 			}
 			e.store("to", carryForFirstColumn(e, e.load("to")));
-			e.line(`from += ${e.vectorBytes}; to += ${e.vectorBytes};`);
+			e.line("previous = from;");
 		});
 	});
 }
 
 /**
+ * Emits the stages that split the band at `node` into F chunks of `rows` rows each. `root` is the
+ * index of the band's twiddles, if it has any. Stages without twiddles can be done in any order.
+ */
+function emitOddStages(e: Emitter, direction: Direction): void {
+	const stages = [...COPRIME_STAGES].filter(([oddRadix]) => !e.independentLanes || oddRadix <= MAX_ODD_RADIX_OF_LANES);
+	for (const radix of new Set(stages.flatMap(([, radices]) => radices))) emitStage(e, direction, radix, false);
+	const cases = stages.map(([oddRadix, radices]) => {
+		const calls = radices.map((radix, i) => {
+			const nodes = radices.slice(0, i).reduce((product, each) => product * each, 1);
+			return `${stageName(direction, radix, false)}(node, ${nodes}, rows * ${oddRadix / nodes / radix}, g_pitch, width, 0);`;
+		});
+		return `case ${oddRadix}: ${calls.join(" ")} break;`;
+	});
+	const roots = `g_oddRoots + root * ${2 * BYTES_PER_DOUBLE}`;
+	e.line(`
+function ${direction}OddStages(node: usize, rows: i32, width: usize, root: i32): void {
+	if (g_hasOddTwiddles != 0) { ${stageCall(direction, TWIDDLED_RADICES, "g_oddRadix", `node, 1, rows, g_pitch, width, ${roots}`)} }
+	else switch (g_oddRadix) { ${cases.join("\n")} }
+}`);
+}
+
+/**
  * Emits one stage of the FFT along the columns, in place. A node, the input of one sub-FFT, has
  * radix * rows rows that are `stride` bytes apart. The stage processes `width` bytes of each row of
- * `nodes` successive nodes. `roots` points to the twiddles, w ... w^(radix - 1) for each node.
+ * `nodes` successive nodes. `roots` points to the twiddles, if there are any: w ... w^(radix - 1)
+ * for each node.
  */
-function emitStage(e: Emitter, direction: Direction, radix: number): void {
-	const name = stageName(direction, radix);
-	e.block(
-		`function ${name}(node: usize, nodes: i32, rows: i32, stride: usize, width: usize, roots: usize): void`,
-		() => {
-			e.line("const part: usize = rows * stride;");
-			const addressesFrom = e.stridedAddresses("part", radix);
-			// Rows without a gap between them are processed as one.
-			e.line("if (width == stride) { width = part; rows = 1; }");
+function emitStage(e: Emitter, direction: Direction, radix: number, hasTwiddles = true): void {
+	const parameters = "node: usize, nodes: i32, rows: i32, stride: usize, width: usize, roots: usize";
+	const twiddleCount = hasTwiddles ? radix - 1 : 0;
+	// Short transforms use the odd stages with twiddles, and would be a tenth slower with prefetches.
+	const prefetches = e.native && !e.independentLanes && (radix === 4 || !hasTwiddles);
+	e.block(`function ${stageName(direction, radix, hasTwiddles)}(${parameters}): void`, () => {
+		e.line("const part: usize = rows * stride;");
+		const addressesFrom = e.stridedAddresses("part", radix);
+		// Rows without a gap between them are processed as one.
+		e.line("if (width == stride) { width = part; rows = 1; }");
+		// Machine code prefetches further on in a wide row, and otherwise the next row or node.
+		if (prefetches)
+			e.line(
+				`const ahead: usize = width > ${NARROW_GROUP_BYTES} ? ${PREFETCH_ITERATIONS * e.complexBytes} : rows > 1 ? stride : ${radix} * part;`,
+			);
+		const prefetch = (): void => {
+			e.line("const later: usize = z + ahead;");
+			e.prefetchAhead(addressesFrom("later"), 0);
+		};
+		e.withHoistedConstants(() =>
 			e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
-				const twiddles = range(radix - 1).map((k) => e.broadcastComplex("roots", 2 * k));
+				const twiddles = range(twiddleCount).map((k) => e.broadcastComplex("roots", 2 * k));
 				e.line("let row: usize = node;");
 				e.block("for (let r: i32 = 0; r < rows; r++)", () => {
 					e.line("const end: usize = row + width;");
 					e.block(`for (let z: usize = row; z < end; z += ${e.complexBytes})`, () =>
-						transformAt(e, direction, addressesFrom("z"), twiddles),
+						e.withPrefetches(prefetches ? prefetch : undefined, () =>
+							transformAt(e, direction, addressesFrom("z"), twiddles),
+						),
 					);
 					e.line("row += stride;");
 				});
-				e.line(`node += ${radix} * part; roots += ${(radix - 1) * 2 * BYTES_PER_DOUBLE};`);
-			});
-		},
-	);
+				e.line(`node += ${radix} * part; roots += ${twiddleCount * 2 * BYTES_PER_DOUBLE};`);
+			}),
+		);
+	});
 }
 
 /**
@@ -262,6 +298,6 @@ export function stageCall(direction: Direction, radices: readonly number[], radi
 	return `switch (${radix}) { ${cases.join(" ")} }`;
 }
 
-function stageName(direction: Direction, radix: number): string {
-	return `column${direction === "forward" ? "Forward" : "Inverse"}Stage${radix}`;
+function stageName(direction: Direction, radix: number, hasTwiddles = true): string {
+	return `column${direction === "forward" ? "Forward" : "Inverse"}${hasTwiddles ? "Stage" : "Dft"}${radix}`;
 }

@@ -39,7 +39,11 @@ export function transformAt(
 	twiddles: readonly Complex[],
 ): void {
 	const values = addresses.map((address) => e.loadComplex(address));
-	transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z));
+	const transform = (): void =>
+		transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z));
+	// Four points fit the registers anyway.
+	if (values.length > 4 && e.native) e.withEarlyStores(transform);
+	else transform();
 }
 
 /**
@@ -225,8 +229,32 @@ function swapParts({ re, im }: Complex): Complex {
  */
 function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
+	if (a.length === 9) return squareDft(3, a, (twist, input) => twistedDft3(e, twist, input));
+	if (a.length === 25)
+		return squareDft(5, a, (twist, input) => dftOf(e, 5, (k) => timesRoot(e, input(k), k * twist, 25)));
 	const factor = coprimeFactor(a.length);
 	return factor === undefined ? oddDft(e, at(a, 0), butterflies(e, a)) : primeFactorDft(e, a, factor);
+}
+
+/**
+ * The DFT of r^2 points, as two stages of radix r. `stage` is a DFT of r points whose input k is
+ * first multiplied by exp(2 pi i k twist / r^2).
+ */
+function squareDft(
+	r: number,
+	a: readonly Complex[],
+	stage: (twist: number, input: (k: number) => Complex) => Complex[],
+): Complex[] {
+	const columns = range(r).map((j) => stage(0, (i) => at(a, j + r * i)));
+	const rows = range(r).map((i) => stage(i, (j) => at(at(columns, j), i)));
+	return range(r * r).map((bin) => at(at(rows, bin % r), Math.floor(bin / r)));
+}
+
+/** z exp(2 pi i numerator / denominator) */
+function timesRoot(e: Emitter, z: Complex, numerator: number, denominator: number): Complex {
+	if (numerator === 0) return z;
+	const [cos, sin] = exactRoot(numerator, denominator);
+	return mul(e, { re: e.constant(cos), im: e.constant(sin) }, z);
 }
 
 /** The DFT of input(0) ... input(count - 1). */

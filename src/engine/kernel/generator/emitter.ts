@@ -23,6 +23,8 @@ export interface Complex {
 
 export const BYTES_PER_DOUBLE = 8;
 const CACHE_LINE_BYTES = 64;
+/** So many radix-4 butterflies take longer than a load from the L2 cache. */
+export const PREFETCH_ITERATIONS = 4;
 
 /**
  * By how many operations each function in interleave() lags behind the previous one. With 0 or 8,
@@ -114,6 +116,21 @@ export class Emitter {
 		const timed = captured.flatMap(({ items }, k) => items.map((item, i) => ({ item, time: i + k * lag })));
 		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
 		return captured.map(({ result }) => result);
+	}
+
+	/**
+	 * Calls `emit`, and moves each of its stores up to the operation that computes the value, which
+	 * frees the register. `emit` must have loaded all of its inputs by then.
+	 */
+	withEarlyStores(emit: () => void): void {
+		const { items } = this.#capture(emit);
+		const indexOf = (name: Vector): number =>
+			items.findIndex((item) => typeof item !== "string" && "target" in item && item.target === name);
+		const timed = items.map((item, i) => ({
+			item,
+			time: typeof item !== "string" && item.kind === "store" ? indexOf(item.operands[0]) + 0.5 : i,
+		}));
+		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
 	}
 
 	/** Returns the items that `emit` emits, instead of appending them. */
@@ -225,6 +242,14 @@ export class Emitter {
 		if (!this.native) return;
 		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES)
 			this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
+	}
+
+	/**
+	 * For a loop that advances the addresses by one complex vector at a time: prefetches those of a
+	 * later iteration, so that it need not wait for the L2 cache.
+	 */
+	prefetchAhead(addresses: readonly string[], iterations = PREFETCH_ITERATIONS): void {
+		for (const address of addresses) this.prefetch(address, iterations * this.complexBytes, this.complexBytes);
 	}
 
 	/**

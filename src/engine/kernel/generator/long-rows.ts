@@ -33,9 +33,6 @@ export const BLOCK_COLUMNS = 256;
 /** The bytes of a row that the innermost stages process at a time. */
 const PIECE_BYTES = 8192;
 
-/** The first stage interleaves this many butterflies. */
-const UNROLL_COUNT = 2;
-
 export function emitLongRows(e: Emitter): void {
 	for (const direction of ["forward", "inverse"] as const) {
 		// With AVX2, the table of roots reverses the lanes of a mirror row.
@@ -96,31 +93,28 @@ function processNodes(operation: i32, p: usize, m: usize, node: i32, mirrorNode:
  */
 function emitFirstStage(e: Emitter, direction: Direction, isMirrored: boolean): void {
 	const name = `${direction}FirstStage${isMirrored ? "Mirrored" : ""}`;
-	const bytes = UNROLL_COUNT * e.complexBytes;
 	e.block(`function ${name}(z: usize, quarter: usize, roots: usize, rowTwiddles: usize, nextRow: usize): void`, () => {
 		const { mix, unmix } = laneMixer(e)("roots", isMirrored);
 		const twiddles = loadTwiddles(e, "rowTwiddles");
 		const addresses = e.stridedAddresses("quarter", 4)("z");
-		const butterfly = (offset: number): void => {
-			const forward = (): Complex[] =>
-				transformNode(e, direction, e.interleave(addresses.map((address) => () => mix(address, offset))), twiddles);
-			const inverse = (): Complex[] => {
-				const values = addresses.map((address) => e.loadComplex(address, offset));
-				return e.interleave(transformNode(e, direction, values, twiddles).map((z) => () => unmix(z)));
-			};
-			(direction === "forward" ? forward() : inverse()).forEach((z, k) => e.storeComplex(at(addresses, k), z, offset));
+		const forward = (): Complex[] =>
+			transformNode(e, direction, e.interleave(addresses.map((address) => () => mix(address, 0))), twiddles);
+		const inverse = (): Complex[] => {
+			const values = addresses.map((address) => e.loadComplex(address));
+			const steps = transformNode(e, direction, values, twiddles).map((z) => () => unmix(z));
+			// AVX2 has too few registers to interleave them.
+			return e.avx512 ? e.interleave(steps) : steps.map((step) => step());
+		};
+		const prefetch = (): void => {
+			e.prefetch("nextRow", 0, e.complexBytes);
+			e.prefetchAhead(addresses);
 		};
 		e.line("const end: usize = z + quarter;");
-		e.block(`for (; z < end; z += ${bytes})`, () => {
-			e.withPrefetches(
-				() => e.prefetch("nextRow", 0, bytes),
-				() =>
-					e.interleave(
-						range(UNROLL_COUNT).map((i) => () => butterfly(i * 2 * e.lanes)),
-						0,
-					),
+		e.block(`for (; z < end; z += ${e.complexBytes})`, () => {
+			e.withPrefetches(prefetch, () =>
+				(direction === "forward" ? forward() : inverse()).forEach((z, k) => e.storeComplex(at(addresses, k), z)),
 			);
-			e.line(`nextRow += ${bytes};`);
+			e.line(`nextRow += ${e.complexBytes};`);
 		});
 	});
 }
@@ -135,7 +129,9 @@ function emitBlockStages(e: Emitter, direction: Direction): void {
 		const inner = LEAVES.map((i) => nodeTwiddles(e, rootsOf(`4 * node + ${i}`), innerFactors));
 		const addresses = range(16).map((i) => `z + ${i * distance * e.complexBytes}`);
 		e.block(`for (let v: i32 = 0; v < ${distance}; v++)`, () => {
-			transformSixteen(e, direction, addresses, outer, (i) => at(inner, i));
+			e.withPrefetches(direction === "forward" ? () => e.prefetchAhead(addresses, 1) : undefined, () =>
+				transformSixteen(e, direction, addresses, outer, (i) => at(inner, i)),
+			);
 			e.line(`z += ${e.complexBytes};`);
 		});
 	});

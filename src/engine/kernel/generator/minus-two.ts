@@ -48,11 +48,11 @@ function locateTwo(operation: i32): void {
 		const word = bit * words / p;
 		const pair = i32(word >> 1);
 		const column = pair & (g_columns - 1);
-		const row: i32 = pair >> (${log2PairsPerRow});
-		const bandRows: i32 = g_rows / g_points; const band: i32 = row / bandRows;
+		const rowAndBand = load<i32>(g_carryOrder + (pair >> (${log2PairsPerRow})) * 4);
+		const row: i32 = rowAndBand / g_points;
 		store<i32>(record, g_groups == 1 ? 0 : column / g_groupColumns, ${SUBTRACTION.group});
-		store<i32>(record, band, ${SUBTRACTION.band});
-		store<i32>(record, row - band * bandRows, ${SUBTRACTION.row});
+		store<i32>(record, rowAndBand - row * g_points, ${SUBTRACTION.band});
+		store<i32>(record, row, ${SUBTRACTION.row});
 		store<i32>(record, column, ${SUBTRACTION.column});
 		store<i32>(record, ${independentLanes ? "i" : `(pair >> (2 * g_rowStages)) & ${lanes - 1}`}, ${SUBTRACTION.lane});
 		store<i32>(record, i32(word & 1), ${SUBTRACTION.odd});

@@ -54,8 +54,10 @@ const L1_CACHE_BYTES = 32_768;
  * residue by which others will be multiplied.
  */
 export function emitRowPass(e: Emitter): void {
-	emitRowStage(e, "forward");
-	emitRowStage(e, "inverse");
+	for (const direction of ["forward", "inverse"] as const) {
+		emitRowStage(e, direction);
+		if (hasFastRows(e)) emitRowStage(e, direction, "Large");
+	}
 	if (!e.independentLanes) emitLaneMixing(e);
 	for (const operation of POINT_OPERATIONS) emitLastStage(e, operation);
 	emitLastStage(e, "multiply", "Difference");
@@ -98,17 +100,21 @@ function hasFastRows(e: Emitter): boolean {
 /**
  * Emits a radix-4 stage for `nodes` successive nodes, starting at z. `quarter` is a quarter of a
  * node's size in bytes. To keep the tables small, each twiddle is the product of a factor for the
- * node (`roots`) and one for the row and stage (`rowTwiddles`).
+ * node (`roots`) and one for the row and stage (`rowTwiddles`). The variant "Large" is for nodes
+ * that do not fit the L1 cache.
  */
-function emitRowStage(e: Emitter, direction: Direction): void {
-	const name = direction === "forward" ? "rowForwardStage" : "rowInverseStage";
+function emitRowStage(e: Emitter, direction: Direction, variant: "" | "Large" = ""): void {
+	const name = `row${direction === "forward" ? "Forward" : "Inverse"}Stage${variant}`;
 	e.block(`function ${name}(z: usize, nodes: i32, quarter: usize, roots: usize, rowTwiddles: usize): void`, () => {
 		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
 		const addressesFrom = e.stridedAddresses("quarter", 4);
 		e.block("for (let n: i32 = 0; n < nodes; n++)", () => {
 			const twiddles = nodeTwiddles(e, "roots", rowTwiddles);
 			e.line("const end: usize = z + quarter;");
-			e.block(`for (; z < end; z += ${e.complexBytes})`, () => transformAt(e, direction, addressesFrom("z"), twiddles));
+			e.block(`for (; z < end; z += ${e.complexBytes})`, () => {
+				if (variant === "Large") e.prefetchAhead(addressesFrom("z"));
+				transformAt(e, direction, addressesFrom("z"), twiddles);
+			});
 			// stridedAddresses() has declared quarter3 = 3 * quarter.
 			e.line(`z += quarter3; roots += ${TWIDDLES_BYTES};`);
 		});
@@ -183,6 +189,7 @@ function emitWholeRows(e: Emitter): void {
 		for (let i: i32 = 0; i < 4; i++) ${direction}Node(p + i * columns * ${e.complexBytes / 4}, 4 * node + i, stages - 1, columns >> 2, rowTwiddles + ${next});`;
 	const isBlock = `columns == ${BLOCK_COLUMNS} && stages > 1`;
 	const hasBlocks = hasFastRows(e) && e.avx512;
+	const large = hasFastRows(e) ? "Large" : "";
 	const wholeRow = "const columns = g_columns; const rowTwiddles = rowTwiddlesOf(r); const node: i32 = 0;";
 	const ifLong = (code: string): string => (hasFastRows(e) ? `if (${IS_LONG}) { ${code} return; }` : "");
 	e.line(`
@@ -193,7 +200,7 @@ function rowTwiddlesOf(r: i32): usize { return g_rowTwiddles + r * g_rowStages *
 function forwardNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles: usize): void {
 	let quarter: usize = columns * ${e.complexBytes / 4}; let nodes: i32 = 1;
 	if (stages > 1 && quarter > ${L1_CACHE_BYTES / 4}) {
-		rowForwardStage(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
+		rowForwardStage${large}(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
 		${quarters("forward")}
 		return;
 	}
@@ -208,7 +215,7 @@ function inverseNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles
 	const quarter: usize = columns * ${e.complexBytes / 4};
 	if (stages > 1 && quarter > ${L1_CACHE_BYTES / 4}) {
 		${quarters("inverse")}
-		rowInverseStage(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
+		rowInverseStage${large}(p, 1, quarter, g_rowRoots + node * ${TWIDDLES_BYTES}, rowTwiddles);
 		return;
 	}
 	const first: i32 = ${hasBlocks ? `${isBlock} ? 2 : 0` : 0};

@@ -159,23 +159,22 @@ function emitTurn(e: Emitter, turn: Turn): void {
 }
 
 /**
- * Returns a function that prefetches the next narrow group. AVX-512 computes too fast for the
- * memory to deliver all of that, so it leaves the second half of the bands to the double stages
- * (column-pass.ts), if there are any. It also fetches the next column into the L1 cache.
+ * Returns a function that prefetches the next column, and the next narrow group. AVX-512 computes
+ * too fast for the memory to deliver all of that group, so it leaves the second half of the bands
+ * to the double stages (column-pass.ts), if there are any.
  */
 function prefetcher(e: Emitter, addressesFrom: (pointer: string) => string[]): () => void {
-	const nextGroup = (address: string): void => e.prefetch(address, NARROW_GROUP_BYTES, e.complexBytes);
-	if (!e.avx512) return () => addressesFrom("z").forEach(nextGroup);
-	e.line(
-		`const isShared: i32 = g_groupColumns * ${e.complexBytes} == ${NARROW_GROUP_BYTES} ? g_columnStages >> 1 : 0;`,
-	);
+	if (e.avx512)
+		e.line(
+			`const isShared: i32 = g_groupColumns * ${e.complexBytes} == ${NARROW_GROUP_BYTES} ? g_columnStages >> 1 : 0;`,
+		);
 	return () => {
-		e.line(`
-			const next: usize = v + 1 < columns ? z + ${e.complexBytes} : buffer + rowStride;
-			const later: usize = isShared != 0 ? next : z + ${NARROW_GROUP_BYTES};`);
+		e.line(`const next: usize = v + 1 < columns ? z + ${e.complexBytes} : buffer + rowStride;`);
+		if (e.avx512) e.line(`const later: usize = isShared != 0 ? next : z + ${NARROW_GROUP_BYTES};`);
 		addressesFrom("z").forEach((address, band, { length }) => {
-			if (band < length / 2) nextGroup(address);
-			e.prefetch(at(addressesFrom(band < length / 2 ? "next" : "later"), band), 0, e.complexBytes);
+			const isOwn = !e.avx512 || band < length / 2;
+			if (isOwn) e.prefetch(address, NARROW_GROUP_BYTES, e.complexBytes);
+			e.prefetch(at(addressesFrom(isOwn ? "next" : "later"), band), 0, e.complexBytes);
 		});
 	};
 }
