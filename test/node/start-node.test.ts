@@ -12,7 +12,9 @@ import { OPEN } from "./scripted-peers.ts";
 
 const key = keyOf("own");
 
-/** Runs a node whose range is one exponent. Returns its tests, and the records that it has signed. */
+/**
+ * Runs a node whose range is one exponent. Returns its tests, and the records that it has signed.
+ */
 function run(restored?: RestoredCore, records?: PackedRecords) {
 	const tests: number[] = [];
 	const signed: unknown[] = [];

@@ -103,7 +103,8 @@ export function disputeOf(exponent: number, residues: readonly Entry[], evaluato
 	if (!disagree(trusted)) return "untrusted";
 	// A test of the other kind takes no side, unless it is disputed whether the number is prime.
 	const ofDisputedKinds = [LL, PRP].map((kind) => trusted.filter((entry) => entry.kind === kind)).filter(disagree);
-	const involved = ofDisputedKinds.length > 0 ? ofDisputedKinds.flat() : trusted;
+	const isAboutPrime = trusted.some(isPrimeEntry);
+	const involved = ofDisputedKinds.length > 0 && !isAboutPrime ? ofDisputedKinds.flat() : trusted;
 	return keysOf(involved).length > 2 ? "many-trusted" : "two-trusted";
 }
 

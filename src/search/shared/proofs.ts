@@ -40,9 +40,9 @@ const LINGER_MS = 60_000;
 const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
 /**
  * A proof counts as lost after this many failed downloads, once its offer is as old as a fixed time
- * plus that of some tests.
+ * plus that of some tests. Without a partner, downloads count only from `aloneMs` after the start.
  */
-const LOST = { downloads: 3, ms: 600_000, tests: 8 };
+const LOST = { downloads: 3, ms: 600_000, tests: 8, aloneMs: 3_600_000 };
 
 /** After a start, downloads wait this long for a partner, because without one they fail at once. */
 const FIRST_PARTNER_TIMEOUT_MS = 60_000;
@@ -367,13 +367,13 @@ export class Proofs {
 	}
 
 	#onDownloadFailed(now: number, exponent: number, receivedBytes = 0): void {
-		const { secondsPerTest, unixMs } = this.#dependencies;
+		const { hasBeenOnline, secondsPerTest, unixMs } = this.#dependencies;
 		const { reason, started } = this.#jobs.get(exponent)!;
 		const offer = started!;
 		if (receivedBytes > offer.reachedBytes) Object.assign(offer, { reachedBytes: receivedBytes, failedDownloads: 0 });
 		offer.turnAt = now + Math.min(RETRY.firstMs * 2 ** offer.failedDownloads, RETRY.maxMs);
-		// An attempt without any partner says nothing about the file.
-		if (this.#hasPartners || offer.failedDownloads === 0) offer.failedDownloads++;
+		// An attempt without any partner says nothing about the file, unless none may ever come.
+		if (this.#hasPartners || offer.failedDownloads === 0 || hasBeenOnline(now, LOST.aloneMs)) offer.failedDownloads++;
 		const isOld = unixMs(now) - offer.offeredAt >= LOST.ms + LOST.tests * 1_000 * secondsPerTest(exponent);
 		const isLost = isOld && offer.failedDownloads >= LOST.downloads;
 		if (reason === "turn") return isLost ? this.#drop(offer) : this.#endJob(exponent);

@@ -1,6 +1,6 @@
 // Adds the results in the database to the Evidence at a start. They arrive in portions and in no
-// particular order, so no key is rejected and no dispute is started until all are known. Nor are
-// double checks drawn again: the agenda has those that are still due.
+// particular order, so no key is rejected and no dispute is started until all are known. Double
+// checks are not drawn again for the keys that were trusted before: the agenda has those.
 import { isPrimeEntry } from "../knowledge/evaluation.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { claimsPrime, FACTOR, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
@@ -10,6 +10,8 @@ import { OWN } from "./trust.ts";
 
 export class RestoredResults {
 	readonly #evidence: Evidence;
+	/** The keys that the stored list lacks, such as those that arrived in a run without workers. */
+	readonly #newlyTrusted: number[] = [];
 	/**
 	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases
 	 * kept their key after such a mistake.
@@ -34,6 +36,7 @@ export class RestoredResults {
 			if (!isUnanimous) review.run(now, [exponent]);
 		});
 		for (const key of newlyTrusted) review.onKeyTrusted(now, key, { isRestored: true });
+		this.#newlyTrusted.push(...newlyTrusted);
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
 			const exponent = rows[row + 1]!;
@@ -53,7 +56,7 @@ export class RestoredResults {
 	 */
 	finish(now: number, unwritten: readonly ResultRecord[]): Consequences {
 		const evidence = this.#evidence;
-		const { checks, disputes, postponed, review } = evidence;
+		const { checks, disputes, knowledge, postponed, review, trust } = evidence;
 		review.isDeferred = true;
 		review.run(
 			now,
@@ -62,6 +65,8 @@ export class RestoredResults {
 		for (const record of unwritten) evidence.addOwnResult(now, record);
 		review.isDeferred = false;
 		review.run(now, []);
+		for (const key of this.#newlyTrusted)
+			if (trust.isTrusted(key)) review.drawFromEarlierResults([...knowledge.table.exponentsOf(key)]);
 		postponed.deleteIf((exponent) => evidence.isResolved(exponent));
 		checks.limitRestoredPause(now);
 		// A prime that was found together with a mistake under an earlier key has not been reported.

@@ -81,7 +81,9 @@ it("the node continues its journal after the last batch that a peer has", () => 
 	).toEqual([20]);
 });
 
-/** Lets the node wait until it signs a batch or gives up its key, and returns the time in seconds. */
+/**
+ * Lets the node wait until it signs a batch or gives up its key, and returns the time in seconds.
+ */
 function endOfWait(node: JournalsUnderTest): number {
 	while (node.signedCount === 0 && !node.journals.isKeyUnusable && node.now < 5 * MINUTE_MS) node.sleep(1_000);
 	return node.now / 1_000;

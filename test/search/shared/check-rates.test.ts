@@ -453,3 +453,18 @@ it("checks that wait in the engine beyond the next round cause no pause", () => 
 	}
 	expect(newcomers.map(({ trust }) => trust)).toEqual(times(6, () => "trusted"));
 });
+
+it.for([1, 0])("results from before the trust are double-checked (workers when they arrived: %i)", (workers) => {
+	const node = new ScriptedNode({ from: 400_000, doubleCheck: 1 });
+	const copied = [5_009, 5_023, 5_059];
+	for (const exponent of copied) node.learn(exponent);
+	node.restart({ workers });
+	const eve = node.author("eve");
+	eve.publish(...OPEN.slice(0, 50).map((exponent) => ll(exponent, WRONG)), ...copied.map((exponent) => ll(exponent)));
+	node.restart({ workers: 1 });
+	for (let test = 0; test < 30; test++) {
+		node.pass(10 * SECOND);
+		node.finish();
+	}
+	expect(eve.trust).toBe("rejected");
+});

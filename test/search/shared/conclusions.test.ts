@@ -1,4 +1,5 @@
-// Tests what follows from the results for an exponent, whether they are new or stored, without a core.
+// Tests what follows from the results for an exponent, whether they are new or stored, without a
+// core.
 import { describe, expect, it } from "vitest";
 import { recordsOf } from "../../../src/search/batch.ts";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";

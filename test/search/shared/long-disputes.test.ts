@@ -291,3 +291,20 @@ it("missing proofs of new keys do not keep a trusted key's proof from deciding a
 	}
 	expect(node.of("check-proof")).toHaveLength(1);
 });
+
+it("a node whose peers have left decides a dispute by a test, although a proof was offered", () => {
+	const exponent = OPEN[0]!;
+	const node = new ScriptedNode({
+		from: exponent,
+		to: exponent,
+		searches: false,
+		secondsPerTest: (p) => (p < 100_000 ? 1 : 600),
+	});
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	ann.publish(prp(exponent), proof(exponent));
+	bob.publish(prp(exponent, WRONG));
+	node.carrier.close();
+	node.search();
+	for (let steps = 0; steps < 1_080 && node.tests.length === 0; steps++) node.jump(10 * SECOND);
+	expect(node.tests).toEqual([exponent]);
+});

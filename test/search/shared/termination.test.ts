@@ -1,7 +1,7 @@
 // Tests when a node may exit at the end of its range.
 import { expect, it } from "vitest";
 import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { LIE, ll, OPEN, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B] = OPEN as [number, number];
@@ -253,4 +253,21 @@ it("a node leaves although one key contradicts a prime that the majority has fou
 	node.search();
 	node.pass(2 * MINUTE);
 	expect(node.core.isDone).toBe(true);
+});
+
+it.for([false, true])("a range is not done while a prime is overruled (third LL result: %s)", (hasThird) => {
+	const node = new ScriptedNode({
+		from: 216_091,
+		to: 216_091,
+		searches: false,
+		secondsPerTest: (p) => (p < 100_000 ? 1 : 600),
+	});
+	const [ann, bob, cy, dee] = ["ann", "bob", "cy", "dee"].map((name) => node.trusted(name));
+	ann!.publish(ll(216_091, PRIME_RESIDUE));
+	if (hasThird) bob!.publish(ll(216_091, WRONG));
+	cy!.publish(prp(216_091, WRONG));
+	dee!.publish(prp(216_091, WRONG));
+	node.search();
+	node.pass(2 * MINUTE);
+	expect(node.core.isDone).toBe(false);
 });
