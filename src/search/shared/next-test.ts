@@ -1,10 +1,20 @@
 // Decides what a free worker does next: continue a test that it has begun (begun-tests.ts), check a
 // result of another key (checks.ts), or test an exponent of this node's own blocks (scheduler.ts).
+import type { Evidence } from "./evidence.ts";
 import { kindToCheck } from "./kind-to-check.ts";
-import type { SharedSearch } from "./shared-search.ts";
+import type { Proofs } from "./proofs.ts";
+import type { RunningTests } from "./running-tests.ts";
+import type { Scheduler } from "./scheduler.ts";
 import type { QueuedCheck, Test } from "./stored-agenda.ts";
 
-type Search = Pick<SharedSearch, "evidence" | "isLong" | "isSearching" | "proofs" | "scheduler" | "tests">;
+interface Search {
+	readonly evidence: Evidence;
+	readonly isSearching: boolean;
+	readonly proofs: Proofs;
+	readonly scheduler: Scheduler;
+	readonly tests: RunningTests;
+	isLong(exponent: number): boolean;
+}
 
 /**
  * Faster nodes can supply double checks without end, which must not stop this node's own search.

@@ -5,11 +5,26 @@
 // Disputes and rejections follow from the results and the trust alone, so run() works them out
 // again whenever either has changed. Keys are identified by small numbers; this node's is OWN.
 import type { KeyFault } from "../../common/penalties.ts";
+import type { Knowledge } from "../knowledge/knowledge.ts";
+import type { Checks } from "./checks.ts";
 import { Consequences } from "./consequences.ts";
+import type { Disputes } from "./disputes.ts";
 import { event, type Journal } from "./events.ts";
-import type { Evidence } from "./evidence.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import { OWN } from "./trust.ts";
+import type { Postponed } from "./postponed.ts";
+import { OWN, type Trust } from "./trust.ts";
+
+/** What a review needs of evidence.ts. */
+interface Evidence {
+	readonly checks: Checks;
+	readonly disputes: Disputes;
+	readonly knowledge: Knowledge;
+	readonly postponed: Postponed;
+	readonly trust: Trust;
+	isResolved(exponent: number): boolean;
+	isTestedHere(exponent: number): boolean;
+	needsTest(exponent: number): boolean;
+}
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options"> {
 	/** Whether this node has given up the key after a mistake. */
