@@ -56,9 +56,8 @@ export function seeded(seed: number): () => number {
 
 /** A random residue modulo 2^exponent - 1. */
 export function randomBelow(exponent: number, random: () => number): bigint {
-	let value = 0n;
-	for (let bits = 0; bits < exponent; bits += 32) value = (value << 32n) | BigInt(Math.floor(random() * 2 ** 32));
-	return value % ((1n << BigInt(exponent)) - 1n);
+	const words = Uint32Array.from({ length: Math.ceil(exponent / 32) }, () => random() * 2 ** 32);
+	return BigInt(`0x${Buffer.from(words.buffer).swap32().toString("hex")}`) % ((1n << BigInt(exponent)) - 1n);
 }
 
 /** The prime factorization of n, as pairs of prime and exponent. */
