@@ -5,7 +5,7 @@
 //   --only tf,prp,cores,p-1   the kinds of work; default: all
 //   --exponents P,P           the exponents for tf, prp and cores
 //   --bits 75,77              the depths for tf
-//   --seconds 15 --rounds 2   the window, and the runs of each program, of which the fastest counts
+//   --seconds 5 --rounds 5    the window, and the runs of each program, of which the fastest counts
 //   --avx2                    restricts both programs to AVX2 and FMA
 //   --processor-time          for a busy machine; it leaves out cores, which needs wall time
 import { spawn } from "node:child_process";
@@ -26,8 +26,8 @@ const { values: options, positionals } = parseArgs({
 		only: { type: "string", default: "tf,prp,cores,p-1" },
 		exponents: { type: "string" },
 		bits: { type: "string" },
-		seconds: { type: "string", default: "15" },
-		rounds: { type: "string", default: "2" },
+		seconds: { type: "string", default: "5" },
+		rounds: { type: "string", default: "5" },
 		avx2: { type: "boolean", default: false },
 		"processor-time": { type: "boolean", default: false },
 	},
@@ -158,12 +158,14 @@ function clock(): number {
 	return ticks / TICKS_PER_SECOND;
 }
 
-async function runOurs(work: Work): Promise<number[]> {
+/** `dataDir` keeps the measured shapes for the next round. */
+async function runOurs(work: Work, dataDir: string): Promise<number[]> {
 	const { exponents, threads = 1, memoryMib = 1_000, search } = work;
 	const engine = await createEngine({
 		workers: exponents.length,
 		threads,
 		memoryMib,
+		dataDir,
 		nice: 0,
 		kernel: options.avx2 ? "native-256" : "auto",
 	});
@@ -188,6 +190,9 @@ async function runOurs(work: Work): Promise<number[]> {
 		if (!watch.signal.aborted) throw error;
 	} finally {
 		await engine.close();
+		// The next round must not resume this work.
+		for (const name of readdirSync(dataDir))
+			if (name !== "plans.json") rmSync(join(dataDir, name), { recursive: true });
 	}
 	return watch.finish();
 }
@@ -249,7 +254,7 @@ function mprimeSettings({ exponents, threads = 1, memoryMib = 1_000, search }: W
 		.join("");
 }
 
-async function race(path: string): Promise<void> {
+async function race(path: string, dataDir: string): Promise<void> {
 	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
 		throw new Error(`${path} is not a file: give the path of the program mprime`);
 	const print = (line: string): boolean => process.stdout.write(`${line}\n`);
@@ -260,7 +265,8 @@ async function race(path: string): Promise<void> {
 	print("| work | ours | mprime | ours : mprime |\n|---|---|---|---|");
 	for (const work of options.only.split(",").flatMap(listWork)) {
 		const rounds: (readonly [ours: number[], theirs: number[]])[] = [];
-		while (rounds.length < Number(options.rounds)) rounds.push([await runOurs(work), await runMprime(path, work)]);
+		while (rounds.length < Number(options.rounds))
+			rounds.push([await runOurs(work, dataDir), await runMprime(path, work)]);
 		const stages = work.search?.method === "P-1" ? [", stage 1", ", stage 2"] : [""];
 		for (const [i, stage] of stages.entries()) {
 			const best = (program: 0 | 1): number => Math.min(...rounds.map((round) => round[program][i]!));
@@ -270,12 +276,15 @@ async function race(path: string): Promise<void> {
 	}
 }
 
+const ourFolder = mkdtempSync(join(tmpdir(), "gimps-race-"));
 try {
 	if (positionals.length !== 1)
 		throw new Error("give the path of mprime, as in: npm run bench:mprime -- ~/mprime/mprime");
 	// npm runs scripts in the package's folder, and names the user's in INIT_CWD.
-	await race(resolve(process.env["INIT_CWD"] ?? ".", positionals[0]!));
+	await race(resolve(process.env["INIT_CWD"] ?? ".", positionals[0]!), ourFolder);
 } catch (error) {
 	process.stderr.write(`bench:mprime: ${error instanceof Error ? error.message : String(error)}\n`);
 	process.exitCode = 1;
+} finally {
+	rmSync(ourFolder, { recursive: true });
 }

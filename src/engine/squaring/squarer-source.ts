@@ -18,8 +18,9 @@ import type { PlanFile } from "./plan.ts";
 import { defaultShape, usefulThreads } from "./default-shape.ts";
 import type { TrustedKernels } from "./self-check.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type Squarer } from "./squarer.ts";
+import { SquaringTimer } from "./squaring-timer.ts";
 import { TransformSquarer } from "./transform-squarer.ts";
-import { timeSquarer, tune, TUNE_MODULE } from "./tune.ts";
+import { tune, TUNE_MODULE } from "./tune.ts";
 
 /** The cause of an error, and the number of errors since the last check that passed. */
 export interface RunError {
@@ -154,7 +155,7 @@ export class SquarerSource {
 		const known = this.#options.plans.find(length, this.#options.threads);
 		if (known !== undefined) return known.msPerIteration;
 		const squarer = this.#create(exponent, { length, slots: 0 });
-		const ms = timeSquarer(squarer, QUICK_TIMING_MS);
+		const ms = new SquaringTimer(squarer, QUICK_TIMING_MS).fastest();
 		squarer.close();
 		return ms;
 	}

@@ -1,14 +1,13 @@
 // Finds the fastest way to square modulo 2^p - 1 on this machine, by timing the candidates: each
 // kernel (build of the Fourier transform) with each of a few shapes (arrangements of its data).
 // plan.ts stores the results.
-import { cpuSeconds } from "../host/machine.ts";
-import { isNative, type KernelName } from "../kernel/variants.ts";
+import type { KernelName } from "../kernel/variants.ts";
 import { availableKernels } from "./kernels.ts";
 import { supportedLength, lengthFor } from "./lengths.ts";
 import { candidateShapes, usefulThreads } from "./default-shape.ts";
-import { isSameShape } from "../transform/shape.ts";
+import { isSameShape, type Shape } from "../transform/shape.ts";
 import type { PlanEntry } from "./plan.ts";
-import type { Squarer } from "./squarer.ts";
+import { SquaringTimer } from "./squaring-timer.ts";
 import { TransformSquarer } from "./transform-squarer.ts";
 
 /** The URL of this module, for runInThread(). */
@@ -26,10 +25,7 @@ interface TuneOptions {
 	readonly known?: PlanEntry | undefined;
 }
 
-/**
- * Once a shape of another kernel is this many times slower than the best so far, the rest of that
- * kernel's shapes are skipped.
- */
+/** If one shape of another kernel is this many times slower, its other shapes are skipped. */
 const HOPELESS_RATIO = 1.15;
 /**
  * If the measurement got a smaller share of the processor, other programs disturbed it. On an idle
@@ -37,10 +33,18 @@ const HOPELESS_RATIO = 1.15;
  */
 const MIN_CPU_SHARE = 0.88;
 /**
- * A new result replaces the earlier one only if it takes less than this share of its time.
- * Otherwise, equally fast shapes would alternate.
+ * The speed of a shared machine can change by half within seconds. So each candidate is timed in
+ * turns with the best one so far, and replaces it only if it takes less than IMPROVEMENT_RATIO of
+ * the time in all turns but one.
  */
-const IMPROVEMENT_RATIO = 0.97;
+const TURNS = 5;
+const IMPROVEMENT_RATIO = 0.98;
+
+interface Candidate {
+	readonly kernel: KernelName;
+	readonly shape: Shape;
+	readonly threads: number;
+}
 
 /**
  * This blocks the thread: for less than a second with small exponents, and for several seconds or
@@ -48,59 +52,47 @@ const IMPROVEMENT_RATIO = 0.97;
  */
 export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { threads = 1, kernels = availableKernels(), msPerCandidate = 20, known } = options;
-	let best: PlanEntry | undefined;
-	const isPreviousBest = (entry: PlanEntry): boolean => entry.kernel === known?.kernel && isSameShape(entry, known);
-	const score = (entry: PlanEntry): number => entry.msPerIteration * (isPreviousBest(entry) ? IMPROVEMENT_RATIO : 1);
+	const isKnown = ({ kernel, shape }: Candidate): boolean => kernel === known?.kernel && isSameShape(shape, known);
+	const [first, ...others] = listCandidates(exponent, kernels, threads).toSorted(
+		(a, b) => Number(isKnown(b)) - Number(isKnown(a)),
+	);
+	if (first === undefined) throw new RangeError("no kernel to time");
 	const totals = { wallMs: 0, cpuMs: 0 };
-	const firstLength = lengthFor(exponent, kernels[0]);
-	for (const kernel of kernels) {
+	const open = (candidate: Candidate) => {
+		const squarer = new TransformSquarer({ exponent, ...candidate });
+		return { ...candidate, squarer, timer: new SquaringTimer(squarer, msPerCandidate, totals) };
+	};
+	let best = open(first);
+	const hopeless = new Set<KernelName>();
+	for (const candidate of others) {
+		if (hopeless.has(candidate.kernel)) continue;
+		const rival = open(candidate);
+		const lostRatios: number[] = [];
+		for (let turn = 0; turn < TURNS && lostRatios.length < 2; turn++) {
+			const ratio = rival.timer.run() / best.timer.run();
+			if (ratio >= IMPROVEMENT_RATIO) lostRatios.push(ratio);
+		}
+		const hasWon = lostRatios.length < 2;
+		if (!hasWon && rival.kernel !== best.kernel && Math.min(...lostRatios) > HOPELESS_RATIO) hopeless.add(rival.kernel);
+		(hasWon ? best : rival).squarer.close();
+		if (hasWon) best = rival;
+	}
+	const { length, points, columnStages, groupColumns } = best.shape;
+	const msPerIteration = best.timer.fastest();
+	best.squarer.close();
+	const entry = { length, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
+	if (totals.cpuMs < MIN_CPU_SHARE * best.threads * totals.wallMs) return { ...entry, wasBusy: true };
+	return isKnown(best) && known?.wasBusy !== true ? { ...entry, isSettled: true } : entry;
+}
+
+/** The first one is the default. */
+function listCandidates(exponent: number, kernels: readonly KernelName[], wantedThreads: number): Candidate[] {
+	return kernels.flatMap((kernel) => {
 		const length = supportedLength(lengthFor(exponent, kernel), kernel);
 		// The result is stored for one length, so a kernel that needs another length for this exponent
 		// is left out.
-		if (length !== firstLength && kernels.length > 1) continue;
-		const usedThreads = usefulThreads(length, threads);
-		for (const shape of candidateShapes(length, kernel, usedThreads)) {
-			const squarer = new TransformSquarer({ exponent, shape, kernel, threads: usedThreads });
-			const msPerIteration = timeSquarer(squarer, msPerCandidate, totals);
-			squarer.close();
-			if (best !== undefined && best.kernel !== kernel && msPerIteration > HOPELESS_RATIO * best.msPerIteration) break;
-			const { points, columnStages, groupColumns } = shape;
-			const entry = { length, kernel, threads, points, columnStages, groupColumns, msPerIteration };
-			if (best === undefined || score(entry) < score(best)) best = entry;
-		}
-	}
-	if (best === undefined) throw new RangeError("no kernel to time");
-	const wasBusy = totals.cpuMs < MIN_CPU_SHARE * usefulThreads(best.length, threads) * totals.wallMs;
-	if (wasBusy) return { ...best, wasBusy };
-	return isPreviousBest(best) && known?.wasBusy !== true ? { ...best, isSettled: true } : best;
-}
-
-/** WebAssembly needs a warm-up, during which V8 optimises the code. */
-const WARM_UP_MS = 30;
-
-/**
- * Returns the best milliseconds per squaring of up to five runs, which take about `ms` and are
- * added to `totals`. It overwrites the squarer's value.
- */
-export function timeSquarer(squarer: Squarer, ms: number, totals = { wallMs: 0, cpuMs: 0 }): number {
-	squarer.load(3n ** 40n);
-	const timeRun = (count: number) => {
-		const start = performance.now();
-		const cpuBefore = 1_000 * cpuSeconds();
-		squarer.square(count);
-		const tookMs = performance.now() - start;
-		totals.wallMs += tookMs;
-		totals.cpuMs += 1_000 * cpuSeconds() - cpuBefore;
-		return tookMs / count;
-	};
-	// The first squaring waits for the helper threads, if any, to start, so it is not timed.
-	squarer.square(1);
-	let latestMs = timeRun(1);
-	const warmUpEnd = performance.now() + (isNative(squarer.kernel) ? 0 : WARM_UP_MS);
-	while (performance.now() < warmUpEnd && latestMs < ms) latestMs = timeRun(Math.ceil(1 / latestMs));
-	const runs = 5;
-	const count = Math.max(1, Math.floor(ms / runs / latestMs));
-	let bestMs = timeRun(count);
-	for (let run = 1; run < runs && bestMs * run < ms; run++) bestMs = Math.min(bestMs, timeRun(count));
-	return bestMs;
+		if (kernels.length > 1 && length !== lengthFor(exponent, kernels[0])) return [];
+		const threads = usefulThreads(length, wantedThreads);
+		return candidateShapes(length, kernel, threads).map((shape) => ({ kernel, shape, threads }));
+	});
 }

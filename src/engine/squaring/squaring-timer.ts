@@ -1,0 +1,55 @@
+// Times the squarings of one squarer, for tune.ts and for estimates.
+import { cpuSeconds } from "../host/machine.ts";
+import { isNative } from "../kernel/variants.ts";
+import type { Squarer } from "./squarer.ts";
+
+const RUNS = 5;
+/** WebAssembly needs a warm-up, during which V8 optimises the code. */
+const WARM_UP_MS = 30;
+
+/** Measures milliseconds per squaring. It overwrites the squarer's value. */
+export class SquaringTimer {
+	readonly #squarer: Squarer;
+	readonly #ms: number;
+	readonly #totals: { wallMs: number; cpuMs: number };
+	readonly #squaringsPerRun: number;
+	#fastestMs = Number.POSITIVE_INFINITY;
+
+	/** RUNS runs take about `ms`. Their times are added to `totals`. */
+	constructor(squarer: Squarer, ms: number, totals = { wallMs: 0, cpuMs: 0 }) {
+		this.#squarer = squarer;
+		this.#ms = ms;
+		this.#totals = totals;
+		squarer.load(3n ** 40n);
+		let latestMs = this.#time(1);
+		const warmUpEnd = performance.now() + (isNative(squarer.kernel) ? 0 : WARM_UP_MS);
+		while (performance.now() < warmUpEnd && latestMs < ms) latestMs = this.#time(Math.ceil(1 / latestMs));
+		this.#squaringsPerRun = Math.max(1, Math.floor(ms / RUNS / latestMs));
+	}
+
+	run(): number {
+		const ms = this.#time(this.#squaringsPerRun);
+		this.#fastestMs = Math.min(this.#fastestMs, ms);
+		return ms;
+	}
+
+	/** Returns the best time of the earlier runs and of up to RUNS more. */
+	fastest(): number {
+		let runs = 0;
+		do this.run();
+		while (++runs < RUNS && this.#fastestMs * runs < this.#ms);
+		return this.#fastestMs;
+	}
+
+	#time(squarings: number): number {
+		// One squaring is not timed, because it fills the caches, and may wait for helper threads.
+		this.#squarer.square(1);
+		const start = performance.now();
+		const cpuBefore = 1_000 * cpuSeconds();
+		this.#squarer.square(squarings);
+		const tookMs = performance.now() - start;
+		this.#totals.wallMs += tookMs;
+		this.#totals.cpuMs += 1_000 * cpuSeconds() - cpuBefore;
+		return tookMs / squarings;
+	}
+}
