@@ -14,7 +14,7 @@ import {
 import { CostModel } from "./host/cost-model.ts";
 import { defaultMemoryMib, LOWEST_PRIORITY } from "./host/machine.ts";
 import { MAX_LANE_EXPONENT } from "./limits.ts";
-import { removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
+import { removeExpiredSaves, removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
 import { savedTests } from "./saves/saved-tests.ts";
 import { hasSave, testsFolder } from "./saves/saves.ts";
 import { ComputeProcess, type ProcessEnd } from "./process/compute-process.ts";
@@ -56,8 +56,9 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 		},
 		async removeSupersededSaves(isSuperseded) {
 			const inUse = pool.requestedExponents();
-			if (dataDir !== null)
-				await removeSuperseded(testsFolder(dataDir), (exponent) => !inUse.has(exponent) && isSuperseded(exponent));
+			if (dataDir === null) return;
+			await removeSuperseded(testsFolder(dataDir), (exponent) => !inUse.has(exponent) && isSuperseded(exponent));
+			await removeExpiredSaves(testsFolder(dataDir));
 		},
 		estimateSeconds: (exponent) => pool.costs.testSeconds(exponent),
 		squarings: () => pool.usage.squarings,

@@ -52,7 +52,7 @@ export interface Engine {
 	savedTests(): Promise<readonly { readonly exponent: number; readonly done: number }[]>;
 	/**
 	 * Removes the saves of exponents whose results are known from elsewhere, after a grace period
-	 * that grows with the work in them (at most a month).
+	 * that grows with the work in them (at most a month), and those of tests that ended a month ago.
 	 */
 	removeSupersededSaves(isSuperseded: (exponent: number) => boolean): Promise<void>;
 	/** Estimated seconds that test() would take on this machine, based on the measurements so far. */

@@ -4,7 +4,7 @@
 // reported as a failed order; any other error is a bug and crashes the process.
 import { EngineError } from "../engine.ts";
 import { cpuSeconds, trySetPriority } from "../host/machine.ts";
-import { removeOldSaves } from "../saves/remove-saves.ts";
+import { removeOldFiles } from "../saves/remove-saves.ts";
 import { testsFolder } from "../saves/saves.ts";
 import { findCapabilities } from "./capabilities.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
@@ -58,7 +58,7 @@ function onOrder(order: Order): void {
  * when many nodes start at once.
  */
 async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
-	if (settings.dataDir !== null) await removeOldSaves(testsFolder(settings.dataDir));
+	if (settings.dataDir !== null) await removeOldFiles(testsFolder(settings.dataDir));
 	const capabilities = await findCapabilities(settings, (line) => send({ type: "log", line }));
 	trySetPriority(settings.nice);
 	if (settings.throttle < 100) startThrottling(settings);

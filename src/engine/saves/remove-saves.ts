@@ -19,22 +19,26 @@ const MAX_RETENTION_MS = 30 * 24 * 3600 * 1000;
  */
 const MAX_WRITE_MS = 60_000;
 
-/**
- * Removes the saves of tests that ended long ago, and abandoned temporary files. Saves of
- * unfinished tests are kept.
- */
-export async function removeOldSaves(folder: string): Promise<void> {
-	const names = await namesIn(folder);
-	// A finished run is needed until its proof is made, and that of a prime until its second run
-	// ends.
-	const isStillNeeded = (name: string): boolean =>
-		names.some((other) => ["-residues", "-confirm"].some((suffix) => other.startsWith(name.split(".")[0] + suffix)));
-	for (const name of names) {
+/** Removes the saves of tests that ended long ago, and abandoned temporary files. */
+export async function removeOldFiles(folder: string): Promise<void> {
+	for (const name of await namesIn(folder)) {
 		const path = join(folder, name);
 		const writer = writerPidOf(name);
 		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS))
 			await rm(path, { force: true });
-		if (name.endsWith(".save") && !isStillNeeded(name) && (await ageMs(path)) >= MAX_RETENTION_MS)
+	}
+	await removeExpiredSaves(folder);
+}
+
+/** Removes the saves of tests that ended long ago. Saves of unfinished tests are kept. */
+export async function removeExpiredSaves(folder: string): Promise<void> {
+	const names = await namesIn(folder);
+	// A finished run is needed until its proof is made, and that of a prime until its second run
+	// ends.
+	const stillNeeded = new Set(names.map((name) => /^(.*)-(residues|confirm)/.exec(name)?.[1]));
+	for (const name of names) {
+		const path = join(folder, name);
+		if (name.endsWith(".save") && !stillNeeded.has(name.split(".")[0]) && (await ageMs(path)) >= MAX_RETENTION_MS)
 			await removeIfFinished(path);
 	}
 }

@@ -3,8 +3,9 @@ import { mkdir, mkdtemp, readdir, readFile, rm, truncate, utimes, writeFile } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { createEngine } from "../../../src/engine/create-engine.ts";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "../../../src/engine/saves/save-file.ts";
-import { removeFinishedSaves, removeOldSaves, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
+import { removeFinishedSaves, removeOldFiles, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
 import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { savedBounds, SaveStore } from "../../../src/engine/saves/saves.ts";
 import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
@@ -106,22 +107,31 @@ describe("the saves of a test", () => {
 		const old = new Date(Date.now() - 40 * 24 * 3600 * 1000);
 		await open().write(save(10));
 		await utimes(path("M521-prp.save"), old, old);
-		await removeOldSaves(folder);
+		await removeOldFiles(folder);
 		expect(await readIteration()).toBe(10);
 		await open().write(save(EXPONENT));
-		await removeOldSaves(folder);
+		await removeOldFiles(folder);
 		expect(await readIteration()).toBe(EXPONENT);
 		await utimes(path("M521-prp.save"), old, old);
-		await removeOldSaves(folder);
+		await removeOldFiles(folder);
 		expect(await readdir(folder)).toEqual([]);
-		await removeOldSaves(path("missing"));
+		await removeOldFiles(path("missing"));
+	});
+
+	it("expire while an engine keeps running", async () => {
+		const engine = await createEngine({ workers: 1, dataDir: folder });
+		await new SaveStore(path("tests"), "M521-prp", () => {}).write(save(EXPONENT));
+		await utimes(path("tests/M521-prp.save"), 1, 1);
+		await engine.removeSupersededSaves(() => false);
+		expect(await readdir(path("tests"))).toEqual([]);
+		await engine.close();
 	});
 
 	it("of a prime stay while its second run has a save, however long that takes, and only the first run is listed", async () => {
 		await open().write(save(EXPONENT));
 		await utimes(path("M521-prp.save"), 1, 1);
 		await new SaveStore(folder, "M521-prp-confirm1", () => {}).write(save(10));
-		await removeOldSaves(folder);
+		await removeOldFiles(folder);
 		expect(await savedTests(folder)).toEqual([{ exponent: EXPONENT, done: 1 }]);
 	});
 
@@ -129,7 +139,7 @@ describe("the saves of a test", () => {
 		await open().write(save(EXPONENT));
 		await utimes(path("M521-prp.save"), 1, 1);
 		await mkdir(path("M521-prp-residues"));
-		await removeOldSaves(folder);
+		await removeOldFiles(folder);
 		expect(await readIteration()).toBe(EXPONENT);
 	});
 
@@ -144,7 +154,7 @@ describe("the saves of a test", () => {
 		for (const name of [orphaned, old, current]) await writeFile(path(name), "half");
 		const hourAgo = new Date(Date.now() - 3_600_000);
 		await utimes(path(old), hourAgo, hourAgo);
-		await removeOldSaves(folder);
+		await removeOldFiles(folder);
 		expect((await readdir(folder)).toSorted()).toEqual(["M521-prp.save", current]);
 	});
 
