@@ -38,7 +38,7 @@ it("after a suspension, the speed of other nodes is still right", () => {
 	for (let seq = 1; seq <= 720; seq++) {
 		now += 5_000;
 		const written = Math.floor(now / 1_000) + 8 * 3_600;
-		recorder.performed(event("page-taken", { key: "k", seq, written, records: 5, squarings: 5 }), now);
+		recorder.performed(event("page-taken", { key: "k", seq, written, records: 5, tests: 5, squarings: 5 }), now);
 	}
 	expect(recorder.searchRate.othersRate(now, () => true).tests).toBeCloseTo(1, 1);
 });

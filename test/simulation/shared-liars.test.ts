@@ -38,7 +38,7 @@ class LeaseShare {
 		let latest = { key: liar.key, since: 0 };
 		const sample = (): void => {
 			if (latest.key !== liar.key) latest = { key: liar.key, since: clock.now };
-			const isExposed = liar.core.shared!.mistakes.recent.length === 0 || clock.now - latest.since >= EXPOSURE_MS;
+			const isExposed = liar.core.shared!.mistakes.all.length === 0 || clock.now - latest.since >= EXPOSURE_MS;
 			if (isExposed) for (const { core } of honest) this.#sample(clock.now, core.shared!, liar.key);
 			clock.after(5_000, sample);
 		};

@@ -165,8 +165,8 @@ export class EventRecorder {
 		if (output.event === "peer-evicted") messageLog.peers.setEvicted(output.facts.peer, timestamp);
 		if (output.event === "peer-joined") messageLog.peers.setEvicted(output.facts.peer, null);
 		if (output.event === "page-taken") {
-			const { key, written, records, squarings } = output.facts;
-			this.searchRate.addBatch(this.#now(), { key, at: written * 1_000 - clockLagMs(), tests: records, squarings });
+			const { key, written, tests, squarings } = output.facts;
+			this.searchRate.addBatch(this.#now(), { key, at: written * 1_000 - clockLagMs(), tests, squarings });
 		}
 		this.write(output.event, output.facts);
 	}

@@ -90,6 +90,11 @@ export class Journals {
 		this.#lastPartner = { leftAt: now, seq: 0 };
 	}
 
+	/** Starts that time again, because a node that was asleep or suspended could not be reached. */
+	waitForLastPartner(now: number): void {
+		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
+	}
+
 	/** An equal checksum of all trusted journals implies that. */
 	#hasOwnJournal(partner: PartnerState): boolean {
 		const { own, checksum } = this.table;

@@ -46,7 +46,7 @@ export class Agenda {
 		evidence.postponed.restore(stored.postponed ?? []);
 		for (const test of stored.repeated ?? []) evidence.repeated.add(test);
 		evidence.checks.pausedUntil.dispute = stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY;
-		mistakes.recent = stored.mistakes;
+		mistakes.all = stored.mistakes;
 		finders.restoreWitnessed(stored.witnessed ?? []);
 		reservations.restore(stored.firstReserved ?? []);
 	}
@@ -69,7 +69,7 @@ export class Agenda {
 			doubleChecksInARow: evidence.checks.doubleChecksInARow || undefined,
 			disputes: evidence.disputes.all.slice(0, MAX_STORED),
 			disputesPausedUntil: now < evidence.checks.pausedUntil.dispute ? evidence.checks.pausedUntil.dispute : undefined,
-			mistakes: mistakes.recent,
+			mistakes: mistakes.all,
 			postponed: postponed.length > 0 ? postponed : undefined,
 			repeated: repeated.length > 0 ? repeated : undefined,
 			firstReserved: reservations.passedOn.length > 0 ? reservations.passedOn : undefined,

@@ -15,7 +15,10 @@ import type { PartDependencies } from "./part-dependencies.ts";
 import type { Dispute } from "./stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
-interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest"> {
+interface Dependencies extends Pick<
+	PartDependencies,
+	"activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest" | "unixMs"
+> {
 	readonly checks: Checks;
 	readonly knowledge: Pick<Knowledge, "records" | "state">;
 	readonly trust: Trust;
@@ -54,10 +57,10 @@ export class Disputes {
 	 * Records the dispute, if there is room. Returns true if that added it, or changed its kind from
 	 * "untrusted" to another.
 	 */
-	add(now: number, exponent: number, kind: DisputeKind): boolean {
+	add(unixMs: number, exponent: number, kind: DisputeKind): boolean {
 		const previous = this.#byExponent.get(exponent);
 		const isNew = previous === undefined || (previous.kind === "untrusted" && kind !== "untrusted");
-		this.#byExponent.set(exponent, { kind, since: isNew ? now : previous.since });
+		this.#byExponent.set(exponent, { kind, since: isNew ? unixMs : previous.since });
 		if (this.#byExponent.size > MAX_DISPUTES)
 			for (const evicted of this.all.slice(-MAX_DISPUTES * EVICTION_FRACTION)) this.end(evicted.exponent);
 		return isNew && this.#byExponent.has(exponent);
@@ -110,12 +113,13 @@ export class Disputes {
 	 * duplicate the responsible node's check. Two nodes that have nobody else both test again.
 	 */
 	isLeftToCheck(now: number, exponent: number): boolean {
-		const { activeKeys, knowledge, secondsPerTest, trust } = this.#dependencies;
-		const dispute = this.#byExponent.get(exponent);
-		if (dispute?.kind !== "two-trusted" || !isLongTest(exponent, secondsPerTest(exponent))) return false;
+		const { activeKeys, hasBeenOnline, journals, knowledge, secondsPerTest, trust } = this.#dependencies;
+		if (this.kindOf(exponent) !== "two-trusted" || !isLongTest(exponent, secondsPerTest(exponent))) return false;
 		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
-		// An idle node holds no lease until it has begun the check.
-		const others = Math.abs(now - dispute.since) < TIMEOUT_MS ? trust.trustedKeys : activeKeys();
+		// An idle node holds no lease until it has begun the check, and after a start none has arrived.
+		const leasesMs = journals.partners.active().length > 0 ? LEASE_PROPAGATION_MS : TIMEOUT_MS;
+		const knowsLeases = this.#ageMs(now, exponent) >= TIMEOUT_MS && hasBeenOnline(now, leasesMs);
+		const others = knowsLeases ? activeKeys() : trust.trustedKeys;
 		return [OWN, ...others].some((key) => trust.isTrusted(key) && !involved.has(key));
 	}
 
@@ -149,10 +153,14 @@ export class Disputes {
 	}
 
 	/** A time in the future comes from a clock that was wrong. */
+	#ageMs(now: number, exponent: number): number {
+		return Math.abs(this.#dependencies.unixMs(now) - this.#byExponent.get(exponent)!.since);
+	}
+
 	#hasTimedOut(now: number, exponent: number): boolean {
 		const seconds = this.#dependencies.secondsPerTest(exponent);
 		const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
-		return Math.abs(now - (this.#byExponent.get(exponent)?.since ?? now)) >= timeoutMs;
+		return this.#ageMs(now, exponent) >= timeoutMs;
 	}
 
 	/** Whether this node has to decide the dispute now. That may change while its check waits. */

@@ -121,11 +121,10 @@ export class Evidence {
 	 */
 	addBatch(now: number, { key, number }: Journal, batch: Batch): Consequences {
 		const records = recordsOf(batch);
-		const tests = records.filter((record) => record.kind !== "factor" && record.isByProof !== true);
-		const squarings = tests.reduce((sum, { exponent }) => sum + exponent, 0);
-		this.#dependencies.emit(
-			event("page-taken", { key, seq: batch.seq, written: batch.time, records: records.length, squarings }),
-		);
+		const tests = records.filter((record) => (record.kind === "factor" ? record.isListed : record.isByProof) !== true);
+		const squarings = tests.reduce((sum, { kind, exponent }) => sum + (kind === "factor" ? 0 : exponent), 0);
+		const counts = { records: records.length, tests: tests.length, squarings };
+		this.#dependencies.emit(event("page-taken", { key, seq: batch.seq, written: batch.time, ...counts }));
 		const isOld = this.#dependencies.unixMs(now) - 1_000 * batch.time > MAX_NEW_BATCH_AGE_MS;
 		const added: number[] = [];
 		for (const record of records)

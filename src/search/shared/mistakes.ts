@@ -23,8 +23,8 @@ const HINT = "run gimps-node torture, and check the machine's cooling, memory an
 
 export class Mistakes {
 	readonly #dependencies: Dependencies;
-	/** The latest ones, oldest first. */
-	recent: readonly Mistake[] = [];
+	/** Those of all keys that this node has had, oldest first. */
+	all: readonly Mistake[] = [];
 	/** Whether this process has found a mistake. It then runs no more tests. */
 	isFound = false;
 	hasGivenUp = false;
@@ -38,10 +38,10 @@ export class Mistakes {
 		const { emit, journals, secondsPerTest, unixMs } = this.#dependencies;
 		const { key } = journals.table.own;
 		const at = unixMs(now);
-		this.recent = [...this.recent, { key, at }].slice(-TOO_MANY.count);
+		this.all = [...this.all, { key, at }];
 		const periodMs = TOO_MANY.ms + TOO_MANY.tests * 1_000 * secondsPerTest(exponent);
 		this.isFound = true;
-		this.hasGivenUp = this.recent.length === TOO_MANY.count && at - this.recent[0]!.at < periodMs;
+		this.hasGivenUp = at - (this.all.at(-TOO_MANY.count)?.at ?? Number.NEGATIVE_INFINITY) < periodMs;
 		emit(event("own-mistake", { exponent, key, hint: HINT }));
 		if (this.hasGivenUp)
 			emit(event("search-abandoned", { mistakes: TOO_MANY.count, hint: `${HINT}; then start the node again` }));
@@ -49,9 +49,9 @@ export class Mistakes {
 		journals.writer.retire(now, (record) => record[0] !== exponent || this.#isConfirmed(record));
 	}
 
-	/** Whether the journal with this number is that of a key that was given up lately. */
+	/** Whether the journal with this number is that of a key that was given up. */
 	isRetired(number: number): boolean {
-		return this.recent.some(({ key }) => key === this.#dependencies.journals.table.get(number).key);
+		return this.all.some(({ key }) => key === this.#dependencies.journals.table.get(number).key);
 	}
 
 	#isConfirmed(record: WireRecord): boolean {

@@ -110,6 +110,7 @@ export class OwnBlocks {
 	/** Leaves the block of a failed test to other nodes, unless another test is running in it. */
 	onFailed(now: number, exponent: number): void {
 		const { start } = blockOf(exponent);
+		if (this.#open.get(start)?.has(exponent) !== true) return;
 		if (this.runningIn(start).length === 0) this.giveUp(now, [start]);
 		else this.removeExponent(exponent);
 	}

@@ -40,7 +40,7 @@ const LINGER_MS = 60_000;
 const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
 /**
  * A proof counts as lost after this many failed downloads, once its offer is as old as a fixed time
- * plus that of some tests. Without a partner, downloads count only from `aloneMs` after the start.
+ * plus that of some tests. Without a partner, downloads count only after `aloneMs` without one.
  */
 const LOST = { downloads: 3, ms: 600_000, tests: 8, aloneMs: 3_600_000 };
 
@@ -70,6 +70,7 @@ export class Proofs {
 	readonly failedBefore = new Set<number>();
 	/** A false proof costs an untrusted key nothing, so its check is followed by a pause. */
 	#untrustedPausedUntil = Number.NEGATIVE_INFINITY;
+	#hadPartnersAt = Number.NEGATIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -184,6 +185,7 @@ export class Proofs {
 	 * jobs on.
 	 */
 	onTick(now: number): void {
+		if (this.#hasPartners) this.#hadPartnersAt = now;
 		const knowsPeers = this.#hasPartners && this.#dependencies.hasBeenOnline(now, LEASE_PROPAGATION_MS);
 		const slowTurns = this.#slowTurns(now);
 		for (const offer of this.#offers.all) {
@@ -373,7 +375,8 @@ export class Proofs {
 		if (receivedBytes > offer.reachedBytes) Object.assign(offer, { reachedBytes: receivedBytes, failedDownloads: 0 });
 		offer.turnAt = now + Math.min(RETRY.firstMs * 2 ** offer.failedDownloads, RETRY.maxMs);
 		// An attempt without any partner says nothing about the file, unless none may ever come.
-		if (this.#hasPartners || offer.failedDownloads === 0 || hasBeenOnline(now, LOST.aloneMs)) offer.failedDownloads++;
+		const isLongAlone = hasBeenOnline(now, LOST.aloneMs) && now >= this.#hadPartnersAt + LOST.aloneMs;
+		if (this.#hasPartners || offer.failedDownloads === 0 || isLongAlone) offer.failedDownloads++;
 		const isOld = unixMs(now) - offer.offeredAt >= LOST.ms + LOST.tests * 1_000 * secondsPerTest(exponent);
 		const isLost = isOld && offer.failedDownloads >= LOST.downloads;
 		if (reason === "turn") return isLost ? this.#drop(offer) : this.#endJob(exponent);

@@ -158,11 +158,8 @@ export class SharedSearch {
 				this.small.isDone &&
 				evidence.knowledge.frontier === null &&
 				(options.workers === 0 || !evidence.disputes.hasOverruledPrime(from, to)),
-			// After a restart the second run continues only when the search starts.
-			isConfirmingPrime: () =>
-				this.scheduler.begun.isConfirmingPrime &&
-				(this.tests.size > 0 || (this.#mode === "stopped" && options.workers > 0)),
-			isAnybodyBusy: (now) => this.tests.size > 0 || this.proofs.isBusy(now) || this.scheduler.leases.active.size > 0,
+			isConfirmingPrime: () => this.scheduler.begun.isConfirmingPrime && this.#mayHaveTests,
+			isAnybodyBusy: (now) => this.#mayHaveTests || this.proofs.isBusy(now) || this.scheduler.leases.active.size > 0,
 			releaseFinishedBlocks: (now) => this.scheduler.own.releaseFinished(now),
 		});
 	}
@@ -179,7 +176,7 @@ export class SharedSearch {
 		this.#outputs = [];
 		if (now > this.#now + MAX_TIMER_GAP_MS) this.#termination.onSuspended(now - this.#now);
 		this.#now = now;
-		if (now > this.#lastTimerAt + MAX_TIMER_GAP_MS) this.#onlineSince = now;
+		if (now > this.#lastTimerAt + MAX_TIMER_GAP_MS) this.#onResumed(now);
 		this.#noticeSuspension(now);
 		this.#dispatch(now, input);
 		if (!this.#isLoaded) return this.#outputs;
@@ -196,9 +193,14 @@ export class SharedSearch {
 		const suspendedMs = lagMs - (this.#lastLagMs ?? lagMs);
 		this.#lastLagMs = lagMs;
 		if (suspendedMs <= MAX_TIMER_GAP_MS) return;
-		this.#onlineSince = now;
+		this.#onResumed(now);
 		this.scheduler.leases.onSuspended(now, suspendedMs);
 		this.scheduler.own.onSuspended(suspendedMs);
+	}
+
+	#onResumed(now: number): void {
+		this.#onlineSince = now;
+		this.journals.waitForLastPartner(now);
 	}
 
 	/** When the next "timer" input is due. */
@@ -246,6 +248,11 @@ export class SharedSearch {
 		return this.#isLoaded && this.#termination.mayExit(this.#now);
 	}
 
+	/** After a start and during Sleep, the tests that are due wait for the input "search". */
+	get #mayHaveTests(): boolean {
+		return this.tests.size > 0 || (this.#mode === "stopped" && this.options.workers > 0);
+	}
+
 	#dispatch(now: number, input: SharedInput): void {
 		const { evidence, journals, proofs, scheduler, tests } = this;
 		switch (input.type) {
@@ -272,6 +279,8 @@ export class SharedSearch {
 				return this.#stopTests(now);
 			case "stop":
 				this.#stopTests(now);
+				// What was stored stays as it is, so that the next start acts on all of it.
+				if (!this.#isLoaded) return;
 				if (this.options.workers > 0) evidence.review.storeTrust();
 				return journals.writer.flush(now);
 			case "tested":
@@ -280,7 +289,7 @@ export class SharedSearch {
 			case "test-failed":
 				this.#feedSmallSearch(input);
 				if (tests.has(input.exponent)) scheduler.begun.onFailed(now, input.exponent);
-				if (tests.onEnded(input.exponent, { hasResult: false }) === "own-block")
+				if (tests.onEnded(input.exponent, { hasResult: false }) !== undefined)
 					scheduler.own.onFailed(now, input.exponent);
 				return;
 			case "prime-claimed":
@@ -447,6 +456,7 @@ export class SharedSearch {
 		if (reason === "own-block") this.scheduler.own.yieldedBlock = undefined;
 		this.scheduler.own.onResolved(now, exponent);
 		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason);
+		this.scheduler.reservations.deleteIfEnded(now, OWN, exponent);
 		this.#apply(now, consequences);
 		if (outcome.kind === "factor" || this.mistakes.isFound) return;
 		if (outcome.proof !== undefined && consequences.newResults > 0)

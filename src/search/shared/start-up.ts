@@ -94,7 +94,7 @@ export class StartUp {
 		// A node without workers cannot check anybody, so it trusts every key until that key is shown
 		// to be wrong.
 		const trusted = options.workers > 0 ? known : restored.journals.map(({ key }) => key);
-		const retired = mistakes.recent.map(({ key }) => key).filter((key) => key !== options.key);
+		const retired = mistakes.all.map(({ key }) => key).filter((key) => key !== options.key);
 		for (const key of retired)
 			if (!restored.wrong.includes(key)) emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
 		evidence.review.restoreTrust(

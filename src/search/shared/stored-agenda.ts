@@ -79,6 +79,7 @@ export interface BegunTest extends Test {
 export interface Dispute {
 	readonly exponent: number;
 	readonly kind: DisputeKind;
+	/** Unix milliseconds. */
 	readonly since: number;
 }
 

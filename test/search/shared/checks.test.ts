@@ -28,6 +28,7 @@ function newDisputes(checks: Checks): Disputes {
 		activeKeys: () => [],
 		keyHashOf: () => 0,
 		secondsPerTest: () => 1,
+		unixMs: (now) => now,
 	});
 }
 

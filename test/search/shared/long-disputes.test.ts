@@ -308,3 +308,37 @@ it("a node whose peers have left decides a dispute by a test, although a proof w
 	for (let steps = 0; steps < 1_080 && node.tests.length === 0; steps++) node.jump(10 * SECOND);
 	expect(node.tests).toEqual([exponent]);
 });
+
+it("a node does not repeat its disputed long test because it knows no leases right after a start", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: (p) => (p < 10_000 ? 1 : 30 * 86_400) });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	node.pass(SECOND);
+	node.finish(A);
+	bob.lease([400_000], 3_600);
+	ann.publish(ll(A, WRONG));
+	node.pass(3 * MINUTE);
+	expect(node.tests, "before the restart").toEqual([]);
+	node.restart();
+	node.pass(SECOND);
+	bob.lease([400_000], 3_600);
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([]);
+});
+
+it("an earlier suspension does not make a dispute time out at a restart", () => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent > 216_091 ? 3_600 : 1) });
+	node.clockLagMs = DAY;
+	const [ann, bob, eve] = ["ann", "bob", "eve"].map((name) => node.trusted(name));
+	ann!.publish(ll(OPEN[0]!));
+	eve!.publish([OPEN[0]!, "A", 0]);
+	bob!.sign([ll(OPEN[0]!, WRONG)]);
+	bob!.deliver();
+	eve!.publish([OPEN[0]!, "A", 1_000]);
+	node.pass(3 * MINUTE);
+	expect(node.tests).toEqual([]);
+	node.feed({ type: "stop" });
+	node.clockLagMs = 0;
+	node.restart({ isCrash: true, afterMs: DAY });
+	node.pass(5 * SECOND);
+	expect(node.tests).toEqual([]);
+});

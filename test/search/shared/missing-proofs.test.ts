@@ -188,3 +188,19 @@ it("a quick offer does not start the long check of another proof far ahead of th
 	node.pass(MINUTE);
 	expect(node.of("check-proof")).toEqual([]);
 });
+
+it("five minutes without a network do not cost a node the proof that would decide its dispute", () => {
+	const [A] = OPEN as [number];
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (p) => (p < 10_000 ? 1 : 9 * 3_600) });
+	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+	ann.sign([prp(A), proof(A)], { time: Math.floor((node.now - 7 * DAY) / SECOND) });
+	node.pass(0);
+	for (let step = 0; step < 400; step++) node.jump(10 * SECOND);
+	ann.deliver();
+	bob.publish(prp(A, WRONG));
+	node.carrier.close();
+	node.pass(5 * MINUTE);
+	node.partner().serveProofs([A]);
+	node.pass(10 * MINUTE);
+	expect({ checks: node.of("check-proof").length, tests: node.tests }).toEqual({ checks: 1, tests: [] });
+});

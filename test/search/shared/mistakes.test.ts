@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { batchText } from "../../../src/search/batch.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
 import { prpResidueOf, residueOf } from "../../simulation/residues.ts";
 import { hashOf } from "../../simulation/simulated-crypto.ts";
 
@@ -137,4 +137,21 @@ it("what a retired key has checked does not make a wrong residue of the next key
 	node.pass(10 * SECOND);
 	eve.publish(ll(exponent, WRONG));
 	expect(honest.trust).not.toBe("rejected");
+});
+
+it("the keys that a node has confirmed stay trusted after its fourth mistake", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const ann = node.trusted("ann");
+	node.pass(10 * SECOND);
+	for (const exponent of OPEN.slice(0, 4)) {
+		node.learn(exponent, WRONG);
+		node.learn(exponent);
+		node.restart({ afterMs: 40 * DAY });
+		node.pass(SECOND);
+	}
+	const eve = node.author("eve");
+	for (const exponent of OPEN.slice(10, 13)) node.learn(exponent);
+	eve.publish(...OPEN.slice(10, 13).map((exponent) => ll(exponent)));
+	eve.publish(LIE);
+	expect([ann.trust, eve.trust]).toEqual(["trusted", "rejected"]);
 });

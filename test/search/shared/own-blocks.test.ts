@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { StoredLease } from "../../../src/search/shared/events.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, LIE, ll, OPEN, openFrom, prp, times } from "../../node/scripted-peers.ts";
+import { checked, LIE, ll, OPEN, openFrom, prp, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const startOf = (exponent: number): number => blockOf(exponent).start;
@@ -489,4 +489,20 @@ it("a node does not answer the leases of two slow rivals without end", () => {
 		rivals[turn % 2]!.lease([exponent]);
 	}
 	expect(node.stores("lease").length).toBeLessThanOrEqual(2);
+});
+
+it("a failed check keeps its pause, even if its exponent is in a block of the node", () => {
+	const node = new ScriptedNode({ from: A, to: A, workers: 2, searches: false });
+	const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
+	ann.publish(ll(A));
+	eve.publish(ll(A, WRONG));
+	node.jump(2 * SECOND);
+	node.search();
+	node.pass(SECOND);
+	expect([node.core.isCheck(A), node.blocks.length]).toEqual([true, 1]);
+	node.fail(A);
+	node.pass(5 * SECOND);
+	expect(node.core.isCheck(A)).toBe(true);
+	node.fail(A);
+	expect(node.tests).toEqual([]);
 });

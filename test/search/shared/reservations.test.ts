@@ -5,6 +5,7 @@ import { type Notice, reservationToWire } from "../../../src/search/notices.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import type { StoredAgenda } from "../../../src/search/shared/stored-agenda.ts";
 import { openFrom, times } from "../../node/scripted-peers.ts";
+import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 
 const EXPONENT = 5_000_077;
 const NOW = 100 * DAY_MS;
@@ -133,4 +134,16 @@ it("of over 65,536 timeouts, those of the lowest 61,440 exponents that the searc
 		return reservations.rivalsOf(NOW, exponent).length > 0;
 	};
 	expect([forgotten, last, kept, forgotten].map(isRespected)).toEqual([false, true, false, true]);
+});
+
+it("finished tests do not keep a large machine from reserving new ones", () => {
+	const node = new ScriptedNode({ from: 750_000, workers: 64, secondsPerTest: 15 });
+	node.pass(SECOND);
+	for (let round = 0; round < 2; round++) {
+		node.pass(15 * SECOND);
+		for (const exponent of node.tests) node.finish(exponent);
+	}
+	node.pass(5 * SECOND);
+	const reserved = node.shared.reservations.map(({ exponent }) => exponent);
+	expect(node.tests.filter((exponent) => !reserved.includes(exponent)).length).toBe(0);
 });

@@ -5,7 +5,7 @@ import { blockOf } from "../../../src/search/blocks.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, factor, ll, OPEN, openFrom, proof, prp, WRONG } from "../../node/scripted-peers.ts";
+import { checked, factor, ll, OPEN, openFrom, PRIME_RESIDUE, proof, prp, WRONG } from "../../node/scripted-peers.ts";
 import { factorOf } from "../../simulation/small-factors.ts";
 
 const HUNT = 160_000_000;
@@ -228,4 +228,13 @@ it("factored exponents do not displace the stored postponement of an open one", 
 	node.author("newcomer").publish(ll(last));
 	node.pass(2 * SECOND);
 	expect(node.stores("agenda").at(-1).change.agenda!.postponed).toMatchObject([{ exponent: last }]);
+});
+
+it("a stop during the start does not lose the announcement of an unwritten prime", () => {
+	const node = new ScriptedNode({ from: 216_091, to: 216_091, searches: false });
+	node.database.write({ unwritten: [ll(216_091, PRIME_RESIDUE)] }, true, () => {});
+	node.restart({ loadsLate: true });
+	node.restart({ loadsLate: false, searches: true });
+	node.pass(10 * MINUTE);
+	expect([node.core.status().largest.exponent, node.tests]).toEqual([216_091, []]);
 });

@@ -1,6 +1,6 @@
 // Tests when a node may exit at the end of its range.
 import { expect, it } from "vitest";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { LIE, ll, OPEN, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
@@ -27,17 +27,21 @@ it("a node that starts with a finished range gives its peers 10 s to connect and
 	node.restart({ peers: ["203.0.113.7:5001"] });
 	expect(node.msUntil(() => node.core.isDone)).toBe(10 * SECOND);
 	node.restart();
+	node.pass(0);
 	const ann = node.partner();
 	expect(node.core.isDone).toBe(false);
 	ann.send("WANT", [[node.key, 1, 1]]);
 	expect(node.core.isDone).toBe(true);
-	expect(new ScriptedNode({ ...NO_WORK, peers: ["203.0.113.7:5001"] }).core.isDone).toBe(true);
+	const idle = new ScriptedNode({ ...NO_WORK, peers: ["203.0.113.7:5001"] });
+	idle.pass(0);
+	expect(idle.core.isDone).toBe(true);
 });
 
 it("a node that dials nobody waits for a first partner only if it has the journal of another key", () => {
 	const node = lastTest();
 	node.finish();
 	node.restart();
+	node.pass(0);
 	expect(node.core.isDone).toBe(true);
 	node.author("ann").publish(ll(B));
 	node.restart();
@@ -216,14 +220,18 @@ it("a node whose journal has forked does not exit before it has a new key", () =
 	expect([node.core.needsNewKey, node.core.isDone]).toEqual([true, false]);
 });
 
-it("a node does not leave while it tests a trusted key's prime that a majority has overruled", () => {
+function beforeLongTestOfPrime() {
 	const node = new ScriptedNode({
 		from: 216_091,
 		to: 216_091,
 		searches: false,
 		secondsPerTest: (p) => (p < 10_000 ? 1 : 3_600),
 	});
-	const [ann, bob, cy] = [node.trusted("ann"), node.trusted("bob"), node.trusted("cy")];
+	return { node, ann: node.trusted("ann"), bob: node.trusted("bob"), cy: node.trusted("cy") };
+}
+
+it("a node does not leave while it tests a trusted key's prime that a majority has overruled", () => {
+	const { node, ann, bob, cy } = beforeLongTestOfPrime();
 	ann.publish(ll(216_091, PRIME_RESIDUE));
 	bob.publish(ll(216_091, WRONG));
 	node.search();
@@ -240,13 +248,7 @@ it("a node does not leave while it tests a trusted key's prime that a majority h
 });
 
 it("a node leaves although one key contradicts a prime that the majority has found", () => {
-	const node = new ScriptedNode({
-		from: 216_091,
-		to: 216_091,
-		searches: false,
-		secondsPerTest: (p) => (p < 10_000 ? 1 : 3_600),
-	});
-	const [ann, bob, cy] = [node.trusted("ann"), node.trusted("bob"), node.trusted("cy")];
+	const { node, ann, bob, cy } = beforeLongTestOfPrime();
 	ann.publish(ll(216_091, PRIME_RESIDUE));
 	bob.publish(ll(216_091, PRIME_RESIDUE));
 	cy.publish(ll(216_091, WRONG));
@@ -269,5 +271,43 @@ it.for([false, true])("a range is not done while a prime is overruled (third LL 
 	dee!.publish(prp(216_091, WRONG));
 	node.search();
 	node.pass(2 * MINUTE);
+	expect(node.core.isDone).toBe(false);
+});
+
+it("a restarted node does not exit before it has tested a prime of its range", () => {
+	const node = new ScriptedNode({ from: 216_091, to: 216_091, generateEveryMs: 10 * SECOND });
+	const ann = node.trusted("ann");
+	node.random = () => 0.99;
+	node.restart();
+	ann.publish(ll(216_091));
+	const own = node.database.journals.find(({ key }) => key === node.key)!;
+	node.carrier.have({ heads: [[own.key, own.seq, own.hash.slice(0, 6)]] });
+	node.pass(SECOND);
+	expect([node.core.isResolved(216_091), node.core.status().largest.exponent]).toEqual([true, 2]);
+	expect(node.core.isDone).toBe(false);
+});
+
+it("Sleep does not make a node exit that has yet to test a prime of its range", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const ann = node.trusted("ann");
+	ann.publish(ll(216_091));
+	const own = node.database.journals.find(({ key }) => key === node.key)!;
+	node.carrier.have({ heads: [[own.key, own.seq, own.hash.slice(0, 6)]] });
+	expect([node.tests, node.core.isDone]).toEqual([[216_091], false]);
+	node.feed({ type: "sleep" });
+	expect(node.core.isDone).toBe(false);
+});
+
+it("the time asleep does not count as the wait for a partner that lacks the last results", () => {
+	const node = new ScriptedNode({ from: OPEN[0]!, to: OPEN[0]! });
+	const partner = node.partner();
+	node.pass(SECOND);
+	node.finish();
+	node.feed({ type: "sleep" });
+	node.now += 10 * SECOND;
+	partner.close();
+	node.now += HOUR;
+	node.feed({ type: "wake-up" });
+	node.pass(SECOND);
 	expect(node.core.isDone).toBe(false);
 });

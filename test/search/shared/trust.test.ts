@@ -1,8 +1,10 @@
 // Tests whom a node trusts, and what it concludes from the results of other keys.
 import { describe, expect, it } from "vitest";
+import { packFactors } from "../../../src/search/record.ts";
 import { OWN, Trust } from "../../../src/search/shared/trust.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { checked, factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { factorOf } from "../../simulation/small-factors.ts";
 
 const [A, B, C, D, E, F] = OPEN as [number, number, number, number, number, number];
 
@@ -144,7 +146,9 @@ it("a fetched batch is reported with its results, and the squarings of its tests
 	const ann = node.author("ann");
 	ann.publish(ll(B), ll(C), checked(D), factor(A), [E, "X"]);
 	const { time: written } = ann.batches[0]!;
-	expect(node.events("page-taken")).toEqual([{ key: ann.key, seq: 1, written, records: 4, squarings: B + C }]);
+	expect(node.events("page-taken")).toEqual([
+		{ key: ann.key, seq: 1, written, records: 4, tests: 3, squarings: B + C },
+	]);
 });
 
 it("residues below the exponent 4,096 are ignored, also after a restart, but factors are not", () => {
@@ -349,4 +353,12 @@ it("an untrusted key's results cancel no test if it is rejected by the batch tha
 	node.progress.set(OPEN[0]!, 0.9);
 	node.author("x").publish(ll(OPEN[0]!, WRONG), ...own.map((each) => ll(each)), LIE);
 	expect([node.of("cancel"), node.events("test-given-up")]).toEqual([[], []]);
+});
+
+it("imported factors are not reported as tests", () => {
+	const node = new ScriptedNode({ searches: false });
+	node
+		.author("ann")
+		.publish(...packFactors(FACTORABLE.slice(0, 2).map((exponent) => ({ exponent, factor: factorOf(exponent)! }))));
+	expect(node.events("page-taken")).toMatchObject([{ records: 2, tests: 0 }]);
 });
