@@ -12,23 +12,29 @@ export class SquaringTimer {
 	readonly #squarer: Squarer;
 	readonly #ms: number;
 	readonly #totals: { wallMs: number; cpuMs: number };
-	readonly #squaringsPerRun: number;
+	readonly #squaringsPerCall: number;
 	#fastestMs = Number.POSITIVE_INFINITY;
 
-	/** RUNS runs take about `ms`. Their times are added to `totals`. */
+	/** RUNS runs take about `ms`, or two squarings each. Their times are added to `totals`. */
 	constructor(squarer: Squarer, ms: number, totals = { wallMs: 0, cpuMs: 0 }) {
 		this.#squarer = squarer;
 		this.#ms = ms;
 		this.#totals = totals;
 		squarer.load(3n ** 40n);
+		// The first squaring waits for the helper threads, if any, to start, so it is not timed.
+		squarer.square(1);
 		let latestMs = this.#time(1);
 		const warmUpEnd = performance.now() + (isNative(squarer.kernel) ? 0 : WARM_UP_MS);
 		while (performance.now() < warmUpEnd && latestMs < ms) latestMs = this.#time(Math.ceil(1 / latestMs));
-		this.#squaringsPerRun = Math.max(1, Math.floor(ms / RUNS / latestMs));
+		this.#squaringsPerCall = Math.max(1, Math.floor(ms / (2 * RUNS) / latestMs));
 	}
 
+	/**
+	 * Returns the faster of two calls. The first may find another squarer's data in the caches, and
+	 * either may get a slow depth of the stack (../transform/stack-tuner.ts).
+	 */
 	run(): number {
-		const ms = this.#time(this.#squaringsPerRun);
+		const ms = Math.min(this.#time(this.#squaringsPerCall), this.#time(this.#squaringsPerCall));
 		this.#fastestMs = Math.min(this.#fastestMs, ms);
 		return ms;
 	}
@@ -42,8 +48,6 @@ export class SquaringTimer {
 	}
 
 	#time(squarings: number): number {
-		// One squaring is not timed, because it fills the caches, and may wait for helper threads.
-		this.#squarer.square(1);
 		const start = performance.now();
 		const cpuBefore = 1_000 * cpuSeconds();
 		this.#squarer.square(squarings);

@@ -46,6 +46,11 @@ interface Candidate {
 	readonly threads: number;
 }
 
+interface Contestant extends Candidate {
+	readonly squarer: TransformSquarer;
+	readonly timer: SquaringTimer;
+}
+
 /**
  * This blocks the thread: for less than a second with small exponents, and for several seconds or
  * more with the largest.
@@ -58,31 +63,37 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	);
 	if (first === undefined) throw new RangeError("no kernel to time");
 	const totals = { wallMs: 0, cpuMs: 0 };
-	const open = (candidate: Candidate) => {
+	const open = (candidate: Candidate): Contestant => {
 		const squarer = new TransformSquarer({ exponent, ...candidate });
 		return { ...candidate, squarer, timer: new SquaringTimer(squarer, msPerCandidate, totals) };
 	};
-	let best = open(first);
 	const hopeless = new Set<KernelName>();
-	for (const candidate of others) {
-		if (hopeless.has(candidate.kernel)) continue;
-		const rival = open(candidate);
-		const lostRatios: number[] = [];
-		for (let turn = 0; turn < TURNS && lostRatios.length < 2; turn++) {
-			const ratio = rival.timer.run() / best.timer.run();
-			if (ratio >= IMPROVEMENT_RATIO) lostRatios.push(ratio);
-		}
-		const hasWon = lostRatios.length < 2;
-		if (!hasWon && rival.kernel !== best.kernel && Math.min(...lostRatios) > HOPELESS_RATIO) hopeless.add(rival.kernel);
-		(hasWon ? best : rival).squarer.close();
-		if (hasWon) best = rival;
-	}
+	const best = others.reduce(
+		(leader: Contestant, next) => (hopeless.has(next.kernel) ? leader : keepFaster(leader, open(next), hopeless)),
+		open(first),
+	);
 	const { length, points, columnStages, groupColumns } = best.shape;
 	const msPerIteration = best.timer.fastest();
 	best.squarer.close();
 	const entry = { length, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
 	if (totals.cpuMs < MIN_CPU_SHARE * best.threads * totals.wallMs) return { ...entry, wasBusy: true };
 	return isKnown(best) && known?.wasBusy !== true ? { ...entry, isSettled: true } : entry;
+}
+
+/** Closes the slower one. If the rival's kernel is far behind, it is added to `hopeless`. */
+function keepFaster(leader: Contestant, rival: Contestant, hopeless: Set<KernelName>): Contestant {
+	const lostRatios: number[] = [];
+	for (let turn = 0; turn < TURNS && lostRatios.length < 2; turn++) {
+		const ratio = rival.timer.run() / leader.timer.run();
+		if (ratio >= IMPROVEMENT_RATIO) lostRatios.push(ratio);
+	}
+	if (lostRatios.length < 2) {
+		leader.squarer.close();
+		return rival;
+	}
+	if (rival.kernel !== leader.kernel && Math.min(...lostRatios) > HOPELESS_RATIO) hopeless.add(rival.kernel);
+	rival.squarer.close();
+	return leader;
 }
 
 /** The first one is the default. */

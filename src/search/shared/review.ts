@@ -26,7 +26,7 @@ interface Evidence {
 	needsTest(exponent: number): boolean;
 }
 
-interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options" | "unixMs"> {
+interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options"> {
 	/** Whether this node has given up the key after a mistake. */
 	readonly isRetired: (key: number) => boolean;
 }
@@ -70,8 +70,7 @@ export class Review {
 			for (const key of knowledge.wrongKeys(exponent)) this.reject(now, key, "false-residue", exponent);
 			const kind = knowledge.dispute(exponent);
 			if (kind === null) disputes.end(exponent);
-			else if (disputes.add(this.#dependencies.unixMs(now), exponent, kind))
-				this.#dependencies.emit(event("disputed", { exponent }));
+			else if (disputes.add(now, exponent, kind)) this.#dependencies.emit(event("disputed", { exponent }));
 		}
 		this.isDeferred = false;
 	}

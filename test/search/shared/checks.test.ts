@@ -28,7 +28,6 @@ function newDisputes(checks: Checks): Disputes {
 		activeKeys: () => [],
 		keyHashOf: () => 0,
 		secondsPerTest: () => 1,
-		unixMs: (now) => now,
 	});
 }
 
