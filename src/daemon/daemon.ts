@@ -220,7 +220,7 @@ function maintain(
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
-	// unless they are checks that will continue.
+	// unless they are checks that will continue, and those of tests that ended long ago.
 	for (const engine of engines)
 		engine
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))

@@ -52,7 +52,8 @@ export interface Engine {
 	savedTests(): Promise<readonly { readonly exponent: number; readonly done: number }[]>;
 	/**
 	 * Removes the saves of exponents whose results are known from elsewhere, after a grace period
-	 * that grows with the work in them (at most a month), and those of tests that ended a month ago.
+	 * that grows with the work in them (at most a month). The last saves of finished tests go after a
+	 * month.
 	 */
 	removeSupersededSaves(isSuperseded: (exponent: number) => boolean): Promise<void>;
 	/** Estimated seconds that test() would take on this machine, based on the measurements so far. */

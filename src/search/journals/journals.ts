@@ -90,7 +90,7 @@ export class Journals {
 		this.#lastPartner = { leftAt: now, seq: 0 };
 	}
 
-	/** Starts that time again, because a node that was asleep or suspended could not be reached. */
+	/** Waits RECONNECT_MS anew, because no partner could reach this node while it was asleep. */
 	waitForLastPartner(now: number): void {
 		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
 	}

@@ -10,7 +10,7 @@ import type { Proofs } from "./proofs.ts";
 import type { Reservations } from "./reservations.ts";
 import type { StoredAgenda } from "./stored-agenda.ts";
 
-interface Dependencies extends Pick<PartDependencies, "emit" | "options"> {
+interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "unixMs"> {
 	readonly begun: BegunTests;
 	readonly evidence: Pick<Evidence, "checks" | "disputes" | "postponed" | "repeated">;
 	readonly finders: Pick<Finders, "restoreWitnessed" | "witnessed">;
@@ -33,6 +33,7 @@ export class Agenda {
 
 	restore(stored: StoredAgenda = EMPTY): void {
 		const { begun, evidence, finders, mistakes, options, proofs, reservations } = this.#dependencies;
+		const clockLagMs = this.#dependencies.unixMs(0);
 		this.#storedText = JSON.stringify(stored);
 		begun.restore(stored.tests);
 		begun.lostShare = stored.lostShare;
@@ -42,10 +43,10 @@ export class Agenda {
 			if (reason !== "double-check" || !dropsDoubleChecks) evidence.checks.add(exponent, reason);
 		for (const exponent of stored.failedProofs ?? []) proofs.failedBefore.add(exponent);
 		evidence.checks.doubleChecksInARow = stored.doubleChecksInARow ?? 0;
-		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since, exponent, kind);
+		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since - clockLagMs, exponent, kind);
 		evidence.postponed.restore(stored.postponed ?? []);
 		for (const test of stored.repeated ?? []) evidence.repeated.add(test);
-		evidence.checks.pausedUntil.dispute = stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY;
+		evidence.checks.pausedUntil.dispute = (stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY) - clockLagMs;
 		mistakes.all = stored.mistakes;
 		finders.restoreWitnessed(stored.witnessed ?? []);
 		reservations.restore(stored.firstReserved ?? []);
@@ -56,7 +57,8 @@ export class Agenda {
 	 * durably.
 	 */
 	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
-		const { begun, emit, evidence, finders, mistakes, proofs, reservations } = this.#dependencies;
+		const { begun, emit, evidence, finders, mistakes, proofs, reservations, unixMs } = this.#dependencies;
+		const pausedUntil = evidence.checks.pausedUntil.dispute;
 		const postponed = evidence.postponed.toStore;
 		const repeated = evidence.repeated.all;
 		const checks = [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED);
@@ -67,8 +69,8 @@ export class Agenda {
 			checks,
 			failedProofs: failedProofs.length > 0 ? failedProofs : undefined,
 			doubleChecksInARow: evidence.checks.doubleChecksInARow || undefined,
-			disputes: evidence.disputes.all.slice(0, MAX_STORED),
-			disputesPausedUntil: now < evidence.checks.pausedUntil.dispute ? evidence.checks.pausedUntil.dispute : undefined,
+			disputes: evidence.disputes.all.slice(0, MAX_STORED).map((each) => ({ ...each, since: unixMs(each.since) })),
+			disputesPausedUntil: now < pausedUntil ? unixMs(pausedUntil) : undefined,
 			mistakes: mistakes.all,
 			postponed: postponed.length > 0 ? postponed : undefined,
 			repeated: repeated.length > 0 ? repeated : undefined,

@@ -15,10 +15,7 @@ import type { PartDependencies } from "./part-dependencies.ts";
 import type { Dispute } from "./stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
-interface Dependencies extends Pick<
-	PartDependencies,
-	"activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest" | "unixMs"
-> {
+interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest"> {
 	readonly checks: Checks;
 	readonly knowledge: Pick<Knowledge, "records" | "state">;
 	readonly trust: Trust;
@@ -57,10 +54,10 @@ export class Disputes {
 	 * Records the dispute, if there is room. Returns true if that added it, or changed its kind from
 	 * "untrusted" to another.
 	 */
-	add(unixMs: number, exponent: number, kind: DisputeKind): boolean {
+	add(now: number, exponent: number, kind: DisputeKind): boolean {
 		const previous = this.#byExponent.get(exponent);
 		const isNew = previous === undefined || (previous.kind === "untrusted" && kind !== "untrusted");
-		this.#byExponent.set(exponent, { kind, since: isNew ? unixMs : previous.since });
+		this.#byExponent.set(exponent, { kind, since: isNew ? now : previous.since });
 		if (this.#byExponent.size > MAX_DISPUTES)
 			for (const evicted of this.all.slice(-MAX_DISPUTES * EVICTION_FRACTION)) this.end(evicted.exponent);
 		return isNew && this.#byExponent.has(exponent);
@@ -116,8 +113,9 @@ export class Disputes {
 		const { activeKeys, hasBeenOnline, journals, knowledge, secondsPerTest, trust } = this.#dependencies;
 		if (this.kindOf(exponent) !== "two-trusted" || !isLongTest(exponent, secondsPerTest(exponent))) return false;
 		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
-		// An idle node holds no lease until it has begun the check, and after a start none has arrived.
+		// After a start the leases need time to arrive, and first a partner has to connect.
 		const leasesMs = journals.partners.active().length > 0 ? LEASE_PROPAGATION_MS : TIMEOUT_MS;
+		// An idle node holds no lease until it has begun the check.
 		const knowsLeases = this.#ageMs(now, exponent) >= TIMEOUT_MS && hasBeenOnline(now, leasesMs);
 		const others = knowsLeases ? activeKeys() : trust.trustedKeys;
 		return [OWN, ...others].some((key) => trust.isTrusted(key) && !involved.has(key));
@@ -152,9 +150,11 @@ export class Disputes {
 		return this.kindOf(exponent) !== "two-trusted";
 	}
 
-	/** A time in the future comes from a clock that was wrong. */
+	/**
+	 * A restored time may be in the future if the clock was wrong. That must not block the dispute.
+	 */
 	#ageMs(now: number, exponent: number): number {
-		return Math.abs(this.#dependencies.unixMs(now) - this.#byExponent.get(exponent)!.since);
+		return Math.abs(now - this.#byExponent.get(exponent)!.since);
 	}
 
 	#hasTimedOut(now: number, exponent: number): boolean {

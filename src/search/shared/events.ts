@@ -356,7 +356,7 @@ interface SharedEvents {
 		/** When the batch was written, by its owner's clock: Unix seconds. */
 		readonly written: number;
 		readonly records: number;
-		/** How many of them are neither imported factors nor checked proofs. */
+		/** How many of them the key has computed itself: not listed factors, nor checked proofs. */
 		readonly tests: number;
 		/** The approximate number of squarings in its tests. */
 		readonly squarings: number;

@@ -40,7 +40,7 @@ const LINGER_MS = 60_000;
 const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
 /**
  * A proof counts as lost after this many failed downloads, once its offer is as old as a fixed time
- * plus that of some tests. Without a partner, downloads count only after `aloneMs` without one.
+ * plus that of some tests. Retries without a partner count only once there was none for `aloneMs`.
  */
 const LOST = { downloads: 3, ms: 600_000, tests: 8, aloneMs: 3_600_000 };
 

@@ -11,6 +11,7 @@ export interface StoredAgenda {
 	/** The exponents of those for which only a trusted key's proof may replace the test. */
 	readonly failedProofs?: readonly number[] | undefined;
 	readonly doubleChecksInARow?: number | undefined;
+	/** Their times are stored as Unix milliseconds, as is the next one. */
 	readonly disputes: readonly Dispute[];
 	/** The rate limit of the checks of disputes (checks.ts). */
 	readonly disputesPausedUntil?: number | undefined;
@@ -79,7 +80,6 @@ export interface BegunTest extends Test {
 export interface Dispute {
 	readonly exponent: number;
 	readonly kind: DisputeKind;
-	/** Unix milliseconds. */
 	readonly since: number;
 }
 

@@ -13,7 +13,10 @@ interface Dependencies extends Pick<PartDependencies, "journals" | "options"> {
 	/** Whether no exponent of the range needs a test. */
 	readonly isRangeResolved: () => boolean;
 	readonly isConfirmingPrime: () => boolean;
-	/** Whether a test or the check of a proof is running or may be due here, or another node holds a lease. */
+	/**
+	 * Whether a test or the check of a proof is running here, the search has yet to begin or is
+	 * asleep, or another node holds a lease.
+	 */
 	readonly isAnybodyBusy: (now: number) => boolean;
 	readonly releaseFinishedBlocks: (now: number) => void;
 }

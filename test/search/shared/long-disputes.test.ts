@@ -342,3 +342,17 @@ it("an earlier suspension does not make a dispute time out at a restart", () => 
 	node.pass(5 * SECOND);
 	expect(node.tests).toEqual([]);
 });
+
+it.for([-HOUR, HOUR])("a step of the clock by %i ms does not make a dispute time out", (stepMs) => {
+	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (p) => (p < 10_000 ? 1 : 600) });
+	const [ann, bob, eve] = ["ann", "bob", "eve"].map((name) => node.trusted(name));
+	ann!.publish(ll(A));
+	eve!.publish([A, "A", 0]);
+	bob!.publish(ll(A, WRONG));
+	eve!.publish([A, "A", 1_000]);
+	node.pass(MINUTE);
+	expect(node.tests, "at first").toEqual([]);
+	node.clockLagMs += stepMs;
+	node.pass(5 * SECOND);
+	expect(node.tests).toEqual([]);
+});
