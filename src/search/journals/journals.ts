@@ -90,7 +90,7 @@ export class Journals {
 		this.#lastPartner = { leftAt: now, seq: 0 };
 	}
 
-	/** Waits RECONNECT_MS anew, because no partner could reach this node while it was asleep. */
+	/** Restarts the wait of RECONNECT_MS, because no partner could reach this node while it slept. */
 	waitForLastPartner(now: number): void {
 		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
 	}
