@@ -264,8 +264,9 @@ export class Evidence {
 	#applyEffect(now: number, key: number, exponent: number, effect: Effect): void {
 		if (key === OWN && this.contradictsItself(exponent)) this.review.consequences.ownMistake = exponent;
 		// Nobody can have copied a residue that this node has not published yet, so its test counts as
-		// the later one, as it will after a restart. If a lost journal had it, it was computed twice.
-		const isCheck = effect.agrees.includes(OWN) && this.#dependencies.journals.writer.isPending(exponent);
+		// the later one, as it will after a restart. But a lost journal may have had it already.
+		const { recovery, writer } = this.#dependencies.journals;
+		const isCheck = effect.agrees.includes(OWN) && writer.isPending(exponent) && !recovery.isNeeded;
 		const trustedKeys = this.review.addAgreements(key, effect.agrees, exponent);
 		if (isCheck) trustedKeys.push(...this.trust.addAgreements(OWN, [key], exponent));
 		for (const trustedKey of trustedKeys) this.review.onKeyTrusted(now, trustedKey);
