@@ -32,11 +32,13 @@ export interface Common extends JournalsDependencies {
 	readonly onJournalChanged: (now: number, journal: Journal) => void;
 }
 
-/** SharedSearch passes a SharedOutput on to its caller, and handles the other three itself. */
+/** SharedSearch passes a SharedOutput on to its caller, and handles the others itself. */
 export type JournalsOutput =
 	| SharedOutput
 	/** A batch that arrived over this link was appended to its journal. */
 	| { readonly type: "batch"; readonly journal: Journal; readonly batch: Batch; readonly link: number }
 	| { readonly type: "forked"; readonly journal: Journal }
+	/** This node has fetched its own journal back. */
+	| { readonly type: "recovered" }
 	/** These journals were deleted to make room. Their numbers may now be given to other keys. */
 	| { readonly type: "deleted"; readonly journals: readonly Journal[] };

@@ -62,7 +62,10 @@ export class Journals {
 		this.writer = new Writer({ ...common, isRecovering: () => this.recovery.isNeeded });
 		this.recovery = new Recovery({
 			...common,
-			onRecovered: (now) => this.writer.write(now),
+			onRecovered: (now) => {
+				dependencies.emit({ type: "recovered" });
+				this.writer.write(now);
+			},
 			isStorageWorking: () => this.fetcher.isStorageWorking,
 		});
 	}

@@ -11,7 +11,7 @@
 // shared-search.ts calls this class and acts on the Consequences that it returns. Keys are
 // identified by small numbers; this node's is OWN.
 import { type Batch, recordsOf } from "../batch.ts";
-import { contradicting, type Effect, hasConflict } from "../knowledge/evaluation.ts";
+import { agreeing, contradicting, type Effect, hasConflict } from "../knowledge/evaluation.ts";
 import { Knowledge } from "../knowledge/knowledge.ts";
 import { type Entry, NOBODY } from "../knowledge/table.ts";
 import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
@@ -45,6 +45,8 @@ export class Evidence {
 	readonly disputes: Disputes;
 	readonly repeated = new RepeatedTests();
 	readonly review: Review;
+	/** The exponents tested while this node recovers its journal, unless that had the result too. */
+	readonly #testedDuringRecovery = new Set<number>();
 	readonly #dependencies: Dependencies;
 
 	constructor(dependencies: Dependencies) {
@@ -218,6 +220,21 @@ export class Evidence {
 		return this.review.takeConsequences();
 	}
 
+	/**
+	 * This node has fetched its journal back. Nobody can have copied the residues that were not in it,
+	 * so those tests now count as checks.
+	 */
+	onJournalRecovered(now: number): Consequences {
+		for (const exponent of this.#testedDuringRecovery) {
+			const entries = this.knowledge.table.of(exponent);
+			const agrees = entries.filter(({ key }) => key === OWN).flatMap((own) => agreeing(own, entries));
+			for (const key of this.review.addAgreements(OWN, agrees, exponent)) this.review.onKeyTrusted(now, key);
+			this.review.run(now, [exponent]);
+		}
+		this.#testedDuringRecovery.clear();
+		return this.review.takeConsequences();
+	}
+
 	// Results
 
 	/** Returns false if this node has obtained the same result before. */
@@ -225,6 +242,7 @@ export class Evidence {
 		const effect = this.knowledge.add(OWN, record);
 		this.#applyEffect(now, OWN, record.exponent, effect);
 		if (effect.type === "duplicate") return false;
+		if (this.#dependencies.journals.recovery.isNeeded) this.#testedDuringRecovery.add(record.exponent);
 		this.review.consequences.newResults++;
 		return true;
 	}
@@ -246,6 +264,7 @@ export class Evidence {
 			this.review.reject(now, key, "false-factor", exponent);
 			return false;
 		}
+		if (key === OWN) this.#testedDuringRecovery.delete(exponent);
 		const effect = this.knowledge.add(key, record);
 		const isNew = effect.type === "first" || effect.type === "compared";
 		if (effect.type === "first") this.review.consequences.newResults++;

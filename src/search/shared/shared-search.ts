@@ -543,6 +543,7 @@ export class SharedSearch {
 		if (output.type === "batch") this.#onBatch(this.#now, output.journal, output.batch, output.link);
 		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(this.#now, output.journal));
 		else if (output.type === "deleted") this.#onJournalsDeleted(output.journals);
+		else if (output.type === "recovered") this.#apply(this.#now, this.evidence.onJournalRecovered(this.#now));
 		else this.#emit(output);
 	}
 
