@@ -128,7 +128,7 @@ describe("a node remembers at most", () => {
 		for (let index = 0; index <= 16_384; index++) {
 			const journal = table.admit(0, String(index))!;
 			table.advance(0, journal, 1, "", 0);
-			table.delete(journal);
+			table.delete(0, journal);
 		}
 		expect(["0", "1"].map((key) => table.wantsBatch(0, key, 1))).toEqual([true, false]);
 	});

@@ -28,6 +28,11 @@ const UNTHROTTLED_BYTES = 256 * 1_048_576;
  */
 const THROTTLED_BYTES_PER_SECOND = 256;
 const MAX_REMEMBERED_DELETIONS = 16_384;
+/**
+ * A deleted journal is not fetched again for as long as its download would take at this rate.
+ * Otherwise a few large journals would evict each other without a pause.
+ */
+const REFETCHED_BYTES_PER_SECOND = 1_024;
 
 /** A journal with writable fields. Only the table changes them. */
 type Entry = { -readonly [Field in keyof Journal]: Journal[Field] } & { throttledUntil: number };
@@ -47,9 +52,9 @@ export class JournalTable {
 	#untrustedBytes = 0;
 	/**
 	 * The number of the last batch of each deleted journal; infinity for a rejected key. A journal is
-	 * fetched again only after it has grown beyond that.
+	 * fetched again only if it has further batches, and after a pause.
 	 */
-	readonly #deleted = new Map<string, number>();
+	readonly #deleted = new Map<string, { readonly seq: number; readonly pausedUntil: number }>();
 
 	constructor(ownKey: string) {
 		this.setTrust(this.admit(0, ownKey)!, "trusted");
@@ -141,12 +146,12 @@ export class JournalTable {
 	}
 
 	/**
-	 * Whether the key's quota allows another batch now. True for a key without a journal, because
-	 * others can be evicted for it.
+	 * Whether the key's quota allows another batch now. For a key without a journal, others can be
+	 * evicted.
 	 */
 	hasRoom(now: number, key: string): boolean {
 		const journal = this.#byKey.get(key);
-		if (journal === undefined) return true;
+		if (journal === undefined || journal.seq === 0) return now >= (this.#deleted.get(key)?.pausedUntil ?? now);
 		return journal.trust === "trusted" ? now >= journal.throttledUntil : journal.bytes < MAX_UNTRUSTED_BYTES_PER_KEY;
 	}
 
@@ -156,14 +161,14 @@ export class JournalTable {
 
 	/** False for a batch that was deleted with its journal, and for the number 0. */
 	isNew(key: string, seq: number): boolean {
-		return seq > (this.#deleted.get(key) ?? 0);
+		return seq > (this.#deleted.get(key)?.seq ?? 0);
 	}
 
 	/**
 	 * False for a rejected key whose journal was deleted: the proof of a fork would change nothing.
 	 */
 	wantsForkProof(key: string): boolean {
-		return this.#deleted.get(key) !== Number.POSITIVE_INFINITY;
+		return this.#deleted.get(key)?.seq !== Number.POSITIVE_INFINITY;
 	}
 
 	/**
@@ -191,9 +196,10 @@ export class JournalTable {
 	}
 
 	/** Deletes a journal, whose key must not be trusted. Its number may be given to another key. */
-	delete(journal: Journal): void {
+	delete(now: number, journal: Journal): void {
 		const lastSeq = journal.trust === "rejected" ? Number.POSITIVE_INFINITY : journal.seq;
-		if (lastSeq > 0) this.#deleted.set(journal.key, lastSeq);
+		const pausedUntil = now + (1_000 * journal.bytes) / REFETCHED_BYTES_PER_SECOND;
+		if (lastSeq > 0) this.#deleted.set(journal.key, { seq: lastSeq, pausedUntil });
 		dropOldest(this.#deleted, MAX_REMEMBERED_DELETIONS);
 		this.#untrustedBytes -= journal.bytes;
 		this.#byKey.delete(journal.key);

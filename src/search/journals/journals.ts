@@ -170,7 +170,7 @@ export class Journals {
 	 * undefined if there is no room for it.
 	 */
 	admit(now: number, key: string): Journal | undefined {
-		this.#makeRoom(1, 0);
+		this.#makeRoom(now, 1, 0);
 		return this.table.admit(now, key);
 	}
 
@@ -210,7 +210,7 @@ export class Journals {
 	#verify(batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void): void {
 		this.#dependencies.ask({ type: "verify-batches", batches }, (now, { answers }) => {
 			const bytes = answers.reduce((sum, answer) => sum + (answer?.bytes ?? 0), 0);
-			this.#makeRoom(answers.length, bytes);
+			this.#makeRoom(now, answers.length, bytes);
 			const withoutOversized = answers.map((answer) =>
 				answer !== null && answer.bytes > MAX_BATCH_BYTES ? null : answer,
 			);
@@ -219,14 +219,14 @@ export class Journals {
 	}
 
 	/** Deletes journals if there is no room for this many new keys or bytes. */
-	#makeRoom(newKeys: number, newBytes: number): void {
+	#makeRoom(now: number, newKeys: number, newBytes: number): void {
 		const journals = this.table.chooseEvictions(newKeys, newBytes, this.#dependencies.isConfirmed);
 		if (journals.length === 0) return;
 		for (const journal of journals) {
 			this.fetcher.forget(journal.key);
 			this.forks.delete(journal.key);
 			this.announcer.forget(journal);
-			this.table.delete(journal);
+			this.table.delete(now, journal);
 		}
 		this.#dependencies.emit({ type: "deleted", journals });
 		this.#dependencies.emit({ type: "store", change: { dropKeys: journals.map(({ key }) => key) }, isDurable: false });

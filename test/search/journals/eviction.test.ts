@@ -30,7 +30,7 @@ describe("the table of journals", () => {
 		expect(evicted(table, 1, 0)).toEqual([]);
 		expect(evicted(table, 0, 4 * MIB)).toEqual(["rejected", "old"]);
 		expect(evicted(table, 0, 99 * MIB)).toEqual(["rejected", "old", "recent", "confirmed"]);
-		table.delete(table.find("old")!);
+		table.delete(0, table.find("old")!);
 		expect([evicted(table, 0, 4 * MIB), evicted(table, 0, 4 * MIB + 1)]).toEqual([[], ["rejected", "recent"]]);
 	});
 
@@ -39,17 +39,17 @@ describe("the table of journals", () => {
 		const { table } = journals;
 		for (let index = 1; index < 10_000; index++) table.admit(0, String(index));
 		expect([table.admit(0, "new"), evicted(table, 0, 0), evicted(table, 1, 0).length]).toEqual([undefined, [], 626]);
-		table.delete(table.find("17")!);
+		table.delete(0, table.find("17")!);
 		expect(table.admit(0, "new")?.number).toBe(17);
 		expect([journals.admit(0, "leaser")?.key, table.size]).toEqual(["leaser", 9_375]);
 	});
 
 	it("wants a deleted journal again once it has grown, unless its key was rejected", () => {
 		const table = new JournalTable("own");
-		for (const trust of ["untrusted", "rejected"] as const) table.delete(add(table, trust, 1, trust));
+		for (const trust of ["untrusted", "rejected"] as const) table.delete(0, add(table, trust, 1, trust));
 		const wants = (key: string) => [
 			table.wantsBatch(0, key, 1),
-			table.wantsBatch(0, key, 2),
+			table.wantsBatch(SECOND, key, 2),
 			table.wantsForkProof(key),
 		];
 		expect([wants("untrusted"), wants("rejected")]).toEqual([

@@ -90,7 +90,7 @@ test("to make room for new keys, journals of rejected keys are deleted first, th
 	expect(node.outputsOfType("store").flatMap(({ change }) => change.dropKeys ?? [])).toEqual(deleted);
 });
 
-test("the journals of untrusted keys stay within a shared limit, and a deleted one is fetched again only when it has new batches", () => {
+test("the journals of untrusted keys stay within a shared limit, and a deleted one is fetched again only after a pause, and if it has new batches", () => {
 	const node = new FloodedNode();
 	const keys = Array.from({ length: 40 }, (_, index) => `untrusted ${index}`);
 	node.flood(keys, 60);
@@ -104,5 +104,7 @@ test("the journals of untrusted keys stay within a shared limit, and a deleted o
 		node.announce(node.partner, [key], upTo);
 		return messagesIn(node.advance(1_000), "WANT").some(({ data }) => data.some(([each]) => each === key));
 	};
+	expect(isRequested(seq + 1)).toBe(false);
+	node.advance(8 * HOUR_S * 1_000, 600_000);
 	expect([isRequested(seq), isRequested(seq + 1)]).toEqual([false, true]);
 });
