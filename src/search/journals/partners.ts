@@ -94,9 +94,14 @@ export class Partners {
 		);
 	}
 
-	/** The active partners that have this batch of the key's journal. */
+	/**
+	 * The active partners that have this batch of the key's journal. The older of two links to a peer
+	 * is the last resort: it may be dead, but it may also be the one that stays.
+	 */
 	withBatch(key: string, seq: number): PartnerState[] {
-		return this.active().filter(({ heads }) => heads.get(key) >= seq);
+		const hasBatch = ({ isActive, heads }: PartnerState): boolean => isActive && heads.get(key) >= seq;
+		const partners = this.active().filter(hasBatch);
+		return partners.length > 0 ? partners : [...this.#byLink.values()].filter(hasBatch);
 	}
 }
 

@@ -368,3 +368,17 @@ it("a RESULT that repeats its first batch is not discarded", () => {
 	peer.send("RESULT", [ann.batches[0], ann.batches[0]]);
 	expect(node.events("page-taken")).toHaveLength(1);
 });
+
+it("fetches what a partner announced on the link that stays, when both had dialled", () => {
+	const node = new ScriptedNode({ ...NO_WORK, id: 7000 });
+	const stays = node.connect({ id: 6000 });
+	const second = node.connect({ id: 6000, direction: "dialled" });
+	const author = node.author("absent");
+	author.sign([ll(OPEN[0]!)]);
+	second.have();
+	stays.have({ heads: [author.head] });
+	node.pass(500);
+	second.close();
+	node.pass(5 * SECOND);
+	expect(node.events("page-taken")).toHaveLength(1);
+});
