@@ -30,6 +30,8 @@ export class Core {
 	#outputs: Output[] = [];
 	/** The outputs of the search that are being routed, one list for each input. */
 	readonly #fromSearch: (readonly (SharedOutput | SoloOutput)[])[] = [];
+	/** Batches for a partner wait during Sleep, because the search counts them as sent. */
+	#heldRead: SharedInput | null = null;
 
 	/** create-core.ts builds the parts of a node that searches. */
 	constructor({ node, alone, shared }: CoreParts) {
@@ -41,6 +43,10 @@ export class Core {
 	handle(now: number, input: Input): Output[] {
 		this.#outputs = [];
 		this.#dispatch(now, input);
+		if (this.#heldRead !== null && this.#node.base.awake) {
+			this.#toSearch(now, this.#heldRead);
+			this.#heldRead = null;
+		}
 		return this.#outputs;
 	}
 
@@ -156,6 +162,9 @@ export class Core {
 			case "wake-up":
 			case "reset":
 				return this.#toNode(now, input);
+			case "batches-read":
+				this.#heldRead = input;
+				return;
 			case "verdict":
 				this.#toNode(now, input);
 				return this.#toSearch(now, { type: "claim-tested", exponent: input.exponent, outcome: input.outcome });

@@ -311,3 +311,19 @@ it("the time asleep does not count as the wait for a partner that lacks the last
 	node.pass(SECOND);
 	expect(node.core.isDone).toBe(false);
 });
+
+it("a node sends the batches that Sleep has held back before it exits", () => {
+	const node = new ScriptedNode({ from: A, to: A });
+	const partner = node.partner();
+	node.msUntil(() => node.tests.length > 0);
+	node.finish();
+	node.pass(2 * SECOND);
+	node.delayed.add("read-batches");
+	partner.send("WANT", [[node.key, 1, 8]]);
+	expect(node.core.isDone).toBe(false);
+	node.feed({ type: "sleep" });
+	node.release();
+	node.feed({ type: "wake-up" });
+	node.pass(3 * SECOND);
+	expect([partner.got("RESULT").length, node.core.isDone]).toEqual([1, true]);
+});
