@@ -152,6 +152,7 @@ export class Review {
 		const { checks, knowledge, postponed, trust } = this.#evidence;
 		if (key === OWN && violation === "false-residue") this.consequences.ownMistake = exponent;
 		if (key === OWN || trust.isRejected(key)) return;
+		const wasTrusted = trust.isTrusted(key);
 		const noLongerTrusted = trust.reject(key);
 		for (const other of noLongerTrusted) knowledge.setTrusted(other, false);
 		knowledge.reject(key);
@@ -173,6 +174,7 @@ export class Review {
 			now,
 			changed.flatMap((each) => [...knowledge.table.exponentsOf(each)]),
 		);
+		if (wasTrusted) for (const other of trust.trustWaiting()) this.onKeyTrusted(now, other);
 	}
 
 	/** Forgets these keys, which must not be trusted, and all their results. */

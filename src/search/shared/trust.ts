@@ -187,6 +187,16 @@ export class Trust {
 		return [...trustedBefore].filter((other) => !this.isTrusted(other));
 	}
 
+	/** Trusts waiting keys as far as there is room now, and returns them. */
+	trustWaiting(): number[] {
+		const trusted: number[] = [];
+		for (const key of this.#waiting) {
+			if (!this.#hasRoom) break;
+			trusted.push(...this.#trustConfirmed([key]));
+		}
+		return trusted;
+	}
+
 	/** The key must not be trusted. */
 	forget(key: number): void {
 		this.#rejected.delete(key);

@@ -362,3 +362,15 @@ it("imported factors are not reported as tests", () => {
 		.publish(...packFactors(FACTORABLE.slice(0, 2).map((exponent) => ({ exponent, factor: factorOf(exponent)! }))));
 	expect(node.events("page-taken")).toMatchObject([{ records: 2, tests: 0 }]);
 });
+
+it("a key that waits for room is trusted when a rejection makes room", () => {
+	const node = new ScriptedNode(NO_WORK);
+	const exponents = OPEN.slice(0, 3);
+	for (const exponent of exponents) node.learn(exponent);
+	node.pass(10 * SECOND);
+	const keys = times(17, (index) => node.author(`key ${index}`));
+	for (const key of keys) key.publish(...exponents.map((exponent) => ll(exponent)));
+	expect(keys[16]!.trust).toBe("untrusted");
+	keys[0]!.publish(LIE);
+	expect(keys[16]!.trust).toBe("trusted");
+});
