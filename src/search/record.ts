@@ -96,7 +96,7 @@ export interface PackedRecord {
 	readonly low: number;
 	/**
 	 * 0 for a factor. For PRP, 0 marks a residue from the check of a proof: real tests choose a
-	 * random shift, which is almost never 0.
+	 * random shift, which is not 0.
 	 */
 	readonly shift: number;
 }

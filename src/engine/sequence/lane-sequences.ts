@@ -12,7 +12,7 @@ import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits } from "../squaring/squarer.ts";
 import type { LaneSquarer } from "../squaring/transform-squarer.ts";
 import { gerbiczBlockLength, shiftAfter } from "./prp.ts";
-import { fullTestIterations } from "./sequence.ts";
+import { fullTestIterations, randomShift } from "./sequence.ts";
 
 export class LaneSequences {
 	/** Squarings done so far. */
@@ -38,7 +38,7 @@ export class LaneSequences {
 		this.#squarer = squarer;
 		this.#iterationCounts = squarer.exponents.map((exponent) => fullTestIterations(exponent, kind));
 		this.#starts = squarer.exponents.map((exponent) => {
-			const shift = Math.floor(Math.random() * exponent);
+			const shift = randomShift(exponent);
 			return {
 				iteration: 0,
 				shift,

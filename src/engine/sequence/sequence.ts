@@ -40,7 +40,7 @@ export abstract class Sequence {
 
 	/** start: the first residue, little-endian. */
 	constructor(
-		{ squarer, iterations, shift = Math.floor(Math.random() * squarer.exponent), resume }: SequenceOptions,
+		{ squarer, iterations, shift = randomShift(squarer.exponent), resume }: SequenceOptions,
 		start: Uint8Array,
 	) {
 		const { exponent } = squarer;
@@ -138,4 +138,9 @@ export function residueResult(
 
 export function fullTestIterations(exponent: number, kind: TestKind): number {
 	return kind === "LL" ? exponent - 2 : exponent;
+}
+
+/** Never 0, which in a journal marks a residue from the check of a proof. */
+export function randomShift(exponent: number): number {
+	return 1 + Math.floor(Math.random() * (exponent - 1));
 }
