@@ -29,6 +29,8 @@ const MAX_PROVED_EXPONENT = 220_000;
  */
 const CALM_ROUND_MS = 15_000;
 const MAX_CALM_ROUNDS = 150;
+/** A node without peers gives up a proof only after it has been running for over an hour. */
+const LONG_CALM_MS = 4_500_000;
 /**
  * How long links and gossip get to settle: a redial, an eviction, and anti-entropy with each
  * partner.
@@ -354,6 +356,7 @@ export class World {
 			idleRounds = isTesting || testsDone() > testsBefore ? 0 : idleRounds + 1;
 			if (isTesting && testMs > CALM_ROUND_MS) this.#skip(testMs / 2);
 			else if (idleRounds > 4) this.#skip(Math.max(testMs, CALM_ROUND_MS) * 2 ** (idleRounds - 5));
+			if (idleRounds === 15) this.#runFor(LONG_CALM_MS);
 		}
 		assert.deepEqual(
 			this.machines.flatMap((machine, index) => missingOf(machine, index) ?? []),
