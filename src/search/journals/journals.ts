@@ -187,7 +187,9 @@ export class Journals {
 		for (const [key, seq, hashPrefix] of have.heads) {
 			const journal = table.find(key);
 			if (journal?.trust === "rejected" || this.forks.has(key)) continue;
-			if (seq > (journal?.seq ?? 0) && table.wantsBatch(now, key, seq)) fetcher.enqueue(key, from.link);
+			// A trusted journal that is throttled waits in the queue.
+			const isWanted = journal?.trust === "trusted" || table.wantsBatch(now, key, seq);
+			if (seq > (journal?.seq ?? 0) && isWanted) fetcher.enqueue(key, from.link);
 			if (seq === journal?.seq && !journal.hash.startsWith(hashPrefix))
 				forkDetector.investigate(now, partner, key, seq);
 		}

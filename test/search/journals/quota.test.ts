@@ -108,3 +108,16 @@ test("the journals of untrusted keys stay within a shared limit, and a deleted o
 	node.advance(8 * HOUR_S * 1_000, 600_000);
 	expect([isRequested(seq), isRequested(seq + 1)]).toEqual([false, true]);
 });
+
+test("a batch that is announced while its trusted journal is throttled is fetched afterwards", () => {
+	const node = new FloodedNode();
+	node.trust("ann", "trusted");
+	node.journals.table.addBytes(Number.NEGATIVE_INFINITY, node.admit("ann"), 64 * MIB);
+	node.batchBytes = 1_000;
+	for (const seq of [1, 2]) {
+		node.announce(node.partner, ["ann"], seq);
+		node.sleep(2_000);
+	}
+	node.sleep(20_000);
+	expect(node.admit("ann").seq).toBe(2);
+});
