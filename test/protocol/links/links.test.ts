@@ -423,3 +423,22 @@ it("a node withholds its proof for a proved id although the link continues under
 	b.pass(30 * SECOND);
 	expect({ real: aAtB.isOpen, impostor: toB.isOpen }).toEqual({ real: true, impostor: false });
 });
+
+it("a peer that connects again with its key is still introduced with its signature", () => {
+	const node = new ScriptedNode({ searches: false });
+	const key = keyOf("peer 7000");
+	const fields = { msg_id: 1, msg_originator_addr: "203.0.113.1:5001" };
+	for (let round = 0; round < 2; round++) {
+		const peer = node.connect({ id: 7000 });
+		peer.send("PRIME", 2, fields);
+		peer.have();
+		peer.proveKey();
+		peer.sendSigned(2, key, fields);
+		node.pass(3 * SECOND);
+		if (round === 0) peer.close();
+	}
+	const other = node.partner();
+	other.proveKey();
+	node.pass(3 * SECOND);
+	expect(other.got("PRIME").findLast((prime) => prime.msg_originator === 7000)?.msg_originator_key).toBe(key);
+});
