@@ -105,6 +105,8 @@ export class SimulatedDaemon implements Host {
 	readonly #timer: Timer;
 	/** The process is suspended until this time. */
 	#stalledUntil = 0;
+	/** What waits for the end of a suspension, in the order of its arrival. */
+	readonly #waiting = { reading: [] as (() => unknown)[], timer: [] as (() => unknown)[] };
 	/** How many messages wait to be read, by link. */
 	readonly #unread = new Map<number, number>();
 	#engine!: SimulatedEngine;
@@ -457,12 +459,17 @@ export class SimulatedDaemon implements Host {
 
 	/** After a suspension, a process first reads its sockets and then runs its timers. */
 	#runInPhase(phase: "reading" | "timer", callback: () => void): void {
-		const { clock } = this.#simulation;
 		const { incarnation } = this;
+		this.#waiting[phase].push(() => this.incarnation === incarnation && this.isUp && callback());
+		this.#runWaiting(phase);
+	}
+
+	#runWaiting(phase: "reading" | "timer"): void {
+		const { clock } = this.#simulation;
 		const isFirst = (phase === "reading") !== (this.options.readsLate ?? false);
 		const until = this.#stalledUntil + (isFirst ? 0 : SECOND_PHASE_MS);
-		if (clock.now >= until) return this.isUp ? callback() : undefined;
-		// It may have been suspended again in the meantime.
-		clock.at(until, () => this.incarnation === incarnation && this.isUp && this.#runInPhase(phase, callback));
+		// By then it may have been suspended again.
+		if (clock.now < until) clock.at(until, () => this.#runWaiting(phase));
+		else for (const callback of this.#waiting[phase].splice(0)) callback();
 	}
 }
