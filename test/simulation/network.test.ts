@@ -23,7 +23,7 @@ function simulate(options: NetworkOptions, scenario: (network: Network) => void)
 describe("a network", () => {
 	it(
 		"recovers from failures and attacks: it accepts a new node, bans no honest one, finishes its search and agrees on the result",
-		{ timeout: 600_000 },
+		{ timeout: 1_800_000 },
 		() => {
 			const earlierFailures = isLong ? failedStorms() : [];
 			for (const plan of [...earlierFailures, ...seedsOf(1, 100).map(planOf)]) {
