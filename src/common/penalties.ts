@@ -1,6 +1,6 @@
 // Protocol violations and their penalties. A bad message costs the peer that sent it penalty points
 // (protocol/links/links.ts). A false signed statement costs the key that signed it its trust
-// (search/shared/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work
+// (search/shared/checks/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work
 // and never doing it, has no penalty: the message is dropped, or the reservation expires.
 
 /**

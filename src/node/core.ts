@@ -12,7 +12,7 @@ import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { SharedInput, SharedOutput } from "../search/shared/events.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
 import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
-import { OWN } from "../search/shared/trust.ts";
+import { OWN } from "../search/shared/checks/trust.ts";
 import type { Input, Output, RestoredCore } from "./events.ts";
 import { type CoreStatus, protocolStatus } from "./status.ts";
 

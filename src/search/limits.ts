@@ -25,7 +25,7 @@ export const MIN_ORDINARY_LONG_EXPONENT = 750_000;
 
 /**
  * A long test is likely to be interrupted, and too valuable to repeat. It is reserved in the
- * journal (shared/reservations.ts). That is any test of over a minute, and on a fast machine also
+ * journal (shared/work/reservations.ts). That is any test of over a minute, and on a fast machine also
  * one that would take a minute on an ordinary one.
  */
 export function isLongTest(exponent: number, seconds: number): boolean {

@@ -5,7 +5,7 @@ import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import { fieldsOf } from "../search/batch.ts";
 import { isCount, isWireRecord, type WireRecord } from "../search/record.ts";
-import { CHECK_REASONS } from "../search/shared/checks.ts";
+import { CHECK_REASONS } from "../search/shared/checks/checks.ts";
 import type { Fork, StoredLease } from "../search/shared/events.ts";
 import type { StoredState, StoredPrime } from "./types.ts";
 import { query } from "./sqlite.ts";

@@ -1,11 +1,11 @@
 // Tests the limits of what a node remembers about other keys, which anybody can create. To reach
 // them quickly, the tests call the parts of a real search directly.
 import { describe, expect, it } from "vitest";
-import { Postponed } from "../../src/search/shared/postponed.ts";
-import { type Offer, ProofOffers } from "../../src/search/shared/proof-offers.ts";
-import { ProofTurns } from "../../src/search/shared/proof-turns.ts";
+import { Postponed } from "../../src/search/shared/work/postponed.ts";
+import { type Offer, ProofOffers } from "../../src/search/shared/proofs/proof-offers.ts";
+import { ProofTurns } from "../../src/search/shared/proofs/proof-turns.ts";
 import { SharedSearch } from "../../src/search/shared/shared-search.ts";
-import { OWN, Trust } from "../../src/search/shared/trust.ts";
+import { OWN, Trust } from "../../src/search/shared/checks/trust.ts";
 import { openFrom, times } from "../node/scripted-peers.ts";
 
 const [HIGH] = openFrom(2e6, 1) as [number];

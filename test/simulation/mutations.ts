@@ -10,9 +10,9 @@ import { Peers } from "../../src/protocol/base/peers.ts";
 import { Primes } from "../../src/protocol/base/primes.ts";
 import { Claims } from "../../src/protocol/claims.ts";
 import { Knowledge } from "../../src/search/knowledge/knowledge.ts";
-import { Finders } from "../../src/search/shared/finders.ts";
-import { Leases } from "../../src/search/shared/leases.ts";
-import { ProofFetcher } from "../../src/search/shared/proof-fetcher.ts";
+import { Finders } from "../../src/search/shared/credit/finders.ts";
+import { Leases } from "../../src/search/shared/work/leases.ts";
+import { ProofFetcher } from "../../src/search/shared/proofs/proof-fetcher.ts";
 
 /** Undoes a mutation. */
 type Restore = () => void;

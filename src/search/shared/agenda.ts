@@ -1,13 +1,13 @@
 // The agenda is what this node still has to do, and what it must remember about itself: everything
 // that a restart needs and that does not follow from the journals. It is stored as one JSON value
 // whenever it has changed.
-import type { BegunTests } from "./begun-tests.ts";
-import type { Evidence } from "./evidence.ts";
-import type { Finders } from "./finders.ts";
-import type { Mistakes } from "./mistakes.ts";
+import type { BegunTests } from "./work/begun-tests.ts";
+import type { Evidence } from "./checks/evidence.ts";
+import type { Finders } from "./credit/finders.ts";
+import type { Mistakes } from "./checks/mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import type { Proofs } from "./proofs.ts";
-import type { Reservations } from "./reservations.ts";
+import type { Proofs } from "./proofs/proofs.ts";
+import type { Reservations } from "./work/reservations.ts";
 import type { StoredAgenda } from "./stored-agenda.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "unixMs"> {

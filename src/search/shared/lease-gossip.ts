@@ -8,10 +8,10 @@ import { MAX_LEASES_PER_MESSAGE } from "../limits.ts";
 import type { SignedLease } from "../payloads.ts";
 import { Throttle } from "../throttle.ts";
 import type { Journal, Partner } from "./events.ts";
-import type { Leases } from "./leases.ts";
-import type { OwnBlocks } from "./own-blocks.ts";
+import type { Leases } from "./work/leases.ts";
+import type { OwnBlocks } from "./work/own-blocks.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import { OWN } from "./trust.ts";
+import { OWN } from "./checks/trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "ask" | "emit" | "hasBeenOnline" | "journals" | "random"> {
 	/**

@@ -2,7 +2,7 @@
 // applied only once all results are known. A notice takes 8 bytes in a journal and 300 in memory,
 // so the journals of untrusted keys alone could fill the heap, at every start. Hence the limit.
 import { type Notice, reservationIn } from "../notices.ts";
-import { MAX_RESERVATIONS_PER_KEY } from "./reservations.ts";
+import { MAX_RESERVATIONS_PER_KEY } from "./work/reservations.ts";
 
 export const MAX_RESTORED_NOTICES = 131_072;
 

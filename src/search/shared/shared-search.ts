@@ -19,7 +19,7 @@ import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, MAX_FACTOR_DIGITS, packFactors } from "../record.ts";
 import { Agenda } from "./agenda.ts";
-import type { Consequences } from "./consequences.ts";
+import type { Consequences } from "./checks/consequences.ts";
 import {
 	type Ask,
 	event,
@@ -32,17 +32,17 @@ import {
 	type SharedSearchOptions,
 	type TestOutcome,
 } from "./events.ts";
-import { Evidence } from "./evidence.ts";
-import { Finders } from "./finders.ts";
-import { Mistakes } from "./mistakes.ts";
-import { nextTest } from "./next-test.ts";
+import { Evidence } from "./checks/evidence.ts";
+import { Finders } from "./credit/finders.ts";
+import { Mistakes } from "./checks/mistakes.ts";
+import { nextTest } from "./work/next-test.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import { Proofs } from "./proofs.ts";
-import { RunningTests } from "./running-tests.ts";
-import { Scheduler } from "./scheduler.ts";
+import { Proofs } from "./proofs/proofs.ts";
+import { RunningTests } from "./work/running-tests.ts";
+import { Scheduler } from "./work/scheduler.ts";
 import { StartUp } from "./start-up.ts";
 import { Termination } from "./termination.ts";
-import { OWN } from "./trust.ts";
+import { OWN } from "./checks/trust.ts";
 
 /** How often leases, proofs and disputes are updated. */
 const TICK_INTERVAL_MS = 1_000;

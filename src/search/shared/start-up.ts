@@ -8,14 +8,14 @@ import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MIN_SHARED_EXPONENT } from "../limits.ts";
 import type { Notice } from "../notices.ts";
 import type { PartialDownload, RestoredSearch } from "./events.ts";
-import type { Evidence } from "./evidence.ts";
-import type { Finders } from "./finders.ts";
-import type { Mistakes } from "./mistakes.ts";
+import type { Evidence } from "./checks/evidence.ts";
+import type { Finders } from "./credit/finders.ts";
+import type { Mistakes } from "./checks/mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import type { Proofs } from "./proofs.ts";
+import type { Proofs } from "./proofs/proofs.ts";
 import { RestoredNotices } from "./restored-notices.ts";
-import { RestoredResults } from "./restored-results.ts";
-import type { Scheduler } from "./scheduler.ts";
+import { RestoredResults } from "./checks/restored-results.ts";
+import type { Scheduler } from "./work/scheduler.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options"> {
 	readonly evidence: Evidence;

@@ -2,7 +2,7 @@
 // represented by a small number; here it is the key itself.
 import type { Block } from "../blocks.ts";
 import type { SharedSearch } from "./shared-search.ts";
-import { OWN } from "./trust.ts";
+import { OWN } from "./checks/trust.ts";
 
 const MAX_GAPS = 5;
 

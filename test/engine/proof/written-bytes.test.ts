@@ -12,7 +12,7 @@ it.each([0.03, 0.1, 0.3])("a worker writes under 5 GB a day, if a squaring at a 
 		const residuesPerTest = 2 ** power + 2 * (power + 1) + 4;
 		const saves = saveBytesBesideProof(SAVE_BYTES_PER_DAY, exponent, power, seconds);
 		expect((residuesPerTest * (exponent / 8) * 86_400) / seconds + saves, `M${exponent}`).toBeLessThan(5e9);
-		// Even a node that is three times slower checks the proof (search/shared/proof-offers.ts).
+		// Even a node that is three times slower checks the proof (search/shared/proofs/proof-offers.ts).
 		expect(power >= 5 || (3 * seconds) / 2 ** power <= 60, `M${exponent}`).toBe(true);
 	}
 });

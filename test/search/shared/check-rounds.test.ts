@@ -1,8 +1,8 @@
 // Tests the rounds and pauses of checks with the class alone. A test of the exponent p takes p ms.
 import { describe, expect, it } from "vitest";
 import { LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
-import { Checks } from "../../../src/search/shared/checks.ts";
-import { OWN, Trust } from "../../../src/search/shared/trust.ts";
+import { Checks } from "../../../src/search/shared/checks/checks.ts";
+import { OWN, Trust } from "../../../src/search/shared/checks/trust.ts";
 import { DAY, HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
 import { times } from "../../node/scripted-peers.ts";
 

@@ -1,8 +1,8 @@
 // Tests the queues of checks in floods. check-rates.test.ts has the ordinary cases.
 import { expect, test } from "vitest";
-import { Checks } from "../../../src/search/shared/checks.ts";
-import { Disputes } from "../../../src/search/shared/disputes.ts";
-import { Trust } from "../../../src/search/shared/trust.ts";
+import { Checks } from "../../../src/search/shared/checks/checks.ts";
+import { Disputes } from "../../../src/search/shared/checks/disputes.ts";
+import { Trust } from "../../../src/search/shared/checks/trust.ts";
 
 /** This key and all higher ones are untrusted. */
 const UNTRUSTED = 7;

@@ -5,10 +5,10 @@ import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { isNotice, type Notice } from "../../../src/search/notices.ts";
 import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import type { Consequences } from "../../../src/search/shared/consequences.ts";
+import type { Consequences } from "../../../src/search/shared/checks/consequences.ts";
 import type { Journal, ProofVerdict, SharedOutput, TestKind } from "../../../src/search/shared/events.ts";
-import { Evidence } from "../../../src/search/shared/evidence.ts";
-import { Proofs } from "../../../src/search/shared/proofs.ts";
+import { Evidence } from "../../../src/search/shared/checks/evidence.ts";
+import { Proofs } from "../../../src/search/shared/proofs/proofs.ts";
 import type { Test } from "../../../src/search/shared/stored-agenda.ts";
 import { openFrom, proofBytes } from "../../node/scripted-peers.ts";
 

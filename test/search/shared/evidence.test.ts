@@ -5,8 +5,8 @@ import { failsQuickCheck } from "../../../src/search/exponents.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { Journal } from "../../../src/search/shared/events.ts";
 import { Journals } from "../../../src/search/journals/journals.ts";
-import type { Consequences } from "../../../src/search/shared/consequences.ts";
-import { Evidence } from "../../../src/search/shared/evidence.ts";
+import type { Consequences } from "../../../src/search/shared/checks/consequences.ts";
+import { Evidence } from "../../../src/search/shared/checks/evidence.ts";
 import { primesBetween } from "../primes.ts";
 
 const TRUE = "1111111111111111";

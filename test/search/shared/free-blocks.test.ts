@@ -1,7 +1,7 @@
 // Tests which blocks a node chooses.
 import { assert, nat, property } from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type FreeBlock, chooseBlocks } from "../../../src/search/shared/free-blocks.ts";
+import { type FreeBlock, chooseBlocks } from "../../../src/search/shared/work/free-blocks.ts";
 
 /** 40 blocks. age: how long each has been free; null if untrusted keys hold it. */
 function windowOf(age: (block: number) => number | null): FreeBlock[] {

@@ -1,7 +1,7 @@
 // Tests who holds and reserves each block, also against a simple model.
 import { array, assert, integer, property, record, uniqueArray } from "fast-check";
 import { describe, expect, it } from "vitest";
-import { Leases } from "../../../src/search/shared/leases.ts";
+import { Leases } from "../../../src/search/shared/work/leases.ts";
 import { times } from "../../node/scripted-peers.ts";
 
 const BLOCKS = 8;

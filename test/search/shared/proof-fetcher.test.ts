@@ -9,7 +9,7 @@ import { Partners } from "../../../src/search/journals/partners.ts";
 import type { Partner } from "../../../src/search/shared/events.ts";
 import { JournalTable } from "../../../src/search/journals/journal-table.ts";
 import type { SharedOutput } from "../../../src/search/shared/events.ts";
-import { ProofFetcher } from "../../../src/search/shared/proof-fetcher.ts";
+import { ProofFetcher } from "../../../src/search/shared/proofs/proof-fetcher.ts";
 import { Clock } from "../../../src/simulation/clock.ts";
 
 /**

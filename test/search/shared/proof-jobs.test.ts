@@ -1,9 +1,9 @@
 // Tests the order in which proofs are checked, and what follows if one cannot be, without a core.
 import { describe, expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import { type Offer, ProofOffers } from "../../../src/search/shared/proof-offers.ts";
-import { ProofTurns } from "../../../src/search/shared/proof-turns.ts";
-import { OWN } from "../../../src/search/shared/trust.ts";
+import { type Offer, ProofOffers } from "../../../src/search/shared/proofs/proof-offers.ts";
+import { ProofTurns } from "../../../src/search/shared/proofs/proof-turns.ts";
+import { OWN } from "../../../src/search/shared/checks/trust.ts";
 import { DAY, HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
 import { OPEN, proof, proofBytes, times } from "../../node/scripted-peers.ts";
 import { A, B, C, checked, D, EXPONENTS, factor, Parts, prp, RIGHT, WRONG } from "./evidence-parts.ts";

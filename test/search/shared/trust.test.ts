@@ -1,7 +1,7 @@
 // Tests whom a node trusts, and what it concludes from the results of other keys.
 import { describe, expect, it } from "vitest";
 import { packFactors } from "../../../src/search/record.ts";
-import { OWN, Trust } from "../../../src/search/shared/trust.ts";
+import { OWN, Trust } from "../../../src/search/shared/checks/trust.ts";
 import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { checked, factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
 import { factorOf } from "../../simulation/small-factors.ts";

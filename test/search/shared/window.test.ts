@@ -1,7 +1,7 @@
 // Tests which blocks a node considers when it takes work.
 import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
-import { chooseAtRandom } from "../../../src/search/shared/free-blocks.ts";
+import { chooseAtRandom } from "../../../src/search/shared/work/free-blocks.ts";
 import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { OPEN, times } from "../../node/scripted-peers.ts";
 

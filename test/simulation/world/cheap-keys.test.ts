@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { failsQuickCheck } from "../../../src/search/exponents.ts";
 import { MAX_JOURNALS } from "../../../src/search/limits.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { Trust } from "../../../src/search/shared/trust.ts";
+import { Trust } from "../../../src/search/shared/checks/trust.ts";
 import { primesBetween } from "../../search/primes.ts";
 import { KeyFlood } from "../key-flood.ts";
 import { prpResidueOf, residueOf } from "../residues.ts";

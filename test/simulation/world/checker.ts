@@ -17,7 +17,7 @@ import { candidatesAbove, isKnownMersenne, isPrime, LARGEST_EXPONENT } from "../
 import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { leaseText } from "../../../src/search/payloads.ts";
 import type { SharedSearch } from "../../../src/search/shared/shared-search.ts";
-import { OWN } from "../../../src/search/shared/trust.ts";
+import { OWN } from "../../../src/search/shared/checks/trust.ts";
 import type { OpenCore } from "../open-core.ts";
 import { prpResidueOf, residueOf } from "../residues.ts";
 import { signature } from "../simulated-crypto.ts";

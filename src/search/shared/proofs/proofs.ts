@@ -6,20 +6,20 @@
 // the engine check it. It starts in one of two ways. Either it is this node's turn
 // (proof-turns.ts), or checks.ts wants the exponent tested again, and checking a proof is cheaper.
 // evidence.ts draws the conclusions from the verdict.
-import { dropOldest } from "../../common/drop-oldest.ts";
-import type { Entry } from "../knowledge/table.ts";
-import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../limits.ts";
-import type { Notice } from "../notices.ts";
-import type { Proof } from "../payloads.ts";
-import { isResidueOfPrime } from "../record.ts";
-import type { Consequences } from "./consequences.ts";
-import type { Journal, PartialDownload, ProofVerdict } from "./events.ts";
-import type { Evidence } from "./evidence.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+import { dropOldest } from "../../../common/drop-oldest.ts";
+import type { Entry } from "../../knowledge/table.ts";
+import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../../limits.ts";
+import type { Notice } from "../../notices.ts";
+import type { Proof } from "../../payloads.ts";
+import { isResidueOfPrime } from "../../record.ts";
+import type { Consequences } from "../checks/consequences.ts";
+import type { Journal, PartialDownload, ProofVerdict } from "../events.ts";
+import type { Evidence } from "../checks/evidence.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
 import { awaitsRetry, MAX_OFFERS, type Offer, ProofOffers } from "./proof-offers.ts";
 import { ProofTurns, QUICK_TURN_MS } from "./proof-turns.ts";
-import type { CheckReason, QueuedCheck } from "./stored-agenda.ts";
+import type { CheckReason, QueuedCheck } from "../stored-agenda.ts";
 
 interface Dependencies extends Omit<
 	PartDependencies,

@@ -8,7 +8,7 @@
 // The last two kinds are chosen at random, so that a liar cannot know which false results would go
 // unnoticed. Anybody can create keys, so the work that untrusted keys can cause is rate-limited.
 // evidence.ts reports results to this class, and shared-search.ts runs the checks.
-import { LARGEST_EXPONENT } from "../exponents.ts";
+import { LARGEST_EXPONENT } from "../../exponents.ts";
 import {
 	BATCH_INTERVAL_MS,
 	CONFIRMATIONS_FOR_TRUST,
@@ -16,10 +16,10 @@ import {
 	MAX_CHECK_FRONTIER_RATIO,
 	MAX_TRUST_CHECK_MS,
 	PAUSE_FACTOR,
-} from "../limits.ts";
-import { type ResultRecord, claimsPrime } from "../record.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { CheckReason, QueuedCheck } from "./stored-agenda.ts";
+} from "../../limits.ts";
+import { type ResultRecord, claimsPrime } from "../../record.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { CheckReason, QueuedCheck } from "../stored-agenda.ts";
 import type { Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "options" | "random" | "secondsPerTest"> {

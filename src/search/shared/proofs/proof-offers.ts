@@ -1,16 +1,16 @@
 // The proofs that other keys have offered in their journals, as far as they are worth checking. An
 // offer is remembered even after somebody has checked it, because it may be needed for a dispute or
 // a double check. proofs.ts works through them.
-import { dropOldest } from "../../common/drop-oldest.ts";
-import { type Entry, isByProof } from "../knowledge/table.ts";
-import { DAY_MS, MAX_TRUST_CHECK_MS } from "../limits.ts";
-import type { Notice } from "../notices.ts";
-import { proofIn, type PublishedProof } from "../payloads.ts";
-import { isResidueOfPrime, packRecord } from "../record.ts";
-import type { Evidence } from "./evidence.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+import { dropOldest } from "../../../common/drop-oldest.ts";
+import { type Entry, isByProof } from "../../knowledge/table.ts";
+import { DAY_MS, MAX_TRUST_CHECK_MS } from "../../limits.ts";
+import type { Notice } from "../../notices.ts";
+import { proofIn, type PublishedProof } from "../../payloads.ts";
+import { isResidueOfPrime, packRecord } from "../../record.ts";
+import type { Evidence } from "../checks/evidence.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 import type { OfferedProof } from "./proof-turns.ts";
-import { OWN } from "./trust.ts";
+import { OWN } from "../checks/trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "secondsPerTest" | "unixMs"> {
 	readonly evidence: Pick<Evidence, "isContradictedHere" | "isTestedHere" | "knowledge" | "trust">;

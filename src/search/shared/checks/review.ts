@@ -4,14 +4,14 @@
 //   and its results no longer count.
 // Disputes and rejections follow from the results and the trust alone, so run() works them out
 // again whenever either has changed. Keys are identified by small numbers; this node's is OWN.
-import type { KeyFault } from "../../common/penalties.ts";
-import type { Knowledge } from "../knowledge/knowledge.ts";
+import type { KeyFault } from "../../../common/penalties.ts";
+import type { Knowledge } from "../../knowledge/knowledge.ts";
 import type { Checks } from "./checks.ts";
 import { Consequences } from "./consequences.ts";
 import type { Disputes } from "./disputes.ts";
-import { event, type Journal } from "./events.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { Postponed } from "./postponed.ts";
+import { event, type Journal } from "../events.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { Postponed } from "../work/postponed.ts";
 import { OWN, type Trust } from "./trust.ts";
 
 /** What a review needs of evidence.ts. */

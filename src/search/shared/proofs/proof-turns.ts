@@ -6,17 +6,17 @@
 // and off, so the nodes do not agree on the order. A node that has begun a slow check therefore
 // says so in its journal (notices.ts), and the others wait. Keys are given by their journals'
 // numbers.
-import { dropOldest } from "../../common/drop-oldest.ts";
-import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
-import { fnv1a, weight } from "../blocks.ts";
-import { BATCH_INTERVAL_MS } from "../limits.ts";
-import { type Notice, turnIn, turnToWire } from "../notices.ts";
-import type { PublishedProof } from "../payloads.ts";
-import { isResidueOfPrime } from "../record.ts";
-import type { Journal } from "./events.ts";
-import type { Evidence } from "./evidence.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import { OWN } from "./trust.ts";
+import { dropOldest } from "../../../common/drop-oldest.ts";
+import { type Rate, TokenBucket } from "../../../common/token-bucket.ts";
+import { fnv1a, weight } from "../../blocks.ts";
+import { BATCH_INTERVAL_MS } from "../../limits.ts";
+import { type Notice, turnIn, turnToWire } from "../../notices.ts";
+import type { PublishedProof } from "../../payloads.ts";
+import { isResidueOfPrime } from "../../record.ts";
+import type { Journal } from "../events.ts";
+import type { Evidence } from "../checks/evidence.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import { OWN } from "../checks/trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "activeKeys" | "journals" | "secondsPerTest" | "unixMs"> {
 	readonly evidence: Pick<Evidence, "knowledge" | "trust">;

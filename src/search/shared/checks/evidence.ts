@@ -10,22 +10,22 @@
 //   wrong (review.ts).
 // shared-search.ts calls this class and acts on the Consequences that it returns. Keys are
 // identified by small numbers; this node's is OWN.
-import { type Batch, recordsOf } from "../batch.ts";
-import { agreeing, contradicting, type Effect, hasConflict } from "../knowledge/evaluation.ts";
-import { Knowledge } from "../knowledge/knowledge.ts";
-import { type Entry, NOBODY } from "../knowledge/table.ts";
-import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../limits.ts";
-import { type Proof, proofToWire } from "../payloads.ts";
-import { claimsPrime, findersIn, isResidueOfPrime, packRecord, type ResultRecord, toWire } from "../record.ts";
+import { type Batch, recordsOf } from "../../batch.ts";
+import { agreeing, contradicting, type Effect, hasConflict } from "../../knowledge/evaluation.ts";
+import { Knowledge } from "../../knowledge/knowledge.ts";
+import { type Entry, NOBODY } from "../../knowledge/table.ts";
+import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../limits.ts";
+import { type Proof, proofToWire } from "../../payloads.ts";
+import { claimsPrime, findersIn, isResidueOfPrime, packRecord, type ResultRecord, toWire } from "../../record.ts";
 import { Checks } from "./checks.ts";
 import type { Consequences } from "./consequences.ts";
 import { Disputes } from "./disputes.ts";
-import { event, type Journal } from "./events.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import { Postponed } from "./postponed.ts";
+import { event, type Journal } from "../events.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import { Postponed } from "../work/postponed.ts";
 import { RepeatedTests } from "./repeated-tests.ts";
 import { Review } from "./review.ts";
-import type { Test } from "./stored-agenda.ts";
+import type { Test } from "../stored-agenda.ts";
 import { OWN, Trust } from "./trust.ts";
 
 interface Dependencies extends Omit<PartDependencies, "ask" | "hash" | "shareDone" | "sign"> {

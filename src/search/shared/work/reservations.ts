@@ -5,15 +5,21 @@
 //
 // Reservations cost nothing, so each limit below bounds what false ones can do: how many exponents
 // they keep from being tested, and for how long. Keys are given by the numbers of their journals.
-import { blockOf } from "../blocks.ts";
-import { failsQuickCheck } from "../exponents.ts";
-import { FACTORED, UNCHECKED } from "../knowledge/exponent-states.ts";
-import { DAY_MS, EVICTION_FRACTION, isLongTest, MAX_BLOCKS_PER_LEASE, MIN_ORDINARY_LONG_EXPONENT } from "../limits.ts";
-import { type Notice, reservationIn } from "../notices.ts";
-import type { Evidence } from "./evidence.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { FirstReserved } from "./stored-agenda.ts";
-import { OWN } from "./trust.ts";
+import { blockOf } from "../../blocks.ts";
+import { failsQuickCheck } from "../../exponents.ts";
+import { FACTORED, UNCHECKED } from "../../knowledge/exponent-states.ts";
+import {
+	DAY_MS,
+	EVICTION_FRACTION,
+	isLongTest,
+	MAX_BLOCKS_PER_LEASE,
+	MIN_ORDINARY_LONG_EXPONENT,
+} from "../../limits.ts";
+import { type Notice, reservationIn } from "../../notices.ts";
+import type { Evidence } from "../checks/evidence.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { FirstReserved } from "../stored-agenda.ts";
+import { OWN } from "../checks/trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "options" | "secondsPerTest" | "unixMs"> {
 	readonly evidence: Pick<Evidence, "disputes" | "knowledge" | "trust">;

@@ -4,17 +4,17 @@
 // when the prime was first announced. Witnesses publish these keys as a statement in their journals
 // (signed logs), for the nodes that join later. The protocol asks scoreOf() for each key that
 // claims the prime, and credits the one with the highest score.
-import { type Batch, recordsOf } from "../batch.ts";
-import { blockOf } from "../blocks.ts";
-import { isPrimeEntry } from "../knowledge/evaluation.ts";
-import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
+import { type Batch, recordsOf } from "../../batch.ts";
+import { blockOf } from "../../blocks.ts";
+import { isPrimeEntry } from "../../knowledge/evaluation.ts";
+import { NOBODY, type PackedRecords } from "../../knowledge/table.ts";
 import {
 	EVICTION_FRACTION,
 	LEASE_PROPAGATION_MS,
 	MAX_TRUST_CHECK_MS,
 	MIN_LEASE_SECONDS,
 	MIN_SHARED_EXPONENT,
-} from "../limits.ts";
+} from "../../limits.ts";
 import {
 	type FinderRecord,
 	findersIn,
@@ -23,12 +23,12 @@ import {
 	PACKED_NUMBERS,
 	claimsPrime,
 	type WireRecord,
-} from "../record.ts";
-import type { Journal } from "./events.ts";
-import type { Leases } from "./leases.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { Witnessed } from "./stored-agenda.ts";
-import { OWN, type Trust } from "./trust.ts";
+} from "../../record.ts";
+import type { Journal } from "../events.ts";
+import type { Leases } from "../work/leases.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { Witnessed } from "../stored-agenda.ts";
+import { OWN, type Trust } from "../checks/trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals" | "secondsPerTest"> {
 	readonly isTestedHere: (exponent: number) => boolean;

@@ -1,11 +1,11 @@
 // Decides what a free worker does next: continue a test that it has begun (begun-tests.ts), check a
 // result of another key (checks.ts), or test an exponent of this node's own blocks (scheduler.ts).
-import type { Evidence } from "./evidence.ts";
-import { kindToCheck } from "./kind-to-check.ts";
-import type { Proofs } from "./proofs.ts";
+import type { Evidence } from "../checks/evidence.ts";
+import { kindToCheck } from "../checks/kind-to-check.ts";
+import type { Proofs } from "../proofs/proofs.ts";
 import type { RunningTests } from "./running-tests.ts";
 import type { Scheduler } from "./scheduler.ts";
-import type { QueuedCheck, Test } from "./stored-agenda.ts";
+import type { QueuedCheck, Test } from "../stored-agenda.ts";
 
 interface Search {
 	readonly evidence: Evidence;

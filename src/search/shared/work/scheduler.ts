@@ -10,24 +10,24 @@
 //    reserved meanwhile (reservations.ts).
 // Nodes are known by their signing keys. A key is trusted once some of its results have been
 // confirmed.
-import { dropOldest } from "../../common/drop-oldest.ts";
+import { dropOldest } from "../../../common/drop-oldest.ts";
 import {
 	LEASE_PROPAGATION_MS,
 	MAX_BLOCKS_PER_LEASE,
 	MAX_LEASE_SECONDS,
 	MIN_LEASE_SECONDS,
 	WORK_PER_LEASE_MS,
-} from "../limits.ts";
-import type { SignedLease } from "../payloads.ts";
+} from "../../limits.ts";
+import type { SignedLease } from "../../payloads.ts";
 import { BegunTests } from "./begun-tests.ts";
 import { type ConflictDependencies, resolveConflicts } from "./conflicts.ts";
-import { event, type Journal, type StoredLease } from "./events.ts";
-import type { Evidence } from "./evidence.ts";
+import { event, type Journal, type StoredLease } from "../events.ts";
+import type { Evidence } from "../checks/evidence.ts";
 import { chooseAtRandom, chooseBlocks, type FreeBlock, FreeBlocks, secondsPerBlock } from "./free-blocks.ts";
-import { LeaseGossip } from "./lease-gossip.ts";
+import { LeaseGossip } from "../lease-gossip.ts";
 import { Leases } from "./leases.ts";
 import { OwnBlocks } from "./own-blocks.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 import { Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 

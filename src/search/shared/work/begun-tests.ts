@@ -7,18 +7,24 @@
 // old, so a node that is further than the other's record first publishes its progress. It does so
 // again only if its lead is too large to be due to the age of that record: otherwise two nodes that
 // work in shifts would overtake each other forever.
-import { dropOldest } from "../../common/drop-oldest.ts";
-import { blockOf, weight } from "../blocks.ts";
-import { DAY_MS, isLongTest, LEASE_PROPAGATION_MS, MAX_CHECK_FRONTIER_RATIO, MIN_SHARED_EXPONENT } from "../limits.ts";
-import { reservationToWire } from "../notices.ts";
-import { event, type SavedTest } from "./events.ts";
-import type { Evidence } from "./evidence.ts";
+import { dropOldest } from "../../../common/drop-oldest.ts";
+import { blockOf, weight } from "../../blocks.ts";
+import {
+	DAY_MS,
+	isLongTest,
+	LEASE_PROPAGATION_MS,
+	MAX_CHECK_FRONTIER_RATIO,
+	MIN_SHARED_EXPONENT,
+} from "../../limits.ts";
+import { reservationToWire } from "../../notices.ts";
+import { event, type SavedTest } from "../events.ts";
+import type { Evidence } from "../checks/evidence.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 import { MAX_RESERVATIONS_PER_KEY, type Reservation, type Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
-import type { BegunTest, Test } from "./stored-agenda.ts";
-import { OWN } from "./trust.ts";
+import type { BegunTest, Test } from "../stored-agenda.ts";
+import { OWN } from "../checks/trust.ts";
 
 interface Dependencies extends Pick<
 	PartDependencies,

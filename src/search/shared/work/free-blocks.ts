@@ -5,14 +5,14 @@
 // Untrusted keys, whose results are not confirmed yet, can together reserve only a limited number
 // of blocks, and every reservation times out. It times out sooner in the endgame, when no other
 // block of a finite range is left.
-import { weight } from "../blocks.ts";
-import type { OpenBlock } from "../knowledge/knowledge.ts";
-import { CONFIRMATIONS_FOR_TRUST, MAX_TRUST_CHECK_MS, MIN_LEASE_SECONDS } from "../limits.ts";
+import { weight } from "../../blocks.ts";
+import type { OpenBlock } from "../../knowledge/knowledge.ts";
+import { CONFIRMATIONS_FOR_TRUST, MAX_TRUST_CHECK_MS, MIN_LEASE_SECONDS } from "../../limits.ts";
 import type { BegunTests } from "./begun-tests.ts";
-import type { Evidence } from "./evidence.ts";
+import type { Evidence } from "../checks/evidence.ts";
 import type { Leases } from "./leases.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 import { ENDGAME_POSTPONE_MS } from "./postponed.ts";
 import type { Reservations } from "./reservations.ts";
 

@@ -4,13 +4,13 @@
 // the node with the lower weight normally yields the block; tryToYield() has the exceptions. A
 // block is identified by its first exponent. Used by scheduler.ts. A key is represented by its
 // Journal, the entry for its log of results, whose `number` stands for the key in memory.
-import { weight } from "../blocks.ts";
-import { LEASE_PROPAGATION_MS } from "../limits.ts";
-import type { Journal } from "./events.ts";
+import { weight } from "../../blocks.ts";
+import { LEASE_PROPAGATION_MS } from "../../limits.ts";
+import type { Journal } from "../events.ts";
 import type { FreeBlocks } from "./free-blocks.ts";
 import type { Leases } from "./leases.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 
 export interface ConflictDependencies extends Pick<PartDependencies, "journals" | "secondsPerTest" | "shareDone"> {
 	readonly free: Pick<FreeBlocks, "hasTimedOut">;

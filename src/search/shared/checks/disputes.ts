@@ -2,17 +2,17 @@
 // contradicting results. A node decides a dispute by a check: it tests the exponent itself, or
 // checks a proof. So that usually only one node does this work, all nodes compute which of them is
 // responsible. Whether there is a dispute follows from the results and the trust alone
-// (../knowledge/evaluation.ts), and review.ts keeps this list up to date. checks.ts queues the
+// (../../knowledge/evaluation.ts), and review.ts keeps this list up to date. checks.ts queues the
 // checks. Keys are identified by small numbers.
-import { weight } from "../blocks.ts";
-import type { DisputeKind } from "../knowledge/evaluation.ts";
-import type { Knowledge } from "../knowledge/knowledge.ts";
-import type { KnownRecord } from "../knowledge/table.ts";
-import { EVICTION_FRACTION, isLongTest, LEASE_PROPAGATION_MS } from "../limits.ts";
-import { isResidueOfPrime } from "../record.ts";
+import { weight } from "../../blocks.ts";
+import type { DisputeKind } from "../../knowledge/evaluation.ts";
+import type { Knowledge } from "../../knowledge/knowledge.ts";
+import type { KnownRecord } from "../../knowledge/table.ts";
+import { EVICTION_FRACTION, isLongTest, LEASE_PROPAGATION_MS } from "../../limits.ts";
+import { isResidueOfPrime } from "../../record.ts";
 import type { Checks } from "./checks.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { Dispute } from "./stored-agenda.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { Dispute } from "../stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest"> {

@@ -2,9 +2,9 @@
 // own tests of them, because the key may become trusted in the meantime, which would make the tests
 // unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay
 // its test forever.
-import { isLongTest } from "../limits.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { Postponement } from "./stored-agenda.ts";
+import { isLongTest } from "../../limits.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { Postponement } from "../stored-agenda.ts";
 
 /**
  * A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough

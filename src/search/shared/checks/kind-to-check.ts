@@ -1,9 +1,9 @@
 // Chooses between a Lucas-Lehmer and a PRP test for a check, since only residues of the same kind
 // can be compared.
-import type { KnownRecord } from "../knowledge/table.ts";
-import type { TestKind } from "./events.ts";
+import type { KnownRecord } from "../../knowledge/table.ts";
+import type { TestKind } from "../events.ts";
 import type { Evidence } from "./evidence.ts";
-import type { CheckReason } from "./stored-agenda.ts";
+import type { CheckReason } from "../stored-agenda.ts";
 import { OWN } from "./trust.ts";
 
 /**

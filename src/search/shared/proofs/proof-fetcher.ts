@@ -3,11 +3,11 @@
 // that the link's limit allows. If that partner lacks the file, leaves or is too slow, the download
 // continues from the same byte with the next one, or in a later attempt. The pieces go straight to
 // the disk, and the hash of the file is verified only when the proof is checked.
-import type { Journals } from "../journals/journals.ts";
-import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../limits.ts";
-import { base64Length, type ProofPiece, type PublishedProof } from "../payloads.ts";
-import type { PartialDownload, Partner } from "./events.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+import type { Journals } from "../../journals/journals.ts";
+import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../limits.ts";
+import { base64Length, type ProofPiece, type PublishedProof } from "../../payloads.ts";
+import type { PartialDownload, Partner } from "../events.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 
 /**
  * A partner that sends more slowly is replaced. A connection this slow is not good enough for

@@ -1,9 +1,9 @@
 // The residues that this node has computed twice. Its journal has each only once, so the agenda
-// stores this list. Such a residue is certain (../knowledge/evaluation.ts), and its exponent is not
+// stores this list. Such a residue is certain (../../knowledge/evaluation.ts), and its exponent is not
 // tested again. There are two kinds of test, so no exponent is tested more than three times.
-import { dropOldest } from "../../common/drop-oldest.ts";
-import { type PackedRecord, packRecord } from "../record.ts";
-import type { RepeatedTest } from "./stored-agenda.ts";
+import { dropOldest } from "../../../common/drop-oldest.ts";
+import { type PackedRecord, packRecord } from "../../record.ts";
+import type { RepeatedTest } from "../stored-agenda.ts";
 
 /** Only a dispute makes a node repeat its own test, and each change rewrites the whole agenda. */
 const MAX_REPEATED_TESTS = 256;

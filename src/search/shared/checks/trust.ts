@@ -3,8 +3,8 @@
 // CONFIRMATIONS_FOR_TRUST confirmed results becomes trusted. A key that is caught lying is
 // rejected, and its confirmations no longer count. review.ts reports agreements and lies. Keys
 // are given by the numbers of their journals (journals/journal-table.ts).
-import { CONFIRMATIONS_FOR_TRUST, MAX_JOURNALS } from "../limits.ts";
-import type { TrustLevel } from "./events.ts";
+import { CONFIRMATIONS_FOR_TRUST, MAX_JOURNALS } from "../../limits.ts";
+import type { TrustLevel } from "../events.ts";
 
 /** The number of this node's own key. */
 export const OWN = 0;

@@ -1,9 +1,9 @@
 // Adds the results in the database to the Evidence at a start. They arrive in portions and in no
 // particular order, so no key is rejected and no dispute is started until all are known. Double
 // checks are not drawn again for the keys that were trusted before: the agenda has those.
-import { isPrimeEntry } from "../knowledge/evaluation.ts";
-import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
-import { claimsPrime, FACTOR, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
+import { isPrimeEntry } from "../../knowledge/evaluation.ts";
+import { NOBODY, type PackedRecords } from "../../knowledge/table.ts";
+import { claimsPrime, FACTOR, PACKED_NUMBERS, type ResultRecord } from "../../record.ts";
 import type { Consequences } from "./consequences.ts";
 import { type Evidence, isSharedResult } from "./evidence.ts";
 import { OWN } from "./trust.ts";

@@ -10,8 +10,8 @@ import {
 	MAX_BLOCKS_PER_LEASE,
 	MIN_LEASE_SECONDS,
 	WORK_PER_LEASE_MS,
-} from "../limits.ts";
-import type { SignedLease } from "../payloads.ts";
+} from "../../limits.ts";
+import type { SignedLease } from "../../payloads.ts";
 
 const MAX_KEYS = 4_096;
 /**

@@ -2,9 +2,9 @@
 // Short tests are requested in advance, to keep it busy. While a long test is among them, a test is
 // added only for an idle worker, because an urgent check of another node's result would wait behind
 // queued ones.
-import { event } from "./events.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { Test } from "./stored-agenda.ts";
+import { event } from "../events.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { Test } from "../stored-agenda.ts";
 
 type Dependencies = Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "shareDone">;
 

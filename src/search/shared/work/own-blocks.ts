@@ -2,17 +2,17 @@
 // announcement that reserves them for a limited time. A finished block stays in the lease, if there
 // is room, until other nodes have had time to receive its results. A block is identified by its
 // first exponent.
-import { blockOf } from "../blocks.ts";
-import type { OpenBlock } from "../knowledge/knowledge.ts";
+import { blockOf } from "../../blocks.ts";
+import type { OpenBlock } from "../../knowledge/knowledge.ts";
 import {
 	BATCH_INTERVAL_MS,
 	MAX_BLOCKS_PER_LEASE,
 	MAX_LEASE_SECONDS,
 	MIN_LEASE_SECONDS,
 	MIN_SHARED_EXPONENT,
-} from "../limits.ts";
-import { leaseText, type SignedLease } from "../payloads.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
+} from "../../limits.ts";
+import { leaseText, type SignedLease } from "../../payloads.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
 import type { RunningTests } from "./running-tests.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "sign" | "unixMs"> {

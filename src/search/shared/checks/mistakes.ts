@@ -5,12 +5,12 @@
 //
 // Other keys cannot provoke this: evidence.ts reports a mistake only if two of this node's own
 // computations contradict each other, or if a number that it called prime has a factor.
-import { DAY_MS } from "../limits.ts";
-import { resultsIn, type WireRecord } from "../record.ts";
-import { event } from "./events.ts";
+import { DAY_MS } from "../../limits.ts";
+import { resultsIn, type WireRecord } from "../../record.ts";
+import { event } from "../events.ts";
 import type { Evidence } from "./evidence.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import type { Mistake } from "./stored-agenda.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { Mistake } from "../stored-agenda.ts";
 import { OWN } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "secondsPerTest" | "unixMs"> {
