@@ -108,8 +108,10 @@ class Node:
             received = set()
         if state["hasSeen"]:
             # The real node also knows its own messages, and those from before the file was saved.
-            # Solutions identify a message by either order of this pair.
-            lent = {(msg_id, originator), (originator, msg_id)} - received
+            # Solutions identify a message by either order of this pair. A message that the function
+            # has stored itself it must also recognize itself, or a wrong key would go unnoticed.
+            is_stored = (originator, msg_id) in self.remembered
+            lent = set() if is_stored else {(msg_id, originator), (originator, msg_id)} - received
             received |= lent
             try:
                 self.call("respond", state["now"], *arguments)

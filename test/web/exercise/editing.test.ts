@@ -30,7 +30,7 @@ test.each([
 	expect(apply(text, key({ text, from, to: Math.max(from, last - 1) }, "py")!)).toBe(expected);
 });
 
-test("the difference of two texts turns the one into the other", () => {
+test("the difference of two texts turns the one into the other", async () => {
 	const text = string({ unit: constantFrom("a", "b", "\n") });
-	void assert(property(text, text, (before, after) => apply(before, difference(before, after)) === after));
+	await assert(property(text, text, (before, after) => apply(before, difference(before, after)) === after));
 });
