@@ -1,11 +1,13 @@
 // Programs that use the last release must work with the present version: everything that it offered
-// still exists. The tables only grow. A line of surface.json may be changed by hand only if a wrong
+// still exists. The tables only grow. A line of them may be changed by hand only if a wrong
 // result was corrected, and the commit must say why.
-import { spawnSync } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, it } from "vitest";
-import { ROOT } from "../end-to-end/daemon-process.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
+import releasedDeclarations from "./declarations.json" with { type: "json" };
+import { breakingChanges, declarations } from "./declarations.ts";
+import releasedFormats from "./formats.json" with { type: "json" };
+import { formats } from "./formats.ts";
 import released from "./surface.json" with { type: "json" };
 import { surface } from "./surface.ts";
 
@@ -30,14 +32,31 @@ describe("compared with the last release", async () => {
 		},
 	);
 
-	it("all fields of the HTTP API have their types", () => {
-		const args = [`${ROOT}node_modules/typescript/bin/tsc`, "-p", import.meta.dirname];
-		expect(spawnSync(process.execPath, args, { encoding: "utf8" })).toMatchObject({ stdout: "", status: 0 });
+	it("the library, the HTTP API, the events and respond files have their types", () => {
+		expect(breakingChanges(releasedDeclarations, declarations())).toEqual([]);
+	});
+
+	it("result lines, the status file and the usual log lines have their fields", async () => {
+		const written = await formats();
+		expect(releasedFormats.filter((row) => !written.includes(row))).toEqual([]);
 	});
 
 	it.each(["routes", "log", "metrics"] as const)("all %s still exist", (part) => {
 		expect(released[part].filter((each) => !current[part].includes(each))).toEqual([]);
 	});
+});
+
+it.each([
+	["a removed field", { "f().a": "gives number" }, {}, 1],
+	["a field that may be missing", { "f().a": "gives number" }, { "f().a": "gives number | undefined" }, 1],
+	["a renamed kind", { "f()": 'gives "a" | "b"' }, { "f()": 'gives "a" | "c"' }, 1],
+	["a new kind", { "f()": 'gives "a"' }, { "f()": 'gives "a" | "b"' }, 0],
+	["a narrower parameter", { "f(0)": "takes number | string" }, { "f(0)": "takes number" }, 1],
+	["a wider parameter", { "f(0)": 'takes "a"' }, { "f(0)": "takes number | string" }, 0],
+	["a new required option", { "f(0)": "takes object" }, { "f(0)": "takes object", "f(0).a": "takes number" }, 1],
+	["a new required parameter", { f: "gives function" }, { f: "gives function", "f(0)": "takes number" }, 1],
+])("the comparison of types judges %s", (_, before, after, breaks) => {
+	expect(breakingChanges(before, after)).toHaveLength(breaks);
 });
 
 describe("exit codes", () => {
