@@ -6,7 +6,7 @@ COPY package.json package-lock.json ./
 RUN npm ci --include=dev --ignore-scripts --no-audit --no-fund
 COPY . .
 # A clone made under a strict umask has files that the image's user could not read.
-RUN node bin/setup.js \
+RUN node src/build/setup.js \
 	&& npm prune --omit=dev --no-audit --no-fund \
 	&& chmod -R a+rX package.json bin dist node_modules
 

@@ -5,6 +5,7 @@ import { builtinModules } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { STEPS } from "../src/build/steps.ts";
 
 const src = fileURLToPath(new URL("../src/", import.meta.url));
 
@@ -47,6 +48,7 @@ const imports = files.flatMap(importsOf);
 const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	common: [],
 	platform: ["common", "node:"],
+	build: ["platform", "engine", "node:"],
 	search: ["common"],
 	protocol: ["common", "search"],
 	node: ["common", "protocol", "search"],
@@ -167,7 +169,9 @@ describe("the base protocol", () => {
 
 describe("the engine", () => {
 	it("is used only through the files at its top", () => {
-		const entered = imports.filter(({ file, target }) => folderOf(file) !== "engine" && folderOf(target) === "engine");
+		const entered = imports.filter(
+			({ file, target }) => !["engine", "build"].includes(folderOf(file)) && folderOf(target) === "engine",
+		);
 		expect(entered.map(({ target }) => target)).toContain("engine/engine.ts");
 		expect(entered.filter(({ target }) => dirname(target) !== "engine")).toEqual([]);
 	});
@@ -186,7 +190,7 @@ describe("the engine", () => {
 
 describe("the build", () => {
 	it("has a bundle for each file that is started or loaded by its URL", () => {
-		const bundles = readFileSync(join(src, "../bin/bundle.js"), "utf8");
+		const bundles = readFileSync(join(src, "build/bundle.js"), "utf8");
 		const loaded = files.filter((file) => read(file).includes(": string = import.meta.url;"));
 		const started = files.flatMap(startedBy);
 		expect([...loaded, ...started]).toEqual(
@@ -196,8 +200,7 @@ describe("the build", () => {
 	});
 
 	it("builds the page again when any file that it contains has changed", () => {
-		const setup = readFileSync(join(src, "../bin/setup.js"), "utf8");
-		const inputs: string[] = JSON.parse(/build\("page", (\[.*?\])/.exec(setup)![1]!);
+		const { inputs } = STEPS.find(({ id }) => id === "page")!;
 		expect(
 			reachedFrom("web/main.tsx").filter((file) => !inputs.some((input) => `src/${file}`.startsWith(input))),
 		).toEqual([]);

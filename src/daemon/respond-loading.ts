@@ -1,10 +1,11 @@
 // Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish
 // loading is given up after LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
-import { registerHooks } from "node:module";
+import { readFileSync } from "node:fs";
+import module from "node:module";
 import { basename, extname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { waitForBuiltFile } from "../platform/built-files.ts";
 import { createContext, runInContext, type Context } from "node:vm";
 import { Worker } from "node:worker_threads";
 import type { UserRespond } from "../protocol/custom-respond.ts";
@@ -28,9 +29,9 @@ const ALIASES: Readonly<Record<string, string>> = { "gimps-node/respond": "data:
  * way.
  */
 const TRIAL_IMPORT = `
-import { registerHooks } from "node:module";
+import module from "node:module";
 import { parentPort, workerData } from "node:worker_threads";
-registerHooks({ resolve: (name, context, next) => next(workerData.aliases[name] ?? name, context) });
+module.registerHooks({ resolve: (name, context, next) => next(workerData.aliases[name] ?? name, context) });
 const report = () => parentPort.postMessage(null);
 import(workerData.url).then(report, report);`;
 
@@ -89,7 +90,7 @@ async function importIfItEnds(path: string): Promise<Readonly<Record<string, unk
 	});
 	if (!hasEnded) throw new Error("the code outside its functions does not run to its end, so the file was not loaded");
 	if (!tried.equals(readFileSync(path))) return importIfItEnds(path);
-	const hooks = registerHooks({ resolve: (name, options, next) => next(ALIASES[name] ?? name, options) });
+	const hooks = module.registerHooks({ resolve: (name, options, next) => next(ALIASES[name] ?? name, options) });
 	return import(url).finally(() => hooks.deregister());
 }
 
@@ -106,7 +107,7 @@ async function createPython(): Promise<Python> {
 	const { loadPyodide } = await import(name).catch(() => {
 		throw new Error(`Python needs the optional package ${name}: install it with npm install --include=optional`);
 	});
-	if (!existsSync(PYTHON_LIBRARY))
+	if (!(await waitForBuiltFile(PYTHON_LIBRARY)))
 		throw new Error("Python is not built yet: run `npm run build` in the project's folder");
 	// What the user's code prints goes to stderr, because stdout carries the log.
 	const print = (line: string): void => void process.stderr.write(`${line}\n`);

@@ -6,6 +6,7 @@ import { readFile, stat } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import { waitForBuiltFile } from "../platform/built-files.ts";
 import { type HttpResponse, text } from "./http.ts";
 
 /** The path works from both src/http and dist/cli. */
@@ -64,6 +65,7 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 	if (type === undefined || !PAGE_FILE.test(name)) return null;
 	const simulation = SIMULATION_FILES[name];
 	const file = fileURLToPath(new URL(simulation ?? name, BUILT_PAGE));
+	if (simulation !== undefined) await waitForBuiltFile(file);
 	const found = await stat(file).catch(() => undefined);
 	if (found?.isFile() !== true)
 		return path === ""

@@ -15,6 +15,7 @@ import { dropOldest } from "../common/drop-oldest.ts";
 import { visitorName } from "../common/visitor-name.ts";
 import { clientAddress } from "./client-address.ts";
 import { NO_STORE, json, listen, refuseUpgrade, text } from "./http.ts";
+import { waitForBuiltFile } from "../platform/built-files.ts";
 import { contentPolicy, readPageFile } from "./page-files.ts";
 
 /** Files of the built page that visitors get. */
@@ -144,7 +145,7 @@ export async function startVisitors(options: VisitorsOptions) {
 				);
 			if (file === "class/network" && options.classNetwork !== undefined)
 				return json(options.classNetwork(), 200, NO_STORE);
-			if (file === "kernel.wasm")
+			if (file === "kernel.wasm" && (await waitForBuiltFile(KERNEL)))
 				return { headers: { "content-type": "application/wasm" }, body: await readFile(KERNEL) };
 			const name = file === "" ? "join.html" : file;
 			const response = PUBLIC_FILES.test(name)

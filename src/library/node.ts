@@ -1,5 +1,6 @@
 // The entry point `gimps-node`: a whole node inside the caller's process. It is the node of
 // `gimps-node run`, without the signals and the terminal. docs/LIBRARY.md has an example.
+import "./check-node-version.ts";
 import { EventEmitter } from "node:events";
 import pino, { type BaseLogger } from "pino";
 import { NODE_OPTIONS } from "../config/options.ts";

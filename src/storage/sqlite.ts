@@ -2,7 +2,7 @@
 // into messages for users.
 import { accessSync, constants, existsSync, rmSync } from "node:fs";
 import { dirname, join, toNamespacedPath } from "node:path";
-import { DatabaseSync, type DatabaseSyncOptions, type SQLInputValue, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, DatabaseSyncOptions, SQLInputValue, StatementSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import { explainFileError, isSystemError, obstacleAt } from "../platform/file-error.ts";
 import { StorageError } from "./types.ts";
@@ -12,7 +12,9 @@ import { StorageError } from "./types.ts";
  * the prefix that toNamespacedPath() adds.
  */
 export function openSqlite(path: string, options: DatabaseSyncOptions = {}): DatabaseSync {
-	return new DatabaseSync(toNamespacedPath(path), options);
+	// An import would fail on Node 20 before the library can say which Node it needs.
+	const sqlite = process.getBuiltinModule("node:sqlite");
+	return new sqlite.DatabaseSync(toNamespacedPath(path), options);
 }
 
 const statementCaches = new WeakMap<DatabaseSync, Map<string, StatementSync>>();

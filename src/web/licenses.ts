@@ -1,5 +1,5 @@
 // Collects the licences of the packages whose code a bundle contains, for the builds of the pages
-// (vite.config.ts) and of the program (bin/bundle.js).
+// (vite.config.ts) and of the program (src/build/bundle.js).
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 

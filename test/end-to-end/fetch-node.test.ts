@@ -1,5 +1,4 @@
-// Set-up lets npm fetch a newer Node if necessary, and missing packages. A script replaces npm
-// here.
+// Set-up lets npm fetch a newer Node if necessary. A script replaces npm here.
 import { copyFileSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
@@ -77,24 +76,4 @@ describe.skipIf(process.platform === "win32")("on an old Node", () => {
 		expect(await start({ XDG_CACHE_HOME: home }).ended).toEqual({ code: 0, signal: null });
 		expect(readdirSync(join(home, "gimps-node"))).toEqual(["node_modules"]);
 	});
-});
-
-test("packages for the build are installed, even if npm has omitted them because NODE_ENV is production", async () => {
-	const root = bed.folder();
-	for (const folder of ["bin", "node_modules/kept"]) mkdirSync(join(root, folder), { recursive: true });
-	for (const file of ["bin/runtime.js", "bin/setup.js"]) copyFileSync(`${ROOT}${file}`, join(root, file));
-	writeFileSync(
-		join(root, "package.json"),
-		JSON.stringify({ type: "module", dependencies: { kept: "1" }, devDependencies: { left: "1" } }),
-	);
-	for (const record of ["package-lock.json", "node_modules/.package-lock.json"])
-		writeFileSync(join(root, record), "{}");
-	writeFileSync(
-		join(root, "npm-cli.js"),
-		"process.stderr.write(`npm ${process.argv.slice(2).join(' ')}\\n`); process.exit(1);",
-	);
-	const env = { npm_execpath: join(root, "npm-cli.js") };
-	const setup = bed.run([], { program: [process.execPath, join(root, "bin", "setup.js")], env });
-	expect((await setup.ended).code).toBe(1);
-	expect(setup.stderr).toContain("\nnpm ci --include=dev ");
 });

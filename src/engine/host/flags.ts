@@ -6,6 +6,8 @@ import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { waitForBuiltFileSync } from "../../platform/built-files.ts";
+import { EngineError } from "../engine.ts";
 import { KERNELS_FOLDER } from "../kernel/variants.ts";
 
 /**
@@ -45,7 +47,11 @@ export function isRevectorizing(): boolean {
  */
 export function compileKernel(name: string): WebAssembly.Module {
 	if (process.argv.includes(REVECTORIZE_FLAG)) setFlagsFromString(REVECTORIZE_FLAG);
-	return new WebAssembly.Module(readFileSync(new URL(`${name}.wasm`, KERNELS_FOLDER)));
+	const file = new URL(`${name}.wasm`, KERNELS_FOLDER);
+	if (!waitForBuiltFileSync(file)) {
+		throw new EngineError(`the kernel ${name} is missing: run npm run build, or install the program again`);
+	}
+	return new WebAssembly.Module(readFileSync(file));
 }
 
 /**

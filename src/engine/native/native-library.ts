@@ -88,15 +88,15 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 	const { platform, arch } = process;
 	if ((platform !== "linux" && platform !== "win32") || arch !== "x64")
 		return { reason: `not for ${platform} on ${arch}` };
-	const file = fileURLToPath(new URL(`${kernel}.${platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER));
-	if (!existsSync(file))
-		return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
 	const ffi = loadFfi();
 	if (ffi === undefined)
 		return {
 			reason: `Node ${process.versions.node} has no node:ffi`,
 			remedy: "use Node 26 or newer, from https://nodejs.org",
 		};
+	const file = fileURLToPath(new URL(`${kernel}.${platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER));
+	if (!existsSync(file))
+		return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
 	try {
 		const library = new ffi.DynamicLibrary(file);
 		const check = library.getFunction(PROCESSOR_CHECK, { return: "i32", arguments: [] });

@@ -2,7 +2,7 @@
 // them on to its workers, which unpack and start them (start-pyodide.ts).
 import type { Language } from "./languages.ts";
 
-/** The contents of pyodide.js, which bin/pack-python.js writes. */
+/** The contents of pyodide.js, which src/build/pack-python.js writes. */
 export interface PythonFiles {
 	/** By name, gzipped and in base64. */
 	readonly files: Readonly<Record<string, string>>;

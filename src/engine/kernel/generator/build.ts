@@ -4,7 +4,6 @@
 // on. If the arguments name kernels, it builds only these.
 import { readdir, readFile, rm } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
-import { createMemoryStream, main } from "assemblyscript/asc";
 import { CONSTANTS_ADDRESS, isWide } from "../kernel.ts";
 import type { Description } from "../description.ts";
 import { AVX2, AVX512 } from "../../native/compiler/assembler.ts";
@@ -75,6 +74,8 @@ async function build(variant: Variant, description: Description, options: string
 
 async function compile(name: string, source: string, options: string): Promise<void> {
 	if (process.argv.includes("--source")) await write(`${name}.ts`, source);
+	// Machine code is built without this package, even before it is installed.
+	const { createMemoryStream, main } = await import("assemblyscript/asc");
 	const messages: string[] = [];
 	const outputs = new Map<string, string | Uint8Array>();
 	const { error } = await main(`${name}.ts --outFile ${name}.wasm ${options}`.trim().split(/\s+/), {

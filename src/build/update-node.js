@@ -3,7 +3,7 @@
 // pinned: to move to another, change the first number of a version by hand, then run this.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { RUNTIMES_FILE } from "./runtime.js";
+import { RUNTIMES_FILE } from "../../bin/runtime.js";
 
 /** For each version of Node: the hashes of its npm packages, by package name. */
 const newest = {};

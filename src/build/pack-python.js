@@ -2,8 +2,9 @@
 //   python_stdlib.zip   Python's standard library with src/python/gimps_node added, for --respond
 //   pyodide.js          that and the interpreter, for the pages. It is a script that defines a
 //                       global, because a page that is opened from disk may not fetch other files.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { gzipSync } from "node:zlib";
+import { writeAtomically } from "../platform/atomic-file.ts";
 
 const PACKAGE = "node_modules/pyodide";
 const SOURCES = "src/python/gimps_node";
@@ -33,6 +34,7 @@ with zipfile.ZipFile("/library.zip", "w") as archive:
 `;
 
 rmSync(TARGET, { recursive: true, force: true });
+mkdirSync(TARGET, { recursive: true });
 if (existsSync(PACKAGE)) await pack();
 else process.stderr.write("the exercise will have no Python: the optional package pyodide is not installed\n");
 
@@ -51,12 +53,10 @@ async function pack() {
 	// The lock file lists the packages that Pyodide could download. The pages need none of them.
 	const lock = { info: JSON.parse(read("pyodide-lock.json")).info, packages: {} };
 	const notice = readFileSync("src/python/NOTICE", "utf8").replaceAll("VERSION_OF_PYODIDE", version);
-	mkdirSync(TARGET, { recursive: true });
-	writeFileSync(`${TARGET}/python_stdlib.zip`, library);
-	writeFileSync(
-		`${TARGET}/pyodide.js`,
+	await writeAtomically(`${TARGET}/python_stdlib.zip`, [library]);
+	await writeAtomically(`${TARGET}/pyodide.js`, [
 		`/* ${notice}*/\nvar GIMPS_NODE_PYTHON = ${JSON.stringify({ files, lock })};\n`,
-	);
+	]);
 }
 
 function compress(bytes) {

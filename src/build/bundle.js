@@ -3,10 +3,9 @@
 // bundle for each other process and thread. Packages stay in node_modules, except those in
 // BUNDLED_PACKAGES.
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { build } from "rolldown";
-import { licensesOf } from "../src/web/licenses.ts";
+import { licensesOf } from "../web/licenses.ts";
 
 /** The entry points of processes and threads, and files that are loaded by their URL. */
 const ENTRY_POINTS = [
@@ -39,13 +38,7 @@ const SPLITTING = {
  */
 const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
-const OUTPUT_OF_OTHER_STEPS = /^(\.built-)?(kernels|python|page|standalone|types)$/;
-
-/**
- * Built-in modules that load slowly and that most commands do not use. Only functions may be
- * imported from them.
- */
-const LAZY_MODULES = /(crypto|v8|vm)$/;
+const OUTPUT_OF_OTHER_STEPS = /^(\..*|kernels|python|page|standalone|types)$/;
 
 /**
  * Stubs out the package that measures Chinese characters and emoji for yargs. It takes 80 % of
@@ -54,18 +47,6 @@ const LAZY_MODULES = /(crypto|v8|vm)$/;
 const stubStringWidth = {
 	name: "stub string-width",
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
-};
-
-/**
- * Replaces imports of built-in modules with process.getBuiltinModule(). An import would evaluate
- * all their exports, and load further modules for that.
- */
-const directBuiltins = {
-	name: "direct builtins",
-	renderChunk: (code) => ({
-		code: code.replaceAll(/^import \{ (.*) \} from "([\w:/]+)";$/gm, replaceImport),
-		map: null,
-	}),
 };
 
 for (const name of readdirSync("dist"))
@@ -82,15 +63,20 @@ function bundle(file, ...others) {
 	return build({
 		input: [file, ...others].map((name) => join("src", name)),
 		platform: "node",
+		// An older Node must be able to parse the library, which then says which Node it needs.
+		transform: { target: LIBRARY.includes(file) ? "node20" : "esnext" },
 		external: (id, importer = "") =>
-			!id.startsWith(".") && !isAbsolute(id) && !BUNDLED_PACKAGES.includes(id) && !importer.includes("node_modules"),
+			!id.startsWith(".") &&
+			!id.startsWith("@oxc-project/runtime") &&
+			!isAbsolute(id) &&
+			!BUNDLED_PACKAGES.includes(id) &&
+			!importer.includes("node_modules"),
 		plugins: [
 			{
 				name: "preserve module URLs",
 				transform: (code, id) => preserveModuleUrl(code, relative(resolve("src", folder), id)),
 			},
 			stubStringWidth,
-			directBuiltins,
 		],
 		output: {
 			dir: join("dist", folder),
@@ -109,18 +95,4 @@ function bundle(file, ...others) {
 function preserveModuleUrl(code, path) {
 	const url = path.replaceAll("\\", "/").replace(/ts$/, "js");
 	return { code: code.replaceAll("import.meta.url", `new URL("${url}", import.meta.url).href`), map: null };
-}
-
-/**
- * Returns the code that replaces an import, on one line to preserve line numbers. A lazy module is
- * loaded when one of its functions is first called.
- */
-function replaceImport(statement, names, id) {
-	if (!isBuiltin(id)) return statement;
-	const from = `process.getBuiltinModule("${id}")`;
-	if (!LAZY_MODULES.test(id)) return `const { ${names.replaceAll(" as ", ": ")} } = ${from};`;
-	const imports = names.split(", ").map((name) => name.split(" as "));
-	return imports
-		.map(([name, local = name]) => `let ${local} = (...args) => (${local} = ${from}.${name})(...args);`)
-		.join(" ");
 }

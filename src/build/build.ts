@@ -1,0 +1,109 @@
+// Installs the packages and runs the steps of the build that are out of date, one on each core. Only
+// one build runs in a clone at a time. setup.js starts this file in the root of the clone.
+//
+// With --cluster-first it sends its parent a message as soon as a cluster can start, and then builds
+// the rest without output. It stops when its parent disconnects, and the next build continues.
+import { type ChildProcess, spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { lockBuild } from "../platform/built-files.ts";
+import { type Step, STEPS } from "./steps.ts";
+
+const children = new Set<ChildProcess>();
+process.on("exit", () => children.forEach((child) => child.kill()));
+for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(event, () => process.exit(1));
+
+mkdirSync("dist", { recursive: true });
+await lockBuild(() => report("waiting for another build in this folder"));
+const packagesInstalled = installPackages();
+const isDeferred = (step: Step): boolean => step.canWait === true && process.argv.includes("--cluster-first");
+await runSteps(STEPS.filter((step) => !isDeferred(step)));
+
+const deferred = STEPS.filter((step) => isDeferred(step) && !isUpToDate(step));
+if (deferred.length > 0) {
+	// The program waits for a missing file, but would use an outdated one.
+	for (const path of deferred.flatMap(({ outputs }) => outputs)) rmSync(path, { recursive: true, force: true });
+	report(`building in the background: ${deferred.map(({ title }) => title).join(", ")}`);
+	process.send?.("a cluster can start");
+	// One at a time, which leaves the other cores to the cluster.
+	for (const step of deferred) await runStep(step);
+}
+process.exit();
+
+/**
+ * Installs the packages if some are missing, or if the lock file is newer than the record that npm
+ * writes after each installation. Packages for the build are missing if NODE_ENV was "production".
+ */
+async function installPackages(): Promise<void> {
+	const { dependencies, devDependencies } = JSON.parse(readFileSync("package.json", "utf8"));
+	const names = Object.keys({ ...dependencies, ...devDependencies });
+	const isComplete = names.every((name) => existsSync(join("node_modules", name)));
+	const installedAt = statSync("node_modules/.package-lock.json", { throwIfNoEntry: false })?.mtimeMs ?? 0;
+	if (isComplete && installedAt >= statSync("package-lock.json").mtimeMs) return;
+	report("installing the packages of the lock file");
+	await runScript(["src/build/install-packages.js"], "installing the packages");
+}
+
+async function runSteps(steps: readonly Step[]): Promise<void> {
+	// All workers take from the same iterator.
+	const queue = steps.values();
+	const work = async (): Promise<void> => {
+		for (const step of queue) {
+			if (step.needsNoPackages !== true) await packagesInstalled;
+			if (isUpToDate(step)) continue;
+			report(`building ${step.title}`);
+			await runStep(step);
+		}
+	};
+	await Promise.all(Array.from({ length: availableParallelism() }, work));
+}
+
+async function runStep(step: Step): Promise<void> {
+	const hash = hashInputs(step);
+	rmSync(stampOf(step), { force: true });
+	await runScript(step.command, `building ${step.title}`);
+	writeFileSync(stampOf(step), hash);
+}
+
+/** Its output goes to stderr, since stdout is for the program. A failure ends the build. */
+async function runScript(command: readonly string[], activity: string): Promise<void> {
+	const child = spawn(process.execPath, command, { stdio: ["ignore", 2, 2] });
+	children.add(child);
+	const [code, signal] = await once(child, "exit");
+	children.delete(child);
+	if (code === 0) return;
+	if (signal !== "SIGINT") report(`${activity} failed${signal === null ? "" : ` (${signal})`}`);
+	process.exit(1);
+}
+
+function isUpToDate(step: Step): boolean {
+	const isComplete = [stampOf(step), ...step.outputs].every((path) => existsSync(path));
+	return isComplete && readFileSync(stampOf(step), "utf8") === hashInputs(step);
+}
+
+function stampOf({ id }: Step): string {
+	return `dist/.built-${id}`;
+}
+
+/** Returns the SHA-256 hash of the names and contents of all input files. */
+function hashInputs({ inputs }: Step): string {
+	const hash = createHash("sha256");
+	for (const file of inputs.flatMap(filesBelow)) hash.update(file).update("\0").update(readFileSync(file)).update("\0");
+	return hash.digest("hex");
+}
+
+function filesBelow(path: string): string[] {
+	if (!existsSync(path)) return [];
+	if (!statSync(path).isDirectory()) return [path];
+	return readdirSync(path, { recursive: true, withFileTypes: true })
+		.filter((entry) => entry.isFile())
+		.map((entry) => join(entry.parentPath, entry.name))
+		.sort();
+}
+
+function report(line: string): void {
+	process.stderr.write(`gimps-node set-up: ${line}\n`);
+}

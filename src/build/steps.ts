@@ -1,0 +1,89 @@
+// The steps of the build: what each reads, what it writes, and whether a cluster can start without
+// it. Paths are relative to the root of the clone.
+import { isBuiltin } from "node:module";
+import { FACTOR_VARIANTS, isNative, LANE_VARIANTS, VARIANTS } from "../engine/kernel/variants.ts";
+
+export interface Step {
+	/** Names the file in dist/ that records the inputs of the last successful run. */
+	readonly id: string;
+	/** Completes "building ...". */
+	readonly title: string;
+	/** A script for Node, with its arguments. */
+	readonly command: readonly string[];
+	/** Files and folders. Those that do not exist are left out. */
+	readonly inputs: readonly string[];
+	/** The step runs again if one of these is missing. */
+	readonly outputs: readonly string[];
+	/** Whether the step needs no npm package, so that it can run while they are installed. */
+	readonly needsNoPackages?: boolean;
+	/** Whether `npm start` leaves it for later. Readers of its outputs use platform/built-files.ts. */
+	readonly canWait?: boolean;
+}
+
+const SOURCES = ["src", "package-lock.json"];
+const VITE = ["node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel", "warn"];
+
+const hasFfi = isBuiltin("node:ffi") || process.allowedNodeEnvironmentFlags.has("--experimental-ffi");
+const runsMachineCode = hasFfi && process.arch === "x64" && ["linux", "win32"].includes(process.platform);
+
+/** They start in this order, the long ones first, so that all cores have work until the end. */
+export const STEPS: readonly Step[] = [
+	{ ...kernels("avx512", "AVX-512", /^native-.*512$/), canWait: !runsMachineCode },
+	{ ...kernels("avx2", "AVX2", /^native-.*256$/), canWait: !runsMachineCode },
+	{ ...kernels("wasm256", "WebAssembly with 256 bits", /^wasm-.*256$/), canWait: runsMachineCode },
+	{ ...kernels("wasm128", "WebAssembly with 128 bits", /^wasm-.*128$/), canWait: runsMachineCode },
+	kernels("factoring", "factoring", /^factor-/),
+	{
+		id: "program",
+		title: "the program",
+		command: ["src/build/bundle.js"],
+		inputs: SOURCES,
+		outputs: ["dist/cli/main.js"],
+	},
+	{ id: "page", title: "the live page", command: VITE, inputs: SOURCES, outputs: ["dist/page"] },
+	{
+		id: "standalone",
+		title: "gossip.html",
+		command: [...VITE, "--mode", "standalone"],
+		inputs: SOURCES,
+		outputs: ["dist/standalone"],
+	},
+	{
+		id: "python",
+		title: "Python",
+		command: ["src/build/pack-python.js"],
+		// The package is optional, and the build must notice when it is installed later.
+		inputs: [
+			"src/python/gimps_node",
+			"src/python/NOTICE",
+			"src/build/pack-python.js",
+			"node_modules/pyodide/package.json",
+		],
+		outputs: ["dist/python"],
+		canWait: true,
+	},
+	{
+		id: "types",
+		title: "the library's declarations",
+		command: ["node_modules/typescript/bin/tsc", "-p", "src/library"],
+		inputs: SOURCES,
+		outputs: ["dist/types"],
+		canWait: true,
+	},
+];
+
+/** Kernels take long to build, so only the one package that some of them need is an input. */
+function kernels(id: string, purpose: string, pattern: RegExp): Step {
+	const allNames = [...VARIANTS, ...LANE_VARIANTS, ...FACTOR_VARIANTS].map(({ name }) => name);
+	const names = allNames.filter((name) => pattern.test(name));
+	const isMachineCode = names.every(isNative);
+	const compiler = isMachineCode ? "src/engine/native" : "node_modules/assemblyscript/package.json";
+	return {
+		id,
+		title: `the kernels for ${purpose}`,
+		command: ["src/engine/kernel/generator/build.ts", ...names],
+		inputs: ["src/engine/kernel", compiler],
+		outputs: names.map((name) => `dist/kernels/${name}.${isMachineCode ? "so" : "wasm"}`),
+		needsNoPackages: isMachineCode,
+	};
+}
