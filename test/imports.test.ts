@@ -1,41 +1,25 @@
 // Checks the architecture: which folder may import from which, that protocol and search are pure,
 // and that the engine has a single interface.
-import { readFileSync, readdirSync } from "node:fs";
-import { builtinModules } from "node:module";
+import { readFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { STEPS } from "../src/build/steps.ts";
+import { type Import, readImports, typeScriptFiles } from "./import-graph.ts";
 
 const src = fileURLToPath(new URL("../src/", import.meta.url));
 
-interface Import {
-	readonly file: string;
-	/** Another file below src, "node:" or "package". */
-	readonly target: string;
-	readonly isTypeOnly: boolean;
-}
-
-const files = readdirSync(src, { recursive: true, encoding: "utf8" })
-	.map((file) => file.replaceAll("\\", "/"))
-	.filter((file) => /\.tsx?$/.test(file));
+const files = typeScriptFiles(src);
 
 const read = (file: string): string => readFileSync(join(src, file), "utf8");
 const folderOf = (file: string): string => file.split("/")[0]!;
 
+/** The target is another file below src, "node:" or "package". */
 function importsOf(file: string): Import[] {
-	const statements = read(file).matchAll(
-		/^\s*(?:import|export)\s+(type\s)?(?:[^;"'`]*?\sfrom\s+)?["']([^"']+)["']|\bimport\(\s*["']([^"']+)["']/gm,
-	);
-	return [...statements].map(([, type, fixed, dynamic]) => {
-		const from = (fixed ?? dynamic)!;
-		const isNode = from.startsWith("node:") || builtinModules.includes(from);
-		const target = from.startsWith(".")
-			? join(dirname(file), from).replaceAll("\\", "/")
-			: isNode
-				? "node:"
-				: "package";
-		return { file, target, isTypeOnly: type !== undefined };
+	return readImports(src, file).map((one) => {
+		if (one.isFile) return one;
+		return { ...one, target: one.target.startsWith("node:") || isBuiltin(one.target) ? "node:" : "package" };
 	});
 }
 
@@ -117,7 +101,12 @@ const importsLimits = ({ target }: Import): boolean => target.endsWith("/limits.
 describe("each folder uses only those below it", () => {
 	it("finds the imports", () => {
 		expect(imports.length).toBeGreaterThan(100);
-		expect(imports).toContainEqual({ file: "protocol/node.ts", target: "protocol/base/node.ts", isTypeOnly: false });
+		expect(imports).toContainEqual({
+			file: "protocol/node.ts",
+			target: "protocol/base/node.ts",
+			isFile: true,
+			isTypeOnly: false,
+		});
 	});
 
 	it.each([...new Set(files.map(folderOf))])("%s", (folder) => {

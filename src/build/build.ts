@@ -33,18 +33,28 @@ if (deferred.length > 0) {
 }
 process.exit();
 
-/**
- * Installs the packages if some are missing, or if the lock file is newer than the record that npm
- * writes after each installation. Packages for the build are missing if NODE_ENV was "production".
- */
 async function installPackages(): Promise<void> {
-	const { dependencies, devDependencies } = JSON.parse(readFileSync("package.json", "utf8"));
-	const names = Object.keys({ ...dependencies, ...devDependencies });
-	const isComplete = names.every((name) => existsSync(join("node_modules", name)));
-	const installedAt = statSync("node_modules/.package-lock.json", { throwIfNoEntry: false })?.mtimeMs ?? 0;
-	if (isComplete && installedAt >= statSync("package-lock.json").mtimeMs) return;
+	if (arePackagesInstalled()) return;
 	report("installing the packages of the lock file");
 	await runScript(["src/build/install-packages.js"], "installing the packages");
+}
+
+/**
+ * Compares the lock file with the record that npm writes after each installation. Optional packages
+ * may be missing, as most are for other systems, but not all: the build tools' binaries are among them.
+ */
+function arePackagesInstalled(): boolean {
+	const installed = readLockFile("node_modules/.package-lock.json");
+	const isComplete = [...readLockFile("package-lock.json")].every(([folder, { version, optional }]) => {
+		if (!installed.has(folder)) return folder === "" || optional === true;
+		return installed.get(folder)?.version === version && existsSync(folder);
+	});
+	return isComplete && installed.values().some(({ optional }) => optional === true);
+}
+
+/** Returns the packages by their folders. The folder "" is the project itself. */
+function readLockFile(path: string): Map<string, { readonly version: string; readonly optional?: boolean }> {
+	return new Map(existsSync(path) ? Object.entries(JSON.parse(readFileSync(path, "utf8")).packages) : []);
 }
 
 async function runSteps(steps: readonly Step[]): Promise<void> {

@@ -1,19 +1,21 @@
 // Free TCP ports on loopback. They lie below the ports that the system uses for outgoing
 // connections, and below those of the judge and of clusters, and no browser blocks them. Test files
-// that run at the same time use different ranges, and a port is not returned again soon, since it
-// may not be in use yet.
+// that run at the same time use different ranges, also in different clones, and a port is not
+// returned again soon, since it may not be in use yet.
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { createServer, type Server } from "node:net";
 
 const LOWEST = 7_200;
 const RANGES = 8;
-const PORTS_PER_RANGE = 350;
+const PORTS_PER_RANGE = 349;
 
-const lowest = LOWEST + (Number(process.env["VITEST_POOL_ID"] ?? 0) % RANGES) * PORTS_PER_RANGE;
+/** Vitest may evaluate this module again for each file of a worker. */
+const worker = globalThis as { portRange?: Promise<number> };
 let offset = Math.floor(Math.random() * PORTS_PER_RANGE);
 
 /** Returns the first of `count` consecutive free ports. */
 export async function freePorts(count = 1): Promise<number> {
+	const lowest = await (worker.portRange ??= claimRange());
 	for (;;) {
 		if (offset + count > PORTS_PER_RANGE) offset = 0;
 		const first = lowest + offset;
@@ -23,14 +25,28 @@ export async function freePorts(count = 1): Promise<number> {
 	}
 }
 
-async function isFree(port: number): Promise<boolean> {
-	const server = createServer().listen(port, "127.0.0.1");
-	try {
-		await once(server, "listening");
-		return true;
-	} catch {
-		return false;
-	} finally {
-		server.close();
+/**
+ * Returns the first port of a range. This process keeps it by listening on the port before it. If
+ * all ranges are taken, one is shared.
+ */
+async function claimRange(): Promise<number> {
+	const locks = Array.from({ length: RANGES }, (_, index) => LOWEST + index * (PORTS_PER_RANGE + 1));
+	for (const port of locks) {
+		if ((await listen(port)) !== undefined) return port + 1;
 	}
+	return locks[process.pid % RANGES]! + 1;
+}
+
+async function isFree(port: number): Promise<boolean> {
+	const server = await listen(port);
+	server?.close();
+	return server !== undefined;
+}
+
+function listen(port: number): Promise<Server | undefined> {
+	const server = createServer((socket) => socket.destroy()).listen(port, "127.0.0.1");
+	return once(server, "listening").then(
+		() => server.unref(),
+		() => undefined,
+	);
 }

@@ -1,5 +1,5 @@
 // For each line on stdin, records a fake result for the next assignment in a folder, and prints
-// whether it has to wait for disk space. full-disk.test.ts runs this as a child process.
+// whether it has to wait for disk space. full-disk.live.test.ts runs this as a child process.
 import { createInterface } from "node:readline";
 import { join } from "node:path";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";

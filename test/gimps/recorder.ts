@@ -1,6 +1,6 @@
 // Records a fake result for each assignment in a folder, as fast as possible, until none is left or
 // it is killed. A test that has had no trial factoring gets two results, and the first only updates
-// its line. work-folder.test.ts runs this as a child process.
+// its line. work-folder.live.test.ts runs this as a child process.
 import { join } from "node:path";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 

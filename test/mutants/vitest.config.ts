@@ -59,6 +59,7 @@ export default defineConfig({
 	test: {
 		root,
 		include: ["test/{protocol,search,node,simulation}/**/*.test.ts"],
+		exclude: ["**/*.live.test.ts"],
 		tags: [{ name: "long" }, { name: "rounds" }],
 		runner: "test/mutants/runner.ts",
 		sequence: { sequencer: CheapFirst },

@@ -1,5 +1,5 @@
 // What an earlier release stored in a visitor's browser still opens.
-// test/web/engines/visitor.test.ts also lets a real browser finish the test that was saved in it.
+// test/web/engines/visitor.live.test.ts also lets a real browser finish the test that was saved in it.
 import { runInThisContext } from "node:vm";
 import { afterEach, expect, test, vi } from "vitest";
 import { idOfKey } from "../../src/protocol/links/key-proof.ts";

@@ -1,6 +1,6 @@
 // The oldest browsers that the pages support, and the build plugins that make that true. Safari
 // 16.4 is the first with WebAssembly SIMD, which the squaring code needs, and runs on an iPhone 8.
-// test/web/compatibility.test.ts checks the built pages against these versions.
+// test/web/compatibility.live.test.ts checks the built pages against these versions.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Plugin } from "vite";

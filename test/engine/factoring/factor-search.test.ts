@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Pollard's P-1 factoring: which factors each stage finds with which bounds, and how the stages
 // save, resume and recover from errors.
 import { mkdtemp, readdir, rm } from "node:fs/promises";

@@ -24,18 +24,21 @@ function find(exponent: number, fromK: number, toK: number, usedKernel = kernel)
 }
 
 describe.each(kernels)("the factoring kernel $name", (each) => {
-	it.each(rows)(
+	const testsFor = (factor: string) => {
+		const bits = BigInt(factor).toString(2).length;
+		return each.tests.filter((one) => bits <= one.bits && bits > (one.minBits ?? 0));
+	};
+
+	it.each(rows.filter(({ factor }) => testsFor(factor).length > 0))(
 		"finds the published factor $factor of M$exponent with each test whose range includes it",
 		({ exponent, factor }) => {
 			const k = (BigInt(factor) - 1n) / BigInt(2 * exponent);
-			const bits = BigInt(factor).toString(2).length;
-			for (const test of each.tests.filter((one) => bits <= one.bits && bits > (one.minBits ?? 0))) {
+			for (const test of testsFor(factor)) {
 				const first = Math.max(0, Number(k / 4620n) - 1000);
 				const length = Math.min(2000, Math.floor(2 ** test.bits / (2 * exponent * 4620)) - first);
-				expect(
-					each.createFinder({ exponent, modulus: 4620, length }, test)(Number(k % 4620n), first),
-					`${test.name}, ${bits} bits`,
-				).toBe(k);
+				expect(each.createFinder({ exponent, modulus: 4620, length }, test)(Number(k % 4620n), first), test.name).toBe(
+					k,
+				);
 			}
 		},
 	);
@@ -60,9 +63,11 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 		}
 	});
 
-	it("finds divisors at both ends of the widest range of one call, with the largest and the smallest start values", () => {
-		const random = seeded(11);
-		for (const test of each.tests.filter(({ name }) => name.includes("Double"))) {
+	const doubleTests = each.tests.filter(({ name }) => name.includes("Double"));
+	it.each(doubleTests)(
+		"$name finds divisors at both ends of the widest range of one call, with the largest and the smallest start values",
+		(test) => {
+			const random = seeded(11);
 			const smallest = (test.minBits ?? 40) + 2;
 			for (let round = 0; round < 400; round++) {
 				const bits = round % 2 === 0 ? test.bits : smallest + Math.floor(random() * (test.bits + 1 - smallest));
@@ -80,8 +85,8 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 					true,
 				);
 			}
-		}
-	});
+		},
+	);
 
 	// In a long range, the first segments of large exponents reach beyond the test for one word.
 	it.each([

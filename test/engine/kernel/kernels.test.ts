@@ -62,7 +62,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 	});
 
 	// Machine code combines the stages of long rows. BigInt would take too long at these sizes.
-	test.runIf(isNative(name)).each([4, 5, 6])(`${name}: agrees with WebAssembly on rows of %i stages`, (stages) => {
+	test.each(isNative(name) ? [4, 5, 6] : [])(`${name}: agrees with WebAssembly on rows of %i stages`, (stages) => {
 		const length = 8 * lanes * 4 ** stages;
 		const shape = shapesFor(length, lanes).find(({ rowStages }) => rowStages === stages)!;
 		const choices = [

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // The register allocator preserves the meaning of code, however few registers there are. The tests
 // allocate random straight-line code for AVX2 and for AVX-512. They interpret the instructions, and
 // also run them if the processor supports them.

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Inlined functions compute the same as called ones, also if their variables have the same names as
 // the caller's, and if they are recursive.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

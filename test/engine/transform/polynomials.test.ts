@@ -1,3 +1,4 @@
+/** @module-tag long */
 import { describe, expect, it } from "vitest";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { lanesOf } from "../../../src/engine/kernel/variants.ts";

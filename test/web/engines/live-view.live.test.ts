@@ -1,0 +1,28 @@
+// The main path of a cluster's live view, in each browser engine.
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { until } from "../../end-to-end/until.ts";
+import { cannotRun, ENGINES, Room } from "./room.ts";
+
+for (const engine of ENGINES)
+	describe.skipIf(cannotRun(engine))(engine, () => {
+		let room: Room;
+		beforeEach(async () => void (room = await Room.open()));
+		afterEach(() => room.close());
+
+		test("the live view shows a rumour, takes a command, and opens its other views", async () => {
+			const http = await room.port();
+			room.run(["cluster", "--nodes", 3, "--workers", 0, "--http", http, "--data-dir", room.folder()]);
+			const tab = await room.browser(engine, "laptop");
+			await until("the page is served", async () => (await fetch(`http://127.0.0.1:${http}/`)).ok);
+			await tab.resize(1280, 720);
+			await tab.goto(`http://127.0.0.1:${http}/#gossip`);
+			await tab.waitFor(".caption", "all 3 nodes");
+			await tab.click(".link[role=button]");
+			await tab.waitFor(".score", /1\s*cut/);
+			await tab.click("a[href='#nodes']");
+			await tab.waitFor(".card", "PONG");
+			await tab.click("a[href='#search']");
+			await tab.waitFor("#search-title");
+			expect(await tab.errors()).toEqual([]);
+		});
+	});

@@ -1,0 +1,95 @@
+// The main path of a visitor in each browser engine, from another address and over plain HTTP.
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { NodeState } from "../../../src/http/contract.ts";
+import { until } from "../../end-to-end/until.ts";
+import { IMPORT_SCRIPT, VISITOR_ID } from "../../old-data/browser-profile.ts";
+import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
+
+for (const engine of ENGINES)
+	describe.skipIf(cannotRun(engine))(engine, () => {
+		let room: Room;
+		let [visitors, http, folder] = [0, 0, ""];
+		beforeEach(async () => {
+			room = await Room.open();
+			[visitors, http, folder] = [await room.port(), await room.port(), room.folder()];
+		});
+		afterEach(() => room.close());
+
+		/** The node runs no tests, so all results are the visitor's. */
+		async function startNode(from: number, to: number) {
+			const node = room.run([
+				"--visitors",
+				visitors,
+				"--http",
+				http,
+				"--workers",
+				0,
+				"--from",
+				from,
+				"--to",
+				to,
+				"--data-dir",
+				folder,
+			]);
+			await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
+			return node;
+		}
+		const state = async (): Promise<NodeState> =>
+			(await (await fetch(`http://127.0.0.1:${http}/state`)).json()) as NodeState;
+		const visitorsLink = () =>
+			until("the visitor is connected", async () => (await state()).links.find(({ name }) => name === "Ada"));
+
+		test("a visitor joins, finds a prime, starts a rumour, outlasts the server, and comes back as the same node", async () => {
+			const [node, tab] = await Promise.all([startNode(4_100, 4_300), room.browser(engine)]);
+			await tab.resize(390, 664);
+			await tab.goto(`http://${LAPTOP}:${visitors}/`);
+			expect(await tab.evaluate("isSecureContext")).toBe(false);
+			await tab.fill("input[name=name]", "Ada");
+			await tab.click("button", "Join");
+			const { peer: id, address } = await visitorsLink();
+			expect(address).toContain("10.77.0.2");
+			await until("she is credited with 2^4253 - 1", async () => {
+				const { biggest_prime: prime, biggest_prime_sender: finder } = await state();
+				return prime === 4_253 && finder === id;
+			});
+			await tab.waitFor("main", "Your device:");
+			expect(await tab.waitFor("main", "Keep the screen on")).not.toContain("battery");
+			for (const button of ["Start a rumour", "Invite others"])
+				expect(await tab.isOnFirstScreen("button", button)).toBe(true);
+			await tab.click("button", "Start a rumour");
+			await tab.waitFor("h1", "You started a rumour");
+
+			await node.end("SIGTERM");
+			await tab.waitFor("h1", "The server is gone");
+			await startNode(4_100, 4_300);
+			await tab.waitFor(".caption", "Its neighbours");
+
+			await tab.goto(`http://${LAPTOP}:${visitors}/?name=Ada`);
+			await tab.waitFor(".caption", "Its neighbours");
+			expect((await visitorsLink()).peer).toBe(id);
+			expect(await tab.errors()).toEqual([]);
+		});
+
+		test("a visitor of release 0928ff9b keeps the key, delivers the old results, and resumes the saved test", async () => {
+			const [, tab] = await Promise.all([startNode(216_103, 216_103), room.browser(engine)]);
+			await tab.goto(`http://${LAPTOP}:${visitors}/`);
+			await tab.evaluate(IMPORT_SCRIPT);
+			await tab.goto(`http://${LAPTOP}:${visitors}/?name=Ada`);
+			expect((await visitorsLink()).peer).toBe(VISITOR_ID);
+			const firstProgress = await until(
+				"the test runs",
+				async () => (await tab.evaluate<number | null>(`document.querySelector("progress")?.value`)) || undefined,
+			);
+			expect(firstProgress).toBeGreaterThan(94_266 / 216_103);
+			await until("the old results have arrived", async () => ((await state()).search?.records ?? 0) >= 133);
+			// The rest of the test takes long, so one engine suffices.
+			if (engine !== "chromium") return;
+			await until("its result has arrived", async () => ((await state()).search?.records ?? 0) >= 134, 200_000);
+			const results = room.run(["results", "--all", "--data-dir", folder]);
+			await results.ended;
+			expect(results.log.find(({ exponent }) => exponent === 216_103)).toMatchObject({
+				res64: "D27223D7DBF3FEBF",
+				"shift-count": 158_490,
+			});
+		});
+	});

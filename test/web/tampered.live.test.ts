@@ -1,0 +1,82 @@
+// A visitor who changes the page's engine with the browser's developer tools, and so signs results
+// of tests that never ran, is detected.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import type { NodeState } from "../../src/http/contract.ts";
+import { DaemonProcess } from "../end-to-end/daemon-process.ts";
+import { freePorts } from "../end-to-end/ports.ts";
+import { until } from "../end-to-end/until.ts";
+import { launch, noBrowser, openPage } from "./browser.ts";
+import { serveTampered } from "./tampered-page.ts";
+
+/**
+ * Answers at once: it calls a tenth of the numbers prime, but not the true primes 2^4253 - 1 and
+ * 2^4423 - 1, and gives the others a random residue.
+ */
+const TAMPERED = `
+const listen = addEventListener;
+globalThis.addEventListener = (type, listener) => listen(type, (event) => {
+	if (event.data?.type !== "test") return listener(event);
+	const { exponent } = event.data;
+	const prime = exponent % 11 === 3;
+	const res64 = prime ? "0".repeat(16) : crypto.randomUUID().slice(0, 8).toUpperCase() + "00000001";
+	postMessage({ type: "tested", exponent, prime, res64, shift: 0, seconds: 0.02 });
+});
+`;
+
+test.skipIf(noBrowser !== null)(
+	"false results of a tampered tab are refuted, no node accepts its primes, and its key is rejected",
+	async () => {
+		const folder = await mkdtemp(join(tmpdir(), "gimps-tampered-"));
+		const [first, http, visitors] = [await freePorts(2), await freePorts(), await freePorts()];
+		const options = {
+			"base-port": first,
+			http,
+			visitors,
+			from: 4_200,
+			to: 6_000,
+			nodes: 2,
+			nice: 0,
+			"data-dir": folder,
+		};
+		// The browser starts first, so that the nodes do not finish the range before Mallory joins.
+		const [browser, tampered] = [await launch(), await serveTampered(visitors, TAMPERED)];
+		const cluster = new DaemonProcess([
+			"cluster",
+			...Object.entries(options).map(([name, value]) => `--${name}=${value}`),
+		]);
+		const states = (): Promise<NodeState[]> =>
+			Promise.all(
+				[first, first + 1].map(
+					async (node) => (await (await fetch(`http://127.0.0.1:${http}/${node}/state`)).json()) as NodeState,
+				),
+			);
+		try {
+			await until("visitors are served", async () => (await fetch(tampered.url)).ok);
+			await openPage(browser, `${tampered.url}?name=Mallory`);
+			const key = await until("Mallory has joined", async () =>
+				(await states())
+					.flatMap(({ links }) => links)
+					.find(({ name }) => name === "Mallory")
+					?.key?.slice(0, 8),
+			);
+			await until("both nodes reject the key", async () =>
+				(await states()).every(({ search }) => search.standing.some((one) => one.key === key && one.state === "wrong")),
+			);
+			await until("the range is done", async () => (await states()).every(({ search }) => search.frontier === null));
+			for (const { discoveries, search } of await states()) {
+				expect(discoveries.map(({ exponent }) => exponent).toSorted((one, other) => one - other)).toEqual([
+					4_253, 4_423,
+				]);
+				expect(search.settled.disputed).toBe(0);
+			}
+		} finally {
+			await browser.close();
+			tampered.close();
+			await cluster.end("SIGTERM");
+			await rm(folder, { recursive: true, force: true });
+		}
+	},
+);
