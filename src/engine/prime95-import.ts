@@ -60,6 +60,11 @@ export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	}
 }
 
+/** The exponents of the primality tests that Prime95 has begun in this folder. */
+export function unfinishedTests(folder: string): number[] {
+	return savesIn(folder).flatMap(({ name, file }) => (name.startsWith("p") ? exponentOfPrime95(file)! : []));
+}
+
 /**
  * Converts Prime95's save of this test into our format, unless none is usable or its run has a
  * result. Rejects if reading or writing a save fails.

@@ -41,7 +41,7 @@ export function ignoredListsWarning(folder: string): string | undefined {
 			? undefined
 			: `there is no worktodo.txt here, only ${similar}: rename the list that you want to use`;
 	}
-	const hasLines = (name: string): boolean => new Worktodo(readText(join(folder, name))).assignments.length > 0;
+	const hasLines = (name: string): boolean => new Worktodo(readText(join(folder, name))).size > 0;
 	const started = names.filter((name) => PRPLL_LIST.test(name) && attempt(() => hasLines(name), false)).join(", ");
 	if (started === "") return undefined;
 	return `${started} has work that PRPLL began, which gimps-node ignores: rename the file to worktodo.add if PRPLL is no longer running`;

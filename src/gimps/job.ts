@@ -33,7 +33,7 @@ import type { RecordOptions, WorkFolder } from "./work-folder.ts";
 const MIN_B1 = 100;
 
 export interface JobDependencies {
-	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "resumableKinds">;
+	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "resumableKinds" | "savedTests">;
 	readonly folder: WorkFolder;
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
 	/** Chooses the proof that the PRP test of this exponent makes, if any. */

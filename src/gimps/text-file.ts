@@ -4,14 +4,17 @@
 import {
 	closeSync,
 	existsSync,
+	fsyncSync,
 	lstatSync,
 	readlinkSync,
 	readSync,
 	realpathSync,
 	statSync,
 	truncateSync,
+	writeSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { openSync, readLimitedSync, rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
@@ -59,6 +62,25 @@ export function appendText(path: string, text: ByteString): void {
 	if (isNew) syncFolderSync(dirname(path));
 }
 
+/**
+ * Overwrites the first bytes of `expected`, if the file has it at this offset. Returns false if it
+ * does not, as in UTF-16, or if the file is read-only.
+ */
+export function overwriteStart(path: string, offset: number, expected: ByteString, start: ByteString): boolean {
+	const file = attempt(() => openSync(path, "r+"), undefined);
+	if (file === undefined) return false;
+	try {
+		const found = Buffer.alloc(expected.length);
+		readSync(file, found, { position: offset });
+		if (found.toString("latin1") !== expected) return false;
+		writeSync(file, start, offset, "latin1");
+		fsyncSync(file);
+		return true;
+	} finally {
+		closeSync(file);
+	}
+}
+
 /** Truncates the text, as readText() returns it, to this length. */
 export function truncateText(path: string, length: number): void {
 	truncateSync(path, encodeLike(readBytes(path), readText(path).slice(0, length)).length);
@@ -94,13 +116,13 @@ export function finishReplacing(path: string, redoLog: string): void {
 	const change = readJson(redoLog) as RedoLog | undefined;
 	if (change === undefined) return;
 	const { before, after } = change;
-	const current = readBytes(path).toString("latin1");
+	const current = readBytes(path);
 	// An interrupted overwrite leaves a file in which each byte is that of the old content or that of
 	// the new one.
 	const isUntouchedByOthers =
 		existsSync(path) &&
 		current.length >= Math.min(before.length, after.length) &&
-		Array.from(current).every((byte, i) => byte === before[i] || byte === after[i]);
+		current.every((byte, i) => byte === before.charCodeAt(i) || byte === after.charCodeAt(i));
 	if (isUntouchedByOthers) {
 		truncateSync(path, Math.min(current.length, after.length));
 		writeFileSync(path, after, { encoding: "latin1", flag: "r+", flush: true });

@@ -143,6 +143,11 @@ export class WorkFolder {
 		return this.#enqueue(() => this.#reserve.retryWhileFull(this.#worktodo.read));
 	}
 
+	/** Removes the finished lines that a long list still has as comments. If it fails, a later read() does. */
+	async tidy(): Promise<void> {
+		if (!this.isLocked) await this.#enqueue(this.#worktodo.removeCrossedOut).catch(() => {});
+	}
+
 	/**
 	 * Writes the result, if any, and then removes or updates its line. Returns the result as written,
 	 * with the assignment id that the line has by then.
@@ -183,7 +188,7 @@ export class WorkFolder {
 	markConfirmed(assignment: Assignment): Promise<void> {
 		return this.#enqueue(async () => {
 			await this.#options.deleteSaves(assignment.exponent);
-			await this.#reserve.retryWhileFull(() => this.#saveUnconfirmed(this.#unconfirmed.replaced(keyOf(assignment))));
+			await this.#reserve.retryWhileFull(() => this.#saveUnconfirmed(this.#unconfirmed.replace(keyOf(assignment))));
 		});
 	}
 
@@ -220,8 +225,7 @@ export class WorkFolder {
 	async #apply(recording: Recording): Promise<void> {
 		const { key, result, tested: testedExponent, used: certificateInput, unconfirmed } = recording;
 		await this.#worktodo.withLock(async () => {
-			const worktodo = this.#worktodo.load();
-			const matches = worktodo.matching(key);
+			const matches = this.#worktodo.current().matching(key);
 			const [line] = matches;
 			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in
 			//    the same order, so there is no deadlock.
@@ -233,7 +237,7 @@ export class WorkFolder {
 			recording.count ??= matches.length;
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
-			this.#worktodo.save(worktodo.replaced(key, updatedLine(recording, line)));
+			this.#worktodo.replace(key, updatedLine(recording, line));
 		});
 		// 3. List a prime for its second run.
 		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0)

@@ -1,19 +1,17 @@
-// The workers of `gimps-node work`. Each worker is a loop: it takes a free line of worktodo.txt,
-// and has job.ts do the work that the line asks for. Two workers never work on the same exponent,
-// because they would share its save files. A line that cannot be done is reported once, and stays
-// in the file.
+// The workers of `gimps-node work`. Each worker is a loop: it takes the next line of worktodo.txt
+// (work-queue.ts), and has job.ts do the work that the line asks for. Two workers never work on the
+// same exponent, because they would share its save files.
 //
 // Aborting a computation makes the engine save it. That happens when the workers stop, when they
 // pause, and when a job is preempted for a certificate (a line "Cert=", which verifies another
 // user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
-import { excerpt } from "../common/printable-name.ts";
 import { EngineError, type FactorProgress, NoProcessError, type StepProgress } from "../engine/engine.ts";
-import { type Assignment, Unsupported } from "./assignment.ts";
-import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
+import { unfinishedTests } from "../engine/prime95-import.ts";
+import type { Assignment } from "./assignment.ts";
 import { type EngineRequest, type JobDependencies, nameOf, runJob } from "./job.ts";
 import type { GimpsResult } from "./result.ts";
-import { keyOf, matchingIndexes, type Worktodo } from "./worktodo.ts";
+import { type WaitingLines, WorkQueue } from "./work-queue.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -48,24 +46,16 @@ export interface QueueState {
 	readonly started: number;
 	/** The running jobs, by worker. */
 	readonly running: ReadonlyMap<number, Omit<RunningJob, "preempt">>;
-	readonly waiting: readonly Assignment[];
+	readonly waiting: WaitingLines;
 }
 
 export class Workers {
 	readonly #options: WorkersOptions;
-	/**
-	 * The lines that can be done, including the running ones, as of the last read of worktodo.txt.
-	 */
-	#doable: readonly Assignment[] = [];
-	/** Whether that read also found work that should be done but cannot be. */
-	#hasSkippedWork = false;
+	readonly #lines: WorkQueue;
 	readonly #jobsByWorker = new Map<number, RunningJob>();
-	/** The #attemptId() of each line that the engine failed to do. */
-	readonly #failedAttempts = new Set<string>();
 	#lastJobNumber = 0;
 	/** The `number` of each preempted job, which the next jobs reuse. */
 	readonly #freedJobNumbers: number[] = [];
-	readonly #loggedMessages = new Set<string>();
 	#hasLoggedOutOfWork = false;
 	/**
 	 * The running requests to the engine. pause() aborts them through #nextPause, and waits until
@@ -76,14 +66,11 @@ export class Workers {
 
 	constructor(options: WorkersOptions) {
 		this.#options = options;
+		this.#lines = new WorkQueue(options.folder, options.log);
 	}
 
 	get queue(): QueueState {
-		// If the file has two equal lines, only the first is running.
-		const taken = [...this.#jobsByWorker.values()].map(
-			({ assignment }) => matchingIndexes(keyOf(assignment), this.#doable)[0],
-		);
-		const waiting = this.#doable.filter((_, index) => !taken.includes(index));
+		const waiting = this.#lines.waiting(this.#runningLines());
 		return { started: this.#lastJobNumber - this.#freedJobNumbers.length, running: this.#jobsByWorker, waiting };
 	}
 
@@ -101,7 +88,11 @@ export class Workers {
 	 * Rejects with the signal's reason or a worker's error.
 	 */
 	async run(): Promise<boolean> {
-		const { workers, signal } = this.#options;
+		const { workers, signal, engine, folder } = this.#options;
+		const saved = (await engine.savedTests()).map(({ exponent }) => exponent);
+		for (const { exponent } of (await folder.read()).forExponents([...saved, ...unfinishedTests(folder.path)])) {
+			this.#lines.begun.add(exponent);
+		}
 		// If one worker fails, the others stop too.
 		const failure = new AbortController();
 		const stop = AbortSignal.any([signal, failure.signal]);
@@ -113,8 +104,9 @@ export class Workers {
 		await Promise.all(loops);
 		finished.abort();
 		await watching;
+		await folder.tidy();
 		stop.throwIfAborted();
-		return !this.#hasSkippedWork;
+		return !this.#lines.hasSkippedWork;
 	}
 
 	/**
@@ -128,7 +120,7 @@ export class Workers {
 			// If the files cannot be read, tests continue, and the next worker that needs a line reports
 			// the error.
 			const worktodo = await folder.read().catch(() => undefined);
-			if (worktodo !== undefined) this.#updateDoable(worktodo);
+			if (worktodo !== undefined) this.#lines.update(worktodo);
 			// A waiting certificate preempts a job only if all workers are busy with other kinds of work.
 			const otherJobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
 			if (!isPaused() && otherJobs.length === workers && this.#nextLine()?.type === "Cert")
@@ -140,26 +132,26 @@ export class Workers {
 		const { folder, log, exitWhenDone, isPaused, onIdle } = this.#options;
 		for (;;) {
 			stop.throwIfAborted();
-			this.#updateDoable(await folder.read());
+			this.#lines.update(await folder.read());
 			const assignment = isPaused() ? undefined : this.#nextLine();
 			if (assignment !== undefined) {
 				this.#hasLoggedOutOfWork = false;
 				await this.#doLine(worker, assignment, stop);
 				continue;
 			}
-			if (this.#doable.length === 0 && this.#jobsByWorker.size === 0 && !this.#hasLoggedOutOfWork) {
-				const failed = this.#failedAttempts.size === 0 ? "" : ", apart from the lines that could not be done";
+			if (this.#lines.isEmpty && this.#jobsByWorker.size === 0 && !this.#hasLoggedOutOfWork) {
+				const failed = this.#lines.hasFailures ? ", apart from the lines that could not be done" : "";
 				log(`out of work${failed}${exitWhenDone ? "" : ": waiting for lines in worktodo.txt or worktodo.add"}`);
 				this.#hasLoggedOutOfWork = true;
 			}
-			if (exitWhenDone && this.#doable.length === 0) return;
+			if (exitWhenDone && this.#lines.isEmpty) return;
 			if (!isPaused()) onIdle?.();
 			await waitForNextPoll(stop);
 		}
 	}
 
 	async #doLine(worker: number, assignment: Assignment, stop: AbortSignal): Promise<void> {
-		const attemptId = this.#attemptId(assignment);
+		const attemptId = this.#lines.attemptId(assignment);
 		const number = this.#freedJobNumbers.pop() ?? ++this.#lastJobNumber;
 		const preempt = new AbortController();
 		this.#jobsByWorker.set(worker, { assignment, number, preempt });
@@ -170,11 +162,16 @@ export class Workers {
 				compute: (request) => this.#compute(worker, request, AbortSignal.any([stop, preempt.signal])),
 				onResult: (result) => this.#options.onResult(worker, result),
 			});
+			if (assignment.type === "test") this.#lines.begun.delete(assignment.exponent);
 		} catch (error) {
 			// A preempted line is still in the file, and is taken again later.
-			if (error === preempt.signal.reason) return void this.#freedJobNumbers.push(number);
+			if (error === preempt.signal.reason) {
+				this.#lines.begun.add(assignment.exponent);
+				this.#freedJobNumbers.push(number);
+				return;
+			}
 			if (!(error instanceof EngineError) || error instanceof NoProcessError) throw error;
-			this.#failedAttempts.add(attemptId);
+			this.#lines.markFailed(attemptId, assignment.exponent);
 			this.#options.log(`${nameOf(assignment)}: cannot be done, the line is left alone: ${error.message}`);
 		} finally {
 			this.#jobsByWorker.delete(worker);
@@ -203,55 +200,12 @@ export class Workers {
 		}
 	}
 
-	/**
-	 * Among the lines whose exponent no worker has, returns the first certificate, or else the first
-	 * line.
-	 */
 	#nextLine(): Assignment | undefined {
-		const busy = new Set(this.#jobsByWorker.values().map(({ assignment }) => assignment.exponent));
-		const free = this.#doable.filter(({ exponent }) => !busy.has(exponent));
-		return free.find(({ type }) => type === "Cert") ?? free[0];
+		return this.#lines.next(this.#runningLines());
 	}
 
-	/**
-	 * Finds the lines that can be done, and reports each of the others once. A certificate must wait
-	 * until the file with its start value is downloaded.
-	 */
-	#updateDoable(worktodo: Worktodo): void {
-		const { folder } = this.#options;
-		const doable = worktodo.assignments.filter((assignment) => {
-			const problem = assignment.type === "Cert" ? findStartValue(folder.path, assignment).problem : undefined;
-			if (problem !== undefined) this.#logOnce(`${nameOf(assignment)}: ${problem}`);
-			return (
-				problem === undefined &&
-				(this.#failedAttempts.size === 0 || !this.#failedAttempts.has(this.#attemptId(assignment)))
-			);
-		});
-		const warning = ignoredListsWarning(folder.path);
-		if (warning !== undefined) this.#logOnce(warning);
-		for (const { line, refusal } of worktodo.refused) {
-			const hasAssignmentId = /\b[\da-f]{32}\b/i.test(line);
-			const remedy = hasAssignmentId ? '; "gimps-node work --give-back EXPONENT" returns it to GIMPS' : "";
-			this.#logOnce(`worktodo.txt: left alone: ${excerpt(line)} (${excerpt(refusal.message)}${remedy})`);
-		}
-		const hasMistakes = worktodo.refused.some(({ refusal }) => !(refusal instanceof Unsupported));
-		this.#hasSkippedWork = doable.length < worktodo.assignments.length || hasMistakes || warning !== undefined;
-		// Primes that still need their second run come first. Otherwise another line for the same
-		// exponent would resume from their save files.
-		this.#doable = [...folder.unconfirmed, ...doable];
-	}
-
-	/**
-	 * Identifies a line together with its input file, so that a failed certificate is tried again
-	 * when its start value is downloaded again.
-	 */
-	#attemptId(assignment: Assignment): string {
-		return `${keyOf(assignment)} ${assignment.type === "Cert" ? findStartValue(this.#options.folder.path, assignment).fingerprint : ""}`;
-	}
-
-	#logOnce(line: string): void {
-		if (!this.#loggedMessages.has(line)) this.#options.log(line);
-		this.#loggedMessages.add(line);
+	#runningLines(): Assignment[] {
+		return Array.from(this.#jobsByWorker.values(), ({ assignment }) => assignment);
 	}
 }
 

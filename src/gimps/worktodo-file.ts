@@ -2,20 +2,28 @@
 // share. Users add assignments by creating a file called worktodo.add. It is renamed to
 // worktodo.adding, appended to the list, and deleted, so that no line is lost or added twice if the
 // process is killed.
+//
+// Removing a line means rewriting the file. So in a long list of short assignments, finished lines
+// are crossed out in place, and removed together from time to time.
 import { statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, renameSync, rmSync } from "../platform/retrying-files.ts";
-import { withoutBom } from "./byte-string.ts";
+import { type ByteString, withoutBom } from "./byte-string.ts";
 import { type FileLockOptions, withFileLock } from "./file-lock.ts";
-import { finishReplacing, readText, replaceText } from "./text-file.ts";
-import { Worktodo } from "./worktodo.ts";
+import { finishReplacing, overwriteStart, readText, replaceText } from "./text-file.ts";
+import { CROSSED_OUT, Worktodo } from "./worktodo.ts";
 
 /**
  * The files with new lines. Windows hides the last extension, so users may save worktodo.add or
  * worktodo.txt with an extra ".txt" by mistake.
  */
 const ADD_FILES = ["worktodo.add", "worktodo.add.txt", "worktodo.txt.txt"];
+
+/** Rewriting a list below this size costs no more than recording the result does. */
+const LONG_LIST_BYTES = 32_768;
+/** A long list is rewritten at this average rate: one of 100,000 lines every 20 seconds. */
+const REWRITTEN_BYTES_PER_MS = 100;
 
 export interface FolderOptions extends FileLockOptions {
 	/** The folder that contains worktodo.txt. */
@@ -30,30 +38,37 @@ export function openWorktodoFile(options: FolderOptions) {
 	const addingPath = join(options.folder, "worktodo.adding");
 	/** Lets text-file.ts complete an interrupted overwrite. */
 	const redoLog = join(options.dataDir, "worktodo.begun");
-	/** The content that was last read or written, and the fingerprint() at the last read(). */
+	/** The content that was last read or written, and the file's fingerprint() at that time. */
 	let cached = new Worktodo("");
 	let cachedFingerprint = "";
+	let rewrittenAt = performance.now();
+
+	const isRewriteDue = (): boolean =>
+		cached.bytes < LONG_LIST_BYTES || performance.now() - rewrittenAt > cached.bytes / REWRITTEN_BYTES_PER_MS;
 
 	/** Returns the content, after merging new lines into it. */
 	async function read(): Promise<Worktodo> {
-		if (fingerprint() === cachedFingerprint) return cached;
-		// Other programs overwrite the file in place, so reading without the lock could return half a
-		// line.
-		await withLock(() => {
-			resumeMerge();
-			for (const addPath of addPaths) mergeFrom(addPath);
-			cached = load();
-			cachedFingerprint = fingerprint();
-		});
+		if (fingerprint() !== cachedFingerprint || [addingPath, ...addPaths].some(hasContent)) {
+			// Other programs overwrite the file in place, so reading without the lock could return half a
+			// line.
+			await withLock(() => {
+				resumeMerge();
+				for (const addPath of addPaths) mergeFrom(addPath);
+				load();
+			});
+		}
+		if (isRewriteDue()) await removeCrossedOut();
 		return cached;
 	}
 
-	/** Returns a text that changes whenever worktodo.txt or a file with new lines changes. */
+	async function removeCrossedOut(): Promise<void> {
+		if (cached.hasCrossedOutLines) await withLock(() => save(load().removeCrossedOut()));
+	}
+
+	/** Returns a text that changes whenever worktodo.txt does. */
 	function fingerprint(): string {
-		const stats = [path, addingPath, ...addPaths].map((file) =>
-			statSync(file, { throwIfNoEntry: false, bigint: true }),
-		);
-		return stats.map((file) => `${file?.ino} ${file?.size} ${file?.mtimeNs} ${file?.ctimeNs}`).join();
+		const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
+		return `${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
 	}
 
 	/**
@@ -68,17 +83,38 @@ export function openWorktodoFile(options: FolderOptions) {
 	}
 
 	function load(): Worktodo {
+		const before = fingerprint();
 		const text = readText(path);
-		return text === cached.text ? cached : new Worktodo(text, cached);
+		if (text !== cached.text) cached = new Worktodo(text, cached);
+		cachedFingerprint = before;
+		return cached;
 	}
 
+	/** Like load(), but does not read a long list that seems unchanged. */
+	function current(): Worktodo {
+		return isRewriteDue() || fingerprint() !== cachedFingerprint ? load() : cached;
+	}
+
+	/** Replaces or removes the line that best matches the key. */
+	function replace(key: string, replacement: ByteString | undefined): void {
+		const write = (line: ByteString, offset: number): boolean => overwriteStart(path, offset, line, CROSSED_OUT);
+		if (replacement === undefined && !isRewriteDue() && current().crossOut(key, write)) {
+			cachedFingerprint = fingerprint();
+		} else {
+			save(load().replace(key, replacement));
+		}
+	}
+
+	/** The next read() compares the file with what was written, whether or not this succeeds. */
 	function save(worktodo: Worktodo): void {
+		cachedFingerprint = "";
 		replaceText(path, worktodo.text, redoLog);
 		cached = worktodo;
+		rewrittenAt = performance.now();
 	}
 
 	function mergeFrom(addPath: string): void {
-		if ((statSync(addPath, { throwIfNoEntry: false })?.size ?? 0) === 0) return;
+		if (!hasContent(addPath)) return;
 		try {
 			// Lines that are added from now on go to a new file, and are not deleted with this one.
 			renameSync(addPath, addingPath);
@@ -104,5 +140,9 @@ export function openWorktodoFile(options: FolderOptions) {
 		rmSync(addingPath, { force: true });
 	}
 
-	return { path, read, withLock, load, save, resumeMerge };
+	return { path, read, withLock, current, replace, removeCrossedOut, resumeMerge };
+}
+
+function hasContent(path: string): boolean {
+	return (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0;
 }

@@ -1,8 +1,10 @@
-// The content of worktodo.txt, the list of assignments, as an immutable value. Removing or
-// replacing a line preserves every byte of the other lines (see byte-string.ts). Users and other
-// programs edit the file during the weeks that a test takes, so a line is looked up by its content
-// (keyOf), not its position.
-import { type Assignment, parseLine, Refusal } from "./assignment.ts";
+// The content of worktodo.txt, the list of assignments. Removing or replacing a line preserves every
+// byte of the other lines (see byte-string.ts). Users and other programs edit the file during the
+// weeks that a test takes, so a line is looked up by its content (keyOf), not its position. Finding
+// a line and crossing it out take the same time however long the list is.
+import { getHeapStatistics } from "node:v8";
+import { EngineError } from "../engine/engine.ts";
+import { type Assignment, type CertAssignment, parseLine, Refusal, Unsupported } from "./assignment.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
 
 /**
@@ -12,70 +14,178 @@ import { type ByteString, fromByteString } from "./byte-string.ts";
 // oxlint-disable-next-line no-control-regex
 const LINES = /[^\r\n]*(?:\r\u0000?\n|\r|\n)|[^\r\n]+$/g;
 
-type ParseCache = Map<ByteString, Assignment | Refusal | undefined>;
+/** A parsed line takes about a third of this, and two versions of a list may be in memory. */
+const HEAP_BYTES_PER_LINE = 1_500;
+const MAX_LINES = Math.min(1_000_000, Math.floor(getHeapStatistics().heap_size_limit / HEAP_BYTES_PER_LINE));
+
+/** Overwrites the start of a finished line, which makes it a comment for all of GIMPS's programs. */
+export const CROSSED_OUT: ByteString = ";~#~";
+
+interface RefusedLine {
+	readonly line: string;
+	readonly reason: string;
+	/** False for a note, and for work that only other programs do. */
+	readonly isMistake: boolean;
+}
+
+interface Line {
+	text: ByteString;
+	/** Where the line starts in the whole text. */
+	offset: number;
+	assignment: Assignment | undefined;
+}
 
 export class Worktodo {
-	readonly text: ByteString;
-	readonly assignments: readonly Assignment[];
-	readonly #lines: readonly ByteString[];
+	readonly refused: RefusedLine[] = [];
+	#lines: Line[] = [];
+	/** The lines with an assignment, in the order of the file. */
+	readonly #open = new Set<Line>();
+	readonly #certificates = new Set<Line>();
+	readonly #byExponent = new Map<number, Line[]>();
+	#hasCrossedOutLines = false;
+
 	/**
-	 * Shared by all versions of the same file, because parsing 10,000 lines takes most of a second.
+	 * previous: an earlier version of the same file, whose assignments are not parsed again. Throws
+	 * EngineError if there are too many lines.
 	 */
-	readonly #cache: ParseCache;
-	/** The assignment in each line; undefined for comments and refused lines. */
-	readonly #assignmentByLine: readonly (Assignment | undefined)[];
-
-	/** previous: an earlier version of the same file. Its lines are not parsed again. */
 	constructor(text: ByteString, previous?: Worktodo) {
-		this.text = text;
-		this.#lines = text.match(LINES) ?? [];
-		this.#cache = previous === undefined ? new Map() : previous.#cache;
-		this.#assignmentByLine = this.#lines.map((line) => {
-			// A substring would keep the whole text in memory, so the cache gets a copy of the line.
-			if (!this.#cache.has(line))
-				this.#cache.set(Buffer.from(line, "latin1").toString("latin1"), parseLine(toReadable(line)));
-			const parsed = this.#cache.get(line);
-			return parsed instanceof Refusal ? undefined : parsed;
-		});
-		this.assignments = this.#assignmentByLine.filter((assignment) => assignment !== undefined);
+		if (text.matchAll(LINES).drop(MAX_LINES).next().done !== true) {
+			throw new EngineError(
+				`the list of work has more than ${MAX_LINES} lines: shorten the worktodo files, and add the rest later`,
+			);
+		}
+		const known = new Map(previous && previous.#open.values().map((line) => [line.text, line.assignment]));
+		for (const { 0: line, index: offset } of text.matchAll(LINES)) {
+			this.#add({ text: line, offset, assignment: known.get(line) ?? this.#parse(line) });
+			// Equal lines get separate objects, so that they can be told apart.
+			known.delete(line);
+		}
 	}
 
-	get refused(): readonly { readonly line: string; readonly refusal: Refusal }[] {
-		return this.#lines.flatMap((line) => {
-			const parsed = this.#cache.get(line);
-			return parsed instanceof Refusal ? [{ line: toReadable(line).trim(), refusal: parsed }] : [];
-		});
+	get text(): ByteString {
+		return this.#lines.map(({ text }) => text).join("");
 	}
 
-	/** Whether any line except a comment contains this exponent, even a refused line. */
+	/** The length of `text`. */
+	get bytes(): number {
+		const last = this.#lines.at(-1);
+		return last === undefined ? 0 : last.offset + last.text.length;
+	}
+
+	get hasCrossedOutLines(): boolean {
+		return this.#hasCrossedOutLines;
+	}
+
+	/** The number of assignments. */
+	get size(): number {
+		return this.#open.size;
+	}
+
+	/** A copy of the whole list. Iterate over this object instead if the first few are enough. */
+	get assignments(): readonly Assignment[] {
+		return [...this];
+	}
+
+	*[Symbol.iterator](): Generator<Assignment> {
+		for (const { assignment } of this.#open) yield assignment!;
+	}
+
+	get certificates(): readonly CertAssignment[] {
+		return Array.from(this.#certificates, ({ assignment }) => assignment as CertAssignment);
+	}
+
+	/** The assignments for these exponents, in the order of the file. */
+	forExponents(exponents: Iterable<number>): readonly Assignment[] {
+		const lines = [...exponents].flatMap((exponent) => this.#byExponent.get(exponent) ?? []);
+		return lines.toSorted((a, b) => a.offset - b.offset).flatMap(({ assignment }) => assignment ?? []);
+	}
+
+	/** Whether any line except a comment is about this exponent, even a refused line. */
 	mentions(exponent: number): boolean {
-		return this.#lines.some(
-			(line) => this.#cache.get(line) !== undefined && new RegExp(`\\b${exponent}\\b`).test(line),
-		);
+		const pattern = new RegExp(`\\b${exponent}\\b`);
+		return this.forExponents([exponent]).length > 0 || this.refused.some(({ line }) => pattern.test(line));
 	}
 
 	/** Returns the assignments that match the key, the best match first. */
 	matching(key: string): readonly Assignment[] {
-		return matchingIndexes(key, this.#assignmentByLine).map((index) => this.#assignmentByLine[index]!);
+		return this.#matchingLines(key).map(({ assignment }) => assignment!);
 	}
 
 	/**
-	 * Replaces the line that best matches the key, if there is one. Without a replacement, the line
-	 * is removed.
+	 * Turns the line that best matches the key into a comment of the same length. `write` gets the
+	 * line as it was, and may return false to leave it so. Returns whether a line was crossed out.
 	 */
-	replaced(key: string, replacement?: ByteString): Worktodo {
-		const [index] = matchingIndexes(key, this.#assignmentByLine);
-		if (index === undefined) return this;
-		const terminator = /[\r\n]*$/.exec(this.#lines[index]!)![0];
-		return new Worktodo(
-			this.#lines.with(index, replacement === undefined ? "" : replacement + terminator).join(""),
-			this,
-		);
+	crossOut(key: string, write = (_text: ByteString, _offset: number): boolean => true): boolean {
+		const [line] = this.#matchingLines(key);
+		if (line === undefined || !write(line.text, line.offset)) return false;
+		line.text = CROSSED_OUT + line.text.slice(CROSSED_OUT.length);
+		line.assignment = undefined;
+		this.#open.delete(line);
+		this.#certificates.delete(line);
+		this.#hasCrossedOutLines = true;
+		return true;
 	}
 
+	/**
+	 * Replaces the line that best matches the key, if there is one, by another form of the same
+	 * assignment. Without a replacement, the line is removed.
+	 */
+	replace(key: string, replacement?: ByteString): this {
+		const [line] = this.#matchingLines(key);
+		const assignment = this.#parse(replacement ?? "");
+		if (line === undefined || assignment === undefined) {
+			this.crossOut(key);
+		} else {
+			line.text = replacement + /[\r\n]*$/.exec(line.text)![0];
+			line.assignment = assignment;
+		}
+		return this.removeCrossedOut();
+	}
+
+	removeCrossedOut(): this {
+		this.#lines = this.#lines.filter(({ text }) => !text.startsWith(CROSSED_OUT));
+		this.#hasCrossedOutLines = false;
+		let offset = 0;
+		for (const line of this.#lines) {
+			line.offset = offset;
+			offset += line.text.length;
+		}
+		return this;
+	}
+
+	/** Returns a new list. */
 	appended(lines: ByteString): Worktodo {
-		const isTerminated = this.text === "" || /[\r\n]$/.test(this.text);
-		return new Worktodo(`${this.text}${isTerminated ? "" : "\n"}${lines}`, this);
+		const { text } = this;
+		const isTerminated = text === "" || /[\r\n]$/.test(text);
+		return new Worktodo(`${text}${isTerminated ? "" : "\n"}${lines}`, this);
+	}
+
+	#add(line: Line): void {
+		const { text, assignment } = line;
+		this.#lines.push(line);
+		this.#hasCrossedOutLines ||= text.startsWith(CROSSED_OUT);
+		if (assignment === undefined) return;
+		this.#open.add(line);
+		if (assignment.type === "Cert") this.#certificates.add(line);
+		const others = this.#byExponent.get(assignment.exponent);
+		if (others === undefined) this.#byExponent.set(assignment.exponent, [line]);
+		else others.push(line);
+	}
+
+	/** Returns undefined for a comment, and for a line that it adds to `refused`. */
+	#parse(text: ByteString): Assignment | undefined {
+		const line = toReadable(text);
+		const parsed = parseLine(line);
+		if (!(parsed instanceof Refusal)) return parsed;
+		this.refused.push({ line: line.trim(), reason: parsed.message, isMistake: !(parsed instanceof Unsupported) });
+		return undefined;
+	}
+
+	#matchingLines(key: string): Line[] {
+		const [, , exponent] = key.split(",");
+		const lines = this.#byExponent.get(Number(exponent)) ?? [];
+		const assignments = lines.map(({ assignment }) => assignment);
+		return matchingIndexes(key, assignments).map((index) => lines[index]!);
 	}
 }
 

@@ -38,6 +38,29 @@ describe("a folder with work", () => {
 	});
 	afterEach(() => rm(folder, { recursive: true }));
 
+	it.each(["latin1", "utf16le"] as const)("loses exactly the finished lines of a long list in %s", async (encoding) => {
+		const file = join(folder, "worktodo.txt");
+		const notes = `${encoding === "latin1" ? "" : "\uFEFF"}${`; ${"note ".repeat(200)}\r\n`.repeat(4_000)}`;
+		await writeFile(file, `${notes}Test=61\r\nTest=61\r\nTest=89\r\nTest=107\r\n`, encoding);
+		const work = open();
+		const [first, , third] = (await work.read()).assignments;
+		await work.record(first!, { exponent: 61 });
+		await writeFile(file, "Test=127\r\n", { encoding, flag: "a" });
+		await work.record(third!, { exponent: 89 });
+		// The list was not rewritten for each line, if its encoding allows that.
+		expect((await text("worktodo.txt")).includes(";~#~=89")).toBe(encoding === "latin1");
+		// Another process takes over, as after a crash.
+		const next = open();
+		expect((await next.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 107, 127]);
+		await next.tidy();
+		expect((await readFile(file, encoding)).slice(notes.length)).toBe("Test=61\r\nTest=107\r\nTest=127\r\n");
+	});
+
+	it("refuses a list that would not fit into memory", async () => {
+		await put("worktodo.txt", "Test=61\n".repeat(1_000_001));
+		await expect(open().read()).rejects.toThrow(/more than \d+ lines: shorten/);
+	});
+
 	it.each([
 		["can be replaced", false],
 		["has a hard link", true],

@@ -13,6 +13,7 @@ import { until } from "../end-to-end/until.ts";
 import { FakeEngine } from "../engine/fake-engine.ts";
 import { certificateHash, littleEndian } from "../engine/proof/reference-proof.ts";
 import { powerResidue } from "../engine/reference.ts";
+import { P, prpSave, x } from "../engine/saves/prime95-file.ts";
 
 const AID = "0123456789ABCDEF0123456789ABCDEF";
 
@@ -121,6 +122,16 @@ describe("the workers of a folder", () => {
 		expect(await ended).toBe(true);
 		expect((await results()).map(({ exponent }) => exponent)).toEqual([17, 13, 19, 13]);
 		expect(await worktodo()).toBe("");
+	});
+
+	it("continue the tests that we or Prime95 have begun before any new line", async () => {
+		Object.assign(engine, { savedTests: () => Promise.resolve([{ exponent: 61, done: 0.5 }]) });
+		await writeFile(join(folder, `p000${P}`), prpSave(0, 50, 50, [x(50)]));
+		await start(["[Worker #1]", "Test=13", "Test=61", "Test=17", "[Worker #2]", `PRP=1,2,${P},-1`]);
+		await untilRunning(61, P);
+		engine.finish(61);
+		await untilRunning(P, 13);
+		expect(queue()).toBe(`2: ${P},3: 13 of 4`);
 	});
 
 	it("report which lines are worked on, also if one worker has none", async () => {

@@ -22,20 +22,20 @@ describe("the text of a work file", () => {
 				const worktodo = new Worktodo(text);
 				for (const assignment of worktodo.assignments) {
 					const key = keyOf(assignment);
-					const after = worktodo.replaced(key).text;
+					const after = new Worktodo(text).replace(key).text;
 					expect(new Worktodo(after).matching(key)).toHaveLength(worktodo.matching(key).length - 1);
 					expect(new Worktodo(after).assignments).toHaveLength(worktodo.assignments.length - 1);
 					expect(new Worktodo(after).refused).toEqual(worktodo.refused);
 					const start = commonPrefixLength(text, after);
 					expect(text.slice(0, start) + text.slice(start + text.length - after.length)).toBe(after);
 				}
-				expect(worktodo.replaced("no such work").text).toBe(text);
+				expect(worktodo.replace("no such work").text).toBe(text);
 			}),
 		);
 	});
 
 	it("keeps the position and the line end of a line that is replaced", () => {
-		expect(new Worktodo("; one\r\nTest=61\r\nTest=127\r\n").replaced("Test,,61", "Test=61,20,1").text).toBe(
+		expect(new Worktodo("; one\r\nTest=61\r\nTest=127\r\n").replace("Test,,61", "Test=61,20,1").text).toBe(
 			"; one\r\nTest=61,20,1\r\nTest=127\r\n",
 		);
 	});

@@ -38,7 +38,7 @@ export function workReport(folder: string, isJson: boolean): string {
 		running,
 		paused: running ? status.paused : null,
 		workers: running ? status.workers : [],
-		lines: new Worktodo(read("worktodo.txt")).assignments.length,
+		lines: new Worktodo(read("worktodo.txt")).size,
 		secondsToGo: running ? status.secondsToGo : null,
 		results: results.length,
 		primes: [...new Set(withStatus("P").flatMap((line) => /"exponent":\s*(\d+)/.exec(line)?.[1] ?? []))],

@@ -3,6 +3,7 @@
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
+import type { TestProgress } from "../../engine/engine.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { VERSION } from "../../platform/version.ts";
@@ -88,7 +89,7 @@ function statusOf({ workers, progress, pauses, resultCount }: StatusFileOptions,
 		secondsToGo: progress.secondsToGo() ?? null,
 		workers: Array.from({ length: workers }, (_, i) => ({
 			worker: i + 1,
-			...describe(running ? progress.latest(i + 1) : undefined),
+			...describe(running ? progress.latest(i + 1) : undefined, progress.latestSquarings(i + 1)),
 		})),
 	};
 }
@@ -100,12 +101,28 @@ type ShownProgress = Readonly<Record<string, unknown>> & {
 	readonly secondsToGo?: number;
 };
 
-/** Empty if the worker is idle, or has not reported any progress yet. */
-function describe(progress: Progress | undefined): ShownProgress {
+const NO_SQUARINGS_YET = {
+	iteration: 0,
+	msPerIteration: 0,
+	roundOff: 0,
+	errors: 0,
+	transformLength: 0,
+	resumedAt: 0,
+	isConfirmation: false,
+} as const;
+
+/**
+ * Empty if the worker is idle, or has not reported any progress yet. Monitors expect the fields of
+ * `squarings` in every kind but TF, and divide by `iterations`.
+ */
+function describe(progress: Progress | undefined, squarings: TestProgress | undefined): ShownProgress {
 	if (progress === undefined) return {};
 	if (!("iteration" in progress)) {
 		const { done, ...rest } = progress;
-		return { ...rest, percent: 100 * done };
+		const step = { ...rest, percent: 100 * done };
+		if (progress.kind === "TF") return step;
+		const soFar = squarings?.exponent === progress.exponent ? squarings : { iterations: progress.exponent };
+		return { ...NO_SQUARINGS_YET, ...soFar, ...step };
 	}
 	const { iteration, iterations, isConfirmation = false } = progress;
 	return {

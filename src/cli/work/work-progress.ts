@@ -1,6 +1,7 @@
 // Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker,
 // and adds to it which assignment of worktodo.txt the worker is on and when all of them will be
 // done: "M86243 LL 25.00 %, 1 min 5 s to go, line 2 of 4, all done in 4 min 25 s".
+import type { TestProgress } from "../../engine/engine.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import type { QueueState } from "../../gimps/workers.ts";
 import { type Progress, type ProgressOptions, progressLine, remainingSeconds } from "../progress.ts";
@@ -13,6 +14,8 @@ const P_MINUS_1_SHARE = 0.03;
  * B1.
  */
 const SQUARINGS_PER_B1 = 3.6;
+/** The estimate for a longer list is reused for a millisecond per line, since it visits them all. */
+const MAX_LINES_ESTIMATED_EACH_TIME = 200;
 
 export type WorkProgress = ReturnType<typeof workProgress>;
 
@@ -24,16 +27,29 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 		progressLine({ stream: workers === 1 ? stream : prefixed(i + 1), now }),
 	);
 	const latestByWorker = new Map<number, Progress>();
+	const squaringsByWorker = new Map<number, TestProgress>();
 	// These two are set by track(), because messages must be printed before the workers and the
 	// engine exist.
 	let queue = (): QueueState => ({ started: 0, running: new Map(), waiting: [] });
 	let testSeconds = (_exponent: number): number => Number.POSITIVE_INFINITY;
 
+	let lastEstimate: { readonly seconds: number | undefined; readonly validUntil: number } | undefined;
+
+	function secondsToGo(): number | undefined {
+		const lines = queue().waiting.length;
+		const at = performance.now();
+		if (lastEstimate === undefined || at >= lastEstimate.validUntil) {
+			const validUntil = lines > MAX_LINES_ESTIMATED_EACH_TIME ? at + lines : at;
+			lastEstimate = { seconds: estimateSecondsToGo(), validUntil };
+		}
+		return lastEstimate.seconds;
+	}
+
 	/**
 	 * Estimates the time until all assignments are done, if each goes to the next free worker.
 	 * Returns undefined if one cannot be estimated.
 	 */
-	function secondsToGo(): number | undefined {
+	function estimateSecondsToGo(): number | undefined {
 		const { running, waiting } = queue();
 		const busySeconds = displays.map((_, i) => {
 			const assignment = running.get(i + 1)?.assignment;
@@ -72,6 +88,7 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 		},
 		show: (worker: number, progress: Progress): void => {
 			latestByWorker.set(worker, progress);
+			if ("iteration" in progress) squaringsByWorker.set(worker, progress);
 			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
 		/**
@@ -82,12 +99,15 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			const progress = latestByWorker.get(worker);
 			return progress?.exponent === queue().running.get(worker)?.assignment.exponent ? progress : undefined;
 		},
+		/** The worker's last report of squarings, which stays during a step that does none. */
+		latestSquarings: (worker: number): TestProgress | undefined => squaringsByWorker.get(worker),
 		log: (message: string): void => {
 			clearAll();
 			stream.write(`${message}\n`);
 		},
 		clear: (worker: number): void => {
 			latestByWorker.delete(worker);
+			squaringsByWorker.delete(worker);
 			displays[worker - 1]?.clear();
 		},
 		clearAll,

@@ -103,6 +103,20 @@ describe("the status of a work folder", () => {
 			workers: [shown, { worker: 2 }],
 		};
 		expect(written()).toMatchObject([expected, expected]);
+		// Steps without squarings have the same fields: those of the test so far, or of its start.
+		const start = { iteration: 0, iterations: 89, msPerIteration: 0, resumedAt: 0, roundOff: 0, transformLength: 0 };
+		for (const [kind, squarings] of [
+			["proof", test],
+			["tuning", start],
+			["gcd", start],
+		] as const) {
+			progress.show(1, { exponent: 89, kind, done: 0.5, secondsToGo: 7 });
+			writeStatus(true);
+			expect(written()[0]).toMatchObject({
+				workers: [{ ...shown, ...squarings, kind, percent: 50, secondsToGo: 7 }, {}],
+			});
+			progress.clear(1);
+		}
 		writeStatus(false);
 		expect(written()[0]).toMatchObject({ running: false, workers: [{ worker: 1 }, { worker: 2 }] });
 	});
