@@ -103,8 +103,10 @@ test.skipIf(skipReason !== undefined)("has declarations with which the examples 
 	expect(spawnSync(process.execPath, args, { cwd: app, encoding: "utf8" })).toMatchObject({ stdout: "", status: 0 });
 });
 
-test.skipIf(skipReason !== undefined)("has no build scripts", () => {
+test.skipIf(skipReason !== undefined)("has no build tools and no install script", () => {
 	expect(readdirSync(join(installedAt, "bin")).filter((name) => /setup|bundle|check|archives/.test(name))).toEqual([]);
+	const { scripts } = JSON.parse(readFileSync(join(installedAt, "package.json"), "utf8"));
+	expect(Object.keys(scripts).filter((name) => name.endsWith("install"))).toEqual([]);
 });
 
 /** The Node of the login shell, if it is too old. */
@@ -130,6 +132,16 @@ test.skipIf(skipReason !== undefined || !isOld)(
 		);
 	},
 );
+
+test.skipIf(skipReason !== undefined || !isOld).for([
+	["gimps-node", /^Error: gimps-node needs Node 24/m],
+	["gimps-node/engine", /^Error: gimps-node needs Node 24/m],
+	["gimps-node/protocol", /^$/],
+	["gimps-node/simulation", /^$/],
+] as const)("on an old Node, %s loads or says which Node it needs", ([name, message]) => {
+	const args = ["--input-type=module", "--eval", `import "${name}"`];
+	expect(spawnSync(oldNode, args, { cwd: app, encoding: "utf8" }).stderr).toMatch(message);
+});
 
 /** Returns the error message if npm fails, like pack() and install(). */
 function npm(args: readonly string[], cwd: string): string | undefined {
