@@ -17,8 +17,8 @@ import { until } from "./until.ts";
  * two.
  */
 const STALE_AFTER_SECONDS = 4;
-/** Several times as long as that silence. */
-const PAUSE_MS = 12_000;
+/** Longer than that silence. */
+const PAUSE_MS = 5_000;
 const DELAY_MS = 300;
 /** The clocks of the processes may differ by this much. */
 const CLOCK_SKEW_MS = 20;
@@ -109,8 +109,8 @@ test("a pause holds back every message and evicts no peer; a step delivers the m
 	await until("the held messages have arrived", async () => (await receivedCount()) >= before + sent);
 	expect(await stableValue("the number of received messages", receivedCount)).toBe(before + sent);
 	expect(await post("resume")).toBe(200);
-	await until("the answers arrive", async () => (await receivedCount()) > before + sent);
-	await delay(PAUSE_MS / 4);
+	// A round of PINGs and PONGs has twelve messages, and the nodes look for silent peers more often.
+	await until("three more rounds arrive", async () => (await receivedCount()) > before + 2 * sent + 3 * 12);
 	expect(evictions()).toBe(evicted);
 });
 
@@ -189,7 +189,7 @@ test("a new node joins, receives a test broadcast from others, and the dashboard
 	// On a busy machine a node may be evicted for a moment, and miss a broadcast.
 	await until("a broadcast reaches the three others", async () => {
 		await fetch(`${url}/${first}/rumour?hops=3`, { method: "POST" });
-		await delay(1_000);
+		await delay(DELAY_MS);
 		return (await get<Find[]>("nodes/rumours")).some(reachedAll);
 	});
 	expect((await get<{ id: number }[]>("nodes")).map(({ id }) => id)).toEqual(

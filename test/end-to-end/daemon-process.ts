@@ -7,7 +7,7 @@ import type { NodeState } from "../../src/http/contract.ts";
 import { until } from "./until.ts";
 
 export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-/** The built program, which `npm test` updates first. */
+/** The built program, which test/setup/build.ts updates first. */
 export const CLI = `${ROOT}dist/cli/main.js`;
 
 /**
@@ -46,6 +46,8 @@ export interface ProcessOptions {
 	 * runs in its own session, like a command in a terminal.
 	 */
 	readonly tied?: boolean;
+	/** Its working directory. */
+	readonly cwd?: string;
 	/** Whether the test writes to its stdin. */
 	readonly hasStdin?: boolean;
 	/** Another program, with its first arguments, instead of gimps-node. */
@@ -61,12 +63,13 @@ export class DaemonProcess {
 
 	constructor(
 		args: readonly string[],
-		{ env = {}, tied = true, hasStdin = false, program = [process.execPath, CLI] }: ProcessOptions = {},
+		{ env = {}, cwd, tied = true, hasStdin = false, program = [process.execPath, CLI] }: ProcessOptions = {},
 	) {
 		const [file, ...first] = program;
 		this.child = spawn(file, [...first, ...args], {
 			stdio: [hasStdin ? "pipe" : "ignore", "pipe", "pipe", ...(tied ? ["ipc" as const] : [])],
 			env: { ...plainEnvironment(), ...env },
+			cwd,
 			detached: !tied,
 		});
 		this.child.stdout!.setEncoding("utf8").on("data", (text: string) => (this.stdout += text));

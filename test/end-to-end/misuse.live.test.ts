@@ -24,7 +24,8 @@ let busyPort = "";
 let folder = "";
 
 beforeAll(async () => {
-	busy.listen(0, "127.0.0.1");
+	// One test needs a free port below the busy one.
+	busy.listen((await freePorts(LISTENERS_FROM + 1)) + LISTENERS_FROM, "127.0.0.1");
 	await once(busy, "listening");
 	busyPort = String((busy.address() as AddressInfo).port);
 	folder = bed.folder();
@@ -41,8 +42,8 @@ async function expectOneLine(
 	code: number,
 	message: RegExp,
 	env: Record<string, string> = {},
-): Promise<void> {
-	const ended = bed.run(args, { env: { GIMPS_NODE_DATA_DIR: join(folder, "data"), ...env } });
+): Promise<string> {
+	const ended = bed.run(args, { env, cwd: bed.folder() });
 	expect({ ...(await ended.ended), stdout: ended.stdout, stderr: ended.stderr }).toEqual({
 		code,
 		signal: null,
@@ -50,6 +51,7 @@ async function expectOneLine(
 		stderr: expect.stringMatching(/^gimps-node: [^\n]{10,300}\n$/),
 	});
 	expect(ended.stderr).toMatch(message);
+	return ended.stderr;
 }
 
 // test/config/options.test.ts tests the invalid values of each option.
@@ -90,14 +92,10 @@ describe.concurrent("wrong usage", () => {
 			join(folder, "cyrillic.json"),
 			Buffer.from('{"name": "\u00cc\u00ee\u00f1\u00ea\u00e2\u00e0"}', "latin1"),
 		);
-		const node = bed.run([
-			"--config",
-			join(folder, "cyrillic.json"),
-			"--port",
-			String(await freePorts()),
-			"--workers",
-			"0",
-		]);
+		const node = bed.run(
+			["--config", join(folder, "cyrillic.json"), "--port", String(await freePorts()), "--workers", "0"],
+			{ cwd: bed.folder() },
+		);
 		await node.listening();
 		expect(node.stderr).toMatch(/^[^\n]*cyrillic\.json is not in UTF-8[^\n]*\n$/);
 	});
@@ -194,8 +192,8 @@ describe.concurrent("a command that the system refuses", () => {
 		const path = join(dataDir, `node-${port}`, name);
 		if (kind === "folder") mkdirSync(path, { recursive: true });
 		else symlinkSync("/not/mounted", join(path));
-		await expectOneLine(["--port", port, "--workers", "0", "--data-dir", dataDir], FAILED, message);
-		await expectOneLine(["--port", port, "--workers", "0", "--data-dir", dataDir], FAILED, /^(?!.*--data-dir)/);
+		const line = await expectOneLine(["--port", port, "--workers", "0", "--data-dir", dataDir], FAILED, message);
+		expect(line).not.toContain("--data-dir");
 	});
 
 	test.for([

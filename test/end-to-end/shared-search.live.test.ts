@@ -2,7 +2,7 @@
 // nothing if one is killed.
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { DatabaseReader } from "../../src/storage/reader.ts";
 import type { Batch } from "../../src/search/batch.ts";
 import { recordsOf } from "../../src/search/batch.ts";
@@ -13,7 +13,7 @@ import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
 const bed = new TestBed();
-afterEach(() => bed.close());
+afterAll(() => bed.close());
 
 /** Generous, because other tests may run on the same machine. */
 const TIMEOUT_MS = 400_000;
@@ -73,7 +73,7 @@ function batchIds(batches: readonly Batch[]): string[] {
 	return batches.map(({ key, seq, sig }) => `${key} ${seq} ${sig}`).sort();
 }
 
-test("a node without workers has the results of the others, also after a restart, and ends with them", async () => {
+test.concurrent("a node without workers has the results of the others, also after a restart, and ends with them", async () => {
 	const port = await freePorts(2);
 	const range = [
 		"--data-dir",
@@ -102,7 +102,7 @@ test("a node without workers has the results of the others, also after a restart
 	expect(await startWatcher(["--exit-when-done"]).ended).toEqual({ code: 0, signal: null });
 });
 
-test("two nodes complete a range together, end by themselves, and have results for the same exponents; the residues are those of other programs", async () => {
+test.concurrent("two nodes complete a range together, end by themselves, and have results for the same exponents; the residues are those of other programs", async () => {
 	const group = new NodeGroup(await freePorts(2), ["--from", "9000", "--to", "13000", "--exit-when-done"]);
 	// The second node must find the first one at once, since tests before that would be done twice.
 	const [one, two] = [await group.start(0).listening(), group.start(1)];
@@ -131,27 +131,31 @@ test("two nodes complete a range together, end by themselves, and have results f
 	for (const [exponent, ours, theirs] of compared) expect([exponent, ours]).toEqual([exponent, theirs]);
 });
 
-test("a killed node keeps its identity and its published results, and continues", { tags: "long" }, async () => {
-	const group = new NodeGroup(await freePorts(2), ["--from", "20000", "--to", "22000", "--exit-when-done"]);
-	const one = group.start(0);
-	const two = group.start(1);
-	const key = (await two.logged("listening"))["key"];
-	await one.logged("key known", { key });
-	await two.end("SIGKILL");
-	const published = batchIds(group.batches(0).filter((batch) => batch.key === key));
-	expect(published.length).toBeGreaterThan(0);
-	expect(batchIds(group.batches(1))).toEqual(expect.arrayContaining(published));
-	const again = group.start(1);
-	expect((await again.logged("listening"))["key"]).toBe(key);
-	expect(await Promise.all([one.ended, again.ended])).toEqual([
-		{ code: 0, signal: null },
-		{ code: 0, signal: null },
-	]);
-	expect(group.exponents(0)).toEqual(group.exponents(1));
-	for (const node of [one, again]) expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
-});
+test.concurrent(
+	"a killed node keeps its identity and its published results, and continues",
+	{ tags: "long" },
+	async () => {
+		const group = new NodeGroup(await freePorts(2), ["--from", "20000", "--to", "22000", "--exit-when-done"]);
+		const one = group.start(0);
+		const two = group.start(1);
+		const key = (await two.logged("listening"))["key"];
+		await one.logged("key known", { key });
+		await two.end("SIGKILL");
+		const published = batchIds(group.batches(0).filter((batch) => batch.key === key));
+		expect(published.length).toBeGreaterThan(0);
+		expect(batchIds(group.batches(1))).toEqual(expect.arrayContaining(published));
+		const again = group.start(1);
+		expect((await again.logged("listening"))["key"]).toBe(key);
+		expect(await Promise.all([one.ended, again.ended])).toEqual([
+			{ code: 0, signal: null },
+			{ code: 0, signal: null },
+		]);
+		expect(group.exponents(0)).toEqual(group.exponents(1));
+		for (const node of [one, again]) expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
+	},
+);
 
-test("a restarted node knows its largest prime, and ends at once if its range is done", async () => {
+test.concurrent("a restarted node knows its largest prime, and ends at once if its range is done", async () => {
 	const group = new NodeGroup(await freePorts(1), ["--from", "9600", "--to", "9999"]);
 	const first = group.start(0);
 	await first.logged("range settled");
@@ -167,7 +171,7 @@ test("a restarted node knows its largest prime, and ends at once if its range is
 	for (const { log } of [again, ending]) expect(log.filter(({ msg }) => msg === "prime found")).toEqual([]);
 });
 
-test("a second process reports which process uses the folder", async () => {
+test.concurrent("a second process reports which process uses the folder", async () => {
 	const group = new NodeGroup(await freePorts(1), ["--from", "20000"]);
 	const first = await group.start(0).listening();
 	const second = group.start(0);
@@ -176,7 +180,7 @@ test("a second process reports which process uses the folder", async () => {
 	expect(second.stderr).toContain(String(first.pid));
 });
 
-test(
+test.concurrent(
 	"two nodes with copies of the same data folder notice that, create new keys, and complete the range",
 	{ tags: "long" },
 	async () => {

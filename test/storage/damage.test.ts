@@ -13,6 +13,7 @@ import { PACKED_NUMBERS } from "../../src/search/record.ts";
 import { seeded } from "../engine/reference.ts";
 import { isLong } from "../long.ts";
 import { JournalMaker, leaseOf, batchesOf } from "./journal-maker.ts";
+import { SEED } from "../seed.ts";
 
 const ROUNDS = isLong ? 40 : 8;
 
@@ -254,7 +255,7 @@ describe("a damaged database", () => {
 	it("never returns wrong data and never causes an unexpected error, whatever bytes change", async () => {
 		const { key, batches } = await fill();
 		const good = await readFile(path);
-		const seed = Date.now() % 1_000_000;
+		const seed = SEED;
 		const random = seeded(seed);
 		const outcomes = { good: 0, moved: 0, damaged: 0 };
 		for (let round = 0; round < ROUNDS; round++) {

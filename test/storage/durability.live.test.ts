@@ -12,6 +12,7 @@ import { seeded } from "../engine/reference.ts";
 import { isLong } from "../long.ts";
 import { Child } from "./child.ts";
 import { leaseOf, batchesOf } from "./journal-maker.ts";
+import { SEED } from "../seed.ts";
 
 const KILLS = isLong ? 20 : 2;
 const MAX_KILL_DELAY_MS = 300;
@@ -56,7 +57,7 @@ describe("a database under failures", () => {
 	}
 
 	it("contains everything that it acknowledged, whenever the process was killed", async () => {
-		const seed = Date.now() % 1_000_000;
+		const seed = SEED;
 		const random = seeded(seed);
 		const acknowledged: string[] = [];
 		for (let kill = 0; kill < KILLS; kill++) {

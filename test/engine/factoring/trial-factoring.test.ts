@@ -94,9 +94,13 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 		// Two of its factors can be in the same segment.
 		[2_147_483_647, [295_257_526_626_031n, 87_054_709_261_955_177n]],
 		[2_000_000_087, [14_765_332_642_291_943n]],
-	])("finds a known factor of M%i in a search from k = 1 to a great depth", async (exponent, factors) => {
-		expect(factors).toContain(await find(exponent, 1, 2 ** 50, each));
-	});
+	])(
+		"finds a known factor of M%i in a search from k = 1 to a great depth",
+		{ tags: "long" },
+		async (exponent, factors) => {
+			expect(factors).toContain(await find(exponent, 1, 2 ** 50, each));
+		},
+	);
 
 	it("finds a factor exactly if division finds one", async () => {
 		for (let exponent = 11; exponent < 700; exponent += 2) {

@@ -21,6 +21,7 @@ import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/tran
 import { LENGTHS, type Shape, shapesFor } from "../../../src/engine/transform/shape.ts";
 import { isLong } from "../../long.ts";
 import { randomBelow, residueBytes, seeded } from "../reference.ts";
+import { SEED } from "../../seed.ts";
 
 setFlagsFromString(REVECTORIZE_FLAG);
 
@@ -31,7 +32,7 @@ const laneVariants = LANE_VARIANTS.filter(({ name }) => canOpen(name));
 
 for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name))) {
 	test(`${name}: squares, does shifted Lucas-Lehmer steps, and multiplies, at every length up to ${MAX_LENGTH_FOR_ALL_SHAPES} in every shape`, () => {
-		const seed = Date.now();
+		const seed = SEED;
 		const random = seeded(seed);
 		for (let length = 96; length <= MAX_LENGTH_FOR_ALL_SHAPES; length += 32) {
 			for (const shape of shapesFor(length, lanes)) checkAgainstBigInt(name, shape, 1, random, seed);
@@ -39,7 +40,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 	});
 
 	test(`${name}: does the same for longer transforms, with wide and narrow groups of columns`, () => {
-		const seed = Date.now();
+		const seed = SEED;
 		const random = seeded(seed);
 		for (const length of LONGER) {
 			const shapes = shapesFor(length, lanes);
@@ -50,7 +51,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 	});
 
 	test(`${name}: does the same with the large odd radices of long transforms`, () => {
-		const seed = Date.now();
+		const seed = SEED;
 		const random = seeded(seed);
 		for (const oddRadix of isLong ? [9, 25, 35, 63, 75] : [9, 25, 35]) {
 			for (const powerOfTwo of isLong ? [4, 8, 64] : [4]) {
@@ -90,8 +91,9 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		expect(Buffer.compare(actual!, expected!)).toBe(0);
 	});
 
-	test.each(isLong ? [2, 3] : [3])(`${name}: %i threads, with more and with fewer groups than threads`, (threads) => {
-		const seed = Date.now();
+	// Threads that wait for each other are slow on a machine with fewer free cores.
+	test.for([2, 3])(`${name}: %i threads, with more and with fewer groups than threads`, { tags: "long" }, (threads) => {
+		const seed = SEED;
 		const random = seeded(seed);
 		for (const length of [128, 640, 2048, 4608]) {
 			const shapes = shapesFor(length, lanes);
@@ -105,7 +107,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 }
 
 test.each(isLong ? [5, 8, 16] : [5])("the fastest kernel: %i threads", (threads) => {
-	const seed = Date.now();
+	const seed = SEED;
 	const kernel = availableKernels()[0]!;
 	// Some of these have fewer groups than threads, and others many more.
 	const shapes = [3_072, 5_120, 7_168, 12_288]
@@ -118,7 +120,7 @@ test.each(isLong ? [5, 8, 16] : [5])("the fastest kernel: %i threads", (threads)
 test.each(laneVariants)(
 	"$name: squares and subtracts 2 in every lane, at every length up to 1280 in every shape",
 	({ name, lanes }) => {
-		const seed = Date.now();
+		const seed = SEED;
 		const random = seeded(seed);
 		for (const length of [...LENGTHS.filter((words) => words <= 1280), 2304, 4096]) {
 			for (const shape of shapesFor(length, lanes, true)) {

@@ -22,6 +22,7 @@ import { compileModule } from "../../../src/engine/native/compiler/module.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { seeded } from "../reference.ts";
 import { MOVES, type RandomCode, randomCode } from "./random-code.ts";
+import { SEED } from "../../seed.ts";
 
 const POINTERS = ["input", "table", "flags", "out"] as const;
 const SETS = [
@@ -32,7 +33,7 @@ for (const { name, library } of SETS)
 	if ("reason" in library) process.stderr.write(`random code for ${name} is not run: ${library.reason}\n`);
 
 describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
-	const seed = Date.now();
+	const seed = SEED;
 
 	it("computes the right results with 4 to 13 vector registers and 1 to 6 masks", () => {
 		const random = seeded(seed);

@@ -7,6 +7,7 @@ import { certify } from "../../../src/engine/proof/certify.ts";
 import { powerResidue, randomBelow, seeded } from "../reference.ts";
 import { certificateHash, littleEndian } from "./reference-proof.ts";
 import { squarers } from "./verify-in-process.ts";
+import { SEED } from "../../seed.ts";
 
 let dataDir = "";
 beforeEach(async () => void (dataDir = await mkdtemp(join(tmpdir(), "certify-"))));
@@ -23,7 +24,7 @@ const quiet = {
 
 it("gives the hash of the end value, also after an abort", async () => {
 	const [exponent, squarings] = [4_423, 7_000];
-	const seed = Date.now();
+	const seed = SEED;
 	const start = randomBelow(exponent, seeded(seed)) + 1n;
 	const file = join(dataDir, "start");
 	await writeFile(file, littleEndian(start, 553));

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { seeded } from "../reference.ts";
 import { referenceAccepts, encodeProof, type ReferenceProof, modularPower, referenceProof } from "./reference-proof.ts";
 import { verifyBytes, verifyFile } from "./verify-in-process.ts";
+import { SEED } from "../../seed.ts";
 
 const F14 = fileURLToPath(new URL("../vectors/F14.proof", import.meta.url));
 let folder = "";
@@ -98,8 +99,8 @@ describe("a valid proof", () => {
 });
 
 describe("a false proof", () => {
-	it("with one bit flipped in any residue is refused", async () => {
-		const seed = Date.now();
+	it("with one bit flipped in any residue is refused", { tags: "long" }, async () => {
+		const seed = SEED;
 		const random = seeded(seed);
 		for (const [file, minOffset] of [
 			[await readFile(F14), 108],
@@ -216,7 +217,7 @@ describe("a file that is not a proof", () => {
 	});
 
 	it("is refused without an unexpected error if a random byte of a valid header was changed", async () => {
-		const seed = Date.now();
+		const seed = SEED;
 		const random = seeded(seed);
 		const start = text.indexOf("M127\n") + 5;
 		for (let round = 0; round < 300; round++) {

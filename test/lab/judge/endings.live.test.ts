@@ -6,7 +6,6 @@ import { TRIALS } from "../../../src/lab/judge/checks.ts";
 import { TestBed } from "../../end-to-end/test-bed.ts";
 import { descendants, HAS_PROC, isAlive } from "../../end-to-end/process-tree.ts";
 import { until } from "../../end-to-end/until.ts";
-import { isLong } from "../../long.ts";
 import { failures, localPath, runJudge, QUICK_PERIODS } from "./run-judge.ts";
 
 const bed = new TestBed();
@@ -113,7 +112,7 @@ test.concurrent.each([
 
 test.concurrent("a node may take long to start, within the limit", async () => {
 	// After 20 s the judge reports that it is waiting.
-	const node = [process.execPath, "-e", ANSWERS, "{port}", "", "\n", isLong ? "22000" : "6000"];
+	const node = [process.execPath, "-e", ANSWERS, "{port}", "", "\n", "22000"];
 	const [late, tooLate] = await Promise.all([
 		runJudge(bed, node, ["--level", "1"]),
 		runJudge(bed, node, ["--level", "1", "--start-within", "2"]),

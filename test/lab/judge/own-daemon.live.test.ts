@@ -1,23 +1,35 @@
 // gimps-node passes its own judge: all levels with the search of the base protocol, and the first
-// three (five in a long run) with the shared search.
+// five with the shared search.
 import { afterAll, expect, test } from "vitest";
 import { CHECKS } from "../../../src/lab/judge/checks.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { TestBed } from "../../end-to-end/test-bed.ts";
-import { isLong } from "../../long.ts";
 import { failures, localPath, runJudge } from "./run-judge.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());
 
-const DAEMON = [process.execPath, CLI, "run", "--port", "{port}", "--peers", "{peers}", "--data-dir", "{folder}"];
-const ALONE = [...DAEMON, "--search", "alone"];
+const DAEMON = [
+	process.execPath,
+	CLI,
+	"run",
+	"--port",
+	"{port}",
+	"--peers",
+	"{peers}",
+	"--data-dir",
+	"{folder}",
+	"--nice",
+	"0",
+];
+const QUICK_SEARCH = ["--generate-every", "4"];
+const ALONE = [...DAEMON, "--search", "alone", ...QUICK_SEARCH];
 
 test.concurrent.each([
 	["the search of the base protocol", ALONE, 7],
-	["the shared search", [...DAEMON, "--workers", "0"], isLong ? 5 : 3],
+	["the shared search", [...DAEMON, "--workers", "0"], 5],
 ])("gimps-node passes with %s", async (_, command, level) => {
-	const report = await runJudge(bed, command, ["--level", String(level)]);
+	const report = await runJudge(bed, command, ["--level", String(level), ...QUICK_SEARCH]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 	expect(report.crashes).toEqual([]);
 	const expected = Object.entries(CHECKS).filter(([, check]) => check.level <= level);
@@ -26,7 +38,11 @@ test.concurrent.each([
 });
 
 test("it passes level 4 with a user's respond function", { tags: "long" }, async () => {
-	const report = await runJudge(bed, [...ALONE, "--respond", localPath("solutions/respond.ts")], ["--level", "4"]);
+	const report = await runJudge(
+		bed,
+		[...ALONE, "--respond", localPath("solutions/respond.ts")],
+		["--level", "4", ...QUICK_SEARCH],
+	);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 	expect(report).toMatchObject({ passed: true, code: 0 });
 });
