@@ -57,19 +57,19 @@ describe.each(pages)("%s", (page) => {
 	});
 });
 
-it("docs/LOGS.md explains each text of the log under its level, and no others", () => {
+it("docs/LOGS.md gives the text and the name of each event under its level, and no others", () => {
 	const sections = textOf("docs/LOGS.md")
 		.split(/^## (?=error|warn|info|debug)/m)
 		.slice(1);
 	const documented = sections.flatMap((section) => {
-		const rows = [...section.matchAll(/^\| (`[^|]*`) \|/gm)].flatMap(([, texts = ""]) => [
-			...texts.matchAll(/`([^`]+)`/g),
-		]);
-		return rows.map(([, text = ""]) => `${section.split(":")[0]}: ${text}`);
+		const rows = [...section.matchAll(/^\| `([^|]*)` \| `([^|]*)` \|/gm)];
+		return rows.flatMap(([, texts = "", names = ""]) =>
+			texts.split("`, `").map((text, index) => `${section.split(":")[0]}: ${text}: ${names.split("`, `")[index]}`),
+		);
 	});
 	expect(documented.toSorted()).toEqual(
-		Object.values(LOG_LINES)
-			.map(({ level, text }) => `${level}: ${text}`)
+		Object.entries(LOG_LINES)
+			.map(([name, { level, text }]) => `${level}: ${text}: ${name}`)
 			.toSorted(),
 	);
 });

@@ -66,7 +66,7 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		if (config.visitors !== null && nodeCommand(argv).length > 0)
 			throw new UsageError("--visitors needs this program's own nodes: leave out -- COMMAND, or use gimps-node class");
 		// The nodes get their options as text, and parse them again.
-		const nodeOptions = new Map<string, string>();
+		const nodeOptions = new Map<string, string>([["log-level", config["log-level"]]]);
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env))
 			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
 		// The options from the config file are already included.

@@ -3,7 +3,8 @@
 // exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started.
 import { sanitize } from "../common/printable-name.ts";
 import { NODE_OPTIONS } from "../config/options.ts";
-import { closestMatch, optionGroup, UsageError } from "../config/reading.ts";
+import { closestMatch } from "../common/closest-match.ts";
+import { optionGroup, UsageError } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
 import {
 	CHECK_IDS,

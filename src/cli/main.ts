@@ -4,14 +4,8 @@
 // result.
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
-import {
-	closestMatch,
-	hasOptionVariables,
-	ignoredVariables,
-	parseOption,
-	toKebabCase,
-	UsageError,
-} from "../config/reading.ts";
+import { closestMatch } from "../common/closest-match.ts";
+import { hasOptionVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
 import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { installProcessHandlers } from "../platform/shutdown.ts";

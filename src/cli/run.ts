@@ -2,7 +2,8 @@
 // cannot start. Ctrl-C and SIGTERM shut the node down cleanly. A cluster of gimps-node processes
 // starts each with this command, and exchanges messages with it over an IPC channel.
 import { setFlagsFromString } from "node:v8";
-import { IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
+import { checkNode, IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
+import { EventBus } from "../daemon/events.ts";
 import type { CheckAnswer, CheckRequest } from "../daemon/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../daemon/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
@@ -28,6 +29,7 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 });
 
 async function run(config: NodeConfig): Promise<void> {
+	checkNode(config);
 	// These modules are imported this late because the help and some other commands load this file
 	// too, and would be delayed by them.
 	const [{ runNode }, { openLog }] = await Promise.all([
@@ -38,9 +40,10 @@ async function run(config: NodeConfig): Promise<void> {
 	process.stdout.off("error", exitOnOutputError);
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const show = style === "json" ? undefined : createLogFormatter(createPaint(style === "coloured"));
-	const { end: closeLog, ...log } = openLog({ node: config.id ?? config.port, level: config["log-level"], show });
+	const events = new EventBus(config.id ?? config.port);
+	const { end: closeLog, ...logLosses } = openLog(events, { level: config["log-level"], show });
 
-	const node = runNode(config, log);
+	const node = runNode(config, { events, logLosses });
 	onStopSignal(node.stop);
 	node.whenStarted(() => {
 		// A cluster sends simulated network conditions, and the results of prime checks that it runs

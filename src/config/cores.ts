@@ -1,11 +1,11 @@
 // The option --cores of the commands run and work. It stands in for --workers and --threads, which
 // engine/cores.ts then chooses.
 import { UsageError } from "./reading.ts";
-import { workerCount } from "./values.ts";
+import { parser, workerCount } from "./values.ts";
 
 export const CORES_OPTION = {
 	help: "cores to use, or all; chooses --workers and --threads to suit the exponents, the memory and the disk",
-	read: (text: string): number | "all" => (text === "all" ? text : workerCount(1)(text)),
+	read: parser("number | string", (given): number | "all" => (given === "all" ? given : workerCount(1)(given))),
 };
 
 export function checkCores({

@@ -1,7 +1,7 @@
 // The options of the commands run and cluster. For each option, a table gives the help text, any
 // default (`fallback`) and the parser (`read`); the types NodeConfig and ClusterConfig are derived
-// from these tables. checkNode() and checkCluster() reject combinations of options that cannot
-// work.
+// from these tables, and library/node-options.ts is generated from them. checkNode() and
+// checkCluster() reject combinations of options that cannot work.
 import { availableParallelism } from "node:os";
 import { checkCores, CORES_OPTION } from "./cores.ts";
 import * as parse from "./values.ts";
@@ -129,8 +129,7 @@ export const SHARED_OPTIONS = {
 	),
 	"generate-every": {
 		help: `seconds between two searches for a prime; default: ${GENERATE_INTERVAL_MS / 1_000}, or 0 with --exit-when-done`,
-		// parse.seconds() refuses 0, which here means that the next search starts at once.
-		read: (seconds: string) => (seconds === "0" ? 0 : parse.seconds(seconds)),
+		read: parse.secondsOrZero,
 	},
 	"ping-every": secondsOption("seconds between two PINGs to each peer", PING_INTERVAL_MS),
 	"evict-every": secondsOption("seconds between two checks for silent peers", EVICT_INTERVAL_MS),

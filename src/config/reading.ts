@@ -2,6 +2,7 @@
 // is taken from the first source that has it: the command line, the environment, the config file,
 // or the table's default. A bad value causes a UsageError that says what is wrong and what to give
 // instead.
+import { closestMatch, didYouMean } from "../common/closest-match.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import * as parse from "./values.ts";
@@ -44,6 +45,9 @@ export type Config<Table extends Options> = {
 	readonly [Name in keyof Table]: Table[Name] extends { readonly fallback: string }
 		? ReturnType<Table[Name]["read"]>
 		: ReturnType<Table[Name]["read"]> | null;
+} & {
+	/** The names of the options that the user has set in any way, as opposed to defaults. */
+	readonly given: ReadonlySet<string>;
 };
 
 /** Returns the environment variable of an option: GIMPS_NODE_PING_EVERY for ping-every. */
@@ -57,7 +61,7 @@ type CommandLine = Readonly<Record<string, unknown>>;
 /** The text of an option, and where it came from, for error messages. */
 type OptionText = Readonly<Record<"source" | "text", string>>;
 
-/** Finds the text of each option, without parsing it. */
+/** Finds the text of each option that the user has set, without parsing it. */
 export function gatherOptions(
 	table: Options,
 	commandLine: CommandLine,
@@ -68,12 +72,11 @@ export function gatherOptions(
 			? readConfigFile(table, toText(commandLine["config"]) ?? fromEnvironment(environment, "config"))
 			: {};
 	const gathered = new Map<string, OptionText>();
-	for (const [name, option] of Object.entries(table)) {
+	for (const name of Object.keys(table)) {
 		const sources = [
 			[`--${name}`, toText(commandLine[name])],
 			[environmentName(name), fromEnvironment(environment, name)],
 			[`"${name}" in the config file`, fromFile[name]],
-			[`--${name}`, option.fallback],
 		] as const;
 		const [source, text] = sources.find(([, candidate]) => candidate !== undefined) ?? [];
 		if (source !== undefined && text !== undefined) gathered.set(name, { source, text });
@@ -81,16 +84,20 @@ export function gatherOptions(
 	return gathered;
 }
 
+/** `parsed` holds values that need no parsing, and that take precedence over all sources. */
 export function readConfig<Table extends Options>(
 	table: Table,
 	commandLine: CommandLine,
 	environment: NodeJS.ProcessEnv,
+	parsed: Readonly<Record<string, unknown>> = {},
 ): Config<Table> {
 	const gathered = gatherOptions(table, commandLine, environment);
-	const values: Record<string, unknown> = {};
-	for (const [name, option] of Object.entries(table)) {
-		const found = gathered.get(name);
-		values[name] = found === undefined ? null : parseOption(option.read, found);
+	const given = new Set([...gathered.keys(), ...Object.keys(parsed)].filter((name) => parsed[name] !== null));
+	const values: Record<string, unknown> = { ...parsed, given };
+	for (const [name, { read, fallback }] of Object.entries(table)) {
+		if (name in parsed) continue;
+		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: fallback };
+		values[name] = text === undefined ? null : parseOption(read, { source, text });
 		// The values of a repeated option are joined with commas. That suits a list, but would silently
 		// change a name or a path.
 		if (Array.isArray(commandLine[name]) && typeof values[name] === "string")
@@ -129,8 +136,7 @@ function readConfigFile(table: Options, pathText: string | undefined): Record<st
 		throw new UsageError(`--config: ${path} must hold one JSON object, such as {"port": 5001}`);
 	const unknown = Object.keys(value).find((name) => !Object.hasOwn(table, name) || name === "config");
 	if (unknown !== undefined) {
-		const suggestion = closestMatch(toKebabCase(unknown), Object.keys(table));
-		const hint = suggestion === undefined ? "" : ` (did you mean "${suggestion}"?)`;
+		const hint = didYouMean(toKebabCase(unknown), Object.keys(table));
 		throw new UsageError(`--config: ${path} holds "${excerpt(unknown)}", which is not an option here${hint}`);
 	}
 	const isNested = (option: unknown): boolean =>
@@ -183,30 +189,4 @@ export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: re
 
 export function toKebabCase(name: string): string {
 	return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-}
-
-/**
- * Returns the candidate that needs the fewest edits, allowing one for every three letters. Failing
- * that, returns one that starts with the word.
- */
-export function closestMatch(word: string, candidates: readonly string[]): string | undefined {
-	for (let edits = 0; edits <= word.length / 3; edits++) {
-		const match = candidates.find((candidate) => isWithinEditDistance(edits, word, candidate));
-		if (match !== undefined) return match;
-	}
-	return candidates.find((candidate) => candidate.startsWith(word));
-}
-
-/**
- * Whether the Damerau-Levenshtein distance is at most `edits`. An edit deletes, inserts or changes
- * a letter, or swaps two neighbours.
- */
-function isWithinEditDistance(edits: number, a: string, b: string): boolean {
-	if (a === b) return true;
-	if (a[0] === b[0]) return isWithinEditDistance(edits, a.slice(1), b.slice(1));
-	if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
-	const matchesAfter = (skipA: number, skipB: number): boolean =>
-		isWithinEditDistance(edits - 1, a.slice(skipA), b.slice(skipB));
-	const isSwapped = a[0] === b[1] && a[1] === b[0];
-	return matchesAfter(1, 0) || matchesAfter(0, 1) || matchesAfter(1, 1) || (isSwapped && matchesAfter(2, 2));
 }

@@ -4,7 +4,7 @@
 //
 //   transport, engine, database, ...  --feed(input)-->  driver  -->  core  --outputs-->  driver  -->  transport, engine, database, ...
 //
-// The driver also shows each output to the recorder, which turns it into log lines and into what
+// The driver also shows each output to the recorder, which turns it into events and into what
 // the HTTP API reports.
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
@@ -30,13 +30,12 @@ import type { NodeDatabase } from "../storage/node-database.ts";
 import { hashText } from "../storage/signatures.ts";
 import { StorageError } from "../storage/types.ts";
 import { EngineAdapter, secondsPerCheck } from "./engine-adapter.ts";
+import type { Emit } from "./events.ts";
 import { KnownLists } from "./known-lists.ts";
 import { LinkConditioner } from "./link-conditioner.ts";
 import { ProofFiles } from "./proof-files.ts";
 import { EventRecorder } from "./reports/event-recorder.ts";
-import type { Logger } from "./reports/log.ts";
-import type { LogName } from "./reports/log-lines.ts";
-import { withReloading } from "./respond-file.ts";
+import { guarded, withReloading } from "./respond-file.ts";
 import { SharedChecks } from "./shared-checks.ts";
 import { clockLagMs, SystemClock, unixSeconds } from "./system-clock.ts";
 import { createVerifier } from "./verifier.ts";
@@ -49,7 +48,7 @@ const QUEUED_TESTS_PER_WORKER = 20;
 
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */
 export interface Resources {
-	readonly log: Logger;
+	readonly emit: Emit;
 	readonly database: NodeDatabase;
 	readonly identity: Identity;
 	/**
@@ -73,10 +72,10 @@ export type DaemonNode = ReturnType<typeof createNode>;
 export function createNode(config: NodeConfig, id: number, resources: Resources, isStopping: () => boolean) {
 	const { database, identity, searchEngine, checkEngine, proofEngine, respond } = resources;
 	const clock = new SystemClock();
-	const recorder = new EventRecorder(resources.log, clock.now);
+	const recorder = new EventRecorder(resources.emit, clock.now);
 	recorder.messageLog.restore(database.restored.primes, unixSeconds(clock.now()));
 	/** Stopping the node makes running work fail, which is not worth logging. */
-	const logFailure = (name: LogName, facts: object): void => {
+	const logFailure: Emit = (name, facts) => {
 		if (!isStopping()) recorder.write(name, facts);
 	};
 	// Peers can connect while the daemon is still opening its HTTP servers. Until start(), their
@@ -90,6 +89,12 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		for (const input of early!) driver.feed(input);
 		early = null;
 	};
+
+	// A caller of the library may give a function that has no file.
+	const protect = (userRespond: Respond): Respond =>
+		config.respond === null
+			? guarded(userRespond, "the option respond", (problem) => recorder.write("respond-failed", problem))
+			: withReloading(userRespond, config.respond, recorder, isStopping);
 
 	// The core gets randomness, cryptography, arithmetic and time estimates as synchronous functions,
 	// which a simulation can replace.
@@ -106,7 +111,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		secondsPerTest: (exponent) => searchEngine.estimateSeconds(exponent),
 		shareDone: (exponent): number => tests.shareDone(exponent),
 		clockLagMs,
-		...(respond && { respond: withReloading(respond, config.respond!, recorder, isStopping) }),
+		...(respond && { respond: protect(respond) }),
 	});
 
 	// Network: the transport owns the connections. Most events on a connection ("link") become inputs

@@ -3,11 +3,12 @@
 // order. create-node.ts builds and connects the components in between.
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { isLoopback } from "../common/address.ts";
+import { formatAddress, isLoopback } from "../common/address.ts";
 import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "../config/options.ts";
 import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
+import type { KernelReport } from "../engine/engine.ts";
 import { loadDht } from "../net/swarm/dht.ts";
 import type { Driver } from "../node/driver.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
@@ -19,10 +20,10 @@ import { openNodeDatabase } from "../storage/node-database.ts";
 import { StorageError } from "../storage/types.ts";
 import { addressWarnings } from "./address-warnings.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
+import type { EventBus } from "./events.ts";
 import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
-import type { DaemonLog } from "./reports/log.ts";
-import { LOG_LINES } from "./reports/log-lines.ts";
+import type { LogLosses } from "./reports/event-log.ts";
 import { createControl, createView } from "./reports/node-state.ts";
 import { createProgressLog } from "./reports/progress-log.ts";
 import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
@@ -42,11 +43,28 @@ const MAINTENANCE_INTERVAL_MS = 60_000;
 const DONE_DELAY_MS = 250;
 const POLL_INTERVAL_MS = 100;
 
-type Dependencies = Omit<DaemonLog, "end"> & {
+export interface Dependencies {
+	readonly events: EventBus;
+	readonly logLosses: LogLosses;
 	readonly respond?: Respond | undefined;
 	/** Shortens the start of a node that has been asked to stop. */
 	readonly signal?: AbortSignal;
-};
+}
+
+/** Where a node listens. */
+export interface NodeAddresses {
+	readonly host: string;
+	readonly port: number;
+	/** HOST:PORT, for the option `peers` of another node on this machine. */
+	readonly peer: string;
+	/** The URL of the node's page and HTTP API; null without the option `http`. */
+	readonly http: string | null;
+	/** The URL at which browsers join; null without the option `visitors`. */
+	readonly visitors: string | null;
+}
+
+/** A node that listens on all interfaces is reached from its own machine at these addresses. */
+const LOOPBACK_OF_WILDCARD: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 export type Daemon = Awaited<ReturnType<typeof startNode>>;
 
@@ -66,11 +84,12 @@ export async function startDaemon(config: NodeConfig, dependencies: Dependencies
 }
 
 async function openAndStart(given: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
-	const { log, respond } = dependencies;
+	const { events, respond } = dependencies;
+	const { emit } = events;
 	const dht = given.join === null ? null : await loadDht();
 	const folder = nodeFolder(given);
-	const onLog = (line: string): void => log.warn({ engine: line }, LOG_LINES.engine.text);
-	const onReport = (line: string): void => log.warn({ ledger: line }, LOG_LINES.ledger.text);
+	const onLog = (line: string): void => emit("engine", { engine: line });
+	const onReport = (line: string): void => emit("ledger", { ledger: line });
 	// A node with --throttle shares its machine with other work, so it saves the memory of a database
 	// thread.
 	const database = await openNodeDatabase({ folder, onReport, hasThread: given.throttle === 100 });
@@ -79,7 +98,7 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 		const config = await withCores(given, folder, dependencies);
 		const { workers, threads, nice, throttle, kernel, memory } = config;
 		const limits = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
-		const onReady = (report: object): void => log.debug(report, LOG_LINES.kernels.text);
+		const onReady = (report: KernelReport): void => emit("kernels", report);
 		const saves = { dataDir: folder, saveEverySeconds: SAVE_INTERVAL_SECONDS };
 		const searchEngine = await createEngine({ ...limits, ...saves, keepsTrying: true, onLog, onReady });
 		// Checks are rare, so their processes exit soon when idle. That of a claim takes a minute at
@@ -88,7 +107,7 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 		const checkEngine = await createEngine({ ...checks, workers: 1 });
 		const proofEngine = await createEngine({ ...checks, workers: 2, throttle });
 		const engines = { searchEngine, checkEngine, proofEngine };
-		return await startNode(config, dependencies, { log, database, identity, ...engines, dht, respond });
+		return await startNode(config, dependencies, { emit, database, identity, ...engines, dht, respond });
 	} catch (error) {
 		await database.close();
 		throw error;
@@ -96,12 +115,12 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 }
 
 /** Returns the config with the workers and threads that --cores stands for. */
-async function withCores(config: NodeConfig, dataDir: string, { log, signal }: Dependencies): Promise<NodeConfig> {
+async function withCores(config: NodeConfig, dataDir: string, { events, signal }: Dependencies): Promise<NodeConfig> {
 	const { cores, from, kernel } = config;
 	if (cores === null) return config;
-	const onMeasure = (): void => log.info({}, LOG_LINES["measuring-cores"].text);
+	const onMeasure = (): void => events.emit("measuring-cores", {});
 	const choice = await divideCores({ cores, exponent: from, kernel, dataDir, onMeasure, signal });
-	if (signal?.aborted !== true) log.info(choice, LOG_LINES["cores-divided"].text);
+	if (signal?.aborted !== true) events.emit("cores-divided", choice);
 	return { ...config, workers: choice.workers, threads: choice.threads };
 }
 
@@ -109,7 +128,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const key = resources.identity.publicKey;
 	const id = config.join === null ? (config.id ?? config.port) : idOfKey(key);
 	const name = config.name ?? (config.join === null ? undefined : computerName()) ?? defaultName(id);
-	dependencies.setNodeId(id);
+	dependencies.events.nodeId = id;
 	let stopping: Promise<void> | null = null;
 	const node = createNode(config, id, resources, () => stopping !== null);
 	const { core, driver, transport, recorder } = node;
@@ -122,10 +141,13 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	};
 
 	const address = await transport.listen();
-	const view = createView(config, node, { name, id, port: config.port, key, version: VERSION }, dependencies.linesLost);
+	const view = createView(config, node, { name, id, port: config.port, key, version: VERSION }, dependencies.logLosses);
+	let addresses: NodeAddresses;
 	try {
 		const httpUrl = await httpServers.open({ id, name }, view, createControl(node));
 		const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
+		const peer = formatAddress({ ...address, host: LOOPBACK_OF_WILDCARD[address.host] ?? address.host });
+		addresses = { ...address, peer, http: httpUrl, visitors: visitors ?? null };
 		recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
 		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 		if (!isLoopback(address.host) && config["network-key"] === null)
@@ -149,6 +171,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const waitUntil = (condition: () => boolean, forMs: number): Promise<void> =>
 		pollUntil(condition, forMs, driver, timers);
 	return {
+		addresses,
 		/** Plain data: the answer to GET /state. */
 		status: () => view.state(),
 		/**

@@ -1,10 +1,9 @@
 // Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it
 // again with a new key if the old one can no longer sign, and stops it on request or at the end of
 // its range.
-import { checkNode, type NodeConfig } from "../config/options.ts";
+import type { NodeConfig } from "../config/options.ts";
 import type { NodeState } from "../http/contract.ts";
-import { type Daemon, startDaemon } from "./daemon.ts";
-import type { DaemonLog } from "./reports/log.ts";
+import { type Daemon, type Dependencies, type NodeAddresses, startDaemon } from "./daemon.ts";
 import { readRespond } from "./respond-file.ts";
 
 /**
@@ -18,8 +17,9 @@ export interface RunningNode {
 	readonly started: Promise<void>;
 	/** Resolves when the node has stopped. Rejects if it could not start, or not start again. */
 	readonly stopped: Promise<StopReason>;
-	/** Available once `started` has resolved. */
+	/** These two are available once `started` has resolved. */
 	readonly status: () => NodeState;
+	readonly addresses: () => NodeAddresses;
 	/**
 	 * Calls the action with the current daemon. During a start it waits; if that fails, it is
 	 * dropped.
@@ -29,16 +29,15 @@ export interface RunningNode {
 	readonly stop: () => void;
 }
 
-/** Throws UsageError for options that contradict each other. */
-export function runNode(config: NodeConfig, log: Omit<DaemonLog, "end">): RunningNode {
-	checkNode(config);
+/** The config must have passed checkNode(). */
+export function runNode(config: NodeConfig, dependencies: Omit<Dependencies, "signal">): RunningNode {
 	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
-	const respond = config.respond === null ? undefined : readRespond(config.respond);
+	const respond = config.respond === null ? dependencies.respond : readRespond(config.respond);
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	let daemon: Daemon;
 	const start = async (): Promise<Daemon> =>
-		(daemon = await startDaemon(config, { ...log, respond: await respond, signal: stopping.signal }));
+		(daemon = await startDaemon(config, { ...dependencies, respond: await respond, signal: stopping.signal }));
 	let starting = start();
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {
@@ -58,6 +57,7 @@ export function runNode(config: NodeConfig, log: Omit<DaemonLog, "end">): Runnin
 		started,
 		stopped: supervise(),
 		status: () => daemon.status(),
+		addresses: () => daemon.addresses,
 		whenStarted: (action) => void starting.then(action, () => {}),
 		stop: () => stop("requested"),
 	};

@@ -1,43 +1,59 @@
 // The entry point `gimps-node`: a whole node inside the caller's process. It is the node of
 // `gimps-node run`, without the signals and the terminal. docs/LIBRARY.md has an example.
 import "./check-node-version.ts";
-import { EventEmitter } from "node:events";
-import pino, { type BaseLogger } from "pino";
-import { NODE_OPTIONS } from "../config/options.ts";
-import { readConfig, toKebabCase, UsageError } from "../config/reading.ts";
-import { LOG_LINES, type LogName } from "../daemon/reports/log-lines.ts";
+import { describeValue } from "../common/describe-value.ts";
+import { checkNode, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
+import { readProperties, withPropertyNames } from "../config/properties.ts";
+import { UsageError } from "../config/reading.ts";
+import type { NodeAddresses } from "../daemon/daemon.ts";
+import { EventBus, type NodeEvents } from "../daemon/events.ts";
+import { logEvents, type Logger } from "../daemon/reports/event-log.ts";
 import { runNode } from "../daemon/running-node.ts";
 import type { NodeState } from "../http/contract.ts";
-import type { Output } from "../node/events.ts";
+import { withFreePort } from "../platform/any-port.ts";
+import type { Respond } from "../protocol/respond.ts";
+import { isOptionsObject } from "./arguments.ts";
+import { Listeners, NodeStoppedError } from "./listeners.ts";
+import type { TableOptions } from "./node-options.ts";
 
-export { UsageError };
+export { NodeStoppedError, UsageError };
+export type { NodeAddresses, NodeEvents };
 export type NodeStatus = NodeState;
 
-type CamelCase<Name> = Name extends `${infer Head}-${infer Tail}` ? `${Head}${Capitalize<CamelCase<Tail>>}` : Name;
-type OptionName = Exclude<keyof typeof NODE_OPTIONS, "log-level" | "log-format">;
-
-/** The options of `gimps-node run` in camel case, with the values that its command line takes. */
-export type NodeOptions = {
-	readonly [Name in OptionName as CamelCase<Name>]?: string | number | boolean | readonly (string | number)[];
-} & {
-	/** Gets the node's log lines. Default: none are written. */
-	readonly logger?: Pick<BaseLogger, "debug" | "info" | "warn" | "error">;
+/** The options of `gimps-node run` in camel case. A number may also be given as a text. */
+export type NodeOptions = Omit<TableOptions, "port" | "respond"> & {
+	/** TCP port to listen on; 0: any free port, which `addresses` then gives. Default: 5001. */
+	readonly port?: TableOptions["port"];
+	/**
+	 * A function that answers PING, PONG and PRIME in place of the built-in one, or a TypeScript,
+	 * JavaScript or Python file that exports it.
+	 */
+	readonly respond?: TableOptions["respond"] | Respond;
+	/** Gets the node's log lines; for example a pino logger. Default: none are written. */
+	readonly logger?: Logger | null | undefined;
 };
 
-type CoreEvent = Extract<Output, { readonly type: "event" }>;
+type OptionsOrTexts = { readonly [Name in keyof NodeOptions]: NodeOptions[Name] | string };
 
-/** The fields of each event's log line, by the name of the event. */
-export type NodeEvents = {
-	readonly [Name in LogName]: Name extends CoreEvent["event"]
-		? Extract<CoreEvent, { readonly event: Name }>["facts"]
-		: Readonly<Record<string, unknown>>;
+/**
+ * The compiler checks a literal such as "shared". A value that is only known to be a string, such as
+ * one from the environment, is checked when the node starts.
+ */
+type CheckLiterals<Given> = {
+	readonly [Name in keyof Given]: Name extends keyof NodeOptions
+		? NodeOptions[Name] | (string extends Given[Name] ? string : never)
+		: never;
 };
 
 export interface Node extends AsyncDisposable {
 	/** A copy of the node's state, as GET /state gives it. */
 	status(): NodeStatus;
-	/** Returns a function that removes the listener. */
+	/**
+	 * Returns a function that removes the listener. One that is added right after the start also gets
+	 * the events of the start.
+	 */
 	on<Name extends keyof NodeEvents>(event: Name, listener: (fields: NodeEvents[Name]) => void): () => void;
+	/** Resolves with the next such event. Rejects with NodeStoppedError if the node stops first. */
 	once<Name extends keyof NodeEvents>(event: Name): Promise<NodeEvents[Name]>;
 	/**
 	 * Saves running tests, stores the last results and closes everything. May be called repeatedly.
@@ -50,49 +66,69 @@ export interface Node extends AsyncDisposable {
 	readonly stopped: Promise<"requested" | "done" | "gave-up">;
 }
 
+export interface StartedNode extends Node {
+	readonly addresses: NodeAddresses;
+}
+
 /**
  * Resolves when the node listens. Rejects with UsageError for bad options, or with the system's
  * error, such as EADDRINUSE.
  */
-export async function startNode({ logger, ...options }: NodeOptions = {}): Promise<Node> {
-	const given = Object.fromEntries(Object.entries(options).map(([name, value]) => [toKebabCase(name), value]));
-	const unknown = Object.keys(options).find((name) => !Object.hasOwn(NODE_OPTIONS, toKebabCase(name)));
-	if (unknown !== undefined) throw new UsageError(`${unknown} is not an option of a node`);
-	const config = readConfig(NODE_OPTIONS, given, {});
+export function startNode<const Given extends OptionsOrTexts>(
+	options: Given & CheckLiterals<Given>,
+): Promise<StartedNode>;
+export function startNode(options?: NodeOptions): Promise<StartedNode>;
+export async function startNode(options: unknown = {}): Promise<StartedNode> {
+	if (!isOptionsObject(options)) {
+		throw new UsageError(`options must be an object such as { port: 5001 }, not ${describeValue(options)}`);
+	}
+	const { logger: givenLogger, ...properties } = options;
+	const logger = readLogger(givenLogger);
+	const respond = typeof properties["respond"] === "function" ? (properties["respond"] as Respond) : undefined;
+	if (respond !== undefined) properties["respond"] = null;
+	const isAnyPort = [0, 0n, "0"].some((zero) => zero === properties["port"]);
+	if (isAnyPort) delete properties["port"];
+	const config = readProperties(NODE_OPTIONS, properties);
+	// These two have always been accepted here, so they cannot be refused.
+	for (const name of ["logLevel", "logFormat"]) {
+		const isSilentAnyway = properties[name] === "silent" && logger === undefined;
+		if (properties[name] === undefined || isSilentAnyway) continue;
+		process.emitWarning(`${name} has no effect in startNode(): configure a logger, and give it as \`logger\``);
+	}
+	if (!isAnyPort) return start(config, logger, respond);
+	return withFreePort(config.host, (port) => start({ ...config, port }, logger, respond));
+}
 
-	const events = new EventEmitter();
-	const names = new Map(Object.entries(LOG_LINES).map(([name, { level, text }]) => [`${level} ${text}`, name]));
-	let id = config.id ?? config.port;
-	const logMethod = (args: unknown[], _write: unknown, levelNumber: number): void => {
-		const [fields, text] = args as [object, string];
-		const level = pino.levels.labels[levelNumber] as "debug" | "info" | "warn" | "error";
-		logger?.[level]({ node: id, ...fields }, text);
-		const name = names.get(`${level} ${text}`) ?? "";
-		// Deferred, so that a listener never runs in the middle of a step of the node.
-		if (events.listenerCount(name) > 0) queueMicrotask(() => events.emit(name, fields));
-	};
-	const log = pino({ level: "debug", hooks: { logMethod } }, { write: () => {} });
-
-	const {
-		started,
-		stopped,
-		status,
-		stop: requestStop,
-	} = runNode(config, { log, linesLost: () => 0, setNodeId: (own) => void (id = own) });
-	await Promise.race([started, stopped]);
+async function start(config: NodeConfig, logger?: Logger, respond?: Respond): Promise<StartedNode> {
+	withPropertyNames(() => checkNode(config));
+	const events = new EventBus(config.id ?? config.port);
+	const logLosses = { linesLost: () => 0, linesWithheld: () => 0, ...(logger && logEvents(events, logger)) };
+	const listeners = new Listeners(events);
+	const node = runNode(config, { events, logLosses, respond });
+	const stopped = node.stopped.finally(() => listeners.close());
+	await Promise.race([node.started, stopped]);
+	setImmediate(() => listeners.open());
 	const stop = async (): Promise<void> => {
-		requestStop();
+		node.stop();
 		await stopped;
 	};
 	return {
-		status: () => structuredClone(status()),
-		on: (event, listener) => {
-			events.on(event, listener);
-			return () => void events.off(event, listener);
+		get addresses() {
+			return { ...node.addresses() };
 		},
-		once: (event) => new Promise((resolve) => void events.once(event, resolve)),
+		status: () => structuredClone(node.status()),
+		on: (event, listener) => listeners.on(event, listener),
+		once: (event) => listeners.once(event),
 		stop,
 		stopped,
 		[Symbol.asyncDispose]: stop,
 	};
+}
+
+function readLogger(logger: unknown): Logger | undefined {
+	if (logger === undefined || logger === null) return undefined;
+	const methods = ["debug", "info", "warn", "error"] as const;
+	const missing = methods.find((method) => typeof (logger as Partial<Logger>)[method] !== "function");
+	if (missing === undefined) return logger as Logger;
+	throw new UsageError(`logger: must have the methods ${methods.join(", ")}, but has no ${missing}()`);
 }

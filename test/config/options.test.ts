@@ -47,6 +47,7 @@ test("the command line has precedence over the environment, then the file, then 
 		"evict-every": 1_000,
 		peers: ["127.0.0.1:5001", "node2:5002"],
 	});
+	expect(read.given).toEqual(new Set(["config", "port", "ping-every", "workers", "peers"]));
 	expect(readConfig(NODE_OPTIONS, {}, { GIMPS_NODE_CONFIG: config }).port).toBe(7003);
 });
 
@@ -55,7 +56,7 @@ test("each option has an environment variable", () => {
 	for (const [name, option] of Object.entries({ ...NODE_OPTIONS, ...CLUSTER_OPTIONS })) {
 		if (!("fallback" in option) || name === "config") continue;
 		const read = readConfig({ [name]: option }, {}, { [environmentName(name)]: option.fallback });
-		expect(read).toEqual(readConfig({ [name]: option }, {}, {}));
+		expect(read).toEqual({ ...readConfig({ [name]: option }, {}, {}), given: new Set([name]) });
 	}
 });
 

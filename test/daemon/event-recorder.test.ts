@@ -1,24 +1,28 @@
 // The log lines that the outputs of the core produce, their rate limits, and their timestamps.
 import { expect, test, vi } from "vitest";
 import { EventRecorder } from "../../src/daemon/reports/event-recorder.ts";
-import type { Logger } from "../../src/daemon/reports/log.ts";
-import { LOG_LINES, type LogName } from "../../src/daemon/reports/log-lines.ts";
+import { EventBus, type EventName } from "../../src/daemon/events.ts";
+import { logEvents, type Logger } from "../../src/daemon/reports/event-log.ts";
+import { LOG_LINES } from "../../src/daemon/reports/log-lines.ts";
 import { SystemClock, unixSeconds } from "../../src/daemon/system-clock.ts";
 import { SharedNetwork } from "../simulation/shared-network.ts";
 
-/** Returns a recorder, and the lines that it has written to the log. */
+/** Returns a recorder, the fields of its events, and the lines of a log that subscribes to them. */
 function startRecorder(now: () => number) {
 	const lines: { readonly text: string; readonly fields: object }[] = [];
 	const write = (fields: object, text: string): void => void lines.push({ text, fields });
 	const log = { debug: write, info: write, warn: write, error: write } as unknown as Logger;
-	return { recorder: new EventRecorder(log, now), lines };
+	const events = new EventBus(5_001);
+	const emitted: object[] = [];
+	events.subscribe((_name, fields) => void emitted.push(fields));
+	return { recorder: new EventRecorder(events.emit, now), lines, emitted, ...logEvents(events, log, now) };
 }
 
 test("log lines that others can cause are limited per minute, and the number of omitted lines is logged once", () => {
 	let now = 0;
-	const { recorder, lines } = startRecorder(() => now);
+	const { recorder, lines, emitted, linesWithheld } = startRecorder(() => now);
 	/** Returns how many of a hundred thousand lines are written. */
-	const flood = (name: LogName): number => {
+	const flood = (name: EventName): number => {
 		const before = lines.length;
 		for (let line = 0; line < 100_000; line++) recorder.write(name, {});
 		return lines.length - before;
@@ -26,9 +30,11 @@ test("log lines that others can cause are limited per minute, and the number of 
 	const written = flood("claim-unverified");
 	expect(written).toBeGreaterThan(50);
 	expect(written).toBeLessThan(500);
-	for (now of [59_999, 60_000, 60_000]) recorder.write("banned", {});
-	const banned = { text: LOG_LINES.banned.text, fields: {} };
-	const omitted = { of: LOG_LINES["claim-unverified"].text, lines: 100_000 - written };
+	expect([emitted.length, linesWithheld()]).toEqual([100_000, 100_000 - written]);
+	const ban = { host: "lab1", minutes: 60 };
+	for (now of [59_999, 60_000, 60_000]) recorder.write("banned", ban);
+	const banned = { text: LOG_LINES.banned.text, fields: { node: 5_001, ...ban } };
+	const omitted = { node: 5_001, of: LOG_LINES["claim-unverified"].text, lines: 100_000 - written };
 	expect(lines.slice(written)).toEqual([
 		banned,
 		{ text: LOG_LINES["log-withheld"].text, fields: omitted },
@@ -61,15 +67,15 @@ test("the summaries of messages keep their released wording", () => {
 test("nodes that search together log what happens, without fields that every line has anyway", () => {
 	const network = new SharedNetwork({ seed: 1, nodes: 3, from: 20_000, to: 21_800, secondsPerTest: 0.5 });
 	const logs = network.daemons.map((daemon) => {
-		const { recorder, lines } = startRecorder(() => network.clock.now);
+		const { recorder, ...log } = startRecorder(() => network.clock.now);
 		daemon.onOutput = (output) => recorder.performed(output, network.clock.now);
-		return lines;
+		return log;
 	});
 	network.start();
 	network.runUntilResolved(600_000);
 	network.run(10_000);
-	const lines = logs.flat();
-	for (const { fields } of lines)
+	const lines = logs.flatMap((log) => log.lines);
+	for (const fields of logs.flatMap((log) => log.emitted))
 		for (const field of ["level", "time", "node", "msg"]) expect(fields).not.toHaveProperty(field);
 	const expected = [
 		"page taken",

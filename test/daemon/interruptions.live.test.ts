@@ -1,7 +1,6 @@
 // What the parts of a daemon do after a suspension, a crash, or a passing failure of the disk.
 import { renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import pino from "pino";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { EngineAdapter } from "../../src/daemon/engine-adapter.ts";
 import { ProofFiles } from "../../src/daemon/proof-files.ts";
@@ -33,7 +32,10 @@ it("after a suspension, the speed of other nodes is still right", () => {
 	let now = Date.now();
 	vi.useFakeTimers({ toFake: ["Date"], now: now + 8 * 3_600_000 });
 	onTestFinished(() => void vi.useRealTimers());
-	const recorder = new EventRecorder(pino({ level: "silent" }), () => now);
+	const recorder = new EventRecorder(
+		() => {},
+		() => now,
+	);
 	// One test a second, for an hour.
 	for (let seq = 1; seq <= 720; seq++) {
 		now += 5_000;

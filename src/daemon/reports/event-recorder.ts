@@ -1,5 +1,5 @@
 // Observes a daemon: the driver passes each output of the core to performed(), which turns it into
-// log lines, counters, and entries of the message log that the HTTP API serves. It never influences
+// events, counters, and entries of the message log that the HTTP API serves. It never influences
 // the node. A protocol violation by a peer is called a "fault" in outputs, logs and metrics.
 import { sourceOf } from "../../common/address.ts";
 import type { ConnectionInfo } from "../../common/connection.ts";
@@ -8,14 +8,12 @@ import type { MessageEntry } from "../../http/contract.ts";
 import { KEY_REASONS } from "../../net/handshake.ts";
 import type { Output } from "../../node/events.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
+import type { Emit } from "../events.ts";
 import { clockLagMs, unixSeconds } from "../system-clock.ts";
-import type { Logger } from "./log.ts";
-import { LOG_LINES, type LogName, shortKey } from "./log-lines.ts";
+import { LOG_LINES, shortKey } from "./log-lines.ts";
 import { increment, MessageLog } from "./message-log.ts";
 import { SearchRate } from "./search-rate.ts";
 
-/** For each kind of log line that is marked isRateLimited. Further lines are only counted. */
-const MAX_LINES_PER_MINUTE = 100;
 /**
  * How often we warn about a host that keeps connecting with the wrong network key. It may be one of
  * the operator's own machines, set up wrongly.
@@ -23,27 +21,17 @@ const MAX_LINES_PER_MINUTE = 100;
 const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
 const MAX_WRONG_KEY_HOSTS = 1_024;
 
-/**
- * The fields of a log line, except for those that the logger adds to every line: they would appear
- * twice in the JSON object.
- */
-type Facts = object & { readonly [Name in "level" | "time" | "node" | "msg"]?: never };
-
 export class EventRecorder {
 	readonly messageLog = new MessageLog();
 	readonly searchRate = new SearchRate();
-	readonly #log: Logger;
+	/** Emits an event. */
+	readonly write: Emit;
 	readonly #now: () => number;
-	/**
-	 * For each rate-limited kind of line: when its current minute began, and how many lines have
-	 * occurred since.
-	 */
-	readonly #rateWindows = new Map<LogName, { readonly startedAt: number; lines: number }>();
 	/** When we last warned about each host with the wrong network key, oldest first. */
 	readonly #wrongKeyWarnings = new Map<string, number>();
 
-	constructor(log: Logger, now: () => number) {
-		this.#log = log;
+	constructor(emit: Emit, now: () => number) {
+		this.write = emit;
 		this.#now = now;
 	}
 
@@ -90,28 +78,6 @@ export class EventRecorder {
 		}
 	}
 
-	/** Writes a line from LOG_LINES to the log, unless its rate limit is exceeded. */
-	// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- without it an object literal could have no other fields
-	write<Fields extends object>(name: LogName, facts: Fields & Facts): void {
-		const now = this.#now();
-		for (const [limitedName, { startedAt, lines }] of this.#rateWindows) {
-			if (now - startedAt < 60_000) continue;
-			this.#rateWindows.delete(limitedName);
-			const withheld = lines - MAX_LINES_PER_MINUTE;
-			if (withheld > 0)
-				this.#log.warn({ of: LOG_LINES[limitedName].text, lines: withheld }, LOG_LINES["log-withheld"].text);
-		}
-		const { level, text, isRateLimited } = LOG_LINES[name];
-		if (isRateLimited) {
-			const window = this.#rateWindows.get(name) ?? { startedAt: now, lines: 0 };
-			this.#rateWindows.set(name, window);
-			window.lines++;
-			if (window.lines > MAX_LINES_PER_MINUTE)
-				return increment(this.messageLog.counts.log_lines_dropped, "too many of a kind");
-		}
-		this.#log[level]<object>(facts, text);
-	}
-
 	onConnectionRefused(host: string, reason: string): void {
 		increment(this.messageLog.counts.connections_refused, reason);
 		const source = sourceOf(host);
@@ -154,7 +120,7 @@ export class EventRecorder {
 		this.messageLog.add({ error, timestamp: unixSeconds(this.#now()), received: true, ...(peer !== null && { peer }) });
 	}
 
-	/** Each event of the core is a log line. Some also change what the HTTP API reports. */
+	/** Each event of the core is passed on. Some also change what the HTTP API reports. */
 	#recordEvent(output: Extract<Output, { readonly type: "event" }>, timestamp: number): void {
 		const { messageLog } = this;
 		const { counter } = LOG_LINES[output.event];

@@ -2,8 +2,7 @@
 // which programs rely, and a sentence for the terminal. The fixed texts use some older words: page
 // (a signed batch of results), ledger (the database), fault (a protocol violation), rumour (a test
 // broadcast), settled (resolved), keep (store), table (the DHT), known (trusted).
-import type { NodeEventName } from "../../protocol/events.ts";
-import type { SharedEventName } from "../../search/shared/events.ts";
+import type { EventName } from "../events.ts";
 import type { PlainCounter } from "./message-log.ts";
 
 /** Selects the colour of a sentence on the terminal. */
@@ -24,7 +23,7 @@ interface LogLine {
 	readonly sentence: string | ((fact: (field: string) => string) => string);
 	/** By default the colour follows from the level. */
 	readonly tone?: Tone;
-	/** Peers can cause this line at any rate, so event-recorder.ts limits it. */
+	/** Peers can cause this line at any rate, so event-log.ts limits it. */
 	readonly isRateLimited?: true;
 	/** The counter of /metrics that this event increments. */
 	readonly counter?: PlainCounter;
@@ -217,9 +216,7 @@ export const LOG_LINES = {
 		"search-abandoned": { sentence: "stopped searching after {mistakes} wrong results: {hint}" },
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },
 	}),
-} satisfies Readonly<Record<NodeEventName | SharedEventName, LogLine>>;
-
-export type LogName = keyof typeof LOG_LINES;
+} satisfies Readonly<Record<EventName, LogLine>>;
 
 /** Eight characters are enough for users to tell keys apart. */
 export function shortKey(key: string): string {

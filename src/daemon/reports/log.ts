@@ -3,48 +3,40 @@
 // violations by peers and what the operator should know, error for failures of this node.
 import { fstatSync } from "node:fs";
 import { isatty } from "node:tty";
-import pino, { type Logger } from "pino";
+import pino from "pino";
 import { attempt } from "../../common/attempt.ts";
 import { lineWriter, ignoreClosedPipe } from "../../platform/line-file.ts";
-import { LOG_LINES } from "./log-lines.ts";
-
-export type { Logger };
-
-export type DaemonLog = ReturnType<typeof openLog>;
+import type { EventBus } from "../events.ts";
+import { logEvents } from "./event-log.ts";
 
 interface LogOptions {
-	readonly node: number;
 	readonly level: string;
 	/** Converts a JSON line into the sentence for a terminal, both without the line break. */
 	readonly show?: ((line: string) => string) | undefined;
 }
 
-export function openLog({ node, level, show }: LogOptions) {
-	let nodeId = node;
+export function openLog(events: EventBus, { level, show }: LogOptions) {
 	let linesLost = 0;
 	let linesReported = 0;
 	const reportLostLines = (): void => {
 		const lines = linesLost - linesReported;
 		linesReported = linesLost;
-		if (lines > 0) log.warn({ lines }, LOG_LINES["log-lost"].text);
+		if (lines > 0) events.emit("log-lost", { lines });
 	};
 	const output = openOutput(() => linesLost++, reportLostLines);
-	const log: Logger = pino(
+	const logger = pino(
 		{
 			level,
 			base: {},
-			mixin: () => ({ node: nodeId }),
 			timestamp: pino.stdTimeFunctions.isoTime,
 			formatters: { level: (label) => ({ level: label }) },
 		},
 		{ write: (line) => output.write(show === undefined ? line : `${show(line.trimEnd())}\n`) },
 	);
 	return {
-		log,
+		...logEvents(events, logger),
 		/** Lines that were dropped because stdout was not read, or the disk was full. */
 		linesLost: () => linesLost,
-		/** With --join the id is derived from the node's key, which is read after the log is opened. */
-		setNodeId: (id: number): void => void (nodeId = id),
 		/** Writes the buffered lines, unless stdout is not read. Must be the last call. */
 		end: output.end,
 	};

@@ -6,6 +6,7 @@ import type { LinkState, NodeControl, NodeState, NodeView, TestingState } from "
 import type { CoreStatus, LinkStatus } from "../../node/status.ts";
 import type { DaemonNode } from "../create-node.ts";
 import { unixSeconds } from "../system-clock.ts";
+import type { LogLosses } from "./event-log.ts";
 import { createSearchReport, toThreeDigits } from "./search-state.ts";
 
 type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
@@ -14,7 +15,7 @@ export function createView(
 	config: NodeConfig,
 	daemon: DaemonNode,
 	identity: Identity,
-	linesLost: () => number,
+	{ linesLost, linesWithheld }: LogLosses,
 ): NodeView {
 	const { core, tests, transport, engines, clock, workDone } = daemon;
 	const { messageLog, searchRate } = daemon.recorder;
@@ -64,7 +65,7 @@ export function createView(
 			const { bytesReceived, bytesSent, relayed } = transport.stats();
 			return {
 				...messageLog.counts,
-				log_lines_dropped: { ...messageLog.counts.log_lines_dropped, unread: linesLost() },
+				log_lines_dropped: { "too many of a kind": linesWithheld(), unread: linesLost() },
 				bytes_received: bytesReceived,
 				bytes_sent: bytesSent,
 				pairs_relayed: relayed.pairs,

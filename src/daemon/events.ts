@@ -1,0 +1,99 @@
+// The events of a running node, with their fields, and the bus that delivers them. The log
+// (reports/event-log.ts) and the listeners of the library are subscribers alike. The events of the
+// protocol and the search are declared there; this file adds those of the daemon around them.
+import type { KernelReport } from "../engine/engine.ts";
+import type { MessageEntry } from "../http/contract.ts";
+import type { Output } from "../node/events.ts";
+
+type CoreEvent = Extract<Output, { readonly type: "event" }>;
+type CoreEvents = { readonly [Event in CoreEvent as Event["event"]]: Event["facts"] };
+
+type NoFields = Readonly<Record<string, never>>;
+type Hint = { readonly hint: string };
+type Refusal = { readonly host: string; readonly reason: string };
+type Residue = { readonly exponent: number; readonly res64: string };
+type StageProgress = { readonly stage: string; readonly percent: number; readonly seconds_to_go: number };
+type MessageFields = Omit<MessageEntry, "timestamp" | "received" | "duplicate">;
+
+interface DaemonEvents {
+	readonly listening: {
+		readonly host: string;
+		readonly port: number;
+		readonly name: string;
+		readonly key: string;
+		/** The URL of the node's page and HTTP API. */
+		readonly http: string | null;
+		/** The URL of the page for visitors. */
+		readonly visitors?: string | undefined;
+		readonly join?: string | undefined;
+	};
+	readonly stopped: NoFields;
+	readonly "open-to-all": Hint & { readonly host: string };
+	readonly "not-reachable": Hint;
+	readonly "proxy-misconfigured": Hint;
+
+	readonly "message-received": MessageFields & { readonly duplicate: boolean };
+	readonly "message-sent": MessageFields;
+	readonly "connection-refused": Refusal;
+	readonly "outsider-refused": Refusal;
+	readonly "visitor-refused": Refusal & { readonly hint?: string | undefined };
+	readonly "table-reached": { readonly join: string };
+	readonly "table-missed": { readonly join: string };
+	readonly "nobody-found": Hint & { readonly join: string };
+	readonly relaying: Hint;
+
+	readonly kernels: Readonly<KernelReport>;
+	readonly "measuring-cores": NoFields;
+	readonly "cores-divided": { readonly workers: number; readonly threads: number; readonly reason: string };
+	/** The fields of the stage are missing while no test runs. */
+	readonly searching: Partial<StageProgress> & {
+		readonly above: number;
+		readonly exponent: number | null;
+		readonly tests_running: number;
+		readonly tests_done: number;
+		readonly squarings: number;
+		readonly seconds_idle?: number;
+	};
+	readonly "test-progress": StageProgress & { readonly exponent: number };
+	readonly "proof-planned": Readonly<Record<"exponent" | "power" | "wanted" | "disk_mb", number>>;
+	readonly "proof-failed": { readonly reason: string };
+	readonly "residue-confirmed": Residue;
+	readonly "residue-contradicted": Residue;
+	readonly "search-failed": { readonly err: Error };
+	readonly "check-failed": { readonly err: Error };
+	readonly engine: { readonly engine: string };
+	readonly ledger: { readonly ledger: string };
+	readonly "keeping-failed": { readonly reason: string };
+	readonly "keeping-recovered": { readonly lost: number };
+
+	readonly "respond-reloaded": NoFields;
+	readonly "respond-failed": { readonly reason: string; readonly at: string };
+
+	readonly "log-lost": { readonly lines: number };
+	/** `of` is the text of the lines that the log has left out. */
+	readonly "log-withheld": { readonly of: string; readonly lines: number };
+}
+
+/** The fields of each event, by its name. */
+export type NodeEvents = CoreEvents & Readonly<DaemonEvents>;
+export type EventName = keyof NodeEvents;
+export type Emit = <Name extends EventName>(name: Name, fields: NodeEvents[Name]) => void;
+
+export class EventBus {
+	/** With --join the id comes from the node's key, so it changes when a key is read or replaced. */
+	nodeId: number;
+	readonly #subscribers: Emit[] = [];
+
+	constructor(nodeId: number) {
+		this.nodeId = nodeId;
+	}
+
+	/** A subscriber is called in the middle of a step of the node, and must not call back into it. */
+	subscribe(subscriber: Emit): void {
+		this.#subscribers.push(subscriber);
+	}
+
+	readonly emit: Emit = (name, fields) => {
+		for (const subscriber of this.#subscribers) subscriber(name, fields);
+	};
+}

@@ -1,0 +1,101 @@
+// Generated from NODE_OPTIONS in config/options.ts. After a change there, run
+//   npx vitest run test/library/node-options.test.ts --update
+
+type EitherCase<Word extends string> = Word | Uppercase<Word>;
+type Flag = boolean | EitherCase<"true" | "false" | "no" | "n" | "off"> | "" | "0" | 0;
+/** An array, a single item, or a text with commas between the items. */
+type List<Item> = readonly Item[] | Item | string;
+
+// prettier-ignore
+export interface TableOptions {
+	/** TCP port to listen on; default: 5001 */
+	readonly port?: number | string | undefined;
+	/** peers to connect to: PORT on this machine, or HOST:PORT */
+	readonly peers?: List<number | string> | undefined;
+	/** address to listen on; 0.0.0.0 for all network interfaces; default: 127.0.0.1 */
+	readonly host?: string | undefined;
+	/** HOST:PORT at which other machines reach this node */
+	readonly advertise?: number | string | null | undefined;
+	/** search over the internet with all nodes that use this network name; without a name, join the public network */
+	readonly join?: number | string | null | undefined;
+	/** with `join`: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones */
+	readonly dhtBootstrap?: List<number | string> | null | undefined;
+	/** with `join`: save traffic by opening few connections and accepting none; default: false */
+	readonly quiet?: Flag | undefined;
+	/** with `join`: relay messages between nodes that cannot reach each other directly */
+	readonly relay?: Flag | null | undefined;
+	/** how many peers to connect to; other peers can connect as well; default: 8 */
+	readonly links?: number | string | undefined;
+	/** display name; default: a name such as Euler, or with `join` this computer's name */
+	readonly name?: number | string | null | undefined;
+	/** without `join`: number that identifies the node; default: its port */
+	readonly id?: number | string | null | undefined;
+	/** TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program */
+	readonly respond?: string | URL | null | undefined;
+	/** port for the node's page and HTTP API; 0: any free port; default: no HTTP */
+	readonly http?: number | string | null | undefined;
+	/** address on which the HTTP server listens; default: 127.0.0.1 */
+	readonly httpHost?: string | undefined;
+	/** additional host names that the HTTP server accepts */
+	readonly httpAllow?: List<number | string> | undefined;
+	/** HTTP addresses of other nodes to show on the page */
+	readonly httpPeers?: List<number | string> | undefined;
+	/** port of a page that lets browsers on your network join as nodes; default: off */
+	readonly visitors?: number | string | null | undefined;
+	/** URL at which browsers reach the page of `visitors`, if it has a DNS name or a proxy; default: this machine's address */
+	readonly publicUrl?: string | URL | null | undefined;
+	/** cores to use, or all; chooses `workers` and `threads` to suit the exponents, the memory and the disk */
+	readonly cores?: number | string | null | undefined;
+	/** compute processes; all: one per core; 0: the node does not search; default: 1 */
+	readonly workers?: number | string | undefined;
+	/** threads for each test; default: 1 */
+	readonly threads?: number | string | undefined;
+	/** squaring kernel to use: auto, native, native-512, native-256, wasm-fma-256, wasm-fma-128, wasm-128; default: auto */
+	readonly kernel?: EitherCase<"auto" | "native" | "native-512" | "native-256" | "wasm-fma-256" | "wasm-fma-128" | "wasm-128"> | undefined;
+	/** memory for stage 2 of P-1, in MiB; with 0, only stage 1 can run; default: a quarter of this machine's memory */
+	readonly memory?: number | string | null | undefined;
+	/** priority of the compute processes, from 0 (normal) to 19 (lowest); default: 19 */
+	readonly nice?: number | string | undefined;
+	/** percentage of the time spent computing, to keep a laptop cool; default: 100 */
+	readonly throttle?: number | string | undefined;
+	/** shared: nodes divide the exponents among themselves; alone: this node searches on its own; default: shared */
+	readonly search?: EitherCase<"shared" | "alone"> | undefined;
+	/** lowest exponent to search; default: 2 */
+	readonly from?: number | string | undefined;
+	/** highest exponent to search; default: no limit */
+	readonly to?: number | string | null | undefined;
+	/** test to use: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll; default: auto */
+	readonly kind?: EitherCase<"auto" | "ll" | "prp"> | undefined;
+	/** shared search: make a proof of PRP tests above this many seconds; default: 60 */
+	readonly proveAbove?: number | string | undefined;
+	/** GiB of disk for stored proofs, and as much for each proof being made; default: 10 */
+	readonly proofDisk?: number | string | undefined;
+	/** share of results that all nodes together test again, from 0 to 1; default: 0.05 */
+	readonly doubleCheck?: number | string | undefined;
+	/** exit when every exponent up to `to` has a result, after up to a minute for peers to fetch the results; default: false */
+	readonly exitWhenDone?: Flag | undefined;
+	/** seconds between two searches for a prime; default: 10, or 0 with `exitWhenDone` */
+	readonly generateEvery?: number | string | null | undefined;
+	/** seconds between two PINGs to each peer; default: 5 */
+	readonly pingEvery?: number | string | undefined;
+	/** seconds between two checks for silent peers; default: 1 */
+	readonly evictEvery?: number | string | undefined;
+	/** seconds without a message after which a peer is evicted; default: 10 */
+	readonly staleAfter?: number | string | undefined;
+	/** how many times a PRIME message from this node may be forwarded; default: 2 */
+	readonly primeTtl?: number | string | undefined;
+	/** key file from gimps-node key; only nodes with the same key can connect */
+	readonly networkKey?: string | URL | null | undefined;
+	/** maximum number of connections to peers; default: 128 */
+	readonly maxLinks?: number | string | undefined;
+	/** with `visitors`: accept many visitors from one public address or network, as from a private one; default: false */
+	readonly remoteRoom?: Flag | undefined;
+	/** longest line accepted from a peer, in KiB; default: 64 */
+	readonly maxLineKib?: number | string | undefined;
+	/** maximum data queued for one peer, in KiB; default: 1024 */
+	readonly maxQueueKib?: number | string | undefined;
+	/** folder for the key, the results and the save files of tests; default: gimps-data */
+	readonly dataDir?: string | URL | undefined;
+	/** JSON file with options, for example {"port": 5001} */
+	readonly config?: string | URL | null | undefined;
+}

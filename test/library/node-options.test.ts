@@ -1,0 +1,28 @@
+// Generates the types and doc comments of startNode()'s options from the table that also feeds the
+// command line. A mapped type could not carry the help texts into an editor.
+import { expect, it } from "vitest";
+import { NODE_OPTIONS } from "../../src/config/options.ts";
+import { respellOptions, toCamelCase, type TypedOptions } from "../../src/config/properties.ts";
+
+const HEADER = `// Generated from NODE_OPTIONS in config/options.ts. After a change there, run
+//   npx vitest run test/library/node-options.test.ts --update
+
+type EitherCase<Word extends string> = Word | Uppercase<Word>;
+type Flag = boolean | EitherCase<"true" | "false" | "no" | "n" | "off"> | "" | "0" | 0;
+/** An array, a single item, or a text with commas between the items. */
+type List<Item> = readonly Item[] | Item | string;
+`;
+
+function declare([name, { help, fallback, read }]: [string, TypedOptions[string]]): string {
+	const text = respellOptions(help).replace(", separated by commas", "");
+	const comment = fallback ? `${text}; default: ${fallback}` : text;
+	const none = fallback === undefined ? "null | undefined" : "undefined";
+	return `\t/** ${comment} */\n\treadonly ${toCamelCase(name)}?: ${read.type} | ${none};\n`;
+}
+
+it("the library's option types match the table (if not, run this file with --update)", async () => {
+	// In the library, the log belongs to the caller's logger.
+	const options = Object.entries(NODE_OPTIONS).filter(([name]) => !name.startsWith("log-"));
+	const source = `${HEADER}\n// prettier-ignore\nexport interface TableOptions {\n${options.map(declare).join("")}}\n`;
+	await expect(source).toMatchFileSnapshot("../../src/library/node-options.ts");
+});
