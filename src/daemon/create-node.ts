@@ -253,7 +253,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		proofs: {
 			"read-piece": (output) => proofs.readPiece(output.id, output.hash, output.at),
 			"store-piece": ({ hash, at, bytes }) => proofs.storePiece(hash, at, bytes),
-			"check-proof": ({ exponent, hash }) => proofs.check(exponent, hash),
+			"check-proof": ({ exponent, hash, isHashOnly }) =>
+				isHashOnly ? proofs.keep(exponent, hash) : proofs.check(exponent, hash),
 			"drop-proof": ({ hash }) => proofs.drop(hash),
 		},
 	});
@@ -313,7 +314,16 @@ export function coreOptions(
 		firstMessageId: Date.now(),
 		searches: workers > 0,
 		search: config.search,
-		searchOptions: { key, from, to, workers, testsAtOnce: workers * QUEUED_TESTS_PER_WORKER, doubleCheck },
+		searchOptions: {
+			key,
+			from,
+			to,
+			workers,
+			testsAtOnce: workers * QUEUED_TESTS_PER_WORKER,
+			doubleCheck,
+			// --quiet is for metered connections.
+			relayedProofBytes: config.quiet ? 0 : config["proof-disk"] * 2 ** 30,
+		},
 	};
 }
 

@@ -15,6 +15,7 @@ import { reachableUrl } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
+import { readKeysSinceLastMistake } from "../storage/former-keys.ts";
 import { openIdentity } from "../storage/identity.ts";
 import { openNodeDatabase } from "../storage/node-database.ts";
 import { StorageError } from "../storage/types.ts";
@@ -211,7 +212,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
  */
 async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngine }: Resources): Promise<void> {
 	const { database, driver } = node;
-	node.start(restoreCore(database.restored, identity.publicKey));
+	node.start(restoreCore(database.restored, identity.publicKey, readKeysSinceLastMistake(nodeFolder(config))));
 	node.transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));

@@ -4,7 +4,7 @@
 // The files are:
 //   M<exponent>-<power>.new   made by a test of this node whose result is not stored yet
 //   <hash>.part               being downloaded from a peer; the download continues after a restart
-//   <hash>.proof              complete, and either our own or verified; offered to peers
+//   <hash>.proof              complete, and offered to peers: our own, verified, or passed on without workers
 //   <hash>.own                empty; marks a proof of this node, which its user may want to send to GIMPS
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
 import { createHash } from "node:crypto";
@@ -20,7 +20,7 @@ import { isSystemError } from "../platform/file-error.ts";
 import { open, rename, rm } from "../platform/retrying-files.ts";
 import { PROOF_PIECE_BYTES } from "../search/limits.ts";
 import type { Proof } from "../search/payloads.ts";
-import type { PartialDownload, ProofVerdict } from "../search/shared/events.ts";
+import type { KeepOutcome, PartialDownload, ProofVerdict } from "../search/shared/events.ts";
 
 /**
  * The header of a proof file, see docs/ENGINE.md. Files with several proofs have an x in POWER, and
@@ -174,6 +174,20 @@ export class ProofFiles {
 			.then((verdict) => this.#options.feed({ type: "proof-checked", exponent, verdict }));
 	}
 
+	/**
+	 * Keeps a complete download if it has the right hash, without verifying the proof. Answers with
+	 * the input "proof-kept".
+	 */
+	keep(exponent: number, hash: string): void {
+		void this.#problemWith(hash)
+			.then(async (problem): Promise<KeepOutcome> => {
+				if (problem === null) await this.#offer(hash);
+				return problem ?? "kept";
+			})
+			.catch((error: unknown): KeepOutcome => this.#report(error) ?? "failed")
+			.then((outcome) => this.#options.feed({ type: "proof-kept", exponent, outcome }));
+	}
+
 	/** Deletes the download with this hash if there is one, otherwise the stored proof. */
 	drop(hash: string): void {
 		const path = this.#path(hash, this.#downloads.delete(hash) ? "part" : "proof");
@@ -184,18 +198,29 @@ export class ProofFiles {
 	}
 
 	async #verify(exponent: number, hash: string): Promise<ProofVerdict> {
-		await this.#queue;
-		if (this.#incomplete.has(hash)) return { type: "failed" };
+		const problem = await this.#problemWith(hash);
+		if (problem !== null) return { type: problem };
 		const path = this.#path(hash, "part");
-		if ((await hashFile(path)) !== hash) return { type: "wrong-file" };
 		if (!(await looksLikeProofOf(exponent, path))) return { type: "false" };
 		const { base, refusal, res64 } = await this.#options.engine.verifyProof(path);
 		// Like GIMPS, all nodes test to base 3, so that their residues can be compared.
 		if (base !== 3 || refusal !== null) return { type: "false" };
-		await rename(path, this.#path(hash, "proof"));
+		await this.#offer(hash);
+		return { type: "holds", res64 };
+	}
+
+	/** Null if the download is on the disk and has this hash. */
+	async #problemWith(hash: string): Promise<"failed" | "wrong-file" | null> {
+		await this.#queue;
+		if (this.#incomplete.has(hash)) return "failed";
+		return (await hashFile(this.#path(hash, "part"))) === hash ? null : "wrong-file";
+	}
+
+	/** Makes a download available to peers. */
+	async #offer(hash: string): Promise<void> {
+		await rename(this.#path(hash, "part"), this.#path(hash, "proof"));
 		this.#downloads.delete(hash);
 		await this.#deleteOldest().catch((error: unknown) => this.#report(error));
-		return { type: "holds", res64 };
 	}
 
 	async #keepForever(file: string, exponent: number): Promise<void> {

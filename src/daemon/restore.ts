@@ -6,13 +6,16 @@ import { parseMessage } from "../protocol/messages/parse.ts";
 import type { Retired } from "../storage/identity.ts";
 import type { StoredState } from "../storage/types.ts";
 
-export function restoreCore(stored: StoredState, ownKey: string): RestoredCore {
+/** `formerKeys` are the keys that the node has retired since its last wrong result. */
+export function restoreCore(stored: StoredState, ownKey: string, formerKeys: readonly string[] = []): RestoredCore {
 	// `standing` lists the trusted and the rejected keys. `lostKey` is our key if an earlier database
 	// was lost: peers must then send us our own results.
 	const { primes, peers, standing, lostKey, ...search } = stored;
+	// Any database that has been used could be a restored copy.
+	const mayBeBackup = stored.journals.length > 0 || stored.lease !== null;
 	return {
 		node: { primes: primes.map((prime) => ({ ...prime, message: parsePrimeMessage(prime.message) })), peers },
-		search: { ...search, ...standing, needsRecovery: lostKey === ownKey },
+		search: { ...search, ...standing, needsRecovery: lostKey === ownKey, mayBeBackup, formerKeys },
 	};
 }
 
@@ -24,7 +27,7 @@ function parsePrimeMessage(stored: unknown): PrimeMessage | null {
 
 /** Why the node must not use this key any more; null if it may. */
 export function whyRetired(stored: StoredState, ownKey: string): Retired | null {
-	if (stored.forks.some(({ key }) => key === ownKey)) return "forked";
 	if (stored.agenda?.mistakes.some(({ key }) => key === ownKey) === true) return "mistaken";
+	if (stored.forks.some(({ key }) => key === ownKey)) return "forked";
 	return stored.givenUpKey === ownKey ? "given-up" : null;
 }

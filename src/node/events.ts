@@ -31,7 +31,7 @@ export type Input =
 	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found">
 	| Only<SharedInput, "drained">
 	// Storage, proof files, and imported lists of known factors
-	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "factors-listed">
+	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "proof-kept" | "factors-listed">
 	// Signatures
 	| Only<NodeInput, "verified">
 	| Only<SharedInput, "batches-verified" | "leases-verified">

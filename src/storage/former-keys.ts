@@ -7,7 +7,27 @@ import { readFileSync } from "../platform/retrying-files.ts";
 
 /** Files that cannot be read are left out. */
 export function readFormerPublicKeys(folder: string): string[] {
+	return publicKeysIn(folder, namesByAge(folder));
+}
+
+/**
+ * The keys that were retired since the node's last wrong result. That result may have come from any
+ * earlier key, because a new key takes over the results of a forked one.
+ */
+export function readKeysSinceLastMistake(folder: string): string[] {
+	const names = namesByAge(folder).filter((name) => /\.(forked|given-up|mistaken)-/.test(name));
+	const lastMistake = names.findLastIndex((name) => name.includes(".mistaken-"));
+	return publicKeysIn(folder, names.slice(lastMistake + 1));
+}
+
+/** The oldest first. */
+function namesByAge(folder: string): string[] {
+	const timeIn = (name: string): string => name.replace(/^\D+/, "");
 	const names = readdirSync(folder).filter((name) => name.startsWith("identity.pem."));
+	return names.sort((a, b) => timeIn(a).localeCompare(timeIn(b)));
+}
+
+function publicKeysIn(folder: string, names: readonly string[]): string[] {
 	return names.flatMap(
 		(name) =>
 			attempt(() => createPublicKey(readFileSync(join(folder, name))).export({ format: "jwk" }).x, undefined) ?? [],

@@ -48,7 +48,7 @@ export type Retired = "forked" | "given-up" | "mistaken";
 
 const RETIREMENT_MESSAGES: Readonly<Record<Retired, (publicKey: string) => string>> = {
 	forked: (key) =>
-		`two nodes signed with this node's key ${key}, as happens when a data folder is copied, so nobody trusts it any more`,
+		`two nodes signed with this node's key ${key}, as happens when a data folder is copied or restored, so nobody trusts it any more`,
 	"given-up": (key) =>
 		`the database for this node's key ${key} was lost, and no peer could tell what the node had signed with that key`,
 	mistaken: (key) => `this node has published a wrong result with its key ${key}, so nobody trusts that key any more`,

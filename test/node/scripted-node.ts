@@ -105,10 +105,12 @@ export class ScriptedNode {
 			...(respond && { respond }),
 		});
 		const { node, search } = stored === undefined ? FIRST_START : restoreCore(stored, this.key);
+		// A script sees each record at once. The wait for peers after a start is tested in simulations.
+		const withoutWait = search && { ...search, mayBeBackup: false };
 		const peers = this.options.restoredPeers ?? node.peers;
 		this.feed({
 			type: "start",
-			restored: { node: { ...node, peers }, search: options.search === "alone" ? null : search },
+			restored: { node: { ...node, peers }, search: options.search === "alone" ? null : withoutWait },
 		});
 		if (this.options.loadsLate !== true) this.load();
 	}

@@ -37,6 +37,7 @@ export interface SimulatedDaemonOptions {
 	readonly workers?: number;
 	readonly secondsPerTest?: (exponent: number) => number;
 	readonly doubleCheck?: number;
+	readonly relayedProofBytes?: number;
 	/** Replaces the options of the core that the fields above would give. */
 	readonly configured?: (key: string) => CoreOptions;
 	readonly exitsWhenDone?: boolean;
@@ -113,6 +114,10 @@ export class SimulatedDaemon implements Host {
 	#crypto!: SimulatedCrypto;
 	#proofs!: SimulatedProofs;
 	key: string;
+	/** The keys that it has retired since its last wrong result. */
+	formerKeys: readonly string[] = [];
+	/** The complete proof files on its disk, by hash. */
+	proofFiles = new Map<string, string>();
 	readonly database: SimulatedDatabase;
 	/** How many milliseconds of each unfinished test are done. */
 	readonly #saves = new Map<number, number>();
@@ -197,7 +202,11 @@ export class SimulatedDaemon implements Host {
 		this.#errorMs = this.clockErrorMs;
 		this.#lastMessageId = Math.max(EPOCH_MS + Math.floor(clock.now), this.#lastMessageId + 1);
 		const stored = this.database.state;
-		if (whyRetired(stored, this.key) !== null) this.#takeNewKey();
+		const retired = whyRetired(stored, this.key);
+		if (retired !== null) {
+			this.formerKeys = retired === "mistaken" ? [] : [...this.formerKeys, this.key];
+			this.#takeNewKey();
+		}
 		const options = this.#coreOptions();
 		const { largestTestable, isProving = false, looksUpLongTests = false } = this.options;
 		const secondsPerTest = (exponent: number): number => this.secondsPerTest(exponent);
@@ -223,7 +232,7 @@ export class SimulatedDaemon implements Host {
 			this.feed(input);
 		};
 		const actualSecondsPerTest = (exponent: number): number => secondsPerTest(exponent) / this.speedup;
-		this.#proofs = new SimulatedProofs({ clock, answer });
+		this.#proofs = new SimulatedProofs({ clock, answer, files: this.proofFiles });
 		this.#engine = new SimulatedEngine(
 			{
 				largestTestable: this.isIdle ? 0 : largestTestable,
@@ -257,7 +266,7 @@ export class SimulatedDaemon implements Host {
 			},
 		);
 		this.database.open(answer);
-		this.#driver.feed({ type: "start", restored: restoreCore(stored, this.key) });
+		this.#driver.feed({ type: "start", restored: restoreCore(stored, this.key, this.formerKeys) });
 		for (const records of this.database.records()) this.#driver.feed({ type: "restored-records", records });
 		this.#driver.feed({ type: "loaded" });
 	}
@@ -272,7 +281,16 @@ export class SimulatedDaemon implements Host {
 			configured,
 		} = this.options;
 		const { search = "alone", from = 2, to = null, workers = 1, doubleCheck = DOUBLE_CHECK_SHARE } = this.options;
-		const searchOptions = { key: this.key, from, to, workers, testsAtOnce: TESTS_AT_ONCE * workers, doubleCheck };
+		const { relayedProofBytes = Infinity } = this.options;
+		const searchOptions = {
+			key: this.key,
+			from,
+			to,
+			workers,
+			testsAtOnce: TESTS_AT_ONCE * workers,
+			doubleCheck,
+			relayedProofBytes,
+		};
 		const timing = { ...TIMING, generateEveryMs };
 		const usual = { id, peers, advertise, links, timing, primeTtl: 2, searches: workers > 0, search, searchOptions };
 		return { ...(configured?.(this.key) ?? usual), firstMessageId: this.#lastMessageId };
@@ -340,6 +358,23 @@ export class SimulatedDaemon implements Host {
 		this.#takeNewKey();
 		this.database.lose();
 		this.up();
+	}
+
+	/**
+	 * Copies its whole folder. Call this, and the function that restores the copy on this machine or
+	 * another one, while the node is not running.
+	 */
+	backUp(): (target?: SimulatedDaemon) => void {
+		const { key, formerKeys } = this;
+		const restoreDatabase = this.database.backUp();
+		const proofFiles = [...this.proofFiles];
+		const saves = [...this.#saves];
+		return (target = this) => {
+			restoreDatabase(target.database);
+			Object.assign(target, { key, formerKeys, proofFiles: new Map(proofFiles) });
+			target.#saves.clear();
+			for (const [exponent, doneMs] of saves) target.#saves.set(exponent, doneMs);
+		};
 	}
 
 	#takeNewKey(): void {
@@ -447,7 +482,8 @@ export class SimulatedDaemon implements Host {
 			proofs: {
 				"read-piece": ({ id, hash, at }) => this.#proofs.read(id, hash, at),
 				"store-piece": ({ hash, at, bytes }) => this.#proofs.storePiece(hash, at, bytes),
-				"check-proof": ({ exponent, hash }) => this.#proofs.check(exponent, hash),
+				"check-proof": ({ exponent, hash, isHashOnly }) =>
+					isHashOnly ? this.#proofs.keep(exponent, hash) : this.#proofs.check(exponent, hash),
 				"drop-proof": ({ hash }) => this.#proofs.drop(hash),
 			},
 		};

@@ -157,11 +157,11 @@ export class SimulatedDatabase {
 	}
 
 	/** Call this, and the function that restores the backup, while the node is not running. */
-	backUp(): () => void {
+	backUp(): (target?: SimulatedDatabase) => void {
 		const backup = this.#disk.copy();
-		return () => {
-			this.losses++;
-			this.#disk = backup;
+		return (target = this) => {
+			target.losses++;
+			target.#disk = backup.copy();
 		};
 	}
 

@@ -16,17 +16,20 @@ const CHECK_MS = 500;
 export interface SimulatedProofsDependencies {
 	readonly clock: Clock;
 	readonly answer: (input: Input) => void;
+	/** The files that earlier runs have left. */
+	readonly files?: Map<string, string>;
 }
 
 export class SimulatedProofs {
 	readonly #dependencies: SimulatedProofsDependencies;
 	/** The complete files by their hashes, in base64url. */
-	readonly files = new Map<string, string>();
+	readonly files: Map<string, string>;
 	/** Files that are being downloaded. */
 	readonly #downloads = new Map<string, string>();
 
 	constructor(dependencies: SimulatedProofsDependencies) {
 		this.#dependencies = dependencies;
+		this.files = dependencies.files ?? new Map();
 	}
 
 	/** Makes a proof of this residue, which may be false. */
@@ -57,6 +60,14 @@ export class SimulatedProofs {
 		if (hashOf(file) !== hash) verdict = { type: "wrong-file" };
 		if (verdict.type === "holds" && this.#downloads.delete(hash)) this.files.set(hash, file);
 		clock.after(CHECK_MS, () => answer({ type: "proof-checked", exponent, verdict }));
+	}
+
+	keep(exponent: number, hash: string): void {
+		const { clock, answer } = this.#dependencies;
+		const file = this.#downloads.get(hash) ?? "";
+		const outcome = hashOf(file) === hash ? "kept" : "wrong-file";
+		if (outcome === "kept" && this.#downloads.delete(hash)) this.files.set(hash, file);
+		clock.after(READ_MS, () => answer({ type: "proof-kept", exponent, outcome }));
 	}
 
 	drop(hash: string): void {

@@ -138,6 +138,10 @@ export const LOG_LINES = {
 			sentence: "confirmed the result for 2^{exponent} - 1",
 		},
 		"journal-recovered": { tone: "news", sentence: "recovered its journal up to batch {seq} from its peers" },
+		"results-republished": {
+			isRateLimited: true,
+			sentence: "published {results} results of its former key {key} again",
+		},
 		"keeping-recovered": { text: "keeping again", tone: "news", sentence: "can write to its database again" },
 		"table-reached": { tone: "peer", sentence: "searches for nodes of the network {join}" },
 		relaying: { tone: "peer", sentence: "relays messages between nodes that cannot connect to each other: {hint}" },
@@ -210,7 +214,8 @@ export const LOG_LINES = {
 		"check-failed": { sentence: "had an error in a check: {err}" },
 		"respond-failed": { isRateLimited: true, sentence: "had an error in its respond function: {reason} ({at})" },
 		"own-journal-forked": {
-			sentence: "stopped using its key, which has signed two versions of its journal: another node may be using it",
+			sentence:
+				"stopped using its key, which has signed two versions of its journal: its folder was copied, or restored from a backup",
 		},
 		"own-mistake": { sentence: "computed a wrong residue for 2^{exponent} - 1, and gives up its key: {hint}" },
 		"search-abandoned": { sentence: "stopped searching after {mistakes} wrong results: {hint}" },

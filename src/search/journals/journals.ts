@@ -7,11 +7,20 @@
 // trusts.
 import { type Batch, MAX_BATCH_BYTES } from "../batch.ts";
 import type { Have } from "../payloads.ts";
-import type { Fork, Journal, Partner, RestoredSearch, VerifiedBatch } from "../shared/events.ts";
+import {
+	event,
+	type Fork,
+	type Journal,
+	type Partner,
+	type RestoredSearch,
+	type VerifiedBatch,
+} from "../shared/events.ts";
 import { Announcer } from "./announcer.ts";
 import type { Common, JournalsDependencies } from "./dependencies.ts";
 import { Fetcher } from "./fetcher.ts";
 import { forkBytes, ForkDetector } from "./fork-detector.ts";
+import { ForkedJournals } from "./forked-journals.ts";
+import { HeadCheck } from "./head-check.ts";
 import { JournalTable } from "./journal-table.ts";
 import { Partners, type PartnerState } from "./partners.ts";
 import { Recovery } from "./recovery.ts";
@@ -20,6 +29,11 @@ import { Writer } from "./writer.ts";
 
 /** After a suspension or a restart, a peer is normally linked again within this time. */
 const RECONNECT_MS = 10_000;
+
+type StoredJournals = Pick<
+	RestoredSearch,
+	"journals" | "forks" | "formerKeys" | "mayBeBackup" | "needsRecovery" | "unwritten"
+>;
 
 export class Journals {
 	readonly #dependencies: JournalsDependencies;
@@ -33,6 +47,9 @@ export class Journals {
 	readonly fetcher: Fetcher;
 	readonly server: Server;
 	readonly recovery: Recovery;
+	readonly #headCheck: HeadCheck;
+	readonly #forkedJournals: ForkedJournals;
+	#mayBeBackup = false;
 	/**
 	 * The partner whose link ended last. `seq`: this node's last batch then, if the partner had it.
 	 */
@@ -57,9 +74,9 @@ export class Journals {
 			...common,
 			withoutForkAnswers: (from, batches) => this.forkDetector.onResult(from, batches),
 			investigateFork: (now, partner, key, seq) => this.forkDetector.investigate(now, partner, key, seq),
-			isRecovering: () => this.recovery.isNeeded,
+			isRecovering: () => this.#isRecovering,
 		});
-		this.writer = new Writer({ ...common, isRecovering: () => this.recovery.isNeeded });
+		this.writer = new Writer({ ...common, isRecovering: () => this.#isRecovering });
 		this.recovery = new Recovery({
 			...common,
 			onRecovered: (now) => {
@@ -68,6 +85,19 @@ export class Journals {
 			},
 			isStorageWorking: () => this.fetcher.isStorageWorking,
 		});
+		this.#headCheck = new HeadCheck({
+			...common,
+			onEnded: (now, hasGrown) => {
+				if (hasGrown) dependencies.emit(event("journal-recovered", { seq: this.table.own.seq }));
+				this.writer.write(now);
+			},
+		});
+		this.#forkedJournals = new ForkedJournals(common);
+	}
+
+	/** Whether peers may have batches of this node's journal that it lacks. */
+	get #isRecovering(): boolean {
+		return this.recovery.isNeeded || this.#headCheck.isWaiting;
 	}
 
 	/**
@@ -83,6 +113,7 @@ export class Journals {
 	 * link has just ended gets the time to connect again, if there is no other.
 	 */
 	isReplicated(now: number): boolean {
+		if (this.#forkedJournals.isBusy) return false;
 		const partners = this.partners.active();
 		if (partners.length > 0) return partners.every((partner) => this.#hasOwnJournal(partner));
 		return now >= this.#lastPartner.leftAt + RECONNECT_MS || this.#lastPartner.seq === this.table.own.seq;
@@ -91,6 +122,7 @@ export class Journals {
 	/** The first partner after a start gets the same time, unless there is nothing to send to it. */
 	expectPartner(now: number): void {
 		this.#lastPartner = { leftAt: now, seq: 0 };
+		this.#headCheck.isWaiting = this.#mayBeBackup;
 	}
 
 	/** Restarts the wait of RECONNECT_MS, because no partner could reach this node while it slept. */
@@ -105,7 +137,7 @@ export class Journals {
 	}
 
 	/** Loads what the database holds. Call this before start(). */
-	restore(now: number, stored: Pick<RestoredSearch, "journals" | "forks" | "needsRecovery" | "unwritten">): void {
+	restore(now: number, stored: StoredJournals): void {
 		// What was stored in earlier runs does not count towards the limit on how fast a journal may
 		// grow.
 		const longAgo = Number.NEGATIVE_INFINITY;
@@ -119,6 +151,8 @@ export class Journals {
 			// If the journal has batches, its stored size already includes the proof.
 			if (journal?.seq === 0) this.table.addBytes(longAgo, journal, forkBytes(fork));
 		}
+		this.#forkedJournals.formerKeys = stored.formerKeys ?? [];
+		this.#mayBeBackup = stored.mayBeBackup === true && !stored.needsRecovery;
 		if (stored.journals.some(({ key }) => key !== this.table.own.key)) this.expectPartner(now);
 		this.recovery.isNeeded = stored.needsRecovery;
 		this.writer.restore(now, stored.unwritten);
@@ -127,7 +161,14 @@ export class Journals {
 	start(now: number): void {
 		this.fetcher.isStarted = true;
 		this.recovery.start(now);
+		this.#headCheck.start(now, RECONNECT_MS);
 		this.announcer.start(now);
+	}
+
+	/** Signs the pending results, or stores them unsigned if that could fork the journal. */
+	stop(now: number): void {
+		this.#headCheck.onStop();
+		this.writer.flush(now);
 	}
 
 	get timerAt(): number {
@@ -136,6 +177,8 @@ export class Journals {
 			this.fetcher.timerAt,
 			this.server.timerAt,
 			this.recovery.timerAt,
+			this.#headCheck.timerAt,
+			this.#forkedJournals.timerAt,
 			this.writer.timerAt,
 		);
 	}
@@ -145,7 +188,15 @@ export class Journals {
 		if (now >= this.fetcher.timerAt) this.fetcher.onTimer(now);
 		if (now >= this.server.timerAt) this.server.serve(now);
 		if (now >= this.recovery.timerAt) this.recovery.onTimer(now);
+		if (now >= this.#headCheck.timerAt) this.#headCheck.onTimer(now);
+		// The missing end of the journal may have those results already.
+		if (!this.#isRecovering) this.#forkedJournals.onTimer(now);
 		if (now >= this.writer.timerAt) this.writer.write(now);
+	}
+
+	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
+		this.#forkedJournals.onResult(from, batches);
+		this.fetcher.onResult(now, from, batches);
 	}
 
 	onUnlinked(now: number, link: number): void {

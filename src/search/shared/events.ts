@@ -21,6 +21,8 @@ export interface SharedSearchOptions {
 	readonly testsAtOnce: number;
 	/** The share of the results of trusted keys that all nodes together test again. */
 	readonly doubleCheck: number;
+	/** The room for the proof files that a node without workers passes on. Default: none. */
+	readonly relayedProofBytes?: number;
 }
 
 export interface SharedSearchDependencies {
@@ -113,6 +115,9 @@ export type TestKind = ResidueRecord["kind"];
 export type ProofVerdict =
 	| { readonly type: "holds"; readonly res64: string }
 	| { readonly type: "false" | "wrong-file" | "failed" };
+
+/** What has become of a proof file of which only the hash was checked. */
+export type KeepOutcome = "kept" | "wrong-file" | "failed";
 
 /**
  * A test that the engine can continue from its save. `done` is the completed share, from 0 to 1.
@@ -223,6 +228,7 @@ export type SharedInput =
 	/** The outcome is null if there is no new result of the engine that the search could use. */
 	| { readonly type: "claim-tested"; readonly exponent: number; readonly outcome: TestOutcome | null }
 	| { readonly type: "proof-checked"; readonly exponent: number; readonly verdict: ProofVerdict }
+	| { readonly type: "proof-kept"; readonly exponent: number; readonly outcome: KeepOutcome }
 	/**
 	 * Factors from an imported list, already verified by division; one for each exponent, in
 	 * ascending order.
@@ -238,6 +244,10 @@ export interface RestoredSearch {
 	 * peers before it writes a new one.
 	 */
 	readonly needsRecovery: boolean;
+	/** Whether the data may be an older copy, so that the peers are briefly asked for later batches. */
+	readonly mayBeBackup?: boolean;
+	/** Earlier keys of this node. It publishes their results again if their journals have forked. */
+	readonly formerKeys?: readonly string[];
 	/** Results of this node that are not in its journal yet. */
 	readonly unwritten: readonly WireRecord[];
 	readonly lease: StoredLease | null;
@@ -308,9 +318,9 @@ export type SharedOutput =
 	| { readonly type: "store-piece"; readonly hash: string; readonly at: number; readonly bytes: string }
 	/**
 	 * Checks a complete proof file. Answered by "proof-checked". A valid file stays on the disk, to
-	 * be served to others.
+	 * be served to others. With `isHashOnly` the right hash is enough, and "proof-kept" answers.
 	 */
-	| { readonly type: "check-proof"; readonly exponent: number; readonly hash: string }
+	| { readonly type: "check-proof"; readonly exponent: number; readonly hash: string; readonly isHashOnly?: true }
 	/** Deletes a proof file that is incomplete, invalid or no longer needed. */
 	| { readonly type: "drop-proof"; readonly hash: string }
 	| SharedEventOutput;
@@ -368,6 +378,8 @@ interface SharedEvents {
 	readonly "page-refused": { readonly peer: number; readonly key: string; readonly seq: number };
 	/** This node has fetched its lost journal back from its peers, up to this batch. */
 	readonly "journal-recovered": { readonly seq: number };
+	/** This node has published results of its former key again, because that key's journal forked. */
+	readonly "results-republished": { readonly key: string; readonly results: number };
 	/** A key has become trusted. */
 	readonly "key-known": { readonly key: string };
 	/** A key was rejected for this violation. */

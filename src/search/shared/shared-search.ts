@@ -37,9 +37,11 @@ import { Finders } from "./credit/finders.ts";
 import { Mistakes } from "./checks/mistakes.ts";
 import { nextTest } from "./work/next-test.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
+import { ProofRelay } from "./proofs/proof-relay.ts";
 import { Proofs } from "./proofs/proofs.ts";
 import { RunningTests } from "./work/running-tests.ts";
 import { Scheduler } from "./work/scheduler.ts";
+import { republish } from "./republish.ts";
 import { StartUp } from "./start-up.ts";
 import { Termination } from "./termination.ts";
 import { OWN } from "./checks/trust.ts";
@@ -64,6 +66,10 @@ export class SharedSearch {
 	readonly scheduler: Scheduler;
 	readonly finders: Finders;
 	readonly proofs: Proofs;
+	readonly #relay: ProofRelay;
+	/** The part that downloads proof files: a node without workers only passes them on. */
+	readonly #proofTaker: Proofs | ProofRelay;
+	readonly #republish: (batches: readonly Batch[]) => void;
 	readonly mistakes: Mistakes;
 	readonly #agenda: Agenda;
 	readonly #secondsPerTest: (exponent: number) => number;
@@ -142,6 +148,15 @@ export class SharedSearch {
 			isTestedHere: (exponent) => this.evidence.isTestedHere(exponent),
 		});
 		this.proofs = new Proofs({ ...common, evidence: this.evidence });
+		this.#relay = new ProofRelay({ ...common, evidence: this.evidence });
+		this.#proofTaker = options.workers > 0 ? this.proofs : this.#relay;
+		this.#republish = (batches) =>
+			republish(this.#now, batches, {
+				...common,
+				evidence: this.evidence,
+				hasRoomForListedFactors: () => this.hasRoomForListedFactors,
+				apply: (now, consequences) => this.#apply(now, consequences),
+			});
 		this.mistakes = new Mistakes({ ...common, evidence: this.evidence });
 		const { evidence, finders, mistakes, proofs } = this;
 		const { begun, reservations } = this.scheduler;
@@ -209,7 +224,7 @@ export class SharedSearch {
 		const dueAt = Math.min(
 			this.#nextTickAt,
 			this.journals.timerAt,
-			this.proofs.fetcher.timerAt,
+			this.#proofTaker.fetcher.timerAt,
 			this.scheduler.gossip.forwarding.dueAt,
 		);
 		return Math.max(dueAt, this.#lastTimerAt + MIN_TIMER_INTERVAL_MS);
@@ -282,7 +297,7 @@ export class SharedSearch {
 				// What was stored stays as it is, so that the next start acts on all of it.
 				if (!this.#isLoaded) return;
 				if (this.options.workers > 0) evidence.review.storeTrust();
-				return journals.writer.flush(now);
+				return journals.stop(now);
 			case "tested":
 				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);
 				return this.#onTested(now, input.exponent, input.outcome);
@@ -306,7 +321,7 @@ export class SharedSearch {
 				return journals.announcer.greet(journals.partners.add(input.partner), scheduler.gossip.reportedCount(now));
 			case "unlinked":
 				scheduler.gossip.onUnlinked(input.link);
-				proofs.fetcher.onUnlinked(input.link);
+				this.#proofTaker.fetcher.onUnlinked(input.link);
 				return journals.onUnlinked(now, input.link);
 			case "shared-message":
 				return this.#onMessage(now, input.from, input.message);
@@ -314,6 +329,8 @@ export class SharedSearch {
 				const consequences = proofs.onChecked(now, input.exponent, input.verdict);
 				return consequences && this.#apply(now, consequences);
 			}
+			case "proof-kept":
+				return this.#relay.onKept(now, input.exponent, input.outcome);
 			case "storage":
 				journals.fetcher.isStorageWorking = input.works;
 				return journals.fetcher.rounds.request(now);
@@ -330,7 +347,8 @@ export class SharedSearch {
 	}
 
 	#onMessage(now: number, from: Partner, message: SharedPayload): void {
-		const { journals, proofs, scheduler } = this;
+		const { journals, scheduler } = this;
+		const proofs = this.#proofTaker;
 		switch (message.msg_type) {
 			case "LEASE":
 				return scheduler.gossip.onLeases(now, from, message.data);
@@ -345,7 +363,7 @@ export class SharedSearch {
 			case "WANT":
 				return journals.server.onWant(now, from, message.data);
 			case "RESULT":
-				return journals.fetcher.onResult(now, from, message.data);
+				return journals.onResult(now, from, message.data);
 			case "PIECE":
 				if (message.data.bytes !== undefined) return proofs.fetcher.onPiece(now, from, message.data);
 				proofs.fetcher.onAsked(now, from);
@@ -359,11 +377,11 @@ export class SharedSearch {
 		this.#lastTimerAt = now;
 		journals.onTimer(now);
 		scheduler.gossip.onTimer(now);
-		if (now >= proofs.fetcher.timerAt) proofs.fetcher.onTimer(now);
+		if (now >= this.#proofTaker.fetcher.timerAt) this.#proofTaker.fetcher.onTimer(now);
 		if (now < this.#nextTickAt) return;
 		this.#nextTickAt = now + TICK_INTERVAL_MS;
 		scheduler.onTick(now);
-		if (!this.mistakes.isFound) proofs.onTick(now);
+		if (!this.mistakes.isFound) this.#proofTaker.onTick(now);
 		if (this.options.workers > 0) evidence.review.storeTrust();
 		evidence.disputes.queueChecks(now, {
 			isBeingTested: (exponent) => this.tests.has(exponent) || scheduler.begun.isPaused(now, exponent),
@@ -376,8 +394,8 @@ export class SharedSearch {
 	// Start-up
 
 	#onStart(now: number, restored: RestoredSearch): void {
-		const { evidence, finders, journals, mistakes, options, proofs, scheduler, small } = this;
-		const parts = { evidence, finders, journals, mistakes, proofs, scheduler, small };
+		const { evidence, finders, journals, mistakes, options, scheduler, small } = this;
+		const parts = { evidence, finders, journals, mistakes, proofs: this.#proofTaker, scheduler, small };
 		this.#agenda.restore(restored.agenda);
 		this.#startUp = new StartUp(restored, { ...parts, options, emit: this.#emit });
 		this.#startUp.begin(now);
@@ -542,13 +560,14 @@ export class SharedSearch {
 	#onJournalsOutput(output: JournalsOutput): void {
 		if (output.type === "batch") this.#onBatch(this.#now, output.journal, output.batch, output.link);
 		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(this.#now, output.journal));
+		else if (output.type === "former-batches") this.#republish(output.batches);
 		else if (output.type === "deleted") this.#onJournalsDeleted(output.journals);
 		else if (output.type === "recovered") this.#apply(this.#now, this.evidence.onJournalRecovered(this.#now));
 		else this.#emit(output);
 	}
 
 	#onBatch(now: number, journal: Journal, batch: Batch, link: number): void {
-		const { evidence, finders, options, proofs, scheduler } = this;
+		const { evidence, finders, options, scheduler } = this;
 		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number))
 			evidence.review.trustUnchecked([journal.number]);
 		const consequences = evidence.addBatch(now, journal, batch);
@@ -560,7 +579,7 @@ export class SharedSearch {
 		for (const [exponent] of batch.records) scheduler.reservations.deleteIfEnded(now, journal.number, exponent);
 		for (const notice of notices) {
 			scheduler.reservations.onNotice(now, notice);
-			if (options.workers > 0) proofs.onNotice(now, notice);
+			this.#proofTaker.onNotice(now, notice);
 		}
 		if (notices.length > 0) scheduler.begun.update(now);
 		// The batch is stored now, and a restart would not draw the checks from it again.

@@ -21,7 +21,7 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "opt
 	readonly evidence: Evidence;
 	readonly finders: Finders;
 	readonly mistakes: Mistakes;
-	readonly proofs: Proofs;
+	readonly proofs: Pick<Proofs, "restore">;
 	readonly scheduler: Scheduler;
 	readonly small: SoloSearch;
 }
@@ -65,7 +65,7 @@ export class StartUp {
 		journals.start(now);
 		const notices = this.#noticesInOrder();
 		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
-		if (options.workers > 0) proofs.restore(now, notices, this.downloads);
+		proofs.restore(now, notices, this.downloads);
 		// Renewing the lease before the small exponents are done would make the next start skip them.
 		if (lease !== null && options.workers > 0) scheduler.restore(now, small.isDone ? lease : { ...lease, cells: [] });
 		scheduler.begun.update(now);

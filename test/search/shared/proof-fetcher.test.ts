@@ -191,16 +191,14 @@ it("a wrong file from one partner is deleted, and that partner is not asked agai
 	expect([requests(), outputs.at(-1)]).toEqual([[[0, 0]], { type: "drop-proof", hash: proof(3).hash }]);
 });
 
-it("a complete file of an earlier run gets its last piece again, only from its source, and is then kept", () => {
-	const { fetcher, outputs, answer, requests } = manualFetcher(2);
+it("a complete file of an earlier run is checked without any partner, and is then kept", () => {
+	const { fetcher, outputs, requests } = manualFetcher(0);
 	const { hash } = proof(3);
 	fetcher.restore([{ hash, bytes: BYTES }], () => true);
 	fetcher.start(0, proof(3));
-	fetcher.onPiece(1, { link: 0, peer: 0 }, { hash, at: BYTES - PROOF_PIECE_BYTES, bytes: "" });
-	answer(1, true);
 	fetcher.finish(3);
 	fetcher.discard(hash);
-	expect([requests(), outputs.at(-1)?.type]).toEqual([[[1, 399]], "check-proof"]);
+	expect([requests(), outputs.at(-1)?.type]).toEqual([[], "check-proof"]);
 });
 
 it("a download without any piece leaves nothing to delete", () => {

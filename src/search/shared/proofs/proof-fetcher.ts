@@ -26,6 +26,8 @@ const MAX_INTERRUPTED = MAX_CONCURRENT_PROOFS;
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
 	readonly journals: Pick<Journals, "partners">;
+	/** Set if the files are only passed on (proof-relay.ts). */
+	readonly isHashOnly?: true;
 }
 
 type OnFailure = (now: number, exponent: number, receivedBytes: number) => void;
@@ -91,7 +93,6 @@ export class ProofFetcher {
 	start(now: number, proof: PublishedProof): void {
 		const storedBytes = this.#interrupted.get(proof.hash);
 		this.#interrupted.delete(proof.hash);
-		// If the file is complete, its last piece is fetched again, whose arrival starts the check.
 		const pieces = Math.floor(Math.min(storedBytes ?? 0, proof.bytes - 1) / PROOF_PIECE_BYTES);
 		const download: Download = {
 			proof,
@@ -105,7 +106,10 @@ export class ProofFetcher {
 			isDelivering: false,
 		};
 		this.#downloads.set(proof.exponent, download);
-		this.#tryNextPartner(now, download);
+		if (storedBytes !== proof.bytes) return this.#tryNextPartner(now, download);
+		// A restart has interrupted the check, which needs no partner to continue.
+		download.receivedBytes = storedBytes;
+		this.#check(now, proof);
 	}
 
 	/** Whether a partner has been found that has the file. */
@@ -141,9 +145,14 @@ export class ProofFetcher {
 			download.receivedBytes += expectedBytes;
 			download.hasPieces = download.isDelivering = true;
 			if (download.receivedBytes < proof.bytes) return this.#requestPiece(now, download, source);
-			this.awaitingVerdict.set(proof.exponent, now);
-			return this.#dependencies.emit({ type: "check-proof", exponent: proof.exponent, hash });
+			return this.#check(now, proof);
 		}
+	}
+
+	#check(now: number, { exponent, hash }: PublishedProof): void {
+		const { emit, isHashOnly } = this.#dependencies;
+		this.awaitingVerdict.set(exponent, now);
+		emit({ type: "check-proof", exponent, hash, ...(isHashOnly && { isHashOnly }) });
 	}
 
 	/** The partner has requested a piece from this node. */

@@ -1,0 +1,65 @@
+// Asks the peers for the head (last batch) of this node's own journal before the node signs anything
+// after a start. Its folder may have been restored from a backup, and it cannot tell: peers then
+// have later batches, and using their numbers again would fork the journal.
+//
+// Nearly every start is an ordinary one, so the wait is short, unlike that after a known loss
+// (recovery.ts). Tests run meanwhile, and their results are stored unsigned. If the peers with the
+// later batches are switched off, the journal does fork, and forked-journals.ts saves its results.
+import { WANT_TIMEOUT_MS } from "../limits.ts";
+import type { Common } from "./dependencies.ts";
+
+/** After the first greeting, that partner and those dialled with it get this long to answer. */
+const ANSWER_MS = 2_000;
+/** Anybody can announce batches, so the wait for each is limited. It allows for a second source. */
+const DELIVERY_MS = 2 * WANT_TIMEOUT_MS;
+const POLL_INTERVAL_MS = 250;
+
+interface Dependencies extends Pick<Common, "partners" | "table"> {
+	/** The node may sign batches. `hasGrown`: the peers had more of its journal. */
+	readonly onEnded: (now: number, hasGrown: boolean) => void;
+}
+
+export class HeadCheck {
+	readonly #dependencies: Dependencies;
+	isWaiting = false;
+	/** The wait ends then, unless a partner has further batches. */
+	#endsAt = Number.POSITIVE_INFINITY;
+	#hasPartner = false;
+	#storedSeq = 0;
+	#lastSeq = 0;
+	timerAt = Number.POSITIVE_INFINITY;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** Call this once batches can be fetched. `partnerTimeoutMs` is the wait for a first partner. */
+	start(now: number, partnerTimeoutMs: number): void {
+		if (!this.isWaiting) return;
+		this.#storedSeq = this.#lastSeq = this.#dependencies.table.own.seq;
+		this.#endsAt = now + partnerTimeoutMs;
+		this.timerAt = now;
+	}
+
+	onTimer(now: number): void {
+		const { onEnded, partners, table } = this.#dependencies;
+		const { seq } = table.own;
+		const isFirstPartner = !this.#hasPartner && partners.active().length > 0;
+		if (isFirstPartner || seq > this.#lastSeq) this.#endsAt = now + ANSWER_MS;
+		this.#hasPartner ||= isFirstPartner;
+		this.#lastSeq = seq;
+		this.isWaiting = now < this.#endsAt + (this.#isBehind ? DELIVERY_MS : 0);
+		this.timerAt = this.isWaiting ? now + POLL_INTERVAL_MS : Number.POSITIVE_INFINITY;
+		if (!this.isWaiting) onEnded(now, seq > this.#storedSeq);
+	}
+
+	/** A node that stops signs its last results, unless it has been told of later batches. */
+	onStop(): void {
+		this.isWaiting &&= this.#isBehind;
+	}
+
+	get #isBehind(): boolean {
+		const { partners, table } = this.#dependencies;
+		return partners.withBatch(table.own.key, table.own.seq + 1).length > 0;
+	}
+}

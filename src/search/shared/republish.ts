@@ -1,0 +1,54 @@
+// Publishes the results of a former key again under the present one, after the former key's journal
+// has forked (journals/forked-journals.ts). A batch may be passed any number of times: each result
+// is published once.
+import type { Batch } from "../batch.ts";
+import { proofsOf, proofToWire } from "../payloads.ts";
+import { packFactors, packRecord, type ResultRecord, resultsIn } from "../record.ts";
+import type { Consequences } from "./checks/consequences.ts";
+import type { Evidence } from "./checks/evidence.ts";
+import { OWN } from "./checks/trust.ts";
+import { event } from "./events.ts";
+import type { PartDependencies } from "./part-dependencies.ts";
+
+interface Dependencies extends Pick<PartDependencies, "emit" | "isFactor" | "journals"> {
+	readonly evidence: Evidence;
+	readonly hasRoomForListedFactors: () => boolean;
+	readonly apply: (now: number, consequences: Consequences) => void;
+}
+
+/** The batches belong to one key. */
+export function republish(now: number, batches: readonly Batch[], dependencies: Dependencies): void {
+	const { apply, emit, evidence, hasRoomForListedFactors, journals } = dependencies;
+	const proofs = new Map(batches.flatMap(proofsOf).map((proof) => [proof.exponent, proof]));
+	let count = 0;
+	for (const record of batches.flatMap(({ records }) => records)) {
+		// After a mistake, the pending records pass to the next key, which must not inherit it.
+		if (journals.writer.isRetired) break;
+		const [exponent, kind] = record;
+		if (kind === "K" && !hasRoomForListedFactors()) continue;
+		const results = resultsIn(record).filter((result) => isMissing(result, dependencies));
+		if (results.length === 0) continue;
+		count += results.length;
+		const records = kind === "K" ? packFactors(results.filter((result) => result.kind === "factor")) : [record];
+		const proof = proofs.get(exponent);
+		if (kind === "R" && proof !== undefined) records.push(proofToWire(proof));
+		const consequences = evidence.addOwnResults(now, results);
+		for (const each of records) journals.writer.add(now, each);
+		apply(now, consequences);
+	}
+	if (count > 0) emit(event("results-republished", { key: batches[0]!.key, results: count }));
+}
+
+function isMissing(result: ResultRecord, { evidence, isFactor }: Dependencies): boolean {
+	const { knowledge, trust } = evidence;
+	const { exponent } = result;
+	// A wrong result would cost the present key its trust too.
+	if (knowledge.state(exponent) === "factored" || evidence.isContradictedHere(result)) return false;
+	if (result.kind === "factor") return isFactor(exponent, result.factor);
+	const { kind, high, low, shift } = packRecord(result);
+	const known = knowledge.table.of(exponent).filter((entry) => entry.kind === kind && trust.isTrusted(entry.key));
+	if (known.some(({ key }) => key === OWN)) return false;
+	// The same shift means the same test: a copy of this node has published it again already.
+	const isCopied = known.some((entry) => entry.high === high && entry.low === low && entry.shift === shift);
+	return result.isByProof === true || !isCopied;
+}
