@@ -1,6 +1,7 @@
 // The command results: prints the results in a node's database as GIMPS JSON lines. It can be used
 // while the node is running. Results are stored in batches, each signed with the key of the node
 // that published it. By default a batch is printed only if its key is our own or trusted.
+// Each line says whether its result was verified here, or rests on another node's word.
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -10,6 +11,8 @@ import { type Config, flagOption, optionGroup, UsageError } from "../config/read
 import { shortKey } from "../daemon/reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
 import { CommandError } from "../platform/shutdown.ts";
+import { dividesMersenne } from "../search/exponents.ts";
+import type { ResidueRecord, ResultRecord } from "../search/record.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { type Batch, recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";
@@ -71,13 +74,15 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 		const reasons = [...excluded].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
 		if (reasons.length > 0)
 			process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
+		const isVerifiedHere = verifierOf(reader, range, folder);
 		let printed = 0;
 		// Batches that the node has added since scan() are not printed.
 		for (const batch of reader.batches(range).take(batches)) {
 			if (exclusionReason(batch.key) !== null) continue;
 			for (const record of recordsIn(batch, range)) {
 				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
-				const line = repeatedExponents.has(record.exponent) ? { ...result, key: shortKey(batch.key) } : result;
+				const key = repeatedExponents.has(record.exponent) ? shortKey(batch.key) : undefined;
+				const line = { ...result, key, "verified-here": isVerifiedHere(record) };
 				printed++;
 				if (!process.stdout.write(`${JSON.stringify(line)}\n`)) await once(process.stdout, "drain");
 			}
@@ -86,6 +91,23 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 	} finally {
 		reader.close();
 	}
+}
+
+/**
+ * A factor is verified by division. A residue is verified if this node has obtained the same one, by
+ * a test or by checking a proof, with a key that it has not given up for a wrong result.
+ */
+function verifierOf(reader: DatabaseReader, range: BatchRange, folder: string): (record: ResultRecord) => boolean {
+	const textOf = ({ exponent, kind, res64 }: ResidueRecord): string => `${exponent} ${kind} ${res64}`;
+	// With --all, a copy of the database alone can be read.
+	const key = attempt(() => readPublicKey(folder), "");
+	const isMistaken = reader.values().agenda?.mistakes.some((mistake) => mistake.key === key) === true;
+	const ownResidues = new Set<string>();
+	for (const batch of isMistaken ? [] : reader.batches({ ...range, key })) {
+		for (const record of recordsOf(batch)) if (record.kind !== "factor") ownResidues.add(textOf(record));
+	}
+	return (record) =>
+		record.kind === "factor" ? dividesMersenne(record.exponent, record.factor) : ownResidues.has(textOf(record));
 }
 
 /** Returns why the results of a key are left out, or null if they are printed. */
@@ -103,7 +125,7 @@ function excludeUntrusted(reader: DatabaseReader, folder: string): ExclusionReas
 	return (key) => {
 		if (forked.has(key)) return "forked";
 		if (rejected.has(key)) return "rejected";
-		return trusted.has(key) ? null : "untrusted";
+		return trusted.has(key) || standing.trustsAllKeys === true ? null : "untrusted";
 	};
 }
 

@@ -53,6 +53,7 @@ export const NOTES = {
 	lostKey: "lost-ledger",
 	givenUpKey: "given-up-key",
 	standing: "standing",
+	trustsAllKeys: "trusts-all-keys",
 	unwritten: "unwritten",
 	agenda: "agenda",
 } as const;
@@ -170,6 +171,7 @@ export function readSmallTables(
 			known: known.filter((key) => !allWrong.has(key)),
 			wrong: [...allWrong],
 			...(known.some((key) => allWrong.has(key)) && { isKnownOutdated: true }),
+			...(notes.get(NOTES.trustsAllKeys) === "true" && { trustsAllKeys: true }),
 		},
 		unwritten: (parseJson("notes", notes.get(NOTES.unwritten), SHAPES.unwritten) ?? []) as readonly WireRecord[],
 		agenda: parseJson("notes", notes.get(NOTES.agenda), SHAPES.agenda) as StoredState["agenda"],

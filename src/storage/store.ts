@@ -188,6 +188,7 @@ export class Store {
 		for (const { address, id } of change.peers ?? [])
 			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
 		if (change.standing !== undefined) this.#setNote(NOTES.standing, JSON.stringify(change.standing));
+		if (change.trustsAllKeys !== undefined) this.#setNote(NOTES.trustsAllKeys, String(change.trustsAllKeys));
 		if (change.rejectedKey !== undefined) this.#setNote(REJECTED_PREFIX + change.rejectedKey, "");
 		if (change.agenda !== undefined) this.#setNote(NOTES.agenda, JSON.stringify(change.agenda));
 		if (change.unwritten !== undefined) this.#setNote(NOTES.unwritten, JSON.stringify(change.unwritten));

@@ -19,7 +19,7 @@ export interface StoredState extends Pick<RestoredSearch, "journals" | "forks" |
 	readonly primes: readonly StoredPrime[];
 	readonly peers: readonly { readonly address: string; readonly id: number }[];
 	/** The trusted keys (`known`), and those that published a false result (`wrong`). */
-	readonly standing: Pick<RestoredSearch, "known" | "wrong" | "isKnownOutdated">;
+	readonly standing: Pick<RestoredSearch, "known" | "wrong" | "isKnownOutdated" | "trustsAllKeys">;
 	/**
 	 * The key that the node had when a database was lost; empty if there was no loss, or the journal
 	 * has been recovered from the peers since.

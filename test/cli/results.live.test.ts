@@ -88,6 +88,7 @@ describe("gimps-node results", () => {
 			"shift-count",
 			"program",
 			"timestamp",
+			"verified-here",
 		]);
 		expect(all[1]!["timestamp"]).toMatch(/^2027-\d\d-\d\d \d\d:\d\d:\d\d$/);
 		const inRange = linesOf(await results("--data-dir", join(folder, "node-5001"), "--from", "10000", "--to", "10010"));
@@ -115,6 +116,35 @@ describe("gimps-node results", () => {
 		for (const reason of ["untrusted", "rejected", "forked"])
 			expect(command.stderr).toContain(`2 of ${reason} keys (1)`);
 		expect(linesOf(await results("--data-dir", folder, "--all"))).toHaveLength(8);
+	});
+
+	it("calls only true factors and residues that the node has obtained itself verified here", async () => {
+		const { publicKey } = openIdentity({ folder: join(folder, "node-5001"), onReport: unexpected });
+		const own = new JournalMaker().batch([
+			[10_007, "V", "00000000000000AB"],
+			[10_009, "L", "00000000000000CD", 3],
+		]);
+		const claims = one.batch([
+			[10_007, "R", "00000000000000AB", 5],
+			[10_009, "L", "00000000000000EE", 5],
+			[10_037, "R", "00000000000000AB", 5],
+			[11, "F", "23"],
+			[13, "F", "53"],
+		]);
+		const hearsay = other.batch([[10_037, "V", "00000000000000AB"]]);
+		await database.write({ batches: [claims, hearsay, { ...own, batch: { ...own.batch, key: publicKey } }] });
+		const lines = linesOf(await results("--data-dir", folder));
+		expect(lines.map((line) => line["verified-here"])).toEqual([true, false, false, true, false, false, true, true]);
+	});
+
+	it("prints the results of all keys that are not rejected if the node has no workers", async () => {
+		const rejected = new JournalMaker();
+		const batches = [new JournalMaker(), rejected].map((maker, index) =>
+			maker.batch([[10_007 + 2 * index, "L", "00000000000000AB", 5]]),
+		);
+		await database.write({ batches, rejectedKey: rejected.key, trustsAllKeys: true });
+		const { stdout } = await results("--data-dir", folder);
+		expect(JSON.parse(stdout)).toMatchObject({ exponent: 10_007, "verified-here": false });
 	});
 
 	it("with --mine prints only the node's own results", async () => {

@@ -51,6 +51,18 @@ describe("a node without workers", () => {
 		expect(hub.proofFiles).toEqual(prover.proofFiles);
 	});
 
+	it("records that it trusts all keys, which ends when it gets a worker", () => {
+		const { network, hub } = club();
+		hub.up();
+		network.run(5_000);
+		hub.stop();
+		expect(hub.database.standing).toEqual({ known: [], wrong: [], trustsAllKeys: true });
+		hub.options = { ...hub.options, workers: 1 };
+		hub.up();
+		hub.stop();
+		expect(hub.database.standing).toEqual({ known: [], wrong: [] });
+	});
+
 	it("fetches only the newest proofs that it has room for", () => {
 		const { network, hub, proofs } = club(250_000);
 		hub.up();

@@ -137,7 +137,7 @@ export class ForkedJournals {
 	#onVerified(now: number, download: Download, answers: readonly VerifiedBatch[], joinsStored: boolean): void {
 		const { emit } = this.#dependencies;
 		const { partner, received } = download;
-		const hashes = answers.flatMap((answer) => answer?.hash ?? []);
+		const hashes = answers.filter((answer) => answer !== null).map(({ hash }) => hash);
 		if (hashes.length < received.length) {
 			emit({ type: "bad-signature", link: partner.link });
 			return this.#end(download);

@@ -261,6 +261,8 @@ export interface RestoredSearch {
 	 * their trust, so trust then follows from the stored results alone.
 	 */
 	readonly isKnownOutdated?: boolean;
+	/** Set if the latest run had no workers, and so trusted keys that are not in `known`. */
+	readonly trustsAllKeys?: boolean;
 }
 
 export interface StoredLease {
@@ -344,6 +346,8 @@ export interface SearchChange {
 	readonly agenda?: StoredAgenda | undefined;
 	/** The trusted keys and the rejected keys. */
 	readonly standing?: Pick<RestoredSearch, "known" | "wrong">;
+	/** For `gimps-node results`, which prints what the node counts. */
+	readonly trustsAllKeys?: boolean;
 	/** Adds one key to the rejected ones, until its journal is deleted. */
 	readonly rejectedKey?: string;
 }

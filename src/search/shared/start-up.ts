@@ -94,6 +94,10 @@ export class StartUp {
 		// A node without workers cannot check anybody, so it trusts every key until that key is shown
 		// to be wrong.
 		const trusted = options.workers > 0 ? known : restored.journals.map(({ key }) => key);
+		const trustsAllKeys = options.workers === 0;
+		if (trustsAllKeys !== (restored.trustsAllKeys ?? false)) {
+			emit({ type: "store", change: { trustsAllKeys }, isDurable: false });
+		}
 		const retired = mistakes.all.map(({ key }) => key).filter((key) => key !== options.key);
 		for (const key of retired)
 			if (!restored.wrong.includes(key)) emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
