@@ -49,8 +49,7 @@ async function runTask<Result>(
 		task(engine, { signal, onProgress: progress?.show, onStep: progress?.show }),
 	);
 	if (result === undefined) {
-		const next = settings.isReadOnly ? "" : "; the same command continues from the last save, if there is one";
-		progress?.log(`${subject}: interrupted${next}`);
+		progress?.log(`${subject}: interrupted; the same command continues from the last save, if there is one`);
 		return undefined;
 	}
 	const [sentence, line] = report(result);
@@ -301,7 +300,7 @@ export const verifyCommand = defineCommand(VERIFY_OPTIONS, {
 		),
 	handler: async ({ threads, "data-dir": dataDir }, argv) => {
 		const verdict = await runTask(
-			{ json: argv.json, subject: argv.file, threads, dataDir, isReadOnly: true },
+			{ json: argv.json, subject: argv.file, threads, dataDir, needsNoLock: true },
 			(engine, options) => engine.verifyProof(argv.file, options),
 			(result) => [proofSentence(result), gimpsProofVerdict(result)],
 		);

@@ -1,5 +1,5 @@
 // Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The
-// engine saves its state when the user presses Ctrl-C. Unless the task is read-only, the data
+// engine saves its state when the user presses Ctrl-C. Unless the task needs no lock, the data
 // folder is locked while the engine runs, so that two processes never use the same save file.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
@@ -17,8 +17,8 @@ export interface TaskOptions extends Omit<EngineOptions, "workers"> {
 	 * The option that chooses the folder, for the error message if it is locked. Default: --data-dir.
 	 */
 	readonly folderOption?: string;
-	/** Set for tasks without save files. */
-	readonly isReadOnly?: true;
+	/** Set for tasks whose save files several processes can share. */
+	readonly needsNoLock?: true;
 }
 
 /**
@@ -29,7 +29,7 @@ export async function withEngine<T>(
 	options: TaskOptions,
 	task: (engine: Engine, signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
-	const lock = options.isReadOnly ? undefined : lockDataDir(options);
+	const lock = options.needsNoLock ? undefined : lockDataDir(options);
 	const engine = await createEngine({ workers: 1, ...options });
 	try {
 		return await untilInterrupted((signal) => task(engine, signal), SLOW_SAVE_MESSAGE);

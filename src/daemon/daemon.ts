@@ -106,7 +106,12 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 		// most, and is not throttled.
 		const checks = { threads: 1, nice, kernel, idleSeconds: 2, dataDir: join(folder, "claims"), onLog };
 		const checkEngine = await createEngine({ ...checks, workers: 1 });
-		const proofEngine = await createEngine({ ...checks, workers: 2, throttle });
+		const proofEngine = await createEngine({
+			...checks,
+			workers: 2,
+			throttle,
+			saveEverySeconds: SAVE_INTERVAL_SECONDS,
+		});
 		const engines = { searchEngine, checkEngine, proofEngine };
 		return await startNode(config, dependencies, { emit, database, identity, ...engines, dht, respond });
 	} catch (error) {
@@ -256,6 +261,9 @@ function maintain(
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);
 	const work = { testing: tests.running(), testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds };
 	logProgress({ now: clock.now(), above: core.status().searchedAbove, ...work });
+	for (const { exponent, done, to_go } of proofs.running()) {
+		recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
+	}
 }
 
 /**

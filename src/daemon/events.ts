@@ -56,6 +56,7 @@ interface DaemonEvents {
 	};
 	readonly "test-progress": StageProgress & { readonly exponent: number };
 	readonly "proof-planned": Readonly<Record<"exponent" | "power" | "wanted" | "disk_mb", number>>;
+	readonly "checking-proof": Readonly<Record<"exponent" | "percent" | "seconds_to_go", number>>;
 	readonly "proof-failed": { readonly reason: string };
 	readonly "residue-confirmed": Residue;
 	readonly "residue-contradicted": Residue;

@@ -3,7 +3,7 @@
 // much space, the oldest are deleted, those of other nodes first. That does not affect the results.
 // The files are:
 //   M<exponent>-<power>.new   made by a test of this node whose result is not stored yet
-//   <hash>.part               being downloaded from a peer; the download continues after a restart
+//   <hash>.part               being downloaded from a peer, or verified; both continue after a restart
 //   <hash>.proof              complete, and offered to peers: our own, verified, or passed on without workers
 //   <hash>.own                empty; marks a proof of this node, which its user may want to send to GIMPS
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
@@ -12,7 +12,7 @@ import { createReadStream, existsSync, mkdirSync, readdirSync, statSync } from "
 import { copyFile, link, mkdir, readdir, stat, statfs, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { EngineError, type Engine, type ProofOptions, type ProofSummary } from "../engine/engine.ts";
+import { EngineError, type Engine, type ProofOptions, type ProofSummary, type TestProgress } from "../engine/engine.ts";
 import { MAX_PROOF_POWER, powerForSpeed, powerWithin, residueDiskBytes, residueFolder } from "../engine/proof-power.ts";
 import { proofSpace } from "../engine/proof-space.ts";
 import type { Input } from "../node/events.ts";
@@ -55,6 +55,8 @@ export class ProofFiles {
 	readonly #downloads: Set<string>;
 	/** Those of which a piece could not be written. */
 	readonly #incomplete = new Set<string>();
+	/** The latest report of each verification that the engine is running, by hash. */
+	readonly #progress = new Map<string, TestProgress>();
 	/** The .part files that earlier runs have left. The search continues or drops each. */
 	readonly interrupted: readonly PartialDownload[];
 	/**
@@ -174,6 +176,15 @@ export class ProofFiles {
 			.then((verdict) => this.#options.feed({ type: "proof-checked", exponent, verdict }));
 	}
 
+	/** The verifications whose progress the engine has reported. */
+	running(): Readonly<Record<"exponent" | "done" | "to_go", number>>[] {
+		return [...this.#progress.values()].map(({ exponent, iteration, iterations, msPerIteration }) => ({
+			exponent,
+			done: Number((iteration / iterations).toFixed(6)),
+			to_go: Math.round(((iterations - iteration) * msPerIteration) / 1_000),
+		}));
+	}
+
 	/**
 	 * Keeps a complete download if it has the right hash, without verifying the proof. Answers with
 	 * the input "proof-kept".
@@ -202,7 +213,9 @@ export class ProofFiles {
 		if (problem !== null) return { type: problem };
 		const path = this.#path(hash, "part");
 		if (!(await looksLikeProofOf(exponent, path))) return { type: "false" };
-		const { base, refusal, res64 } = await this.#options.engine.verifyProof(path);
+		const { base, refusal, res64 } = await this.#options.engine
+			.verifyProof(path, { onProgress: (progress) => this.#progress.set(hash, progress) })
+			.finally(() => this.#progress.delete(hash));
 		// Like GIMPS, all nodes test to base 3, so that their residues can be compared.
 		if (base !== 3 || refusal !== null) return { type: "false" };
 		await this.#offer(hash);

@@ -12,8 +12,8 @@ import type { KernelChoice } from "./limits.ts";
 
 /**
  * A request rejects with EngineError if this machine cannot do it, and with the signal's reason if
- * it is aborted. With a data folder, aborted work (except for verifyProof() and very short trial
- * factoring) is saved, and repeating the request resumes it.
+ * it is aborted. With a data folder, aborted work (except for very short trial factoring) is saved,
+ * and repeating the request resumes it.
  */
 export interface Engine {
 	/**

@@ -197,3 +197,44 @@ test("a proof also stays where a continued test looks for it, until that test is
 	expect([(await readdir(folder)).toSorted(), failures]).toEqual([[`${HASH}.own`, `${HASH}.proof`], []]);
 	expect(CONTENT.equals(await readFile(join(folder, `${HASH}.proof`)))).toBe(true);
 });
+
+test("a file that is only passed on needs the right hash, and no engine", async () => {
+	const otherHash = "x".repeat(43);
+	const files = open(new EngineError("the engine was asked"));
+	for (const [index, hash] of [HASH, otherHash].entries()) {
+		files.storePiece(hash, 0, CONTENT.toString("base64url"));
+		files.keep(EXPONENT, hash);
+		await expect.poll(() => inputs.length).toBe(index + 1);
+	}
+	expect(inputs).toMatchObject([{ outcome: "kept" }, { outcome: "wrong-file" }]);
+	expect((await readdir(folder)).filter((name) => name.endsWith(".proof"))).toEqual([`${HASH}.proof`]);
+});
+
+test("a check shows its progress until it ends", async () => {
+	const verdict = Promise.withResolvers<ProofVerdict>();
+	const progress = { exponent: EXPONENT, iteration: 100, iterations: 400, msPerIteration: 20 };
+	const files = new ProofFiles({
+		folder,
+		maxBytes: 1e9,
+		engine: {
+			verifyProof: (_file, options) => {
+				options?.onProgress?.({
+					...progress,
+					kind: "verify",
+					roundOff: 0,
+					transformLength: 0,
+					errors: 0,
+					resumedAt: 0,
+				});
+				return verdict.promise;
+			},
+		},
+		feed: () => {},
+		onFailure: () => {},
+	});
+	files.storePiece(HASH, 0, CONTENT.toString("base64url"));
+	files.check(EXPONENT, HASH);
+	await expect.poll(() => files.running()).toEqual([{ exponent: EXPONENT, done: 0.25, to_go: 6 }]);
+	verdict.reject(new EngineError("the process has died"));
+	await expect.poll(() => files.running()).toEqual([]);
+});

@@ -112,6 +112,7 @@ export const LOG_LINES = {
 			sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}",
 		},
 		"key-known": { isRateLimited: true, tone: "peer", sentence: "now trusts the key {key}" },
+		"checking-proof": { sentence: "checks a proof for 2^{exponent} - 1 ({percent} %, {seconds_to_go} to go)" },
 		"proof-verified": {
 			isRateLimited: true,
 			tone: "peer",

@@ -12,7 +12,7 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { EngineError, type ProofVerdict } from "../engine.ts";
 import { now } from "../host/machine.ts";
-import { type Pause, pauseUnlessAborted } from "../host/thread-task.ts";
+import { type Pause, pauseUnlessAborted, yieldToEventLoop } from "../host/thread-task.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { res64 } from "../sequence/sequence.ts";
@@ -22,8 +22,9 @@ import { type Digits, ROUND_OFF_LIMIT, type Squarer } from "../squaring/squarer.
 import { loadPower, POWER_SLOTS } from "./powers.ts";
 import { Challenge, openProof, PROOF_VERSION, type ProofFile, type ProofHeader } from "./proof-file.ts";
 import { InvalidProofError, type ProvedNumber } from "./proved-number.ts";
+import { type SaveContext, VerificationSaves } from "./verification-saves.ts";
 
-interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs"> {
+interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs">, SaveContext {
 	/**
 	 * Set for a proof that this process has just built. It need not be checked for the cheat
 	 * described at rootsExponent().
@@ -50,8 +51,8 @@ const NO_RESULT = { prime: false, res64: "0".repeat(16), residueType: 3 } as con
 const INCONCLUSIVE: Outcome = { ...NO_RESULT, refusal: "the round-off is too large to check it here" };
 
 /**
- * Rejects with the signal's reason when aborted, and with EngineError if the file is not a proof
- * that can be verified here.
+ * Rejects with the signal's reason when aborted and saved, and with EngineError if the file is not
+ * a proof that can be verified here.
  */
 export async function verifyProof(path: string, context: VerifyContext): Promise<ProofVerdict> {
 	try {
@@ -60,7 +61,9 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 		const { number, power, multiplicity, base, hashSize } = file.header;
 		// This finds invalid residues before memory is allocated for the arithmetic.
 		for (let proof = 0; proof < multiplicity; proof++) for (let i = 0; i <= power; i++) await file.residue(proof, i);
-		const outcome = await verifyWithRetry(path, file, context);
+		const saves = new VerificationSaves(number.text, context);
+		const outcome = await verifyWithRetry(path, file, saves, context);
+		await saves.remove();
 		if (outcome === INCONCLUSIVE) throw new EngineError(`${path}: ${outcome.refusal}`);
 		const proof = { version: PROOF_VERSION, power, hashSize, md5: await md5Of(path), file: path };
 		const cost = { squarings: totalCost(file.header), seconds: (now() - started) / 1000 };
@@ -83,7 +86,12 @@ function totalCost(header: ProofHeader): number {
 	return header.multiplicity * (squaringsAfterFolding(header) + 2 * header.power * POWER_SQUARINGS);
 }
 
-async function verifyWithRetry(path: string, file: ProofFile, context: VerifyContext): Promise<Outcome> {
+async function verifyWithRetry(
+	path: string,
+	file: ProofFile,
+	saves: VerificationSaves,
+	context: VerifyContext,
+): Promise<Outcome> {
 	const { number, multiplicity } = file.header;
 	const iterations = squaringsAfterFolding(file.header) * multiplicity;
 	const squarer = number.isMersenne
@@ -93,15 +101,20 @@ async function verifyWithRetry(path: string, file: ProofFile, context: VerifyCon
 				slots: POWER_SLOTS,
 			})
 		: new BigIntSquarer(number.modulus.toString(2).length, POWER_SLOTS, number.modulus);
-	const first = await verifyOnce(file, squarer, context).finally(() => squarer.close());
+	const first = await verifyOnce(file, squarer, saves, context).finally(() => squarer.close());
 	if (first.refusal === null || squarer.transformLength === 0) return first;
 	const longer = context.squarers.different(number.n, squarer.transformLength, POWER_SLOTS);
-	const second = await verifyOnce(file, longer, context).finally(() => longer.close());
+	const second = await verifyOnce(file, longer, saves, context).finally(() => longer.close());
 	if (second.refusal !== first.refusal) context.onWarning(`${path}: one run says ${first.refusal}, another does not`);
 	return second;
 }
 
-async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyContext): Promise<Outcome> {
+async function verifyOnce(
+	file: ProofFile,
+	squarer: Squarer,
+	saves: VerificationSaves,
+	context: VerifyContext,
+): Promise<Outcome> {
 	const { number, power, multiplicity, base } = file.header;
 	const { exponent, transformLength } = squarer;
 	const pause = pauseUnlessAborted(context.signal);
@@ -112,7 +125,6 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 		iterations: totalCost(file.header),
 		transformLength,
 		errors: 0,
-		resumedAt: 0,
 	} as const;
 	let costSoFar = 0;
 	let lastReportAt = 0;
@@ -136,8 +148,11 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 		// Zero would satisfy any claim. A cheater could reach it with middles that are multiples of N's
 		// factors.
 		if (a === 0n) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
-		squarer.load(a);
-		for (let left = squaringsAfterFolding(file.header); left > 0; left -= step) {
+		const squarings = squaringsAfterFolding(file.header);
+		const run = await saves.begin(squarer, a, squarings);
+		costSoFar += run.resumedAt;
+		const resumedAt = run.resumedAt === 0 ? 0 : costSoFar;
+		for (let left = squarings - run.resumedAt; left > 0; left -= step) {
 			const count = Math.min(step, left);
 			const before = now();
 			squarer.square(count);
@@ -148,12 +163,15 @@ async function verifyOnce(file: ProofFile, squarer: Squarer, context: VerifyCont
 				lastReportAt = now();
 				context.onProgress({
 					...progress,
+					resumedAt,
 					iteration: costSoFar,
 					msPerIteration: (lastReportAt - before) / count,
 					roundOff,
 				});
 			}
-			await pause();
+			await yieldToEventLoop();
+			await run.onStep(squarings - left + count);
+			context.signal.throwIfAborted();
 		}
 		if (!areCongruent(squarer.read(), b, number)) refusal = "the squarings do not lead from the start to the residue";
 		residue = bytesToBigInt(await file.residue(proof, 0));

@@ -7,6 +7,7 @@ import { writerPidOf } from "../../platform/atomic-file.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { namesIn, readSummary } from "./saved-tests.ts";
+import { VERIFICATION_PREFIX } from "./saves.ts";
 
 /**
  * The last save of a finished test answers repeated requests until the result is recorded
@@ -30,7 +31,10 @@ export async function removeOldFiles(folder: string): Promise<void> {
 	await removeExpiredSaves(folder);
 }
 
-/** Removes the saves of tests that ended long ago. Saves of unfinished tests are kept. */
+/**
+ * Removes the saves of tests that ended long ago, and of verifications that nobody has continued.
+ * Saves of unfinished tests are kept.
+ */
 export async function removeExpiredSaves(folder: string): Promise<void> {
 	const names = await namesIn(folder);
 	// A finished run is needed until its proof is made, and that of a prime until its second run
@@ -38,6 +42,9 @@ export async function removeExpiredSaves(folder: string): Promise<void> {
 	const stillNeeded = new Set(names.map((name) => /^(.*)-(residues|confirm)/.exec(name)?.[1]));
 	for (const name of names) {
 		const path = join(folder, name);
+		if (name.startsWith(VERIFICATION_PREFIX) && (await ageMs(path)) >= MAX_RETENTION_MS) {
+			await rm(path, { force: true });
+		}
 		if (name.endsWith(".save") && !stillNeeded.has(name.split(".")[0]) && (await ageMs(path)) >= MAX_RETENTION_MS)
 			await removeIfFinished(path);
 	}

@@ -16,6 +16,9 @@ import { decodeSave, encodeSave, type Save, InvalidSaveError, type SequenceState
  */
 export const SHORT_TEST_SECONDS = 60;
 
+/** The saves of the verification of a proof have names that start like this. */
+export const VERIFICATION_PREFIX = "verify-";
+
 export function testsFolder(dataDir: string): string {
 	return join(dataDir, "tests");
 }

@@ -193,9 +193,9 @@ export async function runSequence(sequence: Sequence, context: RunContext) {
 	}
 }
 
-function saveIntervalFor(
+export function saveIntervalFor(
 	exponent: number,
-	{ saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: RunContext,
+	{ saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: Pick<RunContext, "saveBytesPerDay" | "saveIntervalMs">,
 ): number {
 	const saveBytes = RESIDUES_PER_SAVE * Math.ceil(exponent / 8);
 	return Math.max(saveIntervalMs, (DAY_MS * saveBytes) / saveBytesPerDay);

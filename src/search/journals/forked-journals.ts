@@ -146,7 +146,7 @@ export class ForkedJournals {
 		const isChain = hashes.every((hash, index) => hash === (received[index + 1]?.prev ?? download.hash ?? hash));
 		if (!isChain) return this.#end(download);
 		emit({ type: "former-batches", batches: received });
-		const headHash = download.headHash ?? hashes.at(-1)!;
+		const headHash = download.headHash ?? answers.at(-1)!.hash;
 		const { seq, prev } = received[0]!;
 		if (seq === 1 || joinsStored || hashes.some((hash) => this.#downloadedHeads.has(hash))) {
 			this.#downloadedHeads.add(headHash);

@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
+import { proofIn } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
 import { checked, factor, ll, OPEN, openFrom, PRIME_RESIDUE, proof, prp, WRONG } from "../../node/scripted-peers.ts";
@@ -35,6 +36,27 @@ it.for([false, true])("a dispute is decided by the proof on offer, not by a test
 	node.pass(10 * SECOND);
 	expect(work(node)).toEqual({ tests: [], proofChecks: [A] });
 });
+
+it.for([false, true])(
+	"the check of a proof continues without a partner (another key has checked it: %s)",
+	(isCheckedElsewhere) => {
+		const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: MONTHS.secondsPerTest });
+		node.partner().serveProofs([A], 9);
+		node.pass(SECOND);
+		const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+		ann.publish(...withProof(A, 9));
+		node.pass(20 * SECOND);
+		expect(work(node).proofChecks).toEqual([A]);
+		if (isCheckedElsewhere) bob.publish(checked(A));
+		node.restart({ loadsLate: true });
+		node.feed({ type: "files-found", saves: [], downloads: [proofIn(proof(A, 9))!] });
+		node.load();
+		node.pass(10 * SECOND);
+		expect([work(node).proofChecks, node.of("drop-proof")]).toEqual([[A], []]);
+		node.feed({ type: "proof-checked", exponent: A, verdict: { type: "holds", res64: String(prp(A)[2]) } });
+		expect(node.events("proof-verified")).toHaveLength(1);
+	},
+);
 
 it.for([false, true])("a listed composite in a leased block is not tested (restart: %s)", (restarts) => {
 	const open = openFrom(HUNT, 200);

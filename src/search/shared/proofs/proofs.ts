@@ -118,7 +118,24 @@ export class Proofs {
 			this.#add({ ...offer, turnAt: "never" });
 		const { disputes } = this.#dependencies.evidence;
 		const wanted = [...this.#offers.all].filter(({ exponent, turnAt }) => turnAt !== "never" || disputes.has(exponent));
-		this.fetcher.restore(downloads, (hash) => wanted.some((offer) => offer.hash === hash));
+		const underCheck = this.#underCheck(downloads);
+		this.fetcher.restore(downloads, (hash) => [...wanted, ...underCheck].some((offer) => offer.hash === hash));
+		for (const offer of underCheck) {
+			this.#jobs.set(offer.exponent, { reason: "turn", started: offer });
+			this.fetcher.start(now, offer);
+		}
+	}
+
+	/**
+	 * The offers whose files had arrived in full. Their checks continue at once, whatever others have
+	 * said since, because the engine has saved its work.
+	 */
+	#underCheck(downloads: readonly PartialDownload[]): Offer[] {
+		const offers = downloads.flatMap(
+			({ hash, bytes }) => [...this.#offers.all].find((offer) => offer.hash === hash && offer.bytes === bytes) ?? [],
+		);
+		const byExponent = new Map(offers.map((offer) => [offer.exponent, offer]));
+		return [...byExponent.values()].filter((offer) => !this.#isResolvedHere(offer));
 	}
 
 	/** Applies a notice from a new batch, whose results must be known already. */
