@@ -18,7 +18,7 @@ for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(ev
 
 mkdirSync("dist", { recursive: true });
 await lockBuild(() => report("waiting for another build in this folder"));
-const packagesInstalled = installPackages();
+await installPackages();
 const isDeferred = (step: Step): boolean => step.canWait === true && process.argv.includes("--cluster-first");
 await runSteps(STEPS.filter((step) => !isDeferred(step)));
 
@@ -62,7 +62,6 @@ async function runSteps(steps: readonly Step[]): Promise<void> {
 	const queue = steps.values();
 	const work = async (): Promise<void> => {
 		for (const step of queue) {
-			if (step.needsNoPackages !== true) await packagesInstalled;
 			if (isUpToDate(step)) continue;
 			report(`building ${step.title}`);
 			await runStep(step);

@@ -14,8 +14,6 @@ export interface Step {
 	readonly inputs: readonly string[];
 	/** The step runs again if one of these is missing. */
 	readonly outputs: readonly string[];
-	/** Whether the step needs no npm package, so that it can run while they are installed. */
-	readonly needsNoPackages?: boolean;
 	/** Whether `npm start` leaves it for later. Readers of its outputs use platform/built-files.ts. */
 	readonly canWait?: boolean;
 }
@@ -72,18 +70,19 @@ export const STEPS: readonly Step[] = [
 	},
 ];
 
-/** Kernels take long to build, so only the one package that some of them need is an input. */
+/** Kernels take long to build, so only the package that compiles them is an input. */
 function kernels(id: string, purpose: string, pattern: RegExp): Step {
 	const allNames = [...VARIANTS, ...LANE_VARIANTS, ...FACTOR_VARIANTS].map(({ name }) => name);
 	const names = allNames.filter((name) => pattern.test(name));
 	const isMachineCode = names.every(isNative);
-	const compiler = isMachineCode ? "src/engine/native" : "node_modules/assemblyscript/package.json";
+	const compiler = isMachineCode
+		? ["src/engine/native", "node_modules/iced-x86/package.json"]
+		: ["node_modules/assemblyscript/package.json"];
 	return {
 		id,
 		title: `the kernels for ${purpose}`,
 		command: ["src/engine/kernel/generator/build.ts", ...names],
-		inputs: ["src/engine/kernel", compiler],
+		inputs: ["src/engine/kernel", ...compiler],
 		outputs: names.map((name) => `dist/kernels/${name}.${isMachineCode ? "so" : "wasm"}`),
-		needsNoPackages: isMachineCode,
 	};
 }
