@@ -16,6 +16,7 @@ import { falseResidue, prpResidueOf, residueOf } from "../residues.ts";
 import { SimulatedDaemon } from "../simulated-daemon.ts";
 import { Checker, Facts } from "./checker.ts";
 import { disagreement, missingWork } from "./end-state.ts";
+import { lostWork } from "./kept-work.ts";
 import { OddPeer } from "./odd-peer.ts";
 import { drawHunt, drawOptions, type Hunt } from "./options.ts";
 
@@ -69,7 +70,8 @@ export class World {
 	/** The ports of the configured peers of each machine. */
 	readonly #peers = new Map<Checker, readonly number[]>();
 	readonly #log: (line: string) => void;
-	readonly #backups = new Map<Checker, { readonly key: string; readonly restore: () => void }>();
+	/** Whether the first machine has no workers, and is the only one that the others know. */
+	readonly #hasHub: boolean;
 	#visits = 0;
 
 	constructor(seed: number, log: (line: string) => void = () => {}) {
@@ -83,6 +85,7 @@ export class World {
 		this.#optionProbability = random.pick([0, 0.25, 0.5, 0.5]);
 		this.#log(`a test takes ${this.#hunt.testSeconds.toPrecision(3)} s`);
 		const count = random.pick([1, 2, 2, 2, 3, 3, 3, 4, 5]);
+		this.#hasHub = count > 1 && seed % 5 === 3;
 		this.machines = Array.from({ length: count }, (_, index) => this.#addMachine(index, count));
 	}
 
@@ -145,7 +148,7 @@ export class World {
 		];
 		this.#peers.set(
 			machine,
-			[...new Set(peers)].filter((peer) => peer !== index).map((peer) => FIRST_PORT + peer),
+			[...new Set(this.#hasHub ? [0] : peers)].filter((peer) => peer !== index).map((peer) => FIRST_PORT + peer),
 		);
 		this.#configure(machine, 0.1);
 		this.#makeFallible(machine.daemon);
@@ -165,6 +168,7 @@ export class World {
 				.map((port) => this.#addressOf(port))
 				.join(),
 			...(!this.connections.loopback && { host: "0.0.0.0", advertise: this.#addressOf(daemon.port) }),
+			...(this.#hasHub && daemon.port === FIRST_PORT && { workers: "0", search: "shared" }),
 			...(random.happens(otherRangeProbability) ? random.pick(ranges) : ranges[0]),
 		};
 		const { line, config } = drawOptions(random, given, this.#optionProbability);
@@ -265,17 +269,25 @@ export class World {
 		injectFault(fault, { clock, random, connections, daemon, daemons: this.machines.map((machine) => machine.daemon) });
 	}
 
-	/** The first call makes a backup of the database, and the next one returns to it. */
+	/**
+	 * Copies the node's folder, lets it work on, and returns to the copy. Some of its peers are off at
+	 * that moment.
+	 */
 	#backUpAndRestore(machine: Checker): void {
 		const { daemon } = machine;
 		machine.stop();
-		const backup = this.#backups.get(machine);
-		if (backup?.key === daemon.key) {
-			this.#backups.delete(machine);
-			this.#facts.lostKeys.add(daemon.key);
-			backup.restore();
-		} else this.#backups.set(machine, { key: daemon.key, restore: daemon.database.backUp() });
+		const restore = daemon.backUp();
 		daemon.up();
+		this.#runFor(3_000);
+		this.#skip(this.#hunt.testSeconds * 1_000 * this.random.between(0, 2));
+		this.#runFor(this.random.between(0, 15_000));
+		for (const other of this.machines.filter((each) => each !== machine && this.random.happens(0.6))) other.stop();
+		machine.stop();
+		restore();
+		this.#log(`${daemon.port}: the backup is restored`);
+		this.#facts.lostKeys.add(daemon.key);
+		daemon.up();
+		this.#runFor(this.random.pick([0, 15_000]));
 	}
 
 	#startLater({ daemon }: Checker): void {
@@ -377,10 +389,10 @@ export class World {
 				const problem =
 					one === other
 						? null
-						: disagreement(one, other, {
+						: (disagreement(one, other, {
 								isConfigured: this.#peers.get(one)!.includes(other.daemon.port),
 								isEndless: this.#isEndless,
-							});
+							}) ?? lostWork(one, other));
 				return problem === null ? [] : `${one.daemon.port} and ${other.daemon.port}: ${problem}`;
 			}),
 		);
