@@ -128,7 +128,7 @@ test("an unknown command and a port in use are each reported in one line", async
 	const where = ["--nodes", "1", "--base-port", port, "--http", "0", "--data-dir", folder];
 	const wrong = new DaemonProcess(["cluster", ...where, "--", "no-such-program", "{port}"]);
 	expect((await wrong.ended).code).toBe(1);
-	expect(wrong.stderr).toContain(`gimps-node: node ${port} did not start: spawn no-such-program ENOENT`);
+	expect(wrong.stderr).toContain(`gimps-node: node ${port} did not start: the command "no-such-program" was not found`);
 	const taken = new DaemonProcess([
 		"cluster",
 		"--base-port",

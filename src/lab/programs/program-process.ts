@@ -6,9 +6,12 @@ import { once } from "node:events";
 import { connect, Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../common/attempt.ts";
+import { startProblem } from "./start-problem.ts";
 
 const POLL_INTERVAL_MS = 50;
 const IS_WINDOWS = process.platform === "win32";
+/** Starting this fails with the event "error", whereas spawn() throws for some other mistakes. */
+const NOT_A_PROGRAM = "/";
 
 /**
  * The values of the placeholders in a program's command: the port to listen on, the ports to
@@ -23,20 +26,25 @@ export interface ProgramSettings {
 /**
  * Runs the command with {port}, {peers} and {folder} replaced, and with PORT and PEERS in the
  * environment. The returned child's kill() signals the whole process group. Except on Windows, the
- * group is also killed when the program exits or this process dies.
+ * group is also killed when the program exits or this process dies. If the program cannot be started,
+ * the child emits an "error" whose message gives the cause and the remedy.
  */
 export function startProgram(command: readonly string[], { port, peers, folder }: ProgramSettings) {
 	const values = { port: String(port), peers: peers.join(","), folder };
 	const [file, ...args] = command.map((word) =>
 		word.replaceAll(/\{(port|peers|folder)\}/g, (_, name: keyof typeof values) => values[name]),
 	);
-	const child = spawn(file!, args, {
+	const problem = startProblem(file!);
+	const child = spawn(problem === undefined ? file! : NOT_A_PROGRAM, args, {
 		stdio: ["ignore", "pipe", "pipe"],
 		// Makes the program the leader of a new process group.
 		detached: !IS_WINDOWS,
 		// Python would keep what it prints to a pipe in a buffer, which is lost when the program is
 		// ended.
 		env: { ...process.env, PYTHONUNBUFFERED: "1", PORT: values.port, PEERS: values.peers },
+	});
+	child.once("error", (error) => {
+		error.message = problem ?? `${error.message}: check that ${file} is installed, and built for this system`;
 	});
 	child.kill = (signal) => signalGroup(child, signal as NodeJS.Signals);
 	child.once("exit", () => child.kill("SIGKILL"));

@@ -1,0 +1,89 @@
+// Explains why a user's program cannot be started. The system says only EACCES or ENOENT, the latter
+// even for a script that exists, if its #! line is wrong.
+import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from "node:fs";
+import { basename, delimiter, extname, join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+
+/** The command that runs a source file, by its extension. */
+const RUNNERS: Readonly<Record<string, string>> = {
+	".py": process.platform === "win32" ? "python" : "python3",
+	".js": "node",
+	".mjs": "node",
+	".cjs": "node",
+	".ts": "node",
+	".rb": "ruby",
+	".go": "go run",
+	".java": "java",
+};
+/** Linux reads this much of a #! line. */
+const FIRST_LINE_BYTES = 256;
+
+/**
+ * Returns the cause and the remedy, or undefined if the program seems able to start. `program` is the
+ * first word of its command.
+ */
+export function startProblem(program: string): string | undefined {
+	const runner = RUNNERS[extname(program).toLowerCase()];
+	// Windows has neither #! lines nor a permission to execute, and adds extensions to a name.
+	if (process.platform === "win32") return runner && `${program} is not a program: write "${runner} ${program}"`;
+	const path = program.includes("/") ? program : findOnPath(program);
+	if (path === undefined || !existsSync(path)) return explainMissing(program, runner);
+	if (!isFile(path)) return `${program} is a folder: give the command that starts the program in it`;
+	const start = attempt(() => readStart(path), undefined);
+	if (runner !== undefined && start?.startsWith("#!") === false) {
+		return `${program} does not begin with a #! line: write "${runner} ${program}"`;
+	}
+	if (!isExecutable(path)) return `${program} is not executable: type "chmod +x ${program}", and start again`;
+	return start?.startsWith("#!") === true ? interpreterProblem(program, start.split("\n")[0]!, runner) : undefined;
+}
+
+function explainMissing(program: string, runner: string | undefined): string {
+	if (isFile(program)) {
+		const alternative = runner === undefined ? "" : ` or "${runner} ${program}"`;
+		return `${program} is in this folder, where commands are not looked for: write "./${program}"${alternative}`;
+	}
+	if (existsSync(program)) return `${program} is a folder: give the command that starts the program in it`;
+	if (program.includes(" ")) return `there is no program "${program}": do not put the whole command in quotes`;
+	if (program.includes("/")) return `there is no file ${program}: check its name, and that you are in the right folder`;
+	if (findOnPath(`${program}3`) !== undefined) return `the command "${program}" was not found: write ${program}3`;
+	return `the command "${program}" was not found: check its spelling, or install it`;
+}
+
+function interpreterProblem(program: string, firstLine: string, runner = "NAME"): string | undefined {
+	const [interpreter = "", ...args] = firstLine.slice("#!".length).match(/[^ \t]+/g) ?? [];
+	// In "#!/usr/bin/env python3", env looks for python3.
+	const command = basename(interpreter) === "env" && /^\w[^/= ]*$/.test(args.join(" ")) ? args[0] : undefined;
+	const isFound = command === undefined || findOnPath(command) !== undefined;
+	if (interpreter === "" || (isExecutable(interpreter) && isFound)) return undefined;
+	if (firstLine.endsWith("\r")) {
+		return `${program} has Windows line endings (CRLF), which break its #! line: save it with LF`;
+	}
+	const missing = isExecutable(interpreter) ? command : interpreter;
+	return `the #! line of ${program} names ${missing}, which was not found: install that, or change the line, as in "#!/usr/bin/env ${runner}"`;
+}
+
+function findOnPath(name: string): string | undefined {
+	const folders = (process.env["PATH"] ?? "/usr/bin:/bin").split(delimiter);
+	return folders.map((folder) => join(folder, name)).find(isExecutable);
+}
+
+function isFile(path: string): boolean {
+	return attempt(() => statSync(path).isFile(), false);
+}
+
+function isExecutable(path: string): boolean {
+	return attempt(() => {
+		accessSync(path, constants.X_OK);
+		return isFile(path);
+	}, false);
+}
+
+function readStart(path: string): string {
+	const bytes = Buffer.alloc(FIRST_LINE_BYTES);
+	const file = openSync(path, "r");
+	try {
+		return bytes.toString("utf8", 0, readSync(file, bytes));
+	} finally {
+		closeSync(file);
+	}
+}
