@@ -125,7 +125,9 @@ async function withCores(config: NodeConfig, dataDir: string, { events, signal }
 	const { cores, from, kernel } = config;
 	if (cores === null) return config;
 	const onMeasure = (): void => events.emit("measuring-cores", {});
-	const choice = await divideCores({ cores, exponent: from, kernel, dataDir, onMeasure, signal });
+	const makesProofs = config.search === "shared" && config.kind !== "ll";
+	const proof = { power: makesProofs ? null : 0, diskGib: config["proof-disk"] };
+	const choice = await divideCores({ cores, exponent: from, proof, kernel, dataDir, onMeasure, signal });
 	if (signal?.aborted !== true) events.emit("cores-divided", choice);
 	return { ...config, workers: choice.workers, threads: choice.threads };
 }

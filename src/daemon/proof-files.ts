@@ -9,7 +9,7 @@
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
-import { copyFile, link, mkdir, readdir, stat, statfs, writeFile } from "node:fs/promises";
+import { copyFile, link, mkdir, readdir, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { EngineError, type Engine, type ProofOptions, type ProofSummary, type TestProgress } from "../engine/engine.ts";
@@ -17,6 +17,7 @@ import { MAX_PROOF_POWER, powerForSpeed, powerWithin, residueDiskBytes, residueF
 import { proofSpace } from "../engine/proof-space.ts";
 import type { Input } from "../node/events.ts";
 import { isSystemError } from "../platform/file-error.ts";
+import { freeDiskBytes } from "../platform/resources.ts";
 import { open, rename, rm } from "../platform/retrying-files.ts";
 import { PROOF_PIECE_BYTES } from "../search/limits.ts";
 import type { Proof } from "../search/payloads.ts";
@@ -267,8 +268,8 @@ export class ProofFiles {
 	 * as free.
 	 */
 	async #usableBytes(ownBytes = 0): Promise<number> {
-		const { bavail, bsize } = await statfs(this.#options.folder);
-		return Math.min(this.#options.maxBytes, (ownBytes + bavail * bsize) * MAX_SHARE_OF_FREE_DISK);
+		const freeBytes = await freeDiskBytes(this.#options.folder);
+		return Math.min(this.#options.maxBytes, (ownBytes + freeBytes) * MAX_SHARE_OF_FREE_DISK);
 	}
 
 	#path(hash: string, extension: "part" | "proof" | "own"): string {

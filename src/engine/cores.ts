@@ -2,18 +2,19 @@
 // for each test. Separate tests usually get the most done. But a test on more threads ends sooner,
 // needs less disk, and is less often lost when its owner quits. So long tests get as many threads
 // as cost little speed, which is measured once and stored in cores.json.
-import { mkdir, statfs } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { readIfPresent, writeAtomically } from "../platform/atomic-file.ts";
 import { explainIfRefused } from "../platform/file-error.ts";
 import { physicalCores } from "../platform/physical-cores.ts";
+import { freeDiskBytes, memoryBytes } from "../platform/resources.ts";
 import { createEngine } from "./create-engine.ts";
 import { EngineError, type EngineOptions } from "./engine.ts";
-import { memoryBytes } from "./host/machine.ts";
 import { isPrime, MAX_TRANSFORM_EXPONENT } from "./limits.ts";
-import { defaultPower, residueDiskBytes } from "./proof-power.ts";
+import { defaultPower, powerWithin } from "./proof-power.ts";
+import { testsThatFit } from "./proof-space.ts";
 
 export interface Division {
 	readonly workers: number;
@@ -36,8 +37,13 @@ const DEFAULT_THREADS = 4;
  * limit.
  */
 const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 4 } as const;
-/** The tests may use this share of the memory, and their proofs this share of the free disk. */
-const SHARE_OF = { memory: 0.5, disk: 0.8 } as const;
+const SHARE_OF_MEMORY = 0.5;
+
+/** An entry of cores.json. */
+interface Measured extends Division {
+	/** The most workers that were tried. Earlier versions did not store this. */
+	readonly maxWorkers?: number;
+}
 
 interface Request extends Pick<EngineOptions, "kernel"> {
 	/** all: the physical cores. */
@@ -45,6 +51,8 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 	/** A typical exponent of the work; 0 if the work cannot use threads. */
 	readonly exponent: number;
 	readonly dataDir: string;
+	/** The power that is asked of the proofs (0: none; null: the default), and the disk that each may use. */
+	readonly proof: { readonly power: number | null; readonly diskGib: number };
 	/** Called before a measurement, which takes about ten seconds for each division. */
 	readonly onMeasure: () => void;
 	/** Ends a measurement early. The choice is then a guess. */
@@ -53,53 +61,53 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 
 /**
  * For long tests, later calls with the same folder and similar work get the same answer, so that
- * all tests that have begun continue.
+ * all tests that have begun continue, unless there is now room for more tests, or too little.
  */
-export async function divideCores(request: Request): Promise<CoreChoice> {
-	const { exponent, dataDir } = request;
+export async function divideCores(request: Request, freeBytesOf = freeDiskBytes): Promise<CoreChoice> {
+	const { exponent, dataDir, proof } = request;
 	const cores = request.cores === "all" ? physicalCores() : request.cores;
 	const byMemory = Math.floor(
-		(SHARE_OF.memory * memoryBytes()) / (PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent),
+		(SHARE_OF_MEMORY * memoryBytes()) / (PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent),
 	);
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
-		const reason =
-			byMemory < cores
-				? "the memory allows no more"
-				: cores === 1
-					? "there is one core"
-					: "this work gains nothing from threads";
+		const whyNoThreads = cores === 1 ? "there is one core" : "this work gains nothing from threads";
+		const reason = byMemory < cores ? "the memory allows no more" : whyNoThreads;
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
 	}
+	await mkdir(dataDir, { recursive: true });
+	const power = powerWithin(exponent, proof.power ?? defaultPower(exponent), proof.diskGib * 2 ** 30);
+	const byDisk = await testsThatFit(dataDir, exponent, power, freeBytesOf);
+	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk));
+	const widest = divisions[divisions.length - 1]!;
+	if (divisions.length === 1) {
+		const remedy = byDisk < byMemory && power > 0 ? "; a lower --proof-disk makes room for more" : "";
+		return { ...widest, reason: `the ${byDisk < byMemory ? "disk" : "memory"} allows no more tests at once${remedy}` };
+	}
+
 	const path = join(dataDir, "cores.json");
 	const key = `${cpus()[0]?.model.trim() ?? process.arch}, ${cores} cores, exponents near 2^${Math.round(Math.log2(exponent))}`;
 	const text = (await readIfPresent(path))?.toString() ?? "";
-	const stored: Record<string, Partial<Division> | null> = { ...attempt(() => JSON.parse(text), {}) };
-	const { workers = 0, threads = 0 } = stored[key] ?? {};
-	const isValid =
-		[workers, threads].every((count) => Number.isInteger(count) && count >= 1) && workers * threads <= cores;
-	if (isValid) return { workers, threads, reason: `as chosen before; delete ${path} to measure again` };
+	const stored: Record<string, Partial<Measured> | null> = { ...attempt(() => JSON.parse(text), {}) };
+	const { workers, threads, maxWorkers = cores } = stored[key] ?? {};
+	const before = divisions.find((division) => division.workers === workers && division.threads === threads);
+	if (before !== undefined && widest.workers <= maxWorkers) {
+		return { ...before, reason: `as chosen before; delete ${path} to measure again` };
+	}
 
-	await mkdir(dataDir, { recursive: true });
-	const { bavail, bsize } = await statfs(dataDir);
-	const byDisk = Math.floor((SHARE_OF.disk * bavail * bsize) / residueDiskBytes(exponent, defaultPower(exponent)));
-	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk));
-	if (divisions.length > 1) request.onMeasure();
-	const rates = divisions.length > 1 ? await measureAll(divisions, request) : [1];
+	request.onMeasure();
+	const rates = await measureAll(divisions, request);
 	if (rates === undefined) {
-		const usual = divisions.find((division) => division.threads <= DEFAULT_THREADS) ?? divisions[divisions.length - 1]!;
+		const usual = divisions.find((division) => division.threads <= DEFAULT_THREADS) ?? widest;
 		return {
 			...usual,
 			reason: "a guess, because the machine is too busy for a measurement; the next start tries again",
 		};
 	}
 	const { division, share } = preferFewerTests(divisions, rates);
+	const measured: Measured = { ...division, maxWorkers: widest.workers };
 	// If the file cannot be written, the next start measures again.
-	await explainIfRefused(writeAtomically(path, [`${JSON.stringify({ ...stored, [key]: division }, null, "\t")}\n`]));
-	const limit = `the ${byDisk < byMemory ? "disk" : "memory"} allows no more tests at once`;
-	return {
-		...division,
-		reason: divisions.length > 1 ? `measured at ${Math.round(100 * share)} % of the best throughput` : limit,
-	};
+	await explainIfRefused(writeAtomically(path, [`${JSON.stringify({ ...stored, [key]: measured }, null, "\t")}\n`]));
+	return { ...division, reason: `measured at ${Math.round(100 * share)} % of the best throughput` };
 }
 
 /**

@@ -12,7 +12,8 @@ import {
 	type TestOptions,
 } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
-import { defaultMemoryMib, LOWEST_PRIORITY } from "./host/machine.ts";
+import { LOWEST_PRIORITY } from "../platform/priority.ts";
+import { defaultMemoryMib } from "./host/machine.ts";
 import { MAX_LANE_EXPONENT } from "./limits.ts";
 import { removeExpiredSaves, removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
 import { savedTests } from "./saves/saved-tests.ts";

@@ -5,6 +5,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { extname } from "node:path";
+import { needsOwnSession } from "../platform/priority.ts";
 import type { BenchRow, KernelReport, TortureRow } from "./engine.ts";
 import { flagsFor } from "./host/flags.ts";
 import type { BenchOrder, TortureOrder } from "./process/messages.ts";
@@ -62,7 +63,8 @@ async function runProcess(
 ): Promise<void> {
 	if (signal?.aborted) return;
 	const file = new URL(`./process/measure-main${extname(import.meta.url)}`, import.meta.url);
-	const child = fork(file, { execArgv: [...BENCH_FLAGS], stdio: ["ignore", "ignore", "inherit", "ipc"] });
+	const detached = "nice" in order && needsOwnSession(order.nice);
+	const child = fork(file, { detached, execArgv: [...BENCH_FLAGS], stdio: ["ignore", "ignore", "inherit", "ipc"] });
 	const stop = (): void => void child.kill("SIGKILL");
 	signal?.addEventListener("abort", stop);
 	child.on("message", (answer: unknown) => {

@@ -1,8 +1,9 @@
 // Divides the disk among the proofs of tests that run at the same time, so that together they never
 // plan with more than there is. It looks only at the disk, so a restart leads to the same plan.
-import { readdir, stat, statfs } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { residueFolder } from "./proof-power.ts";
+import { freeDiskBytes } from "../platform/resources.ts";
+import { proofFileBytes, residueDiskBytes, residueFolder } from "./proof-power.ts";
 import { testsFolder } from "./saves/saves.ts";
 
 /** The rest is left to other programs. */
@@ -31,9 +32,7 @@ export async function proofSpace(
 	const own = (await measure(ownFolder)).bytes;
 	// A test that has stored residues has made its saves as well.
 	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - (own === 0 ? workers * saves : 0);
-	const folders = (await namesIn(testsFolder(dataDir)))
-		.filter((name) => name.endsWith("-residues"))
-		.map((name) => join(testsFolder(dataDir), name));
+	const folders = await residueFolders(dataDir);
 	const others = await Promise.all(folders.filter((folder) => folder !== ownFolder).map(measure));
 	// Older folders belong to tests that wait, and will not become free soon.
 	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);
@@ -43,9 +42,25 @@ export async function proofSpace(
 	return Math.max(0, own + free / workers, Math.min(equalShare, own + free));
 }
 
-async function freeDiskBytes(folder: string): Promise<number> {
-	const { bavail, bsize } = await statfs(folder);
-	return bavail * bsize;
+/**
+ * How many tests with a proof of this power (0: none) fit on the disk at once. Stored residues count
+ * as free, so the answer does not fall while the tests proceed.
+ */
+export async function testsThatFit(
+	dataDir: string,
+	exponent: number,
+	power: number,
+	freeBytesOf = freeDiskBytes,
+): Promise<number> {
+	const stored = await Promise.all([testsFolder(dataDir), ...(await residueFolders(dataDir))].map(measure));
+	const space = stored.reduce((sum, { bytes }) => sum + bytes, await freeBytesOf(dataDir));
+	const proof = power === 0 ? 0 : residueDiskBytes(exponent, power) + proofFileBytes(exponent, power);
+	return Math.floor((MAX_SHARE_OF_SPACE * space) / (proof + RESIDUES_IN_SAVES * Math.ceil(exponent / 8)));
+}
+
+async function residueFolders(dataDir: string): Promise<string[]> {
+	const names = await namesIn(testsFolder(dataDir));
+	return names.filter((name) => name.endsWith("-residues")).map((name) => join(testsFolder(dataDir), name));
 }
 
 /**

@@ -2,15 +2,15 @@
 // Hyper-Threading) does not make squarings faster, because one already keeps its vector units busy.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { attempt } from "../common/attempt.ts";
+import { logicalCores } from "./resources.ts";
 
 const COMMAND_TIMEOUT_MS = 20_000;
 
 /** If the system does not tell, this counts the logical cores. It respects a container's limit. */
 export function physicalCores(): number {
 	const count = attempt(countCores, 0);
-	return count >= 1 ? Math.min(count, availableParallelism()) : availableParallelism();
+	return count >= 1 ? Math.min(count, logicalCores()) : logicalCores();
 }
 
 function countCores(): number {

@@ -12,5 +12,12 @@ export function processStat(pid: number | "self") {
 	const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
 	const [, parent, group, session, , foregroundGroup] = fields.map(Number);
 	// fields[30] is `sigignore`, the bit mask of ignored signals. Its lowest bit stands for SIGHUP.
-	return { parent: parent!, group, session, foregroundGroup, ignoresHangUp: Number(fields[30]) % 2 === 1 };
+	return {
+		parent: parent!,
+		group,
+		session,
+		foregroundGroup,
+		isStopped: fields[0] === "T",
+		ignoresHangUp: Number(fields[30]) % 2 === 1,
+	};
 }

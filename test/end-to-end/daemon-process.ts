@@ -148,9 +148,11 @@ export class DaemonProcess {
 	}
 }
 
-/** Removes variables of the test runner and the shell that would affect the node. */
+/**
+ * Removes variables of the test runner and the shell that would affect the node. At the
+ * default priority, which is the lowest, a computation would stand still while other tests run.
+ */
 function plainEnvironment(): NodeJS.ProcessEnv {
-	return Object.fromEntries(
-		Object.entries(process.env).filter(([name]) => !/^(_$|GIMPS_NODE_|NODE_|VITEST|npm_)/.test(name)),
-	);
+	const kept = Object.entries(process.env).filter(([name]) => !/^(_$|GIMPS_NODE_|NODE_|VITEST|npm_)/.test(name));
+	return { ...Object.fromEntries(kept), GIMPS_NODE_NICE: "0" };
 }

@@ -8,6 +8,8 @@ import { countLinuxCores, physicalCores } from "../../src/platform/physical-core
 const dataDir = mkdtempSync(join(tmpdir(), "gimps-cores-"));
 afterAll(() => rmSync(dataDir, { recursive: true }));
 
+const NO_PROOF = { power: 0, diskGib: 10 };
+
 const listed = (cores: number, maxWorkers: number): string =>
 	possibleDivisions(cores, maxWorkers)
 		.map(({ workers, threads }) => `${workers}x${threads}`)
@@ -46,7 +48,13 @@ describe("the division of cores into workers and threads", () => {
 	});
 
 	it("gives each short test one core, without a measurement", async () => {
-		const choice = await divideCores({ cores: 3, exponent: 1_000_003, dataDir, onMeasure: () => expect.unreachable() });
+		const choice = await divideCores({
+			cores: 3,
+			exponent: 1_000_003,
+			dataDir,
+			proof: NO_PROOF,
+			onMeasure: () => expect.unreachable(),
+		});
 		expect(choice).toMatchObject({ workers: 3, threads: 1 });
 	});
 
@@ -57,15 +65,43 @@ describe("the division of cores into workers and threads", () => {
 			cores: 6,
 			exponent: 160_000_003,
 			dataDir,
+			proof: NO_PROOF,
 			onMeasure: () => expect.unreachable(),
 		});
 		expect(choice).toMatchObject({ workers: 2, threads: 3 });
 	});
 
+	it.each([
+		// At this size a proof of power 9 takes 10 GiB, and one of power 10 twice that.
+		["the power that --proof-disk allows", 45, null, 10, undefined, 4],
+		["a higher --proof-disk", 45, null, 30, undefined, 2],
+		["--proof-power", 13, 7, 10, undefined, 4],
+		["tests without proofs", 0.8, 0, 10, undefined, 4],
+		["a small disk", 15, null, 10, undefined, 1],
+		["a disk that has grown", 45, null, 10, { workers: 2, threads: 16, maxWorkers: 2 }, 4],
+		["a disk that has grown since an earlier version chose", 45, null, 10, { workers: 1, threads: 16 }, 4],
+		["a disk that has shrunk", 45, null, 10, { workers: 8, threads: 4, maxWorkers: 32 }, 4],
+		["the same disk", 45, null, 10, { workers: 2, threads: 16, maxWorkers: 4 }, 2],
+	])("plans for %s", async (_, freeGib, power, diskGib, stored, workers) => {
+		const key = `${cpus()[0]?.model.trim() ?? process.arch}, 32 cores, exponents near 2^27`;
+		writeFileSync(join(dataDir, "cores.json"), JSON.stringify({ [key]: stored }));
+		// Without a measurement, the choice is the most workers that fit.
+		const request = { cores: 32, exponent: 160_000_003, dataDir, onMeasure: () => {}, signal: AbortSignal.abort() };
+		const choice = await divideCores({ ...request, proof: { power, diskGib } }, async () => freeGib * 2 ** 30);
+		expect(choice.workers).toBe(workers);
+	});
+
 	it("is not measured to its end, nor stored, if the start is interrupted", async () => {
 		const stop = new AbortController();
 		rmSync(join(dataDir, "cores.json"), { force: true });
-		await divideCores({ cores: 2, exponent: 20_000_000, dataDir, onMeasure: () => stop.abort(), signal: stop.signal });
+		await divideCores({
+			cores: 2,
+			exponent: 20_000_000,
+			dataDir,
+			proof: NO_PROOF,
+			onMeasure: () => stop.abort(),
+			signal: stop.signal,
+		});
 		expect(existsSync(join(dataDir, "cores.json"))).toBe(false);
 	});
 
@@ -79,6 +115,7 @@ describe("the division of cores into workers and threads", () => {
 				cores: 2,
 				exponent: 20_000_000,
 				dataDir,
+				proof: NO_PROOF,
 				onMeasure: () => measurements++,
 			});
 			expect([measurements, workers * threads]).toEqual([1, 2]);

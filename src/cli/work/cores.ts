@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { checkCores } from "../../config/cores.ts";
 import type { Config } from "../../config/reading.ts";
 import { divideCores } from "../../engine/cores.ts";
+import type { Assignment } from "../../gimps/assignment.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { plural } from "../terminal/format.ts";
@@ -17,14 +18,20 @@ type WorkConfig = Config<typeof WORK_OPTIONS>;
  */
 const USUAL_EXPONENT = { firstTest: 150_000_000, doubleCheck: 80_000_000 } as const;
 const DOUBLE_CHECK_PREFERENCES = new Set(["101", "151"]);
+const PREFERENCES_WITHOUT_PROOFS = new Set(["4", "100", "101", "102"]);
 
 /** Returns the config with the chosen workers and threads, or unchanged without --cores. */
 export async function withCores(config: WorkConfig, log: (line: string) => void): Promise<WorkConfig> {
 	checkCores(config);
 	if (config.cores === null) return config;
+	const assignments = ["worktodo.txt", "worktodo.add"]
+		.flatMap((name) => new Worktodo(readText(join(config.dir, name))).assignments)
+		// Certificates are too short to matter.
+		.filter(({ type }) => type !== "Cert");
 	const { workers, threads, reason } = await divideCores({
 		cores: config.cores,
-		exponent: typicalExponent(config),
+		exponent: typicalExponent(assignments, config),
+		proof: { power: makesProofs(assignments, config) ? config["proof-power"] : 0, diskGib: config["proof-disk"] },
 		dataDir: join(config.dir, DATA_DIR),
 		onMeasure: () => log("measuring how to use the cores best; this takes up to a minute or two"),
 	});
@@ -32,16 +39,15 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 	return { ...config, workers, threads };
 }
 
-/**
- * The median exponent of the assignments. Trial factoring counts as 0, because it uses one thread.
- * Certificates are too short to matter.
- */
-function typicalExponent({ dir, workpref }: WorkConfig): number {
-	const exponents = ["worktodo.txt", "worktodo.add"]
-		.flatMap((name) => new Worktodo(readText(join(dir, name))).assignments)
-		.filter(({ type }) => type !== "Cert")
-		.map(({ type, exponent }) => (type === "TF" ? 0 : exponent))
-		.toSorted((a, b) => a - b);
+/** Only PRP tests have proofs. Work that is not listed yet is assumed to follow --workpref. */
+function makesProofs(assignments: readonly Assignment[], { primenet, workpref }: WorkConfig): boolean {
+	const expectsPrp = (primenet || assignments.length === 0) && !PREFERENCES_WITHOUT_PROOFS.has(workpref ?? "");
+	return expectsPrp || assignments.some((line) => line.type === "test" && line.kind === "PRP");
+}
+
+/** The median exponent of the assignments. Trial factoring counts as 0, because it uses one thread. */
+function typicalExponent(assignments: readonly Assignment[], { workpref }: WorkConfig): number {
+	const exponents = assignments.map(({ type, exponent }) => (type === "TF" ? 0 : exponent)).toSorted((a, b) => a - b);
 	const usual = USUAL_EXPONENT[DOUBLE_CHECK_PREFERENCES.has(workpref ?? "") ? "doubleCheck" : "firstTest"];
 	return exponents[Math.floor(exponents.length / 2)] ?? usual;
 }

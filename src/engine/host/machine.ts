@@ -1,8 +1,6 @@
-// The engine's access to the machine: process priority, processor time, memory size, and a clock
-// that stops while the process is suspended.
-import { constants, setPriority, totalmem } from "node:os";
-
-export const LOWEST_PRIORITY: number = constants.priority.PRIORITY_LOW;
+// The engine's access to the machine: processor time, its share of the memory, and a clock that
+// stops while the process is suspended.
+import { memoryBytes } from "../../platform/resources.ts";
 
 /**
  * A gap between two now() calls counts as a suspension if it exceeds MIN_SUSPENSION_MS and is
@@ -33,18 +31,6 @@ export function now(): number {
 	return time - suspendedMs;
 }
 
-/**
- * Sets the priority, from 0 (normal) to 19 (lowest). A refusal is ignored: usually only root may
- * raise the priority.
- */
-export function trySetPriority(nice: number): void {
-	try {
-		setPriority(nice);
-	} catch (error) {
-		if (!(error instanceof Error && "code" in error)) throw error;
-	}
-}
-
 /** Processor time in seconds of all threads of this process since its start. */
 export function cpuSeconds(): number {
 	const { user, system } = process.cpuUsage();
@@ -61,10 +47,4 @@ const MIB = 2 ** 20;
 /** Default memory for P-1. */
 export function defaultMemoryMib(): number {
 	return Math.floor((memoryBytes() * MEMORY_SHARE) / MIB);
-}
-
-/** The memory of the machine, or of the container in which this process runs. */
-export function memoryBytes(): number {
-	// Without a limit, this is 0 or larger than any memory.
-	return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
 }

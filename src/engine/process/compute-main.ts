@@ -2,8 +2,9 @@
 // engine's pool (create-engine.ts). It receives orders over IPC and runs them at a low priority.
 // When the channel to its parent closes, it saves its work and exits. Only an EngineError is
 // reported as a failed order; any other error is a bug and crashes the process.
+import { suspendWithParent, trySetPriority } from "../../platform/priority.ts";
 import { EngineError } from "../engine.ts";
-import { cpuSeconds, trySetPriority } from "../host/machine.ts";
+import { cpuSeconds } from "../host/machine.ts";
 import { removeOldFiles } from "../saves/remove-saves.ts";
 import { testsFolder } from "../saves/saves.ts";
 import { findCapabilities } from "./capabilities.ts";
@@ -21,6 +22,7 @@ let runner: Promise<OrderRunner> | undefined;
 let running: Promise<void> | undefined;
 let isClosing = false;
 
+suspendWithParent();
 process.on("message", onOrder);
 process.on("disconnect", close);
 // A terminal sends these signals to the whole process group. The parent decides how to react; if it

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { extname } from "node:path";
 import { createInterface } from "node:readline";
 import { isSystemError } from "../../platform/file-error.ts";
+import { needsOwnSession } from "../../platform/priority.ts";
 import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 
@@ -44,7 +45,7 @@ export class ComputeProcess {
 		const { promise, resolve } = Promise.withResolvers<ProcessEnd>();
 		this.#ended = promise.then((end) => listener.onEnd(end));
 		try {
-			this.#child = start(flagsFor(settings.crashCount));
+			this.#child = start(flagsFor(settings.crashCount), settings.nice);
 		} catch (error) {
 			if (!isSystemError(error)) throw error;
 			resolve({ cause: "not-started", reason: error.message });
@@ -117,7 +118,7 @@ const ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: String(2 ** 20) };
  * On Windows the child is detached, so that it can save its work when the console is closed.
  * Otherwise it would be killed at once with its parent.
  */
-function start(flags: readonly string[]): ChildProcess {
+function start(flags: readonly string[], nice: number): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);
 	// This flag goes to the script instead of to Node; compileKernel() in host/flags.ts explains why.
 	const isArgument = (flag: string): boolean => flag === REVECTORIZE_FLAG;
@@ -129,6 +130,6 @@ function start(flags: readonly string[]): ChildProcess {
 		...runtime,
 		env: { ...process.env, ...ENVIRONMENT },
 		stdio: ["ignore", "ignore", "pipe", "ipc"],
-		detached: process.platform === "win32",
+		detached: process.platform === "win32" || needsOwnSession(nice),
 	});
 }

@@ -1,9 +1,10 @@
 // The entry point of the child processes of bench() and torture() (see measure.ts). It receives one
 // order, sends back rows of results, and exits.
+import { setImmediate } from "node:timers/promises";
 import { type BenchRow, EngineError, type KernelReport, type TortureRow } from "../engine.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { measureNsPerK } from "../factoring/trial-factoring.ts";
-import { trySetPriority } from "../host/machine.ts";
+import { suspendWithParent, trySetPriority } from "../../platform/priority.ts";
 import type { KernelName } from "../kernel/variants.ts";
 import type { KernelChoice } from "../limits.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
@@ -83,11 +84,15 @@ const STRIDE = 61;
 
 async function* torture({ worker, workers, seconds, nice }: TortureOrder): AsyncGenerator<TortureRow> {
 	trySetPriority(nice);
+	suspendWithParent();
 	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
 	const rows = availableKernels().flatMap((kernel) => lengths.map((length) => ({ kernel, length })));
 	const started = performance.now();
-	for (let i = worker; performance.now() - started < seconds * 1000; i += workers)
+	for (let i = worker; process.connected && performance.now() - started < seconds * 1000; i += workers) {
 		yield testRow(rows[(i * STRIDE) % rows.length]!);
+		// Lets timers run, and notices if the parent has ended.
+		await setImmediate();
+	}
 }
 
 /** Runs the start of a PRP test, whose error check detects practically every wrong result. */

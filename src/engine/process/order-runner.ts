@@ -1,8 +1,9 @@
 // The main loop of a compute process. It runs the queued tasks one after another, except that tests
 // of small exponents are collected and run side by side, one in each SIMD lane. A task ends with
 // one report to the parent: result, aborted or failed.
+import { trySetPriority } from "../../platform/priority.ts";
 import { EngineError } from "../engine.ts";
-import { cpuSeconds, trySetPriority } from "../host/machine.ts";
+import { cpuSeconds } from "../host/machine.ts";
 import { hasSave } from "../saves/saves.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import { ExponentTest, type TestContext } from "../task/exponent-test.ts";

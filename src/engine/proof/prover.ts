@@ -5,7 +5,7 @@
 // errors of the disk are waited out for a while. If no proof can be made, that is logged and the
 // test still has its result.
 import { existsSync } from "node:fs";
-import { copyFile, mkdir, statfs } from "node:fs/promises";
+import { copyFile, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EngineError, type ProofOptions, type ProofSummary } from "../engine.ts";
@@ -15,6 +15,7 @@ import { divideByNine } from "../integers/residue-bytes.ts";
 import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
 import { sync, syncFolder, writeAtomically } from "../../platform/atomic-file.ts";
 import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
+import { freeDiskBytes } from "../../platform/resources.ts";
 import { open, rename, rm } from "../../platform/retrying-files.ts";
 import { res64 } from "../sequence/sequence.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
@@ -208,8 +209,7 @@ export class Prover {
 	async #waitForDiskSpace(): Promise<void> {
 		for (let freeBytes = 0; freeBytes < proofFileBytes(this.#exponent, this.#store?.power ?? 0);) {
 			await this.#sleep(DISK_POLL_INTERVAL_MS);
-			const { bavail, bsize } = await statfs(this.#context.dataDir);
-			freeBytes = bavail * bsize;
+			freeBytes = await freeDiskBytes(this.#context.dataDir);
 		}
 	}
 

@@ -1,0 +1,58 @@
+// How much disk space, memory and processor time this process may use. On Linux, containers, systemd
+// and Slurm limit the last two through control groups (cgroups). A limit applies to all groups below
+// the one that has it, so every ancestor of ours is read.
+import { readFileSync } from "node:fs";
+import { statfs } from "node:fs/promises";
+import { availableParallelism, totalmem } from "node:os";
+import { posix } from "node:path";
+import { attempt } from "../common/attempt.ts";
+
+/** Returns "" for a file that cannot be read. */
+type ReadFile = (path: string) => string;
+
+const CGROUP_ROOT = "/sys/fs/cgroup";
+/** The first two belong to version 2 of cgroups, and the last to version 1. */
+const MEMORY_LIMITS = ["memory.max", "memory.high", "memory.limit_in_bytes"];
+
+const readSystemFile: ReadFile = (path) => attempt(() => readFileSync(path, "utf8"), "");
+
+export async function freeDiskBytes(folder: string): Promise<number> {
+	// Blocks are counted in units of `frsize`, which older versions of Node do not report. `bsize` is
+	// the preferred size of a write: usually the same, but 1 MiB in Docker Desktop's shared folders.
+	const { bavail, frsize, bsize } = await statfs(folder);
+	return bavail * (frsize || bsize);
+}
+
+export function memoryBytes(read: ReadFile = readSystemFile): number {
+	const limits = cgroupFolders("memory", read).flatMap((folder) =>
+		MEMORY_LIMITS.map((name) => Number(read(`${folder}/${name}`))),
+	);
+	return lowestLimit([totalmem(), process.constrainedMemory(), ...limits]);
+}
+
+/** The logical cores that this process can keep busy. */
+export function logicalCores(read: ReadFile = readSystemFile): number {
+	const quotas = cgroupFolders("cpu", read).map((folder) => {
+		const text =
+			read(`${folder}/cpu.max`) || `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
+		const [quota, period] = text.split(" ");
+		return Number(quota) / Number(period);
+	});
+	return Math.max(1, Math.floor(lowestLimit([availableParallelism(), ...quotas])));
+}
+
+/** "No limit" is written as 0, as -1, or as "max", which is NaN here. */
+function lowestLimit(limits: readonly number[]): number {
+	return Math.min(...limits.filter((limit) => limit > 0));
+}
+
+/** The folders of our group and its ancestors. In a container, some of them do not exist. */
+function cgroupFolders(controller: string, read: ReadFile): string[] {
+	// Version 2 has the line "0::/path", and version 1 lines such as "4:cpu,cpuacct:/path".
+	const groups = [...read("/proc/self/cgroup").matchAll(/^\d+:([^:]*):(.*)$/gm)];
+	return groups.flatMap(([, controllers = "", path = ""]) => {
+		if (controllers !== "" && !controllers.split(",").includes(controller)) return [];
+		const names = path.split("/");
+		return names.map((_, depth) => posix.join(CGROUP_ROOT, controllers, ...names.slice(0, depth + 1)));
+	});
+}

@@ -1,0 +1,46 @@
+import { readFileSync } from "node:fs";
+import { afterEach, expect, it } from "vitest";
+import { needsOwnSession } from "../../src/platform/priority.ts";
+import { preloadArgs } from "../cli/gimps-node.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
+import { until } from "../end-to-end/until.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+const hasAutogroups = needsOwnSession(1);
+if (!hasAutogroups) process.stderr.write("skipped: the priority of sessions, as this system has no autogroups\n");
+
+it.skipIf(!hasAutogroups)(
+	"a compute process lowers the priority of its own session only, and obeys Ctrl-Z",
+	async () => {
+		const proc = (pid: number | string, file: string): string => readFileSync(`/proc/${pid}/${file}`, "utf8").trim();
+		const before = proc("self", "autogroup");
+		const { pid, child } = bed.run(["test", "3021377", "--nice", "1", "--data-dir", bed.folder()]);
+		const compute = await until("it computes", () => proc(pid, `task/${pid}/children`) || undefined);
+		await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 1$/);
+		expect(proc(pid, "autogroup")).toBe(before);
+
+		const states: string[] = [];
+		const recentStates = (): string => {
+			states.push(/^State:\s(.)/m.exec(proc(compute, "status"))![1]!);
+			return states.slice(-3).join("");
+		};
+		await expect.poll(recentStates).toBe("RRR");
+		child.kill("SIGSTOP");
+		await expect.poll(recentStates).toBe("SSS");
+		child.kill("SIGCONT");
+		await expect.poll(recentStates).toBe("RRR");
+	},
+);
+
+it("free disk space is counted in fragments, not in the preferred size of a write", async () => {
+	// A shared folder of Docker Desktop, with 40 KiB free.
+	const sharedFolder = preloadArgs(`import fs from "node:fs"; import module from "node:module";
+		fs.promises.statfs = async () => ({ bavail: 10, frsize: 4096, bsize: 2 ** 20 });
+		module.syncBuiltinESMExports();`);
+	const args = ["test", "9697", "--type=prp", "--proof-power=6", "--nice=0", "--data-dir", bed.folder()];
+	const command = bed.run(args, { env: { NODE_OPTIONS: sharedFolder.join(" ") } });
+	await command.ended;
+	expect(command.stderr).toMatch(/power [34] instead of 6/);
+});
