@@ -1,7 +1,8 @@
 """Runs AutoPrimeNet for gimps-node: python3 start-autoprimenet.py SECONDS VERSION autoprimenet.py OPTIONS
 
 AutoPrimeNet is the GIMPS client that fetches assignments and sends results. Its file is not changed. Instead, library functions that it calls are
-monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates.
+monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates. The results
+that the server refuses are listed in results_rejected.txt. With --num-cache N, N + 1 workers share the list of assignments.
 
 The script runs until its standard input closes. A line on standard input also ends it, and gimps-node then restarts it to ask for work. Lines are
 ignored during the first SECONDS, or always if SECONDS is 0. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too.
@@ -11,7 +12,9 @@ removes AutoPrimeNet's lock files.
 """
 
 import argparse
+import builtins
 import configparser
+import inspect
 import io
 import logging
 import optparse
@@ -37,7 +40,12 @@ DEFAULT_MAX_EXPONENTS = 15
 SHOWN_MESSAGES = re.compile(r"Got assignment|Sending result|Assignment registered|Unreserving|Proof file .*uploaded|CERT .*downloaded")
 HIDDEN_WARNINGS = ("Finish cannot be estimated", "Retrying (")
 
+# The server's answers 40 to 49 refuse an assignment or a result. After other errors the request is repeated.
+REFUSAL = re.compile(r"PrimeNet error 4\d:")
+
 started = time.time()
+# Its list `refusal` has the errors that this thread has logged about its last request, if the server refused that.
+last_request = threading.local()
 locks, pending_requests, stopping = set(), set(), threading.Event()
 
 
@@ -45,14 +53,18 @@ def option(name, default):
     return OPTIONS[OPTIONS.index(name) + 1] if name in OPTIONS else default
 
 
+FOLDER = option("--workdir", ".")
+WORKERS = int(option("--num-cache", 0)) + 1
+ONLY_UPLOADS = "--upload-proofs" in OPTIONS
+
+
 def read_settings():
     """Returns AutoPrimeNet's settings and their path: prime.ini, unless that file belongs to Prime95."""
-    folder = option("--workdir", ".")
-    path = os.path.join(folder, "prime.ini")
+    path = os.path.join(FOLDER, "prime.ini")
     if os.path.exists(path):
         with io.open(path, encoding="utf-8") as file:
             if re.search(r"^(StressTester|UsePrimenet|V\d+OptionsConverted)\s*=", file.read(), re.M):
-                path = os.path.join(folder, "autoprimenet.ini")
+                path = os.path.join(FOLDER, "autoprimenet.ini")
     settings = configparser.RawConfigParser(strict=False, allow_no_value=True)
     settings.optionxform = str
     settings.read(path, encoding="utf-8")
@@ -63,21 +75,38 @@ def is_registered():
     return read_settings()[0].has_option("PrimeNet", "ComputerGUID")
 
 
-def write_settings():
+def prepare_settings():
     """Writes our program name, and a limit of assignments that is high enough for all workers. Returns the name of the settings file."""
     settings, path = read_settings()
     for section in ("PrimeNet", "Internals"):
         if not settings.has_section(section):
             settings.add_section(section)
     settings.set("Internals", "program", "gimps-node " + VERSION)
-    # --num-cache is the number of workers minus one. The limit allows two assignments for each worker.
-    needed = 2 * (int(option("--num-cache", 0)) + 1)
+    needed = 2 * WORKERS
     if int(settings.get("PrimeNet", "MaxExponents", fallback=None) or DEFAULT_MAX_EXPONENTS) < needed:
         settings.set("PrimeNet", "MaxExponents", str(needed))
+    # AutoPrimeNet registers the machine again only if its options differ from the file, which it updates whether or not the server has learned
+    # of them. Without this setting they always differ.
+    if "--username" in OPTIONS:
+        settings.remove_option("PrimeNet", "username")
+    set_fetching(settings, not ONLY_UPLOADS)
+    write_settings(settings, path)
+    return os.path.basename(path)
+
+
+def set_fetching(settings, may_fetch):
+    """QuitGIMPS stops the fetching of work. A second setting tells ours from that of the user, which stays."""
+    if settings.remove_option("Internals", "only_uploading"):
+        settings.remove_option("PrimeNet", "QuitGIMPS")
+    if not may_fetch and not settings.getboolean("PrimeNet", "QuitGIMPS", fallback=False):
+        settings.set("PrimeNet", "QuitGIMPS", "1")
+        settings.set("Internals", "only_uploading", "1")
+
+
+def write_settings(settings, path):
     with io.open(path + ".new", "w", encoding="utf-8") as file:
         settings.write(file)
     os.replace(path + ".new", path)
-    return os.path.basename(path)
 
 
 def wrap(owner, name, decorator):
@@ -112,15 +141,54 @@ def show_selected(emit):
     return emit_selected
 
 
-def write_sent_results_at_once(open_text):
-    """Flushes each line of AutoPrimeNet's record of sent results, because stop() exits without flushing files."""
+def notice_refusals(handle):
+    def notice_and_handle(logger, record):
+        text = " ".join(record.getMessage().split())
+        if record.levelno >= logging.ERROR and REFUSAL.match(text):
+            last_request.refusal = [text]
+        elif record.levelno >= logging.ERROR and getattr(last_request, "refusal", None):
+            last_request.refusal.append(text)
+        handle(logger, record)
 
-    def open_line_buffered(path, *args, **kwargs):
-        if str(path).endswith("results_sent.txt"):
-            kwargs["buffering"] = 1
-        return open_text(path, *args, **kwargs)
+    return notice_and_handle
 
-    return open_line_buffered
+
+def list_refused_results(write):
+    """AutoPrimeNet writes a result to results_sent.txt right after the server's answer, whatever that was."""
+
+    def list_and_write(line):
+        if getattr(last_request, "refusal", None):
+            with io.open(os.path.join(FOLDER, "results_rejected.txt"), "a", encoding="utf-8") as file:
+                file.write("{}\t{}\n".format(": ".join(last_request.refusal), line.rstrip()))
+        last_request.refusal = None
+        return write(line)
+
+    return list_and_write
+
+
+def watch_sent_results(open_text):
+    """Also flushes each line of results_sent.txt, because stop() exits without flushing files."""
+
+    def open_and_watch(path, *args, **kwargs):
+        file = open_text(path, *args, **kwargs)
+        if str(path).endswith("results_sent.txt") and file.writable():
+            file.reconfigure(line_buffering=True)
+            wrap(file, "write", list_refused_results)
+        return file
+
+    return open_and_watch
+
+
+def adapt_to_workers(parse_args):
+    """When AutoPrimeNet parses its options, it has defined its functions, but not used them yet."""
+
+    def adapt_and_parse(*args, **kwargs):
+        functions = inspect.currentframe().f_back.f_globals
+        if functions.get("__name__") == "__main__" and "shared_list" not in functions:
+            functions["shared_list"] = SharedList(functions)
+        return parse_args(*args, **kwargs)
+
+    return adapt_and_parse
 
 
 def track_created_locks(open_file):
@@ -147,6 +215,7 @@ def track_requests(send):
     def send_and_track(*args, **kwargs):
         while stopping.is_set():
             time.sleep(1)
+        last_request.refusal = None
         request = object()
         pending_requests.add(request)
         try:
@@ -155,6 +224,59 @@ def track_requests(send):
             pending_requests.discard(request)
 
     return send_and_track
+
+
+class SharedList:
+    """AutoPrimeNet expects a list of assignments for each worker, and adds up the durations within a list. Our workers share one. So this tells
+    the server how many there are, and gives each assignment to the worker that is free first.
+
+    Each method stands in for AutoPrimeNet's function of its name. It gets that function, and its arguments by name.
+    """
+
+    NEEDED_PARAMETERS = {
+        "send_request": {"params"},
+        "update_progress_all": {"tasks"},
+        "update_progress": {"cpu_num", "cur_time_left"},
+    }
+
+    def __init__(self, functions):
+        self.busy_seconds = [0] * WORKERS
+        for name, needed in self.NEEDED_PARAMETERS.items():
+            if name not in functions or not needed <= set(inspect.signature(functions[name]).parameters):
+                if WORKERS > 1:
+                    print("this version of AutoPrimeNet reports all workers as one, so the server gets later completion dates than it should")
+                return
+        for name in self.NEEDED_PARAMETERS:
+            functions[name] = self.stand_in(getattr(self, name), functions[name])
+
+    @staticmethod
+    def stand_in(method, original):
+        return lambda *args, **kwargs: method(original, inspect.signature(original).bind(*args, **kwargs).arguments)
+
+    def first_free(self):
+        return self.busy_seconds.index(min(self.busy_seconds))
+
+    def send_request(self, original, arguments):
+        """In the server's protocol, nw is the number of workers, and c the worker that gets an assignment (ga)."""
+        params = arguments["params"]
+        if "nw" in params:
+            params["nw"] = WORKERS
+        if params["t"] == "ga":
+            params["c"] = self.first_free()
+        answer = original(**arguments)
+        return answer and {name: value for name, value in answer.items() if name != "nw"}
+
+    def update_progress_all(self, original, arguments):
+        """Work that has begun has a file with its progress, and comes first."""
+        self.busy_seconds = [0] * WORKERS
+        is_new = lambda task: not os.path.exists(os.path.join(FOLDER, "p{}.stat".format(getattr(task, "n", ""))))
+        return original(**dict(arguments, tasks=sorted(arguments["tasks"], key=is_new)))
+
+    def update_progress(self, original, arguments):
+        """Returns when the first worker runs out of work, which decides whether more is fetched."""
+        worker = self.first_free()
+        percent, self.busy_seconds[worker] = original(**dict(arguments, cpu_num=worker, cur_time_left=self.busy_seconds[worker]))
+        return percent, min(self.busy_seconds)
 
 
 def stop():
@@ -180,7 +302,11 @@ wrap(re, "compile", accept_our_results)
 wrap(argparse.ArgumentParser, "error", allow_certificates)
 wrap(optparse.OptionParser, "error", allow_certificates)
 wrap(logging.StreamHandler, "emit", show_selected)
-wrap(io, "open", write_sent_results_at_once)
+wrap(argparse.ArgumentParser, "parse_args", adapt_to_workers)
+wrap(optparse.OptionParser, "parse_args", adapt_to_workers)
+wrap(logging.Logger, "handle", notice_refusals)
+wrap(io, "open", watch_sent_results)
+wrap(builtins, "open", watch_sent_results)
 wrap(os, "open", track_created_locks)
 wrap(os, "remove", track_removed_locks)
 try:
@@ -194,15 +320,19 @@ except ImportError:
 signal.signal(signal.SIGINT, signal.SIG_IGN)
 threading.Thread(target=stop_on_stdin, daemon=True).start()
 was_registered = is_registered()
-# With --upload-proofs, AutoPrimeNet uploads without registering the machine first. Its first ordinary run does nothing but that.
-if "--upload-proofs" in OPTIONS and not was_registered:
+# With --upload-proofs AutoPrimeNet registers neither a new machine nor a new user, so an ordinary run that fetches no work takes its place.
+if ONLY_UPLOADS:
     OPTIONS = [each for each in OPTIONS if each != "--upload-proofs"] + ["--timeout", "0"]
-sys.argv = [PROGRAM, "--config-file", write_settings()] + FIXED_OPTIONS + OPTIONS
+sys.argv = [PROGRAM, "--config-file", prepare_settings()] + FIXED_OPTIONS + OPTIONS
 code = 0
 try:
     runpy.run_path(PROGRAM, run_name="__main__")
 except SystemExit as error:
     code = error.code or 0
+if ONLY_UPLOADS:
+    settings, path = read_settings()
+    set_fetching(settings, True)
+    write_settings(settings, path)
 if SECONDS > 0:
     print("AutoPrimeNet exited with code {}, and starts again in {:.0f} s".format(code, SECONDS))
     time.sleep(SECONDS)

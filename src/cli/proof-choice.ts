@@ -56,7 +56,7 @@ export async function chooseProof({ exponent, power: requested, diskGib, file, d
 	const path = file(power);
 	// A test may take weeks, so it must not start if the proof could not be written at its end.
 	makeFolder(dirname(path), "the folder of the proof");
-	const description = `a proof of power ${power}${lowered}: ${describeCost(exponent, power)} (${alternatives.join("; ")}); written to ${path}, ${formatBytes(powers.proofFileBytes(exponent, power))}`;
+	const description = `a proof of power ${power}${lowered}: ${describeCost(exponent, power)} (${alternatives.join("; ")}); to be written to ${path}, ${formatBytes(powers.proofFileBytes(exponent, power))}`;
 	const proof: ProofOptions = { power, file: path };
 	return { proof, description };
 }

@@ -12,6 +12,7 @@ import type { DhtPackage } from "hyperdht";
 import { formatAddress, isLoopback, parseAddress } from "../common/address.ts";
 import { type NodeConfig, PUBLIC_NETWORK } from "../config/options.ts";
 import type { Engine } from "../engine/engine.ts";
+import { storeRunDetails } from "../gimps/run-details.ts";
 import type { SwarmOptions } from "../net/swarm/swarm.ts";
 import { Transport } from "../net/transport.ts";
 import { type CoreOptions, createCore } from "../node/create-core.ts";
@@ -200,6 +201,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 			if (agrees !== null)
 				recorder.write(agrees ? "residue-confirmed" : "residue-contradicted", { exponent, res64: outcome.res64 });
 		},
+		onResult: (result) => storeRunDetails(nodeFolder(config), result),
 		onFailure: (name, error) => logFailure(name, { err: error }),
 	});
 

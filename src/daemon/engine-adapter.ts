@@ -71,6 +71,8 @@ interface Dependencies {
 	readonly isCompositeHere: (exponent: number) => boolean;
 	/** Called when a test of the search has ended with a residue, not with a factor. */
 	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
+	/** Called with each result of the engine, before the core gets the part that is published. */
+	readonly onResult?: (result: TestResult) => void;
 	readonly onFailure: (name: "search-failed" | "check-failed", error: Error) => void;
 }
 
@@ -181,6 +183,7 @@ export class EngineAdapter {
 		}
 		this.#failurePause.onResult();
 		this.testsDone++;
+		this.#dependencies.onResult?.(result);
 		const outcome = outcomeOf(result, proof);
 		if (outcome.kind !== "factor") onResidue(exponent, outcome);
 		// The result of a cancelled test is not published, so no node will ask for its proof.
@@ -276,6 +279,7 @@ export class EngineAdapter {
 				...trackProgress(test),
 			});
 			this.testsDone++;
+			this.#dependencies.onResult?.(result);
 			return { verdict: result.prime ? "prime" : "composite", outcome: outcomeOf(result, undefined) };
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;

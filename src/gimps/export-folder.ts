@@ -2,21 +2,22 @@
 // results.json.txt, and files in proof/. It adds only results that the folder does not have yet, so
 // an export can be repeated at any time, and nothing is uploaded twice.
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync, mkdirSync, readdirSync } from "node:fs";
+import { createReadStream, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
 import type { ResultRecord } from "../search/record.ts";
-import { toByteString } from "./byte-string.ts";
+import { type ByteString, fromByteString, toByteString } from "./byte-string.ts";
 import { withFileLock } from "./file-lock.ts";
 import { gimpsRecordResult, type GimpsResult, type GimpsResultOptions } from "./result.ts";
+import type { RunDetails } from "./run-details.ts";
 import { appendText, readText } from "./text-file.ts";
-
-const RESULTS_FILE = "results.json.txt";
+import { notAccepted, RESULTS_FILE, uploadState } from "./upload-state.ts";
 
 export interface ExportedResult {
 	readonly record: ResultRecord;
 	readonly time: Date;
+	readonly details?: RunDetails | undefined;
 	/** The proof that the test made, if any. Its file may have been deleted since. */
 	readonly proof?: StoredProof | undefined;
 }
@@ -39,11 +40,12 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 	mkdirSync(folder, { recursive: true });
 	const path = join(folder, RESULTS_FILE);
 	return withFileLock(path, { log }, async () => {
+		await correctUser(results, folder, credit.user);
 		const earlier = readText(path);
-		const present = new Set(earlier.split("\n").map((line) => identityOf(attempt(() => Object(JSON.parse(line)), {}))));
+		const present = new Set(earlier.split("\n").map((line) => identityOf(parseResult(line))));
 		const lines: string[] = [];
 		let proofs = 0;
-		for (const { record, time, proof } of results) {
+		for (const { record, time, details, proof } of results) {
 			const identity = identityOf(gimpsRecordResult(record, { time }));
 			if (present.has(identity)) continue;
 			present.add(identity);
@@ -52,7 +54,7 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 			else if (proof !== undefined)
 				log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
 			const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
-			lines.push(`${JSON.stringify(gimpsRecordResult(record, { time, ...credit }, summary))}\n`);
+			lines.push(`${JSON.stringify(gimpsRecordResult(record, { time, ...credit }, { ...details, proof: summary }))}\n`);
 		}
 		// The lines come last: after an interruption, the next export copies their proofs again.
 		const lineBreak = earlier === "" || earlier.endsWith("\n") ? "" : "\n";
@@ -61,18 +63,33 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 	});
 }
 
+/** A line that is not JSON has no fields. */
+export function parseResult(line: ByteString): GimpsResult {
+	return attempt(() => Object(JSON.parse(fromByteString(line))), {});
+}
+
 /**
- * How many results and proofs in the folder AutoPrimeNet has not uploaded yet. It lists the former
- * in a file, and deletes the latter.
+ * If some of these results were exported for another user, as after a typing error, changes the name
+ * in those that the server has not accepted.
  */
-export function countUnsent(folder: string): { readonly results: number; readonly proofs: number } {
-	const linesOf = (name: string): string[] => attempt(() => readText(join(folder, name)).split(/\r?\n/), []);
-	const sent = new Set(linesOf("results_sent.txt"));
-	const proofs = attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(".proof"));
-	return {
-		results: linesOf(RESULTS_FILE).filter((line) => line !== "" && !sent.has(line)).length,
-		proofs: proofs.length,
-	};
+async function correctUser(
+	results: readonly ExportedResult[],
+	folder: string,
+	user: string | undefined,
+): Promise<void> {
+	if (user === undefined) return;
+	const own = new Set(results.map(({ record }) => identityOf(gimpsRecordResult(record, {}))));
+	const corrected = new Map<ByteString, ByteString>();
+	for (const line of notAccepted(uploadState(folder))) {
+		const result = parseResult(line);
+		if (own.has(identityOf(result)) && (result["user"] ?? user) !== user) {
+			corrected.set(line, toByteString(JSON.stringify({ ...result, user })));
+		}
+	}
+	if (corrected.size === 0) return;
+	const path = join(folder, RESULTS_FILE);
+	const text = readText(path).replaceAll(/[^\r\n]+/g, (line) => corrected.get(line) ?? line);
+	await writeAtomically(path, [Buffer.from(text, "latin1")]);
 }
 
 /** What makes a result the same, whichever version of the program wrote its line, and for whom. */

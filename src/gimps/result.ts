@@ -7,16 +7,17 @@ import { crc32 } from "node:zlib";
 import { attempt } from "../common/attempt.ts";
 import type {
 	Certificate,
+	FactoredResult,
 	FactorResult,
 	ProofSummary,
 	ProofVerdict,
 	ResidueResult,
 	TestKind,
-	TestResult,
 } from "../engine/engine.ts";
 import { VERSION } from "../platform/version.ts";
 import { type ResultRecord, claimsPrime } from "../search/record.ts";
 import type { Assignment } from "./assignment.ts";
+import type { RunDetails } from "./run-details.ts";
 
 export interface GimpsResultOptions {
 	/** When the work ended. Default: now. */
@@ -38,7 +39,19 @@ export interface GimpsResultOptions {
  */
 export type GimpsResult = Readonly<Record<string, unknown>>;
 
-export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}): GimpsResult {
+/** What is known of a test. The fields for values that were not recorded are left out of its line. */
+type KnownTest = Pick<ResidueResult, "exponent" | "prime" | "kind" | "res64"> &
+	RunDetails & {
+		readonly shift?: number | undefined;
+		readonly proof?: Omit<ProofSummary, "file"> | undefined;
+		/** Set if the node did not run this test, but verified another node's proof. */
+		readonly isByProof?: true;
+	};
+
+export function gimpsResult(
+	result: KnownTest | Omit<FactoredResult, "seconds">,
+	options: GimpsResultOptions = {},
+): GimpsResult {
 	const { interim } = options;
 	const { exponent, prime } = result;
 	if ("factor" in result) {
@@ -55,6 +68,7 @@ export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}
 		exponent,
 		worktype: isPrp ? "PRP-3" : "LL",
 		iterations: interim,
+		verified: result.isByProof,
 		res64: result.res64,
 		"residue-type": isPrp ? residueType : undefined,
 		res2048: prime ? undefined : result.res2048,
@@ -62,7 +76,7 @@ export function gimpsResult(result: TestResult, options: GimpsResultOptions = {}
 		"shift-count": result.shift,
 		"error-code": errorCode(result),
 		...commonFields(options, {
-			errors: isPrp ? { gerbicz: result.failedChecks ?? 0 } : undefined,
+			errors: isPrp && result.errors !== undefined ? { gerbicz: result.failedChecks ?? 0 } : undefined,
 			proof: result.proof === undefined ? undefined : proofFields(result.proof),
 		}),
 	};
@@ -153,35 +167,23 @@ export function isComputedByOthers(record: ResultRecord): boolean {
 	return (record.kind === "factor" ? record.isListed : record.isByProof) === true;
 }
 
-/** Formats a result from a node's database, which stores fewer details than the engine reports. */
+/** Formats a result from a node's database, with what else is known of its run. */
 export function gimpsRecordResult(
 	record: ResultRecord,
 	options: GimpsResultOptions,
-	proof?: Omit<ProofSummary, "file">,
+	details: RunDetails & Pick<KnownTest, "proof"> = {},
 ): GimpsResult {
 	const { exponent } = record;
 	if (record.kind === "factor") {
 		const { factor, b1 } = record;
-		if (b1 !== undefined)
-			return { status: "F", exponent, worktype: "P-1", b1, factors: [factor], ...commonFields(options) };
+		if (b1 !== undefined) return gimpsResult({ ...details, exponent, prime: false, factor, b1 }, options);
 		// The range that was searched is not stored, so the line claims only a part of the factor's own
 		// bit level.
 		const bits = BigInt(factor).toString(2).length;
 		return gimpsFactorResult({ method: "TF", exponent, factor, from: bits - 1, bits, seconds: 0 }, options);
 	}
-	const { kind, res64, shift, isByProof } = record;
-	const isPrp = kind === "PRP";
-	return {
-		status: claimsPrime(record) ? "P" : "C",
-		exponent,
-		worktype: isPrp ? "PRP-3" : "LL",
-		// Set if the node did not run this test, but verified another node's proof.
-		verified: isByProof,
-		res64,
-		"residue-type": isPrp ? 1 : undefined,
-		"shift-count": isByProof === true ? undefined : shift,
-		...commonFields(options, proof && { proof: proofFields(proof) }),
-	};
+	const shift = record.isByProof === true ? undefined : record.shift;
+	return gimpsResult({ ...details, ...record, prime: claimsPrime(record), shift }, options);
 }
 
 function fftLength({ transformLength = 0 }: { readonly transformLength?: number }): number | undefined {
@@ -193,8 +195,9 @@ function fftLength({ transformLength = 0 }: { readonly transformLength?: number 
  * to 13, failed Gerbicz checks in bits 20 to 23. Each count is capped to fit its bits. GIMPS's
  * server uses them to judge how reliable a Lucas-Lehmer test is.
  */
-function errorCode(result: Pick<ResidueResult, "errors" | "failedChecks"> & { readonly kind?: TestKind }): string {
+function errorCode(result: RunDetails & { readonly kind?: TestKind }): string | undefined {
 	const { kind, errors, failedChecks = 0 } = result;
+	if (errors === undefined) return undefined;
 	const checks = Math.min(failedChecks, 0xf) << (kind === "LL" ? 4 : 20);
 	const roundOff = Math.min(errors - failedChecks, 0x3f) << 8;
 	return toHex32(checks | roundOff);

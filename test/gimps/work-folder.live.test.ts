@@ -1,7 +1,6 @@
 // The files of a work folder, used by a process that is killed at random moments, and together with
 // other programs.
 import { spawn, spawnSync } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { chmod, link, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,6 +10,7 @@ import { ignoredListsWarning } from "../../src/gimps/folder-checks.ts";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 import { diskSkipReason } from "../end-to-end/small-disk.ts";
 import { until } from "../end-to-end/until.ts";
+import { SEED } from "../seed.ts";
 import { isLong } from "../long.ts";
 import { seeded } from "../engine/reference.ts";
 
@@ -65,7 +65,7 @@ describe("a folder with work", () => {
 		["can be replaced", false],
 		["has a hard link", true],
 	])("loses and duplicates no result of a list that %s, whenever its process is killed", async (_, hasLink) => {
-		const seed = randomInt(2 ** 31);
+		const seed = SEED;
 		const random = seeded(seed);
 		const primes = [61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937];
 		// Some assignments occur twice, some in two parts.

@@ -4,8 +4,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 import type { ResidueResult } from "../../src/engine/engine.ts";
 import { Workers } from "../../src/gimps/workers.ts";
@@ -156,7 +155,8 @@ describe("the workers of a folder", () => {
 		// While all workers have work, they do not wait for another program that has locked the list.
 		lockWorktodo();
 		await writeFile(join(folder, "worktodo.txt"), "Test=13\n");
-		await sleep(3_500);
+		using polls = vi.spyOn(WorkFolder.prototype, "isLocked", "get");
+		await until("the folder is still polled", () => polls.mock.calls.length >= 2);
 		expect(logged.join()).not.toContain("waiting");
 		await rm(join(folder, "worktodo.txt.lck"));
 	});

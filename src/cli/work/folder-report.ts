@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { UsageError } from "../../config/reading.ts";
 import { fromByteString } from "../../gimps/byte-string.ts";
-import { countUnsent } from "../../gimps/export-folder.ts";
 import { readText } from "../../gimps/text-file.ts";
+import { REJECTED_FILE, uploadState } from "../../gimps/upload-state.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
 import { duration, plural } from "../terminal/format.ts";
@@ -25,15 +25,23 @@ export function checkFolder(dir: string): void {
 	if (reason !== undefined) throw new UsageError(`--dir: ${reason}`);
 }
 
+/** Undefined unless `gimps-node work` is running in this folder. */
+export function currentStatus(folder: string): WorkStatus | undefined {
+	const read = (): WorkStatus | null => JSON.parse(fromByteString(readText(join(folder, DATA_DIR, STATUS_FILE))));
+	const status = attempt(read, null);
+	return status !== null && Array.isArray(status.workers) && isStillRunning(status) ? status : undefined;
+}
+
 export function workReport(folder: string, isJson: boolean): string {
 	const read = (...names: readonly string[]): string =>
 		fromByteString(attempt(() => readText(join(folder, ...names)), ""));
-	const status = attempt((): WorkStatus | undefined => JSON.parse(read(DATA_DIR, STATUS_FILE)), undefined);
-	const running = status != null && Array.isArray(status.workers) && isStillRunning(status);
+	const status = currentStatus(folder);
+	const running = status !== undefined;
 	const results = read("results.json.txt").split("\n").filter(Boolean);
 	// The status of a result is P for a prime, and F if a factor was found.
 	const withStatus = (letter: string): string[] =>
 		results.filter((line) => new RegExp(`"status":\\s*"${letter}"`).test(line));
+	const upload = uploadState(folder);
 	const report = {
 		running,
 		paused: running ? status.paused : null,
@@ -43,17 +51,19 @@ export function workReport(folder: string, isJson: boolean): string {
 		results: results.length,
 		primes: [...new Set(withStatus("P").flatMap((line) => /"exponent":\s*(\d+)/.exec(line)?.[1] ?? []))],
 		factored: withStatus("F").length,
-		unsent: countUnsent(folder),
+		unsent: { results: upload.unsent.length, proofs: upload.proofs },
+		rejected: upload.rejected.size,
 	};
 	if (isJson) return `${JSON.stringify(report)}\n`;
 
-	const { paused, workers, lines, secondsToGo, primes, factored, unsent } = report;
+	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected } = report;
 	return [
 		`folder   ${folder}: ${running ? (paused ?? "working") : "not running; start it again with: gimps-node work"}`,
 		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker)}`),
 		`lines    ${lines} left in worktodo.txt${secondsToGo === null ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}`,
+		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: ${REJECTED_FILE} has the server's reasons`] : []),
 		"",
 	].join("\n");
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { rmSync } from "../../platform/retrying-files.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
 import { type Command, defineCommand } from "../command.ts";
-import { checkFolder } from "./folder-report.ts";
+import { checkFolder, currentStatus } from "./folder-report.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 
 /**
@@ -36,10 +36,21 @@ function define(command: "pause" | "resume", describe: string): Command {
 		handler: ({ dir }) => {
 			checkFolder(dir);
 			const dataDir = join(dir, DATA_DIR);
-			const resumeOutcome = isPausedByUser(dataDir) ? "continues" : "was not paused";
-			const pauseOutcome = "pauses within a second, and stays paused after a restart; gimps-node resume continues it";
+			const outcome = describeOutcome(command, isPausedByUser(dataDir), currentStatus(dir) !== undefined);
 			setPausedByUser(dataDir, command === "pause");
-			process.stderr.write(`the work in ${dir} ${command === "pause" ? pauseOutcome : resumeOutcome}\n`);
+			process.stderr.write(`the work in ${dir} ${outcome}\n`);
 		},
 	});
+}
+
+function describeOutcome(command: "pause" | "resume", wasPaused: boolean, isRunning: boolean): string {
+	if (command === "pause") {
+		return isRunning
+			? "pauses within a second, and stays paused after a restart; gimps-node resume continues it"
+			: "is not running (--dir chooses another folder); if it is started, it waits for gimps-node resume";
+	}
+	if (!wasPaused) return "was not paused";
+	return isRunning
+		? "continues, unless one of its options pauses it"
+		: "is no longer paused, but it is not running: start it with gimps-node work";
 }

@@ -20,8 +20,8 @@ interface PauseDependencies {
 	 * not paused.
 	 */
 	readonly ownLoad: () => number;
-	/** Called when a pause begins. Resolves when the work is saved, which can take minutes. */
-	readonly onPause: () => Promise<void>;
+	/** Called when a pause begins. Resolves with whether the work was saved, which can take minutes. */
+	readonly onPause: () => Promise<boolean>;
 	readonly log: (line: string) => void;
 	readonly machine?: MachineProbes;
 }
@@ -62,9 +62,11 @@ export function createPauses(
 	};
 	const save = async (): Promise<void> => {
 		const pause = ++pauseCount;
-		await onPause();
+		const isSaved = await onPause();
 		// In the meantime this pause may have ended, and another one begun.
-		if (reason !== undefined && pause === pauseCount) log("paused and saved");
+		if (reason !== undefined && pause === pauseCount) {
+			log(isSaved ? "paused and saved" : "paused, but the work since the last save is lost, for the reason above");
+		}
 	};
 	const check = (): void => {
 		isUserPause = isPausedByUser(dataDir);

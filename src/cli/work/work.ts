@@ -29,6 +29,8 @@ import { workProgress, type WorkProgress } from "./work-progress.ts";
  * `gimps-node verify` can check.
  */
 const MIN_ACCEPTED_POWER = 5;
+/** The engine continues after a failed save, and only warns of it. */
+const SAVE_FAILED = /\bcannot save\b/;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 type Log = (line: string) => void;
@@ -54,6 +56,11 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 		const credit = creditFor(config, progress.log);
 		const { workers, threads, nice, memory } = config;
 		const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
+		const saves = { failures: 0 };
+		const onLog = (line: string): void => {
+			if (SAVE_FAILED.test(line)) saves.failures++;
+			progress.log(line);
+		};
 		/** Undefined if the user interrupted the work. */
 		const isAllDone = await withEngine(
 			{
@@ -61,9 +68,9 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 				dataDir: join(config.dir, DATA_DIR),
 				folderOption: "--dir",
 				keepsTrying: !config["exit-when-done"],
-				onLog: progress.log,
+				onLog,
 			},
-			(engine, signal) => work(config, credit, progress, engine, signal),
+			(engine, signal) => work(config, credit, progress, engine, saves, signal),
 		);
 		progress.clearAll();
 		if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
@@ -83,6 +90,7 @@ async function work(
 	credit: Credit,
 	progress: WorkProgress,
 	engine: Engine,
+	saves: { readonly failures: number },
 	signal: AbortSignal,
 ): Promise<boolean> {
 	const { dir, threads, "exit-when-done": exitWhenDone, "give-back": giveBackExponent } = config;
@@ -133,7 +141,12 @@ async function work(
 
 	// 3. Start watching for reasons to pause, and writing the status file.
 	const ownLoad = (): number => workers.queue.running.size * threads;
-	const pauses = createPauses(config, { dataDir, ownLoad, onPause: () => workers.pause(), log });
+	const onPause = async (): Promise<boolean> => {
+		const failuresBefore = saves.failures;
+		await workers.pause();
+		return saves.failures === failuresBefore;
+	};
+	const pauses = createPauses(config, { dataDir, ownLoad, onPause, log });
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);
 	pauses.start();
 	const files = [join(dataDir, STATUS_FILE), ...(config.status === null ? [] : [config.status])];

@@ -37,9 +37,11 @@ export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFi
 			if (progress === undefined) onWarning(`${path} is refused: it was changed; the search for factors starts again`);
 			return progress ?? { tried: 1 };
 		},
-		/** File system errors, such as a full disk, are ignored. At worst, some work is repeated. */
+		/** File system errors, such as a full disk, only cause a warning. At worst, some work is repeated. */
 		async write(progress: FactoringProgress): Promise<void> {
-			if (path !== undefined) await explainIfRefused(writeAtomically(path, [encode({ exponent, ...progress })]));
+			if (path === undefined) return;
+			const refusal = await explainIfRefused(writeAtomically(path, [encode({ exponent, ...progress })]));
+			if (refusal !== undefined) onWarning(`M${exponent}: cannot save: ${refusal}`);
 		},
 		async remove(): Promise<void> {
 			if (path !== undefined) await rm(path, { force: true });

@@ -1,7 +1,7 @@
 // `work` with lines of every kind, while it is killed and its disk fills up at random moments: each
 // line gets exactly one result.
 import { spawn } from "node:child_process";
-import { createHash, randomInt } from "node:crypto";
+import { createHash } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,6 +11,7 @@ import { CLI } from "../../end-to-end/daemon-process.ts";
 import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
 import { powerResidue, seeded } from "../../engine/reference.ts";
+import { SEED } from "../../seed.ts";
 
 /**
  * Lines that search for factors before their test name a Mersenne prime, so that no factor ends the
@@ -40,7 +41,7 @@ interface Faults {
 }
 
 async function workWithFaults({ kills, fills }: Faults): Promise<void> {
-	const seed = Number(process.env["GIMPS_SEED"] ?? randomInt(2 ** 31));
+	const seed = SEED;
 	const random = seeded(seed);
 	const message = `seed ${seed}, ${kills} kills, ${fills} full disks`;
 	const folder = await mkdtemp(join(tmpdir(), "crashes-"));

@@ -64,6 +64,26 @@ os.close(os.open(folder + "/other.lck", os.O_CREAT | os.O_EXCL))
 time.sleep(600)
 `;
 
+/**
+ * Stands for AutoPrimeNet together with a server that refuses the exponents in the variable REFUSED.
+ * It prints what the server receives.
+ */
+const FAKE_UPLOADER = `
+import configparser, json, logging, os, sys
+settings = configparser.RawConfigParser()
+settings.read("prime.ini")
+user = sys.argv[sys.argv.index("--username") + 1]
+if "--upload-proofs" not in sys.argv:
+    if settings["PrimeNet"].get("username") != user: print("server: registers", user)
+    if "QuitGIMPS" not in settings["PrimeNet"]: print("server: hands out work")
+with open("results_sent.txt", "a") as sent:
+    for line in sorted(set(open("results.json.txt")) - set(open("results_sent.txt"))):
+        result = json.loads(line)
+        print("server: gets", result["exponent"], "of", result["user"])
+        if str(result["exponent"]) in os.environ["REFUSED"]: logging.error("PrimeNet error %s: %s", 48, "Invalid residue")
+        sent.write(line)
+`;
+
 describe.skipIf(!hasPython)("work --primenet", () => {
 	let folder = "";
 	let output = "";
@@ -151,6 +171,51 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		}
 	});
 
+	function runInFolder(args: string, refused = ""): Promise<{ code: unknown; stderr: string }> {
+		const options = { cwd: folder, env: { ...process.env, REFUSED: refused } };
+		return new Promise((resolve) => {
+			execFile(process.execPath, [CLI, ...args.split(" ")], options, (error, _, stderr) =>
+				resolve({ code: error?.code ?? 0, stderr }),
+			);
+		});
+	}
+	/** The node tests two exponents, 9689 and 9697. */
+	const search = async (): Promise<unknown> =>
+		runInFolder(`--port ${await freePorts()} --from 9680 --to 9700 --kind prp --nice 0 --exit-when-done`);
+
+	it("exports the lines that work would write, and reports what the server made of them", async () => {
+		await search();
+		writeFileSync(join(folder, "autoprimenet.py"), FAKE_UPLOADER);
+		writeFileSync(join(folder, "prime.ini"), "[PrimeNet]\nusername = ada\n");
+		const upload = async (args: string, refused?: string) => {
+			const outcome = await runInFolder(`results --export . --primenet ${args}`, refused);
+			return { ...outcome, server: outcome.stderr.match(/(?<=^server: ).*/gm) ?? [] };
+		};
+		expect(await upload("--user ada")).toEqual({ code: 0, stderr: expect.stringContaining("left out 2"), server: [] });
+		expect(await upload("--user ada --from 9680", "9697")).toEqual({
+			code: 1,
+			stderr: expect.stringMatching(
+				/uploaded 1 result .*\nM9697 was rejected: .*Invalid residue\n.* rejected 1 result/,
+			),
+			server: ["registers ada", "gets 9697 of ada", "gets 9689 of ada"],
+		});
+		expect(await upload("--user ada")).toMatchObject({ code: 1, server: [] });
+		expect(await upload("--user ben --from 9680")).toMatchObject({
+			code: 0,
+			server: ["registers ben", "gets 9697 of ben"],
+		});
+		expect(await upload("--user ben --from 9680")).toMatchObject({ code: 0, server: [] });
+		expect(readFileSync(join(folder, "prime.ini"), "utf8")).not.toContain("QuitGIMPS");
+
+		writeFileSync(join(folder, "worktodo.txt"), "PRP=1,2,9697,-1\n");
+		await runInFolder("work --user ben --proof-power 0 --nice 0 --exit-when-done");
+		const lines = readFileSync(join(folder, "results.json.txt"), "utf8").match(/.*"exponent":9697.*/g)!;
+		const [exported, worked] = lines.map((line) =>
+			line.replaceAll(/"(shift-count|timestamp|fft-length)":[^,]+/g, "$1"),
+		);
+		expect(exported).toBe(worked);
+	});
+
 	async function startServerFor(options: FakeServerOptions, real: string): Promise<FakeServer> {
 		server = await startFakeServer(options);
 		writeFileSync(join(folder, "autoprimenet.py"), redirectingScript(real, server.url));
@@ -207,7 +272,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			await run(
 				`--port ${await freePorts()} --from 20000 --to 20100 --prove-above 0 --kind prp --nice 0 --exit-when-done`,
 			);
-			for (let i = 0; i < 2; i++) await run("results --export . --primenet --user me");
+			for (let i = 0; i < 2; i++) await run("results --from 20000 --export . --primenet --user me");
 			const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");
 			const results = lines.map((line): { exponent: number; proof?: { md5: string } } => JSON.parse(line));
 			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => Number(n))).toEqual(
@@ -216,6 +281,42 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			expect(proofs.size).toBeGreaterThan(0);
 			expect(new Set(proofs.keys())).toEqual(new Set(results.flatMap(({ proof }) => proof?.md5 ?? [])));
 			expect(calls.filter(({ t }) => t === "ga")).toEqual([]);
+		});
+
+		it("reports a refused result, and sends it again for a changed user of the same computer", async () => {
+			const faults = new Map([
+				["9689", [3]],
+				["9697", [48]],
+			]);
+			const fault: FakeServerOptions["fault"] = ({ n = "" }) => faults.get(n)?.shift();
+			const { calls } = await startServerFor(
+				{ work: [], certificates: [], startValue: () => Buffer.alloc(0), fault },
+				real,
+			);
+			await search();
+			expect(await runInFolder("results --from 9680 --export . --primenet --user ada")).toEqual({
+				code: 1,
+				stderr: expect.stringMatching(
+					/uploaded 1 result .*\nM9697 was rejected: .*Invalid residue: as it was asked for\n/,
+				),
+			});
+			const earlier = calls.length;
+			expect(await runInFolder("results --from 9680 --export . --primenet --user ben")).toMatchObject({ code: 0 });
+			expect(calls.slice(earlier).filter(({ t }) => t !== "po")).toMatchObject([
+				{ t: "uc", u: "ben", g: calls[0]!["g"] },
+				{ t: "ar", n: "9697", ec: "00000000", fftlen: expect.stringMatching(/^[1-9]/) },
+			]);
+		});
+
+		it("registers each worker, and does not add up their completion dates", async () => {
+			const work = [prp("A", 9_697), prp("B", 9_719), prp("C", 9_721)];
+			const { calls } = await startServerFor({ work, certificates: [], startValue: () => Buffer.alloc(0) }, real);
+			expect(await start("--workers", "3", "--exit-when-done"), output).toBe(0);
+			expect(new Set(calls.flatMap(({ nw }) => nw ?? []))).toEqual(new Set(["3"]));
+			// Without a measured speed, AutoPrimeNet expects a week.
+			expect(calls.filter(({ t }) => t === "ap").slice(0, 3)).toMatchObject(
+				["0", "1", "2"].map((c) => ({ c, e: "604800" })),
+			);
 		});
 
 		it("returns work that this program cannot do", { timeout: 100_000 }, async () => {

@@ -277,6 +277,21 @@ describe("the command work", () => {
 		expect(await work.ended).toBe(130);
 	});
 
+	it("does not claim to have paused work that is not running, or saved what it could not", async () => {
+		await put("PRP=1,2,1257787,-1\n");
+		for (const name of ["pause", "resume"]) {
+			const command = start([], name);
+			expect([await command.ended, command.stderr()]).toEqual([0, expect.stringContaining("not running")]);
+		}
+		const work = start(["--proof-power", "0"]);
+		await until("it makes progress", () => /iteration [1-9]/.test(work.stderr()));
+		await rm(join(folder, "gimps-data", "tests"), { recursive: true, force: true });
+		await put("a file in place of the folder", "gimps-data/tests");
+		await put("", "gimps-data/paused");
+		await until("it pauses", () => work.stderr().includes("paused"));
+		expect(work.stderr()).toContain("paused, but the work since the last save is lost");
+	});
+
 	it(
 		"pauses on the command pause, even across a restart, and shows that in its status file",
 		{ tags: "long" },

@@ -1,0 +1,47 @@
+// A node publishes only what its peers need of a result. GIMPS wants more: the transform length for
+// the credit, the errors, a longer residue, and both bounds of P-1. The node appends these to
+// runs.jsonl in its folder, where `results --export` finds them.
+import { appendFileSync, createReadStream, existsSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { attempt } from "../common/attempt.ts";
+import type { FactoredResult, ResidueResult, TestResult } from "../engine/engine.ts";
+import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
+import type { ResultRecord } from "../search/record.ts";
+
+export type RunDetails = Partial<
+	Pick<ResidueResult, "transformLength" | "errors" | "failedChecks" | "res2048"> & Pick<FactoredResult, "b2">
+>;
+
+const FILE = "runs.jsonl";
+/** The fields of a line. `run` identifies the result. */
+const FIELDS = ["run", "transformLength", "errors", "failedChecks", "res2048", "b2"];
+/** The details of a shorter test are not worth waiting for the disk. */
+const MIN_SYNCED_SECONDS = 60;
+
+/** If the file cannot be written, the result will be exported without its details. */
+export function storeRunDetails(nodeFolder: string, result: TestResult): void {
+	const isFromTrialFactoring = "factor" in result && result.b1 === undefined;
+	if (isFromTrialFactoring || result.exponent < MIN_SHARED_EXPONENT) return;
+	const line = `${JSON.stringify({ ...result, run: runOf(result) }, FIELDS)}\n`;
+	const flush = result.seconds >= MIN_SYNCED_SECONDS;
+	attempt(() => appendFileSync(join(nodeFolder, FILE), line, { flush }), undefined);
+}
+
+/** Returns a function that looks up the details of the run that gave a result. */
+export async function readRunDetails(nodeFolder: string): Promise<(record: ResultRecord) => RunDetails | undefined> {
+	const path = join(nodeFolder, FILE);
+	const byRun = new Map<unknown, RunDetails>();
+	for await (const line of existsSync(path) ? createInterface(createReadStream(path)) : []) {
+		// After a crash or a full disk, a line may begin with a part of an earlier one.
+		const { run, ...details } = attempt(() => JSON.parse(line.slice(line.lastIndexOf("{"))), {});
+		byRun.set(run, details);
+	}
+	return (record) => byRun.get(runOf(record));
+}
+
+/** Two tests of one exponent differ in their random shift. */
+function runOf(result: TestResult | ResultRecord): string {
+	const outcome = "factor" in result ? [result.factor, result.b1] : [result.res64, result.shift];
+	return [result.exponent, ...outcome].join(" ");
+}
