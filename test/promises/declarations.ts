@@ -93,6 +93,8 @@ class Table {
 	addType(path: string, direction: Direction, type: Type): void {
 		const checker = this.#checker;
 		for (const member of type.isUnionType() ? type.getTypes() : [type]) {
+			// The compiler reduces a contradictory intersection only when it has to.
+			if (member.isIntersectionType() && checker.typeToString(member) === "never") continue;
 			if (NODE_OPTION.test(path) && (member.flags & TypeFlags.Undefined) === 0) {
 				this.add(path, direction, "option");
 			} else if (!member.isObjectType() && !member.isIntersectionType()) {
