@@ -99,11 +99,17 @@ function perTest(value: (test: TestingState) => number): (state: NodeState) => V
  */
 const UNMEASURED = /^nodejs_eventloop_lag_\w+\{.*\} (?:NaN|Nan|9223372036(?:\.\d+)?)\n/gm;
 
+/**
+ * The metrics of the process, such as its memory. All nodes in it share them, because their observers
+ * cannot be stopped, and would keep a node's own registry, and with it the node, alive forever.
+ */
+const processMetrics = new Registry();
+collectDefaultMetrics({ register: processMetrics });
+
 export function createNodeMetrics(view: NodeView) {
-	const registry = new Registry();
+	const registry = Registry.merge([processMetrics]);
 	const { name, id } = view.state();
 	registry.setDefaultLabels({ node: String(id), name });
-	collectDefaultMetrics({ register: registry });
 	for (const [field, [metric, help, label]] of Object.entries<readonly [string, string, string?]>(COUNTERS))
 		registry.registerMetric(
 			new Counter(metricConfig(metric, help, label, () => view.counters()[field as keyof NodeCounters])),

@@ -8,6 +8,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import { StorageError } from "./types.ts";
 import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./sqlite.ts";
+import { atExit } from "../platform/at-exit.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
@@ -48,14 +49,14 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 		throw new StorageError("unusable", `cannot lock the data folder: ${reason}`);
 	}
 	const release = (): void => {
-		process.off("exit", release);
+		cancelRelease();
 		if (!database.isOpen) return;
 		rmSync(pidFile, { force: true });
 		database.close();
 	};
 	// This reference also keeps the database from being garbage-collected, which would release the
 	// lock.
-	process.on("exit", release);
+	const cancelRelease = atExit(release);
 	return { release };
 }
 

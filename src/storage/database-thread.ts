@@ -2,7 +2,7 @@
 // Usually runs as a worker thread (see node-database.ts). Consecutive writes that are waiting go
 // into one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
 import { statSync } from "node:fs";
-import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
+import { type MessagePort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { Want } from "../search/payloads.ts";
 import { databasePath, markDamaged, openDatabase } from "./database.ts";
 import { StorageError, type StorageErrorCode } from "./types.ts";
@@ -121,5 +121,5 @@ function handleError(folder: string, error: unknown): Reply {
 }
 
 // A program may import this file in a worker thread of its own.
-const { databaseFolder } = (workerData ?? {}) as { readonly databaseFolder?: string };
-if (parentPort !== null && databaseFolder !== undefined) serveDatabase(databaseFolder, parentPort);
+const { databaseFolder, port: threadPort } = (workerData ?? {}) as { databaseFolder?: string; port?: MessagePort };
+if (databaseFolder !== undefined && threadPort !== undefined) serveDatabase(databaseFolder, threadPort);

@@ -2,8 +2,7 @@
 // database-thread.ts, which replies in the same order. SQLite is synchronous, and an fsync on an SD
 // card takes 100 ms, so that code usually runs in a worker thread. But a thread costs up to 20 MB,
 // which would add 50 % to the memory of a cluster. With `hasThread: false` the same code runs in
-// the main thread, behind a MessageChannel.
-import { once } from "node:events";
+// the main thread.
 import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
@@ -17,6 +16,12 @@ import { type Change, StorageError, type StoredState } from "./types.ts";
 import { type BatchTexts, type RecordsChunk, toBatch, toRow } from "./store.ts";
 
 const THREAD = new URL(`./database-thread${extname(import.meta.url)}`, import.meta.url);
+
+/** The port at which requests are answered, and the thread that does so, if it is not this one. */
+interface Server {
+	readonly port: MessagePort;
+	readonly thread: Worker | undefined;
+}
 
 interface OpenOptions {
 	/** Created if it is missing. */
@@ -37,41 +42,49 @@ export async function openNodeDatabase({ folder, onReport, hasThread = true }: O
 			"a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v",
 		);
 	const lock = lockFolder(folder);
-	const thread = hasThread ? startThread(folder) : await serveInThisThread(folder);
+	// A thread's own port would not do: under `node --watch`, Node sends its messages through that.
+	const { port1: port, port2: servingPort } = new MessageChannel();
+	const thread = hasThread ? startThread(folder, servingPort) : await serveInThisThread(folder, servingPort);
+	const server = { port, thread };
 	try {
-		const [reply] = (await once(thread as Worker, "message")) as [Reply];
+		const reply = await new Promise<Reply>((resolve, reject) => {
+			port.once("message", resolve);
+			thread?.once("error", reject);
+		});
 		if (reply.type === "error") throw new StorageError(reply.code, reply.message);
 		const { restored, report } = reply.value as { readonly restored: StoredState; readonly report?: string };
 		if (report !== undefined) onReport(report);
-		return new NodeDatabase(thread, lock, restored);
+		return new NodeDatabase(server, lock, restored);
 	} catch (error) {
-		await shutDown(thread, lock);
+		await shutDown(server, lock);
 		throw error;
 	}
 }
 
-function startThread(databaseFolder: string): Worker {
+function startThread(databaseFolder: string, port: MessagePort): Worker {
 	// A thread inherits Node's options, but refuses the one that describes a program given with -e.
 	const hasInputType = process.execArgv.some((option) => option.startsWith("--input-type"));
-	return new Worker(THREAD, { workerData: { databaseFolder }, ...(hasInputType && { execArgv: [] }) });
+	return new Worker(THREAD, {
+		workerData: { databaseFolder, port },
+		transferList: [port],
+		...(hasInputType && { execArgv: [] }),
+	});
 }
 
-async function serveInThisThread(folder: string): Promise<MessagePort> {
+async function serveInThisThread(folder: string, port: MessagePort): Promise<undefined> {
 	const { serveDatabase } = await import("./database-thread.ts");
-	const { port1, port2 } = new MessageChannel();
-	serveDatabase(folder, port2);
-	return port1;
+	serveDatabase(folder, port);
 }
 
-async function shutDown(thread: Worker | MessagePort, lock: FolderLock): Promise<void> {
-	if (thread instanceof Worker) await thread.terminate();
-	else thread.close();
+async function shutDown({ port, thread }: Server, lock: FolderLock): Promise<void> {
+	port.close();
+	await thread?.terminate();
 	lock.release();
 }
 
 export class NodeDatabase {
 	readonly restored: StoredState;
-	readonly #thread: Worker | MessagePort;
+	readonly #server: Server;
 	readonly #lock: FolderLock;
 	/** The requests that wait for a reply, oldest first. */
 	readonly #pending: PromiseWithResolvers<unknown>[] = [];
@@ -82,16 +95,16 @@ export class NodeDatabase {
 	 */
 	#finalError: unknown;
 
-	constructor(thread: Worker | MessagePort, lock: FolderLock, restored: StoredState) {
+	constructor(server: Server, lock: FolderLock, restored: StoredState) {
 		this.restored = restored;
-		this.#thread = thread;
+		this.#server = server;
 		this.#lock = lock;
-		thread.on("message", (reply: Reply) => {
+		server.port.on("message", (reply: Reply) => {
 			const request = this.#pending.shift();
 			if (reply.type === "done") request?.resolve(reply.value);
 			else request?.reject(new StorageError(reply.code, reply.message));
 		});
-		thread.on("error", (error) => {
+		server.thread?.on("error", (error) => {
 			this.#finalError = error;
 			for (const { reject } of this.#pending.splice(0)) reject(error);
 		});
@@ -135,7 +148,7 @@ export class NodeDatabase {
 
 	/** Completes the pending writes and unlocks the folder. May be called repeatedly. */
 	close(): Promise<void> {
-		this.#closing ??= this.#close().finally(() => shutDown(this.#thread, this.#lock));
+		this.#closing ??= this.#close().finally(() => shutDown(this.#server, this.#lock));
 		return this.#closing;
 	}
 
@@ -151,7 +164,7 @@ export class NodeDatabase {
 		const reply = Promise.withResolvers<unknown>();
 		this.#pending.push(reply);
 		// oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread, not a window
-		this.#thread.postMessage(request, []);
+		this.#server.port.postMessage(request, []);
 		return reply.promise as Promise<Result>;
 	}
 }
