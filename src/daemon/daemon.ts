@@ -3,7 +3,7 @@
 // order. create-node.ts builds and connects the components in between.
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { formatAddress, isLoopback } from "../common/address.ts";
+import { isLoopback } from "../common/address.ts";
 import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "../config/options.ts";
 import { divideCores } from "../engine/cores.ts";
@@ -20,6 +20,7 @@ import { openIdentity } from "../storage/identity.ts";
 import { openNodeDatabase } from "../storage/node-database.ts";
 import { StorageError } from "../storage/types.ts";
 import { addressWarnings } from "./address-warnings.ts";
+import { addressesOf, type NodeAddresses } from "./addresses.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
 import type { EventBus } from "./events.ts";
 import { HttpServers } from "./http-servers.ts";
@@ -51,21 +52,6 @@ export interface Dependencies {
 	/** Shortens the start of a node that has been asked to stop. */
 	readonly signal?: AbortSignal;
 }
-
-/** Where a node listens. */
-export interface NodeAddresses {
-	readonly host: string;
-	readonly port: number;
-	/** HOST:PORT, for the option `peers` of another node on this machine. */
-	readonly peer: string;
-	/** The URL of the node's page and HTTP API; null without the option `http`. */
-	readonly http: string | null;
-	/** The URL at which browsers join; null without the option `visitors`. */
-	readonly visitors: string | null;
-}
-
-/** A node that listens on all interfaces is reached from its own machine at these addresses. */
-const LOOPBACK_OF_WILDCARD: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 export type Daemon = Awaited<ReturnType<typeof startNode>>;
 
@@ -154,8 +140,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	try {
 		const httpUrl = await httpServers.open({ id, name }, view, createControl(node));
 		const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
-		const peer = formatAddress({ ...address, host: LOOPBACK_OF_WILDCARD[address.host] ?? address.host });
-		addresses = { ...address, peer, http: httpUrl, visitors: visitors ?? null };
+		addresses = addressesOf(address, { http: httpUrl, visitors: visitors ?? null });
 		recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
 		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 		if (!isLoopback(address.host) && config["network-key"] === null)

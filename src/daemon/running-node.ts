@@ -3,7 +3,8 @@
 // its range.
 import type { NodeConfig } from "../config/options.ts";
 import type { NodeState } from "../http/contract.ts";
-import { type Daemon, type Dependencies, type NodeAddresses, startDaemon } from "./daemon.ts";
+import type { NodeAddresses } from "./addresses.ts";
+import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
 import { readRespond } from "./respond-file.ts";
 
 /**

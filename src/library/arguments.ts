@@ -1,6 +1,84 @@
 // Checks of the arguments that programs pass to the library, since JavaScript callers have no types.
+// A reader returns the value in the one form that the code behind it expects, or throws a RangeError
+// that names the argument and what it must be. Nothing here needs Node.
+import { didYouMean } from "../common/closest-match.ts";
+import { describeValue } from "../common/describe-value.ts";
+import { excerpt } from "../common/printable-name.ts";
+
+export type Reader<Value> = (name: string, given: unknown) => Value;
+type Readers = Readonly<Record<string, Reader<unknown>>>;
+type Values<Table extends Readers> = { [Name in keyof Table]: ReturnType<Table[Name]> };
+
+export function refuse(name: string, expected: string, given: unknown): never {
+	throw new RangeError(`${name} must be ${expected}, not ${describeValue(given)}`);
+}
 
 /** Whether the value can hold options as its properties, which an array, a Map or a promise cannot. */
 export function isOptionsObject(value: unknown): value is Record<string, unknown> {
 	return ["[object Object]", "[object Module]"].includes(Object.prototype.toString.call(value));
 }
+
+/**
+ * Reads an object of options. An unknown one is refused, since it is probably misspelt. One that is
+ * undefined or null is left out of the result, unless it is required.
+ */
+export function optionsOf<Table extends Readers, Needed extends keyof Table = never>(
+	table: Table,
+	required: readonly Needed[] = [],
+): Reader<Partial<Values<Table>> & Pick<Values<Table>, Needed>> {
+	return (name, given = {}) => {
+		const known = Object.keys(table);
+		if (!isOptionsObject(given)) return refuse(name, `an object such as { ${known[0]}: ... }`, given);
+		const prefix = name === "options" ? "" : `${name}.`;
+		const unknown = Object.keys(given).find((key) => !known.includes(key) && given[key] !== undefined);
+		if (unknown !== undefined) {
+			const hint = didYouMean(unknown, known) || `: use ${known.join(", ")}`;
+			throw new RangeError(`${prefix}${excerpt(unknown)} is not an option here${hint}`);
+		}
+		const values: Record<string, unknown> = {};
+		for (const [key, read] of Object.entries(table)) {
+			const value = given[key];
+			const isSet = value !== undefined && value !== null;
+			if (isSet || required.includes(key as Needed)) values[key] = read(prefix + key, value);
+		}
+		return values as Values<Table>;
+	};
+}
+
+export function wholeNumber(min: number, max: number = Number.MAX_SAFE_INTEGER): Reader<number> {
+	return (name, given) => {
+		const value = toNumber(given);
+		if (Number.isInteger(value) && value >= min && value <= max) return value;
+		return refuse(name, `a whole number from ${min} to ${max}`, given);
+	};
+}
+
+export function number(min: number, max: number = Number.MAX_SAFE_INTEGER): Reader<number> {
+	return (name, given) => {
+		const value = toNumber(given);
+		return value >= min && value <= max ? value : refuse(name, `a number from ${min} to ${max}`, given);
+	};
+}
+
+/** Accepts a bigint, and digits as they come from process.argv. Anything else becomes NaN. */
+function toNumber(given: unknown): number {
+	if (typeof given === "number") return given;
+	const isNumeric = typeof given === "bigint" || (typeof given === "string" && /^-?\d*\.?\d+$/.test(given));
+	return isNumeric ? Number(given) : Number.NaN;
+}
+
+/** Accepts the words in either letter case. */
+export function oneOf<const Word extends string>(words: readonly Word[]): Reader<Word> {
+	return (name, given) => {
+		const word = words.find((each) => typeof given === "string" && each.toLowerCase() === given.toLowerCase());
+		return word ?? refuse(name, `one of "${words.join('", "')}"`, given);
+	};
+}
+
+export const boolean: Reader<boolean> = (name, given) => {
+	const isClear = typeof given === "boolean" || given === 0 || given === 1;
+	return isClear ? Boolean(given) : refuse(name, "true or false", given);
+};
+
+export const callback: Reader<(...args: unknown[]) => unknown> = (name, given) =>
+	typeof given === "function" ? (given as () => unknown) : refuse(name, "a function", given);

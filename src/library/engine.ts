@@ -3,8 +3,12 @@
 import "./check-node-version.ts";
 import { createEngine as createPool } from "../engine/create-engine.ts";
 import type * as Inner from "../engine/engine.ts";
+import { EngineError } from "../engine/engine.ts";
+import { readEngineOptions, readFactoring, readPath, readTest, readWorkOptions } from "./engine-requests.ts";
+import { KeyedMutex } from "./keyed-mutex.ts";
+import { trivialFactoring, trivialTest } from "./trivial-exponents.ts";
 
-export { EngineError } from "../engine/engine.ts";
+export { EngineError };
 export type {
 	FactorProgress,
 	FactorResult,
@@ -24,26 +28,117 @@ export type EngineOptions = Partial<
 
 export type TestOptions = Pick<Inner.TestOptions, "kind" | "factorFirst" | "proof" | "signal" | "onProgress">;
 
+/** TestOptions with the kind in either letter case. */
+export type TestRequest = Omit<TestOptions, "kind"> & {
+	/** LL (Lucas-Lehmer) or PRP (Fermat). Default: PRP with a proof, otherwise LL. */
+	readonly kind?: Inner.TestKind | Lowercase<Inner.TestKind>;
+};
+
+/** A FactorSearch whose method may be in lower case, or follow from its other fields. */
+export type FactorRequest =
+	| Inner.FactorSearch
+	| (Omit<Inner.TrialSearch, "method"> & { readonly method?: "tf" })
+	| { readonly method?: "P-1" | "p-1"; readonly b1?: number | "auto"; readonly b2?: number | "auto" };
+
 /**
- * A request rejects with EngineError if it cannot be done, and with the signal's reason if it is
- * aborted. With a `dataDir`, repeating an aborted request continues it.
+ * A request rejects with EngineError if an argument is wrong or the work cannot be done, and with the
+ * signal's reason if it is aborted. With a `dataDir`, repeating an aborted request continues it.
  */
-export interface Engine extends Pick<Inner.Engine, "factor" | "verifyProof" | "close">, AsyncDisposable {
-	/** Tests whether 2^exponent - 1 is prime. The exponent must be an odd prime. */
-	test(exponent: number, options?: TestOptions): Promise<Inner.TestResult>;
+export interface Engine extends Pick<Inner.Engine, "verifyProof" | "close">, AsyncDisposable {
+	/**
+	 * Tests whether 2^exponent - 1 is prime, for an exponent from 2 up. If a proof is requested, the
+	 * result has one, or else a factor.
+	 */
+	test(exponent: number | bigint, options?: TestRequest): Promise<Inner.TestResult>;
+	/** Searches for a factor of 2^exponent - 1; by default by trial factoring, as far as that pays off. */
+	factor(
+		exponent: number | bigint,
+		search?: FactorRequest,
+		options?: Inner.WorkOptions<Inner.FactorProgress>,
+	): Promise<Inner.FactorResult>;
 }
 
+/** Requests for one exponent in one data folder use the same files, even if their engines differ. */
+const exponentFiles = new KeyedMutex();
+
+/** Rejects with RangeError if an option is wrong. */
 export async function createEngine(options: EngineOptions = {}): Promise<Engine> {
-	const { workers = 1, threads = 1 } = options;
-	for (const [name, count] of Object.entries({ workers, threads }))
-		if (!Number.isInteger(count) || count < 1)
-			throw new RangeError(`${name} must be a whole number of at least 1, not ${count}`);
-	const engine = await createPool({ ...options, workers, threads });
-	return {
-		test: (exponent, testOptions) => engine.test(exponent, testOptions),
-		factor: (exponent, search, workOptions) => engine.factor(exponent, search, workOptions),
-		verifyProof: (file, workOptions) => engine.verifyProof(file, workOptions),
-		close: () => engine.close(),
-		[Symbol.asyncDispose]: () => engine.close(),
+	const settings = readEngineOptions(options);
+	const pool = await createPool(settings);
+	const closing = new AbortController();
+
+	const accept = <Request>(read: () => Request): Request => {
+		if (closing.signal.aborted) throw new EngineError("the engine is closed");
+		try {
+			return read();
+		} catch (error) {
+			throw error instanceof RangeError ? new EngineError(error.message) : error;
+		}
 	};
+	const inTurn = <Result>(exponent: number, signal: AbortSignal | undefined, work: () => Promise<Result>) => {
+		if (settings.dataDir === undefined) return work();
+		const stop = signal === undefined ? closing.signal : AbortSignal.any([signal, closing.signal]);
+		return exponentFiles.run(`${exponent} ${settings.dataDir}`, stop, work);
+	};
+	const close = (): Promise<void> => {
+		closing.abort(new EngineError("the engine was closed"));
+		return pool.close();
+	};
+	return {
+		async test(givenExponent, givenOptions) {
+			const { exponent, options: request } = accept(() => readTest(givenExponent, givenOptions, settings));
+			request.signal?.throwIfAborted();
+			const givenFile = givenOptions?.proof?.file;
+			const run = async (): Promise<Inner.TestResult> => {
+				if (request.proof === undefined) return pool.test(exponent, request);
+				const result = await testWithProof(pool, exponent, request, settings.onLog);
+				return "factor" in result ? result : withFileAsGiven(result, request.proof.file, givenFile);
+			};
+			return trivialTest(exponent, request.kind) ?? inTurn(exponent, request.signal, run);
+		},
+		async factor(givenExponent, givenSearch, givenOptions) {
+			const { exponent, search } = accept(() => readFactoring(givenExponent, givenSearch));
+			const request = accept(() => readWorkOptions("options", givenOptions));
+			request.signal?.throwIfAborted();
+			const run = (): Promise<Inner.FactorResult> => pool.factor(exponent, search, request);
+			return trivialFactoring(exponent, search) ?? inTurn(exponent, request.signal, run);
+		},
+		async verifyProof(givenFile, givenOptions) {
+			const file = accept(() => readPath("file", givenFile));
+			const request = accept(() => readWorkOptions("options", givenOptions));
+			return withFileAsGiven(await pool.verifyProof(file, request), file, givenFile);
+		},
+		close,
+		[Symbol.asyncDispose]: close,
+	};
+}
+
+/** The pool prefers a result without its proof to none. A caller who has asked for one must be told. */
+async function testWithProof(
+	pool: Inner.Engine,
+	exponent: number,
+	request: Inner.TestOptions,
+	onLog: EngineOptions["onLog"],
+): Promise<Inner.TestResult> {
+	const isResumed = pool.resumableKinds(exponent).includes("PRP");
+	let result = await pool.test(exponent, request);
+	if (isResumed && !("factor" in result) && result.proof === undefined) {
+		onLog?.(`M${exponent}: the save of an earlier request gives no proof, so the test starts again`);
+		await pool.forgetFinishedTests(exponent);
+		result = await pool.test(exponent, { ...request, factorFirst: false });
+	}
+	if ("factor" in result || result.proof !== undefined) return result;
+	const problem = `M${exponent} was tested, but its proof could not be written to ${request.proof?.file}`;
+	const remedy = "check that folder and the free disk space (onLog gets the details; the cause is the result)";
+	throw new EngineError(`${problem}: ${remedy}`, { cause: result });
+}
+
+/** A result names a proof's file as the caller did, for example by a relative path. */
+function withFileAsGiven<Result extends { readonly proof?: Inner.ProofSummary }>(
+	result: Result,
+	absolutePath: string,
+	given: unknown,
+): Result {
+	if (typeof given !== "string" || result.proof?.file !== absolutePath) return result;
+	return { ...result, proof: { ...result.proof, file: given } };
 }

@@ -94,6 +94,10 @@ class EventPromise<Value> extends Promise<Value> {
 		});
 		return next;
 	}
+
+	override finally(onSettled?: (() => void) | null): Promise<Value> {
+		return super.finally(onSettled).then((value) => value);
+	}
 }
 
 function checkEventName(event: unknown): void {

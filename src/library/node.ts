@@ -5,7 +5,7 @@ import { describeValue } from "../common/describe-value.ts";
 import { checkNode, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import { readProperties, withPropertyNames } from "../config/properties.ts";
 import { UsageError } from "../config/reading.ts";
-import type { NodeAddresses } from "../daemon/daemon.ts";
+import type { NodeAddresses } from "../daemon/addresses.ts";
 import { EventBus, type NodeEvents } from "../daemon/events.ts";
 import { logEvents, type Logger } from "../daemon/reports/event-log.ts";
 import { runNode } from "../daemon/running-node.ts";

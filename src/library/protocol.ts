@@ -7,6 +7,8 @@ import { type Message, READERS, readLine, type Received } from "../protocol/base
 import { BaseNode } from "../protocol/base/node.ts";
 import { TIMING } from "../protocol/base/routines.ts";
 import { failsQuickCheck } from "../search/exponents.ts";
+import { boolean, callback, number, optionsOf, refuse, wholeNumber } from "./arguments.ts";
+import { readInput } from "./protocol-inputs.ts";
 
 export type { Input, Message, Output };
 
@@ -31,7 +33,7 @@ export interface CoreStatus {
 export interface Core {
 	/**
 	 * Takes what has happened at the time `now`, in milliseconds. Returns what must be done, in
-	 * order.
+	 * order. A bad argument throws RangeError and changes nothing.
 	 */
 	handle(now: number, input: Input): readonly Output[];
 	/** When the input "timer" is due. It may change with every input. */
@@ -39,11 +41,23 @@ export interface Core {
 	status(): CoreStatus;
 }
 
-export function createCore({ id, firstMessageId = 1, searches = false, random = Math.random }: CoreOptions): Core {
-	const options = { id, firstMessageId, searches, primeTtl: PRIME_TTL, timing: TIMING, assumedAlive: [] };
-	const node = new BaseNode(options, { random, refutes: failsQuickCheck, rules: BASE_RULES });
+const CORE_OPTIONS = { id: wholeNumber(0), firstMessageId: wholeNumber(0), searches: boolean, random: callback };
+const readTime = number(Number.MIN_SAFE_INTEGER);
+
+/** Throws RangeError if an option is wrong. */
+export function createCore(options: CoreOptions): Core {
+	const given = optionsOf(CORE_OPTIONS, ["id"])("options", options);
+	const { id, firstMessageId = 1, searches = false, random: draw = Math.random } = given;
+	const random = (): number => {
+		const value = draw();
+		const isValid = typeof value === "number" && value >= 0 && value <= 1;
+		return isValid ? value : refuse("the result of random()", "a number from 0 up to 1", value);
+	};
+	const settings = { id, firstMessageId, searches, primeTtl: PRIME_TTL, timing: TIMING, assumedAlive: [] };
+	const node = new BaseNode(settings, { random, refutes: failsQuickCheck, rules: BASE_RULES });
 	return {
-		handle: (now, input) => node.handle(now, input),
+		// The list is copied, because all nodes share their empty one.
+		handle: (now, input) => [...node.handle(readTime("now", now), readInput(input))],
 		timerAt: () => node.timerAt(),
 		status: () => {
 			const { exponent, finder } = node.primes.largest;

@@ -2,12 +2,31 @@
 // and calls give the same results on every machine. docs/LIBRARY.md has an example.
 import { MAX_VALID_TTL } from "../protocol/base/limits.ts";
 import type { Respond } from "../protocol/respond.ts";
-import { Simulation } from "../simulation/network.ts";
+import { formatValue, wrapCalls } from "../protocol/valid-actions.ts";
+import { type Broadcast, FloodCounter } from "../simulation/flood.ts";
+import { type SimulatedNode, Simulation } from "../simulation/network.ts";
 import { SeededRandom } from "../simulation/random.ts";
+import { callback, number, optionsOf, wholeNumber } from "./arguments.ts";
+
+export type { Broadcast };
 
 const FIRST_ID = 5_001;
-/** Long enough for all nodes to dial their peers, and for a broadcast to cross a large network. */
-const SETTLE_MS = 5_000;
+/** Ids are port numbers. */
+const MAX_NODES = 65_536 - FIRST_ID;
+/** A connection is ready after a round trip to open it, and another for the first messages. */
+const HOPS_TO_CONNECT = 4;
+const MIN_SETTLE_MS = 5_000;
+/** A longer time is most likely a date, and simulating it would never end. */
+const MAX_ADVANCE_MS = 365 * 86_400_000;
+
+const NETWORK_OPTIONS = {
+	nodes: wholeNumber(1, MAX_NODES),
+	links: number(0, MAX_NODES),
+	seed: wholeNumber(Number.MIN_SAFE_INTEGER),
+	maxDelayMs: number(0, 60_000),
+	respond: callback,
+};
+const BROADCAST_OPTIONS = { ttl: wholeNumber(0, MAX_VALID_TTL) };
 
 export interface NetworkOptions {
 	/** Nodes are numbered from 0. On the wire, node 0 has the id 5001, and so on. */
@@ -25,16 +44,10 @@ export interface NetworkOptions {
 	readonly respond?: Respond;
 }
 
-export interface Broadcast {
-	/** The nodes that have the message, including its originator. */
-	readonly reached: number;
-	/** Copies that were sent, and those that arrived at a node that already had one. */
-	readonly messages: number;
-	readonly duplicates: number;
-	/** Virtual time until the last node was reached. */
-	readonly ms: number;
-}
-
+/**
+ * A bad argument throws RangeError and changes nothing. If `respond` throws or returns an invalid
+ * action, its message goes unanswered, and the call that let the time pass throws at its end.
+ */
 export interface Network {
 	/** The nodes to which this one is connected now. */
 	neighbours(node: number): number[];
@@ -44,56 +57,69 @@ export interface Network {
 	/** Lets virtual time pass. */
 	advance(ms: number): void;
 	/**
-	 * Floods a test message, and lets five seconds pass. It may be forwarded `ttl` times, by
-	 * default 63.
+	 * Floods a test message, and lets time pass until its last copy has arrived, at least five
+	 * seconds. It may be forwarded `ttl` times, by default 63.
 	 */
 	broadcast(from: number, options?: { readonly ttl?: number }): Broadcast;
 }
 
 /** Returns the network once its nodes have connected. */
-export function createNetwork({ nodes, links = 4, seed = 1, maxDelayMs = 20, respond }: NetworkOptions): Network {
-	if (!Number.isInteger(nodes) || nodes < 1)
-		throw new RangeError(`nodes must be a whole number of at least 1, not ${nodes}`);
-	let flood:
-		| { readonly from: number; readonly reachedAt: Map<number, number>; messages: number; duplicates: number }
-		| undefined;
+export function createNetwork(options: NetworkOptions): Network {
+	const given = optionsOf(NETWORK_OPTIONS, ["nodes"])("options", options);
+	const { nodes, links = 4, seed = 1, maxDelayMs = 20 } = given;
+	const guard = given.respond && deferErrors(given.respond as Respond);
+	const floods = new FloodCounter();
 	const simulation: Simulation = new Simulation({
 		peers: ringWithChords(nodes, links, new SeededRandom(seed)),
 		firstPort: FIRST_ID,
 		maxDelayMs,
 		seed,
-		respond,
-		onMessage: ({ node, message, received }) => {
-			if (message.msg_type !== "PRIME" || flood?.from !== message.msg_originator) return;
-			if (received === null) flood.messages++;
-			else if (flood.reachedAt.has(node)) flood.duplicates++;
-			else flood.reachedAt.set(node, simulation.clock.now);
-		},
+		respond: guard?.respond,
+		onMessage: (observed) => floods.observe(observed, simulation.clock.now),
 	});
-	const nodeAt = (index: number): Simulation["nodes"][number] => {
-		const node = simulation.nodes[index];
-		if (node === undefined) throw new RangeError(`there is no node ${index}: they are numbered from 0 to ${nodes - 1}`);
-		return node;
+	const nodeAt = (name: string, index: unknown): SimulatedNode =>
+		simulation.nodes[wholeNumber(0, nodes - 1)(name, index)]!;
+	const directions = (a: number, b: number): string[] => {
+		const [one, other] = [nodeAt("a (a node)", a).port, nodeAt("b (a node)", b).port];
+		return [`${one}>${other}`, `${other}>${one}`];
 	};
-	const directions = (a: number, b: number): string[] => [
-		`${nodeAt(a).port}>${nodeAt(b).port}`,
-		`${nodeAt(b).port}>${nodeAt(a).port}`,
-	];
-	const { silent } = simulation.connections;
-	simulation.advance(SETTLE_MS);
+	const advance = (ms: number): void => {
+		simulation.advance(number(0, MAX_ADVANCE_MS)("ms", ms));
+		guard?.throwFirstError();
+	};
+	const { silent, maxHopMs } = simulation.connections;
+	advance(Math.max(MIN_SETTLE_MS, HOPS_TO_CONNECT * maxHopMs));
 	return {
-		neighbours: (node) => [...new Set(nodeAt(node).links.map(({ peer }) => peer! - FIRST_ID))],
+		neighbours: (node) => [...new Set(nodeAt("node", node).links.map(({ peer }) => peer! - FIRST_ID))],
 		cut: (a, b) => directions(a, b).forEach((direction) => silent.add(direction)),
 		mend: (a, b) => directions(a, b).forEach((direction) => silent.delete(direction)),
-		advance: (ms) => simulation.advance(ms),
-		broadcast: (from, { ttl = MAX_VALID_TTL - 1 } = {}) => {
-			const originator = nodeAt(from);
-			const startedAt = simulation.clock.now;
-			flood = { from: originator.port, reachedAt: new Map([[originator.port, startedAt]]), messages: 0, duplicates: 0 };
-			originator.feed({ type: "rumour", ttl });
-			simulation.advance(SETTLE_MS);
-			const { reachedAt, messages, duplicates } = flood;
-			return { reached: reachedAt.size, messages, duplicates, ms: Math.max(...reachedAt.values()) - startedAt };
+		advance,
+		broadcast: (from, broadcastOptions) => {
+			const { ttl = MAX_VALID_TTL - 1 } = optionsOf(BROADCAST_OPTIONS)("options", broadcastOptions);
+			const broadcast = floods.run(simulation, nodeAt("from (a node)", from), ttl);
+			guard?.throwFirstError();
+			return broadcast;
+		},
+	};
+}
+
+/** Validates the actions of a user's function. An error in the middle of a step would ruin its node. */
+function deferErrors(respond: Respond): { readonly respond: Respond; readonly throwFirstError: () => void } {
+	let firstError: Error | undefined;
+	return {
+		respond: wrapCalls(respond, ({ state }, run) => {
+			try {
+				return run();
+			} catch (cause) {
+				const reason = cause instanceof Error ? cause.message : formatValue(cause);
+				firstError ??= new Error(`respond failed at node ${state.id - FIRST_ID}: ${reason}`, { cause });
+				return [];
+			}
+		}),
+		throwFirstError: () => {
+			const error = firstError;
+			firstError = undefined;
+			if (error !== undefined) throw error;
 		},
 	};
 }

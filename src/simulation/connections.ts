@@ -5,6 +5,7 @@
 import type { SeededRandom } from "./random.ts";
 import type { Clock } from "./clock.ts";
 import type { LinkOpened } from "../protocol/events.ts";
+import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
 import { DEFAULT_LIMITS, MAX_LINKS } from "../net/limits.ts";
 
@@ -51,6 +52,9 @@ export class End {
 	}
 }
 
+const MIN_DELAY_MS = 0.1;
+/** A message takes the mean delay of its connection, plus or minus up to this share of it. */
+const JITTER = 0.5;
 const RETRANSMIT_MS = 300;
 const FIRST_EPHEMERAL_PORT = 40_000;
 
@@ -76,6 +80,22 @@ export class Connections {
 		this.loopback = loopback;
 	}
 
+	/** The longest that a message takes on a path that is not cut. */
+	get maxHopMs(): number {
+		return (1 + JITTER) * Math.max(MIN_DELAY_MS, this.maxDelayMs);
+	}
+
+	/** Whether such a message is on its way, on a path that is not cut. */
+	isInTransit(matches: (message: AnyMessage) => boolean): boolean {
+		for (const { host, other, incoming } of this.ends.values()) {
+			if (this.#isCut(other.host, host)) continue;
+			for (const { received } of incoming) {
+				if (received !== "end" && received.kind === "message" && matches(received.message)) return true;
+			}
+		}
+		return false;
+	}
+
 	hostAt(port: number): Host | undefined {
 		return this.#hosts.get(port);
 	}
@@ -88,7 +108,7 @@ export class Connections {
 		const { incarnation } = from;
 		const [host = "", port] = address.split(":");
 		const to = this.hostAt(Number(port));
-		const delayMs = this.random.between(0.1, this.maxDelayMs);
+		const delayMs = this.random.between(MIN_DELAY_MS, this.maxDelayMs);
 		const notifyDialler = (afterMs: number, callback: () => void): void =>
 			this.clock.after(afterMs, () => {
 				if (from.isUp && from.incarnation === incarnation) callback();
@@ -149,7 +169,7 @@ export class Connections {
 	}
 
 	#transmit(to: End, received: Received | "end"): void {
-		const at = this.clock.now + to.delayMs * this.random.between(0.5, 1.5);
+		const at = this.clock.now + to.delayMs * this.random.between(1 - JITTER, 1 + JITTER);
 		to.incoming.push({ at: Math.max(at, to.incoming.at(-1)?.at ?? 0), received });
 		this.#scheduleDelivery(to);
 	}

@@ -41,7 +41,7 @@ interface SimulationOptions {
 }
 
 /** A message that a node sent or received. peer: the node at the other end. */
-interface ObservedMessage {
+export interface ObservedMessage {
 	readonly node: number;
 	readonly peer: number;
 	readonly message: AnyMessage;

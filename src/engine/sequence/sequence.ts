@@ -137,7 +137,10 @@ export function residueResult(
 }
 
 export function fullTestIterations(exponent: number, kind: TestKind): number {
-	return kind === "LL" ? exponent - 2 : exponent;
+	if (kind === "LL") return exponent - 2;
+	if (kind === "PRP") return exponent;
+	// Every test and every verdict passes through here, so no other kind can end as "not prime".
+	throw new TypeError(`unknown kind of test: ${String(kind satisfies never)}`);
 }
 
 /** Never 0, which in a journal marks a residue from the check of a proof. */

@@ -1,0 +1,157 @@
+// Turns the arguments of `gimps-node/engine` into requests that a compute process can carry out, or
+// throws a RangeError. A compute process trusts its orders: a bad one could give a wrong verdict, or
+// crash it, which the pool would blame on its kernel.
+import { accessSync, constants, mkdirSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { EngineOptions, FactorSearch, ProofOptions, TestOptions } from "../engine/engine.ts";
+import * as limits from "../engine/limits.ts";
+import { MAX_PROOF_POWER, maxPower } from "../engine/proof-power.ts";
+import { explainFileError } from "../platform/file-error.ts";
+import { boolean, callback, number, oneOf, optionsOf, type Reader, refuse, wholeNumber } from "./arguments.ts";
+
+/** More than any machine has cores, and few enough that a slip does not exhaust its memory at once. */
+const MAX_PARALLELISM = 1_024;
+const DAY_SECONDS = 86_400;
+
+/** Returns an absolute path, since the host may change its folder after a compute process has started. */
+export const readPath: Reader<string> = (name, given) => {
+	const path = given instanceof URL && given.protocol === "file:" ? fileURLToPath(given) : given;
+	return typeof path === "string" && !path.includes("\0") ? resolve(path) : refuse(name, "a path", given);
+};
+
+const signal: Reader<AbortSignal> = (name, given) =>
+	given instanceof AbortSignal ? given : refuse(name, "an AbortSignal, such as controller.signal", given);
+
+function orAuto(read: Reader<number>): Reader<number | "auto"> {
+	return (name, given) => (given === "auto" || given === "AUTO" ? "auto" : read(name, given));
+}
+
+// These tables also have the inner engine's further options, which JavaScript callers could always set.
+const ENGINE_OPTIONS = {
+	workers: wholeNumber(1, MAX_PARALLELISM),
+	threads: wholeNumber(1, MAX_PARALLELISM),
+	dataDir: readPath,
+	memoryMib: number(0),
+	nice: wholeNumber(-20, 19),
+	onLog: callback,
+	kernel: oneOf(limits.KERNEL_CHOICES),
+	throttle: number(1, 100),
+	idleSeconds: number(0, DAY_SECONDS),
+	saveEverySeconds: number(0),
+	saveBytesPerDay: number(1),
+	keepsTrying: boolean,
+	onReady: callback,
+};
+const WORK_OPTIONS = { signal, onProgress: callback, onStep: callback };
+const PROOF_OPTIONS = { power: wholeNumber(1, MAX_PROOF_POWER), file: readPath, waitsForDiskSpace: boolean };
+const TEST_OPTIONS = {
+	kind: oneOf(["LL", "PRP"]),
+	factorFirst: boolean,
+	proof: optionsOf(PROOF_OPTIONS, ["power", "file"]),
+	...WORK_OPTIONS,
+	onOverall: callback,
+	confirm: boolean,
+	iterations: wholeNumber(1),
+};
+const method = oneOf(["TF", "P-1"]);
+const TRIAL_SEARCH = { method, bits: number(0), from: number(0) };
+const P_MINUS_ONE_SEARCH = {
+	method,
+	b1: orAuto(wholeNumber(2, limits.MAX_B1)),
+	b2: orAuto(wholeNumber(0, limits.MAX_B2)),
+	factoredBits: number(0, 200),
+	testsSaved: number(0, 100),
+};
+
+export const readWorkOptions = optionsOf(WORK_OPTIONS);
+
+/** Creates the data folder, so that a bad one shows now and not when the first save is due. */
+export function readEngineOptions(given: unknown): EngineOptions {
+	const options = optionsOf(ENGINE_OPTIONS)("options", given);
+	const { dataDir } = options;
+	if (dataDir !== undefined) explainErrors("dataDir", dataDir, () => makeWritableFolder(dataDir));
+	return { workers: 1, threads: 1, ...options };
+}
+
+export function readTest(
+	givenExponent: unknown,
+	givenOptions: unknown,
+	{ dataDir }: EngineOptions,
+): { readonly exponent: number; readonly options: TestOptions } {
+	const exponent = wholeNumber(2, limits.MAX_FACTORED_EXPONENT)("exponent", givenExponent);
+	const options = optionsOf(TEST_OPTIONS)("options", givenOptions);
+	checkFitsTransform(exponent);
+	const { proof, kind = "PRP", iterations } = options;
+	if (proof === undefined) return { exponent, options };
+	if (kind !== "PRP") refuse("kind", '"PRP" for a test with a proof', kind);
+	if (iterations !== undefined) throw new RangeError("proof needs a whole test: leave out iterations");
+	if (dataDir === undefined) throw new RangeError("proof needs a folder to work in: give dataDir to createEngine()");
+	return { exponent, options: { ...options, kind, proof: prepareProof(exponent, proof) } };
+}
+
+/** Lowers the power if the exponent is too small for it, and creates the folder of the file. */
+function prepareProof(exponent: number, proof: ProofOptions): ProofOptions {
+	const power = Math.min(proof.power, maxPower(exponent));
+	if (power === 0) refuse("exponent", "at least 5 for a test with a proof", exponent);
+	const existing = explainErrors("proof.file", proof.file, () => {
+		makeWritableFolder(dirname(proof.file));
+		return statSync(proof.file, { throwIfNoEntry: false });
+	});
+	if (existing?.isFile() === false) refuse("proof.file", "the path of a regular file", proof.file);
+	return { ...proof, power };
+}
+
+export function readFactoring(
+	givenExponent: unknown,
+	givenSearch: unknown,
+): { readonly exponent: number; readonly search: FactorSearch } {
+	const exponent = wholeNumber(2, limits.MAX_FACTORED_EXPONENT)("exponent", givenExponent);
+	const fields = optionsOf({ ...TRIAL_SEARCH, ...P_MINUS_ONE_SEARCH })("search", givenSearch);
+	const impliedMethod = "b1" in fields || "b2" in fields ? "P-1" : "TF";
+	const read = (fields.method ?? impliedMethod) === "TF" ? readTrialSearch : readPMinusOneSearch;
+	return { exponent, search: read(exponent, fields) };
+}
+
+function readTrialSearch(exponent: number, fields: object): FactorSearch {
+	const search = optionsOf(TRIAL_SEARCH)("search", fields);
+	const { from = 0, bits = from } = search;
+	if (bits < from) refuse("search.bits", `at least search.from, which is ${from}`, bits);
+	if (bits > from && limits.needsLargerK(exponent, bits)) {
+		const maxBits = Math.floor(limits.MAX_K_BITS + Math.log2(2 * exponent));
+		refuse("search.bits", `at most ${maxBits} for the exponent ${exponent}`, bits);
+	}
+	return { ...search, method: "TF" };
+}
+
+function readPMinusOneSearch(exponent: number, fields: object): FactorSearch {
+	const { b1 = "auto", b2 = 0, factoredBits = 0, testsSaved = 1 } = optionsOf(P_MINUS_ONE_SEARCH)("search", fields);
+	checkFitsTransform(exponent);
+	if (b1 === "auto") {
+		if (b2 !== 0 && b2 !== "auto") refuse("search.b2", "left out unless b1 is a number", b2);
+		return { method: "P-1", b1, factoredBits, testsSaved };
+	}
+	if (b2 !== "auto" && b2 > b1 && b1 < limits.MIN_B1_WITH_B2) {
+		refuse("search.b1", `at least ${limits.MIN_B1_WITH_B2} if there is a b2`, b1);
+	}
+	return { method: "P-1", b1, b2 };
+}
+
+/** A composite exponent needs no arithmetic, so it may be larger. */
+function checkFitsTransform(exponent: number): void {
+	if (exponent <= limits.MAX_TRANSFORM_EXPONENT || !limits.isPrime(exponent)) return;
+	refuse("exponent", `at most ${limits.MAX_TRANSFORM_EXPONENT}, except for trial factoring`, exponent);
+}
+
+function makeWritableFolder(folder: string): void {
+	mkdirSync(folder, { recursive: true });
+	accessSync(folder, constants.W_OK);
+}
+
+function explainErrors<Result>(name: string, path: string, prepare: () => Result): Result {
+	try {
+		return prepare();
+	} catch (error) {
+		throw new RangeError(`${name} must be writable: ${explainFileError(error, path, true)}`, { cause: error });
+	}
+}

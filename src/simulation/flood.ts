@@ -1,0 +1,70 @@
+// Follows one test broadcast through a simulated network until it has ended, and counts its copies.
+import { MAX_VALID_TTL } from "../protocol/base/limits.ts";
+import type { AnyMessage } from "../protocol/messages/kinds.ts";
+import type { ObservedMessage, SimulatedNode, Simulation } from "./network.ts";
+
+/** Each flood lets at least this much time pass, which keeps a node within its rate of broadcasts. */
+const MIN_FLOOD_MS = 5_000;
+
+export interface Broadcast {
+	/** The nodes that have the message, including its originator. */
+	readonly reached: number;
+	/** Copies that were sent, and those that arrived at a node that already had one. */
+	readonly messages: number;
+	readonly duplicates: number;
+	/** Virtual time until the last node was reached. */
+	readonly ms: number;
+}
+
+interface Flood {
+	readonly originator: number;
+	/** The msg_id with which it started. A user's respond function may give the copies others. */
+	id: number | undefined;
+	readonly reached: Set<number>;
+	lastReachedAt: number;
+	messages: number;
+	duplicates: number;
+}
+
+export class FloodCounter {
+	#flood: Flood | undefined;
+	/** As "ORIGINATOR/ID". A copy of an earlier flood still arrives if a cut path is mended in time. */
+	readonly #earlier = new Set<string>();
+
+	run(simulation: Simulation, from: SimulatedNode, ttl: number): Broadcast {
+		const { clock, connections } = simulation;
+		const startedAt = clock.now;
+		const counts = { reached: new Set([from.port]), lastReachedAt: startedAt, messages: 0, duplicates: 0 };
+		const flood: Flood = { originator: from.port, id: undefined, ...counts };
+		this.#flood = flood;
+		from.feed({ type: "rumour", ttl });
+		simulation.advance(MIN_FLOOD_MS);
+		// A user's function may pass copies around forever. No copy whose ttl decreases lives this long.
+		const isEndless = (): boolean => clock.now - flood.lastReachedAt > (MAX_VALID_TTL + 1) * connections.maxHopMs;
+		while (!isEndless() && connections.isInTransit((message) => this.#isCopy(message))) {
+			simulation.advance(connections.maxHopMs);
+		}
+		this.#flood = undefined;
+		this.#earlier.add(`${flood.originator}/${flood.id}`);
+		const { reached, messages, duplicates, lastReachedAt } = flood;
+		return { reached: reached.size, messages, duplicates, ms: lastReachedAt - startedAt };
+	}
+
+	/** Must be called for every message of the simulation. */
+	observe({ node, message, received }: ObservedMessage, now: number): void {
+		const flood = this.#flood;
+		if (flood === undefined || !this.#isCopy(message)) return;
+		flood.id ??= message.msg_id;
+		if (received === null) flood.messages++;
+		else if (flood.reached.has(node)) flood.duplicates++;
+		else {
+			flood.reached.add(node);
+			flood.lastReachedAt = now;
+		}
+	}
+
+	#isCopy({ msg_type, msg_originator, msg_id }: AnyMessage): boolean {
+		if (msg_type !== "PRIME" || msg_originator !== this.#flood?.originator) return false;
+		return !this.#earlier.has(`${msg_originator}/${msg_id}`);
+	}
+}
