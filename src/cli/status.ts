@@ -310,13 +310,15 @@ function linkLines([state, ...others]: readonly ShownState[]): string[] {
 function searchSummary(states: readonly ShownState[]): string[] {
 	const best = bestInformed(states);
 	if (best === undefined) return [];
-	const { gaps, from, to, settled, listed } = best.search;
+	const { gaps, from, to, settled, listed, verified_here, on_others_word } = best.search;
+	const basis = `         ${verified_here} verified by that node, ${on_others_word} on other nodes' word`;
 	const shown = gaps.map((gap) => `${gap.from} to ${gap.below - 1}${gap.is_held ? " (being tested)" : ""}`);
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
 	return [
 		"",
 		`range    from ${from} ${to === null ? "upwards" : `to ${to}`}, according to node ${best.id}`,
 		`done     ${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
+		...(best.reported.has("search.verified_here") ? [basis] : []),
 		`gaps     ${shown.join(", ") || "none"}`,
 		...(listed === null ? [] : [`lists    ${listed}`]),
 	];

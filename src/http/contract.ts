@@ -149,6 +149,12 @@ const SEARCH_STATE = {
 	 * small factor need no test, and are not counted.
 	 */
 	settled: countsByResult(0),
+	/**
+	 * How many of the resolved exponents this node has verified itself, by a test, by checking a proof
+	 * or by dividing by a factor; and how many rest on what other keys say, double-checked or not.
+	 */
+	verified_here: 0,
+	on_others_word: 0,
 	/** The journals that this node stores, and the results in all of them. */
 	journals: 0,
 	records: 0,

@@ -32,6 +32,14 @@ export function isLongTest(exponent: number, seconds: number): boolean {
 	return seconds > (exponent < MIN_ORDINARY_LONG_EXPONENT ? 60 : 10);
 }
 
+/**
+ * The time of a test on an ordinary machine, at least a minute: a month at 160 million. Deadlines for
+ * other nodes count in this unit, so that a fast node does not hold them to its own speed.
+ */
+export function ordinaryTestSeconds(exponent: number): number {
+	return 60 * Math.max(1, exponent / MIN_ORDINARY_LONG_EXPONENT) ** 2;
+}
+
 /** A new lease reaches nearly all nodes within this time. */
 export const LEASE_PROPAGATION_MS = 3_000;
 /** As many blocks as the fastest machine takes at a time at the smallest exponents. */

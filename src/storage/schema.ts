@@ -138,6 +138,7 @@ const SHAPES = {
 		),
 		disputes: listOf(withFields({ exponent: isCount })),
 		mistakes: listOf(withFields({ key: isText })),
+		finalChecks: optional(listOf(isCount)),
 		repeated: optional(listOf(withFields({ exponent: isCount, res64: isText }))),
 	}),
 	lease: withFields({ number: isCount, cells: listOf(isCount) }),

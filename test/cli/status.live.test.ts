@@ -66,7 +66,7 @@ it("the table shows what each node tests, and the progress of the whole search",
 	const one = new FakeNode(5_001, {
 		name: "Euclid\u001b[31m",
 		biggest_prime: 44_497,
-		search: { ...search, standing: [untrusted], gaps, testing },
+		search: { ...search, standing: [untrusted], gaps, testing, verified_here: 7, on_others_word: 443 },
 	});
 	const two = new FakeNode(5_002, { awake: false, search: { ...search, frontier: null, records: 0 } });
 	const lines = await status([one.state(), two.state()]);
@@ -77,6 +77,7 @@ it("the table shows what each node tests, and the progress of the whole search",
 		/^5001 +Euclid\?\[31m +awake +M44497 +61553 +M61603 \+1 +LL 43\.00 % +57 s +3\.2 +4 % +0 +2 trusted, 1 untrusted \(2 of 5\), 1 forked$/,
 	);
 	expect(lines[2]).toMatch(/^5002 +node 5002 +asleep +M2 +all done +nothing /);
+	expect(lines).toContain("         7 verified by that node, 443 on other nodes' word");
 	expect(lines).toContain("gaps     61568 to 61575 (being tested)");
 	expect(lines).toContain("lists    33,012 exponents with a factor, 4 tested by others, 20,000 factored by others");
 	const narrow = await status([one.state(), two.state()], 80);

@@ -90,6 +90,11 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 		const { tested, primes, double_checked, factored, disputed } = report.settled;
 		expect(tested + primes + double_checked + factored).toBeGreaterThan(50);
 		expect(disputed).toBe(0);
+		const ownTests = [...new Set(knowledge.table.exponentsOf(0))].filter(
+			(each) => knowledge.state(each) !== "factored",
+		);
+		expect(report.verified_here).toBe(factored + ownTests.length);
+		expect(report.on_others_word).toBe(tested + primes + double_checked - ownTests.length);
 		expect(report.standing.map(({ state }) => state)[0]).toBe("own");
 		const others = report.standing.slice(1);
 		expect(others).toHaveLength(2);

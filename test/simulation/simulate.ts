@@ -32,6 +32,8 @@ const { values } = parseArgs({
 		acquainted: { type: "boolean", default: false },
 		/** Turns churn off: no node leaves, and no connection breaks. */
 		calm: { type: "boolean", default: false },
+		/** Measures instead how many false results this many keys get through (false-results.ts). */
+		colluders: { type: "string" },
 		/** Runs this many worlds (world/run.ts) instead. */
 		worlds: { type: "string" },
 		/**
@@ -52,6 +54,12 @@ const { values } = parseArgs({
 });
 if (values.worlds !== undefined) {
 	(await import("./world/run.ts")).runWorlds(Number(values.seed ?? 1), Number(values.worlds));
+	process.exit();
+}
+if (values.colluders !== undefined) {
+	const { liesPerCaughtKey } = await import("./false-results.ts");
+	const lies = liesPerCaughtKey({ keys: Number(values.colluders), lies: 2_000, seed: Number(values.seed ?? 1) });
+	console.log(`${lies.toFixed(1)} false results for each key that was caught`);
 	process.exit();
 }
 if (values.storm || values.plant !== undefined) {

@@ -108,6 +108,8 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 			disputed: sum(strip.disputed),
 			primes: sum(strip.primes),
 		},
+		verified_here: sum(strip.factored) + status.testedHere,
+		on_others_word: sum(strip.tested) + sum(strip.double_checked) + sum(strip.primes) - status.testedHere,
 		journals: status.journals,
 		records: status.records,
 		strip,

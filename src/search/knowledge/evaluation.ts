@@ -2,12 +2,11 @@
 // a factor or the residue (final value) of a Lucas-Lehmer or PRP test, and is signed with the key
 // of its node. All correct tests of one kind give the same residue. The first rule that applies
 // decides:
-// 1. A factor is certain. So is a residue whose proof this node has checked, or which it has
-//    computed twice. Every key that contradicts a certain result is wrong.
+// 1. A factor is certain. So is a residue whose proof this node has checked, or which its own test
+//    has reproduced. A key is wrong if, and only if, it contradicts a certain result.
 // 2. The residue with the most trusted keys, if these are at least two, is the "majority" and
 //    counts. But anybody can create keys, so a majority never overrules this node's own test, and
-//    shows the minority to be wrong only if this node's own test agrees with it. A Lucas-Lehmer
-//    test can err, and its residue can be copied, so it must have reproduced an earlier one.
+//    shows nobody to be wrong.
 // 3. Without a majority, the exponent is disputed if any trusted results contradict each other.
 // knowledge.ts calls evaluate() for these rules, disputeOf() to learn whether keys disagree, and
 // effectOf() to report how a new result compares with the earlier ones.
@@ -25,17 +24,8 @@ export interface Evaluator {
 	readonly ownKey: number;
 	/** Whether a test of the exponent is short enough for this node to repeat it when in doubt. */
 	readonly isShortTest: (exponent: number) => boolean;
-	/** Whether this node's test gave a residue that was known before. */
-	readonly isReproduced: (exponent: number) => boolean;
-	/** Whether this node has computed this residue twice. */
+	/** Whether a test of this node ended with this residue when it was already known. */
 	readonly isRepeated: (exponent: number, entry: Entry) => boolean;
-}
-
-interface Evaluation {
-	/** One of the states in exponent-states.ts; OPEN if there is no trusted result. */
-	readonly state: number;
-	/** The keys, trusted or not, that have a residue known to be wrong; ascending. */
-	readonly wrongKeys: readonly number[];
 }
 
 /**
@@ -65,21 +55,30 @@ function confirmedStateOf(entry: Entry): number {
 	return isPrimeEntry(entry) ? PRIME : DOUBLE_CHECKED;
 }
 
-/** `entries` are all results for the exponent, trusted or not. */
-export function evaluate(exponent: number, entries: readonly Entry[], evaluator: Evaluator): Evaluation {
+/**
+ * One of the states in exponent-states.ts; OPEN if there is no trusted result. `entries` are all
+ * results for the exponent, trusted or not.
+ */
+export function evaluate(exponent: number, entries: readonly Entry[], evaluator: Evaluator): number {
 	const trusted = entries.filter(evaluator.isTrusted);
-	if (trusted.length === 0) return { state: OPEN, wrongKeys: [] };
-	if (entries.length === 1) return { state: stateOf(trusted[0]!), wrongKeys: [] };
-
-	const factor = trusted.find(({ kind }) => kind === FACTOR);
-	if (factor !== undefined) return { state: FACTORED, wrongKeys: contradicting([factor], entries) };
+	if (trusted.length === 0) return OPEN;
+	if (entries.length === 1) return stateOf(trusted[0]!);
+	if (trusted.some(({ kind }) => kind === FACTOR)) return FACTORED;
 	const certain = certainOf(exponent, entries, evaluator);
-	if (certain.length > 0) return { state: confirmedStateOf(certain[0]!), wrongKeys: contradicting(certain, entries) };
+	if (certain.length > 0) return confirmedStateOf(certain[0]!);
 
 	// Residues of different kinds cannot be compared, so each kind of test has its own majority.
 	const majorities = [LL, PRP].flatMap((kind) => majorityOf(trusted.filter((entry) => entry.kind === kind)) ?? []);
 	if (majorities.length > 0) return evaluateMajorities(exponent, majorities, entries, evaluator);
-	return { state: hasConflict(trusted) ? DISPUTED : stateOf(trusted[0]!), wrongKeys: [] };
+	return hasConflict(trusted) ? DISPUTED : stateOf(trusted[0]!);
+}
+
+/** The keys that contradict a certain result, ascending. It does not matter who is trusted. */
+export function wrongKeysOf(exponent: number, entries: readonly Entry[], evaluator: Evaluator): number[] {
+	const factor = entries.find((entry) => entry.kind === FACTOR && evaluator.isTrusted(entry));
+	const certain = certainOf(exponent, entries, evaluator);
+	if (factor === undefined) return contradicting(certain, entries);
+	return contradicting([factor, ...certain.filter((entry) => !isPrimeEntry(entry))], entries);
 }
 
 function certainOf(exponent: number, entries: readonly Entry[], { ownKey, isRepeated }: Evaluator): Entry[] {
@@ -127,31 +126,22 @@ function evaluateMajorities(
 	majorities: readonly Entry[],
 	entries: readonly Entry[],
 	evaluator: Evaluator,
-): Evaluation {
-	if (hasConflict(majorities)) return { state: DISPUTED, wrongKeys: [] };
+): number {
+	if (hasConflict(majorities)) return DISPUTED;
 	const winner = majorities[0]!;
 	const contradictsMajority = (entry: Entry): boolean => majorities.some((majority) => differ(majority, entry));
 	const isInMajority = (entry: Entry): boolean =>
 		majorities.some((majority) => majority.kind === entry.kind && !differ(majority, entry));
 
 	const ownTests = entries.filter(({ key, kind }) => key === evaluator.ownKey && kind !== FACTOR);
-	const confirmed = ownTests.filter(isInMajority);
-	if (confirmed.length > 0) {
-		// With tests of both kinds, it is not known which of them reproduced an earlier residue.
-		const isReproduced = ownTests.length === 1 && evaluator.isReproduced(exponent);
-		const certain = confirmed.filter(({ kind }) => kind === PRP || isReproduced);
-		return { state: confirmedStateOf(winner), wrongKeys: contradicting(certain, entries) };
-	}
-	if (ownTests.some(contradictsMajority)) return { state: DISPUTED, wrongKeys: [] };
+	if (ownTests.some(isInMajority)) return confirmedStateOf(winner);
+	if (ownTests.some(contradictsMajority)) return DISPUTED;
 
 	// Keys may have copied the residue from each other. For a long test they therefore count as a
 	// double check only if a trusted key has checked a proof.
 	const proofs = entries.filter((entry) => isByProof(entry) && evaluator.isTrusted(entry));
 	const isProved = proofs.some((proof) => majorities.some((majority) => !differ(majority, proof)));
-	return {
-		state: isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner),
-		wrongKeys: [],
-	};
+	return isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner);
 }
 
 /** Whether any two of the results contradict each other. */

@@ -234,6 +234,10 @@ export class ExponentStates {
 	}
 }
 
+export function isResolvedByResidue(state: number): boolean {
+	return state >= TESTED && state <= PRIME;
+}
+
 function isResolvedByResult(state: number): boolean {
 	return state >= FACTORED && state <= PRIME;
 }

@@ -18,12 +18,14 @@ import {
 	FIRST,
 	IRRELEVANT,
 	stateOf,
+	wrongKeysOf,
 } from "./evaluation.ts";
 import {
 	type Chunk,
 	CHUNK_WIDTH,
 	ExponentStates,
 	FACTORED,
+	isResolvedByResidue,
 	OPEN,
 	PRIME,
 	type State,
@@ -53,6 +55,8 @@ interface KnowledgeOptions {
 	readonly to?: number | null;
 	/** Whether an imported list calls the exponent composite. */
 	readonly isListedComposite?: Filter | undefined;
+	/** Called whenever a residue resolves an exponent of the range that had no result. */
+	readonly onTested?: (exponent: number) => void;
 	/** By default the node has no key of its own, and all tests count as short. */
 	readonly evaluator?: Partial<Omit<Evaluator, "isTrusted">>;
 }
@@ -60,7 +64,6 @@ interface KnowledgeOptions {
 const DEFAULT_EVALUATOR = {
 	ownKey: NOBODY,
 	isShortTest: () => true,
-	isReproduced: () => true,
 	isRepeated: () => false,
 };
 
@@ -75,6 +78,9 @@ export class Knowledge {
 	/** The same for `unlistedFrontier`. */
 	#listedBelow: number;
 	readonly #isListedComposite: Filter;
+	readonly #onTested: (exponent: number) => void;
+	/** The exponents of the range for which this node has a residue of its own, or a small result. */
+	readonly #testedHere = new Set<number>();
 	readonly table = new RecordTable();
 	readonly #trusted = new Set<number>();
 	/**
@@ -91,7 +97,14 @@ export class Knowledge {
 	/** Whether the latest call of openBlocks() stopped early to save time. */
 	isScanCutShort = false;
 
-	constructor({ from = 2, to = null, isListedComposite = () => false, evaluator }: KnowledgeOptions) {
+	constructor({
+		from = 2,
+		to = null,
+		isListedComposite = () => false,
+		onTested = () => {},
+		evaluator,
+	}: KnowledgeOptions) {
+		this.#onTested = onTested;
 		this.#from = this.#resolvedBelow = this.#listedBelow = from;
 		this.#isListedComposite = isListedComposite;
 		this.#to = Math.min(to ?? LARGEST_EXPONENT, LARGEST_EXPONENT);
@@ -181,7 +194,19 @@ export class Knowledge {
 	 */
 	setSmallResult(exponent: number, givesPrime: boolean): void {
 		this.#smallResults.set(exponent, givesPrime ? PRIME : TESTED);
+		if (this.isInRange(exponent)) this.#testedHere.add(exponent);
 		this.update(exponent);
+	}
+
+	isInRange(exponent: number): boolean {
+		return exponent >= this.#from && exponent <= this.#to;
+	}
+
+	/** How many exponents of the range are resolved by a test or a proof check of this node. */
+	get testedHereCount(): number {
+		let count = 0;
+		for (const exponent of this.#testedHere) if (isResolvedByResidue(this.states.state(exponent)!)) count++;
+		return count;
 	}
 
 	state(exponent: number): State {
@@ -194,7 +219,7 @@ export class Knowledge {
 
 	/** The keys that the results for the exponent show to be wrong, ascending. */
 	wrongKeys(exponent: number): readonly number[] {
-		return evaluate(exponent, this.table.of(exponent), this.#evaluator).wrongKeys;
+		return wrongKeysOf(exponent, this.table.of(exponent), this.#evaluator);
 	}
 
 	/** False if the exponent is not prime or a factor is known, so that a test would be pointless. */
@@ -230,6 +255,8 @@ export class Knowledge {
 	 * whose proof was checked here.
 	 */
 	#onInserted(exponent: number, entry: Entry, count: number): void {
+		const isOwnResidue = entry.key === this.#evaluator.ownKey && entry.kind !== FACTOR;
+		if (isOwnResidue && this.isInRange(exponent)) this.#testedHere.add(exponent);
 		const entries = count === 2 ? this.table.of(exponent) : [entry];
 		if (!entries.some(this.#evaluator.isTrusted)) return;
 		if (count === 1) this.#setState(exponent, stateOf(entry));
@@ -238,11 +265,13 @@ export class Knowledge {
 
 	/** Evaluates all records of the exponent again. */
 	update(exponent: number): void {
-		this.#setState(exponent, evaluate(exponent, this.table.of(exponent), this.#evaluator).state);
+		this.#setState(exponent, evaluate(exponent, this.table.of(exponent), this.#evaluator));
 	}
 
 	#setState(exponent: number, evaluated: number): void {
+		const hadResult = this.states.hasResult(exponent);
 		const state = this.states.set(exponent, this.#smallResults.get(exponent) ?? evaluated);
+		if (!hadResult && isResolvedByResidue(state) && this.isInRange(exponent)) this.#onTested(exponent);
 		// The states from UNCHECKED up may need a test.
 		if (state < UNCHECKED || exponent < this.#from) return;
 		this.#resolvedBelow = Math.min(this.#resolvedBelow, exponent);

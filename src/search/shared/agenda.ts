@@ -15,7 +15,7 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "unix
 	readonly evidence: Pick<Evidence, "checks" | "disputes" | "postponed" | "repeated">;
 	readonly finders: Pick<Finders, "restoreWitnessed" | "witnessed">;
 	readonly mistakes: Mistakes;
-	readonly proofs: Pick<Proofs, "failedBefore" | "replacedChecks">;
+	readonly proofs: Pick<Proofs, "failedBefore">;
 	readonly reservations: Pick<Reservations, "passedOn" | "restore">;
 }
 
@@ -42,11 +42,13 @@ export class Agenda {
 		for (const { exponent, reason } of stored.checks)
 			if (reason !== "double-check" || !dropsDoubleChecks) evidence.checks.add(exponent, reason);
 		for (const exponent of stored.failedProofs ?? []) proofs.failedBefore.add(exponent);
-		evidence.checks.doubleChecksInARow = stored.doubleChecksInARow ?? 0;
+		evidence.checks.doubleChecks.inARow = stored.doubleChecksInARow ?? 0;
+		evidence.checks.doubleChecks.coveredResidues = stored.coveredResidues ?? 0;
+		evidence.checks.doubleChecks.final = stored.finalChecks ?? [];
 		for (const { exponent, kind, since } of stored.disputes) evidence.disputes.add(since - clockLagMs, exponent, kind);
 		evidence.postponed.restore(stored.postponed ?? []);
 		for (const test of stored.repeated ?? []) evidence.repeated.add(test);
-		evidence.checks.pausedUntil.dispute = (stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY) - clockLagMs;
+		evidence.checks.gate.restore("dispute", (stored.disputesPausedUntil ?? Number.NEGATIVE_INFINITY) - clockLagMs);
 		mistakes.all = stored.mistakes;
 		finders.restoreWitnessed(stored.witnessed ?? []);
 		reservations.restore(stored.firstReserved ?? []);
@@ -58,17 +60,20 @@ export class Agenda {
 	 */
 	store(now: number, { isUrgent }: { readonly isUrgent: boolean }): void {
 		const { begun, emit, evidence, finders, mistakes, proofs, reservations, unixMs } = this.#dependencies;
-		const pausedUntil = evidence.checks.pausedUntil.dispute;
+		const pausedUntil = evidence.checks.gate.opensAt("dispute");
+		const { coveredResidues, final } = evidence.checks.doubleChecks;
 		const postponed = evidence.postponed.toStore;
 		const repeated = evidence.repeated.all;
-		const checks = [...proofs.replacedChecks, ...evidence.checks.queued].slice(0, MAX_STORED);
+		const checks = evidence.checks.toStore.slice(0, MAX_STORED);
 		const failedProofs = checks.map(({ exponent }) => exponent).filter((exponent) => proofs.failedBefore.has(exponent));
 		const agenda: StoredAgenda = {
 			tests: begun.toStore(now, isUrgent),
 			lostShare: begun.lostShare,
 			checks,
 			failedProofs: failedProofs.length > 0 ? failedProofs : undefined,
-			doubleChecksInARow: evidence.checks.doubleChecksInARow || undefined,
+			doubleChecksInARow: evidence.checks.doubleChecks.inARow || undefined,
+			coveredResidues: coveredResidues || undefined,
+			finalChecks: final.length > 0 ? final : undefined,
 			disputes: evidence.disputes.all.slice(0, MAX_STORED).map((each) => ({ ...each, since: unixMs(each.since) })),
 			disputesPausedUntil: now < pausedUntil ? unixMs(pausedUntil) : undefined,
 			mistakes: mistakes.all,

@@ -166,16 +166,16 @@ export class SharedSearch {
 		this.small = new SoloSearch({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
 			this.#smallDoneUpTo = exponent;
 			this.evidence.knowledge.setSmallResult(exponent, isPrime);
+			this.evidence.checks.doubleChecks.update();
 		});
 		this.#termination = new Termination({
 			...common,
-			isRangeResolved: () =>
-				this.small.isDone &&
-				evidence.knowledge.frontier === null &&
-				(options.workers === 0 || !evidence.disputes.hasOverruledPrime(from, to)),
-			isConfirmingPrime: () => this.scheduler.begun.isConfirmingPrime && this.#mayHaveTests,
-			isAnybodyBusy: (now) => this.#mayHaveTests || this.proofs.isBusy(now) || this.scheduler.leases.active.size > 0,
-			releaseFinishedBlocks: (now) => this.scheduler.own.releaseFinished(now),
+			evidence,
+			proofs,
+			scheduler: this.scheduler,
+			small: this.small,
+			tests: this.tests,
+			isStopped: () => this.#mode === "stopped",
 		});
 	}
 
@@ -235,7 +235,7 @@ export class SharedSearch {
 	}
 
 	/**
-	 * Whether no exponent of the range needs a test, and all results of this node are in its journal.
+	 * Whether the range is settled (termination.ts), and all results of this node are in its journal.
 	 */
 	get isFinished(): boolean {
 		return this.#isLoaded && this.#termination.isFinished;
@@ -261,11 +261,6 @@ export class SharedSearch {
 	/** Whether this node may exit. */
 	get isDone(): boolean {
 		return this.#isLoaded && this.#termination.mayExit(this.#now);
-	}
-
-	/** After a start and during Sleep, the tests that are due wait for the input "search". */
-	get #mayHaveTests(): boolean {
-		return this.tests.size > 0 || (this.#mode === "stopped" && this.options.workers > 0);
 	}
 
 	#dispatch(now: number, input: SharedInput): void {
@@ -337,6 +332,7 @@ export class SharedSearch {
 			case "drained":
 				return journals.server.onDrained(now, input.link);
 			default: {
+				if (input.type === "piece-read") proofs.own.onPieceSent(now, input.bytes);
 				// All other inputs answer a question of #ask(). The id guarantees that the answer has the
 				// type that the callback expects.
 				const onAnswer = this.#callbacks.get(input.id);
@@ -383,11 +379,7 @@ export class SharedSearch {
 		scheduler.onTick(now);
 		if (!this.mistakes.isFound) this.#proofTaker.onTick(now);
 		if (this.options.workers > 0) evidence.review.storeTrust();
-		evidence.disputes.queueChecks(now, {
-			isBeingTested: (exponent) => this.tests.has(exponent) || scheduler.begun.isPaused(now, exponent),
-			hasProof: (exponent) => proofs.isOffered(exponent),
-			checkProof: (exponent) => proofs.checkInsteadOfTest(exponent, "dispute"),
-		});
+		proofs.replaceTests(now, scheduler.begun.toFinish, (exponent) => this.tests.has(exponent));
 		this.#agenda.store(now, { isUrgent: false });
 	}
 
@@ -430,16 +422,12 @@ export class SharedSearch {
 			const test = nextTest(now, this);
 			if (test === undefined) return undefined;
 			begun.onStarted(now, test);
-			hasLongTest ||= this.isLong(test.exponent);
+			hasLongTest ||= isLongTest(test.exponent, this.#secondsPerTest(test.exponent));
 			return test;
 		});
 		if (!hasLongTest) return;
 		begun.update(now);
 		this.#agenda.store(now, { isUrgent: false });
-	}
-
-	isLong(exponent: number): boolean {
-		return isLongTest(exponent, this.#secondsPerTest(exponent));
 	}
 
 	#stopTests(now: number): void {
@@ -478,7 +466,7 @@ export class SharedSearch {
 		this.#apply(now, consequences);
 		if (outcome.kind === "factor" || this.mistakes.isFound) return;
 		if (outcome.proof !== undefined && consequences.newResults > 0)
-			this.proofs.addOwnProof(now, exponent, outcome.proof);
+			this.proofs.own.add(now, { ...outcome.proof, exponent });
 		if (outcome.isUnconfirmed !== true) return;
 		this.#emit(event("prime-proved", { exponent }));
 		this.journals.writer.write(now);
@@ -530,14 +518,19 @@ export class SharedSearch {
 		const { resolved, postponed, trusted, rejected, primes, isEvidence, ownMistake } = consequences;
 		const { finders, journals, scheduler, tests } = this;
 		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
-		for (const key of trusted) scheduler.onKeyTrusted(now, key);
+		for (const key of trusted) {
+			this.#emit(event("key-known", { key: journals.table.get(key).key }));
+			scheduler.onKeyTrusted(now, key);
+		}
 		for (const key of rejected) scheduler.leases.forget(key);
 		if (rejected.length > 0) this.proofs.onKeysRejected(now, rejected);
 		for (const exponent of resolved) {
+			if (scheduler.begun.mustFinish(exponent)) continue;
 			scheduler.own.onResolved(now, exponent);
 			tests.cancel(exponent, "settled");
 		}
 		scheduler.begun.cancelNeedlessChecks();
+		if (this.#isLoaded) this.evidence.checks.doubleChecks.update();
 		if (ownMistake !== null) {
 			// The next key tests these primes again.
 			for (const { exponent } of primes) this.evidence.checks.add(exponent, "prime");
@@ -562,8 +555,7 @@ export class SharedSearch {
 		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(this.#now, output.journal));
 		else if (output.type === "former-batches") this.#republish(output.batches);
 		else if (output.type === "deleted") this.#onJournalsDeleted(output.journals);
-		else if (output.type === "recovered") this.#apply(this.#now, this.evidence.onJournalRecovered(this.#now));
-		else this.#emit(output);
+		else if (output.type !== "recovered") this.#emit(output);
 	}
 
 	#onBatch(now: number, journal: Journal, batch: Batch, link: number): void {

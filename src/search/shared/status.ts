@@ -12,6 +12,8 @@ export interface SharedStatus {
 	readonly highest: number | null;
 	/** The lowest ranges of exponents that are not resolved. */
 	readonly gaps: readonly Block[];
+	/** How many exponents of the range this node has resolved by a test or by checking a proof. */
+	readonly testedHere: number;
 	readonly journals: number;
 	readonly records: number;
 	/** This node's lease first, if it has one, then the others by their lowest block. */
@@ -49,6 +51,7 @@ export function sharedStatus(search: SharedSearch, now: number): SharedStatus {
 		frontier: knowledge.frontier,
 		highest: knowledge.highest,
 		gaps: knowledge.gaps(MAX_GAPS),
+		testedHere: knowledge.testedHereCount,
 		journals: publishers.length,
 		records: knowledge.size.records,
 		leases: leases.map(({ key, blocks, until }) => ({ key: keyOf(key), blocks: [...blocks], until })),

@@ -7,13 +7,16 @@ export interface StoredAgenda {
 	readonly tests: readonly BegunTest[];
 	/** How much of a test this node has left to others since its last result (begun-tests.ts). */
 	readonly lostShare: number;
-	readonly checks: readonly QueuedCheck[];
+	readonly checks: readonly OwedCheck[];
 	/** The exponents of those for which only a trusted key's proof may replace the test. */
 	readonly failedProofs?: readonly number[] | undefined;
 	readonly doubleChecksInARow?: number | undefined;
+	/** The state of the minimum of double checks, and of the final ones (double-checks.ts). */
+	readonly coveredResidues?: number | undefined;
+	readonly finalChecks?: readonly number[] | undefined;
 	/** Their times are stored as Unix milliseconds, as is the next one. */
 	readonly disputes: readonly Dispute[];
-	/** The rate limit of the checks of disputes (checks.ts). */
+	/** The rate limit of the checks of disputes (gate.ts). */
 	readonly disputesPausedUntil?: number | undefined;
 	readonly mistakes: readonly Mistake[];
 	/** One entry for each exponent that several keys have reserved (reservations.ts). */
@@ -29,7 +32,7 @@ export interface Witnessed {
 	readonly keys: readonly string[];
 }
 
-/** A residue that this node has computed twice (repeated-tests.ts). */
+/** A residue that a test of this node has reproduced (repeated-tests.ts). */
 export type RepeatedTest = Pick<ResidueRecord, "exponent" | "kind" | "res64">;
 
 export interface Postponement {
@@ -37,17 +40,16 @@ export interface Postponement {
 	readonly until: number;
 }
 
-/** When any key, and when a trusted key, first reserved an exponent: Unix milliseconds. */
+/** When a key first reserved an exponent: Unix milliseconds. */
 export interface FirstReserved {
 	readonly exponent: number;
 	readonly byAny: number;
-	readonly byTrusted?: number | undefined;
 }
 
 /** Why a result of another key is tested again; checks.ts explains each. */
 export type CheckReason = "prime" | "dispute" | "untrusted" | "double-check";
 
-export interface QueuedCheck {
+export interface OwedCheck {
 	readonly exponent: number;
 	readonly reason: CheckReason;
 }
@@ -66,11 +68,10 @@ export interface Test {
 export interface BegunTest extends Test {
 	/** The completed share, from 0 to 1. */
 	readonly done: number;
-	/**
-	 * Set if the test was left to another key. It continues if that key's reservation ends without a
-	 * result.
-	 */
+	/** Set while the test is left to another key that says it is further. */
 	readonly isLeft?: boolean | undefined;
+	/** When it was first left: Unix milliseconds. */
+	readonly leftAt?: number | undefined;
 	/** Set once this node has answered another key's reservation with its own progress. */
 	readonly hasAnswered?: boolean | undefined;
 	/** When the engine first failed in this test at that progress. */

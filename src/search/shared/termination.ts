@@ -1,30 +1,38 @@
-// Detects the end of a shared search with an upper bound, and decides when this node may exit. If
-// it left too early, its last results could be lost. So for up to a minute it waits until it is
-// idle, no other node holds a lease (a reservation of exponents), and each peer in the search has
-// been sent, or already has, this node's whole journal (the signed log of its results). So that the
-// others can exit too, it gives up its lease and confirms what it has received.
+// Detects the end of a shared search with an upper bound, and decides when this node may exit. The
+// range is settled once every exponent is resolved and this node has done its final double checks.
+// It then finishes the tests that it has begun, and stays while partners fetch its proofs.
+//
+// If it left at once, the last results could be lost. So for up to a minute it also waits until it
+// is idle, no other node holds a lease (a reservation of exponents), and each partner has been sent
+// this node's whole journal (the signed log of its results). So that the others can exit too, it
+// gives up its lease and confirms what it has received.
+import type { SoloSearch } from "../alone.ts";
+import type { Evidence } from "./checks/evidence.ts";
 import { event, type SharedEventOutput } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
+import type { Proofs } from "./proofs/proofs.ts";
+import type { RunningTests } from "./work/running-tests.ts";
+import type { Scheduler } from "./work/scheduler.ts";
 
-/** Once every exponent is resolved, a node waits at most this long for the others. */
-const EXIT_TIMEOUT_MS = 60_000;
+/** Once its own work is done, a node waits at most this long for the others. */
+export const EXIT_TIMEOUT_MS = 60_000;
+/** The same for partners that want its proofs. One of them could ask for pieces without end. */
+export const PROOF_EXIT_TIMEOUT_MS = 6 * 3_600_000;
 
 interface Dependencies extends Pick<PartDependencies, "journals" | "options"> {
-	/** Whether no exponent of the range needs a test. */
-	readonly isRangeResolved: () => boolean;
-	readonly isConfirmingPrime: () => boolean;
-	/**
-	 * Whether a test or the check of a proof is running here, the search has yet to begin or is
-	 * asleep, or another node holds a lease.
-	 */
-	readonly isAnybodyBusy: (now: number) => boolean;
-	readonly releaseFinishedBlocks: (now: number) => void;
+	readonly evidence: Evidence;
+	readonly proofs: Proofs;
+	readonly scheduler: Scheduler;
+	readonly small: SoloSearch;
+	readonly tests: RunningTests;
+	/** Whether the search has yet to begin, or is asleep. */
+	readonly isStopped: () => boolean;
 }
 
 export class Termination {
 	readonly #dependencies: Dependencies;
-	/** Since when no exponent has needed a test; null while one does. */
-	#resolvedSince: number | null = null;
+	/** Since when the range has been settled and no own test unfinished; null until then. */
+	#doneSince: number | null = null;
 	#isReported = false;
 
 	constructor(dependencies: Dependencies) {
@@ -32,12 +40,28 @@ export class Termination {
 	}
 
 	get isFinished(): boolean {
-		return this.#dependencies.isRangeResolved() && this.#dependencies.journals.writer.pendingCount === 0;
+		return this.#isSettled && this.#dependencies.journals.writer.pendingCount === 0;
+	}
+
+	get #isResolved(): boolean {
+		return this.#dependencies.small.isDone && this.#dependencies.evidence.knowledge.frontier === null;
+	}
+
+	get #isSettled(): boolean {
+		const { evidence, options } = this.#dependencies;
+		if (!this.#isResolved || evidence.checks.doubleChecks.owedFinal !== undefined) return false;
+		return options.workers === 0 || !evidence.disputes.hasOverruledPrime(options.from, options.to);
+	}
+
+	/** After a start and during Sleep, the tests that are due wait for the input "search". */
+	get #mayHaveTests(): boolean {
+		const { isStopped, options, tests } = this.#dependencies;
+		return tests.size > 0 || (isStopped() && options.workers > 0);
 	}
 
 	/** Meanwhile the peers could fetch nothing, so that time does not count towards the timeout. */
 	onSuspended(forMs: number): void {
-		if (this.#resolvedSince !== null) this.#resolvedSince += forMs;
+		if (this.#doneSince !== null) this.#doneSince += forMs;
 	}
 
 	/**
@@ -45,14 +69,18 @@ export class Termination {
 	 * the range, but only once.
 	 */
 	update(now: number): SharedEventOutput[] {
-		// The timeout starts even while results are unwritten. Otherwise a liar could keep this node
-		// here forever, by provoking one check after another.
-		this.#resolvedSince = this.#dependencies.isRangeResolved() ? (this.#resolvedSince ?? now) : null;
-		const { journals, options, releaseFinishedBlocks } = this.#dependencies;
+		const { evidence, isStopped, journals, options, scheduler, tests } = this.#dependencies;
 		const { from, to } = options;
-		if (this.#resolvedSince === null || to === null || !this.isFinished) return [];
-		releaseFinishedBlocks(now);
-		if (now - this.#resolvedSince < EXIT_TIMEOUT_MS) journals.announcer.onRangeResolved(now);
+		// The timeout starts even while other checks run. Otherwise a liar could keep this node here
+		// forever, by provoking one after another.
+		const isDone = this.#isSettled && !(scheduler.begun.hasOwnTest && this.#mayHaveTests);
+		this.#doneSince = isDone ? (this.#doneSince ?? now) : null;
+		if (to === null || !this.#isResolved) return [];
+		const checking = isStopped() ? undefined : (tests.oldest ?? evidence.checks.doubleChecks.owedFinal);
+		if (checking !== undefined) scheduler.own.holdForCheck(now, checking);
+		if (!this.isFinished) return [];
+		if (checking === undefined) scheduler.own.releaseFinished(now);
+		if (now - (this.#doneSince ?? now) < EXIT_TIMEOUT_MS) journals.announcer.onRangeResolved(now);
 		// A node without workers skips the small exponents, which may leave nothing of its range.
 		if (this.#isReported || from > to) return [];
 		this.#isReported = true;
@@ -61,14 +89,15 @@ export class Termination {
 
 	/**
 	 * A node that can no longer use its key does not exit, because it first has to continue under a
-	 * new one. Nor does one that is confirming its prime.
+	 * new one.
 	 */
 	mayExit(now: number): boolean {
-		const { journals, isConfirmingPrime, isAnybodyBusy } = this.#dependencies;
-		if (this.#resolvedSince === null || journals.isKeyUnusable) return false;
-		if (isConfirmingPrime()) return false;
-		if (now - this.#resolvedSince >= EXIT_TIMEOUT_MS) return true;
-		if (journals.writer.pendingCount > 0 || isAnybodyBusy(now)) return false;
+		const { journals, proofs, scheduler } = this.#dependencies;
+		if (this.#doneSince === null || journals.isKeyUnusable) return false;
+		if (now - this.#doneSince < PROOF_EXIT_TIMEOUT_MS && proofs.own.areWanted(now)) return false;
+		if (now - this.#doneSince >= EXIT_TIMEOUT_MS) return true;
+		const isAnybodyBusy = this.#mayHaveTests || proofs.isBusy(now) || scheduler.leases.active.size > 0;
+		if (journals.writer.pendingCount > 0 || isAnybodyBusy) return false;
 		return !journals.fetcher.isBehind && journals.isReplicated(now);
 	}
 }

@@ -77,18 +77,12 @@ describe("a new record", () => {
 		});
 		expect(after([1, ll(RIGHT)], [2, ll(WRONG)], [3, ll(RIGHT)])).toEqual({
 			state: "double-checked",
-			effect: { type: "compared", agrees: [1], dispute: "many-trusted", wrongKeys: [2] },
+			effect: { type: "compared", agrees: [1], dispute: "many-trusted", wrongKeys: [] },
 		});
 	});
 
 	it("can be wrong even if its key is untrusted", () => {
-		const disputed = [
-			[1, ll(RIGHT)],
-			[2, ll(WRONG)],
-			[3, ll(RIGHT)],
-		] as const;
-		expect(after(...disputed, [4, ll(RIGHT)]).effect.wrongKeys).toEqual([2]);
-		expect(after(...disputed, [6, ll(OTHER)]).effect.wrongKeys).toEqual([2, 6]);
+		expect(after([1, proved(RIGHT)], [2, prp(WRONG)], [6, prp(OTHER)]).effect.wrongKeys).toEqual([2, 6]);
 	});
 
 	it("leaves the exponent disputed if two keys contradict two others, until a third joins one side", () => {
@@ -99,7 +93,7 @@ describe("a new record", () => {
 			[4, ll(WRONG)],
 		] as const;
 		expect(after(...tie).state).toBe("disputed");
-		expect(after(...tie, [5, ll(RIGHT)])).toMatchObject({ state: "double-checked", effect: { wrongKeys: [2, 4] } });
+		expect(after(...tie, [5, ll(RIGHT)])).toMatchObject({ state: "double-checked", effect: { wrongKeys: [] } });
 	});
 
 	it("of another kind of test does not make a dispute one among many keys", () => {
@@ -120,7 +114,7 @@ describe("a new record", () => {
 			state: "disputed",
 			effect: { dispute: "two-trusted", wrongKeys: [] },
 		});
-		expect(after([2, ll(ZERO)], [1, prp(RIGHT)], [3, prp(RIGHT)])).toMatchObject({
+		expect(after([2, ll(ZERO)], [1, proved(RIGHT)], [3, prp(RIGHT)])).toMatchObject({
 			state: "double-checked",
 			effect: { wrongKeys: [2] },
 		});
@@ -180,7 +174,7 @@ describe("a new record", () => {
 		knowledge.add(6, ll(RIGHT));
 		expect(knowledge.state(P)).toBe("disputed");
 		knowledge.setTrusted(6, true);
-		expect([knowledge.state(P), knowledge.wrongKeys(P)]).toEqual(["double-checked", [2]]);
+		expect([knowledge.state(P), knowledge.wrongKeys(P)]).toEqual(["double-checked", []]);
 	});
 
 	it("is not stored if its key already has two other residues for the exponent", () => {
@@ -200,9 +194,9 @@ describe("a node for which a test is short", () => {
 		return [knowledge.state(P), knowledge.wrongKeys(P)];
 	};
 
-	it("rejects a key only if its own test and another key contradict it", () => {
+	it("rejects no key because of a majority, even one that includes its own test", () => {
 		expect(evaluated([1, RIGHT], [2, WRONG], [3, WRONG])).toEqual(["double-checked", []]);
-		expect(evaluated([1, RIGHT], [2, WRONG], [OWN, RIGHT])).toEqual(["double-checked", [2]]);
+		expect(evaluated([1, RIGHT], [2, WRONG], [OWN, RIGHT])).toEqual(["double-checked", []]);
 	});
 
 	it("regards the exponent as disputed if any number of keys contradict its own test", () => {

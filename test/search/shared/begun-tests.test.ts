@@ -133,8 +133,8 @@ describe("a begun test", () => {
 		expect(node.published.map(([exponent]) => exponent)).not.toContain(A);
 	});
 
-	it("is cancelled when the key that has its result becomes trusted", () => {
-		const node = testing(0, { to: B, workers: 2 });
+	it("is cancelled, if it is short, when the key that has its result becomes trusted", () => {
+		const node = testing(0, { to: B, workers: 2, secondsPerTest: 60 });
 		node.author("ann").publish(ll(A));
 		node.trusted("ann");
 		expect(node.tests).toEqual([B]);
@@ -149,7 +149,7 @@ describe("a begun test", () => {
 		node.load();
 		node.search();
 		node.finish(4_093);
-		expect(node.events("test-continued")).toEqual([B, A].map((exponent) => ({ exponent, done: 0.5 })));
+		expect(node.events("test-continued")).toEqual([B, A, OPEN[3]].map((exponent) => ({ exponent, done: 0.5 })));
 	});
 
 	it("continues from a save of the lowest shared exponent", () => {
@@ -211,15 +211,16 @@ describe("a begun test", () => {
 		["waiting", "settled"],
 		["waiting", "leased"],
 	] as const)("that is %s is logged once when it is given up as %s", ([state, why]) => {
-		const node = testing(0.123_456);
+		const exponent = FACTORABLE[0]!;
+		const node = testing(0.123_456, { from: exponent, to: exponent });
 		const ann = node.trusted("ann");
 		node.restart({ searches: false });
 		if (state === "running") node.search();
-		expect(node.events("test-continued")).toEqual(state === "running" ? [{ exponent: A, done: 0.1235 }] : []);
-		if (why === "leased") ann.publish(reserve(A, 0.9));
-		ann.publish(ll(A));
+		expect(node.events("test-continued")).toEqual(state === "running" ? [{ exponent, done: 0.1235 }] : []);
+		if (why === "leased") ann.publish(reserve(exponent, 0.9));
+		ann.publish(factor(exponent));
 		node.jump(SECOND);
-		expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.123, why }]);
+		expect(node.events("test-given-up")).toEqual([{ exponent, done: 0.123, why }]);
 	});
 
 	it("keeps its worker for at most a day of failures", () => {
@@ -298,7 +299,7 @@ describe("a begun check", () => {
 	it("continues after a failure and after a restart, and keeps its save", () => {
 		const node = checking();
 		const exponent = node.fail();
-		expect([node.tests, node.core.status().checksDone, node.stores("lease")]).toEqual([[exponent], 0, []]);
+		expect([node.tests, node.core.status().checksDone, node.blocks]).toEqual([[exponent], 0, []]);
 		node.restart();
 		node.pass(0);
 		expect([node.tests, node.blocks, node.core.isSuperseded(exponent)]).toEqual([[exponent], [], false]);
@@ -334,19 +335,6 @@ describe("a begun check", () => {
 		node.author("bob").publish(factor(FACTORABLE[1]!));
 		node.search();
 		expect([node.tests, node.published.filter(([, kind]) => kind === "K").length]).toEqual([[], count]);
-	});
-
-	it("ends when a trusted key has checked the proof, unless it decides a dispute", () => {
-		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: 1_000 });
-		const ann = node.trusted("ann");
-		ann.publish(prp(A));
-		expect(node.tests).toEqual([A]);
-		node.trusted("bob").publish(checked(A));
-		expect(node.tests).toEqual([]);
-		node.author("eve").publish(prp(A, WRONG));
-		node.jump(2 * HOUR);
-		ann.publish(ll(1_000_003));
-		expect([node.tests, node.of("cancel").length]).toEqual([[A], 1]);
 	});
 
 	it.for([
@@ -504,7 +492,7 @@ describe("of two keys that have reserved an exponent", () => {
 	it.for([
 		[0.499, "untrusted", false],
 		[0.5, "untrusted", true],
-		[0.5, "trusted", false],
+		[0.5, "trusted", true],
 	] as const)("this node, at %f, continues against a key that is %s and further: %s", ([done, trust, continues]) => {
 		const node = testing(done);
 		(trust === "trusted" ? node.trusted("ann") : node.author("ann")).publish(reserve(A, 0.9));
@@ -529,8 +517,10 @@ describe("of two keys that have reserved an exponent", () => {
 });
 
 it("the result of a check does not make a node give way again", () => {
-	const node = testing(0.5, { to: null, doubleCheck: 1 });
+	const node = testing(0.25, { to: null, doubleCheck: 1 });
 	const ann = node.trusted("ann");
+	ann.publish(reserve(node.tests[0]!, 0.9));
+	node.progress.set(node.tests[0]!, 0.25);
 	ann.publish(ll(OPEN[300]!), reserve(node.tests[0]!, 0.9));
 	expect(node.finish()).toBe(OPEN[300]);
 	const { tests } = node;
@@ -544,7 +534,7 @@ describe("the reservation of another key", () => {
 	}
 
 	it.for([
-		["untrusted", 100, 5 * MINUTE + 8 * 100 * SECOND],
+		["untrusted", 100, 5 * MINUTE + 25 * 100 * SECOND],
 		["trusted", 100, 5 * MINUTE + 25 * 100 * SECOND],
 		["trusted", 10, 5 * MINUTE + 25 * MINUTE],
 		["trusted", 30 * 86_400, 60 * DAY],
@@ -559,7 +549,7 @@ describe("the reservation of another key", () => {
 	it("times out no later if it is repeated, or if the node restarts", () => {
 		const node = waiting();
 		node.author("ann").publish(reserve(A));
-		const end = node.now + 1_100 * SECOND;
+		const end = node.now + 2_800 * SECOND;
 		for (const name of ["ann", "bob"]) {
 			node.jump(2 * MINUTE);
 			node.author(name).publish(reserve(A));
@@ -567,15 +557,6 @@ describe("the reservation of another key", () => {
 		node.restart();
 		node.search();
 		node.expectFrom(end, () => node.running.has(A));
-	});
-
-	it("of a trusted key has its full time, even if an untrusted key reserved the exponent long before", () => {
-		const node = waiting();
-		node.author("eve").publish(reserve(A));
-		node.jump(DAY);
-		node.trusted("ann").publish(reserve(A));
-		node.search();
-		expect(node.tests).toEqual([]);
 	});
 
 	it("of an untrusted key holds up a short test only from the exponent 750,000", () => {
@@ -799,7 +780,7 @@ it("a reservation that is dated back counts from its arrival for the next key", 
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 100, searches: false });
 	node.author("eve").sign([reserve(A)], { time: node.now / 1_000 - 86_400 });
 	node.author("eve").deliver();
-	const end = node.now + 1_100 * SECOND;
+	const end = node.now + 2_800 * SECOND;
 	node.jump(MINUTE);
 	node.author("ann").publish(reserve(A));
 	node.search();
@@ -845,19 +826,6 @@ it("a node that has done 90 % does not give way to one that has done 5 %", () =>
 	// She is back, and answers this node's record of 2 %.
 	ann.publish(reserve(A, 0.05));
 	expect([node.tests, node.events("test-given-up")]).toEqual([[A], []]);
-});
-
-it("a test that another key's result has cancelled does not stay reserved for nodes that do not trust that key", () => {
-	const holder = testing(0.1);
-	holder.trusted("ann").publish(ll(A));
-	holder.pass(2 * MINUTE);
-	expect(holder.tests).toEqual([]);
-	const newcomer = new ScriptedNode({ key: keyOf("newcomer"), from: A, to: A, secondsPerTest: 1_000, searches: false });
-	newcomer.author("holder").publish(...reservations(holder));
-	newcomer.author("ann").publish(ll(A));
-	newcomer.search();
-	newcomer.pass(MINUTE);
-	expect([newcomer.shared.reservations.filter(({ key }) => key !== newcomer.key), newcomer.tests]).toEqual([[], [A]]);
 });
 
 it("a reservation is repeated within a week after a clock that was ahead is corrected", () => {
@@ -907,7 +875,7 @@ it("a false reservation of a neighbour that needs no test does not double the de
 	const node = new ScriptedNode({ from: start, to: end - 1, secondsPerTest: 1_000, searches: false });
 	node.author("ann").publish(reserve(target));
 	node.search();
-	node.jump(8_290 * SECOND);
+	node.jump(25_290 * SECOND);
 	node.author("ann").publish(reserve(neighbourOf(target)!));
 	node.pass(MINUTE);
 	expect(node.tests).toEqual([target]);
@@ -984,20 +952,6 @@ it("the reservations of finished tests do not displace that of a running one", (
 	node.pass(30 * SECOND);
 	expect(ann.status?.batches).toBe(ann.batches.length);
 	expect(node.shared.reservations).toMatchObject([{ exponent: A }]);
-});
-
-it("a node logs that it gives up weeks of work, also if it learns of the result before the test continues", () => {
-	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 30 * 86_400 });
-	const ann = node.trusted("ann");
-	node.pass(SECOND);
-	node.progress.set(A, 0.9);
-	node.pass(2 * SECOND);
-	node.restart({ searches: false });
-	ann.publish(ll(A));
-	node.search();
-	node.pass(2 * SECOND);
-	expect(node.tests).toEqual([]);
-	expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.9, why: "settled" }]);
 });
 
 it("the second run of a prime does not wait for a test that was begun before", () => {

@@ -72,20 +72,6 @@ describe("a result of a trusted key", () => {
 		node.trusted("ann").publish(ll(openFrom(from, 1)[0]!));
 		expect(node.tests).toHaveLength(Number(isChecked));
 	});
-
-	it.for([
-		[60, [A]],
-		[61, []],
-	] as const)(
-		"with a test of %i s that another key has checked meanwhile leads to the tests %j",
-		([secondsPerTest, tests]) => {
-			const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest, searches: false });
-			node.trusted("ann").publish(prp(A));
-			node.trusted("bob").publish(checked(A));
-			node.search();
-			expect(node.tests).toEqual(tests);
-		},
-	);
 });
 
 describe("an untrusted key", () => {
@@ -242,12 +228,12 @@ it("after 4 double checks in a row a node runs one test of its own, if it has an
 it.for([
 	["exposes a false result", OPEN.slice(0, 3).map((exponent) => ll(exponent, WRONG))],
 	["lies far above the search", openFrom(600_000, 3).map((exponent) => ll(exponent))],
-] as const)("after a check of an untrusted key that %s, the next key waits for 33 tests", ([, records]) => {
+] as const)("after a check of an untrusted key that %s, the next key waits for 36 tests", ([, records]) => {
 	const node = new ScriptedNode({ ...NO_WORK, workers: 3 });
 	node.author("eve").publish(...records);
 	node.jump(MINUTE);
 	times(3, () => node.finish());
-	const end = node.now + 330 * SECOND;
+	const end = node.now + 360 * SECOND;
 	node.author("eve").publish(LIE);
 	node.author("ann").publish(...results(10, 3));
 	node.expectFrom(end, () => node.running.has(OPEN[10]!));

@@ -8,31 +8,40 @@ import { times } from "../../node/scripted-peers.ts";
 
 const [EVE, BOB, TRUSTED] = [101, 102, 103];
 
+const knowledge = (isDone: boolean) => ({
+	isInRange: (exponent: number) => exponent >= 1_000 && exponent <= 2_000,
+	frontier: isDone ? null : 1_500,
+});
+
 function newChecks(dependencies: Partial<ConstructorParameters<typeof Checks>[0]> = {}, trust = new Trust()): Checks {
 	trust.trustUnchecked(TRUSTED);
 	return new Checks({
-		options: { from: 1_000, to: 2_000 },
+		options: { doubleCheck: 0.1 },
+		disputes: { due: () => [] },
+		knowledge: knowledge(false),
 		random: () => 0.5,
 		secondsPerTest: (exponent) => exponent / 1_000,
-		doubleCheck: 0.1,
 		trust,
 		frontier: () => 1_500,
-		isRangeResolved: () => false,
 		isTestedHere: () => false,
 		activeTrustedCount: () => 0,
 		...dependencies,
 	});
 }
 
-/** Takes the checks that are due. */
+/** Starts the checks that are due, each once. */
 function due(checks: Checks, now: number): number[] {
 	const exponents: number[] = [];
-	for (let check; (check = checks.next(now));) exponents.push(check.exponent);
-	return exponents;
+	for (;;) {
+		const check = checks.due(now).find(({ exponent }) => !exponents.includes(exponent));
+		if (check === undefined) return exponents;
+		checks.onTestStarted(now, check);
+		exponents.push(check.exponent);
+	}
 }
 
 function sample(checks: Checks, key: number, from: number, count = 3): number[] {
-	return times(count, (index) => (checks.sample(0, key, from + index), from + index));
+	return times(count, (index) => (checks.rounds.sample(0, key, from + index), from + index));
 }
 
 describe("a round of checks", () => {
@@ -57,8 +66,8 @@ describe("a round of checks", () => {
 	it("waits as a whole, holds up the next one, and is not stored", () => {
 		const checks = newChecks();
 		const exponents = [...sample(checks, EVE, 1_000), ...sample(checks, BOB, 1_100)];
-		expect([checks.next(HOUR, () => true), checks.queued]).toEqual([undefined, []]);
-		expect([checks.next(DAY, () => true), checks.keyUnderCheck]).toEqual([undefined, EVE]);
+		expect([[...checks.due(HOUR)].length, checks.toStore]).toEqual([3, []]);
+		expect([[...checks.due(DAY)].length, checks.rounds.keyUnderCheck]).toEqual([3, EVE]);
 		expect(due(checks, DAY)).toEqual(exponents);
 	});
 
@@ -81,13 +90,13 @@ describe("a round of checks", () => {
 	});
 
 	it.for([
-		[999, false, 33],
+		[999, false, 36],
 		[1_000, false, 0],
-		[2_001, false, 33],
+		[2_001, false, 36],
 		[3_000, true, 0],
-		[3_001, true, 33],
+		[3_001, true, 36],
 	] as const)("that confirms %i (range done: %s) is followed by a pause of %i tests", ([exponent, isDone, tests]) => {
-		const checks = newChecks({ isRangeResolved: () => isDone });
+		const checks = newChecks({ knowledge: knowledge(isDone) });
 		sample(checks, EVE, 1_000);
 		checks.onUntrustedChecked(HOUR, exponent, { isConfirmed: true });
 		checks.onUntrustedChecked(HOUR - MINUTE, 1, { isConfirmed: false });
@@ -104,19 +113,12 @@ it("only a claimed prime of an untrusted key that needs a test causes a pause, a
 	expect(due(checks, 0)).toEqual([1_000, 1_002]);
 	checks.onPrimeClaimed(EVE, 1_003);
 	checks.onPrimeClaimed(TRUSTED, 1_004);
-	expect(due(checks, 0)).toEqual([1_004]);
-});
-
-it("of the exponents that the node has tested, only disputed ones are checked", () => {
-	const checks = newChecks({ isTestedHere: () => true });
-	checks.add(1_000, "double-check");
-	checks.add(1_001, "dispute");
-	expect(due(checks, 0)).toEqual([1_001]);
+	expect(due(checks, 0)).toEqual([1_000, 1_004]);
 });
 
 it("a node that knows of no working key does not double-check everything", () => {
 	const checks = newChecks();
-	checks.onResult(0, TRUSTED, { kind: "LL", exponent: 1_000, res64: "1".repeat(16), shift: 0 });
+	checks.doubleChecks.drawFromNewResult(1_000);
 	expect(due(checks, 0)).toEqual([]);
 });
 
@@ -127,7 +129,7 @@ it.for([
 	[1_000, MINUTE, MINUTE],
 ] as const)("with the search at %d, a stored pause of %d ms lasts %i: 12 of the longest checks at most", (row) => {
 	const checks = newChecks({ frontier: () => row[0] });
-	checks.pausedUntil.dispute = row[1];
+	checks.gate.restore("dispute", row[1]);
 	checks.limitRestoredPause(0);
-	expect(checks.pausedUntil.dispute).toBeCloseTo(row[2]);
+	expect(checks.gate.opensAt("dispute")).toBeCloseTo(row[2]);
 });

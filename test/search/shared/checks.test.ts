@@ -1,4 +1,4 @@
-// Tests the queues of checks in floods. check-rates.test.ts has the ordinary cases.
+// Tests the lists of checks in floods. check-rates.test.ts has the ordinary cases.
 import { expect, test } from "vitest";
 import { Checks } from "../../../src/search/shared/checks/checks.ts";
 import { Disputes } from "../../../src/search/shared/checks/disputes.ts";
@@ -11,7 +11,8 @@ function newChecks(search = { frontier: 5_000 }): Checks {
 	return new Checks({
 		random: () => 0.5,
 		secondsPerTest: (exponent) => (exponent / 100_000) ** 2,
-		doubleCheck: 1,
+		options: { doubleCheck: 1 },
+		disputes: { due: () => [] },
 		trust: { isUntrusted: (key) => key >= UNTRUSTED, confirmed: () => 0 },
 		frontier: () => search.frontier,
 		isTestedHere: () => false,
@@ -22,7 +23,7 @@ function newChecks(search = { frontier: 5_000 }): Checks {
 /** No other node is working, so this one is responsible for every dispute. */
 function newDisputes(checks: Checks): Disputes {
 	return new Disputes({
-		checks,
+		isTooFarAhead: (exponent) => checks.isTooFarAhead(exponent),
 		knowledge: { records: () => [] },
 		trust: new Trust(),
 		activeKeys: () => [],
@@ -31,20 +32,17 @@ function newDisputes(checks: Checks): Disputes {
 	});
 }
 
-/** The key publishes a new residue. */
-function publish(checks: Checks, key: number, exponent: number, res64 = "A".repeat(16)): void {
-	checks.onResult(0, key, { kind: "LL", exponent, res64, shift: 0 });
-}
+const firstDue = (checks: Checks): unknown => checks.due(0).next().value;
 
 test("results far above the search are checked only when the search approaches them", () => {
 	const search = { frontier: 1_000_000 };
 	const checks = newChecks(search);
-	for (let index = 0; index < 10_000; index++) publish(checks, 1, 200_000_000 + index);
-	publish(checks, 1, 1_000_003);
-	expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "double-check" });
-	expect(checks.next(0)).toBeUndefined();
+	for (let index = 0; index < 10_000; index++) checks.doubleChecks.drawFromNewResult(200_000_000 + index);
+	checks.doubleChecks.drawFromNewResult(1_000_003);
+	expect(firstDue(checks)).toEqual({ exponent: 1_000_003, reason: "double-check" });
+	expect([...checks.due(0)]).toHaveLength(1);
 	search.frontier = 110_000_000;
-	expect(checks.next(0)).toEqual({ exponent: 200_000_000, reason: "double-check" });
+	expect(firstDue(checks)).toEqual({ exponent: 200_000_000, reason: "double-check" });
 });
 
 test.each(["two-trusted", "untrusted"] as const)(
@@ -54,9 +52,7 @@ test.each(["two-trusted", "untrusted"] as const)(
 		const disputes = newDisputes(checks);
 		for (let disputed = 0; disputed < 10_000; disputed++) disputes.add(0, 200_000_000 + disputed, dispute);
 		expect(disputes.add(0, 1_000_003, dispute)).toBe(true);
-		disputes.queueChecks(0);
-		expect(checks.next(0)).toEqual({ exponent: 1_000_003, reason: "dispute" });
-		expect(checks.next(0)).toBeUndefined();
+		expect([...disputes.due(0, () => true)]).toEqual([1_000_003]);
 	},
 );
 
@@ -70,18 +66,18 @@ test("a dispute among many trusted keys is reported once, however many records f
 
 test("claimed primes of a rejected key are not tested", () => {
 	const checks = newChecks();
-	for (let exponent = 5_003; exponent < 5_010; exponent++) publish(checks, UNTRUSTED, exponent, "0".repeat(16));
-	expect(checks.next(0)).toEqual({ exponent: 5_003, reason: "prime" });
+	for (let exponent = 5_003; exponent < 5_010; exponent++) checks.onPrimeClaimed(UNTRUSTED, exponent);
+	expect(firstDue(checks)).toEqual({ exponent: 5_003, reason: "prime", claimant: UNTRUSTED });
 	checks.forget(UNTRUSTED);
-	expect(checks.next(0)).toBeUndefined();
+	expect(firstDue(checks)).toBeUndefined();
 });
 
-test("a queue of over 4,096 exponents loses its highest 256", () => {
+test("a list of over 4,096 exponents loses its highest 256", () => {
 	const checks = newChecks();
 	for (let exponent = 4_095; exponent >= 0; exponent--) checks.add(exponent, "double-check");
-	expect(checks.queued).toHaveLength(4_096);
+	expect(checks.toStore).toHaveLength(4_096);
 	checks.add(4_096, "double-check");
-	expect([3_840, 3_841].map((exponent) => checks.isQueued(exponent, "double-check"))).toEqual([true, false]);
+	expect([3_840, 3_841].map((exponent) => checks.doubleChecks.drawn.has(exponent))).toEqual([true, false]);
 });
 
 test("4,096 disputes are kept, and one that finds no room is not reported", () => {

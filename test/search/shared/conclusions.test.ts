@@ -31,7 +31,7 @@ describe("a fetched result", () => {
 		const parts = knowing({}, { doubleCheck: 1 });
 		parts.batchAgeMs = ageMs;
 		parts.publish("ann", ll(A), ll(B), ll(C), ll(D));
-		expect(parts.takeChecks()).toHaveLength(count);
+		expect(parts.dueTests()).toHaveLength(count);
 	});
 
 	it("has one chance of a double check, and none if it is old and another test is known", () => {
@@ -41,7 +41,7 @@ describe("a fetched result", () => {
 		parts.publish("dan", ll(C), ll(D));
 		parts.batchAgeMs = HOUR;
 		parts.publish("ann", ll(A), ll(B), ll(C));
-		expect(parts.evidence.checks.queued).toEqual([{ exponent: A, reason: "double-check" }]);
+		expect(parts.evidence.checks.toStore).toEqual([{ exponent: A, reason: "double-check" }]);
 	});
 
 	it("counts as new only if there was no other to compare it with", () => {
@@ -83,7 +83,7 @@ describe("a result of the node", () => {
 		const parts = knowing({ ...results, bob: [ll(B), ll(C), ll(D)] });
 		parts.tested(A, "LL", RIGHT, "untrusted");
 		parts.now += 4 * SECOND;
-		expect(parts.takeChecks()).toHaveLength(count);
+		expect(parts.dueTests()).toHaveLength(count);
 	});
 
 	it("that a proof has shown is kept for the next key, although no other key has it", () => {
@@ -147,22 +147,13 @@ describe("a dispute", () => {
 		expect(knowing({ ann: [claim], eve: [ll(A)] }).evidence.disputes.hasOverruledPrime(0, null)).toBe(false);
 	});
 
-	it("is left to the responsible node for 2 minutes from its start, even if it has a proof", () => {
+	it("is left to the responsible node for 2 minutes from its start", () => {
 		const parts = knowing({ ann: [ll(A)], dan: [ll(A, WRONG)] }).trust(before);
 		parts.working = [before];
 		parts.now += MINUTE;
 		parts.publish("eve", ll(A));
-		const workAfter = (ms: number): unknown[] => {
-			const proofs: number[] = [];
-			const checkProof = (exponent: number): boolean => (proofs.push(exponent), false);
-			parts.evidence.disputes.queueChecks(parts.now + ms, {
-				isBeingTested: () => false,
-				hasProof: () => true,
-				checkProof,
-			});
-			return [...proofs, ...parts.takeChecks()];
-		};
-		expect([workAfter(MINUTE - 1), workAfter(MINUTE)]).toEqual([[], [A, `dispute ${A}`]]);
+		const dueAfter = (ms: number): number[] => [...parts.evidence.disputes.due(parts.now + ms, () => true)];
+		expect([dueAfter(MINUTE - 1), dueAfter(MINUTE)]).toEqual([[], [A]]);
 	});
 
 	it.for([
@@ -181,10 +172,9 @@ describe("a dispute", () => {
 
 	it("between two trusted keys is checked during a pause, until it ends", () => {
 		const parts = knowing({ ann: [ll(A), ll(B)], dan: [ll(A, WRONG), ll(B, WRONG)] });
-		parts.evidence.checks.pauseAfter(parts.now, "dispute", C);
-		parts.evidence.disputes.queueChecks(parts.now);
+		parts.evidence.checks.gate.charge(parts.now, "dispute", C, 1);
 		parts.publish("eve", factor(A));
-		expect(parts.takeChecks()).toEqual([`dispute ${B}`]);
+		expect(parts.dueTests()).toEqual([`dispute ${B}`]);
 	});
 
 	it("is more important if it is near the search, then if it is among trusted keys, then if it is lower", () => {
@@ -300,7 +290,7 @@ describe("stored results", () => {
 		parts.reject("mal");
 		const primes = (...exponents: number[]): WireRecord[] => exponents.map((exponent) => ll(exponent, PRIME.LL));
 		load(parts, { mal: primes(A), gone: primes(B), ann: primes(127, 5_001, C) });
-		expect(parts.takeChecks()).toEqual([`prime ${C}`]);
+		expect(parts.dueTests()).toEqual([`prime ${C}`]);
 	});
 
 	it("leave the node the credit for an unwritten prime, unless another key claims it", () => {

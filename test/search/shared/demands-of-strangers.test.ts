@@ -87,14 +87,14 @@ it("a trusted finder keeps the credit after the leases of 4,400 new keys", { tag
 });
 
 it.each([0, 23])(
-	"a stranger's reservation that is dated %i hours ahead times out after 5 minutes and 8 tests",
+	"a stranger's reservation that is dated %i hours ahead times out after 5 minutes and 25 tests",
 	(hours) => {
 		const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 120, searches: false });
 		const eve = node.author("eve");
 		eve.sign([[A, "A", 0]], { time: (node.now + hours * HOUR) / SECOND });
 		eve.deliver();
 		node.search();
-		node.jump(22 * MINUTE);
+		node.jump(56 * MINUTE);
 		node.pass(2 * SECOND);
 		expect(node.tests).toEqual([A]);
 	},

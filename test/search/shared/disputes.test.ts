@@ -156,21 +156,19 @@ describe("a node that has a result of its own", () => {
 		expect([kindsTested(node), node.core.isResolved(A), bob!.trust]).toEqual([[], true, "rejected"]);
 	});
 
-	it.for([
-		[0, "rejected"],
-		[6 * SECOND, "trusted"],
-	] as const)(
-		"takes an equal residue that comes %i ms later for a copy only if it has published its own",
-		([ms, trust]) => {
-			const node = new ScriptedNode({ secondsPerTest: 1 });
+	it.for([0, 6 * SECOND])(
+		"needs a second test to reject a key, if an equal residue comes %i ms after its own",
+		(ms) => {
+			const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1 });
 			node.pass(0);
 			const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
-			node.pass(6 * SECOND);
-			const exponent = node.finish();
+			node.finish(A);
 			node.pass(ms);
-			eve.publish(ll(exponent, WRONG));
-			ann.publish(ll(exponent));
-			expect(eve.trust).toBe(trust);
+			eve.publish(ll(A, WRONG));
+			ann.publish(ll(A));
+			expect(eve.trust).toBe("trusted");
+			node.finish(A);
+			expect(eve.trust).toBe("rejected");
 		},
 	);
 
@@ -184,8 +182,8 @@ describe("a node that has a result of its own", () => {
 		node.search();
 		node.msUntil(() => node.running.has(A), 10 * MINUTE);
 		eve!.publish(ll(A, WRONG));
-		expect(kindsTested(node)).toEqual(["PRP", "LL"]);
-		expect([node.author("bob").trust, node.events("own-mistake").length]).toEqual(["untrusted", 1]);
+		expect(kindsTested(node)).toEqual(["PRP"]);
+		expect([node.author("bob").trust, mal!.trust]).toEqual(["untrusted", "rejected"]);
 	});
 });
 
@@ -320,7 +318,7 @@ it("disputes between untrusted keys do not make a restart lose a double check", 
 	expect(node.database.state.agenda!.checks).toContainEqual({ exponent: OPEN[300], reason: "double-check" });
 });
 
-it("a node cancels the long check of a dispute between others when one of them is rejected", () => {
+it("a node finishes the long check of a dispute between others although one of them is rejected", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100_000 });
 	node.trusted("honest").publish(prp(A));
 	node.author("liar").publish(prp(A, WRONG));
@@ -328,7 +326,7 @@ it("a node cancels the long check of a dispute between others when one of them i
 	expect(node.tests).toEqual([A]);
 	node.author("liar").publish(LIE);
 	expect(node.author("liar").trust).toBe("rejected");
-	expect(node.tests).toEqual([]);
+	expect(node.tests).toEqual([A]);
 });
 
 it("a node starts no long test for a dispute that has ended while its proof was awaited", () => {

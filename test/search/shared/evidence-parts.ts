@@ -104,11 +104,13 @@ export class Parts {
 		return this.evidence.onTested(this.now, { exponent, kind, res64, shift: 1 }, reason);
 	}
 
-	/** Takes the checks that are due, each as its reason and exponent. */
-	takeChecks(): string[] {
-		const taken: string[] = [];
-		for (let check; (check = this.evidence.checks.next(this.now));) taken.push(`${check.reason} ${check.exponent}`);
-		return taken;
+	/** The checks that are due and that no proof replaces, each as its reason and exponent. */
+	dueTests(): string[] {
+		const { checks } = this.evidence;
+		checks.doubleChecks.update();
+		return [...checks.due(this.now)]
+			.filter(({ exponent, reason }) => !this.proofs.checkInsteadOfTest(exponent, reason))
+			.map(({ exponent, reason }) => `${reason} ${exponent}`);
 	}
 
 	// Proofs. The hash of a file is the name of its key and its exponent, filled up with dashes.

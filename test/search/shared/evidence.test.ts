@@ -87,7 +87,8 @@ test("a key whose result a newly trusted key contradicts is not trusted because 
 	node.publish("liar", [...shared, alone]);
 	node.publish("liar", [contested], FALSE);
 	node.publish("honest", [contested]);
-	node.test(contested, last, ...tested.slice(2));
+	node.evidence.onTested(0, { kind: "LL", exponent: contested, res64: TRUE, shift: 1 }, "dispute");
+	node.test(last, ...tested.slice(2));
 	// With its last record the honest key becomes trusted, and could make the liar trusted.
 	node.publish("honest", [...shared, ...tested.slice(2), last]);
 	expect([node.isTrusted("honest"), node.isTrusted("liar")]).toEqual([true, false]);
@@ -150,8 +151,7 @@ test.each([
 		records: [record],
 		sig: "",
 	});
-	node.evidence.disputes.queueChecks(0);
-	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "dispute" });
+	expect([...node.evidence.checks.due(0)]).toContainEqual({ exponent: contested, reason: "dispute" });
 });
 
 test("a dispute between two kinds of test about a prime survives the rejection of an unrelated key", () => {
@@ -160,9 +160,9 @@ test("a dispute between two kinds of test about a prime survives the rejection o
 	const records: WireRecord[] = [[contested, "R", FALSE, 1]];
 	node.evidence.addBatch(0, node.journalOf("liar"), { key: "liar", seq: 1, prev: "", time: 0, records, sig: "" });
 	node.evidence.onFork(0, node.journalOf("unrelated"));
-	node.evidence.disputes.queueChecks(0);
-	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "prime" });
-	expect(node.evidence.checks.next(0)).toEqual({ exponent: contested, reason: "dispute" });
+	expect([...node.evidence.checks.due(0)]).toMatchObject(
+		["prime", "dispute"].map((reason) => ({ exponent: contested, reason })),
+	);
 });
 
 const threeOf = (link: number): number[] => [0, 2, 4].map((step) => 1_000_000 + 6 * link + step);

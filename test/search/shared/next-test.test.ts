@@ -24,15 +24,12 @@ it.for([0, 2, 4])(
 	},
 );
 
-it.for([
-	[60, true],
-	[61, false],
-] as const)("a waiting double check of %i s is run although a factor has arrived: %s", ([secondsPerTest, isRun]) => {
+it.for([60, 61])("a waiting double check of %i s ends when a factor arrives", (secondsPerTest) => {
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest, searches: false });
 	node.trusted("ann").publish(ll(FACTORABLE[0]!));
 	node.author("bob").publish(factor(FACTORABLE[0]!));
 	node.search();
-	expect(node.of("test")).toHaveLength(Number(isRun));
+	expect(node.of("test")).toHaveLength(0);
 });
 
 it("a waiting dispute is not tested if another node has reserved it meanwhile", () => {
@@ -51,4 +48,13 @@ it("nothing is started after a small prime, until the pause has ended", () => {
 	node.msUntil(() => node.tests.length > 0);
 	node.finish(13);
 	expect(node.of("test")).toEqual([{ type: "test", exponent: 13 }]);
+});
+
+it("the small exponents pause too if the node finds a prime among its stored results", () => {
+	const node = new ScriptedNode({ from: 1_280 });
+	node.pass(0);
+	node.feed({ type: "pause" } as never);
+	node.clear();
+	for (const exponent of node.tests) node.finish(exponent);
+	expect(node.of("test")).toEqual([]);
 });

@@ -475,17 +475,14 @@ describe("a double check", () => {
 		expect([node.downloads, node.tests]).toEqual([3, [A]]);
 	});
 
-	it.for([
-		[QUICK, 0],
-		[SLOW, 1],
-	] as const)("with %j that a trusted key has done meanwhile drops %i downloads", ([speed, count]) => {
+	it.for([QUICK, SLOW])("with %j goes on although a trusted key says that it has checked the proof", (speed) => {
 		const node = new Checker({ ...speed, ...options });
 		node.serves = "first";
 		node.offer(node.trusted("ann"));
 		node.pass(SECOND);
 		node.trusted("bob").publish(checked(A));
 		node.pass(SECOND);
-		expect(node.dropped).toHaveLength(count);
+		expect(node.dropped).toHaveLength(0);
 		node.learn(A);
 		node.pass(SECOND);
 		expect(node.dropped).toHaveLength(1);

@@ -24,13 +24,12 @@ function offerOf(parts: Parts, name: string, fields: Partial<Offer> = {}): Offer
 }
 
 describe("a proof that replaces a test", () => {
-	it("comes before those whose turn it is, and is stored only if the test is a double check", () => {
+	it("comes before those whose turn it is", () => {
 		const parts = newParts();
 		for (const exponent of [A, B, C, D]) parts.offer("ann", exponent);
 		parts.tick(5 * SECOND);
 		parts.proofs.checkInsteadOfTest(C, "double-check");
 		parts.proofs.checkInsteadOfTest(D, "untrusted");
-		expect(parts.proofs.replacedChecks).toEqual([{ exponent: C, reason: "double-check" }]);
 		const next = [A, C, D].flatMap((exponent) => (parts.judge("holds", { exponent }), parts.tick()));
 		expect(next).toEqual([`ann ${C}`, `ann ${D}`, `ann ${B}`]);
 	});
@@ -51,11 +50,12 @@ describe("a proof that replaces a test", () => {
 		const parts = newParts(QUICK, false);
 		parts.offer("ann");
 		parts.restartProofs();
-		parts.proofs.checkInsteadOfTest(A, "double-check");
+		parts.evidence.checks.add(A, "double-check");
+		expect(parts.dueTests()).toEqual([]);
 		parts.tick(MINUTE - 1);
-		expect([parts.proofs.isBusy(parts.now), parts.takeChecks()]).toEqual([true, []]);
+		expect([parts.proofs.isBusy(parts.now), parts.dueTests()]).toEqual([true, []]);
 		parts.tick(1);
-		expect([parts.proofs.isBusy(parts.now), parts.takeChecks()]).toEqual([false, [`double-check ${A}`]]);
+		expect([parts.proofs.isBusy(parts.now), parts.dueTests()]).toEqual([false, [`double-check ${A}`]]);
 	});
 
 	it("is requested at once if it is quick, even if its download has just failed", () => {
@@ -67,28 +67,26 @@ describe("a proof that replaces a test", () => {
 		expect(parts.tick()).toEqual([`ann ${A}`]);
 	});
 
-	it.for([
-		["double-check", [`double-check ${A}`]],
-		["untrusted", [`untrusted ${A}`]],
-		["dispute", []],
-	] as const)("(%s) and cannot be read leads to %j", ([reason, checks]) => {
+	it("and cannot be read leaves the checks owed", () => {
 		const parts = newParts();
 		parts.publish("mal", prp(A, WRONG));
 		parts.offer("eve");
-		parts.proofs.checkInsteadOfTest(A, reason);
+		parts.evidence.checks.add(A, "double-check");
+		expect(parts.dueTests()).toEqual([]);
 		parts.tick();
 		parts.judge("failed");
-		expect([parts.takeChecks(), parts.tick()]).toEqual([checks, []]);
+		expect([parts.dueTests(), parts.tick()]).toEqual([[`dispute ${A}`, `double-check ${A}`], []]);
 	});
 
 	it("and is missing is followed by a trusted key's proof, not by the test", () => {
 		const parts = newParts();
 		parts.offer("ann");
-		parts.proofs.checkInsteadOfTest(A, "untrusted");
+		parts.evidence.checks.add(A, "double-check");
+		expect(parts.dueTests()).toEqual([]);
 		parts.tick();
 		parts.offer("dan");
 		parts.answer(false);
-		expect([parts.tick(), parts.takeChecks()]).toEqual([[`dan ${A}`], []]);
+		expect([parts.dueTests(), parts.tick()]).toEqual([[], [`dan ${A}`]]);
 	});
 
 	it.for<[string, boolean, (parts: Parts) => unknown]>([
@@ -102,19 +100,16 @@ describe("a proof that replaces a test", () => {
 		expect([A, B].map((exponent) => parts.proofs.checkInsteadOfTest(exponent, "double-check"))).toEqual([isUsed, true]);
 	});
 
-	it.for([
-		["double-check", "dan", [`double-check ${A}`]],
-		["double-check", "bob", []],
-		["untrusted", "dan", []],
-	] as const)("(%s) of a key that is then rejected, with a result of %s, leaves %j", ([reason, other, checks]) => {
+	it.for([true, false])("of a key that is then rejected leaves the check owed if another has a result: %s", (has) => {
 		const parts = newParts();
 		parts.offer("ann");
-		parts.proofs.checkInsteadOfTest(A, reason);
+		parts.evidence.checks.add(A, "double-check");
+		expect(parts.dueTests()).toEqual([]);
 		parts.tick();
-		parts.offer(other);
+		if (has) parts.publish("dan", prp(A));
 		parts.reject("ann");
 		parts.tick();
-		expect(parts.takeChecks()).toEqual(checks);
+		expect(parts.dueTests()).toEqual(has ? [`double-check ${A}`] : []);
 	});
 
 	it.for<["dispute" | "double-check", (parts: Parts) => unknown]>([
@@ -367,7 +362,7 @@ describe("an offer", () => {
 
 it("a node watches its latest 1,024 proofs for factors", () => {
 	const parts = newParts();
-	for (const exponent of EXPONENTS) parts.proofs.addOwnProof(parts.now, exponent, { hash: `own_${exponent}` });
+	for (const exponent of EXPONENTS) parts.proofs.own.add(parts.now, { exponent, hash: `own_${exponent}` });
 	parts.publish("bob", factor(B), factor(C));
 	parts.tick();
 	expect(parts.dropped).toEqual([`own ${C}`]);

@@ -59,7 +59,7 @@ it("a backdated reservation does not shorten those of other keys", () => {
 	const { reservations, holdersAt } = start();
 	reservations.onNotice(NOW, notice(LIAR, NOW - 50 * DAY_MS));
 	for (const key of [TRUSTED, HONEST]) reservations.onNotice(NOW, notice(key, NOW));
-	expect([0, 9, 26].map((days) => holdersAt(NOW + days * DAY_MS))).toEqual([[TRUSTED, HONEST], [TRUSTED], []]);
+	expect([24, 26].map((days) => holdersAt(NOW + days * DAY_MS))).toEqual([[TRUSTED, HONEST], []]);
 });
 
 it.each([TRUSTED, HONEST])("after a restart, a backdated reservation does not shorten that of key %i", (key) => {
@@ -72,7 +72,7 @@ it.each([TRUSTED, HONEST])("after a restart, a backdated reservation does not sh
 });
 
 it("neither a restart nor another key restarts the timeout", () => {
-	const notices = [notice(HONEST, NOW - 7 * DAY_MS), notice(LIAR, NOW)];
+	const notices = [notice(HONEST, NOW - 24 * DAY_MS), notice(LIAR, NOW)];
 	const before = start();
 	for (const each of notices) before.reservations.onNotice(1_000 * each.time, each);
 	const { holdersAt } = start(notices, before.stop());
@@ -81,7 +81,7 @@ it("neither a restart nor another key restarts the timeout", () => {
 
 it("a key cannot restart the timeout by ending its reservation while the node is off", () => {
 	const ended = { ...notice(LIAR, NOW - DAY_MS), record: reservationToWire(EXPONENT, null) };
-	const { holdersAt } = start([notice(LIAR, NOW - 7 * DAY_MS), ended, notice(LIAR, NOW)]);
+	const { holdersAt } = start([notice(LIAR, NOW - 24 * DAY_MS), ended, notice(LIAR, NOW)]);
 	expect([holdersAt(NOW), holdersAt(NOW + 2 * DAY_MS)]).toEqual([[LIAR], []]);
 });
 
@@ -96,7 +96,7 @@ it.for([
 
 it("a stored reservation that is dated ahead times out no later than one that arrives now", () => {
 	const { holdersAt } = start([notice(LIAR, NOW + DAY_MS)]);
-	expect([8, 8.5].map((days) => holdersAt(NOW + days * DAY_MS))).toEqual([[LIAR], []]);
+	expect([25, 25.5].map((days) => holdersAt(NOW + days * DAY_MS))).toEqual([[LIAR], []]);
 });
 
 it("the times that keys have stated themselves are not stored as those of the first reservation", () => {
@@ -112,7 +112,7 @@ it("the reservation of an untrusted key is not kept if it lies outside the range
 });
 
 /** First times that lie so far back that every reservation of these exponents has timed out. */
-const longAgo = (exponents: readonly number[]) => exponents.map((exponent) => ({ exponent, byAny: 0, byTrusted: 0 }));
+const longAgo = (exponents: readonly number[]) => exponents.map((exponent) => ({ exponent, byAny: 0 }));
 const oddFrom = (from: number, count: number): number[] => times(count, (index) => from + 1 + 2 * index);
 
 it("the first times of 128 exponents are stored: the lowest of the range, and then those below it", () => {

@@ -68,16 +68,17 @@ describe("a key", () => {
 		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "false-residue", exponent }]);
 	});
 
-	it("is rejected when a key that agrees with this node against it becomes trusted", () => {
-		const node = new ScriptedNode({ searches: false });
-		const [ann, eve] = [node.author("ann"), node.author("eve")];
-		ann.publish(ll(A));
-		node.learn(A);
-		eve.publish(ll(A, WRONG));
-		expect(eve.trust).toBe("untrusted");
-		node.trusted("ann");
-		expect(eve.trust).toBe("rejected");
-	});
+	it.for([false, true])(
+		"is rejected if it contradicts a long test that this node has reproduced (restart: %s)",
+		(restarts) => {
+			const node = new ScriptedNode({ searches: false, secondsPerTest: 1_000 });
+			node.author("ann").publish(ll(A));
+			node.learn(A);
+			if (restarts) node.restart();
+			node.author("eve").publish(ll(A, WRONG));
+			expect(node.author("eve").trust).toBe("rejected");
+		},
+	);
 
 	it("is rejected for a fork, also after a restart", () => {
 		const node = new ScriptedNode({ searches: false });

@@ -142,6 +142,8 @@ describe("a begun test", () => {
 			const machine = start(world, { ...WIDE, testMs: HOUR_MS, power: 0 });
 			const { checks, disputes } = machine.search.evidence;
 			const exponent = 5_999_993;
+			const { number } = machine.search.journals.admit(0, "another key")!;
+			machine.search.evidence.knowledge.add(number, { kind: "LL", exponent, res64: "1".repeat(16), shift: 1 });
 			if (reason === "dispute") disputes.add(0, exponent, "two-trusted");
 			else checks.add(exponent, reason);
 			let failures = 0;
@@ -243,7 +245,7 @@ describe("a reservation", () => {
 		reserveFalsely(world, liar, [ONLY], 0.5);
 		world.run(MINUTE_MS);
 		const honest = start(world, options);
-		for (let hour = 0; hour < 11; hour++) {
+		for (let hour = 0; hour < 28; hour++) {
 			reserveFalsely(world, liar, [ONLY], 0.9);
 			world.run(HOUR_MS);
 		}

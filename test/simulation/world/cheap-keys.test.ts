@@ -76,9 +76,9 @@ test("trusted keys cannot make a node retire its key by agreeing with it in one 
 		150_000,
 	);
 	const lie: WireRecord[] = [...COPIES, [CONTESTED, "L", FALSE, 1]];
-	const liars = victim.receive([lie, lie]);
+	victim.receive([lie, lie]);
 	expect(victim.events).not.toContain("own-mistake");
-	expect(liars.map((key) => victim.trustIn(key))).toEqual(["rejected", "rejected"]);
+	expect(victim.daemon.core.shared!.evidence.knowledge.state(CONTESTED)).toBe("double-checked");
 });
 
 test("a node that has repeated its test rejects all keys that contradict it, in either kind of test, without another", () => {

@@ -93,11 +93,8 @@ export class Checker {
 	/** The changes of the search that are not in the database yet, oldest first. */
 	#unwritten: Records[] = [];
 	#wasSearching = false;
-	/**
-	 * The exponents that it has decided to double-check, or to test because another key calls them
-	 * primes.
-	 */
-	readonly queuedChecks = new Set<number>();
+	/** The exponents that it has decided to double-check. */
+	readonly drawnChecks = new Set<number>();
 	/**
 	 * The tests that the engine has not answered yet, each with the time of its request; and the
 	 * claims that it is testing.
@@ -158,8 +155,7 @@ export class Checker {
 		this.#storedHashes.clear();
 		this.#standing = { text: "", times: 0 };
 		this.#idleTimers = 0;
-		this.queuedChecks.clear();
-		if (core.shared !== null) this.#watchChecks(core.shared);
+		this.drawnChecks.clear();
 		this.options = options;
 		this.wasReset = false;
 		this.testsDone = 0;
@@ -241,6 +237,7 @@ export class Checker {
 			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
 		if (input.type === "test-failed" && shared !== null && input.exponent >= MIN_SHARED_EXPONENT)
 			assert(!outputs.some(({ type }) => type === "cancel"), "the failure of one test ends another");
+		for (const exponent of shared?.evidence.checks.doubleChecks.drawn ?? []) this.drawnChecks.add(exponent);
 		if (input.type === "loaded") this.#checkRestart();
 		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records")
 			checkKeys(shared);
@@ -280,14 +277,6 @@ export class Checker {
 			this.#tests.size <= testsAtOnce + this.options.searchOptions.workers,
 			`${this.#tests.size} tests are requested at once`,
 		);
-	}
-
-	#watchChecks({ evidence: { checks } }: SharedSearch): void {
-		const add = checks.add.bind(checks);
-		checks.add = (exponent, reason) => {
-			if (reason === "double-check" || reason === "prime") this.queuedChecks.add(exponent);
-			add(exponent, reason);
-		};
 	}
 
 	#onTested(exponent: number): void {

@@ -1,7 +1,7 @@
 // What must be true in the end, once all faults have stopped: the liveness half of the checker.
 import { isSigned } from "../../../src/protocol/messages/kinds.ts";
 import { isKnownMersenne } from "../../../src/search/exponents.ts";
-import { isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
+import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { type Checker, type Facts, isMisled } from "./checker.ts";
 
 /** A node without an end to its range has to finish this many tests. */
@@ -30,17 +30,12 @@ export function missingWork(
 	if (daemon.isUp && (shared === null ? !core.isDone : !shared.isFinished)) return "its range is not done";
 	if (daemon.isUp && daemon.options.exitsWhenDone === true) return "it does not exit";
 	if (daemon.isUp && checker.isTesting && !isEndless) return "it is still testing";
-	const checks = [...checker.queuedChecks].slice(0, isEndless ? MIN_TESTS : undefined);
+	const checks = [...checker.drawnChecks].slice(0, isEndless ? MIN_TESTS : undefined);
 	for (const exponent of daemon.isUp ? checks : []) {
 		const { evidence } = shared!;
-		const state = evidence.knowledge.state(exponent);
-		// A long test is not repeated once somebody has checked its proof.
-		const isProved = state === "double-checked" && isLongTest(exponent, daemon.secondsPerTest(exponent));
-		// A check that was left to a proof ends when its prover is rejected.
-		const isMoot = evidence.knowledge
-			.records(exponent)
-			.some(({ key, kind }) => kind === "PRP" && evidence.trust.isRejected(key));
-		const isNeedless = evidence.checks.isTooFarAhead(exponent) || state === "factored" || isProved || isMoot;
+		const isReliedOn = evidence.knowledge.records(exponent).some(({ key }) => evidence.trust.isTrusted(key));
+		const isNeedless =
+			evidence.checks.isTooFarAhead(exponent) || !evidence.knowledge.needsResidue(exponent) || !isReliedOn;
 		if (!isNeedless && !evidence.isTestedHere(exponent)) return `its check of ${exponent} was never done`;
 	}
 	for (const exponent of facts.exponents) {

@@ -2,33 +2,24 @@
 // contradicting results. A node decides a dispute by a check: it tests the exponent itself, or
 // checks a proof. So that usually only one node does this work, all nodes compute which of them is
 // responsible. Whether there is a dispute follows from the results and the trust alone
-// (../../knowledge/evaluation.ts), and review.ts keeps this list up to date. checks.ts queues the
-// checks. Keys are identified by small numbers.
+// (../../knowledge/evaluation.ts), and review.ts keeps this list up to date. Keys are
+// identified by small numbers.
 import { weight } from "../../blocks.ts";
 import type { DisputeKind } from "../../knowledge/evaluation.ts";
 import type { Knowledge } from "../../knowledge/knowledge.ts";
 import type { KnownRecord } from "../../knowledge/table.ts";
 import { EVICTION_FRACTION, isLongTest, LEASE_PROPAGATION_MS } from "../../limits.ts";
 import { isResidueOfPrime } from "../../record.ts";
-import type { Checks } from "./checks.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import type { Dispute } from "../stored-agenda.ts";
 import { OWN, type Trust } from "./trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnline" | "journals" | "secondsPerTest"> {
-	readonly checks: Checks;
+	readonly isTooFarAhead: (exponent: number) => boolean;
 	readonly knowledge: Pick<Knowledge, "records" | "state">;
 	readonly trust: Trust;
 	readonly keyHashOf: (key: number) => number;
 	readonly isReservedByOthers: (now: number, exponent: number) => boolean;
-}
-
-/** What the rest of the search is doing about an exponent, or could do. */
-interface Work {
-	readonly isBeingTested: (exponent: number) => boolean;
-	readonly hasProof: (exponent: number) => boolean;
-	/** Returns false if the proof cannot replace a test. */
-	readonly checkProof: (exponent: number) => boolean;
 }
 
 const MAX_DISPUTES = 4_096;
@@ -43,8 +34,6 @@ const TIMEOUT_LONG_TESTS = 4;
 export class Disputes {
 	readonly #dependencies: Dependencies;
 	readonly #byExponent = new Map<number, Omit<Dispute, "exponent">>();
-	/** The exponent whose test has caused the current pause; unknown after a restart. */
-	#pausedFor: number | undefined;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -75,7 +64,7 @@ export class Disputes {
 	get all(): Dispute[] {
 		const ranked = [...this.#byExponent].map(([exponent, dispute]) => ({
 			dispute: { exponent, ...dispute },
-			rank: 2 * Number(this.#dependencies.checks.isTooFarAhead(exponent)) + Number(dispute.kind === "untrusted"),
+			rank: 2 * Number(this.#dependencies.isTooFarAhead(exponent)) + Number(dispute.kind === "untrusted"),
 		}));
 		ranked.sort((a, b) => a.rank - b.rank || a.dispute.exponent - b.dispute.exponent);
 		return ranked.map(({ dispute }) => dispute);
@@ -83,25 +72,18 @@ export class Disputes {
 
 	end(exponent: number): void {
 		this.#byExponent.delete(exponent);
-		this.#dependencies.checks.cancel(exponent, "dispute");
 	}
 
 	/**
-	 * Starts a check for each dispute that this node has to decide now. That of a proof needs neither
-	 * a worker nor a pause. Of the tests, one rate-limited at most is queued: the oldest dispute
-	 * among trusted keys, or else the oldest.
+	 * Those of the wanted disputes that this node has to decide now: first those among trusted keys,
+	 * then the others, each the oldest first.
 	 */
-	queueChecks(now: number, work?: Work): void {
-		const { checks } = this.#dependencies;
-		const isUntrusted = (exponent: number): number => Number(this.kindOf(exponent) === "untrusted");
-		let isBlocked = now < checks.pausedUntil.dispute;
-		for (const exponent of [...this.#byExponent.keys()].sort((a, b) => isUntrusted(a) - isUntrusted(b))) {
-			checks.cancel(exponent, "dispute");
-			if (checks.isTooFarAhead(exponent) || work?.isBeingTested(exponent) === true) continue;
-			if (work?.hasProof(exponent) === true && this.isDue(now, exponent) && work.checkProof(exponent)) continue;
-			if ((isBlocked && this.isRateLimited(exponent)) || !this.isDue(now, exponent)) continue;
-			checks.add(exponent, "dispute");
-			isBlocked ||= this.isRateLimited(exponent);
+	*due(now: number, isWanted: (exponent: number) => boolean): Generator<number> {
+		for (const isUntrusted of [false, true]) {
+			for (const [exponent, { kind }] of this.#byExponent) {
+				if ((kind === "untrusted") !== isUntrusted || !isWanted(exponent)) continue;
+				if (!this.#dependencies.isTooFarAhead(exponent) && this.isDue(now, exponent)) yield exponent;
+			}
 		}
 	}
 
@@ -132,17 +114,6 @@ export class Disputes {
 			if (knowledge.records(exponent).some(isTrustedClaim)) return true;
 		}
 		return false;
-	}
-
-	onTestStarted(now: number, exponent: number): void {
-		if (!this.isRateLimited(exponent)) return;
-		this.#dependencies.checks.pauseAfter(now, "dispute", exponent);
-		this.#pausedFor = exponent;
-	}
-
-	/** A test that ends early causes only the pause that its work so far would. */
-	onTestCancelled(now: number, exponent: number, seconds: number): void {
-		if (exponent === (this.#pausedFor ?? exponent)) this.#dependencies.checks.shortenDisputePause(now, seconds);
 	}
 
 	/** The other two kinds are cheap to provoke, or cost every node a test. */

@@ -14,7 +14,7 @@ import { type Batch, recordsOf } from "../../batch.ts";
 import { agreeing, contradicting, type Effect, hasConflict } from "../../knowledge/evaluation.ts";
 import { Knowledge } from "../../knowledge/knowledge.ts";
 import { type Entry, NOBODY } from "../../knowledge/table.ts";
-import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../limits.ts";
+import { isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../limits.ts";
 import { type Proof, proofToWire } from "../../payloads.ts";
 import { claimsPrime, findersIn, isResidueOfPrime, packRecord, type ResultRecord, toWire } from "../../record.ts";
 import { Checks } from "./checks.ts";
@@ -45,40 +45,36 @@ export class Evidence {
 	readonly disputes: Disputes;
 	readonly repeated = new RepeatedTests();
 	readonly review: Review;
-	/** The exponents tested while this node recovers its journal, unless that had the result too. */
-	readonly #testedDuringRecovery = new Set<number>();
 	readonly #dependencies: Dependencies;
 
 	constructor(dependencies: Dependencies) {
-		const { isListedComposite, isRetired, options, secondsPerTest } = dependencies;
-		const { from, to, doubleCheck } = options;
+		const { isListedComposite, options, secondsPerTest } = dependencies;
+		const { from, to } = options;
 		this.#dependencies = dependencies;
 		const evaluator = {
 			ownKey: OWN,
 			isShortTest: (exponent: number) => secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS,
-			// The check may have been that of a retired key, with a different residue.
-			isReproduced: (exponent: number) =>
-				this.trust.hasChecked(exponent) && !this.knowledge.table.of(exponent).some(({ key }) => isRetired(key)),
 			isRepeated: (exponent: number, entry: Entry) => this.repeated.has(exponent, entry),
 		};
-		this.knowledge = new Knowledge({ from, to, isListedComposite, evaluator });
+		const onTested = (exponent: number): void => this.checks.doubleChecks.candidates.add(exponent);
+		this.knowledge = new Knowledge({ from, to, isListedComposite, onTested, evaluator });
 		this.knowledge.setTrusted(OWN, true);
 		this.postponed = new Postponed(dependencies);
-		this.checks = new Checks({
-			...dependencies,
-			trust: this.trust,
-			doubleCheck,
-			frontier: () => this.knowledge.unlistedFrontier ?? to ?? Number.POSITIVE_INFINITY,
-			isRangeResolved: () => this.knowledge.frontier === null,
-			isTestedHere: (exponent) => this.isTestedHere(exponent),
-		});
-		const { checks, knowledge, trust } = this;
+		const { knowledge, trust } = this;
 		this.disputes = new Disputes({
 			...dependencies,
-			checks,
 			knowledge,
 			trust,
 			keyHashOf: (key) => this.#journalOf(key).keyHash,
+			isTooFarAhead: (exponent) => this.checks.isTooFarAhead(exponent),
+		});
+		this.checks = new Checks({
+			...dependencies,
+			disputes: this.disputes,
+			knowledge,
+			trust,
+			frontier: () => knowledge.unlistedFrontier ?? to ?? Number.POSITIVE_INFINITY,
+			isTestedHere: (exponent) => this.isTestedHere(exponent),
 		});
 		this.review = new Review(this, dependencies);
 	}
@@ -103,12 +99,6 @@ export class Evidence {
 		return !this.isResolved(exponent) || this.disputes.kindOf(exponent) === "many-trusted";
 	}
 
-	/** Whether a trusted key has checked the proof of a long test. */
-	isProved(exponent: number): boolean {
-		const isLong = 1_000 * this.#dependencies.secondsPerTest(exponent) > MAX_TRUST_CHECK_MS;
-		return isLong && this.knowledge.state(exponent) === "double-checked";
-	}
-
 	/** Another key that calls the exponent a prime and is not rejected, preferably a trusted one. */
 	claimantOf(exponent: number): string | undefined {
 		const claims = this.knowledge.records(exponent).filter(({ kind, res64 }) => isResidueOfPrime(kind, res64));
@@ -128,11 +118,16 @@ export class Evidence {
 		const counts = { records: records.length, tests: tests.length, squarings };
 		this.#dependencies.emit(event("page-taken", { key, seq: batch.seq, written: batch.time, ...counts }));
 		const isOld = this.#dependencies.unixMs(now) - 1_000 * batch.time > MAX_NEW_BATCH_AGE_MS;
-		const added: number[] = [];
-		for (const record of records)
-			if (!this.trust.isRejected(number) && this.#addFetchedResult(now, number, record, isOld))
-				added.push(record.exponent);
-		if (isOld && number !== OWN && this.trust.isTrusted(number)) this.review.drawFromEarlierResults(added);
+		// Each exponent gets one chance of a double check, however many keys repeat its residue.
+		const newlyTested: number[] = [];
+		for (const record of records) {
+			if (this.trust.isRejected(number)) break;
+			const isRelied =
+				record.kind !== "factor" && this.trust.isTrusted(number) && !this.knowledge.states.hasResult(record.exponent);
+			if (this.#addFetchedResult(now, number, record) && isRelied && number !== OWN) newlyTested.push(record.exponent);
+		}
+		if (isOld) this.checks.doubleChecks.drawFromEarlierResults(newlyTested);
+		else for (const exponent of newlyTested) this.checks.doubleChecks.drawFromNewResult(exponent);
 		// These primes were announced before the database was lost.
 		for (const { exponent } of number === OWN ? records.filter(claimsPrime) : []) {
 			const statement = batch.records.map(findersIn).find((each) => each?.exponent === exponent);
@@ -167,6 +162,7 @@ export class Evidence {
 		// from a node that came to the exponent in its own search.
 		const isIgnored = reason === "own-block" && journals.table.find(claimant ?? "")?.trust !== "trusted";
 		const isFound = reason !== "claim" && reason !== "confirmation" && (claimant === undefined || isIgnored);
+		this.#noteIfReproduced(result);
 		const isRepeated = !this.addOwnResult(now, result);
 		if (isRepeated) this.#onRepeated(now, result);
 		else {
@@ -220,21 +216,6 @@ export class Evidence {
 		return this.review.takeConsequences();
 	}
 
-	/**
-	 * This node has fetched its journal back. Nobody can have copied the residues that were not in it,
-	 * so those tests now count as checks.
-	 */
-	onJournalRecovered(now: number): Consequences {
-		for (const exponent of this.#testedDuringRecovery) {
-			const entries = this.knowledge.table.of(exponent);
-			const agrees = entries.filter(({ key }) => key === OWN).flatMap((own) => agreeing(own, entries));
-			for (const key of this.review.addAgreements(OWN, agrees, exponent)) this.review.onKeyTrusted(now, key);
-			this.review.run(now, [exponent]);
-		}
-		this.#testedDuringRecovery.clear();
-		return this.review.takeConsequences();
-	}
-
 	// Results
 
 	/** Returns false if this node has obtained the same result before. */
@@ -242,7 +223,6 @@ export class Evidence {
 		const effect = this.knowledge.add(OWN, record);
 		this.#applyEffect(now, OWN, record.exponent, effect);
 		if (effect.type === "duplicate") return false;
-		if (this.#dependencies.journals.recovery.isNeeded) this.#testedDuringRecovery.add(record.exponent);
 		this.review.consequences.newResults++;
 		return true;
 	}
@@ -255,7 +235,7 @@ export class Evidence {
 	 * Returns whether the result is new and matters. The key may be this node's own, when it fetches
 	 * its journal back after losing its database.
 	 */
-	#addFetchedResult(now: number, key: number, record: ResultRecord, isOld: boolean): boolean {
+	#addFetchedResult(now: number, key: number, record: ResultRecord): boolean {
 		const { exponent } = record;
 		const { emit, isFactor } = this.#dependencies;
 		if (!isSharedResult(exponent, record.kind === "factor")) return false;
@@ -264,13 +244,13 @@ export class Evidence {
 			this.review.reject(now, key, "false-factor", exponent);
 			return false;
 		}
-		if (key === OWN) this.#testedDuringRecovery.delete(exponent);
 		const effect = this.knowledge.add(key, record);
 		const isNew = effect.type === "first" || effect.type === "compared";
 		if (effect.type === "first") this.review.consequences.newResults++;
 		if (key !== OWN && isNew) {
 			this.review.postponeIfUntrusted(now, key, exponent);
-			this.checks.onResult(now, key, record, { isOld });
+			if (claimsPrime(record)) this.checks.onPrimeClaimed(key, exponent);
+			if (record.kind !== "factor") this.checks.rounds.sample(now, key, exponent);
 		}
 		this.#applyEffect(now, key, exponent, effect);
 		return isNew;
@@ -282,15 +262,21 @@ export class Evidence {
 	 */
 	#applyEffect(now: number, key: number, exponent: number, effect: Effect): void {
 		if (key === OWN && this.contradictsItself(exponent)) this.review.consequences.ownMistake = exponent;
-		// Nobody can have copied a residue that this node has not published yet, so its test counts as
-		// the later one, as it will after a restart. But a lost journal may have had it already.
-		const { recovery, writer } = this.#dependencies.journals;
-		const isCheck = effect.agrees.includes(OWN) && writer.isPending(exponent) && !recovery.isNeeded;
-		const trustedKeys = this.review.addAgreements(key, effect.agrees, exponent);
-		if (isCheck) trustedKeys.push(...this.trust.addAgreements(OWN, [key], exponent));
-		for (const trustedKey of trustedKeys) this.review.onKeyTrusted(now, trustedKey);
-		this.review.run(now, [exponent]);
+		this.review.run(now, [exponent], this.review.addAgreements(key, effect.agrees, exponent));
 		if (effect.type === "irrelevant" || this.knowledge.states.hasResult(exponent)) this.review.onResolved(exponent);
+	}
+
+	/**
+	 * A test that ends with an already known residue is certain: nobody can have copied it from this
+	 * test. Short tests are too many to store, so they are noted only if somebody disagrees.
+	 */
+	#noteIfReproduced(result: ResultRecord): void {
+		const { exponent } = result;
+		if (result.kind === "factor") return;
+		const known = this.knowledge.table.of(exponent).filter(({ key }) => !this.trust.isRejected(key));
+		if (agreeing({ key: OWN, ...packRecord(result) }, known).length === 0) return;
+		if (hasConflict(known) || isLongTest(exponent, this.#dependencies.secondsPerTest(exponent)))
+			this.repeated.add(result);
 	}
 
 	/** This node has obtained its result again, from a second test or from a proof. */

@@ -23,11 +23,11 @@ export function kindToCheck(evidence: Evidence, exponent: number, reason?: Check
 	const kindOf = (some: readonly KnownRecord[]): TestKind | undefined =>
 		kinds.find((kind) => some.some((record) => record.kind === kind && record.key !== OWN));
 	// Other keys must not draw a double check away to the other kind.
-	const isDoubleCheck = reason === "double-check" || checks.isQueued(exponent, "double-check");
+	const isDoubleCheck = reason === "double-check" || checks.doubleChecks.drawn.has(exponent);
 	const doubleChecked = isDoubleCheck && !evidence.isTestedHere(exponent) ? kindOf(trusted) : undefined;
 	const urgent = kinds.find(differsAmong(trusted)) ?? doubleChecked ?? kinds.find(differsAmong(records));
 	if (urgent !== undefined) return urgent;
 	if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
-	const checked = reason === "untrusted" ? records.filter(({ key }) => key === checks.keyUnderCheck) : trusted;
+	const checked = reason === "untrusted" ? records.filter(({ key }) => key === checks.rounds.keyUnderCheck) : trusted;
 	return kindOf(checked) ?? kinds[0];
 }

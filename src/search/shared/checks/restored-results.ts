@@ -12,6 +12,7 @@ export class RestoredResults {
 	readonly #evidence: Evidence;
 	/** The keys that the stored list lacks, such as those that arrived in a run without workers. */
 	readonly #newlyTrusted: number[] = [];
+	readonly #contested = new Set<number>();
 	/**
 	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases
 	 * kept their key after such a mistake.
@@ -29,14 +30,10 @@ export class RestoredResults {
 	add(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
 		const { checks, knowledge, review, trust } = this.#evidence;
 		const rows = sharedRows(stored.rows, (index) => trust.isRejected(keyNumbers[index]!));
-		const newlyTrusted: number[] = [];
-		review.isDeferred = true;
 		knowledge.addPacked({ ...stored, rows }, keyNumbers, (key, exponent, agrees, isUnanimous) => {
-			newlyTrusted.push(...review.addAgreements(key, agrees, exponent));
-			if (!isUnanimous) review.run(now, [exponent]);
+			this.#newlyTrusted.push(...review.addAgreements(key, agrees, exponent));
+			if (!isUnanimous) this.#contested.add(exponent);
 		});
-		for (const key of newlyTrusted) review.onKeyTrusted(now, key, { isRestored: true });
-		this.#newlyTrusted.push(...newlyTrusted);
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
 			const exponent = rows[row + 1]!;
@@ -56,17 +53,12 @@ export class RestoredResults {
 	 */
 	finish(now: number, unwritten: readonly ResultRecord[]): Consequences {
 		const evidence = this.#evidence;
-		const { checks, disputes, knowledge, postponed, review, trust } = evidence;
-		review.isDeferred = true;
-		review.run(
-			now,
-			disputes.all.map(({ exponent }) => exponent),
-		);
+		const { checks, disputes, postponed, review } = evidence;
 		for (const record of unwritten) evidence.addOwnResult(now, record);
-		review.isDeferred = false;
-		review.run(now, []);
-		for (const key of this.#newlyTrusted)
-			if (trust.isTrusted(key)) review.drawFromEarlierResults([...knowledge.table.exponentsOf(key)]);
+		for (const { exponent } of disputes.all) this.#contested.add(exponent);
+		review.run(now, [...this.#contested], this.#newlyTrusted);
+		// An earlier run has reported these keys.
+		review.consequences.trusted.length = 0;
 		postponed.deleteIf((exponent) => evidence.isResolved(exponent));
 		checks.limitRestoredPause(now);
 		// A prime that was found together with a mistake under an earlier key has not been reported.

@@ -2,8 +2,8 @@
 // - Equal residues confirm each other, which can make a key trusted (trust.ts).
 // - Different residues start a dispute (disputes.ts). A key that is shown to be wrong is rejected,
 //   and its results no longer count.
-// Disputes and rejections follow from the results and the trust alone, so run() works them out
-// again whenever either has changed. Keys are identified by small numbers; this node's is OWN.
+// A starting and a running node both judge their results by run(). Keys are identified by small
+// numbers; this node's is OWN.
 import type { KeyFault } from "../../../common/penalties.ts";
 import type { Knowledge } from "../../knowledge/knowledge.ts";
 import type { Checks } from "./checks.ts";
@@ -22,7 +22,6 @@ interface Evidence {
 	readonly postponed: Postponed;
 	readonly trust: Trust;
 	isResolved(exponent: number): boolean;
-	isTestedHere(exponent: number): boolean;
 	needsTest(exponent: number): boolean;
 }
 
@@ -36,10 +35,6 @@ export class Review {
 	readonly #dependencies: Dependencies;
 	/** What has followed since the last call of takeConsequences(). */
 	consequences = new Consequences();
-	/** The exponents that wait for run(). */
-	readonly #queue = new Set<number>();
-	/** Set during a run, and while only a part of the stored results is known. */
-	isDeferred = false;
 
 	constructor(evidence: Evidence, dependencies: Dependencies) {
 		this.#evidence = evidence;
@@ -55,24 +50,27 @@ export class Review {
 	}
 
 	/**
-	 * Rejects the keys that the results for these exponents show to be wrong, and starts or ends
-	 * their disputes. Each rejection adds further exponents, which wait in a queue, since there may
-	 * be a chain of thousands.
+	 * Judges the results for these exponents in three layers, each of which depends only on those
+	 * before it: the keys that contradict a certain result are rejected; the results of the newly
+	 * trusted keys that remain are relied on; and whatever is still contradicted is a dispute.
 	 */
-	run(now: number, exponents: Iterable<number>): void {
-		const { disputes, knowledge } = this.#evidence;
-		for (const exponent of exponents)
-			if (knowledge.table.hasSeveral(exponent) || disputes.has(exponent)) this.#queue.add(exponent);
-		if (this.isDeferred) return;
-		this.isDeferred = true;
-		for (const exponent of this.#queue) {
-			this.#queue.delete(exponent);
+	run(now: number, exponents: readonly number[], newlyTrusted: readonly number[] = []): void {
+		const { knowledge, trust } = this.#evidence;
+		for (const exponent of exponents) {
+			if (!knowledge.table.hasSeveral(exponent)) continue;
 			for (const key of knowledge.wrongKeys(exponent)) this.reject(now, key, "false-residue", exponent);
-			const kind = knowledge.dispute(exponent);
+		}
+		for (const key of newlyTrusted) if (trust.isTrusted(key)) this.#relyOn(now, key);
+		this.#updateDisputes(now, exponents);
+	}
+
+	#updateDisputes(now: number, exponents: Iterable<number>): void {
+		const { disputes, knowledge } = this.#evidence;
+		for (const exponent of exponents) {
+			const kind = knowledge.table.hasSeveral(exponent) ? knowledge.dispute(exponent) : null;
 			if (kind === null) disputes.end(exponent);
 			else if (disputes.add(now, exponent, kind)) this.#dependencies.emit(event("disputed", { exponent }));
 		}
-		this.isDeferred = false;
 	}
 
 	/**
@@ -82,11 +80,13 @@ export class Review {
 	addAgreements(key: number, earlier: readonly number[], exponent: number): number[] {
 		const asOwn = (each: number): number => (this.#dependencies.isRetired(each) ? OWN : each);
 		const later = asOwn(key);
-		return this.#evidence.trust.addAgreements(
+		const trusted = this.#evidence.trust.addAgreements(
 			later,
 			earlier.map(asOwn).filter((other) => other !== later),
 			exponent,
 		);
+		this.#copyTrust(trusted);
+		return trusted;
 	}
 
 	onResolved(exponent: number): void {
@@ -102,7 +102,7 @@ export class Review {
 		const { checks, knowledge, trust } = this.#evidence;
 		if (!trust.isUntrusted(key) || !knowledge.needsResidue(exponent)) return;
 		this.postponeIfUntrusted(now, key, exponent);
-		checks.sample(now, key, exponent);
+		checks.rounds.sample(now, key, exponent);
 	}
 
 	postponeIfUntrusted(now: number, key: number, exponent: number): void {
@@ -112,30 +112,16 @@ export class Review {
 		if (postponed.has(now, exponent)) this.consequences.postponed.push(exponent);
 	}
 
-	drawFromEarlierResults(exponents: readonly number[]): void {
-		const { checks, knowledge } = this.#evidence;
-		const isUnconfirmed = (exponent: number): boolean =>
-			knowledge.state(exponent) === "tested" && !this.#evidence.isTestedHere(exponent);
-		checks.drawFromEarlierResults(exponents.filter(isUnconfirmed));
-	}
-
 	// Keys
 
-	/** Makes the key's results count, which may show other keys to be wrong. */
-	onKeyTrusted(now: number, key: number, { isRestored = false } = {}): void {
-		const { checks, knowledge, trust } = this.#evidence;
-		// Another key that became trusted in the same step may already have shown this one to be wrong.
-		if (!trust.isTrusted(key)) return;
-		knowledge.setTrusted(key, true);
-		this.#copyTrustToJournals([key]);
-		checks.stopSampling(key);
-		if (!isRestored) {
-			this.#dependencies.emit(event("key-known", { key: this.#journalOf(key).key }));
-			this.consequences.trusted.push(key);
-			this.#reportResolved(key);
-			this.drawFromEarlierResults([...knowledge.table.exponentsOf(key)]);
-		}
-		this.run(now, knowledge.table.exponentsOf(key));
+	#relyOn(now: number, key: number): void {
+		const { checks, knowledge } = this.#evidence;
+		const exponents = [...knowledge.table.exponentsOf(key)];
+		checks.rounds.forget(key);
+		checks.doubleChecks.drawFromEarlierResults(exponents);
+		this.consequences.trusted.push(key);
+		this.#reportResolved(key);
+		this.#updateDisputes(now, exponents);
 	}
 
 	/** Call this when the trust in the key has changed, which may have resolved its exponents. */
@@ -154,9 +140,8 @@ export class Review {
 		if (key === OWN || trust.isRejected(key)) return;
 		const wasTrusted = trust.isTrusted(key);
 		const noLongerTrusted = trust.reject(key);
-		for (const other of noLongerTrusted) knowledge.setTrusted(other, false);
+		this.#copyTrust([key, ...noLongerTrusted]);
 		knowledge.reject(key);
-		this.#copyTrustToJournals([key, ...noLongerTrusted]);
 		// Stored factors are not verified again, so the rejection must be stored before the batch with
 		// the false one.
 		this.#dependencies.emit({ type: "store", change: { rejectedKey: this.#journalOf(key).key }, isDurable: false });
@@ -169,12 +154,12 @@ export class Review {
 			for (const tested of knowledge.table.exponentsOf(other)) this.awaitTrust(now, other, tested);
 		}
 		this.#dependencies.emit(event("key-wrong", { key: this.#journalOf(key).key, fault: violation, exponent }));
-		const changed = [...new Set([key, ...noLongerTrusted])];
-		this.run(
-			now,
-			changed.flatMap((each) => [...knowledge.table.exponentsOf(each)]),
-		);
-		if (wasTrusted) for (const other of trust.trustWaiting()) this.onKeyTrusted(now, other);
+		for (const changed of new Set([key, ...noLongerTrusted])) {
+			this.#updateDisputes(now, knowledge.table.exponentsOf(changed));
+		}
+		const admitted = wasTrusted ? trust.trustWaiting() : [];
+		this.#copyTrust(admitted);
+		for (const other of admitted) this.#relyOn(now, other);
 	}
 
 	/** Forgets these keys, which must not be trusted, and all their results. */
@@ -187,7 +172,7 @@ export class Review {
 			trust.forget(key);
 		}
 		knowledge.forget(keys);
-		this.run(now, exponents);
+		this.#updateDisputes(now, exponents);
 		return this.takeConsequences();
 	}
 
@@ -195,9 +180,8 @@ export class Review {
 	 * Trusts keys without checking their results, as a node does with all keys if it runs no tests.
 	 */
 	trustUnchecked(keys: readonly number[]): void {
-		const { knowledge, trust } = this.#evidence;
-		for (const key of keys) if (trust.trustUnchecked(key)) knowledge.setTrusted(key, true);
-		this.#copyTrustToJournals(keys);
+		for (const key of keys) this.#evidence.trust.trustUnchecked(key);
+		this.#copyTrust(keys);
 	}
 
 	/** Restores the lists of storeTrust(). Call this before any result is added. */
@@ -207,10 +191,10 @@ export class Review {
 			trust.reject(key);
 			knowledge.reject(key);
 		}
-		this.#copyTrustToJournals(rejected);
+		this.#copyTrust(rejected);
 		if (this.#dependencies.options.workers === 0) this.trustUnchecked(trusted);
-		else for (const key of trusted) if (trust.restore(key)) knowledge.setTrusted(key, true);
-		this.#copyTrustToJournals(trusted);
+		else for (const key of trusted) trust.restore(key);
+		this.#copyTrust(trusted);
 		trust.isDirty = false;
 	}
 
@@ -224,10 +208,11 @@ export class Review {
 		this.#dependencies.emit({ type: "store", change: { standing }, isDurable: false });
 	}
 
-	/** The storage quota of a journal depends on the trust in its key. */
-	#copyTrustToJournals(keys: readonly number[]): void {
+	/** The states of a key's exponents, and the storage quota of its journal, depend on its trust. */
+	#copyTrust(keys: readonly number[]): void {
 		for (const key of keys) {
 			const level = this.#evidence.trust.levelOf(key);
+			this.#evidence.knowledge.setTrusted(key, level === "trusted");
 			if (level !== this.#journalOf(key).trust) this.#dependencies.journals.setTrust(this.#journalOf(key), level);
 		}
 	}

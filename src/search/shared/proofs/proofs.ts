@@ -7,19 +7,20 @@
 // (proof-turns.ts), or checks.ts wants the exponent tested again, and checking a proof is cheaper.
 // evidence.ts draws the conclusions from the verdict.
 import { dropOldest } from "../../../common/drop-oldest.ts";
-import type { Entry } from "../../knowledge/table.ts";
 import { LEASE_PROPAGATION_MS, MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../../limits.ts";
 import type { Notice } from "../../notices.ts";
-import type { Proof } from "../../payloads.ts";
+import { proofIn } from "../../payloads.ts";
 import { isResidueOfPrime } from "../../record.ts";
 import type { Consequences } from "../checks/consequences.ts";
 import type { Journal, PartialDownload, ProofVerdict } from "../events.ts";
 import type { Evidence } from "../checks/evidence.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
+import { OWN } from "../checks/trust.ts";
+import { OwnProofs } from "./own-proofs.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
 import { awaitsRetry, MAX_OFFERS, type Offer, ProofOffers } from "./proof-offers.ts";
 import { ProofTurns, QUICK_TURN_MS } from "./proof-turns.ts";
-import type { CheckReason, QueuedCheck } from "../stored-agenda.ts";
+import type { CheckReason } from "../stored-agenda.ts";
 
 interface Dependencies extends Omit<
 	PartDependencies,
@@ -28,11 +29,6 @@ interface Dependencies extends Omit<
 	readonly evidence: Evidence;
 }
 
-/**
- * At the end of a search, a node stays up to this long after making a proof, so that others can
- * download it.
- */
-const LINGER_MS = 60_000;
 /**
  * A failed download is repeated after a delay that doubles each time, or when a partner connects.
  * The prover may just be switched off.
@@ -48,8 +44,11 @@ const LOST = { downloads: 3, ms: 600_000, tests: 8, aloneMs: 3_600_000 };
 const FIRST_PARTNER_TIMEOUT_MS = 60_000;
 
 interface Job {
-	/** "turn", or the reason for the repeated test that this job replaces. */
-	readonly reason: CheckReason | "turn";
+	/**
+	 * turn: it is this node's turn. begun: the proof would save the rest of a long test. Otherwise the
+	 * reason for the check that this job replaces.
+	 */
+	readonly reason: CheckReason | "begun" | "turn";
 	/** The proof that is being downloaded or checked; null while the job waits. */
 	readonly started: Offer | null;
 }
@@ -61,8 +60,7 @@ export class Proofs {
 	readonly #turns: ProofTurns;
 	/** By exponent. */
 	readonly #jobs = new Map<number, Job>();
-	/** This node's own proofs, by exponent, until the exponent is double-checked or factored. */
-	readonly #ownProofs = new Map<number, { readonly hash: string; readonly madeAt: number }>();
+	readonly own: OwnProofs;
 	/**
 	 * The exponents for which a proof was to replace a test, but decided nothing. New keys could offer
 	 * missing files without end, so from then on only a trusted key's proof replaces the test.
@@ -77,28 +75,23 @@ export class Proofs {
 		this.fetcher = new ProofFetcher(dependencies, this.#onDownloadFailed.bind(this));
 		this.#offers = new ProofOffers(dependencies);
 		this.#turns = new ProofTurns(dependencies);
+		this.own = new OwnProofs({ ...dependencies, turns: this.#turns });
 	}
 
-	/**
-	 * Whether this node should not exit yet: it is about to check a proof, or peers are likely to ask
-	 * for one of its own.
-	 */
+	/** Whether this node is checking a proof, or is about to. */
 	isBusy(now: number): boolean {
 		const isSoon = (offer: Offer): boolean =>
 			this.#isTurnAt(now + QUICK_TURN_MS, offer) && offer.failedDownloads < LOST.downloads;
-		if (this.#jobs.size > 0 || [...this.#offers.all].some(isSoon)) return true;
-		return this.#hasPartners && [...this.#ownProofs.values()].some(({ madeAt }) => now < madeAt + LINGER_MS);
+		return this.#jobs.size > 0 || [...this.#offers.all].some(isSoon);
+	}
+
+	/** Whether several attempts to download a proof of the exponent have failed. */
+	isMissing(exponent: number): boolean {
+		return (this.#offers.best(exponent)?.failedDownloads ?? 0) >= LOST.downloads;
 	}
 
 	isOffered(exponent: number): boolean {
 		return this.#offers.best(exponent) !== undefined;
-	}
-
-	/**
-	 * The double checks that jobs have taken over. Other checks return by themselves after a restart.
-	 */
-	get replacedChecks(): QueuedCheck[] {
-		return [...this.#jobs].flatMap(([exponent, { reason }]) => (reason === "double-check" ? { exponent, reason } : []));
 	}
 
 	/**
@@ -107,6 +100,10 @@ export class Proofs {
 	 */
 	restore(now: number, notices: readonly Notice[], downloads: readonly PartialDownload[]): void {
 		for (const notice of notices) this.#turns.onNotice(notice);
+		for (const { key, record } of notices) {
+			const proof = key === OWN ? proofIn(record) : undefined;
+			if (proof !== undefined) this.own.add(now, proof);
+		}
 		const offers = notices.flatMap((notice) => this.#offers.read(now, notice) ?? []);
 		const { open = [], checked = [] } = Object.groupBy(offers, (offer) =>
 			this.#offers.needsCheck(offer) ? "open" : "checked",
@@ -116,8 +113,9 @@ export class Proofs {
 		checked.sort((a, b) => b.offeredAt - a.offeredAt);
 		for (const offer of checked.slice(0, MAX_OFFERS - this.#offers.all.size).toReversed())
 			this.#add({ ...offer, turnAt: "never" });
-		const { disputes } = this.#dependencies.evidence;
-		const wanted = [...this.#offers.all].filter(({ exponent, turnAt }) => turnAt !== "never" || disputes.has(exponent));
+		const { checks, disputes } = this.#dependencies.evidence;
+		const isOwed = (exponent: number): boolean => disputes.has(exponent) || checks.doubleChecks.drawn.has(exponent);
+		const wanted = [...this.#offers.all].filter(({ exponent, turnAt }) => turnAt !== "never" || isOwed(exponent));
 		const underCheck = this.#underCheck(downloads);
 		this.fetcher.restore(downloads, (hash) => [...wanted, ...underCheck].some((offer) => offer.hash === hash));
 		for (const offer of underCheck) {
@@ -177,16 +175,11 @@ export class Proofs {
 		for (const { number } of journals) this.#turns.forget(number);
 	}
 
-	addOwnProof(now: number, exponent: number, { hash }: Proof): void {
-		this.#ownProofs.set(exponent, { hash, madeAt: now });
-		dropOldest(this.#ownProofs, MAX_OFFERS);
-	}
-
 	/**
 	 * Tries to replace a repeated test by the check of a proof. Returns false if the caller has to
 	 * run the test, as it does for a claimed prime.
 	 */
-	checkInsteadOfTest(exponent: number, reason: CheckReason): boolean {
+	checkInsteadOfTest(exponent: number, reason: CheckReason | "begun"): boolean {
 		const offer = this.#offers.best(exponent);
 		if (reason === "prime" || offer === undefined || this.#isResolvedHere(offer)) return false;
 		if (this.failedBefore.has(exponent) && !this.#offers.hasTrusted(exponent)) return false;
@@ -195,6 +188,20 @@ export class Proofs {
 		const isDoubleCheck = job?.reason === "double-check";
 		this.#jobs.set(exponent, { reason: isDoubleCheck ? job.reason : reason, started: job?.started ?? null });
 		return true;
+	}
+
+	/**
+	 * Checks the proofs that can replace a test, without waiting for a worker or for the gate. `begun`:
+	 * the exponents of the long tests that this node would otherwise have to finish.
+	 */
+	replaceTests(now: number, begun: readonly number[], isRunning: (exponent: number) => boolean): void {
+		const { checks, disputes } = this.#dependencies.evidence;
+		const isWanted = (exponent: number): boolean => this.isOffered(exponent) && !isRunning(exponent);
+		for (const exponent of begun) this.checkInsteadOfTest(exponent, "begun");
+		for (const exponent of disputes.due(now, isWanted)) this.checkInsteadOfTest(exponent, "dispute");
+		for (const exponent of checks.doubleChecks.drawn) {
+			if (isWanted(exponent) && !checks.isTooFarAhead(exponent)) this.checkInsteadOfTest(exponent, "double-check");
+		}
 	}
 
 	/**
@@ -209,7 +216,7 @@ export class Proofs {
 			if (offer.turnAt === "unscheduled" && knowsPeers) offer.turnAt = now + this.#turns.waitMs(offer);
 			if (this.#isTurnAt(now, offer) && !this.#jobs.has(offer.exponent)) this.#takeTurn(now, offer, slowTurns);
 		}
-		this.#forgetOwnProofs();
+		this.own.onTick();
 		this.fetcher.onTimer(now);
 		this.#endNeedlessJobs(now);
 		if (this.#hasPartners || this.#dependencies.hasBeenOnline(now, FIRST_PARTNER_TIMEOUT_MS)) this.#startDownloads(now);
@@ -233,7 +240,10 @@ export class Proofs {
 			if (isUnsolicited && !this.#turns.isSlow(offer)) return this.#drop(offer);
 			// The cause, such as a full disk, may pass. A quick proof is not worth waiting for, since its
 			// test is cheap too.
-			if (!this.#turns.isSlow(offer)) return this.#fallBack(offer, reason === "turn" ? "double-check" : reason);
+			if (!this.#turns.isSlow(offer)) {
+				if (reason === "turn") this.#dependencies.evidence.checks.add(exponent, "double-check");
+				return this.#drop(offer);
+			}
 			this.fetcher.abort(exponent);
 			return this.#onDownloadFailed(now, exponent);
 		}
@@ -329,10 +339,7 @@ export class Proofs {
 		if (reason === "turn") return this.#offers.needsCheck(offer) && this.#turns.leftToOthersMs(now, offer) <= 0;
 		const { disputes, knowledge } = this.#dependencies.evidence;
 		if (reason === "dispute" && !disputes.has(offer.exponent)) return false;
-		const state = knowledge.state(offer.exponent);
-		const isConfirmed = state === "double-checked" || state === "factored";
-		if (reason === "double-check" && this.#turns.isSlow(offer) && isConfirmed) return this.#offers.needsCheck(offer);
-		return !this.#isResolvedHere(offer);
+		return knowledge.needsResidue(offer.exponent) && !this.#isResolvedHere(offer);
 	}
 
 	/** Starts waiting jobs, first those that replace a test. */
@@ -366,7 +373,8 @@ export class Proofs {
 	): boolean {
 		if (running.some((other) => other.journal === journal || other.hash === hash)) return false;
 		const { disputes, trust } = this.#dependencies.evidence;
-		const isUnsolicited = reason === "turn" || (reason === "dispute" && disputes.isRateLimited(exponent));
+		const isUnsolicited =
+			reason === "turn" || reason === "begun" || (reason === "dispute" && disputes.isRateLimited(exponent));
 		const isLowPriority = isUnsolicited && !trust.isTrusted(journal.number);
 		if (isLowPriority && now < this.#untrustedPausedUntil) return false;
 		return running.length < (isLowPriority ? MAX_CONCURRENT_PROOFS / 2 : MAX_CONCURRENT_PROOFS);
@@ -398,18 +406,8 @@ export class Proofs {
 		const isLost = isOld && offer.failedDownloads >= LOST.downloads;
 		if (reason === "turn") return isLost ? this.#drop(offer) : this.#endJob(exponent);
 		// A slow proof is worth waiting for, because the test that it replaces takes days.
-		if (isLost || !this.#turns.isSlow(offer)) return this.#fallBack(offer, reason);
+		if (isLost || !this.#turns.isSlow(offer)) return this.#drop(offer);
 		this.#jobs.set(exponent, { reason, started: null });
-	}
-
-	/**
-	 * The proof cannot be checked. Falls back on another proof of the exponent, or else on a test.
-	 */
-	#fallBack(offer: Offer, reason: CheckReason): void {
-		this.#drop(offer);
-		// A dispute queues its test itself, within its rate limit.
-		if (!this.checkInsteadOfTest(offer.exponent, reason) && reason !== "dispute")
-			this.#dependencies.evidence.checks.add(offer.exponent, reason);
 	}
 
 	/**
@@ -428,15 +426,9 @@ export class Proofs {
 		if (this.#jobs.get(offer.exponent)?.started === offer) this.#abandonJob(offer.exponent);
 	}
 
-	/**
-	 * The double check of another key's result is queued again, so that a bad proof cannot cancel it.
-	 */
+	/** The check that the job replaced is still owed, so another proof or a test follows. */
 	#abandonJob(exponent: number): void {
-		const { checks, knowledge, trust } = this.#dependencies.evidence;
-		const { reason, started } = this.#jobs.get(exponent)!;
-		const isOfAnother = ({ key }: Entry): boolean => key !== started?.journal.number && trust.isTrusted(key);
 		this.#noteFailure(exponent);
-		if (reason === "double-check" && knowledge.table.of(exponent).some(isOfAnother)) checks.add(exponent, reason);
 		this.#endJob(exponent);
 	}
 
@@ -448,17 +440,5 @@ export class Proofs {
 	#endJob(exponent: number): void {
 		this.#jobs.delete(exponent);
 		this.fetcher.abort(exponent);
-	}
-
-	/**
-	 * After a double check, this node need not wait for downloads of its proof. Once a factor is
-	 * known, the file is useless and is deleted.
-	 */
-	#forgetOwnProofs(): void {
-		for (const [exponent, { hash }] of this.#ownProofs) {
-			const state = this.#dependencies.evidence.knowledge.state(exponent);
-			if (state === "double-checked" || state === "factored") this.#ownProofs.delete(exponent);
-			if (state === "factored") this.#dependencies.emit({ type: "drop-proof", hash });
-		}
 	}
 }

@@ -1,5 +1,6 @@
 // The tests that this node has begun and not finished. They outlive Sleep and restarts (agenda.ts),
-// and are continued before anything new is started, whatever has become of the lease.
+// and are continued before anything new is started, whatever has become of the lease. A long
+// test ends only by its own result, a factor, or a proof that this node has checked.
 //
 // For a long test the node writes a reservation into its journal (reservations.ts), and repeats it
 // as the test advances. If two keys have reserved one exponent, the one that has done less gives
@@ -64,11 +65,13 @@ const MIN_COUNTED_WORK_SECONDS = 30;
 const REPEAT = { step: 1 / 20, minMs: 3_600_000, maxMs: 7 * DAY_MS };
 /**
  * Anybody can claim to be further. So between two results a node stops giving way once it has left
- * this share of a test to others, and it never leaves a test that is this far to an untrusted key.
+ * this share of a test to others, and it never leaves a test that is this far.
  */
 const MAX_LOST_SHARE = 1 / 2;
 /** Leaving a test counts as at least this loss, which limits how often it can happen. */
 const MIN_LOST_SHARE = 1 / 256;
+/** A test is left to others for at most the time of this many tests, whatever they claim. */
+export const MAX_LEFT_TESTS = 4;
 
 export class BegunTests {
 	readonly #dependencies: Dependencies;
@@ -101,8 +104,10 @@ export class BegunTests {
 			const saved = saves.filter((save) => save.exponent === exponent).map((save) => save.done);
 			const isLongCheck =
 				reason !== "confirmation" && done > 0 && isLongTest(exponent, this.#dependencies.secondsPerTest(exponent));
-			if (saved.length === 0 && this.#isOutsideRange(exponent) && (reason === "own-block" || isLongCheck))
+			if (saved.length === 0 && this.#isOutsideRange(exponent) && (reason === "own-block" || isLongCheck)) {
 				this.#entries.delete(exponent);
+				this.#dependencies.evidence.checks.doubleChecks.dismiss(exponent);
+			}
 			entry.done = Math.max(0, ...saved);
 			if (entry.done < (entry.firstFailure?.done ?? 0) / 2) entry.firstFailure = undefined;
 		}
@@ -114,10 +119,10 @@ export class BegunTests {
 	 */
 	toStore(now: number, isExact: boolean): BegunTest[] {
 		const entries = [...this.#entries.values()].filter((entry) => this.#isWorthRemembering(now, entry));
-		return entries.map(({ exponent, reason, kind, done, isLeft, hasAnswered, firstFailure, isRunning }) => {
+		return entries.map(({ exponent, reason, kind, done, isLeft, leftAt, hasAnswered, firstFailure, isRunning }) => {
 			const unit = isExact || !isRunning || done === 0 ? 0 : 10 ** Math.floor(Math.log10(done));
 			const rounded = unit === 0 ? done : Math.floor(done / unit) * unit;
-			return { exponent, reason, kind, done: rounded, isLeft, hasAnswered, firstFailure };
+			return { exponent, reason, kind, done: rounded, isLeft, leftAt, hasAnswered, firstFailure };
 		});
 	}
 
@@ -133,15 +138,27 @@ export class BegunTests {
 		return this.#entries.has(exponent);
 	}
 
-	/** A factor, a proof or the end of a dispute saves the rest of a long check. */
+	/** Whether this node has begun a long test of the exponent, and has verified no result for it. */
+	mustFinish(exponent: number): boolean {
+		const { evidence, secondsPerTest } = this.#dependencies;
+		if (!this.has(exponent) || !isLongTest(exponent, secondsPerTest(exponent))) return false;
+		return !evidence.isTestedHere(exponent) && evidence.knowledge.needsResidue(exponent);
+	}
+
+	get toFinish(): number[] {
+		return [...this.#entries.keys()].filter((exponent) => this.mustFinish(exponent));
+	}
+
+	/** A factor or a checked proof saves the rest of a long check. */
 	cancelNeedlessChecks(): void {
 		const { secondsPerTest, tests } = this.#dependencies;
 		for (const entry of this.#entries.values()) {
 			const { exponent, reason } = entry;
-			// The pause after the check of an untrusted key begins with its result.
+			// The check of an untrusted key is charged with its result.
 			if (reason === "untrusted") continue;
-			if (tests.isCheck(exponent) && isLongTest(exponent, secondsPerTest(exponent)) && !this.#isNeeded(entry))
+			if (tests.isCheck(exponent) && isLongTest(exponent, secondsPerTest(exponent)) && !this.#isNeeded(entry)) {
 				tests.cancelCheck(exponent);
+			}
 		}
 	}
 
@@ -150,8 +167,12 @@ export class BegunTests {
 		return now < (this.#entries.get(exponent)?.retryAt ?? this.#failedStarts.get(exponent)?.retryAt ?? now);
 	}
 
-	get isConfirmingPrime(): boolean {
-		return [...this.#entries.values()].some(({ reason }) => reason === "confirmation");
+	/** Whether a test of this node's own is running or waits for a worker, in its range or not. */
+	get hasOwnTest(): boolean {
+		return [...this.#entries.values()].some((entry) => {
+			const isOwn = entry.reason === "own-block" || entry.reason === "confirmation";
+			return isOwn && entry.isLeft !== true && this.#isNeeded(entry);
+		});
 	}
 
 	/**
@@ -227,12 +248,13 @@ export class BegunTests {
 
 	/** Gives way where another key has done more, and writes the reservations that are due. */
 	update(now: number): void {
-		const { evidence, journals, options, reservations, secondsPerTest } = this.#dependencies;
+		const { evidence, journals, options, reservations, secondsPerTest, unixMs } = this.#dependencies;
 		this.#refresh(now);
 		if (options.workers === 0) return;
 		const pendingBefore = journals.writer.pendingCount;
 		for (const entry of this.#entries.values()) {
 			const { exponent } = entry;
+			if (entry.isLeft === true) entry.leftAt ??= unixMs(now);
 			if (entry.isLeft === true && this.#isFree(now, entry)) entry.isLeft = undefined;
 			if (entry.isLeft === true || !reservations.isReservable(OWN, exponent)) continue;
 			if (entry.reason === "own-block" && this.#isOutdone(now, entry)) this.#giveWay(now, entry);
@@ -261,7 +283,7 @@ export class BegunTests {
 			const { exponent, isRunning } = entry;
 			if (isRunning ? !tests.has(exponent) : !this.#isNeeded(entry)) {
 				if (entry.reason === "dispute")
-					evidence.disputes.onTestCancelled(now, exponent, entry.done * secondsPerTest(exponent));
+					evidence.checks.gate.refund(now, "dispute", exponent, entry.done * secondsPerTest(exponent));
 				this.#reportIfWaiting(entry, "settled");
 				this.#entries.delete(exponent);
 			} else if (isRunning) entry.done = this.shareDone(exponent);
@@ -287,6 +309,7 @@ export class BegunTests {
 
 	#isNeeded({ exponent, reason, isLeft = false }: Entry): boolean {
 		const { evidence, secondsPerTest } = this.#dependencies;
+		if (this.mustFinish(exponent)) return true;
 		if (reason === "own-block") {
 			// Such a test is not worth a result that the user has not asked for.
 			const isTrifling = this.#isOutsideRange(exponent) && 1_000 * secondsPerTest(exponent) < REMEMBER_AFTER_MS;
@@ -295,10 +318,7 @@ export class BegunTests {
 			return !isTrifling && !isFinished && evidence.needsTest(exponent);
 		}
 		if (evidence.knowledge.state(exponent) === "factored") return false;
-		if (reason === "double-check" && evidence.isProved(exponent)) return false;
-		// Untrusted keys can end their dispute at will, which must not cost the test of an open
-		// exponent.
-		if (reason === "dispute") return evidence.disputes.has(exponent) || !evidence.isResolved(exponent);
+		if (reason === "dispute" && evidence.disputes.has(exponent)) return true;
 		return reason === "confirmation" || !evidence.isTestedHere(exponent);
 	}
 
@@ -318,13 +338,19 @@ export class BegunTests {
 	}
 
 	/**
-	 * Whether the keys that have reserved the exponent are far behind, and none has a result that may
-	 * yet be trusted.
+	 * Whether a test that was left to others continues: they are far behind or gone, or their time is
+	 * up. If one has published a result, its proof will end the test.
 	 */
-	#isFree(now: number, { exponent, done }: Entry): boolean {
-		const { evidence, reservations } = this.#dependencies;
-		const isBehind = (rival: Reservation): boolean => done > rival.done + REPEAT.step;
-		return reservations.rivalsOf(now, exponent).every(isBehind) && !evidence.postponed.has(now, exponent);
+	#isFree(now: number, entry: Entry): boolean {
+		const isBehind = (rival: Reservation): boolean => entry.done > rival.done + REPEAT.step;
+		return (
+			this.#hasWaitedEnough(now, entry) || this.#dependencies.reservations.rivalsOf(now, entry.exponent).every(isBehind)
+		);
+	}
+
+	#hasWaitedEnough(now: number, { exponent, leftAt }: Entry): boolean {
+		const { reservations, unixMs } = this.#dependencies;
+		return leftAt !== undefined && unixMs(now) - leftAt >= MAX_LEFT_TESTS * reservations.othersTestMs(exponent);
 	}
 
 	// Reservations
@@ -349,7 +375,7 @@ export class BegunTests {
 	 * outcome.
 	 */
 	#isOutdone(now: number, entry: Entry): boolean {
-		const { evidence, journals, reservations, unixMs } = this.#dependencies;
+		const { journals, reservations, unixMs } = this.#dependencies;
 		const { exponent } = entry;
 		const rivals = reservations.rivalsOf(now, exponent);
 		const [share, written] = [this.#countedShare(entry), reservations.of(OWN, exponent)?.done ?? 0];
@@ -359,7 +385,7 @@ export class BegunTests {
 			entry.hasAnswered = true;
 			this.#reserve(now, entry);
 		}
-		if (this.lostShare >= MAX_LOST_SHARE) return false;
+		if (Math.max(this.lostShare, entry.done) >= MAX_LOST_SHARE || this.#hasWaitedEnough(now, entry)) return false;
 		const own = reservations.of(OWN, exponent) ?? { done: this.#countedShare(entry), since: unixMs(now) };
 		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, blockOf(exponent).start);
 		// Leases that have crossed are decided by the weight (conflicts.ts), and the same key must win
@@ -368,9 +394,7 @@ export class BegunTests {
 			Math.abs(own.since - since) > LEASE_PROPAGATION_MS ? own.since - since : 0;
 		const isAhead = ({ key, done, since }: Reservation): boolean =>
 			(done - own.done || leadMs(since) || weightOf(key) - weightOf(OWN)) > 0;
-		return rivals.some(
-			(rival) => isAhead(rival) && (entry.done < MAX_LOST_SHARE || evidence.trust.isTrusted(rival.key)),
-		);
+		return rivals.some(isAhead);
 	}
 
 	#giveWay(now: number, entry: Entry): void {

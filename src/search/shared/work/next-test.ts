@@ -5,7 +5,7 @@ import { kindToCheck } from "../checks/kind-to-check.ts";
 import type { Proofs } from "../proofs/proofs.ts";
 import type { RunningTests } from "./running-tests.ts";
 import type { Scheduler } from "./scheduler.ts";
-import type { QueuedCheck, Test } from "../stored-agenda.ts";
+import type { Test } from "../stored-agenda.ts";
 
 interface Search {
 	readonly evidence: Evidence;
@@ -13,7 +13,6 @@ interface Search {
 	readonly proofs: Proofs;
 	readonly scheduler: Scheduler;
 	readonly tests: RunningTests;
-	isLong(exponent: number): boolean;
 }
 
 /**
@@ -25,15 +24,15 @@ const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 export function nextTest(now: number, search: Search): Test | undefined {
 	const begun = search.scheduler.begun.next(now, search.isSearching);
 	if (begun !== undefined) return begun;
-	const { checks } = search.evidence;
-	const isOwnTurn = checks.doubleChecksInARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
+	const { doubleChecks } = search.evidence.checks;
+	const isOwnTurn = doubleChecks.inARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
 	const test =
 		nextCheck(now, search, { skipsDoubleChecks: isOwnTurn }) ??
 		nextOwnTest(now, search) ??
 		(isOwnTurn ? nextCheck(now, search, { skipsDoubleChecks: false }) : undefined);
 	// Anybody can provoke another kind of check, so that does not end the row.
-	if (test?.reason === "own-block") checks.doubleChecksInARow = 0;
-	else if (test?.reason === "double-check" && !isOwnTurn) checks.doubleChecksInARow++;
+	if (test?.reason === "own-block") doubleChecks.inARow = 0;
+	else if (test?.reason === "double-check" && !isOwnTurn) doubleChecks.inARow++;
 	return test;
 }
 
@@ -43,20 +42,19 @@ function nextCheck(
 	{ skipsDoubleChecks }: { readonly skipsDoubleChecks: boolean },
 ): Test | undefined {
 	const { evidence, proofs, scheduler, tests } = search;
-	// A running test of the exponent may still be cancelled, so the check stays queued.
-	const mustWait = ({ exponent, reason }: QueuedCheck): boolean =>
-		tests.has(exponent) ||
-		scheduler.begun.isPaused(now, exponent) ||
-		(reason === "dispute" && !evidence.disputes.isDue(now, exponent)) ||
-		(reason === "double-check" && (skipsDoubleChecks || scheduler.reservations.rivalsOf(now, exponent).length > 0));
-	for (let check = evidence.checks.next(now, mustWait); check; check = evidence.checks.next(now, mustWait)) {
+	for (const check of evidence.checks.due(now)) {
 		const { exponent, reason } = check;
-		// A double check waits for a free worker. If tests are long, somebody has usually checked the
-		// proof by then. A factor may have arrived, too.
-		const isFactored = evidence.knowledge.state(exponent) === "factored";
-		const isDone = isFactored ? search.isLong(exponent) : reason === "double-check" && evidence.isProved(exponent);
-		if (isDone || proofs.checkInsteadOfTest(exponent, reason)) continue;
-		if (reason === "dispute") evidence.disputes.onTestStarted(now, exponent);
+		if (tests.has(exponent) || scheduler.begun.isPaused(now, exponent)) continue;
+		if (reason === "double-check") {
+			// This node relies on no result for an exponent that is open again, so it can wait for others.
+			const isLeftToOthers =
+				!evidence.isResolved(exponent) && scheduler.reservations.rivalsOf(now, exponent).length > 0;
+			if (skipsDoubleChecks || isLeftToOthers) continue;
+		}
+		// At the end of the range the worker is idle anyway, so it does not wait for a missing file.
+		const isOverdue = evidence.checks.doubleChecks.final.includes(exponent) && proofs.isMissing(exponent);
+		if (proofs.checkInsteadOfTest(exponent, reason) && !isOverdue) continue;
+		evidence.checks.onTestStarted(now, check);
 		return { exponent, reason, kind: kindToCheck(evidence, exponent, reason) };
 	}
 	return undefined;

@@ -191,6 +191,15 @@ export class OwnBlocks {
 		if (this.isEmpty && (this.lease?.cells.length ?? 0) > this.blocksToLease(now).length) this.renew(now);
 	}
 
+	/**
+	 * Peers stay while this node holds a lease. So at the end of the search it keeps one for the
+	 * exponent that it is checking.
+	 */
+	holdForCheck(now: number, exponent: number): void {
+		this.#finishedAt.set(blockOf(exponent).start, now);
+		if ((this.lease?.cells.length ?? 0) === 0 || now >= (this.renewedAt + this.until) / 2) this.renew(now);
+	}
+
 	/** At the end of the search, finished blocks are released without waiting. */
 	releaseFinished(now: number): void {
 		this.#finishedAt.clear();

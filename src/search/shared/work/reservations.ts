@@ -14,6 +14,7 @@ import {
 	isLongTest,
 	MAX_BLOCKS_PER_LEASE,
 	MIN_ORDINARY_LONG_EXPONENT,
+	ordinaryTestSeconds,
 } from "../../limits.ts";
 import { type Notice, reservationIn } from "../../notices.ts";
 import type { Evidence } from "../checks/evidence.ts";
@@ -27,9 +28,8 @@ interface Dependencies extends Pick<PartDependencies, "journals" | "options" | "
 	readonly isBegun: (exponent: number) => boolean;
 }
 
-interface FirstTimes {
+interface FirstTime {
 	readonly byAny: number;
-	byTrusted?: number | undefined;
 	/** The only key that has reserved the exponent; null if there have been several. */
 	key: number | null;
 	/** Set if the times are those that the key has stated itself, and so say nothing about others. */
@@ -51,12 +51,12 @@ export interface Reservation {
  */
 const EXPIRES_AFTER_MS = 60 * DAY_MS;
 /**
- * However often it is repeated or passed to another key, a reservation times out after a fixed time
- * plus that of some tests on this node. 8 are enough for a machine with half of this node's speed
- * that runs 50 hours a week. A test counts as at least a minute, since it was long for its holder
- * even if this node is much faster, or has not measured its speed since its start.
+ * However often it is repeated or passed to another key, a reservation times out after this many
+ * tests: enough for a machine with a sixth of the ordinary speed that runs 40 hours a week.
  */
-const TIMEOUT = { ms: 300_000, untrustedTests: 8, trustedTests: 25, minTestMs: 60_000 };
+export const RESERVATION_TESTS = 25;
+/** Added to that, for the result to arrive. */
+const TIMEOUT_MARGIN_MS = 300_000;
 /**
  * Untrusted keys together keep at most this many blocks from being chosen: those of 64 large
  * machines.
@@ -78,11 +78,8 @@ export class Reservations {
 	readonly #byKey = new Map<number, Map<number, Reservation>>();
 	/** By exponent and key. */
 	readonly #byExponent = new Map<number, Map<number, Reservation>>();
-	/**
-	 * When any key, and when a trusted key, first reserved each exponent: Unix milliseconds. The
-	 * timeouts of untrusted and of trusted keys count from there.
-	 */
-	readonly #firstReservedAt = new Map<number, FirstTimes>();
+	/** When any key first reserved each exponent: Unix milliseconds. The timeout counts from there. */
+	readonly #firstReservedAt = new Map<number, FirstTime>();
 	/** The value of `passedOn`, until the times change. */
 	#passedOn: FirstReserved[] | null = null;
 	#count = 0;
@@ -114,9 +111,8 @@ export class Reservations {
 		this.#add({ key, exponent, done, since, writtenAt });
 		const reservedAt = isRestored ? Math.min(writtenAt, unixMs(now)) : unixMs(now);
 		const isFirst = earlier === undefined || (earlier.isStated === true && earlier.key !== key);
-		const first: FirstTimes = isFirst ? { byAny: reservedAt, key, isStated: isRestored } : earlier;
+		const first: FirstTime = isFirst ? { byAny: reservedAt, key, isStated: isRestored } : earlier;
 		if (earlier !== undefined && earlier.key !== key && first.isStated !== true) first.key = null;
-		if (evidence.trust.isTrusted(key)) first.byTrusted ??= reservedAt;
 		if (first.key === null) this.#passedOn = null;
 		this.#firstReservedAt.set(exponent, first);
 		if (this.#firstReservedAt.size > MAX_REMEMBERED_EXPONENTS) this.#evictTimeouts();
@@ -130,7 +126,7 @@ export class Reservations {
 	get passedOn(): readonly FirstReserved[] {
 		const { from } = this.#dependencies.options;
 		this.#passedOn ??= [...this.#firstReservedAt]
-			.flatMap(([exponent, { key, byAny, byTrusted }]) => (key === null ? { exponent, byAny, byTrusted } : []))
+			.flatMap(([exponent, { key, byAny }]) => (key === null ? { exponent, byAny } : []))
 			.sort((a, b) => Number(a.exponent < from) - Number(b.exponent < from) || a.exponent - b.exponent)
 			.slice(0, MAX_STORED_EXPONENTS);
 		return this.#passedOn;
@@ -138,8 +134,13 @@ export class Reservations {
 
 	/** Call this before the stored notices are applied. */
 	restore(passedOn: readonly FirstReserved[]): void {
-		for (const { exponent, ...times } of passedOn) this.#firstReservedAt.set(exponent, { ...times, key: null });
+		for (const { exponent, byAny } of passedOn) this.#firstReservedAt.set(exponent, { byAny, key: null });
 		this.#passedOn = null;
+	}
+
+	/** The time that another node is allowed for one test: the ordinary one, unless this node is slower. */
+	othersTestMs(exponent: number): number {
+		return 1_000 * Math.max(ordinaryTestSeconds(exponent), this.#dependencies.secondsPerTest(exponent));
 	}
 
 	isReservable(key: number, exponent: number): boolean {
@@ -274,17 +275,11 @@ export class Reservations {
 	}
 
 	#isLive(now: number, reservation: Reservation): boolean {
-		const { evidence, secondsPerTest, unixMs } = this.#dependencies;
+		const { unixMs } = this.#dependencies;
 		const { key, exponent, since } = reservation;
 		if (this.#isDecided(exponent) || reservation.writtenAt > unixMs(now) + MAX_CLOCK_ERROR_MS) return false;
-		const first = this.#firstReservedAt.get(exponent);
-		const [firstAt, tests] = evidence.trust.isTrusted(key)
-			? [first?.byTrusted, TIMEOUT.trustedTests]
-			: [first?.byAny, TIMEOUT.untrustedTests];
-		const timesOutAt =
-			Math.min(firstAt ?? since, since) +
-			TIMEOUT.ms +
-			tests * Math.max(TIMEOUT.minTestMs, 1_000 * secondsPerTest(exponent));
+		const firstAt = Math.min(this.#firstReservedAt.get(exponent)?.byAny ?? since, since);
+		const timesOutAt = firstAt + TIMEOUT_MARGIN_MS + RESERVATION_TESTS * this.othersTestMs(exponent);
 		return (key === OWN || unixMs(now) < timesOutAt) && !this.#hasEnded(now, reservation);
 	}
 

@@ -45,6 +45,10 @@ export class RunningTests {
 		return this.#tests.size;
 	}
 
+	get oldest(): number | undefined {
+		return this.#tests.keys().next().value;
+	}
+
 	reasonOf(exponent: number): Test["reason"] | undefined {
 		return this.#tests.get(exponent)?.reason;
 	}

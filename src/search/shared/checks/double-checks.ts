@@ -1,0 +1,175 @@
+// Draws the results of trusted keys that this node verifies itself. The draws are random and secret,
+// so a liar cannot know which false results would go unnoticed. There are three:
+// - The share: all nodes together check a share of the new results (--double-check).
+// - The minimum: idle keys can dilute this node's part of that share, so it also checks one result
+//   of its range for every 20 of its own, whatever other keys do.
+// - The final check: it checks one more before it calls its range settled.
+// A drawn check is owed until this node has a result of its own, a factor is known, or every key
+// with a residue is rejected. Nothing else that a key publishes can end it.
+import { hasSmallFactor } from "../../exponents.ts";
+import type { Knowledge } from "../../knowledge/knowledge.ts";
+import { DOUBLE_CHECK_SHARE, EVICTION_FRACTION, isLongTest } from "../../limits.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import { Candidates } from "./candidates.ts";
+import { OWN, type Trust } from "./trust.ts";
+
+interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "options" | "random" | "secondsPerTest"> {
+	readonly knowledge: Knowledge;
+	readonly trust: Pick<Trust, "isRejected">;
+	readonly frontier: () => number;
+	readonly isTestedHere: (exponent: number) => boolean;
+	readonly isTooFarAhead: (exponent: number) => boolean;
+}
+
+const MAX_OWED = 4_096;
+/**
+ * A newcomer comes to trust the whole history of a network, and must not repeat a share of it. So
+ * such results are drawn only while fewer checks than this are owed.
+ */
+const MAX_CHECKS_OF_EARLIER_RESULTS = 2;
+/** How many checks beyond the minimum count towards that of later tests. */
+const MAX_CHECKS_AHEAD = 3;
+/** The end of a range waits for at most this many checks, since faster nodes can supply thousands. */
+export const MAX_FINAL_CHECKS = 8;
+
+export class DoubleChecks {
+	readonly #dependencies: Dependencies;
+	readonly candidates: Candidates;
+	/** In the order in which they are to run. */
+	#drawn = new Set<number>();
+	/** For how many of this node's own residues the minimum of checks is done. */
+	coveredResidues = 0;
+	/** The checks for which the end of the range waits, done or not; empty while the range is open. */
+	final: readonly number[] = [];
+	/** How many were started since the last test of this node's own blocks. */
+	inARow = 0;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+		this.candidates = new Candidates(dependencies);
+	}
+
+	get drawn(): ReadonlySet<number> {
+		return this.#drawn;
+	}
+
+	/** If there are too many, the highest exponents are dropped: the search reaches them last. */
+	add(exponent: number): void {
+		this.#drawn.add(exponent);
+		if (this.#drawn.size <= MAX_OWED) return;
+		const highestFirst = [...this.#drawn].sort((a, b) => b - a);
+		for (const evicted of highestFirst.slice(0, MAX_OWED * EVICTION_FRACTION)) this.#drawn.delete(evicted);
+	}
+
+	/** Only the user may do this, by deleting the save of a check outside the range. */
+	dismiss(exponent: number): void {
+		this.#drawn.delete(exponent);
+	}
+
+	drawFromNewResult(exponent: number): void {
+		if (this.#isDrawn(exponent)) this.add(exponent);
+	}
+
+	/**
+	 * Draws from results that a trusted key published long ago, or before it became trusted. It may
+	 * have earned the trust by copying, or have backdated them.
+	 */
+	drawFromEarlierResults(exponents: readonly number[]): void {
+		const { isTooFarAhead, random } = this.#dependencies;
+		const drawn = exponents.filter((exponent) => this.#isDrawn(exponent) && this.#isCandidate(exponent));
+		// Checks that are far ahead wait for long, and must not take the room of the others.
+		for (const isFar of [false, true]) {
+			const isAlike = (exponent: number): boolean => isTooFarAhead(exponent) === isFar;
+			const alike = drawn.filter(isAlike);
+			const room = MAX_CHECKS_OF_EARLIER_RESULTS - [...this.#drawn].filter(isAlike).length;
+			for (let count = Math.min(alike.length, room); count > 0; count--) {
+				this.add(alike.splice(Math.floor(random() * alike.length), 1)[0]!);
+			}
+		}
+	}
+
+	/**
+	 * Every node draws independently, so the nodes share the probability. While they run short tests,
+	 * their minimums add up to the default share within minutes, and further draws would exceed it.
+	 */
+	#isDrawn(exponent: number): boolean {
+		const { activeTrustedCount, knowledge, options, random, secondsPerTest } = this.#dependencies;
+		if (random() >= options.doubleCheck / Math.max(1, activeTrustedCount())) return false;
+		if (options.doubleCheck > DOUBLE_CHECK_SHARE || isLongTest(exponent, secondsPerTest(exponent))) return true;
+		return !knowledge.isInRange(exponent) || knowledge.frontier === null;
+	}
+
+	/**
+	 * Forgets the checks that have ended, and draws those that the minimum and the end of the range
+	 * call for. Call this whenever results have changed, but only once all stored ones are known.
+	 */
+	update(): void {
+		const { knowledge, options } = this.#dependencies;
+		const ended = [...this.#drawn].filter((exponent) => !this.#isUnverified(exponent));
+		for (const exponent of ended) this.#drawn.delete(exponent);
+		if (options.doubleCheck === 0) return;
+		this.#drawMinimum(ended.filter((exponent) => this.#isDoneInRange(exponent)).length);
+		if (knowledge.frontier === null) this.#drawFinal();
+		else this.final = [];
+	}
+
+	/** A check for which the end of the range is still waiting. */
+	get owedFinal(): number | undefined {
+		if (this.#dependencies.options.doubleCheck === 0) return undefined;
+		return this.final.find((exponent) => this.#drawn.has(exponent));
+	}
+
+	#drawMinimum(newlyDone: number): void {
+		const { knowledge, options } = this.#dependencies;
+		const testsPerCheck = Math.round(1 / Math.min(options.doubleCheck, DOUBLE_CHECK_SHARE));
+		// The check adds a residue too.
+		const period = testsPerCheck + 1;
+		const residues = knowledge.table.residueCountOf(OWN);
+		this.coveredResidues = Math.min(this.coveredResidues + newlyDone * period, residues + MAX_CHECKS_AHEAD * period);
+		const uncovered = residues - this.coveredResidues - period * this.#owedInRange().length;
+		if (uncovered < testsPerCheck) return;
+		const picked = this.#pick();
+		if (picked === undefined) return;
+		this.add(picked);
+		// A time in which there was nothing to check leaves no debt.
+		this.coveredResidues += uncovered - testsPerCheck;
+	}
+
+	/** A check that ends with a factor says nothing about the other keys, so another is drawn. */
+	#drawFinal(): void {
+		const { knowledge } = this.#dependencies;
+		this.final = this.final.filter(
+			(exponent) => this.#isDoneInRange(exponent) || (knowledge.isInRange(exponent) && this.#drawn.has(exponent)),
+		);
+		if (this.final.length > 0) return;
+		const picked = this.#pick();
+		const owed = picked === undefined ? this.#owedInRange() : [picked, ...this.#owedInRange()];
+		this.final = owed.slice(0, MAX_FINAL_CHECKS);
+		this.#drawn = new Set([...this.final, ...this.#drawn]);
+	}
+
+	#pick(): number | undefined {
+		return this.candidates.pick((exponent) => this.#isCandidate(exponent));
+	}
+
+	#owedInRange(): number[] {
+		const { isTooFarAhead, knowledge } = this.#dependencies;
+		return [...this.#drawn].filter((exponent) => knowledge.isInRange(exponent) && !isTooFarAhead(exponent));
+	}
+
+	#isDoneInRange(exponent: number): boolean {
+		const { isTestedHere, knowledge } = this.#dependencies;
+		return knowledge.isInRange(exponent) && isTestedHere(exponent) && knowledge.needsResidue(exponent);
+	}
+
+	#isCandidate(exponent: number): boolean {
+		if (this.#drawn.has(exponent) || !this.#dependencies.knowledge.states.hasResult(exponent)) return false;
+		return this.#isUnverified(exponent) && !hasSmallFactor(exponent);
+	}
+
+	#isUnverified(exponent: number): boolean {
+		const { isTestedHere, knowledge, trust } = this.#dependencies;
+		if (isTestedHere(exponent) || !knowledge.needsResidue(exponent)) return false;
+		return knowledge.table.of(exponent).some(({ key }) => !trust.isRejected(key));
+	}
+}

@@ -1,0 +1,140 @@
+// Chooses the tests of untrusted keys that this node repeats, to find out whether it can trust them.
+// It holds a random sample of each key's short tests, so that a liar cannot know which will be
+// checked, and checks one key in each round. Keys are identified by small numbers.
+import { BATCH_INTERVAL_MS, CONFIRMATIONS_FOR_TRUST, MAX_TRUST_CHECK_MS } from "../../limits.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import type { Gate } from "./gate.ts";
+import type { Trust } from "./trust.ts";
+
+interface Dependencies extends Pick<PartDependencies, "activeTrustedCount" | "random" | "secondsPerTest"> {
+	readonly gate: Pick<Gate, "isOpen">;
+	readonly trust: Pick<Trust, "confirmed" | "confirmedExponents" | "isUntrusted">;
+	readonly isTestedHere: (exponent: number) => boolean;
+	readonly isTooFarAhead: (exponent: number) => boolean;
+}
+
+/** How many random results of each untrusted key are held ready for checking. */
+const SAMPLE_SIZE = 2 * CONFIRMATIONS_FOR_TRUST;
+/**
+ * Untrusted keys are checked in rounds, one key per round. In between, this node receives the
+ * checks of other nodes, which may save it its own.
+ */
+const MIN_ROUND_INTERVAL_MS = 2 * BATCH_INTERVAL_MS;
+/**
+ * How many of the nodes that trust each other take part in a round, on average. A check by one of
+ * them convinces all.
+ */
+const NODES_PER_ROUND = 2;
+/**
+ * Even in a large network each node takes part in some rounds, because many new keys may arrive at
+ * once.
+ */
+const MIN_ROUND_PROBABILITY = 1 / 50;
+
+export class TrustRounds {
+	readonly #dependencies: Dependencies;
+	/** For each untrusted key, a random sample of its exponents, and how many it was drawn from. */
+	readonly #samples = new Map<number, { exponents: number[]; seen: number }>();
+	/**
+	 * When the next round of checks of an untrusted key is due; null until the first result is
+	 * sampled.
+	 */
+	#nextRoundAt: number | null = null;
+	#roundIntervalMs = MIN_ROUND_INTERVAL_MS;
+	/** The key of the current round, and its exponents whose tests have not started. */
+	keyUnderCheck: number | null = null;
+	#round: readonly number[] = [];
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** The exponents to check now. Begins a new round if the last one is over. */
+	due(now: number): readonly number[] {
+		const { gate, isTestedHere, isTooFarAhead } = this.#dependencies;
+		// The estimate may have grown since the result was sampled. A check that waited for the search
+		// would keep all further rounds from starting.
+		const isOwed = (exponent: number): boolean => !isTestedHere(exponent) && !isTooFarAhead(exponent);
+		const isRoundDue = this.#samples.size > 0 && now >= (this.#nextRoundAt ?? now);
+		if (isRoundDue && !this.#round.some(isOwed) && gate.isOpen(now, "untrusted")) this.#startRound(now);
+		return this.#round.filter(isOwed);
+	}
+
+	/** A begun test is finished in any case (../work/begun-tests.ts). */
+	onTestStarted(exponent: number): void {
+		this.#round = this.#round.filter((other) => other !== exponent);
+	}
+
+	/**
+	 * If the key is untrusted and the test is not too long, offers the exponent to the key's sample
+	 * (reservoir sampling, Algorithm R).
+	 */
+	sample(now: number, key: number, exponent: number): void {
+		const { random, secondsPerTest, trust } = this.#dependencies;
+		if (!trust.isUntrusted(key) || secondsPerTest(exponent) * 1_000 > MAX_TRUST_CHECK_MS) return;
+		const seconds = secondsPerTest(exponent);
+		// The delay of the first round grows with this node's time for a test. So fast nodes check
+		// first, and slow ones often need not check at all.
+		this.#nextRoundAt ??= now + (CONFIRMATIONS_FOR_TRUST + 1) * seconds * 1_000;
+		this.#roundIntervalMs = MIN_ROUND_INTERVAL_MS + CONFIRMATIONS_FOR_TRUST * seconds * 1_000;
+		const sample = this.#samples.get(key) ?? { exponents: [], seen: 0 };
+		this.#samples.set(key, sample);
+		sample.seen++;
+		const index = sample.exponents.length < SAMPLE_SIZE ? sample.exponents.length : Math.floor(random() * sample.seen);
+		if (index < SAMPLE_SIZE) sample.exponents[index] = exponent;
+	}
+
+	/**
+	 * Chooses the checks that one untrusted key still needs. The more nodes there are, the more rounds
+	 * each skips, so a new key costs only a few tests.
+	 */
+	#startRound(now: number): void {
+		const { random, activeTrustedCount, secondsPerTest, trust } = this.#dependencies;
+		this.#nextRoundAt = now + this.#roundIntervalMs;
+		if (random() >= Math.max(NODES_PER_ROUND / (1 + activeTrustedCount()), MIN_ROUND_PROBABILITY)) return;
+		const key = this.#keyClosestToTrust();
+		if (key === undefined) {
+			this.#nextRoundAt = now + BATCH_INTERVAL_MS;
+			return;
+		}
+		this.keyUnderCheck = key;
+		const sample = this.#samples.get(key)!;
+		const chosen = this.#unconfirmed(key).slice(0, CONFIRMATIONS_FOR_TRUST - trust.confirmed(key));
+		sample.exponents = sample.exponents.filter((exponent) => !chosen.includes(exponent));
+		this.#round = chosen;
+		const workMs = 1_000 * chosen.reduce((sum, exponent) => sum + secondsPerTest(exponent), 0);
+		this.#nextRoundAt = Math.max(this.#nextRoundAt, now + MIN_ROUND_INTERVAL_MS + workMs);
+		if (sample.exponents.length === 0) this.#samples.delete(key);
+	}
+
+	/**
+	 * The sampled exponents whose checks bring the key closer to trust: any, if it waits for room.
+	 */
+	#unconfirmed(key: number): number[] {
+		const confirmed = this.#dependencies.trust.confirmedExponents(key);
+		const { exponents } = this.#samples.get(key)!;
+		return confirmed.size >= CONFIRMATIONS_FOR_TRUST ? exponents : exponents.filter((each) => !confirmed.has(each));
+	}
+
+	/**
+	 * The key with the most confirmed results, among those whose sample is large enough to make them
+	 * trusted. Ties are broken at random.
+	 */
+	#keyClosestToTrust(): number | undefined {
+		const { random, trust } = this.#dependencies;
+		let best: { readonly key: number; readonly score: number } | undefined;
+		for (const key of this.#samples.keys()) {
+			const confirmed = trust.confirmed(key);
+			const score = confirmed + random();
+			if (best !== undefined && score <= best.score) continue;
+			if (confirmed + this.#unconfirmed(key).length >= CONFIRMATIONS_FOR_TRUST) best = { key, score };
+		}
+		return best?.key;
+	}
+
+	/** Cancels the checks that were to find out whether the key can be trusted. */
+	forget(key: number): void {
+		this.#samples.delete(key);
+		if (key === this.keyUnderCheck) this.#round = [];
+	}
+}

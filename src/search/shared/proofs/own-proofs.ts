@@ -1,0 +1,71 @@
+// The proofs that this node has made. At first no other node has such a file, so a node that has
+// finished its range stays while its partners are likely to ask for one.
+import { dropOldest } from "../../../common/drop-oldest.ts";
+import { PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../limits.ts";
+import { base64Length, type PublishedProof } from "../../payloads.ts";
+import type { Evidence } from "../checks/evidence.ts";
+import { OWN } from "../checks/trust.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import { MAX_OFFERS } from "./proof-offers.ts";
+import type { ProofTurns } from "./proof-turns.ts";
+
+interface Dependencies extends Pick<PartDependencies, "emit" | "journals"> {
+	readonly evidence: Pick<Evidence, "knowledge">;
+	readonly turns: Pick<ProofTurns, "checkMs" | "isSlow">;
+}
+
+/**
+ * How long partners get to ask for an unchecked proof: a fixed time, and if its check is slow, that
+ * of some checks. They take turns, and check the proofs of one key one after another.
+ */
+const LINGER = { ms: 60_000, slowChecks: 3 };
+
+export class OwnProofs {
+	readonly #dependencies: Dependencies;
+	/** By exponent, until it is double-checked or factored. */
+	readonly #proofs = new Map<number, PublishedProof>();
+	/** When this node last offered a proof, or sent a piece of one. */
+	#activeAt = Number.NEGATIVE_INFINITY;
+	/** Until then a partner is expected to ask for the next piece of a file. */
+	#downloadingUntil = Number.NEGATIVE_INFINITY;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	add(now: number, proof: PublishedProof): void {
+		this.#activeAt = now;
+		dropOldest(this.#proofs.set(proof.exponent, proof), MAX_OFFERS);
+	}
+
+	/** `piece` is in base64, and is empty if this node lacks the file. */
+	onPieceSent(now: number, piece: string): void {
+		if (piece === "") return;
+		const isLast = piece.length < base64Length(PROOF_PIECE_BYTES);
+		this.#activeAt = now;
+		this.#downloadingUntil = isLast ? now : now + WANT_TIMEOUT_MS;
+	}
+
+	/** Whether a partner is downloading a file from this node, or is likely to begin. */
+	areWanted(now: number): boolean {
+		const { evidence, journals, turns } = this.#dependencies;
+		if (journals.partners.active().length === 0) return false;
+		if (now < this.#downloadingUntil) return true;
+		return [...this.#proofs.values()].some((proof) => {
+			const lingerMs = LINGER.ms + (turns.isSlow(proof) ? LINGER.slowChecks * turns.checkMs(proof) : 0);
+			if (now >= this.#activeAt + lingerMs) return false;
+			const records = evidence.knowledge.records(proof.exponent);
+			const own = records.find(({ key, kind }) => key === OWN && kind === "PRP");
+			return !records.some(({ key, res64 }) => key !== OWN && res64 === own?.res64);
+		});
+	}
+
+	/** Once a factor is known, the file is useless and is deleted. */
+	onTick(): void {
+		for (const [exponent, { hash }] of this.#proofs) {
+			const state = this.#dependencies.evidence.knowledge.state(exponent);
+			if (state === "double-checked" || state === "factored") this.#proofs.delete(exponent);
+			if (state === "factored") this.#dependencies.emit({ type: "drop-proof", hash });
+		}
+	}
+}
