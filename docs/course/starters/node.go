@@ -11,14 +11,15 @@ import (
 	"sync"
 )
 
-// Message has pointers for fields that may be missing or null. Level 2: check each for nil before you use it.
+// Message has pointers, which are nil if a field is missing or null. Level 2: check each before you use it.
+// Data must be there even if it is null, so it stays JSON text: empty if missing, else "null" or a number such as "521".
 type Message struct {
-	Type       string `json:"msg_type"`
-	ID         *int64 `json:"msg_id"`
-	Forwarder  *int64 `json:"msg_forwarder"`
-	Originator *int64 `json:"msg_originator"`
-	TTL        *int64 `json:"ttl"`
-	Data       *int64 `json:"data"`
+	Type       *string         `json:"msg_type"`
+	ID         *int64          `json:"msg_id"`
+	Forwarder  *int64          `json:"msg_forwarder"`
+	Originator *int64          `json:"msg_originator"`
+	TTL        *int64          `json:"ttl"`
+	Data       json.RawMessage `json:"data"`
 }
 
 // Link is one connection. Level 3: which peer is at its other end, and when was it last seen?
@@ -35,7 +36,8 @@ type Node struct {
 func (node *Node) create(kind string, ttl int64, data *int64) Message {
 	node.counter++
 	number, id := node.counter, node.id
-	return Message{kind, &number, &id, &id, &ttl, data}
+	text, _ := json.Marshal(data)
+	return Message{&kind, &number, &id, &id, &ttl, text}
 }
 
 func (link *Link) send(message Message) {
@@ -46,7 +48,7 @@ func (link *Link) send(message Message) {
 func (node *Node) serve(link *Link) {
 	defer link.conn.Close()
 	lines := bufio.NewScanner(link.conn)
-	// Level 2: how long may a line be?
+	// Level 2: how long may a line be (lines.Buffer)? Is it valid UTF-8 (utf8.Valid)? json.Unmarshal does not check that.
 	for lines.Scan() {
 		var message Message
 		if json.Unmarshal(lines.Bytes(), &message) != nil {

@@ -21,7 +21,7 @@ function open(socket) {
 	socket.on("error", () => {});
 	socket.on("data", (chunk) => {
 		link.received = Buffer.concat([link.received, chunk]);
-		// Level 2: what if the line never ends? What if JSON.parse throws?
+		// Level 2: what if the line never ends? What if JSON.parse throws? Is it valid UTF-8 (isUtf8 of node:buffer)? toString() does not check that.
 		for (let end; (end = link.received.indexOf(10)) >= 0;) {
 			const line = link.received.subarray(0, end).toString();
 			link.received = link.received.subarray(end + 1);
@@ -33,6 +33,7 @@ function open(socket) {
 
 function respond(link, message) {
 	// Level 1: answer a PING.
+	// Level 2: first check all six fields.
 	// Level 3: record that the forwarder has just been seen.
 	// Level 4: ignore duplicates, forward a PRIME, remember the largest.
 	// Level 5a: connect to the originator of a PRIME.

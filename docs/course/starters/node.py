@@ -35,6 +35,7 @@ class Link:
 
 def respond(link, message):
     # Level 1: answer a PING.
+    # Level 2: first check all six fields.
     # Level 3: record that the forwarder has just been seen.
     # Level 4: ignore duplicates, forward a PRIME, remember the largest.
     # Level 5a: connect to the originator of a PRIME.
