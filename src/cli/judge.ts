@@ -131,7 +131,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		if (showsProgress) process.stderr.write("\r");
 		if (verdict === undefined) return;
 		const seconds = (performance.now() - startedAt) / 1_000;
-		process.stdout.write(argv.json ? jsonReport(verdict, seconds) : textReport(verdict, seconds));
+		process.stdout.write(argv.json ? jsonReport(verdict, seconds) : textReport(verdict, seconds, process.stdout.isTTY));
 		process.exitCode = hasPassed(verdict) ? 0 : 1;
 	},
 });
@@ -185,10 +185,13 @@ function jsonReport(verdict: Verdict, seconds: number): string {
 	return `${JSON.stringify({ passed: hasPassed(verdict), seconds: Math.round(seconds * 10) / 10, checks: rows, crashes, left_out: UNTESTED_RULES })}\n`;
 }
 
-function textReport({ checks, failedNodes }: Verdict, seconds: number): string {
+/** On a terminal a level that has passed takes one line, so that the failures stay in view. */
+function textReport({ checks, failedNodes }: Verdict, seconds: number, isTerminal: boolean): string {
 	const parts = [...Map.groupBy(checks, ({ part }) => part)].map(([part, partChecks]) => {
-		const lines = partChecks.map(checkReport);
-		return `${paint.bold(`Level ${part}: ${PART_TITLES[part]}`)}\n${lines.join("")}`;
+		const title = paint.bold(`Level ${part}: ${PART_TITLES[part]}`);
+		const isFolded = isTerminal && partChecks.length > 1 && partChecks.every(({ outcome }) => outcome.is === "passed");
+		if (isFolded) return `${title}  ${paint.green("ok")}, all ${partChecks.length} checks\n`;
+		return `${title}\n${partChecks.map(checkReport).join("")}`;
 	});
 	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program,
 	// so the output of one of them is enough.
