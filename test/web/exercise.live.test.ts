@@ -8,7 +8,7 @@ import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { startClusterHttp } from "../../src/http/serve.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
-import { beforeRetry, launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
 const file = join(folder, "gossip.html");
@@ -53,18 +53,17 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		rmSync(folder, { recursive: true });
 	});
 
-	beforeRetry(async () => {
-		await page.context().close();
-		page = await open();
-	});
-
-	test("is in a file below 120 KB", () => {
-		expect(statSync(file).size).toBeLessThan(120_000);
+	test("is in a file below 150 KB", () => {
+		expect(statSync(file).size).toBeLessThan(150_000);
 	});
 
 	test("begins with nodes that forget each other, and one call that breaks the first rule", async () => {
 		await page.getByRole("heading", { name: "forget each other" }).waitFor();
 		expect([await countPassedRules(), await rules().count()]).toEqual([0, 9]);
+		for (const word of ["PING", "PRIME", "forwards", "ttl 0"]) {
+			await panel().locator("p", { hasText: word }).waitFor();
+			await panel().getByRole("button").first().click();
+		}
 		expect(await page.getByText("// in line 6").count()).toBe(1);
 		expect(await panel().innerText()).toContain("Cole gets a PING from Robinson");
 		expect(await page.locator(".rules .fails").count()).toBe(1);
@@ -86,6 +85,30 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		expect(await returning.getByRole("textbox", { name: "respond" }).inputValue()).toContain("that it gets");
 		await returning.getByText("// in line 6").waitFor();
 		await returning.context().close();
+	});
+
+	test("on a phone, taps alone lead to the last rule, and hints come on request", async () => {
+		const phone = await open({ viewport: { width: 390, height: 664 }, hasTouch: true });
+		const feedback = phone.getByRole("region", { name: "Feedback" });
+		const tap = async (name: string) => {
+			await phone.locator("main[aria-busy=false]").waitFor();
+			await feedback.getByRole("button", { name, exact: true }).tap();
+		};
+		const [uncomment, sender, finder] = ["Remove the //", "message.msg_forwarder", "message.msg_originator"];
+		for (const name of ["Skip", "Hint"]) await tap(name);
+		expect(await feedback.getByText(/^Hint \d/).count()).toBe(1);
+		for (const name of [uncomment, uncomment, sender]) await tap(name);
+		await feedback.getByText(`No: ${sender} is`).waitFor();
+		const steps = [
+			["state.id", sender],
+			[uncomment, finder, "Add a condition", "message.data > state.biggest_prime"],
+			[uncomment, finder],
+			[uncomment, "message.ttl - 1"],
+			[uncomment, "Add a condition", finder],
+		];
+		for (const name of steps.flat()) await tap(name);
+		await feedback.getByText("All rules for respond hold").waitFor();
+		await phone.context().close();
 	});
 
 	test("following the hint satisfies the first rule", async () => {
@@ -134,7 +157,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 	test("a function that is slow once is not called an endless loop", async () => {
 		// The first run falls silent, as on a busy device. By the time of the second, the pause is
 		// over.
-		const pause = `while (Date.now() < ${Date.now()} + 3500);`;
+		const pause = `while (new Date().getTime() < ${Date.now()} + 3500);`;
 		expect(await write(pause + SOLUTION)).toBe(9);
 	});
 

@@ -11,7 +11,7 @@ import { candidatesAbove, isKnownMersenne } from "../../search/exponents.ts";
 import { Clock, Timer } from "../../simulation/clock.ts";
 import { SeededRandom } from "../../simulation/random.ts";
 import type { Program } from "./program.ts";
-import { emptyTrace, FIRST_ID, NODE_COUNT, type Trace } from "./trace.ts";
+import { emptyTrace, FIRST_ID, isOffline, NODE_COUNT, type Trace } from "./trace.ts";
 
 /**
  * Long enough for several primes to spread, and for nodes to evict the peers that the function
@@ -33,6 +33,12 @@ const MAX_MESSAGES = 10_000;
  */
 const TIMING_WITHOUT_REPEATS = { ...TIMING, catchUpEveryMs: Infinity };
 
+/**
+ * Pings and evictions matter only where nodes come and go, so in hard mode two nodes die, and one
+ * joins late. The newcomer does not search: others can learn of it only from its PINGs.
+ */
+export const CHURN = { dying: [2, 6], diesAt: 24_000, newcomer: NODE_COUNT - 1, joinsAt: 15_000 } as const;
+
 /** At the start the nodes form a line: each is configured with the previous one as its peer. */
 export function simulateNetwork(program: Program): Trace {
 	const clock = new Clock();
@@ -42,6 +48,11 @@ export function simulateNetwork(program: Program): Trace {
 	const trace = emptyTrace(NODE_COUNT, DURATION_MS);
 	const { messages, peerChanges, largestPrimes } = trace;
 	const respond = program.recordedIn(trace);
+	const isHardMode = isReplaced(respond, "ping") || isReplaced(respond, "evict");
+	if (isHardMode) {
+		trace.outages.push({ node: CHURN.newcomer, at: 0, until: CHURN.joinsAt });
+		for (const node of CHURN.dying) trace.outages.push({ node, at: CHURN.diesAt, until: Infinity });
+	}
 	const isFlooded = (): boolean => messages.length >= MAX_MESSAGES;
 	// Real nodes first try to refute a claimed prime by trial division. Here that is not needed,
 	// since perform() answers every check at once.
@@ -50,12 +61,13 @@ export function simulateNetwork(program: Program): Trace {
 	const nodes = Array.from({ length: NODE_COUNT }, (_, node) => {
 		const id = FIRST_ID + node;
 		const assumedAlive = node === 0 ? [] : [id - 1];
+		const isNewcomer = isHardMode && node === CHURN.newcomer;
 		const options = {
 			id,
 			firstMessageId: 1,
 			primeTtl: 2,
 			timing: TIMING_WITHOUT_REPEATS,
-			searches: true,
+			searches: !isNewcomer,
 			assumedAlive,
 		};
 		const base = new BaseNode(options, {
@@ -74,6 +86,7 @@ export function simulateNetwork(program: Program): Trace {
 
 		/** Passes an input to the node's state machine, and performs its outputs. */
 		const feed = (input: Input): void => {
+			if (isOffline(trace, node, clock.now)) return;
 			const before = base.primes.largest;
 			for (const output of base.handle(clock.now, input)) perform(output);
 			const { exponent, finder } = base.primes.largest;
@@ -111,8 +124,9 @@ export function simulateNetwork(program: Program): Trace {
 			const receiver = nodes[to - FIRST_ID];
 			if (receiver === undefined || to === id || isFlooded()) return;
 			const arrivesAt = clock.now + random.between(...DELAY_RANGE_MS);
-			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, message, isLost: false });
-			clock.at(arrivesAt, () => receiver.receive(message));
+			const isLost = isOffline(trace, to - FIRST_ID, arrivesAt);
+			messages.push({ sentAt: clock.now, arrivesAt, from: node, to: to - FIRST_ID, message, isLost });
+			if (!isLost) clock.at(arrivesAt, () => receiver.receive(message));
 		};
 		const addOwnClaim = (claim: Prime): void => feed({ type: "claim", claim });
 		const fixed = { id, memory, base, refutes, random: studentsRandom.next, ...BASE_RULES, toBase: feed, perform };
@@ -122,9 +136,9 @@ export function simulateNetwork(program: Program): Trace {
 			feed({ type: "start" });
 			for (const peer of assumedAlive) addPeer(peer);
 		};
-		return { start, receive };
+		clock.at(isNewcomer ? CHURN.joinsAt : 0, start);
+		return { receive };
 	});
-	for (const { start } of nodes) start();
 	while (!isFlooded() && clock.now < DURATION_MS) if (!clock.step()) break;
 	return { ...trace, floodedAt: isFlooded() ? clock.now : null };
 }

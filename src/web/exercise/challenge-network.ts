@@ -9,7 +9,7 @@ import { SeededRandom } from "../../simulation/random.ts";
 import { CHALLENGE, type Score } from "./challenge.ts";
 import { ModelNode } from "./model-node.ts";
 import type { Program } from "./program.ts";
-import { emptyTrace, FIRST_ID, type Trace } from "./trace.ts";
+import { emptyTrace, FIRST_ID, isOffline, type Trace } from "./trace.ts";
 
 /** Slow enough for the student to see a message travel. */
 const DELAY_RANGE_MS = [200, 600] as const;
@@ -31,7 +31,18 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	const trace = emptyTrace(nodeCount, primes.length * roundMs);
 	const respond = program.recordedIn(trace);
 	const links = randomLinks(random);
-	const counts = { draws: 0, news: 0, passedOn: 0, ticks: 0, busyTicks: 0, drawsForNews: 0 };
+	const counts = {
+		draws: 0,
+		news: 0,
+		passedOn: 0,
+		ticks: 0,
+		busyTicks: 0,
+		drawsForNews: 0,
+		sentInTicks: 0,
+		drawsInTicks: 0,
+		answers: 0,
+		sentForKnown: 0,
+	};
 	const nodes = links.map((own, node) => {
 		const draws = new SeededRandom(random.integer(0, 2 ** 32 - 1));
 		const draw = (): number => {
@@ -45,8 +56,6 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	/** The primes that each node has found or received. It cannot pass on or accept any other. */
 	const known = nodes.map(() => new Set<number | null>([null, 2]));
 	const isFlooded = (): boolean => trace.messages.length >= MAX_MESSAGES;
-	const isOffline = (node: number): boolean =>
-		trace.outages.some((outage) => outage.node === node && clock.now < outage.until);
 
 	const send = (from: number, to: number, sent: Message): void => {
 		if (isFlooded() || nodes[to] === undefined) return;
@@ -54,7 +63,11 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		const message = { ...sent, msg_forwarder: FIRST_ID + from };
 		const arrivesAt = clock.now + (link?.delayMs ?? DELAY_RANGE_MS[1]);
 		const isDropped = link === undefined || link.losses.happens(CHALLENGE.lossRate);
-		const isLost = isDropped || isOffline(from) || isOffline(to) || !known[from]!.has(message.data);
+		const isLost =
+			isDropped ||
+			isOffline(trace, from, clock.now) ||
+			isOffline(trace, to, clock.now) ||
+			!known[from]!.has(message.data);
 		trace.messages.push({ sentAt: clock.now, arrivesAt, from, to, message, isLost });
 		if (!isLost) clock.at(arrivesAt, () => receive(to, message));
 	};
@@ -78,6 +91,12 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		);
 		model.perform(actions, message, now);
 		const sent = sendAll(node, actions);
+		const isAnswered = actions.some(
+			(action) =>
+				action.do === "send" && action.to.includes(message.msg_forwarder) && action.message.data === before.exponent,
+		);
+		if (isAnswered && (message.data ?? 0) < before.exponent) counts.answers++;
+		if (message.data === before.exponent) counts.sentForKnown += sent;
 		if (model.largest.exponent === before.exponent) return;
 		noteLargest(node);
 		counts.news++;
@@ -86,7 +105,11 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	};
 	const tick = (node: number): void => {
 		counts.ticks++;
-		if (sendAll(node, respond.routines?.tick?.(nodes[node]!.state(clock.now / 1_000)) ?? []) > 0) counts.busyTicks++;
+		const drawsBefore = counts.draws;
+		const sent = sendAll(node, respond.routines?.tick?.(nodes[node]!.state(clock.now / 1_000)) ?? []);
+		if (sent > 0) counts.busyTicks++;
+		counts.sentInTicks += sent;
+		counts.drawsInTicks += counts.draws - drawsBefore;
 		clock.after(tickMs, () => tick(node));
 	};
 	/** As in the exercise, the finder tells all its peers. */
@@ -121,6 +144,10 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		fanOut: counts.passedOn / Math.max(1, counts.news),
 		isRandom: counts.drawsForNews > 0,
 		busyTicks: counts.busyTicks / Math.max(1, counts.ticks),
+		tickFanOut: counts.sentInTicks / Math.max(1, counts.busyTicks),
+		isTickRandom: counts.drawsInTicks > 0,
+		answersOutdated: counts.answers > 0,
+		repeatsKnown: counts.sentForKnown > 0,
 	};
 	return { trace: { ...trace, floodedAt: isFlooded() ? clock.now : null }, score };
 }

@@ -27,18 +27,23 @@ export interface Score {
 	readonly isRandom: boolean;
 	/** The share of the calls of `tick` that sent something. */
 	readonly busyTicks: number;
+	/** The average number of messages in those calls. */
+	readonly tickFanOut: number;
+	readonly isTickRandom: boolean;
+	/** Whether `respond` sent its largest prime back to a peer that was behind. */
+	readonly answersOutdated: boolean;
+	/** Whether `respond` sent something when it got the prime that it already had. */
+	readonly repeatsKnown: boolean;
 }
 
 export interface Target {
 	readonly text: string;
 	readonly isMet: (score: Score) => boolean;
-	/** Points the way, without the name of the technique. */
-	readonly hint: (score: Score) => string;
 }
 
 const MOST_NODES = 80;
 const BUDGET = 1_000;
-const TIGHT_BUDGET = 500;
+const TIGHT_BUDGET = 700;
 const TICKS_PER_PRIME = (CHALLENGE.nodes * CHALLENGE.roundMs) / CHALLENGE.tickMs;
 
 export const averageReach = ({ reached }: Score): number =>
@@ -49,29 +54,53 @@ export const TARGETS: readonly Target[] = [
 	{
 		text: `Reach ${MOST_NODES} nodes, with at most ${formatInt(BUDGET)} messages per prime.`,
 		isMet: (score) => averageReach(score) >= MOST_NODES && score.messagesPerPrime <= BUDGET,
-		hint: ({ messagesPerPrime, fanOut, busyTicks }) => {
-			if (messagesPerPrime <= BUDGET)
-				return "The prime dies out too early. Let each node tell a few more peers, chosen at random.";
-			if (busyTicks > 0 && fanOut < CHALLENGE.peers / 2)
-				return `Each message in tick costs ${TICKS_PER_PRIME} per prime. Send at most one there, and tell fewer peers in respond.`;
-			return "Most messages tell a node what it knows already. What if it told only a few peers? The last function of the file picks some.";
-		},
 	},
 	{
 		text: `Reach all ${CHALLENGE.nodes}, with at most ${formatInt(BUDGET)}.`,
 		isMet: (score) => reachesAll(score) && score.messagesPerPrime <= BUDGET,
-		hint: ({ busyTicks }) =>
-			busyTicks === 0
-				? `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and nobody tells them later. In tick, a node could tell one random peer its largest prime.`
-				: "A node that is behind must wait until somebody happens to pick it. In respond, answer a smaller prime with your larger one.",
 	},
 	{
 		text: `Reach all ${CHALLENGE.nodes}, with at most ${TIGHT_BUDGET}.`,
 		isMet: (score) => reachesAll(score) && score.messagesPerPrime <= TIGHT_BUDGET,
-		hint: () =>
-			`Most ticks find nothing new. A prime is found at 0 s, ${CHALLENGE.roundMs / 1_000} s, ${(2 * CHALLENGE.roundMs) / 1_000} s and so on, so a node can tell that it is behind. Note when it learns one, and send in tick only while the next is overdue.`,
 	},
 ];
+
+/**
+ * Points to the next technique, without its name. It goes by what the code did in the run, so it
+ * never asks for something that is there already.
+ */
+export function nextStep(score: Score): string {
+	const { fanOut, busyTicks, messagesPerPrime } = score;
+	const peers = `A node passes a new prime on to ${Math.round(fanOut)} of its peers.`;
+	if (fanOut > CHALLENGE.peers / 2) {
+		return "Most messages tell a node what it knows already. What if it told only a few peers? The last function of the file picks some.";
+	}
+	if (fanOut < 1.5 && !reachesAll(score))
+		return `${peers} The news dies out too early: tell two or three, chosen at random.`;
+	if (fanOut > 0 && !score.isRandom)
+		return "A node always tells the same peers, so some are rarely told. Choose them at random.";
+	if (score.repeatsKnown) return "A node sends messages when it gets the prime that it has already. It need not.";
+	if (busyTicks === 0) {
+		return `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and nobody tells them later. In tick, a node could tell one random peer its largest prime.`;
+	}
+	if (score.tickFanOut > 1.5)
+		return `Each message in tick costs up to ${TICKS_PER_PRIME} per prime. Send only one there.`;
+	if (!score.isTickRandom)
+		return "In tick, choose the peer at random, so that two nodes that are behind do not wait for each other.";
+	if (!score.answersOutdated) {
+		return "A node that is behind must wait until somebody happens to pick it. In respond, answer a smaller prime with your larger one.";
+	}
+	const skipsTicks = busyTicks < 0.9;
+	const budget = skipsTicks ? TIGHT_BUDGET : BUDGET;
+	if (fanOut > 2.5 && messagesPerPrime > budget) return `${peers} Now that tick repairs the gaps, fewer are enough.`;
+	if (!skipsTicks) {
+		return "Most ticks find nothing new. If a peer has sent a node the very prime that it has, the node is probably up to date: let it skip its next tick.";
+	}
+	const ticks = `${Math.round(100 * busyTicks)} % of the ticks send something.`;
+	return reachesAll(score)
+		? `${ticks} A node that has just heard its own prime from a peer can skip more of them.`
+		: `${ticks} Some node stayed behind: skip fewer of them, or tell one more peer in respond.`;
+}
 
 /** Names the known techniques by which the student has met a target. */
 export function techniquesOf(score: Score): string[] {
@@ -85,7 +114,10 @@ export function techniquesOf(score: Score): string[] {
 		);
 	if (isComplete === true && score.busyTicks > 0)
 		techniques.push("Repairing gaps by a periodic exchange is called anti-entropy.");
-	if (isFrugal === true && score.busyTicks > 0)
-		techniques.push("Asking only for what is overdue is called a negative acknowledgement.");
+	if (isFrugal === true && score.busyTicks > 0) {
+		techniques.push(
+			"Leaving out periodic messages that would bring no news is called suppression, as in the Trickle algorithm.",
+		);
+	}
 	return techniques;
 }

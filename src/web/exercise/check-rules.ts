@@ -1,106 +1,100 @@
-// Checks the student's file against the rules (rules.ts) by running their cases (cases.ts), each
-// with a fresh copy of the file. For a rule that fails, it keeps the one call that shows why.
+// Checks the student's file against the rules (rules.ts) by calling it in each case (cases.ts). For
+// the rule to work on next, it keeps the simplest call that breaks it.
+import type { State } from "../../protocol/respond.ts";
+import { formatValue } from "../../protocol/valid-actions.ts";
 import { SeededRandom } from "../../simulation/random.ts";
-import { type Case, CASES, type Outcome, PEERS, YOU } from "./cases.ts";
+import { type Case, CASES } from "./cases.ts";
+import { type Violation, violationsOf } from "./expectations.ts";
 import type { Language } from "./languages.ts";
 import { ModelNode } from "./model-node.ts";
 import type { CallRecord, Program } from "./program.ts";
 import { ALL_RULES, firstFailing, type RuleId, type Status, type Statuses } from "./rules.ts";
 
-/** The call by which a rule fails. */
-export interface Evidence {
-	readonly rule: RuleId;
+/** What the file did in one case. */
+interface Trial {
+	readonly testCase: Case;
 	readonly call: CallRecord;
-	readonly situation: string;
-	/** "" if the call threw an error where it only had to succeed. */
-	readonly should: string;
-	/** The likely mistake, or what to do about it; "" if the call says it all. */
-	readonly cause: string;
+	readonly violations: readonly Violation[];
+	/** The fields of `state` that the call changed, which has no effect on the node. */
+	readonly assigned: readonly string[];
+}
+
+/** The call by which a rule fails. */
+export interface Evidence extends Trial {
+	readonly rule: RuleId;
+	/** The case's contrast, if the simpler case has confirmed it; otherwise "". */
+	readonly contrast: string;
 }
 
 export interface Verdict {
 	readonly statuses: Statuses;
-	/** For the first call that threw an error; without one, for the rule to work on next. */
+	/** For a call that threw an error; without one, for the rule to work on next. */
 	readonly evidence: Evidence | null;
 }
 
 /** In seconds. Far from 0, so that a function that mistakes a time for a duration fails. */
 const NOW = 1_000_000;
 
-/** `restart` gives the program a fresh copy of the file. */
-export async function checkRules(program: Program, language: Language, restart: () => Promise<void>): Promise<Verdict> {
+export function checkRules(program: Program, language: Language): Verdict {
+	const { routines = {} } = program.respond;
+	const cases = CASES.filter(({ input }) => typeof input !== "string" || input in routines);
+	const trials = cases.map((testCase) => runCase(testCase, program, language));
 	const statuses = {} as Record<RuleId, Status>;
-	const failures: Evidence[] = [];
+	const failures = new Map<RuleId, Trial>();
 	for (const { id, needs = [], routine } of ALL_RULES) {
-		if (routine !== undefined && program.respond.routines?.[routine] === undefined) statuses[id] = "absent";
-		else statuses[id] = needs.every((other) => statuses[other] === "holds") ? "holds" : "waits";
-		for (const testCase of CASES[id]) {
-			if (statuses[id] !== "holds" || program.timedOut !== null) break;
-			await restart();
-			const failure = runCase(testCase, program, language);
-			if (failure === null) continue;
-			statuses[id] = "fails";
-			failures.push({ rule: id, ...failure });
-		}
+		const failure = firstFailure(id, trials);
+		if (routine !== undefined && !(routine in routines)) statuses[id] = "absent";
+		else if (needs.some((other) => statuses[other] !== "holds")) statuses[id] = "waits";
+		else statuses[id] = failure === undefined ? "holds" : "fails";
+		if (statuses[id] === "fails") failures.set(id, failure!);
 	}
-	const next = firstFailing(statuses)?.id;
-	return {
-		statuses,
-		evidence: failures.find(({ call }) => call.error !== null) ?? failures.find(({ rule }) => rule === next) ?? null,
-	};
+	const thrown = trials.find(hasThrown);
+	let rule = firstFailing(statuses)?.id;
+	if (thrown !== undefined) {
+		rule = [...failures].find(([, trial]) => trial === thrown)?.[0] ?? thrown.testCase.rule;
+		statuses[rule] = "fails";
+	}
+	if (rule === undefined) return { statuses, evidence: null };
+	const trial = thrown ?? failures.get(rule)!;
+	const { contrast } = trial.testCase;
+	const isConfirmed = trials.some((other) => other.testCase === contrast?.simpler && passes(other, rule));
+	const violations = trial.violations.filter((violation) => statuses[violation.rule] !== "holds");
+	return { statuses, evidence: { ...trial, violations, rule, contrast: isConfirmed ? contrast!.text : "" } };
 }
 
-/** Returns the first thing that went wrong; null if nothing did. */
-function runCase(testCase: Case, program: Program, language: Language): Omit<Evidence, "rule"> | null {
-	const { next: random } = new SeededRandom(1);
-	let node = new ModelNode(YOU, PEERS, NOW, random);
-	let situation = "";
-	let failure: Omit<Evidence, "rule"> | null = null;
-	const finishCall = (text: string): Outcome => {
-		const call = program.last!;
-		situation = text;
-		if (call.error !== null) failure ??= { call, situation, should: "", cause: "" };
-		return outcomeOf(call);
-	};
-	try {
-		testCase({
-			node,
-			receive: (message, text = "") => {
-				node.perform(program.respond(node.state(NOW), message), message, NOW);
-				return finishCall(text);
-			},
-			run: (routine, text) => {
-				program.respond.routines![routine]!(node.state(NOW));
-				return finishCall(text);
-			},
-			switchTo: (id, peers) => void (node = new ModelNode(id, peers, NOW, random)),
-			expect: (condition, should, cause) => {
-				if (condition) return;
-				if (failure === null || failure.call === program.last)
-					failure = {
-						call: program.last!,
-						situation,
-						should,
-						cause: typeof cause === "string" ? cause : cause[language],
-					};
-				throw new CaseEnded();
-			},
-		});
-	} catch (error) {
-		if (!(error instanceof CaseEnded)) throw error;
-	}
-	return failure;
+const hasThrown = ({ call }: Trial): boolean => call.error !== null;
+const breaks = (violations: readonly Violation[], id: RuleId): boolean => violations.some(({ rule }) => rule === id);
+
+export function passes(trial: Trial, rule: RuleId): boolean {
+	return !hasThrown(trial) && !breaks(trial.violations, rule);
 }
 
-class CaseEnded extends Error {}
+/**
+ * A call that throws does nothing, and so seems to break every rule. It counts only against the
+ * rules that no other call has carried out: a typing error in the forwarding does not undo rule 1.
+ */
+function firstFailure(rule: RuleId, trials: readonly Trial[]): Trial | undefined {
+	const isCarriedOut = trials.some((trial) => passes(trial, rule) && breaks(violationsOf(trial.testCase, []), rule));
+	return trials.find((trial) => breaks(trial.violations, rule) && !(isCarriedOut && hasThrown(trial)));
+}
 
-function outcomeOf({ actions }: CallRecord): Outcome {
-	const sends = actions.filter((action) => action.do === "send").filter(({ to }) => to.length > 0);
-	return {
-		alive: actions.flatMap((action) => (action.do === "hear" ? action.peer : [])),
-		isRemembered: actions.some((action) => action.do === "remember"),
-		sent: sends.map(({ message }) => message),
-		recipients: sends.flatMap(({ to }) => to),
-		evicted: actions.flatMap((action) => (action.do === "evict" ? action.peer : [])),
-	};
+export function runCase(testCase: Case, program: Program, language: Language): Trial {
+	const { id, peers, silences, largest, earlier, input } = testCase;
+	const node = new ModelNode(id, peers, NOW, new SeededRandom(1).next);
+	node.largest = largest;
+	for (const [index, peer] of peers.entries()) node.lastHeard[peer] = NOW - (silences[index] ?? 0);
+	for (const message of earlier) node.perform(program.respond(node.state(NOW), message), message, NOW);
+	let state = node.state(NOW);
+	// A real node would help Python to recognise its own message. Here the code has to do that.
+	if (language === "py" && earlier.length === 0) state = { ...state, hasSeen: () => false };
+	const before = snapshotOf(state);
+	if (typeof input === "string") program.respond.routines![input]!(state);
+	else program.respond(state, input);
+	const call = program.last!;
+	const assigned = [...snapshotOf(state)].flatMap(([name, value]) => (value === before.get(name) ? [] : name));
+	return { testCase, call, violations: violationsOf(testCase, call.actions), assigned };
+}
+
+function snapshotOf({ memory: _memory, ...fields }: State): Map<string, string> {
+	return new Map(Object.entries(fields).map(([name, value]) => [name, formatValue(value)]));
 }

@@ -57,9 +57,13 @@ export function toggleComment(selection: Selection, language: Language): Edit {
 			const column = Math.min(...filled.map((line) => line.search(/\S/)));
 			return lines.map((line) => (line.trim() === "" ? line : `${line.slice(0, column)}${mark} ${line.slice(column)}`));
 		}
-		// An even number of spaces after the mark is the indentation of the code.
-		return lines.map((line) => line.replace(new RegExp(`${mark}( (?=(  )*[^ ]))?`), ""));
+		return lines.map((line) => uncomment(line, language));
 	});
+}
+
+export function uncomment(line: string, language: Language): string {
+	// An even number of spaces after the mark is the indentation of the code.
+	return line.replace(new RegExp(`${COMMENT[language]}( (?=(  )*[^ ]))?`), "");
 }
 
 /** The smallest single edit that turns one text into the other. */

@@ -2,6 +2,7 @@
 // highlighted code and the line numbers. An editor library would double the size of the page. All
 // changes go through applyEdit(), so that the browser's undo works for them.
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import { BLANK, openBlanks } from "./blanks.ts";
 import {
 	backspace,
 	difference,
@@ -12,7 +13,7 @@ import {
 	type Selection,
 	toggleComment,
 } from "./editing.ts";
-import type { Language } from "./languages.ts";
+import { type Language, lineAt } from "./languages.ts";
 
 /**
  * What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword.
@@ -43,7 +44,9 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 	const syncScroll = (): void => highlighted.current!.scrollTo(area.current!.scrollLeft, area.current!.scrollTop);
 	const scrollToLine = (line: number): void => {
 		const element = highlighted.current!.querySelector<HTMLElement>(`[data-line="${line}"]`);
-		area.current!.scrollTo(0, (element?.offsetTop ?? 0) - area.current!.clientHeight / 3);
+		const blank = element?.querySelector<HTMLElement>(".blank");
+		const left = blank == null ? 0 : blank.offsetLeft + 2 * blank.offsetWidth - area.current!.clientWidth;
+		area.current!.scrollTo(left, (element?.offsetTop ?? 0) - area.current!.clientHeight / 3);
 	};
 	// Code that the parent sets, such as an example, is "typed" into the textarea. This must be a
 	// layout effect: a normal one may run after the next keystroke, and would then overwrite it.
@@ -65,10 +68,16 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 		if (goTo === null || goTo === firstGoTo.current) return;
 		const lines = code.split("\n").slice(0, goTo.line);
 		const caret = lines.join("\n").length - lines.at(-1)!.trimStart().length;
-		area.current!.setSelectionRange(caret, caret);
+		const blank = openBlanks({ code, language }).find((index) => lineAt(code, index) === goTo.line);
+		if (blank === undefined) area.current!.setSelectionRange(caret, caret);
+		else area.current!.setSelectionRange(blank, blank + BLANK.length);
 		area.current!.focus();
 		scrollToLine(goTo.line);
 	}, [goTo]);
+	// The editor follows a student who only taps in the panel.
+	useEffect(() => {
+		if (hintLines[0] !== undefined && document.activeElement !== area.current) scrollToLine(hintLines[0]);
+	}, [hintLines[0]]);
 	useEffect(syncScroll);
 	const onKeyDown = (event: KeyboardEvent): void => {
 		const { value: text, selectionStart: from, selectionEnd: to } = area.current!;

@@ -2,13 +2,15 @@
 // the challenge. This is all that the worker (worker.ts) does for the exercise, and it needs no
 // browser.
 import { simulateNetwork } from "./base-network.ts";
+import { openBlanks } from "./blanks.ts";
 import { runChallenge } from "./challenge-network.ts";
 import type { Score } from "./challenge.ts";
 import { checkRules, type Verdict } from "./check-rules.ts";
-import type { Task } from "./functions.ts";
-import type { Language } from "./languages.ts";
+import { commentedLines, type Task } from "./functions.ts";
+import type { Code } from "./languages.ts";
 import { isTimeout, type LoadedFunction } from "./loaded-function.ts";
 import { type CallInput, type CallObserver, type CallRecord, type CodeError, codeErrorOf, Program } from "./program.ts";
+import { findRepair, type Repair } from "./repair.ts";
 import { type Grade, gradeOf } from "./rules.ts";
 import type { Trace } from "./trace.ts";
 
@@ -23,6 +25,7 @@ interface Run {
 export interface Result extends Run, Verdict {
 	readonly type: "result";
 	readonly grade: Grade;
+	readonly repair: Repair | null;
 }
 
 export interface ChallengeResult extends Run {
@@ -45,18 +48,17 @@ export type Failure =
 
 export type Outcome = Result | ChallengeResult | Failure;
 
-export interface Evaluation {
+export interface Evaluation extends Code {
 	readonly task: Task;
-	readonly language: Language;
-	/** Loads the student's file. */
-	readonly load: () => Promise<LoadedFunction>;
+	/** Loads the student's file, or a changed copy of it. */
+	readonly load: (code: string) => Promise<LoadedFunction>;
 	readonly observer: CallObserver;
 }
 
-export async function evaluate({ task, language, load, observer }: Evaluation): Promise<Outcome> {
+export async function evaluate({ task, load, observer, ...source }: Evaluation): Promise<Outcome> {
 	let loaded: LoadedFunction;
 	try {
-		loaded = await load();
+		loaded = await load(source.code);
 		observer.onReturn();
 	} catch (error) {
 		return loadFailureOf(error);
@@ -67,15 +69,15 @@ export async function evaluate({ task, language, load, observer }: Evaluation): 
 	if (task === "challenge")
 		result = { type: "score", ...runChallenge(program), failed: program.firstFailed, printedAtLoad };
 	else {
-		// In Python each simulated node has variables of its own, so a new node is a fresh start.
-		const restart = async (): Promise<void> => (language === "js" ? program.restart(load) : undefined);
-		const verdict = await checkRules(program, language, restart);
-		await restart();
+		const verdict = checkRules(program, source.language);
 		const trace = simulateNetwork(program);
+		const loadCopy = async (code: string): Promise<Program> => new Program(await load(code), observer);
+		const isWorthRepairing = program.timedOut === null && isAttempted(source, verdict);
 		result = {
 			type: "result",
 			...verdict,
 			grade: gradeOf(verdict.statuses),
+			repair: isWorthRepairing ? await findRepair(source, verdict, loadCopy) : null,
 			trace,
 			failed: program.firstFailed,
 			printedAtLoad,
@@ -83,6 +85,11 @@ export async function evaluate({ task, language, load, observer }: Evaluation): 
 	}
 	const { timedOut: call } = program;
 	return call === null ? result : { type: "hang", call, line: call.error!.line, printed: call.printed };
+}
+
+/** A rule whose lines are still comments, or have a blank, has no mistake to look for. */
+function isAttempted(source: Code, { evidence }: Verdict): boolean {
+	return evidence !== null && openBlanks(source).length === 0 && commentedLines(source, evidence.rule).length === 0;
 }
 
 export function loadFailureOf(error: unknown): Failure {

@@ -11,8 +11,9 @@ import { drafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
 import type { Outcome, Result } from "./evaluate.ts";
 import { describeFailure, type Feedback, feedbackOn, type Offer } from "./feedback.ts";
-import { examplesOf, type Task, withRoutines } from "./functions.ts";
+import { examplesOf, startOf, type Task, withRoutines } from "./functions.ts";
 import { headlineOf } from "./headline.ts";
+import { Introduction } from "./introduction.tsx";
 import { type Language, LANGUAGES } from "./languages.ts";
 import { Panel } from "./panel.tsx";
 import { Player } from "./player.tsx";
@@ -35,10 +36,13 @@ interface ExerciseProps {
 	readonly intro?: ComponentChild;
 	/** Offered once the function is correct. */
 	readonly nextStep?: ComponentChild;
-	/** In a class the page gives no solutions away, and has no challenge. */
+	/** In a class the page gives no solutions away. */
 	readonly isClass?: boolean;
 	/** The student can switch from the simulation to this picture. */
 	readonly classNetwork?: ComponentChild;
+	readonly onChallenge?: () => void;
+	/** In the challenge, each prime has reached all nodes. */
+	readonly onScore?: (messagesPerPrime: number) => void;
 	readonly onResult?: (result: Result, attempt: Attempt) => void;
 	/** The student's code cannot be run. */
 	readonly onFailure?: (reason: string) => void;
@@ -50,23 +54,27 @@ export function Exercise(props: ExerciseProps) {
 		intro = <Navigation task={task} />,
 		nextStep = DEFAULT_NEXT_STEP,
 		isClass = false,
+		onChallenge = () => void (location.hash = "challenge"),
 	} = props;
 	const redraw = useRedraw();
 	const [goTo, setGoTo] = useState<{ readonly line: number } | null>(null);
 	const { language } = drafts;
 	const code = drafts.code(task);
+	const isUntouched = code === startOf("exercise", language);
+	const [isIntroduced, setIntroduced] = useState(!isUntouched);
 	const { shown, isBusy, retry } = useRun({ task, code, language }, (outcome, attempt) =>
 		report(outcome, attempt, props),
 	);
 	const edit = (text: string): void => {
 		drafts.edit(task, text);
+		setIntroduced(true);
 		redraw();
 	};
 	const startHardMode = (): void => edit(withRoutines(code, language));
 	const takeOffer = (offer: Offer): void => {
 		if (offer.type === "step") edit(offer.code);
 		else if (offer.type === "hard mode") startHardMode();
-		else if (offer.type === "challenge") location.hash = "challenge";
+		else if (offer.type === "challenge") onChallenge();
 		else if (offer.type === "move") {
 			drafts.language = offer.language;
 			drafts.replace(task, code);
@@ -76,7 +84,6 @@ export function Exercise(props: ExerciseProps) {
 
 	const outcome = shown?.attempt.language === language ? shown.outcome : null;
 	const feedback = outcome === null ? LOADING[language] : feedbackOn(outcome, shown!.attempt);
-	const isWithheld = isClass && (feedback.offer?.type === "step" || feedback.offer?.type === "challenge");
 	const [title, caption] = headlineOf(outcome, task);
 	const statuses = outcome?.type === "result" ? outcome.statuses : null;
 	const isSolved = statuses !== null && meetsOriginal(statuses) && feedback.tone !== "error";
@@ -88,12 +95,17 @@ export function Exercise(props: ExerciseProps) {
 				<h1>{title}</h1>
 				<p class="caption">{caption}</p>
 			</header>
-			<Panel
-				feedback={isWithheld ? { ...feedback, offer: undefined } : feedback}
-				isOutdated={isBusy}
-				onOffer={takeOffer}
-				onGoTo={(line) => setGoTo({ line })}
-			/>
+			{isUntouched && !isIntroduced ? (
+				<Introduction onEnd={() => setIntroduced(true)} />
+			) : (
+				<Panel
+					feedback={isClass ? forClass(feedback) : feedback}
+					isOutdated={isBusy}
+					onOffer={takeOffer}
+					onEdit={edit}
+					onGoTo={(line) => setGoTo({ line })}
+				/>
+			)}
 			<section class="code" aria-label="Your function">
 				<Toolbar task={task} isClass={isClass} onChange={redraw} />
 				<Editor
@@ -127,10 +139,21 @@ export function Exercise(props: ExerciseProps) {
 	);
 }
 
-function report(outcome: Outcome, attempt: Attempt, { onResult, onFailure }: ExerciseProps): void {
+/** A class does no step for the student, and leads to the challenge first, since that has a ranking. */
+function forClass(feedback: Feedback): Feedback {
+	if (feedback.offer?.type === "step") return { ...feedback, offer: undefined };
+	if (feedback.offer?.type !== "hard mode") return feedback;
+	const advice = "Your function keeps running in the class. The best scores of the challenge are shown to everybody.";
+	return { ...feedback, advice, offer: { type: "challenge" } };
+}
+
+function report(outcome: Outcome, attempt: Attempt, { onResult, onFailure, onScore }: ExerciseProps): void {
 	if (outcome.type === "result") onResult?.(outcome, attempt);
 	else if (outcome.type !== "score") onFailure?.(describeFailure(outcome));
-	else if (outcome.failed === null && reachesAll(outcome.score)) drafts.noteScore(outcome.score.messagesPerPrime);
+	else if (outcome.failed === null && reachesAll(outcome.score)) {
+		drafts.noteScore(outcome.score.messagesPerPrime);
+		onScore?.(outcome.score.messagesPerPrime);
+	}
 }
 
 function Navigation({ task }: { readonly task: Task }) {

@@ -1,13 +1,19 @@
-// Decides what the panel of feedback (panel.tsx) says. It says one thing at a time: the error, or
-// else the first rule that fails, shown as one call of the student's function, or else what to do
-// next.
+// Decides what the panel of feedback (panel.tsx) says. It says one thing at a time: the question
+// of an open blank, or else the error, or else the first rule that fails, or else what to do next.
+// Unasked, it says only what the page has observed; hints (hints.ts) come on request.
 import { formatInt } from "../common/format.ts";
-import { averageReach, CHALLENGE, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
+import { BLANK } from "./blanks.ts";
+import { situationOf } from "./cases.ts";
+import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
 import type { Evidence } from "./check-rules.ts";
+import { uncomment } from "./editing.ts";
+import { explainError, splitError } from "./errors.ts";
 import type { ChallengeResult, Failure, Outcome, Result } from "./evaluate.ts";
-import { BLANK, stepFor } from "./functions.ts";
-import { COMMENT, type Language, LANGUAGES } from "./languages.ts";
+import { commentedLines, stepFor } from "./functions.ts";
+import { hintsFor } from "./hints.ts";
+import { type Code, COMMENT, type Language, LANGUAGES } from "./languages.ts";
 import type { CallInput, CallRecord, CodeError } from "./program.ts";
+import { type Answer, type Question, questionOn, withCondition } from "./questions.ts";
 import { ALL_RULES, HARD_RULES, type RuleId, RULES } from "./rules.ts";
 import { FIRST_ID } from "./trace.ts";
 import { describeActions, describeInput, fieldsOf, listOf, nameOf } from "./words.ts";
@@ -20,8 +26,13 @@ export interface Feedback {
 	readonly line?: number | null;
 	readonly rows?: readonly Row[];
 	readonly printed?: readonly string[];
-	/** The likely cause, and what to do. */
+	/** What to do. */
 	readonly advice?: string;
+	/** Shown one by one, on request. */
+	readonly hints?: readonly string[];
+	readonly answers?: readonly Answer[];
+	/** A button that saves typing, but gives no answer away. */
+	readonly shortcut?: { readonly label: string; readonly code: string };
 	/** The lines to change, counted from 1. */
 	readonly hintLines?: readonly number[];
 	readonly offer?: Offer | undefined;
@@ -39,11 +50,6 @@ export type Offer =
 	| { readonly type: "step"; readonly code: string }
 	| { readonly type: "move"; readonly language: Language }
 	| { readonly type: "hard mode" | "challenge" | "retry" };
-
-interface Code {
-	readonly code: string;
-	readonly language: Language;
-}
 
 /** Without a call to show, the panel shows this many of the lines that the nodes printed. */
 const SAMPLE_LINES = 5;
@@ -65,9 +71,13 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 		};
 	}
 	const evidence = outcome.type === "result" ? outcome.evidence : null;
-	if (evidence?.call.error != null) return onError(evidence.call, evidence, source);
+	const question = evidence && questionOn(source);
+	if (question !== null) return onQuestion(question, source);
+	const repair = outcome.type === "result" ? outcome.repair : null;
+	const hints = evidence === null ? [] : hintsFor(evidence, repair, source.language);
+	if (evidence?.call.error != null) return { ...onError(evidence.call, evidence, source), hints };
 	if (outcome.failed !== null) return onError(outcome.failed, null, source);
-	const feedback = evidence === null ? onSuccess(outcome, source) : onRule(evidence, source);
+	const feedback = evidence === null ? onSuccess(outcome, source) : { ...onRule(evidence, source), hints };
 	// A line that this call did not reach may print in others.
 	const others = outcome.trace.printed
 		.slice(0, SAMPLE_LINES)
@@ -113,104 +123,83 @@ function onLoadError(failure: Extract<Failure, { readonly type: "load-error" }>,
 
 function onError(call: CallRecord, evidence: Evidence | null, source: Code): Feedback {
 	const error = call.error!;
-	const rows = [inputRow(call, evidence?.situation)];
-	if (evidence !== null && evidence.should !== "") rows.push({ label: "It should", text: `${evidence.should}.` });
+	const rows = [inputRow(call, evidence === null ? "" : situationOf(evidence.testCase))];
+	const { summary, value } = splitError(error.reason);
+	if (value !== null) rows.push({ label: "Your code", text: `made \`${value}\`` });
+	// Every message asks for rule 1, so that would only distract from the error.
+	const expected = (evidence?.violations ?? []).filter(({ rule }) => rule !== "alive").map(({ should }) => should);
+	if (expected.length > 0) rows.push({ label: "Not done", text: `${expected.join("; ")}.` });
 	const title = withLine(
 		error.line,
-		`${error.reason} (${call.message === null ? `in ${call.name}` : `on a ${call.message.msg_type}`})`,
+		`${summary} (${call.message === null ? `in ${call.name}` : `on a ${call.message.msg_type}`})`,
 	);
-	const step = evidence && stepOfRule(evidence, source);
-	const offer = step === null ? undefined : ({ type: "step", code: step.code } as const);
 	return {
 		tone: "error",
 		title,
 		line: error.line,
 		rows,
 		printed: call.printed,
-		offer,
 		...adviceOnError(error, source),
 	};
 }
 
-const ADVICE_ON_ERRORS: readonly (readonly [reason: RegExp, advice: string])[] = [
-	[/^TabError/, "Indent either with tabs or with spaces, not with both."],
-	[
-		/^IndentationError/,
-		"The lines of a block must start in the same column. Tab and Shift+Tab move the selected lines.",
-	],
-	[
-		/changed size during iteration/,
-		'Loop over a copy, such as list(STATE["peers"]), if the loop adds or deletes entries.',
-	],
-	[/returns undefined/, 'Every way out of the function must return a list: "return actions", not just "return".'],
-	[/"ttl":-1\b/, "A message with ttl 0 is not forwarded. Forward only if the ttl is above 0."],
-	[/^UnboundLocalError/, 'To assign to a variable outside the function, declare it with "global" first.'],
-];
+type Advice = Pick<Feedback, "advice" | "hintLines" | "shortcut">;
 
-function adviceOnError({ reason, line }: CodeError, source: Code): Pick<Feedback, "advice" | "hintLines"> {
-	for (const number of RULES.keys()) {
-		const lines = stepFor(source.code, source.language, number + 1)?.lines ?? [];
-		const closed = commentedLines(lines, source);
-		if (closed.length > 0 && closed.length < lines.length)
-			return { advice: uncommentHint(closed, source), hintLines: closed };
+function adviceOnError({ reason, line }: CodeError, source: Code): Advice {
+	for (const { id } of RULES) {
+		const lines = stepFor(source, id)?.lines ?? [];
+		const closed = commentedLines(source, id);
+		const isHalfOpen = closed.length > 0 && closed.length < lines.length;
+		// A block without a body is reported at the next statement, which may be far below.
+		if (isHalfOpen && (line === null || line >= lines[0]!)) return adviceToUncomment(closed, source);
 	}
-	const text = source.code.split("\n")[(line ?? 0) - 1] ?? "";
-	if (text.includes(BLANK))
-		return { advice: `Replace ${BLANK} in line ${line!} with the right value. ${VALUES[source.language]}` };
-	return { advice: ADVICE_ON_ERRORS.find(([pattern]) => pattern.test(reason))?.[1] ?? "" };
+	return { advice: explainError(reason) };
 }
 
-/** Everything that a blank can stand for. */
-const VALUES: Readonly<Record<Language, string>> = {
-	js: "The sender is message.msg_forwarder, the finder message.msg_originator, you are state.id, and the ttl is message.ttl.",
-	py: "The sender is msg_forwarder, the finder msg_originator, and the ttl is ttl.",
-};
-
-function stepOfRule({ rule }: Evidence, { code, language }: Code) {
-	return stepFor(code, language, RULES.findIndex(({ id }) => id === rule) + 1);
+function titleOf(rule: RuleId): string {
+	const { text, isOurs, routine } = ALL_RULES.find(({ id }) => id === rule)!;
+	if (isOurs === true) return `Your network works. One more rule, of our own: ${text}`;
+	return `${routine === undefined ? "Next rule" : "Hard mode"}: ${text}`;
 }
 
-/** How to begin with a rule, for code that does not have the lines of the starting version. */
-const FIRST_STEPS: { readonly [Id in RuleId]?: Readonly<Record<Language, string>> } = {
-	alive: {
-		js: 'Return the action { do: "hear", peer: message.msg_forwarder }.',
-		py: "Call update_last_heard_from(msg_forwarder).",
-	},
-	pong: {
-		js: 'Return an action { do: "send", to, message }. The PONG has state.id as msg_forwarder and msg_originator.',
-		py: 'For a PING, call send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False).',
-	},
-	accept: {
-		js: 'For a larger prime, return an action { do: "believe", exponent, sender }.',
-		py: 'For a larger prime, set STATE["biggest_prime"] and STATE["biggest_prime_sender"].',
-	},
-	forward: {
-		js: 'Return an action { do: "send", to: state.peers, message }, with a copy of the message.',
-		py: 'Call send_message_to(peer, copy, True) for each peer in STATE["peers"]. The copy needs msg_type, ttl, data and msg_originator.',
-	},
-};
-
-function onRule(evidence: Evidence, source: Code): Feedback {
-	const { call, situation, should, cause } = evidence;
-	const { text, isOurs, routine } = ALL_RULES.find(({ id }) => id === evidence.rule)!;
-	const step = stepOfRule(evidence, source);
-	const closed = commentedLines(step?.lines ?? [], source);
-	const prefix = routine === undefined ? "Next rule" : "Hard mode";
+function onQuestion({ rule, line, text, answers }: Question, { code }: Code): Feedback {
 	return {
 		tone: "open",
-		title: `${isOurs === true ? "Your network works. One more rule, of our own" : prefix}: ${text}`,
-		rows: [
-			inputRow(call, situation),
-			{ label: "Your code", text: `${describeActions(call)}.` },
-			{ label: "It should", text: `${should}.` },
-		],
+		title: RULES.find(({ id }) => id === rule)?.text ?? "Fill in the blank.",
+		rows: [{ label: `Line ${line}`, text: `\`${code.split("\n")[line - 1]!.trim()}\`` }],
+		advice: text,
+		answers,
+		hintLines: [line],
+	};
+}
+
+function onRule({ rule, call, testCase, violations, contrast, assigned }: Evidence, source: Code): Feedback {
+	const rows = [
+		inputRow(call, situationOf(testCase)),
+		{ label: "Your code", text: `${describeActions(call)}.` },
+		{ label: "It should", text: `${violations.find((violation) => violation.rule === rule)!.should}.` },
+	];
+	if (contrast !== "") rows.push({ label: "Compare", text: `The rule holds ${contrast}.` });
+	if (assigned.length > 0) {
+		const fields = listOf(assigned.map((name) => `state.${name}`));
+		rows.push({
+			label: "Note",
+			text: `It changed ${fields}, but state is a copy: only the actions that it returns count.`,
+		});
+	}
+	const step = stepFor(source, rule);
+	const feedback: Feedback = {
+		tone: "open",
+		title: titleOf(rule),
+		rows,
 		printed: call.printed,
-		advice:
-			`${cause} ${closed.length > 0 ? uncommentHint(closed, source) : ""}`.trim() ||
-			(FIRST_STEPS[evidence.rule]?.[source.language] ?? ""),
-		hintLines: step?.lines ?? linesOfRoutine(routine, source),
+		hintLines: step?.lines ?? linesOfRoutine(call.message === null ? call.name : undefined, source),
 		offer: step === null ? undefined : { type: "step", code: step.code },
 	};
+	const closed = commentedLines(source, rule);
+	if (closed.length > 0) return { ...feedback, ...adviceToUncomment(closed, source) };
+	const code = withCondition(source, rule);
+	return code === null ? feedback : { ...feedback, shortcut: { label: "Add a condition", code } };
 }
 
 function linesOfRoutine(routine: string | undefined, { code }: Code): number[] {
@@ -220,19 +209,23 @@ function linesOfRoutine(routine: string | undefined, { code }: Code): number[] {
 	return index < 0 ? [] : [index + 1];
 }
 
-function commentedLines(lines: readonly number[], { code, language }: Code): number[] {
-	const texts = code.split("\n");
-	return lines.filter((line) => texts[line - 1]!.trim().startsWith(COMMENT[language]));
-}
-
-function uncommentHint(lines: readonly number[], { code, language }: Code): string {
+function adviceToUncomment(lines: readonly number[], { code, language }: Code): Advice {
 	const texts = lines.map((line) => code.split("\n")[line - 1]!);
 	// In drafts of the first release a space follows the mark, and "..." is a blank.
 	const space = language === "py" && texts.some((text) => /^\s*# \S/.test(text)) ? " and the space after it" : "";
 	const blank = texts.join().match(/___|\.\.\.(?!\w)/)?.[0];
 	const isRange = lines.length > 2 && lines.every((line, index) => line === lines[0]! + index);
 	const where = `${lines.length === 1 ? "line" : "lines"} ${isRange ? `${lines[0]!} to ${lines.at(-1)!}` : listOf(lines)}`;
-	return `Remove the ${COMMENT[language]}${space} in ${where}${blank === undefined ? "" : `, and fill in each ${blank}`}.`;
+	const opened = code
+		.split("\n")
+		.map((text, index) =>
+			lines.includes(index + 1) ? uncomment(text, language).replaceAll(/\.\.\.(?!\w)/g, BLANK) : text,
+		);
+	return {
+		advice: `Remove the ${COMMENT[language]}${space} in ${where}${blank === undefined ? "" : `, and fill in each ${blank}`}.`,
+		hintLines: lines,
+		shortcut: { label: `Remove the ${COMMENT[language]}`, code: opened.join("\n") },
+	};
 }
 
 function onSuccess(result: Result | ChallengeResult, { code, language }: Code): Feedback {
@@ -272,7 +265,8 @@ function onScore({ score, trace }: ChallengeResult): Feedback {
 			: `${averageReach(score)} of ${CHALLENGE.nodes} nodes with ${cost}.`,
 		rows,
 		advice:
-			next?.hint(score) ??
-			`You have met all targets. No score can be below ${CHALLENGE.nodes - 1}: how close can you get?`,
+			next !== undefined
+				? nextStep(score)
+				: `You have met all targets. No score can be below ${CHALLENGE.nodes - 1}: how close can you get?`,
 	};
 }

@@ -10,14 +10,13 @@
 //
 // Rules 6 and 7 have no step of their own: the step for rule 5 satisfies them. In Python no space
 // follows the # of a gap, so that removing it leaves the indentation right.
-import { COMMENT, type Language } from "./languages.ts";
+import { BLANK } from "./blanks.ts";
+import { type Code, COMMENT, type Language } from "./languages.ts";
 import { CHALLENGE_START, ROUTINES } from "./later-functions.ts";
+import { type RuleId, RULES } from "./rules.ts";
 
 /** Hard mode is a part of the exercise: its routines are in the same file as `respond`. */
 export type Task = "exercise" | "challenge";
-
-/** Stands for something that the student has to fill in. */
-export const BLANK = "___";
 
 const JAVASCRIPT = `// Every node in the picture runs this for each message that it receives.
 export default function respond(state, message) {
@@ -190,7 +189,8 @@ export interface Step {
 }
 
 /** null if the rule has no step, or the student has replaced its lines with others. */
-export function stepFor(code: string, language: Language, rule: number): Step | null {
+export function stepFor({ code, language }: Code, id: RuleId): Step | null {
+	const rule = RULES.findIndex((each) => each.id === id) + 1;
 	// Lines still match after their comment marks are removed. Drafts of the first release have
 	// "..." for a blank.
 	const essence = (line: string): string =>
@@ -214,6 +214,13 @@ export function stepFor(code: string, language: Language, rule: number): Step | 
 	}
 	const result = changed.join("").slice(0, -1);
 	return result === code ? null : { lines, code: result };
+}
+
+/** The lines of this rule's step that are still comments. */
+export function commentedLines(source: Code, rule: RuleId): number[] {
+	const texts = source.code.split("\n");
+	const lines = stepFor(source, rule)?.lines ?? [];
+	return lines.filter((line) => texts[line - 1]!.trim().startsWith(COMMENT[source.language]));
 }
 
 export function startOf(task: Task, language: Language): string {

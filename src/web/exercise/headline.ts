@@ -1,10 +1,21 @@
 // The headline of the exercise: what the student's code did to the network.
-import { formatInt, sum } from "../common/format.ts";
+import { formatInt, plural, sum } from "../common/format.ts";
+import { CHURN } from "./base-network.ts";
 import { CHALLENGE } from "./challenge.ts";
 import type { Outcome, Result } from "./evaluate.ts";
 import type { Task } from "./functions.ts";
 import { meetsOriginal } from "./rules.ts";
-import { connectedCount, NODE_COUNT, type PrimeSpread, spreadOfPrimes } from "./trace.ts";
+import {
+	connectedCount,
+	FIRST_ID,
+	isOffline,
+	NODE_COUNT,
+	type PrimeSpread,
+	spreadOfPrimes,
+	type Trace,
+	viewOfNode,
+} from "./trace.ts";
+import { nameOf, namesOf } from "./words.ts";
 
 type Headline = readonly [title: string, caption: string];
 
@@ -14,13 +25,16 @@ type Headline = readonly [title: string, caption: string];
  */
 const MIN_SPREAD_MS = 4_000;
 
+const DEAD = namesOf(CHURN.dying.map((node) => FIRST_ID + node));
+const NEWCOMER = nameOf(FIRST_ID + CHURN.newcomer);
+
 /** `outcome` is null until the first run has ended. */
 export function headlineOf(outcome: Outcome | null, task: Task): Headline {
-	const { nodes, peers, roundMs, lossRate, offlineNodes, offlineMs } = CHALLENGE;
+	const { nodes, peers, lossRate, offlineNodes, offlineMs } = CHALLENGE;
 	if (task === "challenge")
 		return [
 			`Tell ${nodes} nodes, in few messages.`,
-			`Each has about ${peers} peers. Every ${roundMs / 1_000} s one finds a prime, while ${offlineNodes} are offline for ${offlineMs / 1_000} s. One message in ${1 / lossRate} is lost.`,
+			`Each has about ${peers} peers. Whenever one finds a prime, ${offlineNodes} are offline for ${offlineMs / 1_000} s. One message in ${1 / lossRate} is lost.`,
 		];
 	if (outcome?.type === "result") return describeNetwork(outcome);
 	if (outcome?.type === "load-error" || outcome?.type === "hang")
@@ -39,11 +53,17 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 		];
 	}
 	if (connectedCount(trace) < NODE_COUNT / 2) {
-		const cause = statuses.alive === "holds" ? "" : ", and your function records no contact";
+		const cause = trace.contacts.length > 0 ? "" : ", and your function records no contact";
 		return ["They forget each other.", `A node evicts a peer after 10 seconds of silence${cause}.`];
 	}
+	const harm = trace.outages.length > 0 ? describeHarm(trace) : null;
+	if (harm !== null) return harm;
 	const { reached = 0, messages = 0 } = typicalSpread(primes) ?? {};
 	const cost = `It takes ${formatInt(messages)} messages to tell ${reached} others about a prime.`;
+	if (trace.outages.length > 0) {
+		const title = meetsOriginal(statuses) ? "Your network survives change." : "They gossip, but not by all rules.";
+		return [title, `${DEAD} left and were evicted, and ${NEWCOMER} joined. ${cost}`];
+	}
 	if (meetsOriginal(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 	const others = NODE_COUNT - 1;
 	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
@@ -53,6 +73,21 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 			`A new prime reaches ${reached} of ${others} other nodes.`,
 		];
 	return ["They gossip, but not by all rules.", cost];
+}
+
+/** What went wrong when nodes died and joined in hard mode; null if nothing did. */
+function describeHarm(trace: Trace): Headline | null {
+	const isDead = (node: number): boolean => isOffline(trace, node, trace.durationMs);
+	const living = Array.from({ length: NODE_COUNT }, (_, node) => node).filter((node) => !isDead(node));
+	const peerLists = living.map((node) => viewOfNode(trace, node, trace.durationMs).peers.map(({ peer }) => peer));
+	const outdated = peerLists.filter((peers) => peers.some(isDead)).length;
+	const lost = trace.messages.filter(({ isLost }) => isLost).length;
+	const harms: string[] = [];
+	if (outdated > 0)
+		harms.push(`${DEAD} died, but stay on ${plural(outdated, "peer list")}: ${plural(lost, "message")} went nowhere.`);
+	if (!peerLists.flat().includes(CHURN.newcomer)) harms.push(`${NEWCOMER} joined, but nobody has it as a peer.`);
+	if (harms.length === 0) return null;
+	return [outdated > 0 ? "They keep talking to dead nodes." : "A new node is left out.", harms.join(" ")];
 }
 
 /**

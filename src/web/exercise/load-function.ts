@@ -2,6 +2,7 @@
 // worker. In both languages the code's clock and randomness are those of the node that calls it, so
 // that a simulation is reproducible, and what it prints is collected for the page.
 import { Python } from "../../python/python-respond.ts";
+import { loadWithBlanks } from "./blanks.ts";
 import { loadJavaScript } from "./load-javascript.ts";
 import { type LoadedFunction, print, PYTHON_FILE, takePrinted } from "./loaded-function.ts";
 import { InterpreterError, type PythonFiles } from "./python-files.ts";
@@ -32,10 +33,11 @@ export async function loadFunction(
 	sendHeartbeat = onHeartbeat;
 	onHeartbeat();
 	takePrinted();
-	return {
-		respond: interpreter === null ? await loadJavaScript(code) : interpreter.load(code, PYTHON_FILE),
-		takePrinted,
-	};
+	const respond =
+		interpreter === null
+			? await loadWithBlanks({ code, language: "js" }, loadJavaScript)
+			: await loadWithBlanks({ code, language: "py" }, (text) => interpreter.load(text, PYTHON_FILE));
+	return { respond, takePrinted };
 }
 
 async function usablePython(files: PythonFiles): Promise<Python> {

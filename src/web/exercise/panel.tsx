@@ -1,7 +1,9 @@
 // The panel of feedback above the editor. feedback.ts decides what it says.
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
-import type { Feedback, Offer } from "./feedback.ts";
+import type { Feedback, Offer, Row } from "./feedback.ts";
 import { LANGUAGES } from "./languages.ts";
+import type { Answer } from "./questions.ts";
 
 const OFFERS = {
 	step: "Do this step for me",
@@ -15,11 +17,23 @@ interface PanelProps {
 	/** The feedback is about an earlier version of the code. */
 	readonly isOutdated: boolean;
 	readonly onOffer: (offer: Offer) => void;
+	readonly onEdit: (code: string) => void;
 	readonly onGoTo: (line: number) => void;
 }
 
-export function Panel({ feedback, isOutdated, onOffer, onGoTo }: PanelProps) {
-	const { tone, title, rows = [], printed = [], advice = "", offer } = feedback;
+export function Panel({ feedback, isOutdated, onOffer, onEdit, onGoTo }: PanelProps) {
+	const { tone, title, rows = [], printed = [], advice = "", hints = [], answers = [], shortcut, offer } = feedback;
+	// Hints and the reply to a wrong answer stay until the panel turns to another problem.
+	const problem = `${title} ${advice} ${hints[0]}`;
+	const [asked, setAsked] = useState({ problem, hintCount: 0, reply: "" });
+	const { hintCount, reply } = asked.problem === problem ? asked : { hintCount: 0, reply: "" };
+	const hintRows = hints.slice(0, hintCount).map((text, index): Row => ({ label: `Hint ${index + 1}`, text }));
+	const list = useRef<HTMLDListElement>(null);
+	useLayoutEffect(() => void list.current!.scrollTo(0, hintCount === 0 ? 0 : list.current!.scrollHeight), [hintCount]);
+	const answer = ({ text, code, meaning }: Answer): void => {
+		if (code === null) setAsked({ problem, hintCount, reply: `No: ${text} ${meaning}.` });
+		else if (!isOutdated) onEdit(code);
+	};
 	const line = feedback.line ?? feedback.hintLines?.[0];
 	return (
 		<section class={classes("feedback", tone, isOutdated && "outdated")} aria-label="Feedback">
@@ -27,12 +41,12 @@ export function Panel({ feedback, isOutdated, onOffer, onGoTo }: PanelProps) {
 				<p id="code-error">{tone === "error" && title}</p>
 				{tone !== "error" && <h2>{title}</h2>}
 			</div>
-			<dl tabIndex={rows.length + printed.length > 0 ? 0 : undefined}>
-				{rows.map(({ label, text, fields = [] }) => (
+			<dl ref={list} tabIndex={rows.length + printed.length > 0 ? 0 : undefined}>
+				{[...rows, ...hintRows].map(({ label, text, fields = [] }) => (
 					<div key={label}>
 						<dt>{label}</dt>
 						<dd>
-							{text}{" "}
+							{text.split("`").map((part, index) => (index % 2 === 1 ? <code class="quoted">{part}</code> : part))}{" "}
 							{fields.length > 0 && <code>{fields.map((field) => field.replaceAll(" ", "\u00a0")).join(", ")}</code>}
 						</dd>
 					</div>
@@ -44,13 +58,30 @@ export function Panel({ feedback, isOutdated, onOffer, onGoTo }: PanelProps) {
 					</div>
 				)}
 			</dl>
-			<p class="advice">
-				{advice} {line !== undefined && <button onClick={() => onGoTo(line)}>{`Go to line ${line}`}</button>}{" "}
+			<p class="advice">{advice}</p>
+			<p class="buttons wrap">
+				{answers.map((each) => (
+					<button key={each.text} class="answer" onClick={() => answer(each)}>
+						{each.text}
+					</button>
+				))}
+				{shortcut !== undefined && (
+					<button onClick={() => isOutdated || onEdit(shortcut.code)}>{shortcut.label}</button>
+				)}
+				{hintCount < hints.length && (
+					<button onClick={() => setAsked({ problem, reply, hintCount: hintCount + 1 })}>
+						{hintCount === 0 ? "Hint" : "Another hint"}
+					</button>
+				)}
+				{line !== undefined && <button class="plain" onClick={() => onGoTo(line)}>{`Go to line ${line}`}</button>}
 				{offer !== undefined && (
-					<button onClick={() => isOutdated || onOffer(offer)}>
+					<button class={classes(offer.type === "step" && "plain")} onClick={() => isOutdated || onOffer(offer)}>
 						{offer.type === "move" ? `Move it to the ${LANGUAGES[offer.language]} tab` : OFFERS[offer.type]}
 					</button>
 				)}
+			</p>
+			<p class="bad" aria-live="polite">
+				{reply}
 			</p>
 		</section>
 	);

@@ -1,7 +1,7 @@
 // Draws a Trace at one moment of virtual time: the exercise's nodes as a ring with their names and
 // links, and the many nodes of the challenge as a grid.
 import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
-import { FIRST_ID, NODE_COUNT, type Trace } from "./trace.ts";
+import { FIRST_ID, isOffline, NODE_COUNT, type Trace } from "./trace.ts";
 import { nameOf } from "./words.ts";
 
 /** After an eviction the line to the peer turns red, and fades out over this time. */
@@ -56,13 +56,13 @@ export function drawNetwork(element: HTMLCanvasElement, trace: Trace, time: numb
  * Draws half a line from each node towards each peer on its list, so a full line means that both
  * list each other.
  */
-function drawPeers(canvas: Canvas, { peerChanges }: Trace, time: number, { points }: Layout): void {
+function drawPeers(canvas: Canvas, trace: Trace, time: number, { points }: Layout): void {
 	const latest = new Map(
-		peerChanges.filter(({ at }) => at <= time).map((change) => [`${change.node} ${change.peer}`, change]),
+		trace.peerChanges.filter(({ at }) => at <= time).map((change) => [`${change.node} ${change.peer}`, change]),
 	);
 	for (const { node, peer, isAdded, at } of latest.values()) {
 		// A faulty function can make up a peer.
-		if (points[peer] === undefined) continue;
+		if (points[peer] === undefined || isOffline(trace, node, time)) continue;
 		canvas.context.globalAlpha = isAdded ? 1 : Math.max(0, 1 - (time - at) / EVICTION_FADE_MS);
 		canvas.line(
 			points[node]!,
@@ -88,16 +88,15 @@ function drawMessages(canvas: Canvas, { messages }: Trace, time: number, { point
 }
 
 /** Each node shows the exponent of its largest prime, in the colour of the node that it credits. */
-function drawNodes(canvas: Canvas, { largestPrimes, outages }: Trace, time: number, { points, radius }: Layout): void {
-	const latest = new Map(largestPrimes.filter(({ at }) => at <= time).map((entry) => [entry.node, entry]));
+function drawNodes(canvas: Canvas, trace: Trace, time: number, { points, radius }: Layout): void {
+	const latest = new Map(trace.largestPrimes.filter(({ at }) => at <= time).map((entry) => [entry.node, entry]));
 	for (const [node, point] of points.entries()) {
 		const largest = latest.get(node);
 		const ownColour = points.length === NODE_COUNT ? colourOf(node) : "ink-soft";
 		const colour = largest === undefined ? ownColour : colourOf(largest.finder);
 		const exponent = largest?.exponent ?? 2;
 		const font = `600 ${radius * (exponent > 999 ? 0.72 : 0.92)}px`;
-		const isOffline = outages.some((outage) => outage.node === node && outage.at <= time && time < outage.until);
-		canvas.context.globalAlpha = isOffline ? 0.2 : 1;
+		canvas.context.globalAlpha = isOffline(trace, node, time) ? 0.2 : 1;
 		canvas.disc(point, radius, largest === undefined ? "surface" : colour, colour, radius / 6);
 		canvas.text(String(exponent), { ...point, y: point.y + 1 }, largest === undefined ? colour : "ground", font);
 	}

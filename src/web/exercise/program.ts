@@ -40,23 +40,13 @@ export class Program {
 	firstFailed: CallRecord | null = null;
 	/** The call that Python stopped because it did not end. The file is not called after that. */
 	timedOut: CallRecord | null = null;
-	respond: UserRespond;
+	readonly respond: UserRespond;
 	readonly #observer: CallObserver;
-	#loaded: LoadedFunction;
+	readonly #loaded: LoadedFunction;
 
 	constructor(loaded: LoadedFunction, observer: CallObserver) {
 		this.#observer = observer;
 		this.#loaded = loaded;
-		this.respond = this.#wrap(() => {});
-	}
-
-	/** Continues with a new copy of the file, whose variables are as new. */
-	async restart(load: () => Promise<LoadedFunction>): Promise<void> {
-		if (this.timedOut !== null) return;
-		this.#observer.onCall(null);
-		this.#loaded = await load();
-		this.#observer.onReturn();
-		this.#loaded.takePrinted();
 		this.respond = this.#wrap(() => {});
 	}
 

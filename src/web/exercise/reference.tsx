@@ -17,7 +17,7 @@ const REFERENCE: Readonly<Record<Language, readonly Definition[]>> = {
 		["state.biggest_prime", "the largest exponent that you know; biggest_prime_sender found it"],
 		["state.hasSeen(message)", "whether you have already remembered it, or created it yourself"],
 		["state.now, state.last_heard[peer]", "the time, and when you last heard from a peer, in seconds"],
-		["state.memory", "an object for this node's own data; variables outside the function are shared by all nodes"],
+		["state.memory", "an object for this node's own data; each node also has its own top-level variables"],
 		['{ do: "hear", peer }', "this peer is alive; a new one joins your list"],
 		['{ do: "remember" }', "from now on hasSeen(message) is true"],
 		['{ do: "believe", exponent, sender }', "accept this prime, with the sender as its finder"],

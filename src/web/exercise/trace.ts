@@ -74,10 +74,14 @@ export function emptyTrace(nodeCount: number, durationMs: number): Trace {
 	};
 }
 
+export function isOffline({ outages }: Trace, node: number, time: number): boolean {
+	return outages.some((outage) => outage.node === node && outage.at <= time && time < outage.until);
+}
+
 /** How far one prime spread. */
 export interface PrimeSpread {
 	readonly at: number;
-	/** How many nodes it was sent to, not counting the finder. */
+	/** How many nodes received it, not counting the finder. */
 	readonly reached: number;
 	readonly messages: number;
 }
@@ -87,7 +91,7 @@ export function spreadOfPrimes({ messages }: Trace): PrimeSpread[] {
 	const primes = messages.filter(({ message }) => message.msg_type === "PRIME");
 	return [...Map.groupBy(primes, ({ message }) => `${message.msg_originator} ${message.data}`).values()].map(
 		(copies) => {
-			const reached = new Set(copies.map(({ to }) => to));
+			const reached = new Set(copies.flatMap(({ to, isLost }) => (isLost ? [] : to)));
 			reached.delete(copies[0]!.message.msg_originator - FIRST_ID);
 			return { at: copies[0]!.sentAt, reached: reached.size, messages: copies.length };
 		},

@@ -66,7 +66,13 @@ async function execute(command: Command): Promise<void> {
 	if (command.type === "try") {
 		const { task, source } = command;
 		return report(
-			await evaluate({ task, language: source.python === null ? "js" : "py", load: () => load(source), observer }),
+			await evaluate({
+				task,
+				code: source.code,
+				language: source.python === null ? "js" : "py",
+				load: (code) => load({ ...source, code }),
+				observer,
+			}),
 		);
 	}
 	let loaded: LoadedFunction | null;

@@ -37,6 +37,7 @@ for (const engine of ENGINES)
 			const screenshot = (name: string) =>
 				SCREENSHOTS !== undefined && tab.screenshot(join(SCREENSHOTS, `${engine}-${name}.png`));
 			await tab.goto(`${pathToFileURL(file).href}#exercise`);
+			await tab.click("button", "Skip");
 			for (const language of ["js", "py"] as const) {
 				await (language === "js" ? tab.resize(1_366, 768) : tab.resize(390, 664));
 				await tab.click("a", "Exercise");

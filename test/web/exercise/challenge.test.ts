@@ -32,18 +32,50 @@ const antiEntropy: Solution = {
 		["    pass", "    tell(random_peers(1))"],
 	),
 };
-const whenOverdue: Solution = {
+const suppression: Solution = {
 	js: change(
-		antiEntropy.js,
-		["const find =", "state.memory.round = Math.floor(state.now / 30);\nconst find ="],
-		["tick(state) {", "tick(state) {\nif (state.memory.round === Math.floor(state.now / 30)) return [];"],
+		`let isUpToDate = false;\n${antiEntropy.js}`,
+		["return message.data <", "isUpToDate ||= message.data === state.biggest_prime;\nreturn message.data <"],
+		["tick(state) {", "tick(state) {\nif (isUpToDate) { isUpToDate = false; return []; }"],
 	),
 	py: change(
 		antiEntropy.py,
-		["        tell(random_peers(3))", '        STATE["round"] = time.time() // 30\n        tell(random_peers(3))'],
-		["    tell(random_peers(1))", '    if STATE.get("round") != time.time() // 30: tell(random_peers(1))'],
+		["tell([msg_forwarder])", 'tell([msg_forwarder])\n    else:\n        STATE["up to date"] = True'],
+		["    tell(random_peers(1))", '    if not STATE.pop("up to date", False): tell(random_peers(1))'],
 	),
 };
+
+test.each([1, 2, 4, 8])(
+	"from a fan-out of %i the hints lead to all targets, and ask for nothing twice",
+	async (first) => {
+		const steps = [
+			[
+				/In tick, a node could/,
+				"return [];\n}\n\n// The actions",
+				"return tell(state, randomPeers(state, 1));\n}\n\n// The actions",
+			],
+			[
+				/answer a smaller prime/,
+				"\t}\n\treturn [];",
+				"}\nreturn message.data < state.biggest_prime ? tell(state, [message.msg_forwarder]) : [];",
+			],
+			[/skip its next tick/, "tick(state) {", "tick(state) { if (hasHeard) { hasHeard = false; return []; }"],
+			[/two or three|fewer are enough/, `randomPeers(state, ${first}), find`, "randomPeers(state, 2), find"],
+		] as const;
+		const unused = new Set(steps);
+		let code = change(`let hasHeard = false;\n${fanOut(first).js}`, [
+			"if (message.data >",
+			"hasHeard ||= message.data === state.biggest_prime;\nif (message.data >",
+		]);
+		for (;;) {
+			const { tone, advice = "" } = (await tryCode(code, "js", "challenge")).feedback;
+			if (tone === "done") return;
+			const step = steps.find(([pattern]) => pattern.test(advice))!;
+			expect(unused.delete(step), advice).toBe(true);
+			code = change(code, [step[1], step[2]]);
+		}
+	},
+);
 
 test.each([
 	["flooding", flooding, 0, /only a few peers/],
@@ -52,10 +84,10 @@ test.each([
 		"too much repair",
 		{ js: change(antiEntropy.js, ["state, 1", "state, 2"]), py: change(antiEntropy.py, ["peers(1)", "peers(2)"]) },
 		0,
-		/tick costs 600/,
+		/tick costs up to 600/,
 	],
 	["anti-entropy", antiEntropy, 2, /^Score: all 100[^]*called anti-entropy/],
-	["asking when a prime is overdue", whenOverdue, 3, /negative acknowledgement[^]*met all targets/],
+	["suppression", suppression, 3, /Trickle[^]*met all targets/],
 ] as const)("%s", async (_, solution, targetsMet, says) => {
 	const scores = [];
 	for (const language of LANGUAGES) {
@@ -70,7 +102,7 @@ test.each([
 });
 
 test("the techniques meet their targets in other networks too, so a student needs no luck", async () => {
-	for (const [index, { js }] of [fanOut(4), antiEntropy, whenOverdue].entries()) {
+	for (const [index, { js }] of [fanOut(4), antiEntropy, suppression].entries()) {
 		const program = new Program(await load(js, "js"), NO_OBSERVER);
 		const missed = [2, 3, 4, 5, 6].filter((seed) => !TARGETS[index]!.isMet(runChallenge(program, seed).score));
 		expect(missed).toEqual([]);

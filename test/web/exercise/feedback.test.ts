@@ -2,9 +2,10 @@
 // What the exercise's panel tells a student: its hints lead to a working network, and it names the
 // usual mistakes, in both languages.
 import { describe, expect, test } from "vitest";
-import { BLANK, examplesOf, solutionOf, startOf, withRoutines } from "../../../src/web/exercise/functions.ts";
+import { examplesOf, solutionOf, startOf, withRoutines } from "../../../src/web/exercise/functions.ts";
 import { headlineOf } from "../../../src/web/exercise/headline.ts";
-import { COMMENT, type Language } from "../../../src/web/exercise/languages.ts";
+import { BLANK } from "../../../src/web/exercise/blanks.ts";
+import type { Language } from "../../../src/web/exercise/languages.ts";
 import { viewOfNode } from "../../../src/web/exercise/trace.ts";
 import type { Result } from "../../../src/web/exercise/evaluate.ts";
 import { checkRules } from "../../../src/web/exercise/check-rules.ts";
@@ -23,7 +24,7 @@ const JS_REMEMBER = 'actions.push({ do: "remember" });';
 const PY_HEAR = "update_last_heard_from(msg_forwarder)";
 const PY_REMEMBER = "RECEIVED_MESSAGES.add((msg_originator, msg_id))";
 const jsSeenBy = (key: string, set = "(state.memory.seen ??= new Set())"): Change[] => [
-	["// Every node", "const shared = new Set(); // Every node"],
+	["// Every node", "const seen = new Set(); // Every node"],
 	["state.hasSeen(message)", `message.msg_originator === state.id || ${set}.has(${key})`],
 	[JS_REMEMBER, `${set}.add(${key});`],
 ];
@@ -34,31 +35,56 @@ const pySeenBy = (key: string): Change[] => [
 const JS_PAIR = "`${message.msg_originator} ${message.msg_id}`";
 
 const MISTAKES: readonly Mistake[] = [
-	["duplicates by msg_id alone", /by msg_id alone/, { js: jsSeenBy("message.msg_id"), py: pySeenBy("msg_id") }],
+	[
+		"duplicates by msg_id alone",
+		/not after one with the same msg_id/,
+		{ js: jsSeenBy("message.msg_id"), py: pySeenBy("msg_id") },
+	],
 	[
 		"duplicates by the forwarder",
-		/second time[^]*differ in msg_forwarder/,
+		/second time[^]*same msg_forwarder, but not/,
 		{ js: jsSeenBy("`${message.msg_forwarder} ${message.msg_id}`"), py: pySeenBy("(msg_forwarder, msg_id)") },
 	],
 	[
 		"duplicates by the originator alone",
-		/new message of the same node/,
+		/not after one with the same msg_originator/,
 		{ js: jsSeenBy("message.msg_originator"), py: pySeenBy("msg_originator") },
 	],
-	["a Set that all nodes share", /share a Set/, { js: jsSeenBy(JS_PAIR, "shared") }],
+	[
+		"a sum as the key",
+		/same sum/,
+		{ js: jsSeenBy("message.msg_originator + message.msg_id"), py: pySeenBy("msg_originator + msg_id") },
+	],
+	[
+		"storing another key",
+		/second time[^]*in place of `.add\(msg_id\)`/,
+		{ py: [[PY_REMEMBER, "RECEIVED_MESSAGES.add(msg_id)"]] },
+	],
+	["< for >", /`data >` in place of `data <`/, { js: [["data >", "data <"]], py: [["data >", "data <"]] }],
+	[
+		"a type in lower case",
+		/`"PING"` in place of `"ping"`/,
+		{ js: [['"PING"', '"ping"']], py: [["== PING", '== "ping"']] },
+	],
+	["a field that does not exist", /in place of `message.type`/, { js: [["message.msg_type", "message.type"]] }],
+	[
+		"an assignment to the state",
+		/changed state.biggest_prime, but/,
+		{ js: [['actions.push({ do: "believe", ...find })', "state.biggest_prime = message.data"]] },
+	],
 	[
 		"nothing remembered",
-		/second time[^]*does not notice duplicates/,
+		/second time[^]*remembers every new message/,
 		{ js: [[JS_REMEMBER, ""]], py: [[PY_REMEMBER, ""]] },
 	],
 	[
 		"remembering before the check",
-		/every message looks like a duplicate/,
+		/stores the message before the check/,
 		{ py: [[PY_HEAR, `${PY_HEAR}; ${PY_REMEMBER}`]] },
 	],
 	[
 		"the sender marked alive after the check",
-		/second time[^]*only after the check for duplicates/,
+		/second time[^]*comes before the check for duplicates/,
 		{
 			js: [
 				[JS_HEAR, ""],
@@ -72,7 +98,7 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"the originator marked alive",
-		/sender is msg_forwarder, not/,
+		/sender is msg_forwarder/,
 		{
 			js: [["peer: message.msg_forwarder", "peer: message.msg_originator"]],
 			py: [[PY_HEAR, "update_last_heard_from(msg_originator)"]],
@@ -80,7 +106,7 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"credit for the forwarder",
-		/accepted 31 as found by Robinson[^]*accept 31 as found by Gillies[^]*credits the forwarder/,
+		/accepted 31 as found by Robinson[^]*accept 31 as found by Gillies[^]*finder is msg_originator/,
 		{
 			js: [["sender: message.msg_originator", "sender: message.msg_forwarder"]],
 			py: [['"] = msg_originator', '"] = msg_forwarder']],
@@ -91,22 +117,30 @@ const MISTAKES: readonly Mistake[] = [
 		/keep 61[^]*only if/,
 		{ js: [["message.data > state.biggest_prime", "true"]], py: [['data > STATE["biggest_prime"]', "True"]] },
 	],
-	["the same ttl", /does not lower the ttl/, { js: [["message.ttl - 1", "message.ttl"]], py: [["ttl - 1", "ttl"]] }],
+	[
+		"the same ttl",
+		/with ttl 2 to[^]*with ttl 1/,
+		{ js: [["message.ttl - 1", "message.ttl"]], py: [["ttl - 1", "ttl"]] },
+	],
 	["ttl 0 forwarded", /only if the ttl is above 0/, { js: [["ttl > 0", "ttl >= 0"]], py: [["ttl > 0", "ttl >= 0"]] }],
 	[
 		"ttl 1 not forwarded",
-		/even if the copy then has ttl 0/,
+		/although the copy then has ttl 0/,
 		{ js: [["ttl > 0", "ttl > 1"]], py: [["ttl > 0", "ttl > 1"]] },
 	],
 	[
 		"a copy in its own name",
-		/names Cole as the finder/,
+		/msg_originator 5005, not 5001/,
 		{
 			js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_originator: state.id"]],
 			py: [["copy, True", "copy, False"]],
 		},
 	],
-	["a new msg_id", /keep msg_id 7/, { js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: state.msg_id"]] }],
+	[
+		"a new msg_id",
+		/msg_id 7, not 100/,
+		{ js: [["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: state.msg_id"]] },
+	],
 	[
 		"an answer to a PONG",
 		/Only a PING is answered/,
@@ -137,16 +171,10 @@ const MISTAKES: readonly Mistake[] = [
 	["a routine that is not exported", /Write "export"/, { js: [["export function evict", "function evict"]] }],
 ];
 
-/** What a student puts into the blanks, in the order in which the hints lead to them. */
-const ANSWERS: Readonly<Record<Language, readonly string[]>> = {
-	js: ["state.id", "message.msg_forwarder", "message.msg_originator", "message.msg_originator", "message.ttl - 1"],
-	py: ["msg_forwarder", "msg_originator", "msg_originator", "ttl - 1"],
-};
-
 describe.each(LANGUAGES)("%s", (language) => {
 	test("the first panel shows one call, with the names of the picture", async () => {
 		const { text, outcome } = await tryCode(startOf("exercise", language), language);
-		expect(text.split("\n")).toEqual([
+		expect(text.split("\n").slice(0, 5)).toEqual([
 			"Next rule: The sender of any message is marked as alive.",
 			"Call: Cole gets a PING from Robinson.",
 			"Your code: did nothing.",
@@ -156,27 +184,30 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect(headlineOf(outcome, "exercise")[0]).toBe("They forget each other.");
 	});
 
-	test("obeying each hint to the letter leads to a network that works, and only then to our rule", async () => {
-		const lines = startOf("exercise", language).split("\n");
-		const answers = [...ANSWERS[language]];
+	test("taps alone lead to the last rule, and no tick is lost on the way", async () => {
+		let code = startOf("exercise", language);
+		let earned: readonly boolean[] = [];
 		for (;;) {
-			const { text, outcome } = await tryCode(lines.join("\n"), language);
-			const [, first, last = first] = /Remove the \S+ in lines? (\d+)(?: (?:to|and) (\d+))?/.exec(text) ?? [];
-			const blank = Number(/Replace ___ in line (\d+)/.exec(text)?.[1]) - 1;
-			const believes = lines.findIndex((line) => line.includes('do: "believe"'));
-			if (first !== undefined)
-				for (let line = Number(first) - 1; line < Number(last); line++)
-					lines[line] = lines[line]!.replace(COMMENT[language], "");
-			else if (blank >= 0) lines[blank] = lines[blank]!.replace(BLANK, answers.shift()!);
-			else if (text.includes("only if message.data > state.biggest_prime"))
-				lines[believes] = `if (message.data > state.biggest_prime) ${lines[believes]!}`;
-			else {
-				expect(text).toMatch(/^Your network works. One more rule, of our own/);
-				expect(headlineOf(outcome, "exercise")[0]).toBe("Your function runs a network of 12.");
-				break;
-			}
+			const { feedback, outcome } = await tryCode(code, language);
+			const { rules, next } = (outcome as Result).grade;
+			expect(
+				rules.filter((holds, index) => earned[index] && !holds),
+				code,
+			).toEqual([]);
+			if (feedback.tone === "done") break;
+			expect(feedback.title, code).toContain(next);
+			earned = rules;
+			code = feedback.shortcut?.code ?? feedback.answers!.find((answer) => answer.code !== null)!.code!;
 		}
-		expect(answers).toEqual([]);
+		expect(code).not.toContain(BLANK);
+	});
+
+	test("an error in the forwarding costs no earlier rule its tick", async () => {
+		const { outcome } = await tryCode(
+			change(solutionOf(language), language === "js" ? ["to: others", "to: othrs"] : ["peer, copy", "peer, cpy"]),
+			language,
+		);
+		expect((outcome as Result).grade.rules.indexOf(false)).toBe(4);
 	});
 
 	test("the steps that the panel offers lead to the solution, and then to hard mode", async () => {
@@ -192,17 +223,19 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect(text).toMatch(/^Hard mode: Each peer gets a PING/);
 		expect(grade).toMatchObject({ level: 2, rules: [...Array.from({ length: 9 }, () => true), false, false, false] });
 		expect(trace.messages.filter(({ message }) => message.msg_type === "PING")).toEqual([]);
+		expect(headlineOf(outcome, "exercise").join(" ")).toMatch(/dead nodes.*joined, but nobody/);
 	});
 
 	test("correct routines lead to the challenge, and one can look inside their nodes", async () => {
 		const { outcome, feedback } = await tryCode(hardSolution(language), language);
 		const { grade, trace } = outcome as Result;
 		expect([grade.level, grade.next, feedback.offer]).toEqual([7, "", { type: "challenge" }]);
+		expect(headlineOf(outcome, "exercise")[0]).toBe("Your network survives change.");
 		const { peers, largest, log } = viewOfNode(trace, 5, 40_000);
 		expect(peers.length).toBeGreaterThan(1);
 		expect(peers.filter(({ silentMs }) => silentMs < 0 || silentMs > 11_000)).toEqual([]);
 		expect(largest.exponent).toBeGreaterThan(2);
-		expect(new Set(log.map(({ kind }) => kind))).toEqual(new Set(["sent", "received", "duplicate"]));
+		expect(new Set(log.map(({ kind }) => kind))).toEqual(new Set(["sent", "received", "duplicate", "lost"]));
 	});
 
 	test.each(MISTAKES.filter(([, , changes]) => language in changes))("the panel names %s", async (_, says, changes) => {
@@ -221,7 +254,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 			py: 'def respond(msg_type, *rest):\n    print("got", msg_type)\n',
 		}[language];
 		const { feedback, outcome } = await tryCode(code, language);
-		expect(feedback).toMatchObject({ printed: ["got PING"], advice: expect.stringContaining("msg_forwarder") });
+		expect(feedback).toMatchObject({ printed: ["got PING"] });
 		expect(viewOfNode((outcome as Result).trace, 0, 9_000).log).toContainEqual(
 			expect.objectContaining({ text: "got PING" }),
 		);
@@ -230,6 +263,9 @@ describe.each(LANGUAGES)("%s", (language) => {
 
 test.each([
 	["has its own Set for each node", jsSeenBy(JS_PAIR)],
+	["keeps a Set in a top-level variable", jsSeenBy(JS_PAIR, "seen")],
+	["is an arrow function", [["function respond(state, message)", "(state, message) =>"]]],
+	["is exported by a list", [["export default", "export { respond as default };"]]],
 	[
 		"changes its message",
 		[
@@ -243,7 +279,7 @@ test.each([
 
 test("correct solutions in many styles of Python follow all rules", { tags: "long" }, async () => {
 	for (const [style, code] of Object.entries(STYLES)) {
-		const { evidence } = await checkRules(new Program(await load(code, "py"), NO_OBSERVER), "py", async () => {});
+		const { evidence } = checkRules(new Program(await load(code, "py"), NO_OBSERVER), "py");
 		expect({ style, evidence }).toEqual({ style, evidence: null });
 	}
 });

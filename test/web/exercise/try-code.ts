@@ -2,6 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { loadPyodide } from "pyodide";
 import { PYODIDE_OPTIONS, Python } from "../../../src/python/python-respond.ts";
+import { loadWithBlanks } from "../../../src/web/exercise/blanks.ts";
 import { evaluate, type Outcome } from "../../../src/web/exercise/evaluate.ts";
 import { type Feedback, feedbackOn } from "../../../src/web/exercise/feedback.ts";
 import type { Task } from "../../../src/web/exercise/functions.ts";
@@ -14,19 +15,24 @@ import { isLong } from "../../long.ts";
 export const LANGUAGES: readonly Language[] = isLong ? ["js", "py"] : ["js"];
 export const NO_OBSERVER = { onCall: (): void => {}, onReturn: (): void => {} };
 
+let pyodide: ReturnType<typeof loadPyodide> | undefined;
 let python: Promise<Python> | undefined;
 
 export async function load(code: string, language: Language): Promise<LoadedFunction> {
 	takePrinted();
-	const respond =
-		language === "js" ? await loadJavaScript(code) : (await (python ??= startPython())).load(code, PYTHON_FILE);
+	const respond = await loadWithBlanks({ code, language }, async (text) =>
+		language === "js" ? loadJavaScript(text) : (await (python ??= startPython())).load(text, PYTHON_FILE),
+	);
 	return { respond, takePrinted };
 }
 
-async function startPython(): Promise<Python> {
+export function interpreter(): ReturnType<typeof loadPyodide> {
 	const stdLibURL = fileURLToPath(new URL("../../../dist/python/python_stdlib.zip", import.meta.url));
-	const interpreter = await loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL });
-	const started = new Python(interpreter, { now: Date.now, print });
+	return (pyodide ??= loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL }));
+}
+
+async function startPython(): Promise<Python> {
+	const started = new Python(await interpreter(), { now: Date.now, print });
 	// A busy machine must not make a call look endless.
 	started.timeoutMs = 60_000;
 	return started;
@@ -35,18 +41,18 @@ async function startPython(): Promise<Python> {
 export interface Tried {
 	readonly outcome: Outcome;
 	readonly feedback: Feedback;
-	/** All that the panel says. */
+	/** All that the panel says, with all hints. */
 	readonly text: string;
 }
 
 export async function tryCode(code: string, language: Language, task: Task = "exercise"): Promise<Tried> {
-	const outcome = await evaluate({ task, language, load: () => load(code, language), observer: NO_OBSERVER });
+	const outcome = await evaluate({ task, code, language, load: (text) => load(text, language), observer: NO_OBSERVER });
 	const feedback = feedbackOn(outcome, { code, language });
-	const { title, rows = [], printed = [], advice = "" } = feedback;
+	const { title, rows = [], printed = [], advice = "", hints = [] } = feedback;
 	return {
 		outcome,
 		feedback,
-		text: [title, ...rows.map((row) => `${row.label}: ${row.text}`), ...printed, advice].join("\n"),
+		text: [title, ...rows.map((row) => `${row.label}: ${row.text}`), ...printed, advice, ...hints].join("\n"),
 	};
 }
 

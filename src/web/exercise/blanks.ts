@@ -1,0 +1,36 @@
+// Lets code run although it has open blanks. A blank stands for a number that nothing else has, and
+// the actions that contain this number are left out. The rest of the function works as before.
+import type { UserRespond } from "../../protocol/custom-respond.ts";
+import type { Respond } from "../../protocol/respond.ts";
+import { formatValue } from "../../protocol/valid-actions.ts";
+import { type Code, withoutComments } from "./languages.ts";
+
+/** Stands for something that the student has to fill in. */
+export const BLANK = "___";
+const UNANSWERED = -987_654_321;
+
+/** The index of each blank outside the comments. */
+export function openBlanks(source: Code): number[] {
+	return [...withoutComments(source).matchAll(/\b___\b/g)].map(({ index }) => index);
+}
+
+export async function loadWithBlanks(
+	source: Code,
+	load: (code: string) => UserRespond | Promise<UserRespond>,
+): Promise<UserRespond> {
+	if (openBlanks(source).length === 0) return load(source.code);
+	const loaded = await load(`${source.code}\n${source.language === "js" ? "var " : ""}${BLANK} = ${UNANSWERED}\n`);
+	const respond: Respond = (state, message) => {
+		const actions = loaded(state, message);
+		// The actions have not been validated yet.
+		if (!Array.isArray(actions)) return actions;
+		return actions
+			.map((action) => (Array.isArray(action?.to) ? { ...action, to: action.to.filter(isAnswered) } : action))
+			.filter(isAnswered);
+	};
+	return Object.assign(respond, { routines: loaded.routines ?? {} });
+}
+
+function isAnswered(value: unknown): boolean {
+	return !formatValue(value).includes(String(UNANSWERED));
+}

@@ -1,0 +1,63 @@
+// Explains the errors that beginners meet most often. Each explanation follows from the text of the
+// error alone, so it is true whatever the code looks like.
+
+const EXPLANATIONS: readonly (readonly [reason: RegExp, explanation: string])[] = [
+	[/^TabError/, "Indent either with tabs or with spaces, not with both."],
+	[
+		/^IndentationError/,
+		"The lines of a block must start in the same column. Tab and Shift+Tab move the selected lines.",
+	],
+	[
+		/changed size during iteration/,
+		'Loop over a copy, such as list(STATE["peers"]), if the loop adds or deletes entries.',
+	],
+	[
+		/^UnboundLocalError/,
+		'The variable has no value yet in this call. If you mean one outside the function, declare it with "global".',
+	],
+	[/NoneType.*'int'|'int'.*NoneType/, "One of the two values is None, as data is in a PING or PONG."],
+	[/^KeyError: '/, 'The dictionary has no such key. STATE has "peers", "biggest_prime" and "biggest_prime_sender".'],
+	[
+		/needs its msg_originator/,
+		'The last argument of send_message_to is False for a new message. With True, the message needs "msg_originator".',
+	],
+	[/the message has no /, 'A message is a dictionary with "msg_type" (PING, PONG or PRIME), "ttl" and "data".'],
+	[/not a list of actions/, 'Every way out of the function must return a list, as in "return actions".'],
+	[/"ttl":-\d/, "Your code sent a ttl below 0. A copy has the ttl minus 1, and is sent only if the ttl is above 0."],
+	[
+		/^undefined is not a valid message/,
+		'The action "send" has no message. Its form is { do: "send", to: [...], message: ... }.',
+	],
+	[/bad-field data/, "The data of a PRIME is its exponent. A PING or PONG has null (in Python None)."],
+	[
+		/is not a valid message/,
+		"A message has six fields: msg_type, data, and the whole numbers msg_id, msg_forwarder, msg_originator and ttl.",
+	],
+	[/is not a PING, PONG or PRIME/, 'The msg_type is "PING", "PONG" or "PRIME", in capitals.'],
+	[/"to" must be a list/, "A node id is a number, and even a single one goes into [ ]. state.peers is such a list."],
+	[
+		/exponent and sender must/,
+		"The prime is stored as its exponent, which is the message's data. Its finder is msg_originator.",
+	],
+	[
+		/only the forwarder of a message/,
+		"The peer to mark as alive is msg_forwarder, and for a PRIME also msg_originator.",
+	],
+	[
+		/no such action|is not an action/,
+		'Each action is one object, whose "do" is "hear", "remember", "believe" or "send".',
+	],
+];
+
+/** "" if there is nothing to add to the error. */
+export function explainError(reason: string): string {
+	return EXPLANATIONS.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
+}
+
+/** The error for an invalid action begins with that action as JSON, which is too long for a title. */
+export function splitError(reason: string): { readonly summary: string; readonly value: string | null } {
+	const [, value, rest = ""] = /^(\{.*\})(.*)$/.exec(reason) ?? [];
+	if (value === undefined) return { summary: reason, value: null };
+	const subject = rest.startsWith(":") ? "An action is not valid" : "What your code made";
+	return { summary: subject + rest.replace(/bad-field (\w+)/, "its $1 is missing or wrong"), value };
+}

@@ -1,0 +1,232 @@
+// What each rule of the exercise (rules.ts) expects of one call. A violation says what should have
+// happened, and reminds the student of the protocol. It never guesses at the student's code.
+import type { Message, Prime } from "../../protocol/respond.ts";
+import { type Case, isDuplicate } from "./cases.ts";
+import type { CallRecord } from "./program.ts";
+import type { RuleId } from "./rules.ts";
+import { nameOf, namesOf } from "./words.ts";
+
+export interface Violation {
+	readonly rule: RuleId;
+	/** Completes "It should ...". */
+	readonly should: string;
+	/** A fact of the protocol, which is the mildest hint. */
+	readonly reminder: string;
+}
+
+type Violations = Generator<Violation>;
+type Effects = ReturnType<typeof effectsOf>;
+
+const STALE_AFTER_SECONDS = 10;
+const IDENTITY = "Two messages are the same exactly if both msg_originator and msg_id are equal.";
+
+const broken = (rule: RuleId, should: string, reminder: string): Violation => ({ rule, should, reminder });
+
+export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Violation[] {
+	const { input } = testCase;
+	const effects = effectsOf(actions);
+	if (input === "send_pings_to_everyone") return [...checkPings(testCase, effects)];
+	if (input === "evict_stale_peers") return [...checkEvictions(testCase, effects)];
+	if (input.msg_originator === testCase.id) {
+		return [
+			...checkIgnored(
+				"not-back",
+				input,
+				effects,
+				"A message whose msg_originator is the node itself counts as a duplicate.",
+			),
+		];
+	}
+	if (isDuplicate(input, testCase)) {
+		return [
+			...checkIgnored(
+				"duplicate",
+				input,
+				effects,
+				`A node remembers every new message, and stops at one that it has seen. ${IDENTITY}`,
+			),
+		];
+	}
+	if (testCase.earlier.length === 0) return [...checkNew(input, testCase, effects)];
+	if (effects.sent.length > 0) return [];
+	const should = input.msg_type === "PING" ? `send a PONG to ${nameOf(input.msg_forwarder)}` : "forward it";
+	return [broken("duplicate", `${should}, since it is not a duplicate`, IDENTITY)];
+}
+
+function effectsOf(actions: CallRecord["actions"]) {
+	return {
+		alive: actions.flatMap((action) => (action.do === "hear" ? action.peer : [])),
+		accepted: actions.findLast((action) => action.do === "believe"),
+		/** One entry for each recipient. */
+		sent: actions.flatMap((action) => (action.do === "send" ? action.to.map((to) => ({ ...action.message, to })) : [])),
+		evicted: actions.flatMap((action) => (action.do === "evict" ? action.peer : [])),
+	};
+}
+
+function* checkNew(message: Message, testCase: Case, effects: Effects): Violations {
+	const { msg_forwarder: sender } = message;
+	if (!effects.alive.includes(sender)) {
+		yield broken(
+			"alive",
+			`mark ${nameOf(sender)} as alive`,
+			"Every message, of any type, shows that its sender is alive. The sender is msg_forwarder.",
+		);
+	}
+	if (message.msg_type === "PRIME") {
+		yield* checkFind(message, testCase, effects);
+		yield* checkForwarding(message, testCase, effects);
+	} else if (message.msg_type === "PING") {
+		yield* checkOwnMessages("PONG", [sender], testCase, effects);
+	} else if (effects.sent.length > 0) {
+		yield broken(
+			"pong",
+			"send nothing",
+			"Only a PING is answered. Otherwise two nodes would answer each other forever.",
+		);
+	}
+}
+
+/** Each of these nodes, and no other, gets one PING or PONG in the node's own name. */
+function* checkOwnMessages(
+	type: "PING" | "PONG",
+	recipients: readonly number[],
+	{ id }: Case,
+	{ sent }: Effects,
+): Violations {
+	const rule = type === "PING" ? "ping" : "pong";
+	const should = `send a ${type} to ${namesOf(recipients)}`;
+	const reminder = {
+		PING: "A node that sends no PINGs is never heard from, so each peer gets exactly one.",
+		PONG: "A message whose msg_type is PING gets exactly one PONG, which goes to its msg_forwarder.",
+	}[type];
+	if (!recipients.every((peer) => sent.some(({ to, msg_type }) => to === peer && msg_type === type)))
+		yield broken(rule, should, reminder);
+	if (sent.length > recipients.length) yield broken(rule, `${should}, and nothing else`, reminder);
+	for (const message of sent) {
+		if (message.ttl !== 0) yield broken(rule, `give the ${type} ttl 0`, `A ${type} is never forwarded.`);
+		for (const field of ["msg_forwarder", "msg_originator"] as const) {
+			if (message[field] === id) continue;
+			yield broken(
+				rule,
+				`give the ${type} ${field} ${nameOf(id)}, not ${nameOf(message[field])}`,
+				`A ${type} is a new message, so your node is both its forwarder and its originator.`,
+			);
+		}
+	}
+}
+
+function* checkFind(
+	{ data, msg_originator: finder }: Prime,
+	{ largest }: Case,
+	{ accepted, alive }: Effects,
+): Violations {
+	const { exponent = largest.exponent, sender: credited = largest.finder } = accepted ?? {};
+	const should = `accept ${data} as found by ${nameOf(finder)}`;
+	if (data <= largest.exponent) {
+		if (exponent !== largest.exponent || credited !== largest.finder) {
+			yield broken(
+				"accept",
+				`keep ${largest.exponent}, and the credit for ${nameOf(largest.finder)}`,
+				"The prime and its finder change only if data is larger than biggest_prime.",
+			);
+		}
+	} else if (exponent !== data) {
+		yield broken(
+			"accept",
+			should,
+			"The exponent is in data. If it is larger than biggest_prime it replaces that, whatever the ttl.",
+		);
+	} else if (credited !== finder) {
+		yield broken("accept", should, "The finder is msg_originator. The forwarder only passed the prime on.");
+	}
+	if (!alive.includes(finder)) {
+		yield broken(
+			"learn",
+			`mark the finder, ${nameOf(finder)}, as alive`,
+			"The msg_originator of every new PRIME is marked as alive, which makes it a peer.",
+		);
+	}
+}
+
+function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects): Violations {
+	const { ttl, msg_forwarder: sender, msg_originator: finder } = message;
+	const copies = sent.filter(({ msg_type, to }) => msg_type !== "PONG" || to !== sender);
+	if (copies.length < sent.length) yield broken("pong", "send no PONG", "Only a PING is answered.");
+	if (ttl === 0) {
+		if (copies.length > 0) yield broken("ttl", "send nothing", "A PRIME is forwarded only if its ttl is above 0.");
+		return;
+	}
+	const others = peers.filter((peer) => peer !== sender && peer !== finder);
+	const forward = `forward it to ${namesOf(others)}`;
+	const recipients = copies.map(({ to }) => to);
+	if (!others.every((peer) => recipients.includes(peer))) {
+		yield ttl === 1
+			? broken(
+					"ttl",
+					`${forward} with ttl 0`,
+					"A PRIME with ttl 1 is still forwarded, although the copy then has ttl 0.",
+				)
+			: broken(
+					"forward",
+					forward,
+					"Every new PRIME with a ttl above 0, large or small, goes to each of the other peers.",
+				);
+	}
+	for (const [index, copy] of copies.entries()) {
+		if (copy.to === sender || copy.to === finder) {
+			yield broken(
+				"not-back",
+				`${forward} only`,
+				"Two nodes have the prime already: msg_forwarder and msg_originator.",
+			);
+		} else if (!others.includes(copy.to) || recipients.indexOf(copy.to) < index) {
+			yield broken("forward", `${forward} only, and once`, "Only peers get a copy, and one is enough for each.");
+		}
+		if (copy.ttl !== ttl - 1) {
+			yield broken(
+				"ttl",
+				`${forward} with ttl ${ttl - 1}`,
+				"All copies have the ttl that came in, minus 1. That limits how far they travel.",
+			);
+		}
+		const expected = { ...message, msg_forwarder: id };
+		for (const field of ["msg_type", "msg_originator", "data", "msg_id", "msg_forwarder"] as const) {
+			if (copy[field] === expected[field]) continue;
+			yield broken(
+				"copy",
+				`give the copy ${field} ${expected[field]}, not ${copy[field]}`,
+				"The msg_forwarder of a copy is your node. Its msg_originator, msg_id and data stay, or others could not recognise it.",
+			);
+		}
+	}
+}
+
+/** The message must do nothing but show that its sender is alive. */
+function* checkIgnored(
+	rule: RuleId,
+	{ msg_forwarder: sender }: Message,
+	{ alive, sent }: Effects,
+	reminder: string,
+): Violations {
+	const should = `mark ${nameOf(sender)} as alive, and do nothing else`;
+	if (sent.length > 0 || alive.some((peer) => peer !== sender)) yield broken(rule, should, reminder);
+	if (!alive.includes(sender)) {
+		yield broken(
+			rule,
+			should,
+			"Even a duplicate shows that its sender is alive, so that step comes before the check for duplicates.",
+		);
+	}
+}
+
+function* checkPings(testCase: Case, effects: Effects): Violations {
+	yield* checkOwnMessages("PING", testCase.peers, testCase, effects);
+	if (effects.evicted.length > 0) yield broken("ping", "evict nobody", "That is the job of evict_stale_peers.");
+}
+
+function* checkEvictions({ peers, silences }: Case, { evicted }: Effects): Violations {
+	const stale = peers.filter((_, index) => silences[index]! > STALE_AFTER_SECONDS);
+	const reminder = `A peer's silence is the time now minus the time at which it was last heard from, in seconds. Up to ${STALE_AFTER_SECONDS} are allowed.`;
+	if (stale.some((peer) => !evicted.includes(peer))) yield broken("evict", `evict ${namesOf(stale)}`, reminder);
+	if (evicted.some((peer) => !stale.includes(peer))) yield broken("keep", `evict only ${namesOf(stale)}`, reminder);
+}

@@ -1,0 +1,73 @@
+// The hints that a student can ask for, the mildest first: what the protocol says; then where the
+// mistake is, if an experiment has found it (repair.ts); and last what to write.
+import type { Evidence } from "./check-rules.ts";
+import type { Language } from "./languages.ts";
+import type { Repair } from "./repair.ts";
+import type { RuleId } from "./rules.ts";
+
+const EVICTION = {
+	js: 'return { do: "evict", peer } for each peer with state.now - state.last_heard[peer] > 10',
+	py: 'delete each peer with time.time() - STATE["peers"][peer] > 10 from STATE["peers"]',
+};
+
+/** Each completes "One way is to ...". */
+const WAYS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
+	alive: {
+		js: 'begin with the action { do: "hear", peer: message.msg_forwarder }, and include it in every list that you return',
+		py: "call update_last_heard_from(msg_forwarder) in the first line",
+	},
+	pong: {
+		js: 'return { do: "send", to: [message.msg_forwarder], message: pong } if message.msg_type === "PING". The pong has all six fields, with state.id as msg_forwarder and msg_originator',
+		py: 'call send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False) if msg_type == PING',
+	},
+	accept: {
+		js: 'return { do: "believe", exponent: message.data, sender: message.msg_originator } only if message.data > state.biggest_prime',
+		py: 'set STATE["biggest_prime"] = data and STATE["biggest_prime_sender"] = msg_originator, both only if data > STATE["biggest_prime"]',
+	},
+	learn: {
+		js: 'return { do: "hear", peer: message.msg_originator } for a PRIME, outside any other condition',
+		py: "call update_last_heard_from(msg_originator) for a PRIME, outside any other condition",
+	},
+	forward: {
+		js: 'return { do: "send", to, message: copy }, where "to" is a list of ids from state.peers. Only the ttl decides whether to forward',
+		py: 'call send_message_to(peer, copy, True) inside a loop over STATE["peers"]. Only the ttl decides whether to forward',
+	},
+	ttl: {
+		js: "test message.ttl > 0 first, and then make one copy with ttl: message.ttl - 1",
+		py: 'test ttl > 0 first, and then make one copy with "ttl": ttl - 1, before the loop',
+	},
+	copy: {
+		js: "write { ...message, msg_forwarder: state.id, ttl: message.ttl - 1 }",
+		py: "put the msg_originator and data that came in into the copy, and pass True as the last argument of send_message_to",
+	},
+	duplicate: {
+		js: 'mark the sender as alive, then return the actions so far if state.hasSeen(message), and otherwise add { do: "remember" }',
+		py: "mark the sender as alive, then return if (msg_originator, msg_id) is in RECEIVED_MESSAGES, and otherwise add exactly that pair",
+	},
+	"not-back": {
+		js: "filter message.msg_forwarder and message.msg_originator out of state.peers, and treat message.msg_originator === state.id as a duplicate",
+		py: "skip a peer that is in (msg_forwarder, msg_originator), and treat msg_originator == MY_PORT as a duplicate",
+	},
+	ping: {
+		js: 'create a message "ping" with all six fields, and return [{ do: "send", to: state.peers, message: ping }]',
+		py: 'call send_message_to(peer, {"msg_type": PING, "ttl": 0, "data": None}, False) for each peer in STATE["peers"]',
+	},
+	evict: EVICTION,
+	keep: EVICTION,
+};
+
+export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, language: Language): string[] {
+	// An error may come from the code for any rule, so only an experiment can say more about it.
+	if (call.error !== null) return repair === null ? [] : describeRepair(repair, "the error is gone");
+	const { reminder } = violations.find((violation) => violation.rule === rule)!;
+	if (repair === null) return [reminder, `One way is to ${WAYS[rule][language]}.`];
+	return [reminder, ...describeRepair(repair, "this rule holds")];
+}
+
+function describeRepair({ line, from, to, meaning }: Repair, success: string): string[] {
+	const change = meaning === "" ? `With \`${to}\` in place of \`${from}\`` : `Without \`${from}\``;
+	return [
+		`Look at line ${line}. The page has tried a small change there, and then ${success}.`,
+		`${change}, ${success}. ${meaning}`.trim(),
+	];
+}

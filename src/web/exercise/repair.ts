@@ -1,0 +1,184 @@
+// Finds the cause of a broken rule by experiment ("mutation-based fault localisation"): it makes
+// one small change to a copy of the student's code, and checks the rules again. A change counts
+// only if the rule then holds and no other is lost, so the panel never has to guess.
+import { checkRules, type Evidence, passes, runCase, type Verdict } from "./check-rules.ts";
+import { stepFor } from "./functions.ts";
+import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
+import type { Program } from "./program.ts";
+import { ALL_RULES } from "./rules.ts";
+
+export interface Repair {
+	readonly line: number;
+	readonly from: string;
+	readonly to: string;
+	/** The whole file after the change. */
+	readonly code: string;
+	/** What the success of this change shows; "" if it speaks for itself. */
+	readonly meaning: string;
+}
+
+interface Slip {
+	readonly pattern: RegExp;
+	/** What may have been meant. $1 and $2 are the pattern's groups. */
+	readonly meant: readonly string[];
+	readonly appliesTo?: (evidence: Evidence) => boolean;
+	readonly meaning?: string;
+}
+
+/** Bounds the time of the search: a longer file gets fewer experiments. */
+const MAX_LOADED_CHARACTERS = 400_000;
+
+const slip = (pattern: RegExp, ...meant: string[]): Slip => ({ pattern, meant });
+
+/** A name that does not exist, in place of one of those that do. */
+function unknownField(object: string, fields: readonly string[]): Slip {
+	return {
+		pattern: new RegExp(`\\b(${object})\\.(?!(?:${fields.join("|")})\\b)\\w+`, "g"),
+		meant: fields.map((field) => `$1.${field}`),
+	};
+}
+
+const COMMON_SLIPS: readonly Slip[] = [
+	slip(/["'](?:ping|pong|prime)["']/gi, '"PING"', '"PONG"', '"PRIME"'),
+	slip(/([\w)\]]+ ?)[<>]=?/g, "$1>", "$1<", "$1>=", "$1<="),
+	slip(/\+ ?1\b/g, "- 1"),
+	slip(/\b\d+\b/g, "0", "1", "10"),
+	slip(/(ttl["']?\]? ?[:=] ?(?:\w+\.)?ttl)\b(?:--)?(?! ?-)/g, "$1 - 1"),
+	slip(/\bbiggest_prime(?:_sender)?\b/g, "biggest_prime", "biggest_prime_sender"),
+	slip(/\bbreak\b/g, "continue"),
+];
+
+const storesTooEarly = (nothing: string): Slip => ({
+	pattern: /\b[\w.]+\.(?:add|append)\(.*\)/g,
+	meant: [nothing],
+	appliesTo: ({ rule, call }) =>
+		rule === "pong" && call.error === null && call.actions.every((action) => action.do !== "send"),
+	meaning:
+		"So that line stores the message before the check for duplicates, which then finds it. Move it below the check.",
+});
+
+const SLIPS: Readonly<Record<Language, readonly Slip[]>> = {
+	js: [
+		storesTooEarly("null"),
+		unknownField("message|msg", ["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"]),
+		unknownField("state", [
+			"id",
+			"peers",
+			"biggest_prime",
+			"biggest_prime_sender",
+			"msg_id",
+			"hasSeen",
+			"now",
+			"last_heard",
+			"memory",
+			"random",
+		]),
+		slip(/\b(type|forwarder|originator):/g, "msg_$1:"),
+		slip(/\bhasSeen\b(?:\([^()]*\))?/g, "hasSeen(message)"),
+		slip(/\bto: ([\w.]+)(?=,)/g, "to: [$1]"),
+		slip(/\[([\w.]+)\](?=,)/g, "$1"),
+		slip(/\{ ?([^{}\n]+), (\.\.\.\w+) ?\}/g, "{ $2, $1 }"),
+		slip(/(for \(\w+ \w+) in\b/g, "$1 of"),
+		slip(/(\w+) in ([\w.]+)/g, "$2.includes($1)"),
+		slip(/(if \([\w.]+) =(?!=)/g, "$1 ==="),
+		slip(/(\bif \(.*\));/g, "$1"),
+		slip(/=> \{ ?([^{};\n]+?);? ?\}/g, "=> $1"),
+		slip(/respond\((\w+), (\w+)\)/g, "respond($2, $1)"),
+		slip(/\b(PING|PONG|PRIME)\b(?!["'])/g, '"$1"'),
+		slip(/ (msg_type|msg_id|msg_forwarder|msg_originator|ttl|data)\b(?!:)/g, " message.$1"),
+		slip(/, (\w+) \}/g, ", ...$1 }", ", message: $1 }"),
+		slip(/return \[\{/g, "return [...actions, {"),
+		slip(/\.concat\(/g, ".push("),
+		...COMMON_SLIPS,
+		slip(/[!=]==?/g, "===", "!==", ">"),
+		slip(/&&|\|\|/g, "&&", "||"),
+		slip(/!([\w.]+)/g, "$1"),
+		slip(/([\w.]+\.includes)/g, "!$1"),
+		slip(
+			/\b(?:message\.(?:msg_forwarder|msg_originator|msg_id|data)|state\.(?:id|msg_id))\b/g,
+			"message.msg_forwarder",
+			"message.msg_originator",
+			"state.id",
+			"message.data",
+			"message.msg_id",
+		),
+		slip(/return(?: \[\])?;/g, "return actions;"),
+	],
+	py: [
+		storesTooEarly("pass"),
+		{
+			pattern: /\b\w+ = (?:set\(\)|\[\]|\{\})/g,
+			meant: ["pass"],
+			appliesTo: ({ rule }) => rule === "duplicate",
+			meaning: "That line starts with an empty collection, without the messages from before.",
+		},
+		slip(/(== \w+) or (?:PING|PONG|PRIME)\b/g, "$1"),
+		slip(/\.add\(.*\)/g, ".add((msg_originator, msg_id))", ".add((msg_id, msg_originator))"),
+		slip(/\b(biggest_prime(?:_sender)?) =/g, 'STATE["$1"] ='),
+		slip(
+			/STATE\[["'](?!(?:peers|biggest_prime|biggest_prime_sender)["'])\w+["']\]/g,
+			'STATE["peers"]',
+			'STATE["biggest_prime"]',
+			'STATE["biggest_prime_sender"]',
+		),
+		...COMMON_SLIPS,
+		slip(/[!=]=|\bis(?: not)?\b/g, "==", "!=", ">", "="),
+		slip(/\b(?:and|or)\b/g, "and", "or"),
+		slip(/\b(?:not )?in\b/g, "in", "not in"),
+		slip(/\b(?:True|False)\b/g, "True", "False"),
+		slip(/\belif\b/g, "if"),
+		slip(/\b(?:PING|PONG|PRIME)\b(?!["'])/g, "PING", "PONG", "PRIME"),
+		slip(/\b(?:msg_forwarder|msg_originator|MY_PORT)\b(?!["'])/g, "msg_forwarder", "msg_originator", "MY_PORT"),
+		slip(/\breturn\b/g, "continue"),
+	],
+};
+
+/** Of the changes that repair the verdict's rule, returns the one with which most rules hold. */
+export async function findRepair(
+	source: Code,
+	{ statuses, evidence }: Verdict,
+	load: (code: string) => Promise<Program>,
+): Promise<Repair | null> {
+	if (evidence === null) return null;
+	const { rule, testCase } = evidence;
+	const required = ALL_RULES.filter(({ id }) => id === rule || statuses[id] === "holds");
+	// If one of these fails afterwards, the change may have traded one mistake for another.
+	const unchecked = ALL_RULES.filter(({ id }) => statuses[id] === "waits" && stepFor(source, id) === null);
+	let best: { readonly repair: Repair; readonly holding: number } | undefined;
+	for (const repair of [...candidates(source, evidence)].slice(0, MAX_LOADED_CHARACTERS / source.code.length)) {
+		// A change may well be a syntax error.
+		const program = await load(repair.code).catch(() => null);
+		if (program === null) continue;
+		const isPromising = passes(runCase(testCase, program, source.language), rule);
+		if (program.timedOut !== null) break;
+		if (!isPromising) continue;
+		const after = checkRules(program, source.language);
+		if (program.firstFailed !== null || required.some(({ id }) => after.statuses[id] !== "holds")) continue;
+		if (after.evidence === null || repair.meaning !== "") return repair;
+		if (unchecked.some(({ id }) => after.statuses[id] === "fails")) continue;
+		const holding = ALL_RULES.filter(({ id }) => after.statuses[id] === "holds").length;
+		if (holding > (best?.holding ?? 0)) best = { repair, holding };
+	}
+	return best?.repair ?? null;
+}
+
+function* candidates(source: Code, evidence: Evidence): Generator<Repair> {
+	const { code, language } = source;
+	const bare = withoutComments(source);
+	// A change must not make a loop endless, since JavaScript cannot be interrupted.
+	if (language === "js" && /\bwhile\b|\bfor ?\(.*;\s*[;)]/.test(bare)) return;
+	const changeable = bare.replaceAll(/\bfor ?\([^;\n]*;[^;\n]*;[^)\n]*|\bdef [^)\n]*/g, (text) =>
+		" ".repeat(text.length),
+	);
+	for (const { pattern, meant, appliesTo, meaning = "" } of SLIPS[language]) {
+		if (appliesTo?.(evidence) === false) continue;
+		for (const match of changeable.matchAll(pattern)) {
+			const { 0: from, index } = match;
+			for (const template of meant) {
+				const to = template.replaceAll(/\$(\d)/g, (_, group: string) => match[Number(group)]!);
+				const changed = code.slice(0, index) + to + code.slice(index + from.length);
+				if (to !== from) yield { line: lineAt(code, index), from, to, code: changed, meaning };
+			}
+		}
+	}
+}

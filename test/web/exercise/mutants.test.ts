@@ -1,0 +1,43 @@
+/** @module-tag long */
+// The checker tells the truth about mutants of the correct solution, as a plain run confirms.
+import { isDeepStrictEqual } from "node:util";
+import { expect, test } from "vitest";
+import { checkRules } from "../../../src/web/exercise/check-rules.ts";
+import { solutionOf } from "../../../src/web/exercise/functions.ts";
+import { Program } from "../../../src/web/exercise/program.ts";
+import { findRepair } from "../../../src/web/exercise/repair.ts";
+import { mutantsOf } from "./mutants.ts";
+import { brokenRules, runPlainly } from "./plain-run.ts";
+import { load, NO_OBSERVER } from "./try-code.ts";
+
+test.each(["js", "py"] as const)(
+	"in %s only equivalent mutants pass, and the rule and the cause named are true",
+	{ timeout: 900_000 },
+	async (language) => {
+		const solution = { code: solutionOf(language), language };
+		const correct = await runPlainly(solution);
+		const loadProgram = async (code: string) => new Program(await load(code, language), NO_OBSERVER);
+		const counts = { wrong: 0, repaired: 0 };
+		for (const code of mutantsOf(solution)) {
+			const program = await loadProgram(code).catch(() => null);
+			if (program === null) continue;
+			const verdict = checkRules(program, language);
+			const { evidence } = verdict;
+			const effects = await runPlainly({ code, language });
+			expect.soft(evidence === null, code).toBe(isDeepStrictEqual(effects, correct));
+			if (evidence === null) continue;
+			counts.wrong++;
+			// For an error the panel names no rule.
+			if (evidence.call.error !== null) continue;
+			expect.soft(brokenRules(effects, correct), code).toContain(evidence.rule);
+			const repair = await findRepair({ code, language }, verdict, loadProgram);
+			if (repair === null) continue;
+			counts.repaired++;
+			expect
+				.soft(brokenRules(await runPlainly({ code: repair.code, language }), correct), repair.code)
+				.not.toContain(evidence.rule);
+		}
+		expect(counts.wrong).toBeGreaterThan(100);
+		expect(counts.repaired).toBeGreaterThan(40);
+	},
+);
