@@ -152,8 +152,11 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 	};
 	// The JSON format turns off the live view, which would hide the command for the students.
 	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
-	// Every student may learn of a built-in node and dial it.
-	const nodeOptions = new Map(Object.entries({ "data-dir": folder, "max-links": String(2 * MAX_STUDENTS) }));
+	// Every student may learn of a built-in node and dial it. These dial few nodes themselves, so
+	// that the students carry the traffic.
+	const nodeOptions = new Map(
+		Object.entries({ "data-dir": folder, links: "0", "max-links": String(2 * MAX_STUDENTS) }),
+	);
 	const access = { "public-url": publicUrl, "http-host": config["http-host"], "http-allow": config["http-allow"] };
 	const lesson = { ids, open, visitorsPorts, onReady: (chosenPort: number | null) => invitation.announce(chosenPort) };
 	await runCluster({ ...clusterConfig, ...access }, nodeOptions, builtInNodeCommand(nodeOptions), lesson);

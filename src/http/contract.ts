@@ -428,6 +428,8 @@ export interface Student {
 	 * For a student in a browser: whether each rule on the student's page holds. Empty for a program.
 	 */
 	readonly rules: readonly boolean[];
+	/** The student's best score in the challenge, in messages per prime; 0 for none. */
+	readonly score: number;
 	/** How the program ended, with the last lines that it wrote to stderr; "" while it runs. */
 	readonly last_words: string;
 }

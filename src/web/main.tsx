@@ -33,7 +33,7 @@ function App() {
 			<header class="top">
 				<b>gimps-node</b>
 				<Health />
-				{visitorsUrl !== undefined && <PhoneInvitation url={visitorsUrl} />}
+				{visitorsUrl !== undefined && !isClass && <PhoneInvitation url={visitorsUrl} />}
 				<nav aria-label="Views">
 					{Object.entries(VIEW_TITLES).map(([name, title]) => (
 						<a key={name} href={`#${name}`} aria-current={name === view ? "page" : undefined}>

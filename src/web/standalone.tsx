@@ -5,7 +5,7 @@
 // visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
-import { formatInt, plural } from "./common/format.ts";
+import { plural } from "./common/format.ts";
 import { throttle } from "./common/ui.tsx";
 import { drafts } from "./exercise/drafts.ts";
 import { Exercise } from "./exercise/exercise.tsx";
@@ -30,14 +30,11 @@ const MENUS = {
 		values: [1, 2, 3, 4, 5, 6, 8, 12, 16, 24, 32, 64],
 		format: (count: number) => plural(count, "hop"),
 	},
-	delay: {
-		label: "Mean delay per link:",
-		values: [10, 40, 200, 1_000],
-		format: (ms: number) => `up to ${formatInt(ms)} ms`,
-	},
 } as const;
 type Setting = keyof typeof MENUS;
 const SETTINGS = Object.keys(MENUS) as Setting[];
+/** The delay has no menu, but a URL may set it. */
+const DELAY_RANGE_MS = [10, 1_000] as const;
 const DEFAULTS = { nodes: 12, links: 3, hops: 16, delay: 40 };
 /**
  * A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice.
@@ -54,7 +51,7 @@ function startFromUrl(): void {
 		const value = Number(parameters.get(name));
 		return Number.isInteger(value) && value >= min && value <= max ? value : null;
 	};
-	const numbers = { ...DEFAULTS };
+	const numbers = { ...DEFAULTS, delay: readInteger("delay", ...DELAY_RANGE_MS) ?? DEFAULTS.delay };
 	for (const name of SETTINGS)
 		numbers[name] = readInteger(name, MENUS[name].values[0], MENUS[name].values.at(-1)!) ?? DEFAULTS[name];
 	const lastId = FIRST_ID + numbers.nodes - 1;
@@ -76,6 +73,7 @@ function start(settings: ClusterSettings, starter = FIRST_ID): void {
 
 function fragmentOf(settings: ClusterSettings): string {
 	const fields = [...SETTINGS.map((name) => `${name}=${settings[name]}`), `starter=${network.starter}`];
+	if (settings.delay !== DEFAULTS.delay) fields.push(`delay=${settings.delay}`);
 	if (settings.cut.length > 0) fields.push(`cut=${settings.cut.join()}`);
 	if (settings.usesVisitorsFunction) fields.push("function=own");
 	return `#${fields.join("&")}`;
@@ -110,6 +108,9 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 	const toggleFunction = (): void => restart({ usesVisitorsFunction: !settings.usesVisitorsFunction });
 	return (
 		<main>
+			<p class="to-exercise">
+				<a href="#exercise">Exercise: write the code of these nodes</a>
+			</p>
 			{/* The key resets the view's state for each new network. */}
 			<Gossip key={network.nodes[0]?.url}>
 				{SETTINGS.map(menu)}
@@ -140,10 +141,6 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 					<li>
 						<button onClick={() => restart({ hops: HOPS_OF_TTL_2 })}>How far does a message with TTL 2 get?</button>{" "}
 						Each node that passes a message on lowers its <dfn>TTL</dfn> by one; at 0 it goes no further.
-					</li>
-					<li>
-						<a href="#exercise">Write the function that every node runs</a>, and try to stop a rumour in your own
-						network.
 					</li>
 					<li>
 						Write a whole node, in any language: the course in gimps-node's docs/course takes you there step by step.

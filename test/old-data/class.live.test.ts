@@ -49,5 +49,7 @@ test("a class of 0928ff9b keeps its students and results, and recognises them by
 	const ada = await ScriptedStudent.join(port, { name: "ada", key: "new 2", formerKey: "unknown" });
 	expect([ada.id, ben.id]).toEqual([basePort + 3, basePort + 4]);
 	await teacher.end("SIGTERM");
-	expect(readFileSync(join(folder, "results.csv"), "utf8")).toBe(moved(results.toString()));
+	// Two columns have been added since.
+	const table = readFileSync(join(folder, "results.csv"), "utf8");
+	expect(table.replaceAll(/(,[^,\r\n]*){2}$/gm, "")).toBe(moved(results.toString()));
 });

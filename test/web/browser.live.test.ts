@@ -1,6 +1,5 @@
 // The page of a real cluster in a real browser: what it shows is compared with the daemons' own
-// states and logs. With SCREENSHOT=FILE.png in the environment it saves the picture that the README
-// shows.
+// states and logs.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +10,7 @@ import type { Find } from "../../src/http/merge-finds.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
-import { beforeRetry, launch, noBrowser, openPage } from "./browser.ts";
+import { launch, noBrowser, openPage } from "./browser.ts";
 
 /** The browser needs the processors too. At the lowest priority the nodes would find nothing. */
 const FAST = ["--generate-every", "3", "--ping-every", "1", "--stale-after", "4", "--throttle", "10", "--nice", "0"];
@@ -70,16 +69,6 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 		await rm(folder, { recursive: true, force: true });
 	});
 
-	beforeRetry(async () => {
-		const post = (path: string) => fetch(`${url}/${path}`, { method: "POST" });
-		for (const node of ports) {
-			await post(`cluster/start/${node}`);
-			await until(`${node} is awake`, async () => (await post(`${node}/wake_up`)).ok);
-		}
-		await page.reload();
-		await page.getByText("4 nodes, all well").waitFor();
-	});
-
 	test("starts without an alarm, and soon all nodes are well", async () => {
 		expect(await page.locator(".health").innerText()).not.toContain("stopped");
 		await page.getByText("4 nodes, all well").waitFor();
@@ -121,12 +110,9 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 
 		const { name } = await state(finder);
 		const heading = page.getByRole("heading", {
-			name: `${name} found two to the power of ${exponent.toLocaleString("en-US")}, minus 1`,
+			name: `${name} found the prime two to the power of ${exponent.toLocaleString("en-US")}, minus 1`,
 		});
 		await show("gossip");
-		// Waits for the automatic first rumour, which would replace the selected prime.
-		await page.locator(".score").waitFor();
-		await page.getByRole("button", { name: /^How .* spread/ }).click();
 		// The page may begin with an older or a newer prime than ours, so this turns around at each end
 		// of the list.
 		let direction = "Older";
@@ -142,15 +128,13 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 
 	test("shows as many messages of a rumour as the nodes logged, and a rumour does not count as a prime", async () => {
 		await show("gossip");
-		// After a reload the page shows the latest rumour.
-		await page.reload();
 		// A click on a node that has not reported yet would start nothing.
 		await page.getByText("4 nodes, all well").waitFor();
 		await page.locator(`[data-node="${ports[2]}"] .body`).click();
 		const latestRumour = async () =>
 			(await getJson<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
 		const rumour = await until("the rumour is recorded", latestRumour);
-		await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+		await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		await until("the page counts as many messages as the nodes", async () => {
 			const count = (await latestRumour())?.hops.length ?? 0;
 			return (await page.locator(".caption").innerText()).includes(`${count} messages; ${count - 3} of them`);
@@ -242,17 +226,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 			return ports.slice(1).every((node) => hops.some(({ to, received }) => to === node && received !== null));
 		});
 		await gossip.locator(`[data-node="${ports[0]}"][aria-label*="sent it"]`).waitFor();
-		await gossip.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+		await gossip.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		await gossip.context().close();
-	});
-
-	test("provides the screenshot for the README: twelve simulated nodes, with one link cut", async () => {
-		const standalone = await openPage(browser, `${url}/gossip.html#cut=5001-5002`, {
-			viewport: { width: 1_280, height: 680 },
-		});
-		await standalone.page.locator(".caption", { hasText: /all 12 nodes.*1 link cut/ }).waitFor();
-		const path = process.env["SCREENSHOT"];
-		const picture = await standalone.page.screenshot(path === undefined ? {} : { path });
-		expect(picture.byteLength).toBeGreaterThan(20_000);
 	});
 });

@@ -3,7 +3,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
-import { beforeEach } from "vitest";
 
 export const CHROMIUM = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
 
@@ -30,16 +29,6 @@ export function launch(executablePath: string = CHROMIUM): Promise<Browser> {
 			"--disable-component-update",
 			"--disable-sync",
 		],
-	});
-}
-
-/**
- * Runs `reset` before each retry in the current suite. Suites that share a page use this, because a
- * failed try can leave the page in any state.
- */
-export function beforeRetry(reset: () => Promise<unknown>): void {
-	beforeEach(async ({ task }) => {
-		if ((task.result?.retryCount ?? 0) > 0) await reset();
 	});
 }
 

@@ -9,11 +9,11 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClusterState, NodeState, Student } from "../../src/http/contract.ts";
 import { sendMessage } from "../../src/lab/programs/lines.ts";
 import { PORT_OFFSET } from "../../src/lab/programs/programs.ts";
-import { solutionOf } from "../../src/web/exercise/functions.ts";
+import { solutionOf, startOf } from "../../src/web/exercise/functions.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
-import { beforeRetry, launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 	let folder: string;
@@ -50,8 +50,6 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 
 	beforeAll(start);
 	afterAll(stop);
-	// The class would remember the students of the failed try.
-	beforeRetry(() => stop().then(start));
 
 	test(
 		"students write their nodes in the page, in JavaScript or Python, and keep their place in the class when the teacher's program restarts",
@@ -77,13 +75,22 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 				return condition === "ended" && reason!.includes("never ends");
 			});
 
+			const { page: projector } = await openPage(browser, `http://127.0.0.1:${http}/`);
+			await projector.getByRole("heading", { name: "0 of 2 have" }).waitFor();
 			await write(anna.page, solutionOf("js"));
+			const bensNode = (await student("Ben"))!.id;
+			await until("a prime has come to Ben's untouched function", async () =>
+				(await getJson<{ data?: number }[]>(`${bensNode}/message_log`)).some(({ data = 0 }) => data > 2),
+			);
+			expect((await getJson<NodeState>(`${bensNode}/state`)).biggest_prime).toBe(2);
+			await projector.getByRole("heading", { name: "1 of 2 has" }).waitFor();
 			await ben.page.getByRole("button", { name: "Python" }).click();
 			await write(ben.page, solutionOf("py"));
 			await until(
 				"both functions are right",
 				async () => (await student("Anna"))?.level === 7 && (await student("Ben"))?.level === 7,
 			);
+			await projector.getByRole("heading", { name: "2 of 2 have" }).waitFor();
 			const ids = { Anna: (await student("Anna"))!.id, Ben: (await student("Ben"))!.id };
 			await until("a student is credited with a prime by the teacher's nodes", async () => {
 				const { students } = (await getJson<ClusterState>("cluster")).lesson!;
@@ -93,6 +100,14 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 			await anna.page.getByRole("button", { name: "Class" }).click();
 			await anna.page.getByText("The class has").waitFor();
 			expect(await accessibilityViolations(anna.page)).toEqual([]);
+
+			await anna.page.getByRole("button", { name: "Go on to the challenge" }).click();
+			await anna.page.getByText("90 of 100 nodes").waitFor();
+			await write(
+				anna.page,
+				startOf("challenge", "js").replace("tick(state) {", "$& return tell(state, randomPeers(state, 3));"),
+			);
+			await projector.locator(".ranking", { hasText: /Anna: \d/ }).waitFor();
 
 			await teacher.end("SIGTERM");
 			expect(await readFile(join(folder, "results.csv"), "utf8")).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));

@@ -89,7 +89,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 			.first()
 			.waitFor();
 		// The rumour is older than their visit, so they did not miss it.
-		await projector.page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		expect(await projector.page.locator(".space-time .missed").count()).toBe(0);
 		await projector.page.getByRole("button", { name: /spread/ }).click();
 		await projector.page.getByText("all 3 have tested").first().waitFor();

@@ -1,6 +1,5 @@
 // The live page in a real browser, over a network of fake nodes whose states and messages the tests
-// control. The tests share one page and network, but a retry gets new ones, so no test may depend
-// on an earlier one.
+// control. The tests share one page and network.
 import { subscribe } from "node:diagnostics_channel";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Browser, Page } from "playwright-core";
@@ -8,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readPageFile } from "../../src/http/page-files.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../end-to-end/ports.ts";
-import { beforeRetry, launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 import { startFakeNetwork, type FakeNetwork } from "../http/fake-network.ts";
 import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../http/fake-node.ts";
 
@@ -88,11 +87,6 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	const card = (index: number) => page.locator(`#node-${index}`);
 	const open = (id: number) => page.locator(`[data-row="${id}"] button`).click();
 
-	/**
-	 * The page starts a rumour automatically and then shows it, which would replace a prime that a
-	 * test had selected in the meantime.
-	 */
-	const waitForFirstRumour = () => page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
 	const start = async () => {
 		network = await startFakeNetwork({ nodes: 4, finds: 12 });
 		const opened = await openPage(browser, network.dashboard.url);
@@ -117,21 +111,22 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await browser?.close();
 		await network?.close();
 	});
-	beforeRetry(async () => {
-		await page.context().close();
-		await network.close();
-		await start();
-		await waitForFirstRumour();
-	});
 
 	describe("a rumour", () => {
 		const press = (node: number) => page.locator(`[data-node="${node}"] .body`).click();
 		const cut = (link: string) => page.locator(`[data-link="${link}"] .hit-area`).dispatchEvent("click");
 		const caption = () => page.locator(".caption").innerText();
 
-		test("starts automatically when all nodes are connected, and the page challenges the user to stop it", async () => {
+		test("starts only with a click, since the page opens with the newest prime", async () => {
 			await show("gossip");
-			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+			await page.getByRole("heading", { name: /found the prime .* 521,/ }).waitFor();
+			await page.getByText("4 nodes, all well").waitFor();
+			await page.setViewportSize({ width: 1_280, height: 720 });
+			await expect
+				.poll(() => page.evaluate('document.querySelector(".tools").getBoundingClientRect().bottom'))
+				.toBeLessThan(720);
+			await press(5001);
+			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 			await expect.poll(caption).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
 			expect(network.fakes.map(({ commands }) => commands)).toEqual([["rumour null"], [], [], []]);
 			await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(4);
@@ -142,21 +137,19 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 				"Robinson, received it: start a rumour here",
 			);
 			await page
-				.locator(".summary-bar [role=status]", { hasText: /stop it.*all 4 nodes/ })
+				.locator(".summary-bar [role=status]", { hasText: /stop the rumour.*all 4 nodes/ })
 				.waitFor({ state: "attached" });
 		});
 
-		test("is shown correctly in a tab that is opened later, even if it receives the rumour before the links", async () => {
+		test("does not hide the newest prime from a tab that is opened later, even if that receives the links last", async () => {
 			const late = await page.context().newPage();
 			await late.addInitScript(`const listen = MessagePort.prototype.addEventListener;
 				MessagePort.prototype.addEventListener = function (type, listener) {
 					listen.call(this, type, (message) => setTimeout(listener, message.data.event === "state" ? 700 : 0, message));
 				};`);
 			await late.goto(`${network.dashboard.url}/#gossip`);
-			await late.locator(".score").waitFor();
 			await late.getByText("4 nodes, all well").waitFor();
-			await late.getByRole("heading", { name: "Can you stop it?" }).waitFor();
-			expect(await late.locator(".score").innerText()).toContain("0 new");
+			await late.getByRole("heading", { name: "found the prime" }).waitFor();
 			// A browser opens only six connections to a host, so all tabs share one event stream.
 			await expect.poll(() => streams.size).toBe(1);
 			await late.close();
@@ -166,7 +159,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			network.cluster.commands.length = 0;
 			await press(5002);
 			await expect.poll(() => network.fakes[1]?.commands).toEqual(["rumour null"]);
-			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 			await cut("5001-5003");
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await cut("5002-5003");
@@ -184,7 +177,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 				await expect.poll(() => network.fakes[1]?.commands.length).toBe(5 + index);
 				await page
 					.getByRole("heading", { name: "It reached all 4" })
-					.or(page.getByRole("heading", { name: "Can you stop it?" }))
+					.or(page.getByRole("heading", { name: "Can you stop the rumour?" }))
 					.waitFor();
 			}
 			const pairs = ["5001 5003", "5002 5003", "5003 5004"];
@@ -198,7 +191,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			// Waits for the last rumour, because each new one is replayed from its start.
 			await press(5003);
 			await page.locator("[data-node='5003'][aria-label*='sent it']").waitFor();
-			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 			for (const heading of ["4 of 4", "3 of 4"]) {
 				await page.getByRole("button", { name: "Back to the previous node" }).click();
 				await page.getByRole("heading", { name: heading }).waitFor();
@@ -206,7 +199,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await page.getByRole("button", { name: "On to the next node" }).click();
 			await page.getByRole("heading", { name: "4 of 4" }).waitFor();
 			await page.getByRole("button", { name: "Replay" }).click();
-			await page.getByRole("heading", { name: "Can you stop it?" }).waitFor();
+			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 			network.cluster.commands.length = 0;
 			await page.locator("[data-link]").first().focus();
 			await page.keyboard.press("ArrowRight");
@@ -257,8 +250,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	test("shows how a prime spread, and how many nodes have tested it", async () => {
 		await show("gossip");
 		network.find(607, 5003, Date.now() / 1_000 - 10);
-		await page.getByRole("button", { name: /^How .* 607, minus 1 spread/ }).click();
-		await page.getByRole("heading", { name: "Riesel found two to the power of 607, minus 1" }).waitFor();
+		await page.getByRole("button", { name: "Back to the primes" }).click();
+		await page.getByRole("heading", { name: "Riesel found the prime two to the power of 607, minus 1" }).waitFor();
 		const caption = page.locator(".caption");
 		expect(await caption.innerText()).not.toContain("all 0");
 		await expect.poll(() => caption.innerText()).toContain("all 4 have tested");
@@ -271,8 +264,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.locator("[data-node='5004']", { hasText: "reset since" }).waitFor();
 		await page.locator(".caption", { hasText: "3 of 4 have tested it" }).waitFor();
 		network.fakes[3]?.set({ biggest_prime });
-		await page.getByRole("button", { name: "Back to rumours" }).click();
-		await page.getByRole("button", { name: /^How/ }).waitFor();
+		await page.getByRole("button", { name: "Follow the search" }).click();
+		await page.getByRole("heading", { name: /power of 607,/ }).waitFor();
 	});
 
 	test("reports a silent peer, and then its eviction", async () => {
@@ -372,7 +365,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			// Riesel may have started a rumour before.
 			await rows.filter({ hasText: "introduces Riesel" }).first().waitFor();
 			await rows.filter({ hasText: "1,279 ttl 2" }).first().click();
-			await page.getByRole("heading", { name: "Hurwitz found two to the power of 1,279, minus 1" }).waitFor();
+			await page.getByRole("heading", { name: "Hurwitz found the prime two to the power of 1,279, minus 1" }).waitFor();
 		});
 
 		test("can be read by keyboard, does not change meanwhile, and explains each type", async () => {
@@ -423,7 +416,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await show("search");
 		await page.getByRole("heading", { name: /^5,000,012 exponents left/ }).waitFor();
 		await page.getByText("Next result in 4 days").waitFor();
-		await page.locator(".caption", { hasText: /Hurwitz found .*1,279, minus 1, .* ago/ }).waitFor();
+		await page.locator(".caption", { hasText: /Hurwitz found .*1,279, minus 1 .* ago/ }).waitFor();
 		await page
 			.locator("tr", { hasText: "searches for a factor of" })
 			.filter({ hasText: "P-1 6.25 %" })
@@ -519,8 +512,6 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		small.fakes[0]?.log({ ...pingEntry(0, 5002, 5001), ...greeting, duplicate: true });
 		await page.goto(small.dashboard.url);
 		await show("gossip");
-		await waitForFirstRumour();
-		await page.getByRole("button", { name: /^How .* spread/ }).click();
 		await page.locator(".space-time text", { hasText: "5999" }).waitFor();
 		await expect.poll(() => page.evaluate(CLIPPED_TEXTS)).toEqual([]);
 		await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(6);
@@ -539,8 +530,8 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
 		await page.goto(small.dashboard.url);
 		await show("gossip");
-		await waitForFirstRumour();
-		await page.getByRole("button", { name: /^How .*power of 5.* spread/ }).click();
+		await page.getByRole("heading", { name: /power of 3,/ }).waitFor();
+		await page.getByRole("button", { name: "Older" }).click();
 		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
 		await page.getByRole("button", { name: "Newer" }).click();
 		await page.locator(".caption", { hasText: /1 of 4 have tested.* larger prime/ }).waitFor();

@@ -57,7 +57,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 	afterAll(() => browser?.close());
 
 	test("starts a rumour, and has no serious accessibility violation", async () => {
-		await heading("Can you stop it?");
+		await heading("Can you stop the rumour?");
 		expect(await caption()).toMatch(/all 12 nodes in \d+ ms\. .*25 messages; 14 .*duplicates/);
 		expect(await accessibilityViolations(page)).toEqual([]);
 	});
@@ -70,12 +70,11 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 
 	test("starts a rumour in each network that the visitor chooses", async () => {
 		await openAt("");
-		await heading("Can you stop it?");
+		await heading("Can you stop the rumour?");
 		await page.locator("select[aria-label=links]").selectOption("2");
 		await page.locator(".caption", { hasText: /13 messages; 2 .*duplicates/ }).waitFor();
 		await page.locator("select[aria-label=nodes]").selectOption("20");
 		await page.locator(".caption", { hasText: "all 20 nodes" }).waitFor();
-		expect(await page.locator(".score").innerText()).toContain("0 new");
 	});
 
 	test("takes cut links and the originator from its URL; a node that is cut off opens a new link", async () => {
@@ -96,7 +95,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 
 	test("does not count the messages that are lost on a cut link as duplicates", async () => {
 		await openAt("#cut=5002-5009");
-		await heading("Can you stop it?");
+		await heading("Can you stop the rumour?");
 		// 11 messages are first copies, and one is lost in each direction of the cut link.
 		expect(await caption()).toMatch(/25 messages; 12 .*duplicates/);
 	});
@@ -105,7 +104,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 		"runs the network of %s",
 		async (fragment) => {
 			await openAt(fragment);
-			await heading("Can you stop it?");
+			await heading("Can you stop the rumour?");
 			const nodes = /nodes=(\d+)/.exec(fragment)?.[1] ?? "12";
 			expect(await caption()).toContain(`all ${nodes} nodes`);
 			expect(problems).toEqual([]);
@@ -129,7 +128,7 @@ describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
 			await page.getByRole("link", { name: "try to stop a rumour" }).click();
 		};
 		await tryFunction((solved) => solved);
-		await heading("Can you stop it?");
+		await heading("Can you stop the rumour?");
 		expect(await page.getByRole("checkbox", { name: "Every node runs your function" }).isChecked()).toBe(true);
 		await tryFunction((solved) => solved.replace("to: others", "to: []"));
 		await heading("4 of 12");

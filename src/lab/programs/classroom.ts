@@ -12,14 +12,16 @@ import type { Find } from "../../http/merge-finds.ts";
 import { listOf, numberOf, textOf } from "../../http/schema.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
+import { abilitiesOf } from "./abilities.ts";
 import { ClassFiles } from "./class-files.ts";
+import { planLinks } from "./class-links.ts";
 import { MAX_LINE_BYTES } from "./lines.ts";
 import type { ClassNetwork, JoinRequest, LinkEvent, StudentMessage } from "./messages.ts";
-import { FIRST_EXPONENT } from "./observed-node.ts";
+import { FIRST_EXPONENT, type ObservedNode } from "./observed-node.ts";
 import type { Program } from "./programs.ts";
 import type { Relay } from "./relay.ts";
 import { StudentConnection } from "./student-connection.ts";
-import { newRecord, type StudentRecord } from "./student-record.ts";
+import { betterOf, newRecord, type StudentRecord } from "./student-record.ts";
 
 /**
  * Limits the connections that have not asked to join yet. A whole class connects at once after the
@@ -37,6 +39,10 @@ const MAX_RULES = 16;
 const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
 /** Changes within this time are reported together. */
 const CHANGE_DELAY_MS = 100;
+/** How often the links are planned anew. A prime spreads in less time. */
+const PLAN_INTERVAL_MS = 2_000;
+/** The judge's level at which a program accepts primes. */
+const GOSSIP_LEVEL = 4;
 const LEFT_CLASS: ExitStatus = {
 	description: "was ended by the student",
 	isSuccess: true,
@@ -52,6 +58,9 @@ interface Student {
 	 * started.
 	 */
 	connection: StudentConnection | null;
+	/** As in the latest request to join. */
+	isManaged: boolean;
+	node: ObservedNode | null;
 	/** The status that the page shows, and when it began, in Unix seconds. */
 	condition: ShownStudent["condition"];
 	since: number;
@@ -81,7 +90,11 @@ export class Classroom {
 	readonly #server = createServer((socket) => this.accept(socket.unref())).unref();
 	readonly #pending = new PendingConnections<StudentConnection>(MAX_PENDING_CONNECTIONS, Math.random);
 	readonly #clusterStarted = Promise.withResolvers<void>();
-	#finds: () => readonly Find[] = () => [];
+	/** null until students are admitted. */
+	#finds: (() => readonly Find[]) | null = null;
+	readonly #planTimer = setInterval(() => this.#planLinks(), PLAN_INTERVAL_MS).unref();
+	/** The exponent of the largest prime when the links were last planned. */
+	#largestAtLastPlan = FIRST_EXPONENT;
 	/**
 	 * Joins wait until the cluster has started. They run one at a time, or two programs of one
 	 * student could get the same id.
@@ -93,7 +106,7 @@ export class Classroom {
 		this.#options = options;
 		this.#files = new ClassFiles(options.folder, () => ({
 			records: this.#students.map(({ record }) => record),
-			finds: this.#finds(),
+			finds: this.#finds?.() ?? [],
 		}));
 	}
 
@@ -107,7 +120,14 @@ export class Classroom {
 	}
 
 	#addStudent(record: Student["record"]): Student {
-		const student: Student = { record, connection: null, condition: record.ended === "" ? "away" : "ended", since: 0 };
+		const student: Student = {
+			record,
+			connection: null,
+			isManaged: false,
+			node: null,
+			condition: record.ended === "" ? "away" : "ended",
+			since: 0,
+		};
 		this.#students.push(student);
 		return student;
 	}
@@ -182,6 +202,7 @@ export class Classroom {
 		const student = returning ?? this.#addStudent(newRecord(this.#uniqueName(identity.name)));
 		Object.assign(student.record, { id, key: identity.key, ended: "" });
 		student.connection = connection;
+		student.isManaged = identity.isManaged;
 		this.#setCondition(student, "starting");
 		void connection.closed.then(
 			() => student.connection === connection && student.condition !== "ended" && this.#setCondition(student, "away"),
@@ -230,11 +251,13 @@ export class Classroom {
 		const { relay, nodes } = this.#options;
 		const { connection } = student;
 		const node = relay.join(id, student.record.name, (event) => connection?.send(event), onHeld);
+		student.node = node;
+		if (student.isManaged) node.acceptsBy = "reporting";
 		connection?.send({
 			type: "welcome",
 			id,
 			caller: relay.injectorId,
-			peers,
+			peers: student.isManaged ? [] : peers,
 			others: nodes().filter((other) => other !== id),
 		});
 		for (const other of this.#students) if (other !== student) other.connection?.send({ type: "meet", id });
@@ -274,8 +297,18 @@ export class Classroom {
 			record.rules = listOf(message.rules)
 				.slice(0, MAX_RULES)
 				.map((holds) => holds === true);
+			record.best = betterOf(record.best, record.rules);
+			if (student.node !== null && !student.isManaged)
+				student.node.acceptsBy = mayAccept(record) ? "receiving" : "sending";
 			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
 			this.#setCondition(student, "judged");
+			this.#reportChange();
+			this.#files.saveSoon();
+		} else if (message.type === "accepts") {
+			student.node?.accept(numberOf(message.exponent) ?? 0);
+		} else if (message.type === "scores") {
+			const score = Math.ceil(numberOf(message.messages) ?? 0);
+			if (score > 0) record.score = Math.min(score, record.score || Infinity);
 			this.#reportChange();
 			this.#files.saveSoon();
 		} else if (message.type === "ends") {
@@ -287,6 +320,23 @@ export class Classroom {
 			const isWithinLimit = this.#options.relay.handleEvent({ ...message, from: record.id });
 			if (!isWithinLimit) this.#setCondition(student, "flooding");
 		}
+	}
+
+	#planLinks(): void {
+		const { nodes, links } = this.#options.relay;
+		const running = new Set(nodes.filter(({ isAwake }) => isAwake).map(({ id }) => id));
+		const managed = this.#students.filter(
+			({ isManaged, record, condition }) =>
+				isManaged && running.has(record.id) && (condition === "judged" || condition === "flooding"),
+		);
+		const plan = planLinks({
+			students: managed.map(({ record }) => record),
+			builtIn: [...running].filter((id) => !this.#students.some(({ record }) => record.id === id)),
+			informed: new Set(nodes.filter(({ largest }) => largest.exponent >= this.#largestAtLastPlan).map(({ id }) => id)),
+			links,
+		});
+		this.#largestAtLastPlan = Math.max(...nodes.map(({ largest }) => largest.exponent));
+		for (const { record, connection } of managed) connection?.send({ type: "peers", peers: plan.get(record.id)! });
 	}
 
 	#setCondition(student: Student, condition: Student["condition"]): void {
@@ -306,8 +356,8 @@ export class Classroom {
 
 	get students(): Lesson["students"] {
 		return this.#students.map(({ record, condition, since }) => {
-			const { id, name, level, next, rules, ended } = record;
-			return { id, name, level, next, rules, condition, since, last_words: ended };
+			const { id, name, level, next, rules, score, ended } = record;
+			return { id, name, level, next, rules, score, condition, since, last_words: ended };
 		});
 	}
 
@@ -329,9 +379,17 @@ export class Classroom {
 	/** Disconnects all students, who then wait for the class to restart, and writes the results. */
 	async close(): Promise<void> {
 		this.#server.close();
+		clearInterval(this.#planTimer);
 		for (const { connection } of this.#students) connection?.close();
-		await this.#files.save();
+		// During a restart the primes are not known yet, and the files of the last run are up to date.
+		const isRestarting = this.#finds === null && this.#students.length > 0;
+		if (!isRestarting) await this.#files.save();
 	}
+}
+
+/** False if the student's latest result shows that the node is not yet able to accept a prime. */
+function mayAccept({ rules, level, next }: StudentRecord): boolean {
+	return rules.length > 0 ? abilitiesOf(rules).accepts : next === "" || level >= GOSSIP_LEVEL;
 }
 
 /** The valid parts of a request to join. */
@@ -342,7 +400,7 @@ function identityOf(request: Partial<JoinRequest>) {
 	const key = typeof request.key === "string" ? request.key.slice(0, MAX_KEY_CHARACTERS) : name;
 	// The first release knew a student's program by its name alone.
 	const formerKeys = typeof request.formerKey === "string" ? [request.formerKey, name] : [];
-	return { name, key, formerKeys, requestedId: request.id };
+	return { name, key, formerKeys, requestedId: request.id, isManaged: request.isManaged === true };
 }
 
 /** The node that used the previous connection must end before it can start again. */

@@ -40,6 +40,8 @@ export interface JoinRequest {
 	 * MAX_CLASS_LINE_BYTES.
 	 */
 	readonly version?: number;
+	/** The node dials the peers that the teacher names ("peers"), and reports what it accepts ("accepts"). */
+	readonly isManaged?: boolean;
 }
 
 /** What a student sends to the teacher. */
@@ -52,6 +54,10 @@ export type StudentMessage =
 	 */
 	| { readonly type: "listens"; readonly isJudged?: boolean }
 	| ({ readonly type: "passes" } & Progress)
+	/** The student's function has accepted this prime. */
+	| { readonly type: "accepts"; readonly exponent: number }
+	/** In the challenge, the student has reached all nodes with this many messages per prime. */
+	| { readonly type: "scores"; readonly messages: number }
 	/** The program sends too many messages, and is being slowed down. */
 	| { readonly type: "floods" }
 	/** The program has exited. `words` says how, followed by its last error output. */
@@ -73,6 +79,8 @@ export type TeacherMessage =
 	| Welcome
 	/** Another node has joined, and can now be dialled. */
 	| { readonly type: "meet"; readonly id: number }
+	/** For a managed node: the peers to dial from now on. */
+	| { readonly type: "peers"; readonly peers: readonly number[] }
 	/** The student answers it at once, with an empty line. Not sent to students of version 1. */
 	| { readonly type: "heartbeat" }
 	| { readonly type: "refused"; readonly reason: string };
@@ -93,8 +101,8 @@ export interface Welcome {
 /** The network of a class, as students in a browser see it. */
 export interface ClassNetwork {
 	/**
-	 * The nodes that are there now. `largest` is the exponent of the largest prime that has reached a
-	 * node.
+	 * The nodes that are there now. `largest` is the exponent of the largest prime that a node has
+	 * accepted.
 	 */
 	readonly nodes: readonly { readonly id: number; readonly name: string; readonly largest: number }[];
 	/** Pairs of node ids. */

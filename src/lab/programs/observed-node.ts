@@ -30,11 +30,18 @@ interface Dependencies {
 export class ObservedNode implements NodeView {
 	/** A sleeping node neither sends nor receives. */
 	isAwake = true;
+	/**
+	 * What shows that the node has accepted another node's prime: that it has received it, that it has
+	 * sent it on, or only a call of accept(). A program's own decision is not visible from outside.
+	 */
+	acceptsBy: "receiving" | "sending" | "reporting" = "receiving";
 	readonly log = new MessageLog();
 	readonly id: number;
 	readonly name: string;
 	readonly #dependencies: Dependencies;
 	readonly #seen = new SeenMessages();
+	/** The finder of each Mersenne prime that the node has sent or received, by exponent. */
+	readonly #finders = new Map<number, number>();
 	readonly #started = Date.now() / 1_000;
 	/**
 	 * The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type).
@@ -68,20 +75,28 @@ export class ObservedNode implements NodeView {
 		this.#record({ ...message, timestamp, received: true, peer, ...(isDuplicate && { duplicate: true }) });
 	}
 
-	/**
-	 * Logs a message. If it names a real Mersenne prime, we assume that the node accepts it, since
-	 * the node's own test is not visible from outside.
-	 */
 	#record(entry: MessageEntry): void {
 		this.log.add(entry);
 		const { data: exponent, msg_originator, timestamp } = entry;
 		if (exponent === null || exponent === FIRST_EXPONENT || !isKnownMersenne(exponent)) return;
-		const finder = this.#dependencies.creditFinder(exponent, msg_originator);
-		const known = this.log.acceptedPrimes.find((discovery) => discovery.exponent === exponent);
-		if (known?.finder !== finder) this.log.discovered({ exponent, finder, timestamp });
+		this.#finders.set(exponent, this.#dependencies.creditFinder(exponent, msg_originator));
+		const isSent = entry.received !== true;
+		const isShown = { receiving: true, sending: isSent, reporting: isSent && msg_originator === this.id }[
+			this.acceptsBy
+		];
+		// The credit for a prime that the node has accepted may have moved.
+		if (isShown || this.log.acceptedPrimes.some((prime) => prime.exponent === exponent))
+			this.accept(exponent, timestamp);
 	}
 
-	/** The largest prime that the node has sent or received. */
+	/** Ignores a prime that has not come to this node. */
+	accept(exponent: number, timestamp: number = Date.now() / 1_000): void {
+		const finder = this.#finders.get(exponent);
+		const known = this.log.acceptedPrimes.find((discovery) => discovery.exponent === exponent);
+		if (finder !== undefined && known?.finder !== finder) this.log.discovered({ exponent, finder, timestamp });
+	}
+
+	/** The largest prime that the node has accepted. */
 	get largest(): { readonly exponent: number; readonly finder: number } {
 		const initial = { exponent: FIRST_EXPONENT, finder: this.id };
 		return this.log.acceptedPrimes.reduce((max, prime) => (prime.exponent > max.exponent ? prime : max), initial);

@@ -14,17 +14,22 @@ const FORMULA_START = /(?<=^|[,;\t\r\n])(?=[\s"]*[=+\-@\uFF1D\uFF0B\uFF0D\uFF20]
 
 export function formatResults({ records, finds }: ClassData, separator: string): string {
 	const hasRules = records.some(({ rules }) => rules.length > 0);
-	const rows = records.map(({ id, name, level, next, passed, rules }) => {
+	const rows = records.map(({ id, name, level, next, passed, rules, best, score }) => {
 		const times = passed.map((at) => new Date(at * 1_000).toISOString());
 		const found = finds.filter(({ finder, exponent }) => finder === id && exponent !== TEST_BROADCAST_EXPONENT);
 		const row = [name, id, level, times.join(" "), next, found.map(({ exponent }) => `2^${exponent} - 1`).join(", ")];
-		// A spreadsheet would read 7/9 as a date.
-		return hasRules ? [...row, rules.length === 0 ? "" : `${rules.filter(Boolean).length} of ${rules.length}`] : row;
+		const bestResult = formatRules(best) || `level ${passed.length}`;
+		return [...row, ...(hasRules ? [formatRules(rules)] : []), bestResult, score || ""];
 	});
-	const table = [hasRules ? [...COLUMNS, "rules passed"] : COLUMNS, ...rows];
+	const table = [[...COLUMNS, ...(hasRules ? ["rules passed"] : []), "best result", "challenge score"], ...rows];
 	const text = table.map((row) => `${row.map(formatCell).join(separator)}\r\n`).join("");
 	// Plain ASCII needs no mark, which some scripts would take for a part of the first heading.
 	return /\P{ASCII}/u.test(text) ? BYTE_ORDER_MARK + text : text;
+}
+
+/** A spreadsheet would read 7/9 as a date. */
+function formatRules(rules: readonly boolean[]): string {
+	return rules.length === 0 ? "" : `${rules.filter(Boolean).length} of ${rules.length}`;
 }
 
 function formatCell(value: string | number): string {

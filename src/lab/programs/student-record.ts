@@ -20,6 +20,10 @@ const RECORD = {
 	next: "",
 	/** For a student in a browser: whether each rule on the student's page holds. Otherwise empty. */
 	rules: [false],
+	/** The same for the version that passed the most rules. */
+	best: [false],
+	/** The fewest messages per prime with which the student has reached all nodes in the challenge; 0 for none. */
+	score: 0,
 	/** When each level was first passed, in Unix seconds, beginning with level 1. */
 	passed: [0],
 	/** How the student's program exited, with its last output; "" if it has not. */
@@ -33,7 +37,13 @@ export function newRecord(name: string): StudentRecord {
 }
 
 export function parseRecord(raw: unknown): StudentRecord {
-	return parseLike(RECORD, raw);
+	const record = parseLike(RECORD, raw);
+	// Earlier releases stored only the latest result.
+	return { ...record, best: betterOf(record.best, record.rules) };
+}
+
+export function betterOf(best: boolean[], latest: boolean[]): boolean[] {
+	return best.length === 0 || latest.filter(Boolean).length > best.filter(Boolean).length ? latest : best;
 }
 
 export interface ClassData {

@@ -150,7 +150,7 @@ class Student {
 		else if (message.type === "heartbeat") this.#socket?.write("\n");
 		else if (message.type === "meet") void this.#translator?.openProxy(message.id);
 		else if (message.type === "refused") void this.exit(message.reason);
-		else this.#translator?.deliver(message);
+		else if (message.type !== "peers") this.#translator?.deliver(message);
 	}
 
 	/**

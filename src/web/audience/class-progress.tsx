@@ -1,7 +1,7 @@
 // The progress of a class: the rule at which most students are stuck, and a row of ticks for each.
 // A student in a browser has a tick for each rule on their page, and a program one for each level
 // of the judge.
-import { plural, timeSince } from "../common/format.ts";
+import { formatInt, plural, timeSince, truncate } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
 import type { ShownStudent } from "../model/network.ts";
 
@@ -11,6 +11,7 @@ const LEVELS = 7;
 const USUAL_ROWS = 15;
 const MIN_COLUMNS = 2;
 const MAX_COLUMNS = 5;
+const RANKED_STUDENTS = 5;
 
 export function ClassProgress({ students }: { readonly students: readonly ShownStudent[] }) {
 	const stuck = mostStuck(students);
@@ -20,6 +21,7 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 	return (
 		<section class="progress" aria-label="Progress">
 			<Summary students={students} stuck={stuck} />
+			<Ranking students={students} />
 			<ul
 				class="students"
 				style={{ "--columns": columns, "--rows": Math.max(1, Math.ceil(students.length / columns)) }}
@@ -77,6 +79,20 @@ function Summary({
 			</span>
 			{example.next}
 		</h2>
+	);
+}
+
+/** The best scores in the challenge. */
+function Ranking({ students }: { readonly students: readonly ShownStudent[] }) {
+	const ranked = students.filter(({ score }) => score > 0).sort((a, b) => a.score - b.score);
+	if (ranked.length === 0) return null;
+	const entries = ranked
+		.slice(0, RANKED_STUDENTS)
+		.map(({ name, score }) => `${truncate(name, 12)}: ${formatInt(score)}`);
+	return (
+		<p class="ranking">
+			<b>Challenge, fewest messages.</b> {entries.join(" \u00b7 ")}
+		</p>
 	);
 }
 

@@ -1,12 +1,10 @@
 // The page that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it
 // has the network, how to join, the rule at which most students are stuck, and everybody's
 // progress.
-import { useEffect, useRef } from "preact/hooks";
-import { findKey } from "../../http/finds.ts";
-import { nowSeconds } from "../common/format.ts";
+import { useEffect } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
 import { Gossip } from "../gossip/gossip.tsx";
-import { network, type ShownStudent } from "../model/network.ts";
+import { network, NEWEST_PRIME, type ShownStudent } from "../model/network.ts";
 import { ClassProgress } from "./class-progress.tsx";
 import { QrCode, VisitorsLink } from "./invitation.tsx";
 import "./class.css";
@@ -28,7 +26,7 @@ interface ClassViewProps {
 }
 
 export function ClassView({ url, invitation, students }: ClassViewProps) {
-	useLatestPrime();
+	useReturnToPrimes();
 	return (
 		<div class={classes("lesson", students.length <= FEW_STUDENTS && "gathering")}>
 			<section class="join" aria-label="How to join">
@@ -54,18 +52,10 @@ export function ClassView({ url, invitation, students }: ClassViewProps) {
 	);
 }
 
-/**
- * Replays each new prime, so that the picture stays current while nobody clicks. A prime that the
- * teacher has chosen stays.
- */
-function useLatestPrime(): void {
-	const latest = network.finds.at(-1);
-	const key = latest === undefined ? null : findKey(latest);
-	const chosenHere = useRef<string | null>(null);
-	const isRumourRecent = nowSeconds() - (network.rumours.at(-1)?.found ?? 0) < RUMOUR_SHOWN_SECONDS;
+/** The projector has no buttons, so it goes back to the newest prime by itself. */
+function useReturnToPrimes(): void {
 	useEffect(() => {
-		if (key === null || key === chosenHere.current || isRumourRecent) return;
-		if (network.replayedKey !== null && network.replayedKey !== chosenHere.current) return;
-		network.replayedKey = chosenHere.current = key;
-	}, [key, isRumourRecent]);
+		const timer = setTimeout(() => (network.replayedKey = NEWEST_PRIME), RUMOUR_SHOWN_SECONDS * 1_000);
+		return () => clearTimeout(timer);
+	}, [network.replayedKey, network.rumours.at(-1)?.msg_id]);
 }

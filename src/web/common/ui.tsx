@@ -3,8 +3,6 @@ import type { ComponentChild } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { formatInt } from "./format.ts";
 
-/** The usual height of the gossip view's pictures, in SVG units (see useDrawingSize()). */
-export const PICTURE_HEIGHT = 480;
 /** Pictures that are narrower than this use more compact labels. */
 export const NARROW_WIDTH = 480;
 /** At this font size of the root element, one SVG unit is one pixel. */
@@ -90,7 +88,7 @@ export function useDrawingSize() {
 	}, []);
 	const width = widthPx / zoom;
 	const svgSize = (height: number) => ({ width: widthPx, height: height * zoom, viewBox: `0 0 ${width} ${height}` });
-	return { box, width, svgSize };
+	return { box, width, windowHeight: document.documentElement.clientHeight / zoom, svgSize };
 }
 
 export function prefersReducedMotion(): boolean {

@@ -41,6 +41,7 @@ export function Explanation({ emphasis, detail }: ExplanationProps) {
 
 export function captionOf(props: CaptionProps): Caption {
 	const { broadcast, position, nodes, context } = props;
+	if (network.isClass && broadcast?.isRumour !== true) return describeClass(broadcast, nodes);
 	if (broadcast === null) return describeStart(nodes);
 	if (!broadcast.isRumour) return describePrime(broadcast, nodes);
 	const informed = new Set(informedNodes(broadcast, position));
@@ -112,7 +113,7 @@ function describeNewLink({ a, b, dialler }: ShownLink): string {
 
 /** The caption for a rumour that reached every node. */
 function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionProps): Caption {
-	const { transmissions, firstCopies } = broadcast;
+	const { firstCopies } = broadcast;
 	const reachedAll = `reached all ${formatInt(firstCopies.size)} nodes`;
 	if (context.kind === "new link")
 		return {
@@ -125,16 +126,27 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 			headline: `It still ${reachedAll}`,
 			...explainCut(broadcast, firstCopyOver(context.previous, context.link), fallback),
 		};
-	const duplicates = transmissions.filter(({ outcome }) => outcome === "duplicate").length;
-	const lastMs = Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0));
-	const cost = transmissions.every(({ outcome }) => outcome === "first copy")
-		? "Each message reached a new node."
-		: [`That took ${plural(transmissions.length, "message")}; ${duplicates} of them were `, <dfn>duplicates</dfn>, "."];
-	const emphasis = `It ${reachedAll} in ${formatElapsed(lastMs / 1_000)}.`;
-	if (network.cluster === null) return { headline: `It ${reachedAll}`, emphasis, detail: cost };
+	const cost = describeCost(broadcast);
+	const emphasis = `This test message ${reachedAll} in ${timeToSpread(broadcast)}.`;
+	if (network.cluster === null || network.isClass)
+		return { headline: `The rumour ${reachedAll}`, emphasis, detail: cost };
 	const cuts = network.cluster.cut.length;
 	const challenge = cuts === 0 ? " Click a link to cut it." : ` ${plural(cuts, "link")} cut: try another.`;
-	return { headline: "Can you stop it?", emphasis, detail: [cost, challenge] };
+	return { headline: "Can you stop the rumour?", emphasis, detail: [cost, challenge] };
+}
+
+function timeToSpread({ firstCopies }: Broadcast): string {
+	return formatElapsed(Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0)) / 1_000);
+}
+
+function describeCost({ transmissions }: Broadcast): ComponentChild {
+	if (transmissions.every(({ outcome }) => outcome === "first copy")) return "Each message reached a new node.";
+	const duplicates = transmissions.filter(({ outcome }) => outcome === "duplicate").length;
+	return [
+		`That took ${plural(transmissions.length, "message")}; ${duplicates} of them were `,
+		<dfn>duplicates</dfn>,
+		".",
+	];
 }
 
 /**
@@ -219,32 +231,51 @@ function compareWithMinimumCut(links: readonly ShownLink[], cuts: number): strin
 	return `That is the minimum: of ${formatInt(all)} ways to cut ${plural(cuts, "link")}, ${partitioning} ${verb}. `;
 }
 
+/** The caption in a class. It counts the students who are there, and not the built-in nodes. */
+function describeClass(broadcast: Broadcast | null, nodes: readonly ShownNode[]): Caption {
+	const present = network.cluster!.lesson.students.filter(
+		({ condition }) => condition !== "away" && condition !== "ended",
+	);
+	if (broadcast === null) {
+		const headline =
+			present.length === 0 ? "Your code will run this network" : `0 of ${present.length} have a prime yet`;
+		return { headline, detail: "A node starts to search once its code can accept a prime." };
+	}
+	const { finder, exponent } = broadcast.find;
+	const count = nodes.filter(
+		({ id, hasConfirmed }) => hasConfirmed === true && present.some((each) => each.id === id),
+	).length;
+	return {
+		headline: `${count} of ${present.length} ${count === 1 ? "has" : "have"} the newest prime`,
+		emphasis: [`${network.nameOf(finder)} found `, <Mersenne exponent={exponent} />, "."],
+		detail: "Your node is filled once your code has accepted it.",
+	};
+}
+
 /** The caption for a prime: who found it, and how many nodes have confirmed it. */
-function describePrime({ find }: Broadcast, nodes: readonly ShownNode[]): Caption {
+function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Caption {
+	const { find, firstCopies, transmissions } = broadcast;
 	const running = nodes.filter(isRunning);
 	const confirmed = running.filter(({ hasConfirmed }) => hasConfirmed === true);
 	const unconfirmed = running.filter(({ hasConfirmed, wasPresent }) => hasConfirmed === false && wasPresent);
 	const total = confirmed.length + unconfirmed.length;
 	const count = unconfirmed.length === 0 ? `all ${total}` : `${confirmed.length} of ${total}`;
-	const headline = [`${network.nameOf(find.finder)} found `, <Mersenne exponent={find.exponent} />];
-	// Whether a student's node tests a prime cannot be seen from outside.
-	if (network.isClass)
-		return {
-			headline,
-			emphasis: total > 0 && `The news has reached ${count} nodes.`,
-			detail: "Click one to start a rumour.",
-		};
+	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
 	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
-	let detail = `${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
+	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
 		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
 	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger))
 		detail += " The others already knew a larger prime, and skipped this one.";
+	// A user's program reports nothing, not even a key, and its tests cannot be seen from outside.
+	if (network.states.some(({ key }) => key === "")) detail = `By now ${count} have received it.`;
 	return {
 		headline,
-		emphasis: "A prime spreads like a rumour, but no node accepts it unchecked:",
+		emphasis:
+			firstCopies.size > 1 &&
+			`The news reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${plural(transmissions.length, "message")}.`,
 		// A page that was just opened does not know any node yet.
-		detail: total === 0 ? "each node tests it." : detail,
+		detail: total === 0 ? "Each node tests it." : detail,
 	};
 }
 

@@ -3,10 +3,9 @@
 // broadcast, and control the cluster of nodes.
 import { findKey } from "../../http/finds.ts";
 import { formatDate } from "../common/format.ts";
-import { Mersenne } from "../common/ui.tsx";
 import type { SendCommand } from "../model/commands.ts";
-import { network } from "../model/network.ts";
-import type { Broadcast, ShownNode } from "./broadcast.ts";
+import { network, NEWEST_PRIME } from "../model/network.ts";
+import type { Broadcast } from "./broadcast.ts";
 import type { Replay } from "./replay.ts";
 
 const SLIDER_STEPS = 1_000;
@@ -40,27 +39,18 @@ export function ReplayControls({ replay, isDisabled }: { readonly replay: Replay
 
 interface PrimeControlsProps {
 	readonly broadcast: Broadcast | null;
-	readonly running: readonly ShownNode[];
-	/** Called with the key of the prime to replay, or with null to return to the latest rumour. */
-	readonly onSelect: (key: string | null) => void;
+	/** Called with the key of the prime to replay, or with NEWEST_PRIME. */
+	readonly onSelect: (key: string) => void;
 }
 
 /**
- * While a rumour is shown, a button that switches to a recent prime. While a prime is shown,
+ * While a rumour is shown, a button that returns to the primes. While a prime is shown,
  * buttons to browse the others.
  */
-export function PrimeControls({ broadcast, running, onSelect }: PrimeControlsProps) {
+export function PrimeControls({ broadcast, onSelect }: PrimeControlsProps) {
 	const { finds: primes } = network;
 	if (broadcast === null || broadcast.isRumour) {
-		// Prefers a prime that all running nodes have confirmed. `agreed` has the id of each node that
-		// did as a key.
-		const prime = primes.findLast(({ agreed }) => running.every(({ id }) => id in agreed)) ?? primes.at(-1);
-		if (prime === undefined) return null;
-		return (
-			<button onClick={() => onSelect(findKey(prime))}>
-				How <Mersenne exponent={prime.exponent} /> spread
-			</button>
-		);
+		return primes.length === 0 ? null : <button onClick={() => onSelect(NEWEST_PRIME)}>Back to the primes</button>;
 	}
 	const index = primes.indexOf(broadcast.find);
 	const older = primes[index - 1];
@@ -71,8 +61,12 @@ export function PrimeControls({ broadcast, running, onSelect }: PrimeControlsPro
 			<button disabled={older === undefined} onClick={() => onSelect(findKey(older!))}>
 				Older
 			</button>
-			{newer !== undefined && <button onClick={() => onSelect(findKey(newer))}>Newer</button>}
-			<button onClick={() => onSelect(null)}>Back to rumours</button>
+			<button disabled={newer === undefined} onClick={() => onSelect(findKey(newer!))}>
+				Newer
+			</button>
+			{network.replayedKey !== NEWEST_PRIME && (
+				<button onClick={() => onSelect(NEWEST_PRIME)}>Follow the search</button>
+			)}
 		</>
 	);
 }

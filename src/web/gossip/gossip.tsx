@@ -8,10 +8,11 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { findKey, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
+import type { Find } from "../../http/merge-finds.ts";
 import { hasNumbers } from "../../http/schema.ts";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";
-import { network, type ShownLink } from "../model/network.ts";
+import { network, NEWEST_PRIME, type ShownLink } from "../model/network.ts";
 import { type Broadcast, type BroadcastProps, broadcastOf, type ShownNode } from "./broadcast.ts";
 import { captionOf, Explanation, peerNotice } from "./captions.tsx";
 import { ClusterControls, PrimeControls, ReplayControls } from "./controls.tsx";
@@ -24,6 +25,13 @@ import { SpaceTimeDiagram } from "./space-time.tsx";
 /** The wait between a cut and the next rumour, so that the cut has reached every node. */
 const CUT_DELAY_MS = 150;
 
+/** Primes can follow each other faster than a replay lasts, so each stays at least this long. */
+const PRIME_SHOWN_MS = 7_000;
+/** Until the nodes have reported on a new prime, it would seem that nobody has it. */
+const REPORT_DELAY_SECONDS = 2;
+/** The most that a node allows. The paths in a class are longer than the default. */
+const CLASS_RUMOUR_HOPS = 4;
+
 const isTakingPart = ({ absence }: ShownNode): boolean => absence === "";
 
 /**
@@ -34,11 +42,10 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const [isStopMode, setStopMode] = useState(false);
 	const redraw = useRedraw();
 	const { send, error, setError } = useCommands();
-	const { cluster, links } = network;
+	const { cluster, links, isClass } = network;
 
-	// The view shows the prime that the user has selected, or else the latest rumour.
-	const find = network.finds.find((prime) => findKey(prime) === network.replayedKey) ?? network.rumours.at(-1);
-	const select = (key: string | null): void => {
+	const find = useShownFind();
+	const select = (key: string): void => {
 		network.replayedKey = key;
 		redraw();
 	};
@@ -69,11 +76,12 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const { headline, ...explanation } = captionOf({ ...props, context: game.context });
 	return (
 		<section class={`gossip ${broadcast?.isRumour === false ? "prime" : "rumour"}`} aria-labelledby="headline">
-			<p class="intro">
-				{nodes.length > 1 ? `${nodes.length} computers` : "Computers"} search together for Mersenne primes, the largest
-				known primes. No server is in charge: a node that finds one tells a few neighbours, and they tell theirs. This
-				is called <dfn>gossip</dfn>.
-			</p>
+			{!isClass && (
+				<p class="intro">
+					{nodes.length > 1 ? `${nodes.length} computers` : "Computers"} search together for Mersenne primes, without a
+					server. A node that finds one tells its neighbours, and they tell theirs: <dfn>gossip</dfn>.
+				</p>
+			)}
 			<div class="summary-bar">
 				<h1 id="headline">{headline}</h1>
 				<p class={classes("caption", hasEnded && fallback !== null && "fallback")}>
@@ -90,18 +98,22 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 					actionOf={actionOf}
 					onLinkClick={cluster === null ? null : (link) => void game.toggleLink(link)}
 				/>
-				{!network.isClass && <SpaceTimeDiagram {...props} />}
+				{!isClass && <SpaceTimeDiagram {...props} />}
 			</div>
-			<div class="player wrap soft">
-				<ReplayControls replay={replay} isDisabled={broadcast === null} />
-				{cluster !== null && broadcast?.isRumour === true && (
-					<p class="score">
-						Links: <b>{cluster.cut.length}</b> cut <b>{game.newLinkCount}</b> new
-					</p>
+			<p class="legend wrap soft">
+				<span class="delivered">brought the news</span>
+				<span class="duplicate">carried only duplicates</span>
+				{cluster !== null && !isClass && broadcast?.isRumour === false && (
+					<b>Can you stop the news? Click a link to cut it, and a test message sets out.</b>
 				)}
-				<span class="gap" />
-				<PrimeControls broadcast={broadcast} running={nodes.filter(isTakingPart)} onSelect={select} />
-			</div>
+			</p>
+			{!isClass && (
+				<div class="player wrap soft">
+					<ReplayControls replay={replay} isDisabled={broadcast === null} />
+					<span class="gap" />
+					<PrimeControls broadcast={broadcast} onSelect={select} />
+				</div>
+			)}
 			<div class="tools wrap soft">
 				{children ?? <ClusterControls isStopMode={isStopMode} setStopMode={setStopMode} send={send} />}
 			</div>
@@ -112,8 +124,21 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	);
 }
 
+/** The prime that the user has chosen, the latest rumour, or by default the newest prime. */
+function useShownFind(): Find | undefined {
+	const { finds, rumours, replayedKey, isClass } = network;
+	const shown = useRef({ key: "", since: 0 });
+	const newest = finds.findLast(({ found }) => Date.now() / 1_000 - found > REPORT_DELAY_SECONDS) ?? finds.at(-1);
+	const primeOf = (key: string | null) => finds.find((prime) => findKey(prime) === key);
+	if (replayedKey !== NEWEST_PRIME) return primeOf(replayedKey) ?? rumours.at(-1) ?? newest;
+	if (newest === undefined) return isClass ? undefined : rumours.at(-1);
+	const isDue = Date.now() - shown.current.since > PRIME_SHOWN_MS;
+	if (isDue && findKey(newest) !== shown.current.key) shown.current = { key: findKey(newest), since: Date.now() };
+	return primeOf(shown.current.key) ?? newest;
+}
+
 /**
- * Runs the game. In a cluster the first rumour starts as soon as all nodes are connected. Another
+ * Runs the game. A cluster that has no prime to show starts a rumour once it is connected. Another
  * follows when the user cuts or restores a link in the ring, and when nodes that were cut off have
  * opened a new link. The returned `context` says why the displayed rumour was started, for the
  * captions.
@@ -135,9 +160,10 @@ function useRumourGame(
 
 	const startRumour = async (node: number, cause: Cause): Promise<void> => {
 		network.starter = node;
-		network.replayedKey = null;
+		// A rumour that only fills an empty view gives way to the first prime.
+		if (broadcast !== null || network.isClass) network.replayedKey = null;
 		redraw();
-		const response = await send(`${node}/rumour`);
+		const response = await send(`${node}/rumour${network.isClass ? `?hops=${CLASS_RUMOUR_HOPS}` : ""}`);
 		if (!hasNumbers(response, "msg_originator", "msg_id")) return;
 		causes.set(
 			findKey({ exponent: TEST_BROADCAST_EXPONENT, finder: response.msg_originator, msg_id: response.msg_id }),
@@ -150,7 +176,7 @@ function useRumourGame(
 	 * be compared.
 	 */
 	const repeatRumour = (cause: Cause): void => {
-		const node = running.find(({ id }) => id === (network.starter ?? network.rumours.at(-1)?.finder)) ?? running[0];
+		const node = running.find(({ id }) => id === (network.starter ?? broadcast?.find.finder)) ?? running[0];
 		if (node !== undefined) void startRumour(node.id, cause);
 	};
 	const toggleLink = async (link: ShownLink): Promise<void> => {
@@ -160,11 +186,13 @@ function useRumourGame(
 		if (response !== null)
 			setTimeout(() => repeatRumour({ kind: isCut ? "restored link" : "cut", link }), CUT_DELAY_MS);
 	};
-	useWhenTrue(network.cluster !== null && broadcast === null && isConnected, () => repeatRumour(CLICK));
+	useWhenTrue(network.cluster !== null && !network.isClass && broadcast === null && isConnected, () =>
+		repeatRumour(CLICK),
+	);
 	/** A new link to the nodes that the displayed rumour could not reach. */
 	const bridge = hasEnded && broadcast?.isRumour === true ? findBridge(newLinks, context, broadcast) : undefined;
 	useWhenTrue(bridge !== undefined, () => repeatRumour({ kind: "new link", link: bridge! }));
-	return { context, newLinkCount: newLinks.length, startRumour, toggleLink };
+	return { context, startRumour, toggleLink };
 }
 
 /**
@@ -178,7 +206,7 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 		// A node that has not reported its id yet gets a negative one.
 		const id = node.id ?? -1 - index;
 		// A node that confirmed this prime, but has a smaller one now, is assumed to have been reset.
-		const wasReset = id in confirmedBy && state !== null && state.biggest_prime < exponent;
+		const wasReset = !network.isClass && id in confirmedBy && state !== null && state.biggest_prime < exponent;
 		let absence: string = network.conditionOf(node);
 		if (absence === "unknown") absence = "starting";
 		if (absence === "awake") absence = wasReset ? "reset since" : "";
@@ -186,7 +214,7 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 			id,
 			name,
 			absence,
-			hasConfirmed: id in confirmedBy && !wasReset,
+			hasConfirmed: network.isClass ? (state?.biggest_prime ?? 0) >= exponent : id in confirmedBy && !wasReset,
 			wasPresent: (state?.started ?? 0) <= sentAt,
 		};
 	});

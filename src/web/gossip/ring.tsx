@@ -4,7 +4,7 @@
 // classes (gossip.css). Only the dots move in every frame, so nodes and links are wrapped in
 // <Memo>, which redraws them only when its `stamp` changes.
 import { truncate } from "../common/format.ts";
-import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, type Point, useDrawingSize } from "../common/ui.tsx";
+import { classes, interpolate, Memo, NARROW_WIDTH, type Point, useDrawingSize } from "../common/ui.tsx";
 import { network, type ShownLink } from "../model/network.ts";
 import {
 	type BroadcastProps,
@@ -14,6 +14,7 @@ import {
 	type ShownNode,
 	type Transmission,
 } from "./broadcast.ts";
+import { pictureHeight } from "./picture-height.ts";
 
 /** With more nodes than this, up to MAX_NODES_WITH_NAMES, the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
@@ -40,8 +41,8 @@ interface RingProps extends BroadcastProps {
 
 export function Ring(props: RingProps) {
 	const { broadcast, position, nodes, links, fallback, actionOf, onLinkClick } = props;
-	const { box, width, svgSize } = useDrawingSize();
-	const layout = layOut(nodes, width);
+	const { box, width, windowHeight, svgSize } = useDrawingSize();
+	const layout = layOut(nodes, width, pictureHeight(windowHeight));
 	const { points, nodeRadius, height } = layout;
 	const transmissions = (broadcast?.transmissions ?? []).filter(({ from, to }) => points.has(from) && points.has(to));
 	const linkClasses = classifyLinks(transmissions, props);
@@ -82,8 +83,11 @@ export function Ring(props: RingProps) {
 	};
 	const drawNode = (node: ShownNode, index: number) => {
 		const isOriginator = node.id === broadcast?.find.finder;
-		const isInformed = informed.has(node.id);
-		const isMissed = hasMissed(props, node);
+		// In a class a node is filled by what its code did with the prime, whenever that arrived.
+		const isByCode = network.isClass && broadcast?.isRumour === false;
+		const isOnItsWay = broadcast?.firstCopies.has(node.id) === true && !informed.has(node.id);
+		const isInformed = isByCode ? node.hasConfirmed === true && !isOnItsWay : informed.has(node.id);
+		const isMissed = !isByCode && hasMissed(props, node);
 		const className = classes(
 			"node",
 			isOriginator && "originator",
@@ -162,7 +166,7 @@ function classifyLinks(
  * Places the nodes clockwise from the top, on a circle that leaves room for their names. The centre
  * is at (width / 2, 0).
  */
-function layOut(nodes: readonly ShownNode[], width: number) {
+function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	const count = Math.max(1, nodes.length);
 	const isNarrow = width < NARROW_WIDTH;
 	const isCrowded = count > MAX_NODES_WITH_NAMES;
@@ -174,15 +178,15 @@ function layOut(nodes: readonly ShownNode[], width: number) {
 	// each letter.
 	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 10.2 * longestName;
 	const nameWidth = hasSpokes ? 20 + 7.2 * longestName : horizontalNameWidth;
-	const radius = Math.max(50, Math.min(width / 2 - nameWidth, PICTURE_HEIGHT / 2 - (hasSpokes ? nameWidth : 50)));
+	const radius = Math.max(50, Math.min(width / 2 - nameWidth, maxHeight / 2 - (hasSpokes ? nameWidth : 50)));
 	const points = nodes.map(({ id }, index) => {
 		const angle = (2 * Math.PI * index) / count - Math.PI / 2;
 		// The unit vector from the centre to the node. A single node sits in the centre.
 		const [dx, dy] = count === 1 ? [0, 0] : [Math.cos(angle), Math.sin(angle)];
 		return [id, { x: width / 2 + radius * dx, y: radius * dy, dx, dy, angle }] as const;
 	});
-	const nodeRadius = Math.max(1.5, Math.min(isNarrow ? 15 : 21, (2.1 * radius) / count));
-	const height = isNarrow ? 2 * radius + (hasSpokes ? 2 * nameWidth : 90) : PICTURE_HEIGHT;
+	const nodeRadius = Math.max(1.5, Math.min(isNarrow ? 15 : maxHeight / 23, (2.1 * radius) / count));
+	const height = isNarrow ? 2 * radius + (hasSpokes ? 2 * nameWidth : 90) : maxHeight;
 	// For <Memo>: changes whenever the size of the ring or the number of nodes does.
 	const stamp = `${width} ${radius} ${count}`;
 	return { points: new Map(points), nodeRadius, height, stamp, maxNameLength, isNarrow, hasSpokes, isCrowded };

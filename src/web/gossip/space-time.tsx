@@ -3,8 +3,9 @@
 // message, and each copy is a line from the sender's row to the receiver's. It is drawn up to
 // `position` (0 to 1).
 import { formatElapsed, truncate } from "../common/format.ts";
-import { classes, interpolate, Memo, NARROW_WIDTH, PICTURE_HEIGHT, useDrawingSize } from "../common/ui.tsx";
+import { classes, interpolate, Memo, NARROW_WIDTH, useDrawingSize } from "../common/ui.tsx";
 import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
+import { pictureHeight } from "./picture-height.ts";
 
 const TITLE_HEIGHT = 26;
 const TITLE_WIDTH = 490;
@@ -23,7 +24,8 @@ const LINE_CLASSES = {
 
 export function SpaceTimeDiagram(props: BroadcastProps) {
 	const { broadcast, position, nodes, fallback } = props;
-	const { box, width, svgSize } = useDrawingSize();
+	const { box, width, windowHeight, svgSize } = useDrawingSize();
+	const height = pictureHeight(windowHeight);
 	const isNarrow = width < NARROW_WIDTH;
 	const names = new Map(nodes.map(({ id, name }) => [id, truncate(name, isNarrow ? 12 : 16)]));
 	const missed = new Set(nodes.filter((node) => hasMissed(props, node)).map(({ id }) => id));
@@ -32,7 +34,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const present = nodes.filter(({ absence, wasPresent }) => absence === "" && wasPresent).map(({ id }) => id);
 	const ids = [...new Set([...(broadcast?.firstCopies.keys() ?? []), ...present])];
 	const rows = new Map(ids.map((id, row) => [id, row]));
-	const rowHeight = Math.min(MAX_ROW_HEIGHT, (PICTURE_HEIGHT - TITLE_HEIGHT - 8) / Math.max(1, ids.length));
+	const rowHeight = Math.min(MAX_ROW_HEIGHT, (height - TITLE_HEIGHT - 8) / Math.max(1, ids.length));
 	const isCompact = rowHeight < MIN_NORMAL_ROW_HEIGHT;
 	const isLabelled = rowHeight >= MIN_LABELLED_ROW_HEIGHT;
 	// The margins hold the names on the left and the times on the right.
@@ -92,7 +94,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const boldWidth = Math.max(0.7, Math.min(2.2, rowHeight / 8));
 	return (
 		<div ref={box} class={classes("picture space-time", isCompact && "compact")} aria-hidden="true">
-			<svg {...svgSize(Math.max(isNarrow ? 120 : PICTURE_HEIGHT, TITLE_HEIGHT + rowHeight * ids.length + 8))}>
+			<svg {...svgSize(Math.max(isNarrow ? 120 : height, TITLE_HEIGHT + rowHeight * ids.length + 8))}>
 				{width > 0 && (
 					<>
 						<text class="soft" x={isNarrow ? left : Math.max(0, Math.min(left, width - TITLE_WIDTH))} y={12}>

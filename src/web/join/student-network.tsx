@@ -88,7 +88,7 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 				{record !== null && (
 					<>
 						{` ${record.finder} found `}
-						<Mersenne exponent={record.exponent} />, which has reached the filled nodes.
+						<Mersenne exponent={record.exponent} />, which the filled nodes have accepted.
 					</>
 				)}
 			</figcaption>

@@ -43,6 +43,7 @@ export class StudentNode {
 	 */
 	readonly #links = new Map<number, number>();
 	#isRefused = false;
+	#bestScore: number | null = null;
 	#socket: WebSocket | null = null;
 	#worker: Worker | null = null;
 	#welcome: Extract<TeacherMessage, { readonly type: "welcome" }> | null = null;
@@ -79,6 +80,11 @@ export class StudentNode {
 		if (this.#function === null) this.#startWorker();
 	}
 
+	reportScore(messages: number): void {
+		this.#bestScore = Math.min(messages, this.#bestScore ?? Infinity);
+		this.#sendToClass({ type: "scores", messages: this.#bestScore });
+	}
+
 	#connect(): void {
 		const socket = new WebSocket(new URL("class", location.href.replace(/^http/, "ws")));
 		this.#socket = socket;
@@ -101,6 +107,7 @@ export class StudentNode {
 				name: this.#name,
 				key: `${this.#browserKey} ${this.#name}`,
 				version: CLASS_VERSION,
+				isManaged: true,
 			} as const;
 			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
 		};
@@ -119,6 +126,7 @@ export class StudentNode {
 			this.#welcome = message;
 			this.id = message.id;
 			this.isConnected = true;
+			if (this.#bestScore !== null) this.reportScore(this.#bestScore);
 			this.#startWorker();
 			this.onChange();
 		} else if (message.type === "refused") {
@@ -128,6 +136,8 @@ export class StudentNode {
 		} else if (message.type === "heartbeat") {
 			// The page's own timer may run only once a minute while its tab is hidden.
 			this.#sendHeartbeat();
+		} else if (message.type === "peers") {
+			this.#sendToNode(message);
 		} else if (message.type !== "meet") {
 			// "meet" announces a new node. Only programs outside a browser have to prepare for that.
 			this.#trackLink(message);
@@ -156,7 +166,7 @@ export class StudentNode {
 				this.error = data.type === "loading" ? "" : `your node could not load your code: ${data.reason}`;
 				this.onChange();
 			} else {
-				this.#trackLink(data);
+				if (data.type !== "accepts") this.#trackLink(data);
 				this.#sendToClass(data);
 			}
 		});
@@ -171,7 +181,8 @@ export class StudentNode {
 			this.onChange();
 		});
 		this.#sendToNode({ type: "function", ...this.#function });
-		this.#sendToNode({ type: "start", id, caller, peers, kernel: this.#kernel });
+		this.#sendToNode({ type: "start", id, caller, kernel: this.#kernel });
+		this.#sendToNode({ type: "peers", peers });
 		this.#sendToClass({ type: "listens", isJudged: true });
 		this.#sendToClass({ type: "passes", ...this.#function.grade });
 	}

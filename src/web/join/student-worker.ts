@@ -2,12 +2,15 @@
 // function `respond`. It runs in a Web Worker, so that the page (student-node.ts) can terminate it
 // if the function hangs. It has no sockets: what happens on its links travels as LinkEvents through
 // the page to the teacher's relay (src/lab/programs/relay.ts), and back.
+//
+// What a node does by itself, searching and greeting new peers with its largest prime, must not
+// hide that the function does nothing yet. Each waits until the function follows its rules.
 import { attempt } from "../../common/attempt.ts";
 import type { FromEngine } from "../../engine/browser-messages.ts";
-import type { LinkEvent } from "../../lab/programs/messages.ts";
+import { abilitiesOf } from "../../lab/programs/abilities.ts";
+import type { LinkEvent, Progress } from "../../lab/programs/messages.ts";
 import type { Handlers } from "../../node/driver.ts";
 import type { ConnectionOutput } from "../../node/events.ts";
-import { PRIME_TTL } from "../../protocol/base/limits.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
 import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";
@@ -24,22 +27,28 @@ interface Start {
 	 * The id of a stand-in node through which the teacher's page starts test broadcasts at this node.
 	 */
 	readonly caller: number;
-	readonly peers: readonly number[];
 	/** The WebAssembly code for the tests. */
 	readonly kernel: ArrayBuffer;
 }
 
 /** "function" replaces the student's function. */
-export type ToStudentNode = Start | ({ readonly type: "function" } & Source) | LinkEvent;
+export type ToStudentNode =
+	| Start
+	| ({ readonly type: "function"; readonly grade: Progress } & Source)
+	| { readonly type: "peers"; readonly peers: readonly number[] }
+	| LinkEvent;
 export type FromStudentNode =
 	| { readonly type: "heartbeat" }
 	/** Python may have to start, so the next heartbeat can take long. */
 	| { readonly type: "loading" }
 	| { readonly type: "load-error"; readonly reason: string }
+	| { readonly type: "accepts"; readonly exponent: number }
 	| LinkEvent;
 
 /** A node's address is HOST:ID here. No socket is ever opened to it. */
 const HOST = "127.0.0.1";
+/** Enough to cross the links of a usual class (lab/programs/class-links.ts). */
+const PRIME_TTL = 5;
 const HEARTBEAT_INTERVAL_MS = 1_000;
 /**
  * Link numbers must be unique in the whole class, so each node has a range of this size, starting
@@ -50,7 +59,12 @@ const LINK_RANGE_SIZE = 2 ** 32;
 const sendToPage = (message: FromStudentNode): void => postMessage(message);
 /** For each open link, the node at its other end. */
 const openLinks = new Map<number, number>();
+/** The open links that the teacher has asked for. */
+const plannedLinks = new Set<number>();
 const studentsFunctions = replaceable(() => []);
+let abilities = abilitiesOf([]);
+let ownId = 0;
+let lastLink = 0;
 
 const sendHeartbeat = (): void => sendToPage({ type: "heartbeat" });
 let isLoading = false;
@@ -63,7 +77,8 @@ addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
 
 async function handle(data: ToStudentNode): Promise<void> {
 	if (data.type === "start") start(data);
-	else if (data.type === "function") await load(data);
+	else if (data.type === "function") await load(data, data.grade);
+	else if (data.type === "peers") followPlan(data.peers);
 	else if (data.type === "dials") onLinkOpened(data.link, data.from, "accepted");
 	else if (data.type === "hangs up") onLinkClosed(data.link);
 	else if (openLinks.has(data.link))
@@ -74,24 +89,32 @@ async function handle(data: ToStudentNode): Promise<void> {
  * A call that throws has no effect. The student usually sees the error in the exercise, which runs
  * the same code.
  */
-async function load(source: Source): Promise<void> {
+async function load(source: Source, grade: Progress): Promise<void> {
 	isLoading = true;
 	sendToPage({ type: "loading" });
 	try {
 		const { respond } = await loadFunction(source, sendHeartbeat);
 		studentsFunctions.replace(wrapCalls(respond, (_, run) => attempt(run, [])));
+		const couldAccept = abilities.accepts;
+		abilities = abilitiesOf(grade.rules ?? []);
+		// An earlier version may have remembered the newest prime without accepting it.
+		if (abilities.accepts && !couldAccept) feed({ type: "reset" });
 	} catch (error) {
 		sendToPage({ type: "load-error", reason: error instanceof Error ? error.message : String(error) });
 	}
 	isLoading = false;
 }
 
-function start({ id, caller, peers, kernel }: Start): void {
+function start({ id, caller, kernel }: Start): void {
+	ownId = id;
+	// The random start keeps a restarted worker from reusing the numbers of its earlier links.
+	lastLink = id * LINK_RANGE_SIZE + Math.floor(Math.random() * (LINK_RANGE_SIZE / 2));
 	sendToEngine({ type: "kernel", bytes: kernel });
 	startBrowserNode(
 		{
 			id,
-			peers: peers.map((peer) => `${HOST}:${peer}`),
+			peers: [],
+			links: 1,
 			advertise: null,
 			timing: TIMING,
 			primeTtl: PRIME_TTL,
@@ -105,7 +128,7 @@ function start({ id, caller, peers, kernel }: Start): void {
 			random: Math.random,
 			refutes: failsQuickCheck,
 			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known
-			// primes.
+			// primes. It still counts as tested, so that the search continues above it.
 			secondsPerCheck: () => 0,
 			// The next six are unused, since this node has no key and does not take part in a shared
 			// search.
@@ -118,17 +141,24 @@ function start({ id, caller, peers, kernel }: Start): void {
 			clock,
 			connections: createConnections(id, caller),
 			engine: {
-				test: ({ exponent }) => sendToEngine({ type: "test", exponent, resume: null }),
+				test: ({ exponent }) => {
+					if (abilities.accepts) sendToEngine({ type: "test", exponent, resume: null });
+				},
 				cancel: ({ exponent }) => sendToEngine({ type: "cancel", exponent }),
 				check: ({ exponent }) =>
 					feedLater({
 						type: "verdict",
 						exponent,
-						verdict: isKnownMersenne(exponent) ? "known" : "composite",
+						verdict: isKnownMersenne(exponent) ? "prime" : "composite",
 						outcome: null,
 					}),
 			},
-			observer: { performed: () => {}, write: () => {} },
+			observer: {
+				performed: (output) => {
+					if (output.type === "record") sendToPage({ type: "accepts", exponent: output.exponent });
+				},
+				write: () => {},
+			},
 		},
 	);
 	engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => {
@@ -141,11 +171,11 @@ function start({ id, caller, peers, kernel }: Start): void {
 }
 
 function createConnections(id: number, caller: number): Handlers<ConnectionOutput> {
-	// The random start keeps a restarted worker from reusing the numbers of its earlier links.
-	let lastLink = id * LINK_RANGE_SIZE + Math.floor(Math.random() * (LINK_RANGE_SIZE / 2));
 	return {
 		...UNUSED_LINK_HANDLERS,
 		send: ({ to, message }) => {
+			const isGreeting = message.msg_type === "PRIME" && message.msg_originator !== id && message.ttl === 0;
+			if (isGreeting && !abilities.forwards) return;
 			// A test broadcast from the teacher's page is sent on in this node's own name.
 			const text = JSON.stringify(
 				wireForm(message.msg_originator === caller ? { ...message, msg_originator: id } : message),
@@ -153,18 +183,35 @@ function createConnections(id: number, caller: number): Handlers<ConnectionOutpu
 			for (const { link } of to)
 				if (openLinks.has(link)) sendToPage({ type: "says", link, from: id, to: openLinks.get(link)!, text });
 		},
-		"close-link": ({ link }) => {
-			if (openLinks.has(link)) sendToPage({ type: "hangs up", link, from: id, to: openLinks.get(link)! });
-			onLinkClosed(link);
-		},
+		"close-link": ({ link }) => hangUp(link),
 		dial: ({ address }) => {
 			const peer = Number(address.split(":").at(-1));
-			if (peer === caller || peer === id) return feedLater({ type: "dial-failed", address, reason: "refused" });
-			const link = ++lastLink;
-			sendToPage({ type: "dials", link, from: id, to: peer });
-			onLinkOpened(link, peer, "dialled");
+			// More links would multiply the copies of a function that does not notice duplicates.
+			if (peer === caller || peer === id || !abilities.relays)
+				feedLater({ type: "dial-failed", address, reason: "refused" });
+			else dial(peer);
 		},
 	};
+}
+
+/** The teacher repeats the plan, so a link that has closed is soon dialled again. */
+function followPlan(peers: readonly number[]): void {
+	for (const link of plannedLinks) if (!peers.includes(openLinks.get(link)!)) hangUp(link);
+	const linked = new Set(openLinks.values());
+	for (const peer of peers) if (!linked.has(peer)) plannedLinks.add(dial(peer));
+}
+
+/** Returns the number of the new link. */
+function dial(peer: number): number {
+	const link = ++lastLink;
+	sendToPage({ type: "dials", link, from: ownId, to: peer });
+	onLinkOpened(link, peer, "dialled");
+	return link;
+}
+
+function hangUp(link: number): void {
+	if (openLinks.has(link)) sendToPage({ type: "hangs up", link, from: ownId, to: openLinks.get(link)! });
+	onLinkClosed(link);
 }
 
 function onLinkOpened(link: number, peer: number, direction: "dialled" | "accepted"): void {
@@ -173,5 +220,6 @@ function onLinkOpened(link: number, peer: number, direction: "dialled" | "accept
 }
 
 function onLinkClosed(link: number): void {
+	plannedLinks.delete(link);
 	if (openLinks.delete(link)) feedLater({ type: "closed", link, reason: "closed" });
 }

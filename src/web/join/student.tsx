@@ -1,8 +1,9 @@
 // The page of a student in a class: the exercise, in which they write the function `respond`. Each
 // version that can be run is also given to their real node in the class's network.
-import { useMemo } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useRedraw } from "../common/ui.tsx";
 import { Exercise } from "../exercise/exercise.tsx";
+import type { Task } from "../exercise/functions.ts";
 import { loadInterpreter } from "../exercise/python-files.ts";
 import { StudentNetwork } from "./student-network.tsx";
 import { StudentNode } from "./student-node.ts";
@@ -11,10 +12,20 @@ import "./student.css";
 export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {
 	const node = useMemo(() => new StudentNode(name, kernel), []);
 	node.onChange = useRedraw();
+	// A visit always starts with the exercise, whose function keeps running during the challenge.
+	const [task, setTask] = useState<Task>("exercise");
 	return (
 		<Exercise
-			intro={<Status name={name} node={node} />}
-			nextStep={null}
+			task={task}
+			intro={
+				<>
+					<Status name={name} node={node} />
+					{task === "challenge" && <button onClick={() => setTask("exercise")}>Back to the exercise</button>}
+				</>
+			}
+			nextStep={<button onClick={() => setTask("challenge")}>Take the challenge</button>}
+			onChallenge={() => setTask("challenge")}
+			onScore={(messages) => node.reportScore(messages)}
 			isClass
 			classNetwork={<StudentNetwork id={node.id} />}
 			onFailure={(reason) => node.reportFailure(reason)}

@@ -14,6 +14,8 @@ import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../../htt
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
 
+export const NEWEST_PRIME = "newest";
+
 const MAX_FINDS = 50;
 const MAX_SPEED_SAMPLES = 1_000;
 const MAX_FOREIGN_NODES = 24;
@@ -32,7 +34,9 @@ const CLUSTER = {
 	/** Filled in only if the cluster runs a class of students. */
 	lesson: {
 		invitation: "",
-		students: [{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", rules: [false], last_words: "" }],
+		students: [
+			{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", rules: [false], score: 0, last_words: "" },
+		],
 	},
 } satisfies Partial<Record<keyof ClusterState, unknown>>;
 
@@ -71,8 +75,8 @@ export class Network {
 
 	/** The node whose details are shown; null for the first one. */
 	selectedId: number | null = null;
-	/** The findKey() of the prime that the gossip view replays; null for the latest rumour. */
-	replayedKey: string | null = null;
+	/** What the gossip view replays: NEWEST_PRIME, the findKey() of a prime, or null for the latest rumour. */
+	replayedKey: string | null = NEWEST_PRIME;
 	/**
 	 * The node at which the gossip view repeats a rumour, for example after a cut; null for the one
 	 * that started the latest.

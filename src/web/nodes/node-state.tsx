@@ -44,7 +44,7 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 			<dt>Largest</dt>
 			<dd>
 				<Mersenne exponent={state.biggest_prime} />{" "}
-				<span class="soft">{`${plural(state.biggest_prime_digits, "digit")}, found by ${finder}`}</span>
+				<span class="soft">{`(${plural(state.biggest_prime_digits, "digit")}), found by ${finder}`}</span>
 			</dd>
 			<dt>Tests</dt>
 			<dd style={{ minHeight: `${1.5 * maxTests}em` }}>

@@ -158,7 +158,9 @@ function ForeignCard({ foreign }: { readonly foreign: ForeignNode }) {
 		"Connected to": evictedBy.length === 0 ? links : `${links}; evicted by ${network.namesOf(evictedBy, 9)}`,
 		Messages: `${formatInt(received)} from it, ${formatInt(sent)} to it`,
 		Found:
-			found.length === 0 ? "nothing yet" : found.map((exponent) => <Mersenne key={exponent} exponent={exponent} />),
+			found.length === 0
+				? "nothing yet"
+				: found.map((exponent, index) => [index > 0 && ", ", <Mersenne exponent={exponent} />]),
 		Violations: violations.length === 0 ? "none" : formatInt(sum(violations.map(({ count }) => count))),
 	};
 	return (

@@ -153,7 +153,7 @@ function describeLatestPrime() {
 	return [
 		`${network.nameOf(latest.finder)} found `,
 		<Mersenne exponent={latest.exponent} />,
-		`, ${formatDuration(age)} ago.`,
+		` (${formatDuration(age)} ago).`,
 	];
 }
 

@@ -219,7 +219,33 @@ test("the table of results has a student's primes without test broadcasts, and a
 	]);
 	await classroom.close();
 	const [, row] = (await readFile(classroom.resultFiles[0]!, "utf8")).split("\r\n");
-	expect(row).toMatch(/^"'=1\+1, ""x""",11,2,\S+ \S+,,2\^31 - 1$/);
+	expect(row).toMatch(/^"'=1\+1, ""x""",11,2,\S+ \S+,,2\^31 - 1,level 2,$/);
+});
+
+test("the table keeps a student's best result and primes, also if the class is stopped while it restarts", async () => {
+	const { sendToClass } = await joinClass("anna", "machine 1");
+	sendToClass({ type: "passes", level: 7, rules: [true, true] });
+	for (const messages of [640, 900, -1]) sendToClass({ type: "scores", messages });
+	sendToClass({ type: "passes", level: 0, next: "typo", rules: [false, false] });
+	await until("all has arrived", () => classroom.students[0]?.next === "typo");
+	classroom.admitStudents(() => [{ exponent: 31, finder: 11, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] }]);
+	await classroom.close();
+	classroom = await openClass(10, (starting) => starting.close());
+	expect(await readFile(classroom.resultFiles[0]!, "utf8")).toContain(",typo,2^31 - 1,0 of 2,2 of 2,640");
+});
+
+test("a prime that comes to a program that the judge has failed does not count as accepted", async () => {
+	const [anna, ben] = [
+		await ScriptedStudent.join(port, { name: "anna" }),
+		await ScriptedStudent.join(port, { name: "ben" }),
+	];
+	ben.send({ type: "passes", level: 1, next: "A rule of level 2." });
+	await until("he was judged", () => classroom.students[1]?.level === 1);
+	anna.say(anna.dial(ben.id), ben.id, { msg_type: "PRIME", data: 31 });
+	await until("it has arrived", () =>
+		ben.received.some((message) => message.type === "says" && message.text.includes("PRIME")),
+	);
+	expect(classroom.network.nodes.map(({ largest }) => largest)).toEqual([31, 2]);
 });
 
 test("if many connections never ask to join, the oldest are closed, and students can still join", async () => {

@@ -6,13 +6,20 @@ import { formatResults } from "../../../src/lab/programs/results-table.ts";
 
 test("a table with accents begins with a byte-order mark, and counts the rules of students in a browser", () => {
 	const records = [
-		{ ...newRecord("Zo\u00eb; B"), id: 7, next: "ttl \u2212 1", rules: [true, false, true] },
+		{
+			...newRecord("Zo\u00eb; B"),
+			id: 7,
+			next: "ttl \u2212 1",
+			rules: [true, false, true],
+			best: [true, true, true],
+			score: 640,
+		},
 		newRecord("ben"),
 	];
 	expect(formatResults({ records, finds: [] }, ";").split("\r\n")).toEqual([
-		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed",
-		'"Zo\u00eb; B";7;0;;ttl \u2212 1;;2 of 3',
-		"ben;0;0;;;;",
+		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed;best result;challenge score",
+		'"Zo\u00eb; B";7;0;;ttl \u2212 1;;2 of 3;3 of 3;640',
+		"ben;0;0;;;;;level 0;",
 		"",
 	]);
 });

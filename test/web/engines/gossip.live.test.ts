@@ -16,7 +16,7 @@ for (const engine of ENGINES)
 			const tab = await room.browser(engine);
 			await tab.resize(390, 664);
 			await tab.goto(pathToFileURL(file).href);
-			await tab.waitFor("h1", "Can you stop it?");
+			await tab.waitFor("h1", "Can you stop the rumour?");
 			await tab.waitFor(".caption", /all 12 nodes in \d+ ms\. .*25 messages/);
 			for (const button of ["Replay", "Start over"]) expect(await tab.isOnFirstScreen("button", button)).toBe(true);
 			await tab.fill("select[aria-label=nodes]", "20");

@@ -18,7 +18,7 @@ for (const engine of ENGINES)
 			await tab.goto(`http://127.0.0.1:${http}/#gossip`);
 			await tab.waitFor(".caption", "all 3 nodes");
 			await tab.click(".link[role=button]");
-			await tab.waitFor(".score", /1\s*cut/);
+			await tab.waitFor(".health", "1 link cut");
 			await tab.click("a[href='#nodes']");
 			await tab.waitFor(".card", "PONG");
 			await tab.click("a[href='#search']");

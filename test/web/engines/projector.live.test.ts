@@ -47,8 +47,10 @@ for (const engine of ENGINES)
 					students[1]!.send({ type: "ends", words: "NameError: name 'ttl' is not defined" });
 					students[2]!.socket.destroy();
 					await tab.waitFor(".health", "58 of 60 students here");
-					// The page first shows its opening rumour for half a minute, so one engine has to do.
-					if (engine === "chromium") await tab.waitFor("h1", "Ada");
+					await tab.waitFor(".caption", "Ada found");
+					for (const [index, student] of students.slice(3, 9).entries())
+						student.send({ type: "scores", messages: 600 + index });
+					await tab.waitFor(".ranking", "604");
 				}
 				if (screenshots !== undefined) await tab.screenshot(join(screenshots, `projector-${engine}-${size}.png`));
 				for (const part of [".ring", ".join .qr", ".join code", ".stuck", ".students"])

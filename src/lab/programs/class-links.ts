@@ -1,0 +1,37 @@
+// Decides whom the node of each student in a browser dials. The students form a chain, which carries
+// a prime only as far as their functions do. So that nobody depends on a neighbour who has not
+// finished, those whose functions relay primes also form a tree, whose root is linked to a built-in
+// node, and everybody else who accepts primes hangs on that tree.
+import { abilitiesOf } from "./abilities.ts";
+
+/** With this many, a prime crosses a tree of 31 students in four hops. */
+const CHILDREN = 5;
+
+export interface ClassSnapshot {
+	/** The students in a browser whose nodes run, in the order of the chain. */
+	readonly students: readonly { readonly id: number; readonly rules: readonly boolean[] }[];
+	readonly builtIn: readonly number[];
+	/** The nodes that have the newest prime that has had time to spread. */
+	readonly informed: ReadonlySet<number>;
+	readonly links: readonly (readonly [number, number])[];
+}
+
+/** Returns the peers to dial, by student. */
+export function planLinks({ students, builtIn, informed, links }: ClassSnapshot): Map<number, number[]> {
+	const tree = students.filter(({ rules }) => abilitiesOf(rules).relays).map(({ id }) => id);
+	const anchors = tree.length > 0 ? tree : builtIn;
+	const plan = new Map<number, number[]>();
+	for (const [index, { id, rules }] of students.entries()) {
+		const { accepts, relays } = abilitiesOf(rules);
+		const peers = [index === 0 ? builtIn.at(-1) : students[index - 1]!.id];
+		if (relays) peers.push(id === tree[0] ? builtIn[0] : tree[Math.floor((tree.indexOf(id) - 1) / CHILDREN)]);
+		else if (accepts) peers.push(anchors[index % anchors.length]);
+		// Primes soon become rare. A node that has missed the newest gets it as the greeting on a new link.
+		if (accepts && !informed.has(id)) {
+			const linked = new Set(links.filter((link) => link.includes(id)).flat());
+			peers.push([...tree, ...builtIn].find((other) => informed.has(other) && !linked.has(other)));
+		}
+		plan.set(id, [...new Set(peers.filter((peer) => peer !== undefined))]);
+	}
+	return plan;
+}

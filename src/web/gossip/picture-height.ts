@@ -1,0 +1,13 @@
+// The height of the gossip view's pictures. They shrink in a low window, so that the controls below
+// them stay on the first screen. All lengths are in SVG units (see useDrawingSize()).
+import { network } from "../model/network.ts";
+
+const MIN_HEIGHT = 320;
+const MAX_HEIGHT = 480;
+/** What the header, the captions and the controls need. A class has fewer of them. */
+const OTHER_PARTS = { usual: 350, inClass: 275 };
+
+export function pictureHeight(windowHeight: number): number {
+	const left = windowHeight - (network.isClass ? OTHER_PARTS.inClass : OTHER_PARTS.usual);
+	return Math.max(MIN_HEIGHT, Math.min(MAX_HEIGHT, left));
+}
