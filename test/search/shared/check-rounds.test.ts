@@ -1,6 +1,7 @@
 // Tests the rounds and pauses of checks with the class alone. A test of the exponent p takes p ms.
 import { describe, expect, it } from "vitest";
 import { LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
+import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import { Checks } from "../../../src/search/shared/checks/checks.ts";
 import { OWN, Trust } from "../../../src/search/shared/checks/trust.ts";
 import { DAY, HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
@@ -8,10 +9,11 @@ import { times } from "../../node/scripted-peers.ts";
 
 const [EVE, BOB, TRUSTED] = [101, 102, 103];
 
-const knowledge = (isDone: boolean) => ({
-	isInRange: (exponent: number) => exponent >= 1_000 && exponent <= 2_000,
-	frontier: isDone ? null : 1_500,
-});
+function knowledge(isDone: boolean): Knowledge {
+	const known = new Knowledge({ from: 1_000, to: 2_000 });
+	if (isDone) for (let exponent = 1_000; exponent <= 2_000; exponent++) known.setSmallResult(exponent, false);
+	return known;
+}
 
 function newChecks(dependencies: Partial<ConstructorParameters<typeof Checks>[0]> = {}, trust = new Trust()): Checks {
 	trust.trustUnchecked(TRUSTED);

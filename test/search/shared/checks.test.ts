@@ -4,7 +4,6 @@ import { Checks } from "../../../src/search/shared/checks/checks.ts";
 import { Disputes } from "../../../src/search/shared/checks/disputes.ts";
 import { Trust } from "../../../src/search/shared/checks/trust.ts";
 
-/** This key and all higher ones are untrusted. */
 const UNTRUSTED = 7;
 
 function newChecks(search = { frontier: 5_000 }): Checks {
@@ -13,7 +12,7 @@ function newChecks(search = { frontier: 5_000 }): Checks {
 		secondsPerTest: (exponent) => (exponent / 100_000) ** 2,
 		options: { doubleCheck: 1 },
 		disputes: { due: () => [] },
-		trust: { isUntrusted: (key) => key >= UNTRUSTED, confirmed: () => 0 },
+		trust: new Trust(),
 		frontier: () => search.frontier,
 		isTestedHere: () => false,
 		activeTrustedCount: () => 0,

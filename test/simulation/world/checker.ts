@@ -3,6 +3,8 @@
 // - Progress: no test is repeated without end, and every slot of the search is a running test.
 // - A restart changes nothing, and whatever was announced survives even a power cut.
 // - Truth: states agree with the real ones, and no honest key is rejected.
+// - The principle: only what the node has verified rejects a key, ends a double check or stops a
+//   long test (principle.ts).
 // - The exercise: exercise-model.ts. ../invariants.ts has the rules for single messages and links.
 // What must hold once the faults have ended is in end-state.ts.
 import { strict as assert } from "node:assert";
@@ -14,7 +16,7 @@ import type { AcceptedPrime } from "../../../src/protocol/base/events.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
 import { batchText } from "../../../src/search/batch.ts";
 import { candidatesAbove, isKnownMersenne, isPrime, LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
-import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
+import { isLongTest, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { leaseText } from "../../../src/search/payloads.ts";
 import type { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import { OWN } from "../../../src/search/shared/checks/trust.ts";
@@ -23,6 +25,7 @@ import { prpResidueOf, residueOf } from "../residues.ts";
 import { signature } from "../simulated-crypto.ts";
 import type { SimulatedDaemon } from "../simulated-daemon.ts";
 import { factorOf, refutes } from "../small-factors.ts";
+import { checkCancelled, checkOwed, checkRejected, checkSettled, isVerified } from "./principle.ts";
 import { ExerciseModel } from "./exercise-model.ts";
 
 /** What the checkers of all machines know about their world. */
@@ -95,6 +98,7 @@ export class Checker {
 	#wasSearching = false;
 	/** The exponents that it has decided to double-check. */
 	readonly drawnChecks = new Set<number>();
+	#owedChecks: readonly number[] = [];
 	/**
 	 * The tests that the engine has not answered yet, each with the time of its request; and the
 	 * claims that it is testing.
@@ -156,6 +160,7 @@ export class Checker {
 		this.#standing = { text: "", times: 0 };
 		this.#idleTimers = 0;
 		this.drawnChecks.clear();
+		this.#owedChecks = [];
 		this.options = options;
 		this.wasReset = false;
 		this.testsDone = 0;
@@ -223,7 +228,7 @@ export class Checker {
 				if (this.#core.shared === null || exponent < MIN_SHARED_EXPONENT) this.#timesTested.delete(exponent);
 		for (const output of outputs) {
 			if (output.type === "test") this.#onTestStarted(output.exponent, input);
-			else if (output.type === "cancel") this.#tests.delete(output.exponent);
+			else if (output.type === "cancel") this.#onCancelled(output.exponent, input);
 			else if (output.type === "check") this.#claimTests.add(output.exponent);
 			else if (output.type === "record") this.#onCredit(now, output);
 			else if (output.type === "credit" && output.credit.kind === "answers")
@@ -237,7 +242,11 @@ export class Checker {
 			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
 		if (input.type === "test-failed" && shared !== null && input.exponent >= MIN_SHARED_EXPONENT)
 			assert(!outputs.some(({ type }) => type === "cancel"), "the failure of one test ends another");
-		for (const exponent of shared?.evidence.checks.doubleChecks.drawn ?? []) this.drawnChecks.add(exponent);
+		if (shared !== null) {
+			for (const exponent of shared.evidence.checks.doubleChecks.drawn) this.drawnChecks.add(exponent);
+			if (input.type !== "files-found") checkOwed(shared, this.#owedChecks);
+			this.#owedChecks = [...shared.evidence.checks.doubleChecks.drawn];
+		}
 		if (input.type === "loaded") this.#checkRestart();
 		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records")
 			checkKeys(shared);
@@ -277,6 +286,18 @@ export class Checker {
 			this.#tests.size <= testsAtOnce + this.options.searchOptions.workers,
 			`${this.#tests.size} tests are requested at once`,
 		);
+	}
+
+	#isLong(exponent: number): boolean {
+		return isLongTest(exponent, this.daemon.secondsPerTest(exponent));
+	}
+
+	#onCancelled(exponent: number, cause: Input): void {
+		const { shared } = this.#core;
+		const workMs = this.#now - (this.#tests.get(exponent) ?? this.#now);
+		this.#tests.delete(exponent);
+		const isByUser = cause.type === "stop" || cause.type === "sleep" || cause.type === "reset";
+		if (shared !== null && !isByUser && this.#isLong(exponent)) checkCancelled(shared, exponent, workMs);
 	}
 
 	#onTested(exponent: number): void {
@@ -345,7 +366,8 @@ export class Checker {
 		const isIntact = this.daemon.database.losses === this.#begun.losses && shared !== null;
 		for (const exponent of isIntact ? this.#begun.exponents.filter(isWanted) : [])
 			assert(
-				shared!.scheduler.begun.has(exponent) || shared!.evidence.isResolved(exponent),
+				shared!.scheduler.begun.has(exponent) ||
+					(this.#isLong(exponent) ? isVerified(shared!, exponent) : shared!.evidence.isResolved(exponent)),
 				`the begun test of ${exponent} is forgotten`,
 			);
 		this.#begun = { ...this.#begun, exponents: [] };
@@ -417,7 +439,8 @@ export class Checker {
 			case "own-journal-forked":
 				return assert(lostKeys.has(this.daemon.key), "its journal forked without a cause");
 			case "key-wrong": {
-				const { key, fault } = output.facts;
+				const { key, fault, exponent } = output.facts;
+				if (fault === "false-residue") checkRejected(this.#core.shared!, exponent!);
 				return assert(
 					(fault === "two-histories" ? lostKeys : guiltyKeys).has(key),
 					`rejected the honest key ${key} for ${fault}`,
@@ -432,6 +455,7 @@ export class Checker {
 			}
 			case "range-settled":
 				this.settledAt = this.#now - this.daemon.clockErrorMs;
+				if (this.#core.shared !== null) checkSettled(this.#core.shared, this.#facts.exponents);
 				return this.#core.shared === null ? this.#checkRangeTested(output.facts) : this.checkTruth();
 			case "link-opened":
 				return void (this.#hasHadLink = true);

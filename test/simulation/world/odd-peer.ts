@@ -71,7 +71,8 @@ export class OddPeer implements Host {
 		this.#visit = visit;
 		this.#simulation = simulation;
 		const { clock, connections, random } = simulation;
-		if (visit.areAccomplices) this.#addAccomplices(random);
+		if (visit.areAccomplices && random.happens(0.5)) this.#addColluders(random);
+		else if (visit.areAccomplices) this.#addAccomplices(random);
 		else if (random.happens(0.2)) this.#addChain(random.pick([3, 30, 60]));
 		else for (let keys = random.integer(1, 3); keys > 0; keys--) this.#addJournal(this.#drawRecords(random));
 		connections.attach(this);
@@ -167,13 +168,34 @@ export class OddPeer implements Host {
 		}
 	}
 
+	/**
+	 * Any number of keys invent the same results for all that the victim has not tested, say that they
+	 * have checked each other's proofs, or claim to have nearly finished those tests.
+	 */
+	#addColluders(random: SeededRandom): void {
+		const residues = this.#victimsResidues;
+		const untested = this.#visit.exponents.filter(
+			(each) => each > 2 && !residues.some(([exponent]) => exponent === each),
+		);
+		const lies = untested.slice(0, 40).map((exponent) => [exponent, falseResidue(exponent, random)] as const);
+		const roles: WireRecord[][] = [
+			lies.map(([exponent, res64]) => [exponent, "R", res64, 1]),
+			lies.map(([exponent, res64]) => [exponent, "V", res64]),
+			lies.map(([exponent]) => [exponent, "A", 999_000]),
+		];
+		const time = Math.floor(this.#simulation.clock.now / 1_000);
+		for (let keys = Math.round(100 ** (random.next() ** 2)); keys > 0; keys--) {
+			this.#addJournal([...residues.slice(0, 3), ...random.pick(roles)], time);
+		}
+	}
+
 	get #victimsResidues(): WireRecord[] {
 		return this.#visit.published.flatMap(({ records }) => records).filter(([, kind]) => kind === "L" || kind === "R");
 	}
 
-	#addJournal(records: readonly WireRecord[]): void {
+	#addJournal(records: readonly WireRecord[], time = 1): void {
 		const key = keyOf(`odd ${this.port} ${this.batches.size}`);
-		const unsigned = { key, seq: 1, prev: "", time: 1, records };
+		const unsigned = { key, seq: 1, prev: "", time, records };
 		this.batches.set(key, { ...unsigned, sig: signature(key, batchText(unsigned)) });
 	}
 

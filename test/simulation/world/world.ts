@@ -21,6 +21,8 @@ import { OddPeer } from "./odd-peer.ts";
 import { drawHunt, drawOptions, type Hunt } from "./options.ts";
 
 const FIRST_PORT = 5_001;
+/** With shorter tests, a machine 200 times as fast as the slowest would cause too many events. */
+const MIN_SECONDS_FOR_FAST_MACHINES = 200;
 const SMALL_TEST_SECONDS = 0.001;
 /** Simulated proofs are real strings, which are too large above this exponent. */
 const MAX_PROVED_EXPONENT = 220_000;
@@ -130,7 +132,7 @@ export class World {
 	 */
 	#addMachine(index: number, count: number): Checker {
 		const { random, clock, connections } = this;
-		const speed = random.pick([0.5, 1, 1, 2]);
+		const speed = random.pick([0.5, 0.5, 1, 1, 2, this.#hunt.testSeconds < MIN_SECONDS_FOR_FAST_MACHINES ? 2 : 100]);
 		const secondsPerTest = (exponent: number): number =>
 			exponent < MIN_SHARED_EXPONENT ? SMALL_TEST_SECONDS : this.#hunt.testSeconds / speed;
 		const options = {
@@ -256,6 +258,14 @@ export class World {
 		"odd peer": (machine) => this.#visit(machine),
 		"two odd peers": (machine) => [machine, this.random.pick(this.machines)].forEach((victim) => this.#visit(victim)),
 		accomplices: (machine) => this.#visit(machine, /* areAccomplices */ true),
+		"accomplices after some tests": (machine) => {
+			// They need three published residues to become trusted.
+			for (let tests = 0; tests < 4; tests++) {
+				this.#skip(this.#hunt.testSeconds * 1_000);
+				this.#runFor(1_500);
+			}
+			this.#visit(machine, /* areAccomplices */ true);
+		},
 		"time passes": () => this.#skip(this.#hunt.testSeconds * 1_000 * this.random.between(0.1, 1.2)),
 		"absence longer than a lease": (machine) => {
 			machine.stop();

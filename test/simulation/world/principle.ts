@@ -1,0 +1,54 @@
+// The principle of the shared search, as assertions for checker.ts: another key's word may save a
+// node from starting a test, and no more. They read the records, not the node's conclusions, and
+// make no exception for trusted keys, however many agree.
+import { strict as assert } from "node:assert";
+import { OWN } from "../../../src/search/shared/checks/trust.ts";
+import type { SharedSearch } from "../../../src/search/shared/shared-search.ts";
+import { refutes } from "../small-factors.ts";
+
+/** A test that two nodes have just begun is dropped by one. The margin is for the engine's reports. */
+const MAX_DROPPED_WORK_MS = 40_000;
+
+/** Whether the node has a result of its own, or has divided by a factor. */
+export function isVerified({ evidence }: SharedSearch, exponent: number): boolean {
+	return (
+		refutes(exponent) || evidence.knowledge.records(exponent).some(({ key, kind }) => key === OWN || kind === "factor")
+	);
+}
+
+/** A long test may wait for a key that has reserved its exponent, but no residue ends it. */
+export function checkCancelled(search: SharedSearch, exponent: number, workMs: number): void {
+	if (isVerified(search, exponent) || search.mistakes.isFound) return;
+	const isOpen = !search.evidence.isResolved(exponent) || search.evidence.disputes.has(exponent);
+	const isKept = search.scheduler.begun.has(exponent) || workMs < MAX_DROPPED_WORK_MS;
+	assert(isOpen && isKept, `another key's word has ended the long test of ${exponent}`);
+}
+
+/** `owedBefore`: the double checks that the node owed before its latest step. */
+export function checkOwed(search: SharedSearch, owedBefore: readonly number[]): void {
+	const { checks, knowledge, trust } = search.evidence;
+	for (const exponent of owedBefore) {
+		if (checks.doubleChecks.drawn.has(exponent) || isVerified(search, exponent)) continue;
+		assert(
+			knowledge.records(exponent).every(({ key }) => trust.isRejected(key)),
+			`the double check of ${exponent} has ended undone`,
+		);
+	}
+}
+
+export function checkRejected(search: SharedSearch, exponent: number): void {
+	assert(isVerified(search, exponent), `a key is rejected for ${exponent} on the word of others`);
+}
+
+/** A node that relies on other keys for its range has verified one of their results. */
+export function checkSettled(search: SharedSearch, exponents: readonly number[]): void {
+	const { knowledge } = search.evidence;
+	const ofOthers = exponents.filter(
+		(exponent) => knowledge.isInRange(exponent) && knowledge.records(exponent).some(({ key }) => key !== OWN),
+	);
+	if (search.options.doubleCheck === 0 || ofOthers.every((exponent) => isVerified(search, exponent))) return;
+	assert(
+		ofOthers.some((exponent) => search.evidence.isTestedHere(exponent)),
+		"the range is settled without a check",
+	);
+}
