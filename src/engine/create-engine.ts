@@ -178,15 +178,19 @@ class Pool {
 
 	/** Sends queued jobs to the processes, oldest first, until no process can take the next one. */
 	#dispatch(): void {
+		this.#pause?.ref();
 		while (this.#queue.length > 0) {
 			const job = this.#queue[0]!;
 			const worker = this.#workerFor(job);
 			if (worker === undefined) return;
 			this.#queue.shift();
 			clearTimeout(worker.idleTimer);
+			worker.process.setIdle(false);
 			worker.jobs.set(job.id, job);
 			worker.process.send({ id: job.id, ...job.order });
 		}
+		// Nothing waits for the end of a pause now, so it must not keep this process alive.
+		this.#pause?.unref();
 	}
 
 	/**
@@ -298,6 +302,7 @@ class Pool {
 		settle(job);
 		this.#dispatch();
 		if (worker.jobs.size > 0) return;
+		worker.process.setIdle(true);
 		const { idleSeconds = 15 } = this.#options;
 		worker.idleTimer = setTimeout(() => {
 			if (this.#workers.delete(worker)) void worker.process.close();
@@ -309,7 +314,8 @@ class Pool {
 		if (index >= 0) {
 			this.#queue.splice(index, 1);
 			job.reject(job.signal?.reason);
-			return;
+			// Deferred, so that other jobs with the same signal leave the queue first.
+			return queueMicrotask(() => this.#dispatch());
 		}
 		const process = [...this.#workers].find(({ jobs }) => jobs.has(job.id))?.process;
 		process?.send({ type: "abort", id: job.id });
@@ -401,6 +407,7 @@ function settingsWithDefaults(options: EngineOptions): Omit<ComputeSettings, "cr
 		workers,
 		dataDir,
 		saveIntervalMs: saveEverySeconds * 1000,
+		progressIntervalMs: options.progressIntervalMs,
 		saveBytesPerDay: options.saveBytesPerDay ?? SAVE_BYTES_PER_DAY,
 		memoryBytes: (memoryMib * 2 ** 20) / workers,
 		nice: options.nice ?? LOWEST_PRIORITY,

@@ -104,6 +104,8 @@ export interface EngineOptions {
 	readonly nice?: number;
 	/** Percentage of the time that each compute process may use the processor. Default: 100. */
 	readonly throttle?: number;
+	/** Time between two reports of a test or of P-1, or 0 for one after each step. Default: 500. */
+	readonly progressIntervalMs?: number;
 	/** A compute process without work ends after this many seconds. Default: 15. */
 	readonly idleSeconds?: number;
 	/** Default: auto. */

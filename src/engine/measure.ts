@@ -8,6 +8,7 @@ import { extname } from "node:path";
 import { needsOwnSession } from "../platform/priority.ts";
 import type { BenchRow, KernelReport, TortureRow } from "./engine.ts";
 import { flagsFor } from "./host/flags.ts";
+import { childEnvironment } from "./process/environment.ts";
 import type { BenchOrder, TortureOrder } from "./process/messages.ts";
 
 /** Exponents of known Mersenne primes, for transforms from 512 words to about 8 million. */
@@ -64,7 +65,12 @@ async function runProcess(
 	if (signal?.aborted) return;
 	const file = new URL(`./process/measure-main${extname(import.meta.url)}`, import.meta.url);
 	const detached = "nice" in order && needsOwnSession(order.nice);
-	const child = fork(file, { detached, execArgv: [...BENCH_FLAGS], stdio: ["ignore", "ignore", "inherit", "ipc"] });
+	const child = fork(file, {
+		detached,
+		env: childEnvironment(),
+		execArgv: [...BENCH_FLAGS],
+		stdio: ["ignore", "ignore", "inherit", "ipc"],
+	});
 	const stop = (): void => void child.kill("SIGKILL");
 	signal?.addEventListener("abort", stop);
 	child.on("message", (answer: unknown) => {

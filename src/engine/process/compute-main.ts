@@ -35,6 +35,8 @@ process.on("SIGTERM", close);
 // An explicit exit avoids a crash: at a normal end, Node frees the functions of node:ffi while V8
 // may still be compiling code that calls them.
 process.once("beforeExit", () => process.exit());
+// If the parent ended while this file was loading, the event is lost, but its orders still arrive.
+if (!process.connected) close();
 
 function onOrder(order: Order): void {
 	switch (order.type) {

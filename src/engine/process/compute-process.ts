@@ -3,11 +3,14 @@
 // child never causes an exception in the parent.
 import { type ChildProcess, fork } from "node:child_process";
 import { existsSync } from "node:fs";
+import type { Socket } from "node:net";
 import { extname } from "node:path";
 import { createInterface } from "node:readline";
+import { atExit } from "../../platform/at-exit.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { needsOwnSession } from "../../platform/priority.ts";
 import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
+import { childEnvironment } from "./environment.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 
 /**
@@ -40,6 +43,7 @@ export class ComputeProcess {
 	/** Undefined if the system refused the fork at once, as it does without memory. */
 	readonly #child: ChildProcess | undefined;
 	readonly #ended: Promise<void>;
+	#isIdle = false;
 
 	constructor(settings: ComputeSettings, listener: ComputeProcessListener) {
 		const { promise, resolve } = Promise.withResolvers<ProcessEnd>();
@@ -52,6 +56,12 @@ export class ComputeProcess {
 			return;
 		}
 		const child = this.#child;
+		// A child ends by itself when its channel closes, but at a low priority that can take a while.
+		const cancelKill = atExit(() => {
+			const hasWorkToSave = !this.#isIdle && settings.dataDir !== null;
+			if (!hasWorkToSave) this.kill();
+		});
+		void promise.then(cancelKill);
 		let hasStarted = false;
 		/** What a process prints before it has started. Its first error tells why it could not. */
 		const earlyLines: string[] = [];
@@ -81,6 +91,17 @@ export class ComputeProcess {
 	send(order: Order): void {
 		// Send errors are ignored: they mean that the process has exited, which onEnd() reports.
 		if (this.#child?.connected) this.#child.send(order, () => {});
+	}
+
+	/** An idle child does not keep this process alive. */
+	setIdle(isIdle: boolean): void {
+		if (isIdle === this.#isIdle) return;
+		this.#isIdle = isIdle;
+		const child = this.#child;
+		for (const handle of [child, child?.channel, child?.stderr as Socket | undefined]) {
+			if (isIdle) handle?.unref();
+			else handle?.ref();
+		}
 	}
 
 	kill(): void {
@@ -128,7 +149,7 @@ function start(flags: readonly string[], nice: number): ChildProcess {
 		: { execPath: "node", execArgv: [] };
 	return fork(main, flags.filter(isArgument), {
 		...runtime,
-		env: { ...process.env, ...ENVIRONMENT },
+		env: { ...childEnvironment(), ...ENVIRONMENT },
 		stdio: ["ignore", "ignore", "pipe", "ipc"],
 		detached: process.platform === "win32" || needsOwnSession(nice),
 	});

@@ -48,6 +48,7 @@ export interface ComputeSettings extends Required<
 > {
 	readonly dataDir: string | null;
 	readonly saveIntervalMs: number;
+	readonly progressIntervalMs?: number | undefined;
 	readonly saveBytesPerDay: number;
 	/** Memory for the second stage of P-1. */
 	readonly memoryBytes: number;

@@ -19,7 +19,7 @@ import type { Task, Tasks } from "./tasks.ts";
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(
-	{ dataDir, saveIntervalMs, saveBytesPerDay, throttle, nice }: ComputeSettings,
+	{ dataDir, saveIntervalMs, saveBytesPerDay, progressIntervalMs, throttle, nice }: ComputeSettings,
 	{ squarers, factoring, costs, lanes }: Capabilities,
 	tasks: Tasks,
 	send: (report: Report) => void,
@@ -100,6 +100,7 @@ export function createOrderRunner(
 			dataDir,
 			saveIntervalMs,
 			saveBytesPerDay,
+			progressIntervalMs,
 			signal: abort.signal,
 			squarers,
 			factoring,

@@ -43,6 +43,7 @@ export async function testGroup(
 		return { task, exponent, context, iterations: fullTestIterations(exponent, kind), store, isAborted: false };
 	});
 	const saveIntervalMs = Math.min(...tests.map(({ context }) => context.saveIntervalMs));
+	const { progressIntervalMs = PROGRESS_INTERVAL_MS } = tests[0]!.context;
 	const squarer = createSquarer(tests.map(({ exponent }) => exponent));
 	const { transformLength } = squarer;
 	const sequences = new LaneSequences(kind, squarer);
@@ -74,7 +75,7 @@ export async function testGroup(
 			test.isAborted = true;
 			finish(test.task, { type: "aborted", id: test.task.id });
 		}
-		if (now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
+		if (now() - lastReportAt < progressIntervalMs) return;
 		lastReportAt = now();
 		for (const { exponent, iterations, context, isAborted } of tests) {
 			if (isAborted) continue;

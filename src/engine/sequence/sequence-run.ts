@@ -42,6 +42,8 @@ export interface WorkContext {
 	 * limit.
 	 */
 	readonly saveBytesPerDay?: number;
+	/** Time between two reports of a sequence. Default: PROGRESS_INTERVAL_MS. */
+	readonly progressIntervalMs?: number | undefined;
 	/**
 	 * When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves
 	 * its state first.
@@ -78,6 +80,7 @@ interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
  */
 export async function runSequence(sequence: Sequence, context: RunContext) {
 	const { signal, squarers, onProgress, onSquarings, onWarning, store } = context;
+	const { progressIntervalMs = PROGRESS_INTERVAL_MS } = context;
 	const earlier = context.history ?? { seconds: 0, errors: 0, roundOff: 0 };
 	const { exponent, iterations, kind } = sequence;
 	const saveIntervalMs = saveIntervalFor(exponent, context);
@@ -117,7 +120,7 @@ export async function runSequence(sequence: Sequence, context: RunContext) {
 			throw signal.reason;
 		}
 		// After an error, the speed is unknown until the next step.
-		if (time - lastReportAt >= PROGRESS_INTERVAL_MS && msPerIteration > 0) {
+		if (time - lastReportAt >= progressIntervalMs && msPerIteration > 0) {
 			lastReportAt = time;
 			// A PRP test continues after its end to complete the last block of the Gerbicz error check.
 			const iteration = Math.min(sequence.iteration, iterations);

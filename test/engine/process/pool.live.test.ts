@@ -1,6 +1,7 @@
 // The engine with real compute processes: results, progress, aborts, saves, and processes that are
 // killed or crash.
-import { execFileSync } from "node:child_process";
+import { type ChildProcess, execFileSync } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,18 +23,22 @@ import { PROGRESS_INTERVAL_MS } from "../../../src/engine/sequence/sequence-run.
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue } from "../reference.ts";
 
 const BIG = 132_049;
-/**
- * Progress is reported twice a second. Throttling makes a short test last for several reports, at
- * little cost in processor time.
- */
-const SLOW = { throttle: 15 } as const;
+/** Keeps a short test from ending before an abort arrives. */
+const SLOW = { throttle: 30 } as const;
 /**
  * A test with this many squarings runs until it is aborted, but is too short for the engine to
  * measure the shapes of its transform first.
  */
 const MANY_ITERATIONS = 60_000;
 /** This takes long enough to report progress, and to be killed, before it ends. */
-const LONG_RUN = { exponent: 1_973_431, iterations: 10_000, res64: "F18EADC267DE6FC1" } as const;
+const LONG_RUN = { exponent: 1_001_467, iterations: 10_000, res64: "9136554E4718BFA9" } as const;
+
+const children: ChildProcess[] = [];
+beforeAll(() => {
+	const onSpawn = (message: unknown): void => void children.push((message as { process: ChildProcess }).process);
+	subscribe("child_process", onSpawn);
+	return () => void unsubscribe("child_process", onSpawn);
+});
 
 describe("the pool", () => {
 	const open: Engine[] = [];
@@ -41,10 +46,17 @@ describe("the pool", () => {
 	let dataDir = "";
 	/**
 	 * The priority is normal, because at the lowest one the other test files would starve these
-	 * processes.
+	 * processes. They report after each step, so that no test waits for a timer.
 	 */
 	const startEngine = async (options: Partial<EngineOptions> = {}): Promise<Engine> => {
-		const pool = await createEngine({ workers: 2, threads: 1, nice: 0, onLog: (line) => log.push(line), ...options });
+		const pool = await createEngine({
+			workers: 2,
+			threads: 1,
+			nice: 0,
+			progressIntervalMs: 0,
+			onLog: (line) => log.push(line),
+			...options,
+		});
 		open.push(pool);
 		return pool;
 	};
@@ -131,7 +143,7 @@ describe("the pool", () => {
 	});
 
 	it("saves when aborted, resumes from there, and ignores a damaged save", async () => {
-		const pool = await startEngine({ dataDir, ...SLOW });
+		const pool = await startEngine({ dataDir });
 		const reason = new Error("enough");
 		const first = new AbortController();
 		let reached = 0;
@@ -167,7 +179,7 @@ describe("the pool", () => {
 	});
 
 	it("tests small exponents side by side while another process has a long test", async () => {
-		const pool = await startEngine(SLOW);
+		const pool = await startEngine();
 		const reason = new Error("enough");
 		const stop = new AbortController();
 		const started = new Set<number>();
@@ -209,16 +221,17 @@ describe("the pool", () => {
 		);
 		const resumed: number[] = [];
 		const [, second = 0] = exponents;
-		const result = await pool.test(second, {
+		const unthrottled = await startEngine({ dataDir, workers: 1 });
+		const result = await unthrottled.test(second, {
 			factorFirst: false,
 			onProgress: ({ resumedAt }) => resumed.push(resumedAt),
 		});
-		expect(residueOf(result)).toBe(residueOf(await pool.test(second, { factorFirst: false })));
-		for (const at of resumed) expect(at).toBeGreaterThan(0);
+		expect(residueOf(result)).toBe(residueOf(await unthrottled.test(second, { factorFirst: false })));
+		expect(resumed[0]).toBeGreaterThan(0);
 	});
 
 	it("reports the progress and the common end time of tests that run side by side", async () => {
-		const pool = await startEngine({ workers: 1, ...SLOW });
+		const pool = await startEngine({ workers: 1 });
 		const stop = new AbortController();
 		const exponents = [60_013, 60_017, 60_029, 60_037, 60_041, 60_077, 60_083, 60_089];
 		const overall: OverallProgress[] = [];
@@ -242,7 +255,7 @@ describe("the pool", () => {
 	});
 
 	it("completes the tests of a compute process that was killed", async () => {
-		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.2, saveBytesPerDay: 1e15, ...SLOW });
+		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.2, saveBytesPerDay: 1e15 });
 		let killed = false;
 		const result = pool.test(374_587, {
 			iterations: 10_000,
@@ -260,39 +273,31 @@ describe("the pool", () => {
 		expect(log.join()).toContain("died");
 	});
 
-	it(
-		"continues a test whose process dies repeatedly, as long as each one makes progress",
-		{ tags: "long" },
-		async () => {
-			const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0.05, saveBytesPerDay: 1e15 });
-			const killed = new Set<number>();
-			const onProgress = ({ iteration, resumedAt }: TestProgress): void => {
-				if (killed.size === 7 || iteration < resumedAt + 300) return;
-				for (const pid of computeProcesses()) {
-					killed.add(pid);
-					process.kill(pid, "SIGKILL");
-				}
-			};
-			const { exponent, iterations, res64 } = LONG_RUN;
-			expect(residueOf(await pool.test(exponent, { iterations, onProgress }))).toBe(res64);
-			expect(log.filter((line) => line.includes("died"))).toHaveLength(7);
-		},
-	);
+	it("continues a test whose process dies repeatedly, as long as each one makes progress", async () => {
+		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0, saveBytesPerDay: 1e15 });
+		const killed = new Set<number>();
+		const reported = new Set<number>();
+		// Each process is known by the iteration from which it resumed. It saves after its first report, so
+		// it has made progress by its second one.
+		const onProgress = ({ resumedAt }: TestProgress): void => {
+			if (killed.size === 7 || killed.has(resumedAt)) return;
+			if (!reported.has(resumedAt)) return void reported.add(resumedAt);
+			killed.add(resumedAt);
+			for (const pid of computeProcesses()) process.kill(pid, "SIGKILL");
+		};
+		const { exponent, iterations, res64 } = LONG_RUN;
+		expect(residueOf(await pool.test(exponent, { iterations, onProgress }))).toBe(res64);
+		expect(log.filter((line) => line.includes("died"))).toHaveLength(7);
+	});
 
 	it("repeats the second stage of P-1 with less memory after its process was killed there", async () => {
-		const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
+		let starts = 0;
+		const pool = await startEngine({ dataDir, workers: 1, onReady: () => starts++ });
 		const stop = new AbortController();
 		const costs = new Map<number, number>();
 		const onProgress = (progress: FactorProgress): void => {
-			const [pid] = computeProcesses();
-			if (
-				progress.kind !== "P-1 stage 2" ||
-				pid === undefined ||
-				costs.has(pid) ||
-				(costs.size === 1 && log.length === 0)
-			)
-				return;
-			if (costs.set(pid, progress.iterations).size === 1) process.kill(pid, "SIGKILL");
+			if (progress.kind !== "P-1 stage 2" || costs.has(starts)) return;
+			if (costs.set(starts, progress.iterations).size === 1) process.kill(computeProcesses()[0]!, "SIGKILL");
 			else stop.abort();
 		};
 		const search = pool.factor(20_011, { method: "P-1", b1: 100, b2: 1e9 }, { signal: stop.signal, onProgress });
@@ -324,7 +329,7 @@ describe("the pool", () => {
 		const onReady = (report: KernelReport): void => {
 			if (ready.push(report) === 1) for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
 		};
-		const pool = await startEngine({ workers: 1, kernel: "native", onReady, ...SLOW });
+		const pool = await startEngine({ workers: 1, kernel: "native", onReady });
 		expect(residueOf(await pool.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
 		expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1001467"]);
 		expect(ready.map(({ kernels }) => kernels[0]?.split("-")[0])).toEqual(["native", "wasm"]);
@@ -385,8 +390,8 @@ describe("the pool", () => {
 		await expect(pool.factor(1009, { method: "TF", bits: 80 })).rejects.toThrow(EngineError);
 	});
 
-	it("saves the progress of trial factoring when aborted, and resumes from there", { tags: "long" }, async () => {
-		const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
+	it("saves the progress of trial factoring when aborted, and resumes from there", async () => {
+		const pool = await startEngine({ dataDir, workers: 1 });
 		/** Aborts the search after this many reports. Returns the completed share in the first one. */
 		const firstReportedShare = async (reports: number): Promise<number> => {
 			const abort = new AbortController();
@@ -400,7 +405,7 @@ describe("the pool", () => {
 			).rejects.toThrow("enough");
 			return shares[0] ?? 0;
 		};
-		const first = await firstReportedShare(3);
+		const first = await firstReportedShare(2);
 		expect(first).toBeGreaterThan(0);
 		expect(await readdir(join(dataDir, "tests"))).toEqual(["M1000003-factoring.json"]);
 		expect(await firstReportedShare(1)).toBeGreaterThan(first);
@@ -409,15 +414,15 @@ describe("the pool", () => {
 	it("works at the lowest priority, stops an idle process, and starts a new one for the next request", async () => {
 		const pool = await createEngine({ workers: 1, threads: 1, idleSeconds: 0.2, onLog: (line) => log.push(line) });
 		open.push(pool);
-		expect(await pool.test(2_203)).toMatchObject({ prime: true });
+		expect(await pool.test(127)).toMatchObject({ prime: true });
 		expect(computeProcesses().map((pid) => getPriority(pid))).toEqual([constants.priority.PRIORITY_LOW]);
 		await expect.poll(computeProcesses).toEqual([]);
-		expect(await pool.test(2_281)).toMatchObject({ prime: true });
+		expect(await pool.test(107)).toMatchObject({ prime: true });
 		expect(log).toEqual([]);
 	});
 
 	it("stays within its share of a core, and includes the pauses in the reported time", async () => {
-		const pool = await startEngine({ workers: 1, throttle: 20 });
+		const pool = await startEngine({ workers: 1, throttle: 20, progressIntervalMs: PROGRESS_INTERVAL_MS });
 		const { promise: seen, resolve: see } = Promise.withResolvers<number>();
 		const stop = new AbortController();
 		// The start of a process is not throttled, so the measurement begins at its second report.
@@ -441,6 +446,25 @@ describe("the pool", () => {
 		expect(ms).toBeGreaterThan(2 * cpuMsPerIteration);
 	});
 
+	it("continues a test that is cancelled and requested again at once from where it was", async () => {
+		const pool = await startEngine({ dataDir });
+		const run = (exponent: number) => {
+			const abort = new AbortController();
+			const { promise, resolve } = Promise.withResolvers<TestProgress>();
+			pool.test(exponent, { iterations: MANY_ITERATIONS, signal: abort.signal, onProgress: resolve }).catch(() => {});
+			return { abort, progress: promise };
+		};
+		let tests = [374_587, 374_593].map(run);
+		for (let round = 0; round < 12; round++) {
+			const before = await Promise.all(tests.map(({ progress }) => progress));
+			for (const { abort } of tests) abort.abort();
+			tests = [374_587, 374_593].map(run);
+			for (const [i, { progress }] of tests.entries()) {
+				expect((await progress).resumedAt, `round ${round}`).toBeGreaterThanOrEqual(before[i]!.iteration);
+			}
+		}
+	});
+
 	it("never runs anything with no workers", async () => {
 		const pool = await startEngine({ workers: 0 });
 		const abort = new AbortController();
@@ -457,35 +481,7 @@ function residueOf(result: TestResult): string {
 	return result.res64;
 }
 
-/** The ids of the compute processes that this process has started. */
+/** The ids of the compute processes that these tests have started, and that have not ended. */
 function computeProcesses(): number[] {
-	const rows = execFileSync("ps", ["-o", "pid=,ppid=,args=", "-A"], { encoding: "utf8" }).split("\n");
-	return rows.flatMap((row) => {
-		const [pid, parent, ...args] = row.trim().split(/\s+/);
-		return Number(parent) === process.pid && args.join(" ").includes("engine/process/compute") ? [Number(pid)] : [];
-	});
+	return children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null).map(({ pid }) => pid!);
 }
-
-it("a test that is cancelled and requested again at once continues from where it was", { tags: "long" }, async () => {
-	const dataDir = await mkdtemp(join(tmpdir(), "gimps-pool-"));
-	const engine = await createEngine({ workers: 2, threads: 1, nice: 0, throttle: 30, dataDir });
-	const run = (exponent: number) => {
-		const abort = new AbortController();
-		const { promise, resolve } = Promise.withResolvers<{ iteration: number; resumedAt: number }>();
-		engine.test(exponent, { factorFirst: false, signal: abort.signal, onProgress: resolve }).catch(() => {});
-		return { abort, progress: promise };
-	};
-	try {
-		let tests = [1_000_003, 1_000_033].map(run);
-		for (let round = 0; round < 12; round++) {
-			const before = await Promise.all(tests.map(({ progress }) => progress));
-			for (const { abort } of tests) abort.abort();
-			tests = [1_000_003, 1_000_033].map(run);
-			for (const [i, { progress }] of tests.entries())
-				expect((await progress).resumedAt, `round ${round}`).toBeGreaterThanOrEqual(before[i]!.iteration);
-		}
-	} finally {
-		await engine.close();
-		await rm(dataDir, { recursive: true });
-	}
-});
