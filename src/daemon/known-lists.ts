@@ -48,7 +48,7 @@ export class KnownLists {
 	/** The newest list that read() has seen. Lists are numbered in the order of their import. */
 	#lastListId = 0;
 	#lastError = "";
-	#isStopped = false;
+	readonly #stopping = new AbortController();
 
 	constructor(options: KnownListsOptions) {
 		this.#options = options;
@@ -59,7 +59,8 @@ export class KnownLists {
 		while (!this.#isStopped) {
 			await this.read();
 			await this.#publish().catch((error: Error) => this.#onFailure(error));
-			await sleep(POLL_INTERVAL_MS, undefined, { ref: false });
+			// A pending timer would keep a stopped node in memory.
+			await sleep(POLL_INTERVAL_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => {});
 		}
 	}
 
@@ -102,8 +103,12 @@ export class KnownLists {
 	}
 
 	stop(): void {
-		this.#isStopped = true;
+		this.#stopping.abort();
 		this.#store?.close();
+	}
+
+	get #isStopped(): boolean {
+		return this.#stopping.signal.aborted;
 	}
 
 	isListedComposite(exponent: number): boolean {

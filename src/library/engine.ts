@@ -100,7 +100,7 @@ export async function createEngine(options: EngineOptions = {}): Promise<Engine>
 			const { exponent, search } = accept(() => readFactoring(givenExponent, givenSearch));
 			const request = accept(() => readWorkOptions("options", givenOptions));
 			request.signal?.throwIfAborted();
-			const run = (): Promise<Inner.FactorResult> => pool.factor(exponent, search, request);
+			const run = (): Promise<Inner.FactorResult> => pool.factor(exponent, search, request).catch(nameMemoryOption);
 			return trivialFactoring(exponent, search) ?? inTurn(exponent, request.signal, run);
 		},
 		async verifyProof(givenFile, givenOptions) {
@@ -141,4 +141,10 @@ function withFileAsGiven<Result extends { readonly proof?: Inner.ProofSummary }>
 ): Result {
 	if (typeof given !== "string" || result.proof?.file !== absolutePath) return result;
 	return { ...result, proof: { ...result.proof, file: given } };
+}
+
+/** The pool's advice on a lack of memory is worded for the command line. */
+function nameMemoryOption(error: unknown): never {
+	const isAboutMemory = error instanceof EngineError && error.message.includes("--memory");
+	throw isAboutMemory ? new EngineError(error.message.replace("--memory", "memoryMib")) : error;
 }

@@ -137,3 +137,8 @@ it("rejects, with the result as the cause, if the proof cannot be made", async (
 	symlinkSync(devNull, join(folder, "127.residue"));
 	await expect(engine.test(127, { proof: proofIn("none.proof") })).rejects.toMatchObject({ cause: { prime: true } });
 });
+
+it("names its own option if P-1 lacks memory", async () => {
+	await using small = await createEngine({ nice: 0, memoryMib: 0 });
+	await expect(small.factor(20_011, { b1: 100, b2: 10_000 })).rejects.toThrow("give more with memoryMib");
+});
