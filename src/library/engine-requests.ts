@@ -53,6 +53,7 @@ const TEST_OPTIONS = {
 	onOverall: callback,
 	confirm: boolean,
 	iterations: wholeNumber(1),
+	triedElsewhere: optionsOf({ bits: number(0, 200), b1: number(0), b2: number(0) }, ["bits", "b1", "b2"]),
 };
 const method = oneOf(["TF", "P-1"]);
 const TRIAL_SEARCH = { method, bits: number(0), from: number(0) };
