@@ -74,9 +74,10 @@ function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
  * The remedy for each option with an unusable value. A cluster chooses most of these values itself,
  * so its users get different advice.
  */
-function remediesFor({ port }: NodeConfig) {
+function remediesFor({ id, port }: NodeConfig) {
+	const renaming = ` (that starts a new node, unless you rename its folder node-${port} to match)`;
 	const remedies = {
-		port: "give another with --port",
+		port: `give another with --port${id === null ? renaming : ""}`,
 		http: "give another with --http",
 		visitors: "give another with --visitors",
 		host: "check --host",

@@ -123,7 +123,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		lineLimitBytes: config["max-line-kib"] * 1_024,
 		linkQueueLimitBytes: config["max-queue-kib"] * 1_024,
 	};
-	const swarm = swarmOptions(config, resources, recorder, feed);
+	let hasTwin = false;
+	const swarm = swarmOptions(config, resources, recorder, feed, () => (hasTwin = true));
 	const transport = new Transport(
 		{ host: config.host, port: config.port, limits, networkKey: config["network-key"] ?? undefined, swarm },
 		{
@@ -281,6 +282,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		lists,
 		recorder,
 		workDone,
+		/** Whether the DHT has shown that another running node has the same key. */
+		hasTwin: () => hasTwin,
 	};
 }
 
@@ -337,6 +340,7 @@ function swarmOptions(
 	resources: Resources,
 	recorder: EventRecorder,
 	feed: Driver["feed"],
+	onTwinFound: () => void,
 ): SwarmOptions | undefined {
 	const { join: name, quiet } = config;
 	if (name === null || resources.dht === null) return undefined;
@@ -355,6 +359,7 @@ function swarmOptions(
 		onRelaying: isRelay ? () => recorder.write("relaying", { hint: "--relay false ends that" }) : null,
 		onFound: (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack }),
 		onDhtReachable: (isReachable) => recorder.write(isReachable ? "table-reached" : "table-missed", { join: name }),
+		onTwinFound,
 		onNobodyFound: () => recorder.write("nobody-found", { join: name, hint }),
 	};
 }

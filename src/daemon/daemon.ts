@@ -2,7 +2,7 @@
 // compute engines, listen, join the network, do periodic maintenance, and shut down in the right
 // order. create-node.ts builds and connects the components in between.
 import { hostname } from "node:os";
-import { join } from "node:path";
+import { join, resolve as absolute } from "node:path";
 import { isLoopback } from "../common/address.ts";
 import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "../config/options.ts";
@@ -16,7 +16,8 @@ import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { readKeysSinceLastMistake } from "../storage/former-keys.ts";
-import { openIdentity } from "../storage/identity.ts";
+import { hasIdentity, openIdentity, replaceKey } from "../storage/identity.ts";
+import { idleFoldersBeside } from "../storage/idle-folders.ts";
 import { openNodeDatabase } from "../storage/node-database.ts";
 import { StorageError } from "../storage/types.ts";
 import { addressWarnings } from "./address-warnings.ts";
@@ -81,6 +82,10 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 	// thread.
 	const database = await openNodeDatabase({ folder, onReport, hasThread: given.throttle === 100 });
 	try {
+		for (const idle of hasIdentity(folder) ? [] : idleFoldersBeside(folder)) {
+			const hint = `to continue them with their key, stop this node, and replace ${folder} with that folder`;
+			emit("tests-left-behind", { folder: idle, hint });
+		}
 		const identity = openIdentity({ folder, whyRetired: (key) => whyRetired(database.restored, key), onReport });
 		const config = await withCores(given, folder, dependencies);
 		const { workers, threads, nice, throttle, kernel, memory } = config;
@@ -130,7 +135,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const timers: NodeJS.Timeout[] = [];
 	const stop = (): Promise<void> => {
 		timers.forEach(clearInterval);
-		stopping ??= shutDown(node, httpServers);
+		stopping ??= shutDown(node, httpServers, nodeFolder(config));
 		return stopping;
 	};
 
@@ -141,7 +146,15 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		const httpUrl = await httpServers.open({ id, name }, view, createControl(node));
 		const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
 		addresses = addressesOf(address, { http: httpUrl, visitors: visitors ?? null });
-		recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http: httpUrl, key });
+		recorder.write("listening", {
+			...address,
+			join: config.join ?? undefined,
+			visitors,
+			name,
+			http: httpUrl,
+			key,
+			folder: absolute(nodeFolder(config)),
+		});
 		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 		if (!isLoopback(address.host) && config["network-key"] === null)
 			recorder.write("open-to-all", { host: address.host, hint });
@@ -173,7 +186,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		 */
 		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => waitUntil(() => core.needsNewKey, 0),
+		keySpent: () => waitUntil(() => core.needsNewKey || node.hasTwin(), 0),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
 		gaveUp: () => waitUntil(() => core.hasGivenUp, 0),
 		/**
@@ -216,7 +229,7 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 }
 
 /** The core stores its last results when it receives "stop", so the database is closed last. */
-async function shutDown(node: DaemonNode, httpServers: HttpServers): Promise<void> {
+async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: string): Promise<void> {
 	node.lists.stop();
 	node.driver.feed({ type: "stop" });
 	await new Promise((resolve) => setImmediate(resolve));
@@ -225,7 +238,14 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers): Promise<voi
 	node.clock.stop();
 	node.tests.cancelAll();
 	await Promise.all([node.transport.stop(), httpServers.close(), ...node.engines.map((engine) => engine.close())]);
-	await node.database.close();
+	try {
+		// The folder is still locked. A key with a fork or a mistake is retired by the next start.
+		if (node.hasTwin() && !node.core.needsNewKey && !node.core.hasGivenUp) {
+			replaceKey(folder, "copied", (line) => node.recorder.write("ledger", { ledger: line }));
+		}
+	} finally {
+		await node.database.close();
+	}
 	// The next key must not publish the result that showed a mistake, since it may be the wrong one.
 	if (node.core.needsNewKey || node.core.hasGivenUp) await node.tests.forget();
 	node.recorder.write("stopped", {});

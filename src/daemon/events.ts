@@ -21,6 +21,8 @@ interface DaemonEvents {
 		readonly port: number;
 		readonly name: string;
 		readonly key: string;
+		/** The folder with the node's key, results and tests. */
+		readonly folder: string;
 		/** The URL of the node's page and HTTP API. */
 		readonly http: string | null;
 		/** The URL of the page for visitors. */
@@ -29,6 +31,7 @@ interface DaemonEvents {
 	};
 	readonly stopped: NoFields;
 	readonly "open-to-all": Hint & { readonly host: string };
+	readonly "tests-left-behind": Hint & { readonly folder: string };
 	readonly "not-reachable": Hint;
 	readonly "proxy-misconfigured": Hint;
 

@@ -15,7 +15,7 @@ export function readFormerPublicKeys(folder: string): string[] {
  * earlier key, because a new key takes over the results of a forked one.
  */
 export function readKeysSinceLastMistake(folder: string): string[] {
-	const names = namesByAge(folder).filter((name) => /\.(forked|given-up|mistaken)-/.test(name));
+	const names = namesByAge(folder).filter((name) => /\.(copied|forked|given-up|mistaken)-/.test(name));
 	const lastMistake = names.findLastIndex((name) => name.includes(".mistaken-"));
 	return publicKeysIn(folder, names.slice(lastMistake + 1));
 }

@@ -43,10 +43,13 @@ interface IdentityOptions {
  * Why a key can no longer be used. "forked": it has signed two different versions of its journal,
  * the log of its results. "given-up": the database was lost, and no peer could tell the node where
  * that journal ends, so the next result might fork it. "mistaken": it has signed a wrong result.
+ * "copied": another running node has it too.
  */
-export type Retired = "forked" | "given-up" | "mistaken";
+export type Retired = "copied" | "forked" | "given-up" | "mistaken";
 
 const RETIREMENT_MESSAGES: Readonly<Record<Retired, (publicKey: string) => string>> = {
+	copied: (key) =>
+		`another running node has this node's key ${key}, because a data folder was copied or a machine cloned`,
 	forked: (key) =>
 		`two nodes signed with this node's key ${key}, as happens when a data folder is copied or restored, so nobody trusts it any more`,
 	"given-up": (key) =>
@@ -76,13 +79,22 @@ export function openIdentity({ folder, whyRetired = () => null, onReport }: Iden
 		const identity = readIdentity(path);
 		const retired = whyRetired(identity.publicKey);
 		if (retired === null) return identity;
-		const movedTo = `${path}.${retired}-${new Date().toISOString().replaceAll(":", "")}`;
-		renameSync(path, movedTo);
-		onReport(
-			`${RETIREMENT_MESSAGES[retired](identity.publicKey)}: it was moved to ${movedTo}, and this node continues with a new one`,
-		);
-		generateKey(path);
+		replaceKey(folder, retired, onReport);
 		return readIdentity(path);
+	} catch (error) {
+		throw toKeyError(path, error);
+	}
+}
+
+/** Moves the key aside and generates a new one. Throws StorageError. */
+export function replaceKey(folder: string, reason: Retired, onReport: IdentityOptions["onReport"]): void {
+	const path = identityPath(folder);
+	const explanation = RETIREMENT_MESSAGES[reason](readPublicKey(folder));
+	const movedTo = `${path}.${reason}-${new Date().toISOString().replaceAll(":", "")}`;
+	try {
+		renameSync(path, movedTo);
+		onReport(`${explanation}: it was moved to ${movedTo}, and this node continues with a new one`);
+		generateKey(path);
 	} catch (error) {
 		throw toKeyError(path, error);
 	}

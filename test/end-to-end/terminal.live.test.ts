@@ -167,7 +167,7 @@ test("--log-format pretty writes sentences to a pipe", async () => {
 		"--log-format",
 		"pretty",
 	]);
-	await untilShown(node, /^\d\d:\d\d:\d\d \d+ \w+ listens on port \d+\n.* started$/m);
+	await untilShown(node, /^\d\d:\d\d:\d\d \d+ \w+ listens on port \d+, with its data in .*\n.* started$/m);
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 

@@ -63,7 +63,8 @@ export const LOG_LINES = {
 	...withLevel("info", {
 		listening: {
 			tone: "news",
-			sentence: 'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"]',
+			sentence:
+				'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"][, with its data in {folder}]',
 		},
 		"measuring-cores": { sentence: "measures how to use the cores best; this takes up to a minute or two" },
 		"cores-divided": { sentence: "computes with --workers {workers} --threads {threads}: {reason}" },
@@ -174,6 +175,7 @@ export const LOG_LINES = {
 			text: "table unreachable",
 			sentence: "finds no other nodes, because no DHT bootstrap node answers",
 		},
+		"tests-left-behind": { sentence: "is a new node, and no node is running the tests in {folder}: {hint}" },
 		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
 		"own-id-met": {
 			isRateLimited: true,

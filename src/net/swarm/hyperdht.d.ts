@@ -109,6 +109,9 @@ declare module "hyperdht" {
 		lookup(topic: Buffer): Query;
 		unannounce(topic: Buffer, keyPair: KeyPair): Promise<void>;
 		announce(topic: Buffer, keyPair: KeyPair, relayAddresses: readonly DhtAddress[]): Query;
+		/** The record with the highest number that this key has signed; null if there is none. */
+		mutableGet(publicKey: Buffer): Promise<{ readonly seq: number; readonly value: Buffer } | null>;
+		mutablePut(keyPair: KeyPair, value: Buffer, options: { readonly seq: number }): Promise<unknown>;
 		fullyBootstrapped(): Promise<void>;
 		toArray(options?: { readonly limit: number }): DhtAddress[];
 		destroy(options?: { readonly force: boolean }): Promise<void>;

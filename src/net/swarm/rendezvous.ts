@@ -13,6 +13,7 @@ import { isLoopback, isName } from "../../common/address.ts";
 import { reachableAddress } from "../../platform/own-addresses.ts";
 import type { NetworkKey } from "../network-key.ts";
 import { RELAY_TOPIC, type Relay } from "./relay.ts";
+import { TwinCheck } from "./twin-check.ts";
 
 /**
  * Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out
@@ -47,6 +48,8 @@ export interface RendezvousOptions {
 	/** Whether a node with this address may connect. */
 	readonly admits: (host: string) => boolean;
 	readonly onAccepted: (stream: SecretStream, isRelayed: boolean) => void;
+	/** Called if another running node has the same key. */
+	readonly onTwinFound?: () => void;
 }
 
 /**
@@ -61,6 +64,7 @@ export class Rendezvous {
 	#server: DhtServer | undefined;
 	/** Keys of relays. Looked up if this node may need one. */
 	#relays: readonly Buffer[] = [];
+	readonly #twinCheck = new TwinCheck();
 	#isClosed = false;
 
 	constructor(options: RendezvousOptions) {
@@ -117,11 +121,18 @@ export class Rendezvous {
 			this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
 		const keys = await keysFoundBy(query);
 		if (dht.destroyed) return null;
+		if (query.successes > 0) void this.#lookForTwin(dht);
 		this.#relays = dht.randomized
 			? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map((key) => Buffer.from(key, "base64url"))
 			: [];
 		if (dht.remoteAddress() !== null) await this.#options.relay?.announce(dht);
 		return query.successes === 0 ? null : keys.filter((key) => key !== keyPair.publicKey.toString("base64url"));
+	}
+
+	async #lookForTwin(dht: HyperDHT): Promise<void> {
+		const { onTwinFound } = this.#options;
+		if (onTwinFound === undefined) return;
+		if ((await this.#twinCheck.hasTwin(dht)) && !this.#isClosed) onTwinFound();
 	}
 
 	get canRelay(): boolean {

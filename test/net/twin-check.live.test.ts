@@ -1,0 +1,18 @@
+// The search for another running node with the same key, in a DHT on this machine.
+import { expect, onTestFinished, test } from "vitest";
+import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
+import { TwinCheck } from "../../src/net/swarm/twin-check.ts";
+import { freePorts } from "../end-to-end/ports.ts";
+
+test("of the processes with one key, all but the last find a twin, so a restart finds none", async ({ skip }) => {
+	const Dht = await loadDht().catch((error: Error) => skip(error.message));
+	const address = { host: "127.0.0.1", port: await freePorts(4) };
+	onTestFinished(await openDht({ package: Dht, ...address }));
+	const dht = new Dht({ host: address.host, bootstrap: [address], ephemeral: true });
+	onTestFinished(() => dht.destroy({ force: true }));
+	const checks = [new TwinCheck(), new TwinCheck(), new TwinCheck()];
+	for (const check of checks) expect([await check.hasTwin(dht), await check.hasTwin(dht)]).toEqual([false, false]);
+	expect(await Promise.all(checks.map((check) => check.hasTwin(dht)))).toEqual([true, true, false]);
+	await dht.destroy({ force: true });
+	expect(await checks[0]!.hasTwin(dht)).toBe(false);
+});
