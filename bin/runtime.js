@@ -40,6 +40,7 @@ const NPM_OVERRIDES = [
 	"--ignore-scripts",
 	"--no-audit",
 	"--no-fund",
+	"--no-update-notifier",
 ];
 
 /** An error whose message tells the user in one line what is wrong and what to do. */
