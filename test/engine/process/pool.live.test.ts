@@ -411,11 +411,19 @@ describe("the pool", () => {
 		expect(await firstReportedShare(1)).toBeGreaterThan(first);
 	});
 
-	it("works at the lowest priority, stops an idle process, and starts a new one for the next request", async () => {
-		const pool = await createEngine({ workers: 1, threads: 1, idleSeconds: 0.2, onLog: (line) => log.push(line) });
+	// On a busy machine, work at this priority would crawl, so the test does not wait for any.
+	it("works at the lowest priority", async () => {
+		const { promise: ready, resolve: onReady } = Promise.withResolvers<KernelReport>();
+		const pool = await createEngine({ workers: 1, threads: 1, onReady });
 		open.push(pool);
-		expect(await pool.test(127)).toMatchObject({ prime: true });
+		pool.test(3, { factorFirst: false }).catch(() => {});
+		await ready;
 		expect(computeProcesses().map((pid) => getPriority(pid))).toEqual([constants.priority.PRIORITY_LOW]);
+	});
+
+	it("stops an idle process, and starts a new one for the next request", async () => {
+		const pool = await startEngine({ workers: 1, idleSeconds: 0 });
+		expect(await pool.test(127)).toMatchObject({ prime: true });
 		await expect.poll(computeProcesses).toEqual([]);
 		expect(await pool.test(107)).toMatchObject({ prime: true });
 		expect(log).toEqual([]);
@@ -451,7 +459,9 @@ describe("the pool", () => {
 		const run = (exponent: number) => {
 			const abort = new AbortController();
 			const { promise, resolve } = Promise.withResolvers<TestProgress>();
-			pool.test(exponent, { iterations: MANY_ITERATIONS, signal: abort.signal, onProgress: resolve }).catch(() => {});
+			pool
+				.test(exponent, { kind: "PRP", iterations: MANY_ITERATIONS, signal: abort.signal, onProgress: resolve })
+				.catch(() => {});
 			return { abort, progress: promise };
 		};
 		let tests = [374_587, 374_593].map(run);
