@@ -1,11 +1,11 @@
 // The command torture: a stress test that checks whether this machine computes reliably. Prints a
 // report on stdout and progress on stderr, and stores nothing.
-import { availableParallelism } from "node:os";
 import { SHARED_OPTIONS } from "../config/options.ts";
 import { optionGroup } from "../config/reading.ts";
 import { decimal, workerCount } from "../config/values.ts";
 import { type TortureRow, UNRELIABLE } from "../engine/engine.ts";
 import { torture } from "../engine/measure.ts";
+import { logicalCores } from "../platform/resources.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { defineCommand, switchOption } from "./command.ts";
 import { duration, plural } from "./terminal/format.ts";
@@ -18,7 +18,7 @@ const TORTURE_OPTIONS = optionGroup("Torture:", {
 		fallback: "60",
 		read: decimal(Number.MIN_VALUE, 100_000, "a number of minutes above 0"),
 	},
-	workers: { help: "number of compute processes", fallback: String(availableParallelism()), read: workerCount(1) },
+	workers: { help: "number of compute processes", fallback: String(logicalCores()), read: workerCount(1) },
 	nice: SHARED_OPTIONS.nice,
 });
 

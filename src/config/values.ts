@@ -3,7 +3,7 @@
 // such as "must be a number from 0 to 1", to which its caller adds the name of the option. Functions
 // such as integer(min, max) create a parser.
 import { existsSync } from "node:fs";
-import { availableParallelism, homedir } from "node:os";
+import { homedir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { formatAddress, parseAddress, parseHost } from "../common/address.ts";
 import { printableName } from "../common/printable-name.ts";
@@ -11,6 +11,7 @@ import { encodingOf } from "../common/text-encoding.ts";
 import { type NetworkKey, parseNetworkKey } from "../net/network-key.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { readLimitedSync } from "../platform/retrying-files.ts";
+import { logicalCores } from "../platform/resources.ts";
 
 /** The limit for config and key files, which have a few hundred bytes. */
 const MAX_FILE_MIB = 1;
@@ -52,7 +53,7 @@ export function decimal(min: number, max: number, description: string): Parser<n
 }
 
 /** Parses a number of compute processes, or "all" for one per core. */
-export function workerCount(min: number, cores: number = availableParallelism()): Parser<number> {
+export function workerCount(min: number, cores: number = logicalCores()): Parser<number> {
 	const max = Math.max(cores, 256);
 	const count = number(/* isWhole */ true, min, max, `all, or a whole number from ${min} to ${max}`);
 	return parser(count.type, (given) => (given === "all" ? cores : count(given)));

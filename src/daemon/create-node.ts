@@ -95,7 +95,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	const protect = (userRespond: Respond): Respond =>
 		config.respond === null
 			? guarded(userRespond, "the option respond", (problem) => recorder.write("respond-failed", problem))
-			: withReloading(userRespond, config.respond, recorder, isStopping);
+			: withReloading(userRespond, config.respond, recorder, isStopping, config.given);
 
 	// The core gets randomness, cryptography, arithmetic and time estimates as synchronous functions,
 	// which a simulation can replace.

@@ -71,6 +71,13 @@ interface DaemonEvents {
 	readonly "keeping-recovered": { readonly lost: number };
 
 	readonly "respond-reloaded": NoFields;
+	/** Whose routines run: those of the file of --respond, or the node's own. */
+	readonly "routines-chosen": {
+		readonly send_pings_to_everyone: "file" | "node";
+		readonly evict_stale_peers: "file" | "node";
+		/** Why a routine that the file defines is not used. */
+		readonly reason?: string;
+	};
 	readonly "respond-failed": { readonly reason: string; readonly at: string };
 
 	readonly "log-lost": { readonly lines: number };

@@ -1,16 +1,20 @@
 // Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish
 // loading is given up after LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import module from "node:module";
-import { basename, extname } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import { waitForBuiltFile } from "../platform/built-files.ts";
+import { basename, dirname, extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { createContext, runInContext, type Context } from "node:vm";
-import { Worker } from "node:worker_threads";
+import { waitForBuiltFile } from "../platform/built-files.ts";
 import type { UserRespond } from "../protocol/custom-respond.ts";
 import { functionsOf } from "../protocol/user-functions.ts";
 import { LOAD_TIMEOUT_MS, PYODIDE_OPTIONS, Python } from "../python/python-respond.ts";
+import { importAfresh } from "./respond-import.ts";
+import { Mounts } from "./respond-mounts.ts";
+import type { SourceFiles } from "./respond-sources.ts";
+
+/** `emptyFunctions` names the functions of a Python file that are not written yet. */
+export type LoadedRespond = UserRespond & { readonly emptyFunctions?: readonly string[] };
+type Interpreter = Python & { readonly mounts: Mounts };
 
 /** The path works from both src/daemon and dist/cli. */
 const PYTHON_LIBRARY = new URL("../../dist/python/python_stdlib.zip", import.meta.url);
@@ -19,32 +23,25 @@ const PYTHON_LIBRARY = new URL("../../dist/python/python_stdlib.zip", import.met
  * this much later.
  */
 const PYTHON_GRACE_MS = 5_000;
-/**
- * `import { type Respond } from "gimps-node/respond"` still imports a module, also in a folder that
- * does not have this package.
- */
-const ALIASES: Readonly<Record<string, string>> = { "gimps-node/respond": "data:text/javascript," };
-/**
- * The code of the thread in importIfItEnds(). It reports that the import has ended, in whichever
- * way.
- */
-const TRIAL_IMPORT = `
-import module from "node:module";
-import { parentPort, workerData } from "node:worker_threads";
-module.registerHooks({ resolve: (name, context, next) => next(workerData.aliases[name] ?? name, context) });
-const report = () => parentPort.postMessage(null);
-import(workerData.url).then(report, report);`;
 
-let loadCount = 0;
-let starting: Promise<Python> | undefined;
-let python: Python | undefined;
+let starting: Promise<Interpreter> | undefined;
+let python: Interpreter | undefined;
 let context: Context | undefined;
 
-/** `path` is absolute. Throws whatever the file throws. */
-export async function loadRespond(path: string): Promise<UserRespond> {
-	if (!isPython(path)) return functionsOf(await importIfItEnds(path));
+/** `path` is absolute. Adds the files that it imports to `sources`. Throws whatever they throw. */
+export async function loadRespond(path: string, sources: SourceFiles): Promise<LoadedRespond> {
+	if (!isPython(path)) {
+		const exported = await importAfresh(path, sources);
+		const main = exported["default"];
+		// `module.exports = { respond }` makes an object the default export.
+		return functionsOf(typeof main === "object" ? { ...exported, default: undefined, ...main } : exported);
+	}
 	const interpreter = await startPython();
-	const load = () => interpreter.load(readFileSync(path, "utf8"), basename(path));
+	const folder = {
+		path: interpreter.mounts.pathInPython(dirname(path)),
+		onImport: (module: string) => sources.add(join(dirname(path), module)),
+	};
+	const load = () => interpreter.load(readFileSync(path, "utf8"), basename(path), folder);
 	return terminateAfter(LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
 }
 
@@ -69,39 +66,14 @@ function terminateAfter<Result>(timeout: number, call: () => Result): Result {
 	return runInContext("call()", context, { timeout, displayErrors: false }) as Result;
 }
 
-/** An import cannot be interrupted, so it is first tried in a thread, which can. */
-async function importIfItEnds(path: string): Promise<Readonly<Record<string, unknown>>> {
-	// Node caches modules by their URL, so each load needs a new one.
-	const url = `${pathToFileURL(path).href}?load=${++loadCount}`;
-	const tried = readFileSync(path);
-	// With these two options, the thread's output is not passed on.
-	const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(TRIAL_IMPORT)}`), {
-		workerData: { url, aliases: ALIASES },
-		stdout: true,
-		stderr: true,
-	});
-	const timer = setTimeout(() => void thread.terminate(), LOAD_TIMEOUT_MS);
-	const hasEnded = await Promise.race([
-		once(thread, "message").then(() => true),
-		once(thread, "exit").then(() => false),
-	]).finally(() => {
-		clearTimeout(timer);
-		void thread.terminate();
-	});
-	if (!hasEnded) throw new Error("the code outside its functions does not run to its end, so the file was not loaded");
-	if (!tried.equals(readFileSync(path))) return importIfItEnds(path);
-	const hooks = module.registerHooks({ resolve: (name, options, next) => next(ALIASES[name] ?? name, options) });
-	return import(url).finally(() => hooks.deregister());
-}
-
-async function startPython(): Promise<Python> {
+async function startPython(): Promise<Interpreter> {
 	if (python?.isBroken === true) python = starting = undefined;
 	starting ??= createPython();
 	python = await starting;
 	return python;
 }
 
-async function createPython(): Promise<Python> {
+async function createPython(): Promise<Interpreter> {
 	// With the name in a variable, the program can be compiled without this optional package.
 	const name: string = "pyodide";
 	const { loadPyodide } = await import(name).catch(() => {
@@ -117,5 +89,5 @@ async function createPython(): Promise<Python> {
 		stdout: print,
 		stderr: print,
 	});
-	return new Python(interpreter, { now: Date.now, print });
+	return Object.assign(new Python(interpreter, { now: Date.now, print }), { mounts: new Mounts(interpreter.FS) });
 }

@@ -25,9 +25,20 @@ interface Dependencies {
 	readonly onBusy?: () => void;
 }
 
+/** The folder of a file on disk, from which it may import modules. */
+interface Folder {
+	/** In the interpreter's file system. */
+	readonly path: string;
+	/** Called before a module is read, with its path relative to the folder. */
+	readonly onImport: (path: string) => void;
+}
+
+/** The names of the functions of a file, and of those among them that are not written yet. */
+type Definitions = Readonly<Record<"functions" | "emptyFunctions", readonly string[]>>;
+
 interface ProgramModule {
 	install(draw: () => number): void;
-	Program(source: string, file: string): Program;
+	Program(source: string, file: string, folder?: Folder): Program;
 }
 
 interface Program {
@@ -120,8 +131,8 @@ export class Python {
 	 * that calls them has globals of its own, which are new whenever `state.memory` is. This method
 	 * and the functions throw if the Python code raises an exception or runs out of time.
 	 */
-	load(source: string, file: string): UserRespond {
-		const { program, functions } = this.#compile(source, file);
+	load(source: string, file: string, folder?: Folder): UserRespond & Pick<Definitions, "emptyFunctions"> {
+		const { program, functions, emptyFunctions } = this.#compile(source, file, folder);
 		const nodes = new Map<number, PythonNode>();
 		const nodeOf = ({ id, memory }: State): PythonNode => {
 			const known = nodes.get(id);
@@ -154,13 +165,14 @@ export class Python {
 		const routines = ROUTINE_NAMES.filter((name) => functions.includes(name)).map(
 			(name) => [name, routineOf(name)] as const,
 		);
-		return Object.assign(respond, { routines: Object.fromEntries(routines) });
+		return Object.assign(respond, { routines: Object.fromEntries(routines), emptyFunctions });
 	}
 
-	#compile(source: string, file: string): { readonly program: Program; readonly functions: readonly string[] } {
+	#compile(source: string, file: string, folder?: Folder): Definitions & { readonly program: Program } {
 		let latest = this.#latest;
-		if (latest?.source !== source || latest.file !== file) {
-			const program = this.#run(Infinity, () => this.#module.Program(source, file));
+		// The modules in a folder may have changed although the source has not.
+		if (latest?.source !== source || latest.file !== file || folder !== undefined) {
+			const program = this.#run(Infinity, () => this.#module.Program(source, file, folder));
 			latest = {
 				source,
 				file,
@@ -168,9 +180,9 @@ export class Python {
 				answer: this.#run(LOAD_TIMEOUT_MS, () => program.load(this.#dependencies.now() / 1_000)),
 			};
 		}
-		const { functions } = this.#read(latest.answer, file) as { readonly functions: readonly string[] };
+		const definitions = this.#read(latest.answer, file) as Definitions;
 		this.#latest = latest;
-		return { program: latest.program, functions };
+		return { program: latest.program, ...definitions };
 	}
 
 	#run<Result>(timeoutMs: number, run: () => Result): Result {

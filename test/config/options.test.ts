@@ -1,6 +1,6 @@
 // Options: where their values come from, and the messages for wrong ones.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { availableParallelism, homedir, tmpdir } from "node:os";
+import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { checkCluster, checkNode, CLUSTER_OPTIONS, NODE_OPTIONS } from "../../src/config/options.ts";
@@ -9,6 +9,7 @@ import { workerCount } from "../../src/config/values.ts";
 import { DASHBOARD_OPTIONS } from "../../src/cli/dashboard.ts";
 import { WORK_OPTIONS } from "../../src/cli/work/options.ts";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
+import { logicalCores } from "../../src/platform/resources.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-config-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -137,7 +138,7 @@ test("every word for no switches a yes-or-no option off, on the command line, in
 
 test("--workers all means one for each core of this machine", () => {
 	expect(workerCount(1, 384)("all")).toBe(384);
-	expect(readConfig(NODE_OPTIONS, { workers: "all" }, {}).workers).toBe(availableParallelism());
+	expect(readConfig(NODE_OPTIONS, { workers: "all" }, {}).workers).toBe(logicalCores());
 	expect(() => readConfig(NODE_OPTIONS, { workers: "257" }, {})).toThrow(
 		"--workers: must be all, or a whole number from 0 to 256",
 	);

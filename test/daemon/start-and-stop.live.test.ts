@@ -59,7 +59,7 @@ it("a --respond file that is saved while the node starts is reloaded", async () 
 	writeFileSync(file, "export default () => []; // changed");
 	const lines: string[] = [];
 	withReloading(first, file, { write: (name) => void lines.push(name) }, () => false);
-	await expect.poll(() => lines, { timeout: 3_000 }).toEqual(["respond-reloaded"]);
+	await expect.poll(() => lines).toEqual(["respond-reloaded"]);
 });
 
 it("--exit-when-done waits for a write that takes a while to fail", { tags: "long" }, async () => {

@@ -194,3 +194,15 @@ it("a PRIME that a routine forwards later keeps its msg_id", () => {
 	const message = { ...prime, msg_id: 41, msg_forwarder: 5_001, ttl: 0 };
 	expect(respond.routines!.send_pings_to_everyone!(state)).toEqual([{ do: "send", to: [5_003], message }]);
 });
+
+it.each([
+	"STATE = None",
+	"STATE = RECEIVED_MESSAGES = PING = PONG = log_error = ...",
+	'STATE = {"peers": []}\nupdate_last_heard_from = lambda peer: None',
+	"import sys\npeer = int(sys.argv[2])",
+	"import sys\n_, port, one, other = sys.argv",
+	'import sys\nif len(sys.argv) != 3: sys.exit("usage")',
+	'import sys\nif len(sys.argv) != 2: sys.exit("usage")',
+])("a file that begins with %j works like one without that", (top) => {
+	expect(load(solution({ top }))(newState(), ping)).toEqual(load(solution())(newState(), ping));
+});

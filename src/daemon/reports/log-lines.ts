@@ -82,6 +82,10 @@ export const LOG_LINES = {
 		stopped: { text: "node stopped", tone: "gone", sentence: "ended" },
 		asleep: { text: "node asleep", tone: "gone", sentence: "fell asleep" },
 		awake: { text: "node awake", tone: "peer", sentence: "woke up" },
+		"routines-chosen": {
+			sentence:
+				"pings with the {send_pings_to_everyone}'s routine, and evicts with the {evict_stale_peers}'s[: {reason}]",
+		},
 		"respond-reloaded": { sentence: "loaded the new version of its respond function" },
 		reset: { text: "node reset", tone: "gone", sentence: "was reset, but keeps its key and its results" },
 		"link-opened": { isRateLimited: true, sentence: "connected to {peer}[ over the internet ({way})]" },

@@ -3,6 +3,7 @@
 program.py     compiles a user's file, and is what JavaScript calls
 node.py        the globals of one node, and what a call did to them
 libraries.py   stand-ins for the web server and the HTTP client of the original exercise
+files.py       the user's other modules, and the files that the code opens
 runtime.py     the clock, randomness, threads and output of the node that is running
 interrupt.py   ends a call that takes too long
 """

@@ -14,7 +14,7 @@ import sys
 import time
 import types
 
-from . import libraries, runtime
+from . import files, libraries, runtime
 
 MESSAGE_TYPES = ("PING", "PONG", "PRIME")
 CONTAINERS = {set, dict, list, collections.deque, collections.OrderedDict, collections.defaultdict}
@@ -26,7 +26,7 @@ LOWEST_PORT = 1024
 
 
 class Node:
-    def __init__(self, program, port):
+    def __init__(self, program, port, peers=()):
         module = sys.modules["node"] = types.ModuleType("node")
         self.globals = vars(module)
         self.timers = []
@@ -35,15 +35,16 @@ class Node:
         # The (originator, msg_id) pairs that the real node was asked to remember.
         self.remembered = set()
         provided = provided_globals(port, module)
-        self.globals.update(provided, __file__=program.file)
-        sys.argv[:] = [program.file, str(max(port, LOWEST_PORT))]
+        self.globals.update(provided, __file__=program.path)
+        ports = [port, *peers, *range(port + 1, port + program.argument_count)]
+        sys.argv[:] = [program.file, *(str(max(each, LOWEST_PORT)) for each in ports[: program.argument_count])]
         os.environ["PORT"] = sys.argv[1]
-        # node.py takes its name from this file, which exists only in the interpreter's memory.
-        with open("names.txt", "w") as names:
-            names.write(str(port))
+        files.forget_modules()
         exec(program.code, self.globals)
+        fill_placeholders(self.globals, provided)
+        fill_placeholders(self.state, provided["STATE"])
         self.globals["MY_PORT"] = port
-        self.state.update(provided["STATE"] | self.state, port=port)
+        self.state["port"] = port
         # The file's own send_message_to can reach other nodes only through requests.
         if "requests" not in program.imports:
             self.globals["send_message_to"] = provided["send_message_to"]
@@ -142,6 +143,15 @@ class Node:
         for container in self.containers():
             for key in [key for key in container if is_key_of(key, originator, msg_id)]:
                 container.pop(key) if isinstance(container, dict) else container.remove(key)
+
+
+def fill_placeholders(values, provided):
+    """A file may define a provided name only to satisfy an editor, as in `STATE = None`."""
+    for name, value in provided.items():
+        own = values.get(name)
+        is_empty_text = isinstance(own, str) and not own
+        if own is None or own is ... or is_empty_text or (isinstance(value, dict) and not hasattr(own, "items")):
+            values[name] = value
 
 
 def is_key_of(key, originator, msg_id):

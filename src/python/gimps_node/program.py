@@ -6,16 +6,18 @@ Every answer is a pair in JSON: the results or an "error", and the lines that we
 
 import ast
 import json
+import os
 import random
 import traceback
 
-from . import interrupt, libraries, runtime
+from . import files, interrupt, libraries, runtime
 from .node import Node
 
 PARAMETERS = "msg_type, msg_id, msg_forwarder, msg_originator, ttl, data"
 PROVIDED_FUNCTIONS = ("send_message_to", "update_last_heard_from", "log_message", "log_error")
 # The id of the node for which a file is imported first, to see whether it can be.
 TRIAL_PORT = 5000
+MAX_ARGUMENTS = 4
 
 # Returns the next random number of the real node that is calling.
 draw = None
@@ -24,13 +26,17 @@ draw = None
 def install(draw_random):
     global draw
     draw = draw_random
-    for module in (runtime, libraries, interrupt):
+    for module in (runtime, libraries, files, interrupt):
         module.install()
 
 
 class Program:
-    def __init__(self, source, file):
+    def __init__(self, source, file, folder=None):
         self.source, self.file = source.removeprefix("\ufeff"), file
+        self.folder = folder
+        self.path = file if folder is None else os.path.join(folder.path, file)
+        # How many ports sys.argv has: the node's own, and then those of peers.
+        self.argument_count = 1
         # For each name that a skipped statement would have defined, why it was skipped.
         self.missing = {}
         self.lines_of_functions = {}
@@ -49,7 +55,7 @@ class Program:
                 # The import took place a moment ago, so that no time since the start is 0.
                 runtime.call = runtime.Call(state["now"] - 0.001, is_copy=True)
                 random.seed(port)
-                node = Node(self, port)
+                node = Node(self, port, [peer for peer, _ in state["peers"]])
             runtime.call = runtime.Call(state["now"], draw, node.timers)
             return node.run(name, state, message) | {"sent": runtime.call.sent}
 
@@ -76,18 +82,30 @@ class Program:
             try:
                 functions = [name for name, value in Node(self, TRIAL_PORT).globals.items() if callable(value)]
                 break
-            except Exception as error:
-                if not self.skip_statement(tree, error):
+            except (Exception, SystemExit) as error:
+                if not self.add_argument(error) and not self.skip_statement(tree, error):
                     raise
+                runtime.output.take()
         if "respond" not in functions:
             raise NameError(f'there is no function: write "def respond({PARAMETERS}):"')
-        return {"functions": functions}
+        definitions = {each.name: each for each in tree.body if isinstance(each, ast.FunctionDef)}
+        return {"functions": functions, "emptyFunctions": [name for name, each in definitions.items() if is_empty(each)]}
+
+    def add_argument(self, error):
+        """Some programs need a peer on their command line, and others refuse one. Returns whether
+        the error may be due to a missing argument."""
+        reads_arguments = "argv" in self.source or "argparse" in self.imports
+        if not reads_arguments or not isinstance(error, (IndexError, ValueError, AssertionError, SystemExit)):
+            return False
+        self.argument_count += 1
+        return self.argument_count <= MAX_ARGUMENTS
 
     def skip_statement(self, tree, error):
-        """A whole program may need packages and files for parts that never run here. That is an error
-        only once a function uses what is missing. Returns False for any other error."""
+        """A whole program may need packages, files, input and environment variables for parts that never run
+        here. That is an error only once a function uses what is missing. Returns False for any other error."""
         cause, lines = self.cause_of(error), self.lines_in(error)
-        if "flask" not in self.imports or not lines or not isinstance(cause, (ImportError, FileNotFoundError)):
+        is_missing = isinstance(cause, (ImportError, OSError, EOFError)) or (isinstance(cause, KeyError) and "environ" in self.source)
+        if "flask" not in self.imports or not lines or not is_missing:
             return False
         statement = next(each for each in tree.body if lines[0] <= each.end_lineno)
         tree.body.remove(statement)
@@ -100,11 +118,11 @@ class Program:
                 self.missing[part.name] = cause
         if "respond" in self.missing:
             return False
-        runtime.output.take()
         return True
 
     def answer(self, function, work):
         interrupt.watch(self.file)
+        files.use_folder(self.folder)
         try:
             result = work()
             # The user's values may not be JSON. JavaScript then says what is wrong with them.
@@ -113,6 +131,7 @@ class Program:
             text = json.dumps({"error": self.describe(error, function)})
         if interrupt.line is not None:
             text = json.dumps({"error": {"isTimeout": True, "line": interrupt.line}})
+        files.flush()
         return f"[{text},{json.dumps(runtime.output.take())}]"
 
     def describe(self, error, function):
@@ -123,7 +142,13 @@ class Program:
         line = lines[-1] if lines else self.lines_of_functions.get(function)
         # Unlike str(), this adds Python's "Did you mean" to a misspelt name.
         summary = traceback.TracebackException.from_exception(self.cause_of(error), lookup_lines=False)
-        return {"reason": " ".join(text.strip() for text in summary.format_exception_only()).removeprefix("node."), "line": line}
+        reason = " ".join(text.strip() for text in summary.format_exception_only()).removeprefix("node.")
+        in_modules = [
+            f" ({os.path.basename(frame.f_code.co_filename)}, line {number})"
+            for frame, number in traceback.walk_tb(error.__traceback__)
+            if files.is_users(frame.f_globals)
+        ]
+        return {"reason": reason + "".join(in_modules[-1:]), "line": line}
 
     def cause_of(self, error):
         return self.missing.get(error.name, error) if isinstance(error, NameError) else error
@@ -148,8 +173,23 @@ def imported_packages(statement):
 
 def is_placeholder(statement):
     """An empty definition of a provided function, such as one that only satisfies an editor."""
-    return (
-        isinstance(statement, ast.FunctionDef)
-        and statement.name in PROVIDED_FUNCTIONS
-        and all(isinstance(each, ast.Pass) or isinstance(each, ast.Expr) and isinstance(each.value, ast.Constant) for each in statement.body)
-    )
+    match statement:
+        case ast.FunctionDef(name=name):
+            return name in PROVIDED_FUNCTIONS and is_empty(statement)
+        case ast.Assign(targets=[ast.Name(id=name)], value=ast.Lambda(body=ast.Constant())):
+            return name in PROVIDED_FUNCTIONS
+    return False
+
+
+def is_empty(function):
+    return all(map(is_filler, function.body))
+
+
+def is_filler(statement):
+    """What stands in a function that is not written yet."""
+    match statement:
+        case ast.Pass() | ast.Global() | ast.Expr(ast.Constant()) | ast.Return(None | ast.Constant()):
+            return True
+        case ast.Raise(ast.Name("NotImplementedError") | ast.Call(ast.Name("NotImplementedError"))):
+            return True
+    return False

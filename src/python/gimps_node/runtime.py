@@ -131,6 +131,12 @@ def add_handler(logger, handler, add=logging.Logger.addHandler):
         add(logger, handler)
 
 
+def configure_logging(configure=logging.basicConfig, **options):
+    """With force=True, a later import would remove the handlers of the first."""
+    if not call.is_copy:
+        configure(**options)
+
+
 def reset_loggers():
     for logger in [logging.root, *logging.root.manager.loggerDict.values()]:
         if isinstance(logger, logging.Logger):
@@ -154,3 +160,4 @@ def install():
     threading.Thread.join = join_thread
     concurrent.futures.ThreadPoolExecutor.submit = submit
     logging.Logger.addHandler = add_handler
+    logging.basicConfig = configure_logging
