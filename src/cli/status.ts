@@ -283,9 +283,15 @@ function testLines(states: readonly ShownState[]): string[] {
 			return `M${exponent} ${formatShare(done)}, by ${holder}, last seen ${duration(Math.max(0, Date.now() / 1_000 - at))} ago`;
 		},
 	);
+	const proofs = states.flatMap(({ id, search }) =>
+		search.proof_checks.map(
+			({ exponent, done, to_go: toGo }) =>
+				`M${exponent} ${formatShare(done)} checked, ${duration(toGo)} to go, on node ${id}`,
+		),
+	);
 	const titled = (title: string, lines: readonly string[]): string[] =>
 		lines.map((line, index) => sanitize(pad(index === 0 ? title : "", 9) + line));
-	return [...titled("tests", running), ...titled("reserved", reserved)];
+	return [...titled("tests", running), ...titled("proofs", proofs), ...titled("reserved", reserved)];
 }
 
 /** The node of the shared search with the most results. */

@@ -86,6 +86,11 @@ const SEARCH_STATE = {
 	workers: 0,
 	testing: [TESTING_STATE],
 	/**
+	 * The proofs of other nodes that are being checked, each with its progress from 0 to 1 and its
+	 * remaining seconds.
+	 */
+	proof_checks: [{ exponent: 0, done: 0, to_go: 0 }],
+	/**
 	 * The search looks for the next Mersenne exponent above this one; null while no search runs, as
 	 * in a pause or after its end.
 	 */

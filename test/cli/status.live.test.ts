@@ -103,6 +103,13 @@ it("each test of months is listed with its stage, and so are the reservations of
 	]);
 });
 
+it("the check of a proof is listed with its progress", async () => {
+	const search = { ...IDLE, proof_checks: [{ exponent: 160_000_103, done: 0.25, to_go: 7_200 }] };
+	expect(await status([new FakeNode(5_001, { search }).state()])).toContain(
+		"proofs   M160000103 25.00 % checked, 2 h to go, on node 5001",
+	);
+});
+
 it("columns stay aligned below names with wide characters", async () => {
 	const states = ["素数", "Noll"].map((name, index) => new FakeNode(5_001 + index, { name }).state());
 	const [, wide, narrow] = await status(states);

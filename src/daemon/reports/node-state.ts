@@ -45,6 +45,7 @@ export function createView(
 			// When the pause ends.
 			next_look: workers > 0 && status.pauseEndsAt !== null ? unixSeconds(status.pauseEndsAt) : null,
 			testing: tests.running().map((test) => (isCheck(test) ? { ...test, purpose: "check" } : test)),
+			proof_checks: daemon.proofs.running(),
 			tests_done: tests.testsDone,
 			squarings_done: workDone().squarings,
 			checks_done: status.checksDone,

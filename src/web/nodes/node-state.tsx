@@ -1,7 +1,7 @@
 // The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary
 // at the top, and further fields at the bottom.
 import type { Standing } from "../../http/contract.ts";
-import { describeStage, longTests, type ShownState } from "../../http/reading.ts";
+import { describeStage, formatShare, longTests, type ShownState } from "../../http/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import {
 	formatClock,
@@ -57,11 +57,22 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 					</div>
 				))}
 			</dd>
+			{state.search.proof_checks.length > 0 && [<dt>Proofs</dt>, <dd>{proofChecks(state)}</dd>]}
 			<dt>Peers</dt>
 			<dd>{peerList(node, state)}</dd>
 			{claims.length > 0 && [<dt>Claims</dt>, <dd>not verified here: {claims.join(", ")}</dd>]}
 		</dl>
 	);
+}
+
+function proofChecks({ search }: ShownState) {
+	return search.proof_checks.map(({ exponent, done, to_go: toGo }) => (
+		<div key={exponent} class="test wrap">
+			<Mersenne exponent={exponent} />
+			<span class="soft">{`${formatShare(done)} checked, ${formatDuration(toGo)} to go`}</span>
+			<progress value={done} aria-label={`Check of the proof for exponent ${exponent}`} />
+		</div>
+	));
 }
 
 /**
