@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { recordsOf } from "../../src/search/batch.ts";
 import { proofsOf } from "../../src/search/payloads.ts";
 import { SharedNetwork } from "./shared-network.ts";
+import { keyOf } from "./simulated-crypto.ts";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
 
 const FIRST = { from: 30_000, to: 30_200 };
@@ -105,4 +106,12 @@ describe("a restored backup loses no result", () => {
 		hub.up();
 		expectNothingLost();
 	});
+});
+
+it("a node that has left its key to a clone still counts the results of that key", () => {
+	const { member, firstKey } = afterRestore();
+	const exponents = published(member, member);
+	Object.assign(member, { key: keyOf("next"), formerKeys: [firstKey] });
+	member.up();
+	expect(new Set(exponents.map((exponent) => member.core.isResolved(exponent)))).toEqual(new Set([true]));
 });

@@ -40,7 +40,5 @@ export type JournalsOutput =
 	| { readonly type: "forked"; readonly journal: Journal }
 	/** Batches of a forked journal that this node wrote under a former key. */
 	| { readonly type: "former-batches"; readonly batches: readonly Batch[] }
-	/** This node has fetched its own journal back. */
-	| { readonly type: "recovered" }
 	/** These journals were deleted to make room. Their numbers may now be given to other keys. */
 	| { readonly type: "deleted"; readonly journals: readonly Journal[] };

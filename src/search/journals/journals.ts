@@ -79,10 +79,7 @@ export class Journals {
 		this.writer = new Writer({ ...common, isRecovering: () => this.#isRecovering });
 		this.recovery = new Recovery({
 			...common,
-			onRecovered: (now) => {
-				dependencies.emit({ type: "recovered" });
-				this.writer.write(now);
-			},
+			onRecovered: (now) => this.writer.write(now),
 			isStorageWorking: () => this.fetcher.isStorageWorking,
 		});
 		this.#headCheck = new HeadCheck({
@@ -93,6 +90,11 @@ export class Journals {
 			},
 		});
 		this.#forkedJournals = new ForkedJournals(common);
+	}
+
+	/** The keys that this node has retired since its last wrong result. */
+	get formerKeys(): readonly string[] {
+		return this.#forkedJournals.formerKeys;
 	}
 
 	/** Whether peers may have batches of this node's journal that it lacks. */

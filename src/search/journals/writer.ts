@@ -43,11 +43,6 @@ export class Writer {
 		return this.#pending.length;
 	}
 
-	/** Whether a residue for the exponent is waiting to be written. */
-	isPending(exponent: number): boolean {
-		return this.#pending.some(([each, kind]) => each === exponent && (kind === "L" || kind === "R"));
-	}
-
 	/** Restores the records that an earlier run saved because it could not write them. */
 	restore(now: number, records: readonly WireRecord[]): void {
 		this.#pending = [...this.#pending, ...records];

@@ -555,13 +555,13 @@ export class SharedSearch {
 		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(this.#now, output.journal));
 		else if (output.type === "former-batches") this.#republish(output.batches);
 		else if (output.type === "deleted") this.#onJournalsDeleted(output.journals);
-		else if (output.type !== "recovered") this.#emit(output);
+		else this.#emit(output);
 	}
 
 	#onBatch(now: number, journal: Journal, batch: Batch, link: number): void {
 		const { evidence, finders, options, scheduler } = this;
-		if (options.workers === 0 && evidence.trust.isUntrusted(journal.number))
-			evidence.review.trustUnchecked([journal.number]);
+		const needsNoCheck = options.workers === 0 || this.journals.formerKeys.includes(journal.key);
+		if (needsNoCheck && evidence.trust.isUntrusted(journal.number)) evidence.review.trustUnchecked([journal.number]);
 		const consequences = evidence.addBatch(now, journal, batch);
 		scheduler.leases.onResults(now, journal.number, consequences.newResults);
 		if (journal.trust !== "rejected") this.#adoptFactors(now, batch);

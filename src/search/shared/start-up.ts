@@ -105,6 +105,8 @@ export class StartUp {
 			numbersOf(trusted),
 			numbersOf([...restored.wrong, ...retired, ...journals.forks.keys()]),
 		);
+		// This node's own results still count after a change of its key, unless they are rejected.
+		evidence.review.trustUnchecked(numbersOf(journals.formerKeys));
 	}
 
 	/**

@@ -41,11 +41,3 @@ test("during a recovery, many results are saved together", () => {
 	node.sleep(2_000);
 	expect(node.outputsOfType("store").map(({ change }) => change.unwritten?.length)).toEqual([502]);
 });
-
-test("only a residue of its own test counts as a waiting result of an exponent", () => {
-	const { writer } = new JournalsUnderTest().journals;
-	writer.add(0, [3, "L", "1111111111111111", 1]);
-	writer.add(0, [5, "R", "1111111111111111", 1]);
-	writer.add(0, [7, "A", 1]);
-	expect([3, 5, 7, 11].map((exponent) => writer.isPending(exponent))).toEqual([true, true, false, false]);
-});

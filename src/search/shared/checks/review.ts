@@ -180,7 +180,9 @@ export class Review {
 	 * Trusts keys without checking their results, as a node does with all keys if it runs no tests.
 	 */
 	trustUnchecked(keys: readonly number[]): void {
-		for (const key of keys) this.#evidence.trust.trustUnchecked(key);
+		const { trust } = this.#evidence;
+		trust.isDirty ||= keys.some((key) => trust.isUntrusted(key));
+		for (const key of keys) trust.trustUnchecked(key);
 		this.#copyTrust(keys);
 	}
 
