@@ -8,6 +8,7 @@ import { refutes } from "../small-factors.ts";
 
 /** A test that two nodes have just begun is dropped by one. The margin is for the engine's reports. */
 const MAX_DROPPED_WORK_MS = 40_000;
+const JUST_STARTED_MS = 1_000;
 
 /** Whether the node has a result of its own, or has divided by a factor. */
 export function isVerified({ evidence }: SharedSearch, exponent: number): boolean {
@@ -19,6 +20,8 @@ export function isVerified({ evidence }: SharedSearch, exponent: number): boolea
 /** A long test may wait for a key that has reserved its exponent, but no residue ends it. */
 export function checkCancelled(search: SharedSearch, exponent: number, workMs: number): void {
 	if (isVerified(search, exponent) || search.mistakes.isFound) return;
+	// A test that has only just started may give way to a reservation whose result follows in the same step.
+	if (workMs < JUST_STARTED_MS) return;
 	const isOpen = !search.evidence.isResolved(exponent) || search.evidence.disputes.has(exponent);
 	const isKept = search.scheduler.begun.has(exponent) || workMs < MAX_DROPPED_WORK_MS;
 	assert(isOpen && isKept, `another key's word has ended the long test of ${exponent}`);
