@@ -518,10 +518,7 @@ export class SharedSearch {
 		const { resolved, postponed, trusted, rejected, primes, isEvidence, ownMistake } = consequences;
 		const { finders, journals, scheduler, tests } = this;
 		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
-		for (const key of trusted) {
-			this.#emit(event("key-known", { key: journals.table.get(key).key }));
-			scheduler.onKeyTrusted(now, key);
-		}
+		for (const key of trusted) this.#emit(event("key-known", { key: journals.table.get(key).key }));
 		for (const key of rejected) scheduler.leases.forget(key);
 		if (rejected.length > 0) this.proofs.onKeysRejected(now, rejected);
 		for (const exponent of resolved) {

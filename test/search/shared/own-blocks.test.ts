@@ -280,44 +280,12 @@ describe("a block that another key leases too", () => {
 		expect(node.events("test-given-up")).toEqual(isGivenUp ? [{ exponent: A, done, why: "leased" }] : []);
 	});
 
-	it.for([
-		[2_999, [A]],
-		[3_000, []],
-	] as const)("is given up to a key with a lower weight that still insists on it after 3 s (%i ms)", ([ms, tests]) => {
-		const node = searching({ from: A, to: A });
-		const other = node.author(rival(false, A));
-		other.lease([A]);
-		node.pass(ms);
-		other.lease([A]);
-		expect([node.tests, node.events("test-given-up")]).toEqual([tests, []]);
-	});
-
 	it("leaves the lease of the node that gives it up", () => {
 		const node = searching({ from: A, to: B, workers: 2, secondsPerTest: 10_000 });
 		node.clear();
 		node.author(rival(true, A)).lease([A]);
 		node.pass(2 * SECOND);
 		expect(leasesOf(node)).toMatchObject([{ cells: [startOf(B)] }]);
-	});
-
-	it.for([
-		[2_999, 1],
-		[3_000, 2],
-	] as const)("and that the node keeps %i ms after its lease is in %i leases", ([ms, count]) => {
-		const node = searching({ from: A, to: A });
-		node.pass(ms);
-		node.author("bob").lease([B]);
-		node.author(rival(false, A)).lease([A]);
-		expect(leasesOf(node)).toHaveLength(count);
-	});
-
-	it("is announced again when that key becomes trusted", () => {
-		const node = searching({ from: A, to: A });
-		node.author(rival(false, A)).lease([A]);
-		node.trusted("bob");
-		expect(leasesOf(node)).toHaveLength(1);
-		node.trusted(rival(false, A));
-		expect(leasesOf(node)).toHaveLength(2);
 	});
 
 	it("is kept if it lies beyond that key's quota", () => {
@@ -461,34 +429,6 @@ it("a node renews its lease when half of it has passed, counting a suspension", 
 	const leasedAt = node.now;
 	node.clockLagMs = 400 * SECOND;
 	node.expectFrom(leasedAt + 100 * SECOND, () => leasesOf(node).length > 1);
-});
-
-it("two nodes that both keep a block do not answer each other's leases without end over a slow link", () => {
-	const node = new ScriptedNode({ from: OPEN[0], to: OPEN[0], secondsPerTest: 1_000 });
-	const [peer, other] = [node.partner(), node.author("other")];
-	node.pass(0);
-	node.progress.set(OPEN[0]!, 0.5);
-	const answers = [8_000, 19_999, 1].map((ms) => {
-		node.jump(ms);
-		node.clear();
-		other.lease([OPEN[0]!]);
-		return peer.got("LEASE").length;
-	});
-	expect(answers).toEqual([1, 0, 1]);
-});
-
-it("a node does not answer the leases of two slow rivals without end", () => {
-	const node = new ScriptedNode({ secondsPerTest: 50 });
-	node.pass(0);
-	const rivals = [node.trusted("ann"), node.trusted("bob")];
-	const [exponent] = node.tests as [number];
-	node.progress.set(exponent, 0.5);
-	node.clear();
-	for (let turn = 0; turn < 4; turn++) {
-		node.pass(4 * SECOND);
-		rivals[turn % 2]!.lease([exponent]);
-	}
-	expect(node.stores("lease").length).toBeLessThanOrEqual(2);
 });
 
 it("a failed check keeps its pause, even if its exponent is in a block of the node", () => {

@@ -99,7 +99,7 @@ const leaseOf = (key: string, number: number, blocks: readonly number[]): Signed
 	sig: "",
 });
 
-it("if two nodes test the same exponent, one that has nearly finished continues, and one that has just begun gives it up", () => {
+it("if two nodes test the same exponent, one that has nearly finished continues, and one that has just begun goes by the weights", () => {
 	/**
 	 * Whether a node keeps its block when another key leases it, and when that key renews the lease.
 	 */
@@ -118,19 +118,19 @@ it("if two nodes test the same exponent, one that has nearly finished continues,
 	const justStarted = KEYS.map((key) => keeps(key, 0.001));
 	expect(justStarted.some(([first]) => first)).toBe(true);
 	expect(justStarted.some(([first]) => !first)).toBe(true);
-	expect(justStarted.every(([, again]) => !again)).toBe(true);
+	expect(justStarted.every(([first, again]) => first === again)).toBe(true);
 });
 
 it("a node that has given up a running test does not give up another after a mere check", () => {
 	const searcher = new Searcher("own", { secondsPerTest: 30 });
 	const partner = searcher.connect(1);
 	searcher.feed({ type: "search" });
-	/** Another key leases the block of the running test, and insists. */
-	const keepsBlock = (key: string): boolean => {
+	/** Other keys lease the block of the running test, some with a higher weight. */
+	const keepsBlock = (prefix: string): boolean => {
 		const block = searcher.blocks[0]!;
-		for (const number of [1, 2]) {
-			searcher.advance(3_000);
-			searcher.receive(partner, [leaseOf(key, number, [block])]);
+		for (const key of KEYS) {
+			searcher.advance(1_000);
+			searcher.receive(partner, [leaseOf(`${prefix} ${key}`, 1, [block])]);
 		}
 		return searcher.blocks.includes(block);
 	};

@@ -24,12 +24,12 @@ interface Dependencies extends Pick<PartDependencies, "activeKeys" | "hasBeenOnl
 
 const MAX_DISPUTES = 4_096;
 /** If the responsible node has not decided a dispute within this time, every node tries. */
-const TIMEOUT_MS = 120_000;
+export const DISPUTE_TIMEOUT_MS = 120_000;
 /**
  * For a long test it also gets the time of this many tests, because it may be slower than this
  * node, or switched off at night.
  */
-const TIMEOUT_LONG_TESTS = 4;
+export const DISPUTE_TIMEOUT_TESTS = 4;
 
 export class Disputes {
 	readonly #dependencies: Dependencies;
@@ -96,9 +96,9 @@ export class Disputes {
 		if (this.kindOf(exponent) !== "two-trusted" || !isLongTest(exponent, secondsPerTest(exponent))) return false;
 		const involved = new Set(knowledge.records(exponent).map(({ key }) => key));
 		// After a start the leases need time to arrive, and first a partner has to connect.
-		const leasesMs = journals.partners.active().length > 0 ? LEASE_PROPAGATION_MS : TIMEOUT_MS;
+		const leasesMs = journals.partners.active().length > 0 ? LEASE_PROPAGATION_MS : DISPUTE_TIMEOUT_MS;
 		// An idle node holds no lease until it has begun the check.
-		const knowsLeases = this.#ageMs(now, exponent) >= TIMEOUT_MS && hasBeenOnline(now, leasesMs);
+		const knowsLeases = this.#ageMs(now, exponent) >= DISPUTE_TIMEOUT_MS && hasBeenOnline(now, leasesMs);
 		const others = knowsLeases ? activeKeys() : trust.trustedKeys;
 		return [OWN, ...others].some((key) => trust.isTrusted(key) && !involved.has(key));
 	}
@@ -130,7 +130,8 @@ export class Disputes {
 
 	#hasTimedOut(now: number, exponent: number): boolean {
 		const seconds = this.#dependencies.secondsPerTest(exponent);
-		const timeoutMs = TIMEOUT_MS + (isLongTest(exponent, seconds) ? TIMEOUT_LONG_TESTS * 1_000 * seconds : 0);
+		const timeoutMs =
+			DISPUTE_TIMEOUT_MS + (isLongTest(exponent, seconds) ? DISPUTE_TIMEOUT_TESTS * 1_000 * seconds : 0);
 		return this.#ageMs(now, exponent) >= timeoutMs;
 	}
 

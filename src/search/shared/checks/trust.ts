@@ -15,12 +15,12 @@ export const OWN = 0;
  * KEYS_PER_CHECK more for each such check. A newcomer to a network of 4,000 nodes thus needs 125
  * checks.
  */
-const KEYS_WITHOUT_CHECK = 16;
-const KEYS_PER_CHECK = 32;
+export const KEYS_WITHOUT_CHECK = 16;
+export const KEYS_PER_CHECK = 32;
 /**
  * The journals of trusted keys are never deleted, so they must leave room for those of new keys.
  */
-const MAX_TRUSTED_KEYS = (3 / 4) * MAX_JOURNALS;
+export const MAX_TRUSTED_KEYS = (3 / 4) * MAX_JOURNALS;
 /**
  * Any number of keys can publish the same residue, and their pairs grow with its square. So a
  * result is paired with at most this many earlier ones of trusted keys, and as many of others.

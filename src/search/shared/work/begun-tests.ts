@@ -57,7 +57,7 @@ const MAX_FAILED_STARTS = 1_024;
  * Less work counts as none. So a node that chose an exponent before it had met its peers leaves it
  * to whoever reserved it earlier.
  */
-const MIN_COUNTED_WORK_SECONDS = 30;
+export const MIN_COUNTED_WORK_SECONDS = 30;
 /**
  * A reservation is repeated when the progress has doubled or grown by `step`, within these
  * intervals. Prime95 too reports at least weekly.

@@ -5,7 +5,6 @@
 // block is identified by its first exponent. Used by scheduler.ts. A key is represented by its
 // Journal, the entry for its log of results, whose `number` stands for the key in memory.
 import { weight } from "../../blocks.ts";
-import { LEASE_PROPAGATION_MS } from "../../limits.ts";
 import type { Journal } from "../events.ts";
 import type { FreeBlocks } from "./free-blocks.ts";
 import type { Leases } from "./leases.ts";
@@ -22,47 +21,34 @@ export interface ConflictDependencies extends Pick<PartDependencies, "journals" 
  * A test with this much work done is not yielded. Nodes that start together do about as much before
  * they receive each other's leases.
  */
-const MAX_YIELDED_WORK_SECONDS = 10;
+export const MAX_YIELDED_WORK_SECONDS = 10;
 
-/**
- * Yields the doubly reserved blocks that the other key wins. Returns true if a conflict remains.
- */
-export function resolveConflicts(now: number, other: Journal, parts: ConflictDependencies): boolean {
+/** Yields the doubly reserved blocks that the other key wins. */
+export function resolveConflicts(now: number, other: Journal, parts: ConflictDependencies): void {
 	const { journals, leases, own } = parts;
-	let keepsAny = false;
 	for (const block of leases.blocksOf(other.number)) {
 		if (!own.has(block) || !leases.reserves(now, other.number, block)) continue;
-		// A key that still leases the block when it should know of the conflict has refused to yield,
-		// presumably because it has done much work there.
-		const insists = leases.renewedAfterMs(other.number, block) >= LEASE_PROPAGATION_MS;
-		const otherWins = insists || outranks(other, journals.table.own, block);
-		if (!otherWins || !tryToYield(now, block, parts)) keepsAny = true;
+		if (outranks(other, journals.table.own, block)) tryToYield(now, block, parts);
 	}
-	return keepsAny;
 }
 
 /**
- * Returns false if this node keeps the block after all, for example because others have held it too
+ * This node may keep the block after all, for example because others have held it too
  * long without finishing it.
  */
-function tryToYield(
-	now: number,
-	block: number,
-	{ free, own, secondsPerTest, shareDone }: ConflictDependencies,
-): boolean {
+function tryToYield(now: number, block: number, { free, own, secondsPerTest, shareDone }: ConflictDependencies): void {
 	const running = own.runningIn(block);
 	const hasDoneMuchWork = running.some(
 		(exponent) => shareDone(exponent) * secondsPerTest(exponent) >= MAX_YIELDED_WORK_SECONDS,
 	);
-	if (hasDoneMuchWork || free.hasTimedOut(now, block)) return false;
+	if (hasDoneMuchWork || free.hasTimedOut(now, block)) return;
 	if (running.length > 0) {
 		// Running tests are yielded only once between two results. Otherwise an attacker with a better
 		// key for every block could stop all tests.
-		if (own.yieldedBlock !== undefined) return false;
+		if (own.yieldedBlock !== undefined) return;
 		own.yieldedBlock = block;
 	}
 	own.drop(block);
-	return true;
 }
 
 function outranks(a: Journal, b: Journal, block: number): boolean {

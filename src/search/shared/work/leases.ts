@@ -40,8 +40,6 @@ interface Holder {
 	lease: SignedLease;
 	/** The blocks of that lease; empty once it has expired. */
 	blocks: readonly number[];
-	/** For each of them, when a lease first listed it. */
-	listedAt: readonly number[];
 	until: number;
 	/** When the key began to hold blocks, for the first time or after a long break. */
 	activeSince: number;
@@ -79,7 +77,6 @@ export class Leases {
 				key,
 				lease,
 				blocks: [],
-				listedAt: [],
 				until: now,
 				activeSince: now,
 				highestBlock: 0,
@@ -90,8 +87,6 @@ export class Leases {
 		} else if (lease.number <= holder.lease.number) return false;
 		holder.lease = lease;
 		holder.until = now + lease.seconds * 1_000;
-		const { blocks, listedAt } = holder;
-		holder.listedAt = lease.cells.map((block) => listedAt[blocks.indexOf(block)] ?? now);
 		this.#setBlocks(holder, lease.cells);
 		if (holder.blocks.length === 0) return true;
 		holder.highestBlock = Math.max(holder.highestBlock, ...holder.blocks);
@@ -134,14 +129,6 @@ export class Leases {
 
 	blocksOf(key: number): readonly number[] {
 		return this.#byKey.get(key)?.blocks ?? [];
-	}
-
-	/**
-	 * For how long the key had held the block when its latest lease arrived. It must still hold it.
-	 */
-	renewedAfterMs(key: number, block: number): number {
-		const { blocks, listedAt, renewedAt } = this.#byKey.get(key)!;
-		return renewedAt - listedAt[blocks.indexOf(block)]!;
 	}
 
 	/** The keys that hold the block, the earliest first. */

@@ -10,8 +10,8 @@ import type { Postponement } from "../stored-agenda.ts";
  * A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough
  * to find out whether the key can be trusted.
  */
-const POSTPONE_MS = 300_000;
-const POSTPONE_TESTS = 15;
+export const POSTPONE_MS = 300_000;
+export const POSTPONE_TESTS = 15;
 /** Replaces POSTPONE_MS in the endgame, when nothing else is left to test. */
 export const ENDGAME_POSTPONE_MS = 15_000;
 /** The further results of a key postpone nothing. */

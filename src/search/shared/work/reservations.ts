@@ -49,7 +49,7 @@ export interface Reservation {
 /**
  * A reservation that is not repeated expires after this time, as an assignment of PrimeNet does.
  */
-const EXPIRES_AFTER_MS = 60 * DAY_MS;
+export const EXPIRES_AFTER_MS = 60 * DAY_MS;
 /**
  * However often it is repeated or passed to another key, a reservation times out after this many
  * tests: enough for a machine with a sixth of the ordinary speed that runs 40 hours a week.

@@ -10,7 +10,6 @@
 //    reserved meanwhile (reservations.ts).
 // Nodes are known by their signing keys. A key is trusted once some of its results have been
 // confirmed.
-import { dropOldest } from "../../../common/drop-oldest.ts";
 import {
 	LEASE_PROPAGATION_MS,
 	MAX_BLOCKS_PER_LEASE,
@@ -56,7 +55,6 @@ const FIRST_WINDOW_FACTOR = 4;
 const ENDGAME_FRACTION = 1 / 4;
 /** How long a node waits after it has found no free block, or has handed blocks over. */
 const RETRY_DELAY_MS = 500;
-const MAX_ANSWER_DELAY_MS = 20_000;
 const MIN_WINDOW_BLOCKS = 8;
 /**
  * The window for tests that take longer than any lease. Nodes that do not learn of each other for
@@ -86,8 +84,6 @@ export class Scheduler {
 	/** No blocks are taken before this time. */
 	#retryAt = Number.NEGATIVE_INFINITY;
 	#isFirstLease = true;
-	/** When this node last answered a conflicting lease of each key. */
-	readonly #answeredAt = new Map<number, number>();
 	/**
 	 * The average work in a block. The low initial value makes the first window wide, so that nodes
 	 * that start together choose different blocks.
@@ -250,28 +246,11 @@ export class Scheduler {
 		if (journal === undefined || journal.trust === "rejected") return undefined;
 		const key = journal.number;
 		if (!this.leases.add(now, key, lease)) return undefined;
-		const isConflictLeft = resolveConflicts(now, journal, this.#conflictDependencies);
-		// If this node's lease has had time to spread, the other node has probably missed it. So it is
-		// announced again. Over a slow link that node does the same, so its answer is not answered.
-		const isAnswer = now < (this.#answeredAt.get(key) ?? Number.NEGATIVE_INFINITY) + MAX_ANSWER_DELAY_MS;
-		if (isConflictLeft && !isAnswer && now - this.own.renewedAt >= LEASE_PROPAGATION_MS) {
-			this.#answeredAt.set(key, now);
-			dropOldest(this.#answeredAt, MAX_BLOCKS_PER_LEASE);
-			this.own.renew(now);
-		}
+		resolveConflicts(now, journal, this.#conflictDependencies);
 		// An empty lease means that the other node has run out of work, so this node hands over some of
 		// its blocks.
 		if (options.to !== null && lease.cells.length === 0 && evidence.trust.isTrusted(key)) this.#giveUpHalf(now);
 		return journal;
-	}
-
-	/**
-	 * Until now the key's lease was only partly respected, so blocks may overlap. Left alone, that
-	 * costs four new nodes 4 % of a one-minute search.
-	 */
-	onKeyTrusted(now: number, key: number): void {
-		if (resolveConflicts(now, this.#dependencies.journals.table.get(key), this.#conflictDependencies))
-			this.own.renew(now);
 	}
 
 	/**
