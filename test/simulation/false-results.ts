@@ -6,6 +6,8 @@ import { SeededRandom } from "../../src/simulation/random.ts";
 import { ScriptedNode, SECOND } from "../node/scripted-node.ts";
 import { type Author, ll, openFrom, times, WRONG } from "../node/scripted-peers.ts";
 
+const TEST_SECONDS = 10;
+
 export interface Collusion {
 	readonly keys: number;
 	readonly lies: number;
@@ -14,24 +16,22 @@ export interface Collusion {
 
 /** Returns how many false results were published for each key that was caught. */
 export function liesPerCaughtKey({ keys, lies, seed }: Collusion): number {
-	const node = new ScriptedNode({ doubleCheck: DOUBLE_CHECK_SHARE });
+	const node = new ScriptedNode({ doubleCheck: DOUBLE_CHECK_SHARE, secondsPerTest: TEST_SECONDS });
 	node.random = new SeededRandom(seed).next;
 	// Checks of true results give the node room for that many trusted keys.
 	for (const exponent of openFrom(10_000, Math.ceil(keys / 16))) {
 		node.author("honest").publish(ll(exponent));
 		node.learn(exponent);
 	}
-	const newKey = (): Author => {
-		const author = node.trusted(`colluder ${node.authors.size}`);
-		author.lease([900_000], 3_600);
-		return author;
-	};
+	const newKey = (): Author => node.trusted(`colluder ${node.authors.size}`);
 	const colluders = times(keys, newKey);
 	let caught = 0;
 	for (const [index, exponent] of openFrom(500_000, lies).entries()) {
 		node.clear();
-		colluders[index % keys]!.publish(ll(exponent, WRONG));
-		node.pass(SECOND);
+		const liar = colluders[index % keys]!;
+		liar.lease([exponent], 3_600);
+		liar.publish(ll(exponent, WRONG));
+		node.jump(TEST_SECONDS * SECOND);
 		while (node.core.isCheck(node.tests[0]!)) node.finish();
 		node.finish();
 		for (const { key } of node.events("key-wrong") as { key: string }[]) {

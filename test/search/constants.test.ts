@@ -1,0 +1,67 @@
+// Generates the table of constants at the end of docs/SEARCH.md. After changing one, run
+// `npx vitest run test/search/constants.test.ts --update`.
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { expect, it } from "vitest";
+import * as limits from "../../src/search/limits.ts";
+import { DISPUTE_TIMEOUT_MS, DISPUTE_TIMEOUT_TESTS } from "../../src/search/shared/checks/disputes.ts";
+import { MAX_FINAL_CHECKS } from "../../src/search/shared/checks/double-checks.ts";
+import { KEYS_PER_CHECK, KEYS_WITHOUT_CHECK, MAX_TRUSTED_KEYS } from "../../src/search/shared/checks/trust.ts";
+import { EXIT_TIMEOUT_MS, PROOF_EXIT_TIMEOUT_MS } from "../../src/search/shared/termination.ts";
+import { MAX_LEFT_TESTS, MIN_COUNTED_WORK_SECONDS } from "../../src/search/shared/work/begun-tests.ts";
+import { MAX_YIELDED_WORK_SECONDS } from "../../src/search/shared/work/conflicts.ts";
+import { POSTPONE_MS, POSTPONE_TESTS } from "../../src/search/shared/work/postponed.ts";
+import {
+	EXPIRES_AFTER_MS,
+	MAX_RESERVATIONS_PER_KEY,
+	RESERVATION_TESTS,
+} from "../../src/search/shared/work/reservations.ts";
+
+const PAGE = fileURLToPath(new URL("../../docs/SEARCH.md", import.meta.url));
+const HEADER = "| constant | value |\n|---|---|\n";
+const UNITS = Object.entries({ days: limits.DAY_MS, hours: 3_600_000, minutes: 60_000, s: 1_000 });
+
+function duration(ms: number): string {
+	const [unit, unitMs] = UNITS.find(([, each]) => ms >= 2 * each)!;
+	return `${Math.round(ms / unitMs)} ${unit}`;
+}
+
+const seconds = (count: number): string => duration(1_000 * count);
+const integer = (count: number): string => count.toLocaleString("en");
+
+function longestShortTest(exponent: number): string {
+	let count = 0;
+	while (!limits.isLongTest(exponent, count + 1)) count++;
+	return seconds(count);
+}
+
+it("docs/SEARCH.md has the constants of the source", async () => {
+	const large = limits.MIN_ORDINARY_LONG_EXPONENT;
+	const rows = {
+		"smallest shared exponent": integer(limits.MIN_SHARED_EXPONENT),
+		"time for which results are collected into a batch": duration(limits.BATCH_INTERVAL_MS),
+		"journals that a node stores": integer(limits.MAX_JOURNALS),
+		"work in a lease": duration(limits.WORK_PER_LEASE_MS),
+		"duration of a lease": `${seconds(limits.MIN_LEASE_SECONDS)} to ${seconds(limits.MAX_LEASE_SECONDS)}`,
+		"a test has only just begun": `for ${seconds(MAX_YIELDED_WORK_SECONDS)} against a lease, ${seconds(MIN_COUNTED_WORK_SECONDS)} against a reservation`,
+		"a long test": `over ${longestShortTest(large - 1)}; from the exponent ${integer(large)}, over ${longestShortTest(large)}`,
+		"an ordinary test": `${seconds(limits.ordinaryTestSeconds(large))} up to ${integer(large)}, growing with the square to ${seconds(limits.ordinaryTestSeconds(160e6))} at 160 million; the node's own time if that is longer`,
+		"expiry of a reservation that is not repeated": duration(EXPIRES_AFTER_MS),
+		"deadline of a reservation": `${RESERVATION_TESTS} ordinary tests`,
+		"reservations of one key": MAX_RESERVATIONS_PER_KEY,
+		"longest wait for a key that says it is further": `${MAX_LEFT_TESTS} ordinary tests`,
+		"confirmed results that make a key trusted": limits.CONFIRMATIONS_FOR_TRUST,
+		"keys that a node trusts": `${KEYS_WITHOUT_CHECK}, plus ${KEYS_PER_CHECK} for each of its checks, up to ${integer(MAX_TRUSTED_KEYS)}`,
+		"longest test that is repeated for a new key or a claimed prime": duration(limits.MAX_TRUST_CHECK_MS),
+		"postponement by an untrusted key's residue": `${duration(POSTPONE_MS)} plus ${POSTPONE_TESTS} tests`,
+		"minimum of double checks": `1 for ${1 / limits.DOUBLE_CHECK_SHARE} own tests`,
+		"time after which every node decides a dispute": `${duration(DISPUTE_TIMEOUT_MS)}, plus ${DISPUTE_TIMEOUT_TESTS} tests if they are long`,
+		"pause after a check that a stranger caused": `${limits.PAUSE_FACTOR} times its duration`,
+		"highest exponent of a long check": `${limits.MAX_CHECK_FRONTIER_RATIO} times the lowest open one`,
+		"double checks for which the end of a range waits": `up to ${MAX_FINAL_CHECKS}`,
+		"longest wait for peers before an exit": `${duration(EXIT_TIMEOUT_MS)}; ${duration(PROOF_EXIT_TIMEOUT_MS)} if they want proofs`,
+	};
+	const [text] = readFileSync(PAGE, "utf8").replaceAll("\r\n", "\n").split(HEADER);
+	const table = Object.entries(rows).map(([name, value]) => `| ${name} | ${value} |\n`);
+	await expect(`${text}${HEADER}${table.join("")}`).toMatchFileSnapshot(PAGE);
+});
