@@ -155,6 +155,8 @@ class PrimeSearch {
 	readonly finders = new Set<number>();
 	/** The nodes that credited somebody else at any time after the find. */
 	readonly misled = new Set<number>();
+	/** Those of them that already trusted the finder. */
+	readonly misledDespiteTrust = new Set<number>();
 
 	constructor(seed: number, secondsPerTest = 1, from = 20_000) {
 		this.network = new SharedNetwork({
@@ -170,12 +172,18 @@ class PrimeSearch {
 		for (const daemon of this.network.daemons)
 			daemon.onOutput = (output) => {
 				if (output.type === "record" && output.exponent === PRIME && ![0, output.finder].includes(this.finder))
-					this.misled.add(daemon.port);
+					this.#onMisled(daemon);
 				if (output.type !== "event" || output.event !== "prime-found" || output.facts.exponent !== PRIME) return;
 				this.finder = daemon.port;
 				this.finders.add(daemon.port);
 				this.onFound(daemon.port);
 			};
+	}
+
+	#onMisled({ core, port }: SimulatedDaemon): void {
+		const { key } = this.network.daemons.find((daemon) => daemon.port === this.finder)!;
+		this.misled.add(port);
+		if (core.shared!.journals.table.find(key)?.trust === "trusted") this.misledDespiteTrust.add(port);
 	}
 
 	/** Called when a node finds the prime. */
@@ -210,7 +218,8 @@ class PrimeSearch {
 
 /**
  * The attacker, which is connected to the nodes with these indexes, claims each find that it
- * receives under its own low id. No node may credit it at any time.
+ * receives under its own low id. No node may credit it at any time. But if it has leased the
+ * exponent too, a node can tell the two apart only once it trusts the finder.
  */
 function steal(seed: number, victimIndexes: readonly number[], leasesAll = false): void {
 	const search = new PrimeSearch(seed);
@@ -221,7 +230,7 @@ function steal(seed: number, victimIndexes: readonly number[], leasesAll = false
 	);
 	search.network.start();
 	search.expectCredit();
-	assert.deepEqual([...search.misled], [], "misled");
+	assert.deepEqual([...(leasesAll ? search.misledDespiteTrust : search.misled)], [], "misled");
 	assert(attacker.claims > 0);
 }
 
