@@ -22,14 +22,13 @@ const DAEMON = [
 	"--nice",
 	"0",
 ];
-const QUICK_SEARCH = ["--generate-every", "4"];
-const ALONE = [...DAEMON, "--search", "alone", ...QUICK_SEARCH];
+const ALONE = [...DAEMON, "--search", "alone"];
 
 test.concurrent.each([
 	["the search of the base protocol", ALONE, 7],
 	["the shared search", [...DAEMON, "--workers", "0"], 5],
 ])("gimps-node passes with %s", async (_, command, level) => {
-	const report = await runJudge(bed, command, ["--level", String(level), ...QUICK_SEARCH]);
+	const report = await runJudge(bed, command, ["--level", String(level)]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 	expect(report.crashes).toEqual([]);
 	const expected = Object.entries(CHECKS).filter(([, check]) => check.level <= level);
@@ -37,12 +36,8 @@ test.concurrent.each([
 	expect(report).toMatchObject({ passed: true, code: 0 });
 });
 
-test("it passes level 4 with a user's respond function", { tags: "long" }, async () => {
-	const report = await runJudge(
-		bed,
-		[...ALONE, "--respond", localPath("solutions/respond.ts")],
-		["--level", "4", ...QUICK_SEARCH],
-	);
+test.concurrent("it passes level 4 with a user's respond function", async () => {
+	const report = await runJudge(bed, [...ALONE, "--respond", localPath("solutions/respond.ts")], ["--level", "4"]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 	expect(report).toMatchObject({ passed: true, code: 0 });
 });
