@@ -32,7 +32,7 @@ const imports = files.flatMap(importsOf);
 const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	common: [],
 	platform: ["common", "node:"],
-	build: ["platform", "engine", "node:"],
+	build: ["common", "platform", "engine", "node:"],
 	search: ["common"],
 	protocol: ["common", "search"],
 	node: ["common", "protocol", "search"],

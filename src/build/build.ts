@@ -7,8 +7,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
+import { availableParallelism, constants, getPriority, setPriority } from "node:os";
 import { join } from "node:path";
+import { attempt } from "../common/attempt.ts";
 import { lockBuild } from "../platform/built-files.ts";
 import { type Step, STEPS } from "./steps.ts";
 
@@ -19,17 +20,17 @@ for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(ev
 mkdirSync("dist", { recursive: true });
 await lockBuild(() => report("waiting for another build in this folder"));
 await installPackages();
-const isDeferred = (step: Step): boolean => step.canWait === true && process.argv.includes("--cluster-first");
-await runSteps(STEPS.filter((step) => !isDeferred(step)));
-
-const deferred = STEPS.filter((step) => isDeferred(step) && !isUpToDate(step));
+const outdated = STEPS.filter((step) => !isUpToDate(step));
+const deferred = process.argv.includes("--cluster-first") ? outdated.filter(tryToDefer) : [];
+await runSteps(
+	outdated.filter((step) => !deferred.includes(step)),
+	({ title }) => report(`building ${title}`),
+);
 if (deferred.length > 0) {
-	// The program waits for a missing file, but would use an outdated one.
-	for (const path of deferred.flatMap(({ outputs }) => outputs)) rmSync(path, { recursive: true, force: true });
-	report(`building in the background: ${deferred.map(({ title }) => title).join(", ")}`);
+	report("building the rest in the background; the search begins when its kernels are ready");
 	process.send?.("a cluster can start");
-	// One at a time, which leaves the other cores to the cluster.
-	for (const step of deferred) await runStep(step);
+	setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
+	await runSteps(deferred);
 }
 process.exit();
 
@@ -57,13 +58,24 @@ function readLockFile(path: string): Map<string, { readonly version: string; rea
 	return new Map(existsSync(path) ? Object.entries(JSON.parse(readFileSync(path, "utf8")).packages) : []);
 }
 
-async function runSteps(steps: readonly Step[]): Promise<void> {
+/**
+ * The program waits for a missing file, but would use an outdated one, so the outputs of a deferred
+ * step are removed. Windows refuses that for a library that is in use.
+ */
+function tryToDefer({ canWait = false, outputs }: Step): boolean {
+	const removeOutputs = (): boolean => {
+		for (const path of outputs) rmSync(path, { recursive: true, force: true });
+		return true;
+	};
+	return canWait && attempt(removeOutputs, false);
+}
+
+async function runSteps(steps: readonly Step[], onStart?: (step: Step) => void): Promise<void> {
 	// All workers take from the same iterator.
 	const queue = steps.values();
 	const work = async (): Promise<void> => {
 		for (const step of queue) {
-			if (isUpToDate(step)) continue;
-			report(`building ${step.title}`);
+			onStart?.(step);
 			await runStep(step);
 		}
 	};

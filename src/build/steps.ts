@@ -24,12 +24,17 @@ const VITE = ["node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel",
 const hasFfi = isBuiltin("node:ffi") || process.allowedNodeEnvironmentFlags.has("--experimental-ffi");
 const runsMachineCode = hasFfi && process.arch === "x64" && ["linux", "win32"].includes(process.platform);
 
+const MACHINE_CODE = [kernels("avx512", "AVX-512", /^native-.*512$/), kernels("avx2", "AVX2", /^native-.*256$/)];
+const WEB_ASSEMBLY = [
+	kernels("wasm256", "256-bit WebAssembly", /^wasm-.*256$/),
+	kernels("wasm128", "128-bit WebAssembly", /^wasm-.*128$/),
+];
+/** The nodes connect without these kernels. Their first test waits for those that this machine uses. */
+const SQUARING = runsMachineCode ? [...MACHINE_CODE, ...WEB_ASSEMBLY] : [...WEB_ASSEMBLY, ...MACHINE_CODE];
+
 /** They start in this order, the long ones first, so that all cores have work until the end. */
 export const STEPS: readonly Step[] = [
-	{ ...kernels("avx512", "AVX-512", /^native-.*512$/), canWait: !runsMachineCode },
-	{ ...kernels("avx2", "AVX2", /^native-.*256$/), canWait: !runsMachineCode },
-	{ ...kernels("wasm256", "WebAssembly with 256 bits", /^wasm-.*256$/), canWait: runsMachineCode },
-	{ ...kernels("wasm128", "WebAssembly with 128 bits", /^wasm-.*128$/), canWait: runsMachineCode },
+	...SQUARING.map((step) => ({ ...step, canWait: true })),
 	kernels("factoring", "factoring", /^factor-/),
 	{
 		id: "program",
@@ -78,11 +83,12 @@ function kernels(id: string, purpose: string, pattern: RegExp): Step {
 	const compiler = isMachineCode
 		? ["src/engine/native", "node_modules/iced-x86/package.json"]
 		: ["node_modules/assemblyscript/package.json"];
+	const extensions = isMachineCode ? ["so", "dll"] : ["wasm"];
 	return {
 		id,
 		title: `the kernels for ${purpose}`,
 		command: ["src/engine/kernel/generator/build.ts", ...names],
 		inputs: ["src/engine/kernel", ...compiler],
-		outputs: names.map((name) => `dist/kernels/${name}.${isMachineCode ? "so" : "wasm"}`),
+		outputs: names.flatMap((name) => extensions.map((extension) => `dist/kernels/${name}.${extension}`)),
 	};
 }

@@ -1,4 +1,4 @@
-// `npm start` runs the cluster while rarely used files are still being built. Whoever needs such a
+// `npm start` runs the cluster while kernels and Python are still being built. Whoever needs such a
 // file waits for it here. A build shows that it is running by a lock file, which it rewrites
 // regularly, so that a killed build holds nobody up for long.
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -17,7 +17,7 @@ export async function waitForBuiltFile(file: URL | string): Promise<boolean> {
 }
 
 /** Like waitForBuiltFile(), but blocks the thread. */
-export function waitForBuiltFileSync(file: URL): boolean {
+export function waitForBuiltFileSync(file: URL | string): boolean {
 	while (!existsSync(file) && isBuilding()) {
 		Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_INTERVAL_MS);
 	}

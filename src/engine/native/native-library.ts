@@ -1,8 +1,8 @@
 // Loads the kernels (SIMD code for squaring and factoring) that exist as x86-64 machine code.
 // compiler/ writes them as shared libraries, and node:ffi calls them. A library keeps no state: the
 // first argument of a kernel's functions is the address of an array with its global variables.
-import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { waitForBuiltFileSync } from "../../platform/built-files.ts";
 import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
 import { type FactorKernelName, KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
 
@@ -95,7 +95,7 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 			remedy: "use Node 26 or newer, from https://nodejs.org",
 		};
 	const file = fileURLToPath(new URL(`${kernel}.${platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER));
-	if (!existsSync(file))
+	if (!waitForBuiltFileSync(file))
 		return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
 	try {
 		const library = new ffi.DynamicLibrary(file);

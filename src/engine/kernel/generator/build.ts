@@ -74,7 +74,7 @@ async function build(variant: Variant, description: Description, options: string
 
 async function compile(name: string, source: string, options: string): Promise<void> {
 	if (process.argv.includes("--source")) await write(`${name}.ts`, source);
-	// Machine code is built without this package, even before it is installed.
+	// This package takes a second to load, and machine code does not need it.
 	const { createMemoryStream, main } = await import("assemblyscript/asc");
 	const messages: string[] = [];
 	const outputs = new Map<string, string | Uint8Array>();
