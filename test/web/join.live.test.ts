@@ -54,8 +54,6 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await rm(folder, { recursive: true, force: true });
 	});
 
-	// Visitors of a failed try must leave, because a retry looks up its own visitors by the same
-	// names.
 	afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 
 	test("the page of the cluster invites phones", async () => {
@@ -72,6 +70,16 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 
 	test("two phones find primes together, and all nodes credit them", async () => {
 		await fetch(`http://127.0.0.1:${http}/${ports[0]}/rumour`, { method: "POST" });
+		const projector = await openPage(browser, `http://127.0.0.1:${http}/#gossip`);
+		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
+		await projector.page.getByText("3 nodes, all well").waitFor();
+		const started = projector.page.waitForResponse(/\/rumour\b/);
+		// A rumour that the user has started stays on the page while primes are found.
+		await projector.page
+			.getByRole("button", { name: /start a rumour here/ })
+			.first()
+			.press("Enter");
+		await started;
 		const [anna, ben] = await Promise.all([open("Anna"), open("Ben")]);
 		const ids = await Promise.all([idOf("Anna"), idOf("Ben")]);
 		await until("each node knows a prime that a visitor found", async () => {
@@ -82,7 +90,6 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		});
 		await anna.page.getByText(/Your device: (\d+ ms|less)/).waitFor();
 		await ben.page.getByText(/you have reached 19\d\d/).waitFor();
-		const projector = await openPage(browser, `http://127.0.0.1:${http}/#gossip`);
 		await projector.page.getByRole("heading", { name: /This room has reached 19\d\d/ }).waitFor();
 		await projector.page
 			.getByText(/^(Anna|Ben) found/)
@@ -91,7 +98,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		// The rumour is older than their visit, so they did not miss it.
 		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		expect(await projector.page.locator(".space-time .missed").count()).toBe(0);
-		await projector.page.getByRole("button", { name: /spread/ }).click();
+		await projector.page.getByRole("button", { name: "Back to the primes" }).click();
 		await projector.page.getByText("all 3 have tested").first().waitFor();
 		expect(await accessibilityViolations(projector.page)).toEqual([]);
 		expect(await accessibilityViolations(anna.page)).toEqual([]);
