@@ -5,7 +5,7 @@ import { checkRules, type Evidence, passes, runCase, type Verdict } from "./chec
 import { stepFor } from "./functions.ts";
 import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
 import type { Program } from "./program.ts";
-import { ALL_RULES } from "./rules.ts";
+import { ALL_RULES, type RuleId } from "./rules.ts";
 
 export interface Repair {
 	readonly line: number;
@@ -42,7 +42,9 @@ const COMMON_SLIPS: readonly Slip[] = [
 	slip(/["'](?:ping|pong|prime)["']/gi, '"PING"', '"PONG"', '"PRIME"'),
 	slip(/([\w)\]]+ ?)[<>]=?/g, "$1>", "$1<", "$1>=", "$1<="),
 	slip(/\+ ?1\b/g, "- 1"),
-	slip(/\b\d+\b/g, "0", "1", "10"),
+	slip(/\b\d+\b/g, "0", "1"),
+	// Elsewhere a larger number would only move a wrong limit beyond the cases.
+	{ ...slip(/\b\d+\b/g, "10"), appliesTo: ({ rule }) => rule === "evict" || rule === "keep" },
 	slip(/(ttl["']?\]? ?[:=] ?(?:\w+\.)?ttl)\b(?:--)?(?! ?-)/g, "$1 - 1"),
 	slip(/\bbiggest_prime(?:_sender)?\b/g, "biggest_prime", "biggest_prime_sender"),
 	slip(/\bbreak\b/g, "continue"),
@@ -112,6 +114,7 @@ const SLIPS: Readonly<Record<Language, readonly Slip[]>> = {
 			appliesTo: ({ rule }) => rule === "duplicate",
 			meaning: "That line starts with an empty collection, without the messages from before.",
 		},
+		slip(/\.(?:append|push)\(/g, ".add("),
 		slip(/(== \w+) or (?:PING|PONG|PRIME)\b/g, "$1"),
 		slip(/\.add\(.*\)/g, ".add((msg_originator, msg_id))", ".add((msg_id, msg_originator))"),
 		slip(/\b(biggest_prime(?:_sender)?) =/g, 'STATE["$1"] ='),
@@ -142,8 +145,10 @@ export async function findRepair(
 	if (evidence === null) return null;
 	const { rule, testCase } = evidence;
 	const required = ALL_RULES.filter(({ id }) => id === rule || statuses[id] === "holds");
-	// If one of these fails afterwards, the change may have traded one mistake for another.
-	const unchecked = ALL_RULES.filter(({ id }) => statuses[id] === "waits" && stepFor(source, id) === null);
+	// If one of these fails afterwards, the change may have traded one mistake for another. An error
+	// hides whether a rule holds, and a change can avoid it by skipping the line.
+	const isUnknown = (id: RuleId): boolean => statuses[id] === "waits" || evidence.call.error !== null;
+	const unchecked = ALL_RULES.filter(({ id }) => isUnknown(id) && stepFor(source, id) === null);
 	let best: { readonly repair: Repair; readonly holding: number } | undefined;
 	for (const repair of [...candidates(source, evidence)].slice(0, MAX_LOADED_CHARACTERS / source.code.length)) {
 		// A change may well be a syntax error.

@@ -283,3 +283,12 @@ test("correct solutions in many styles of Python follow all rules", { tags: "lon
 		expect({ style, evidence }).toEqual({ style, evidence: null });
 	}
 });
+
+test.each([
+	["raises a limit that should not be there", "js", ["to: others", "to: others.slice(0, 2)"]],
+	["skips the line with the error", "py", [".add(", ".insert("]],
+] as const)("no hint suggests a change that only %s", { tags: "long" }, async (_, language, mistake) => {
+	const { feedback, text } = await tryCode(change(solutionOf(language), mistake), language);
+	expect(feedback.tone).not.toBe("done");
+	expect(text).not.toContain("in place of");
+});
