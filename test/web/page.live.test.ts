@@ -436,7 +436,11 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 	});
 
 	test("shows unverified claims, trusted keys and unknown fields", async () => {
-		network.fakes[0]?.set({ search: { ...network.fakes[0].current.search, ...SHARED_SEARCH } });
+		network.fakes[0]?.set({
+			search: { ...network.fakes[0].current.search, ...SHARED_SEARCH, verified_here: 1, on_others_word: 442 },
+		});
+		await show("search");
+		await page.getByText(/has verified 1 of the results itself. For 442, .* only the word of other nodes/).waitFor();
 		network.fakes[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
 		await show("nodes");
 		await card(0).getByText("86,243 (by Riesel)").waitFor();

@@ -45,6 +45,12 @@ export function Search() {
 			<SinceLastVisit resolvedCount={search === undefined ? null : sum(Object.values(search.settled))} />
 			<WorkTable />
 			{search !== undefined && <Progress {...search} />}
+			{search !== undefined && search.on_others_word > 0 && (
+				<p class="soft">
+					{`${reporter!.name} has verified ${formatInt(search.verified_here)} of the results itself. `}
+					{`For ${formatInt(search.on_others_word)}, tested twice or not, it has only the word of other nodes.`}
+				</p>
+			)}
 			{search?.listed != null && <p class="soft">{`From GIMPS lists: ${search.listed}.`}</p>}
 			{search?.strip != null && <Strip reporter={reporter!} strip={search.strip} />}
 			{reporter !== undefined && <ReservationTable reporter={reporter} />}
