@@ -66,8 +66,9 @@ export class PlainPeer {
 		const before = this.received.length;
 		this.send("PING");
 		return until(`peer ${this.id} gets a PONG`, () => {
-			if (this.socket.destroyed) throw new Error("the connection is closed");
-			return this.received.slice(before).find(({ msg_type }) => msg_type === "PONG");
+			const pong = this.received.slice(before).find(({ msg_type }) => msg_type === "PONG");
+			if (pong === undefined && this.socket.destroyed) throw new Error("the connection is closed");
+			return pong;
 		});
 	}
 
