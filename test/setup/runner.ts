@@ -18,6 +18,8 @@ export default class Runner extends TestRunner {
 		const report = this.onCollected!.bind(this);
 		this.onCollected = (files) => {
 			for (const file of files) file.tasks = selected(file.tasks);
+			// A file without tests stays an error, unless the filter has emptied it.
+			this.config.passWithNoTests = files.every(({ mode }) => mode === "skip");
 			return report(files);
 		};
 	}
