@@ -39,7 +39,7 @@ const MAX_RULES = 16;
 const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
 /** Changes within this time are reported together. */
 const CHANGE_DELAY_MS = 100;
-/** How often the links are planned anew. A prime spreads in less time. */
+/** How often the links are planned again. A prime spreads in less time. */
 const PLAN_INTERVAL_MS = 2_000;
 /** The judge's level at which a program accepts primes. */
 const GOSSIP_LEVEL = 4;
