@@ -177,7 +177,7 @@ export class EngineAdapter {
 				proof = await proofs.addOwn(result.proof, result.prime ? exponent : undefined);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
-			if (this.#searchTests.get(exponent) !== test) return;
+			if (this.#searchTests.get(exponent) !== test) return this.#removeUnusedProof(exponent);
 			onFailure("search-failed", error);
 			return this.#answerFailure(test);
 		}
@@ -187,11 +187,22 @@ export class EngineAdapter {
 		const outcome = outcomeOf(result, proof);
 		if (outcome.kind !== "factor") onResidue(exponent, outcome);
 		// The result of a cancelled test is not published, so no node will ask for its proof.
-		if (!this.#removeIfCurrent(test)) return proof && proofs.drop(proof.hash);
+		if (!this.#removeIfCurrent(test)) {
+			if (proof !== undefined) proofs.drop(proof.hash);
+			return this.#removeUnusedProof(exponent);
+		}
 		const hasLeftFiles = proof !== undefined || searchEngine.resumableKinds(exponent).length > 0;
 		// The second run of a prime needs the save of the first.
 		if (hasLeftFiles && !result.prime) this.#answered.add(exponent);
 		feed({ type: "tested", exponent, outcome });
+	}
+
+	/** A test may have written its proof just before it was cancelled. Only one with a save can use that. */
+	#removeUnusedProof(exponent: number): Promise<void> {
+		const { searchEngine, proofs } = this.#dependencies;
+		const canContinue = (): boolean =>
+			this.#searchTests.has(exponent) || searchEngine.resumableKinds(exponent).length > 0;
+		return proofs.removeNew((other) => other === exponent && !canContinue());
 	}
 
 	#answerFailure(test: SearchTest): void {

@@ -10,13 +10,16 @@ import { FakeEngine } from "../engine/fake-engine.ts";
 function start(
 	engine: FakeEngine,
 	checkEngine = new FakeEngine({ automatic: true }),
-): { adapter: EngineAdapter; inputs: unknown[] } {
+): { adapter: EngineAdapter; inputs: unknown[]; newProofs: Set<number> } {
+	const newProofs = new Set<number>();
 	const inputs: unknown[] = [];
 	const proof = { power: 7, bytes: 1_000, hash: "its hash" };
 	const proofs = {
 		plan: () => Promise.resolve(undefined),
 		isBegun: () => false,
-		removeNew: () => Promise.resolve(),
+		removeNew: async (isOver: (exponent: number) => boolean) => {
+			for (const exponent of newProofs) if (isOver(exponent)) newProofs.delete(exponent);
+		},
 		addOwn: () => Promise.resolve(proof),
 		drop: (hash: string) => inputs.push(`dropped ${hash}`),
 	};
@@ -31,7 +34,7 @@ function start(
 		isCompositeHere: (exponent: number) => exponent === 2_207,
 		triedElsewhere: () => undefined,
 	} as const;
-	return { adapter: new EngineAdapter(options), inputs };
+	return { adapter: new EngineAdapter(options), inputs, newProofs };
 }
 
 test("each test is answered once and counted", async () => {
@@ -62,6 +65,19 @@ test("a cancelled test is never answered, and can be requested again", async () 
 	adapter.cancelAll();
 	await nextTurn();
 	expect([engine.running, engine.waiting, inputs.length]).toEqual([[], [], 1]);
+});
+
+test("a cancelled test leaves its finished proof behind only if it can continue from a save", async () => {
+	const resumableKinds = (exponent: number) => (exponent === 607 ? ["PRP"] : []);
+	const { adapter, newProofs } = start(Object.assign(new FakeEngine(), { resumableKinds }));
+	for (const exponent of [521, 607]) {
+		adapter.test(exponent);
+		await nextTurn();
+		newProofs.add(exponent);
+		adapter.cancel(exponent);
+		await nextTurn();
+	}
+	expect([...newProofs]).toEqual([607]);
 });
 
 test("the proof of a test is deleted if the test is cancelled while the file is copied", async () => {
