@@ -81,6 +81,26 @@ const STRIP_STATE = {
 	holders: [[0]],
 };
 
+/** A key that takes part in the shared search. */
+const MEMBER_STATE = {
+	/** The first eight characters, as in `standing`, `leases` and `reservations`. */
+	key: "",
+	/** The name that the key has signed; empty if none. Two members may choose the same. */
+	name: "",
+	state: "stranger" as Standing,
+	/**
+	 * What the key has published. tests: residues that were the first for their exponents. checks:
+	 * later residues, and checked proofs. factors: without those from imported lists.
+	 */
+	tests: 0,
+	factors: 0,
+	checks: 0,
+	/** Whether this node has a connection to it. */
+	is_connected: false,
+	/** Its latest message or signed batch; null if none is known. */
+	last_contact: nullable(TIME),
+};
+
 const SEARCH_STATE = {
 	/** Compute processes; 0: this node does not search. */
 	workers: 0,
@@ -237,6 +257,8 @@ export const NODE_STATE = {
 		},
 	],
 	search: SEARCH_STATE,
+	/** At most 64, this node first. Absent for older nodes and for other programs. */
+	...({ members: [MEMBER_STATE] } as { readonly members?: (typeof MEMBER_STATE)[] }),
 	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
 	unverified: [{ exponent: 0, originator: 0 }],
 	/**
@@ -279,6 +301,7 @@ export type SearchState = NodeState["search"];
 export type TestingState = SearchState["testing"][number];
 export type StripState = NonNullable<SearchState["strip"]>;
 export type StandingState = SearchState["standing"][number];
+export type MemberState = Immutable<typeof MEMBER_STATE>;
 export type LinkState = NodeState["links"][number];
 export type Discovery = NodeState["discoveries"][number];
 export type Confirmation = NodeState["confirmations"][number];
