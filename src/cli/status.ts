@@ -1,13 +1,15 @@
-// The command status: asks running nodes for their state over HTTP, and prints it as a table or as
-// JSON. Values that a node does not report, because it is an older release or another program, are
+// The command status: asks running nodes for their state, through their data folder or over HTTP,
+// and prints it as text or as JSON.
+// Values that a node does not report, because it is an older release or another program, are
 // shown as "?". For a folder of `gimps-node work`, it prints the progress there instead
 // (work/folder-report.ts).
 import { setTimeout as sleep } from "node:timers/promises";
 import stringWidth from "string-width";
 import { attempt } from "../common/attempt.ts";
 import { excerpt, sanitize } from "../common/printable-name.ts";
-import { optionGroup } from "../config/reading.ts";
-import { httpRoot } from "../config/values.ts";
+import { optionGroup, UsageError } from "../config/reading.ts";
+import { httpRoot, integer } from "../config/values.ts";
+import { hasChannel } from "../daemon/control/channel.ts";
 import {
 	describeStage,
 	formatShare,
@@ -19,7 +21,17 @@ import {
 } from "../http/reading.ts";
 import { fieldsOf, textOf } from "../http/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
+import { LARGEST_EXPONENT } from "../search/exponents.ts";
+import {
+	askNodes,
+	describeNoNode,
+	LOCAL_NODE_OPTIONS,
+	type NodeChoice,
+	runningNodes,
+	textOfAnswers,
+} from "./local-nodes.ts";
 import { duration } from "./terminal/format.ts";
+import { briefOverviewLines, overviewLines } from "./terminal/overview-lines.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
 import { truncate, openScreen, pad } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
@@ -63,6 +75,11 @@ const UNKNOWN = "?";
 
 const STATUS_OPTIONS = optionGroup("Status:", {
 	http: { help: "HTTP port or address of a node or a dashboard", fallback: "8080", read: httpRoot },
+	...LOCAL_NODE_OPTIONS,
+	exponent: {
+		help: "ask the node in the data folder why this exponent is in its state",
+		read: integer(2, LARGEST_EXPONENT),
+	},
 });
 
 export const statusCommand = defineCommand(STATUS_OPTIONS, {
@@ -83,19 +100,36 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			})
 			.option("json", switchOption("print JSON, one line for each node"))
 			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C"))
-			.example("$0 status", "show the nodes that `npm start` runs")
+			.example("$0 status", "show the node that was started in this folder, or the nodes of `npm start`")
 			.example("$0 status --http 8081 --json", "show a node that was started with --http 8081")
 			.example("$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder")
 			.example("$0 status lab7:8080", "show a node on another computer"),
-	handler: async ({ http: root }, argv) => {
+	handler: async (config, argv) => {
+		const { http: root, exponent } = config;
+		if (exponent !== null && (argv["http"] !== undefined || argv.json)) {
+			throw new UsageError("--exponent asks the node in --data-dir, and prints text: give no address and no --json");
+		}
+		const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
+		const reportNodes = (maxWidth: number): Promise<string> => {
+			if (config.given.has("http")) return nodesReport(root, argv.json, maxWidth);
+			// The nodes of a cluster have no channel, and are shown by its dashboard.
+			const local = runningNodes(config);
+			if (isNodeNamed || (local.length > 0 && local.every(hasChannel))) return localReport(config, argv.json, maxWidth);
+			return nodesReport(root, argv.json, maxWidth).catch(
+				ifNoAnswer((message) => {
+					throw new CommandError(local.length > 0 ? message : `${message}; ${describeNoNode(config)}`);
+				}),
+			);
+		};
 		// Without --dir or an address, the work in the current folder is shown if there is any,
 		// followed by any running nodes.
 		const isFolderGuessed = argv.dir === undefined && argv["http"] === undefined && isWorkFolder(".");
 		const dir = isFolderGuessed ? "." : argv.dir;
 		if (dir !== undefined) checkFolder(dir);
 		const render = async (maxWidth: number): Promise<string> => {
-			if (dir === undefined) return nodesReport(root, argv.json, maxWidth);
-			const nodes = isFolderGuessed ? await nodesReport(root, argv.json, maxWidth).catch(ifNoAnswer(() => "")) : "";
+			if (exponent !== null) return textOfAnswers(await askNodes(config, { command: "explain", exponent }));
+			if (dir === undefined) return reportNodes(maxWidth);
+			const nodes = isFolderGuessed ? await reportNodes(maxWidth).catch(ifNoAnswer(() => "")) : "";
 			return workReport(dir, argv.json) + nodes;
 		};
 		if (argv.watch) await watch(render);
@@ -112,6 +146,14 @@ function ifNoAnswer(report: (message: string) => string): (error: unknown) => st
 		if (error instanceof CommandError) return report(error.message);
 		throw error;
 	};
+}
+
+async function localReport(choice: NodeChoice, isJson: boolean, maxWidth: number): Promise<string> {
+	const answers = await askNodes(choice, { command: "state" });
+	const problems = textOfAnswers(answers);
+	const states = answers.flatMap(({ state }) => state ?? []);
+	if (isJson) return states.map((state) => `${JSON.stringify(state)}\n`).join("");
+	return statusTable(states, maxWidth) + problems;
 }
 
 async function nodesReport(root: string, isJson: boolean, maxWidth: number): Promise<string> {
@@ -191,16 +233,19 @@ async function fetchJson(url: string, isList = false): Promise<object | null> {
 }
 
 /**
- * Returns a row for each node, followed by the progress of the whole search. reports: the nodes'
- * answers, not yet validated.
+ * Returns a row for each node, followed by the progress of the whole search; for a single node
+ * with long tests, its overview. reports: the nodes' answers, not yet validated.
  */
 function statusTable(reports: readonly unknown[], maxWidth: number): string {
 	const states = reports.map((state) => readState(state));
+	const single = states.length === 1 ? states[0] : undefined;
+	if (single?.hunt?.has_long_tests === true) return `${overviewLines(single).join("\n")}\n`;
+	const overview = single === undefined ? [] : briefOverviewLines(single);
 	const rows = [COLUMNS, ...states.map(rowOf)].map((row) => row.map(sanitize));
 	const widths = COLUMNS.map((_, column) => Math.max(...rows.map((row) => stringWidth(row[column]!))));
 	const shown = columnsThatFit(widths, maxWidth);
 	const lines = rows.map((row) => shown.map((column) => pad(row[column]!, widths[column]!)).join(GAP));
-	return [...lines, ...searchSummary(states), ...testLines(states).map(sanitize), ...linkLines(states)]
+	return [...lines, ...searchSummary(states), ...testLines(states).map(sanitize), ...linkLines(states), ...overview]
 		.map((line) => `${line.trimEnd()}\n`)
 		.join("");
 }
@@ -213,6 +258,12 @@ function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
 	return shown;
 }
 
+function conditionOf({ awake, hunt }: ShownState): string {
+	if (!awake) return "asleep";
+	if (hunt?.paused != null) return "paused";
+	return hunt?.is_leaving === true ? "leaving" : "awake";
+}
+
 function rowOf(state: ShownState): string[] {
 	const { search, reported } = state;
 	const ifReported = (field: string, text: string | number | null): string =>
@@ -220,7 +271,7 @@ function rowOf(state: ShownState): string[] {
 	return [
 		String(state.id),
 		truncate(sanitize(state.name), MAX_NAME_WIDTH),
-		ifReported("awake", state.awake ? "awake" : "asleep"),
+		ifReported("awake", conditionOf(state)),
 		ifReported("biggest_prime", `M${state.biggest_prime}`),
 		ifReported("search.frontier", search.frontier ?? "all done"),
 		...testCells(state),
@@ -279,7 +330,8 @@ function testLines(states: readonly ShownState[]): string[] {
 	});
 	const reporter = bestInformed(states);
 	const reserved = (reporter === undefined ? [] : otherReservations(reporter, states)).map(
-		({ exponent, done, holder, last_seen: at }) => {
+		({ exponent, done, holder, isConnected, last_seen: at }) => {
+			if (isConnected) return `M${exponent} ${formatShare(done)}, by ${holder}, connected`;
 			return `M${exponent} ${formatShare(done)}, by ${holder}, last seen ${duration(Math.max(0, Date.now() / 1_000 - at))} ago`;
 		},
 	);
@@ -325,7 +377,8 @@ function searchSummary(states: readonly ShownState[]): string[] {
 		`range    from ${from} ${to === null ? "upwards" : `to ${to}`}, according to node ${best.id}`,
 		`done     ${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
 		...(best.reported.has("search.verified_here") ? [basis] : []),
-		`gaps     ${shown.join(", ") || "none"}`,
+		// Long tests are chosen at random from a wide window, so the spaces between them mean nothing.
+		...(best.hunt?.has_long_tests === true ? [] : [`gaps     ${shown.join(", ") || "none"}`]),
 		...(listed === null ? [] : [`lists    ${listed}`]),
 	];
 }

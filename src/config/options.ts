@@ -4,6 +4,7 @@
 // checkCluster() reject combinations of options that cannot work.
 import { availableParallelism } from "node:os";
 import { checkCores, CORES_OPTION } from "./cores.ts";
+import { PAUSE_OPTIONS } from "./pauses.ts";
 import * as parse from "./values.ts";
 import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
 import { KERNEL_CHOICES } from "../engine/limits.ts";
@@ -225,6 +226,7 @@ export const NODE_OPTIONS = withHelpGroups({
 	"public-url": publicUrl,
 	"log-format": logFormat,
 	cores: CORES_OPTION,
+	...PAUSE_OPTIONS,
 	...SHARED_OPTIONS,
 });
 

@@ -36,6 +36,7 @@ import { KnownLists } from "./known-lists.ts";
 import { LinkConditioner } from "./link-conditioner.ts";
 import { ProofFiles } from "./proof-files.ts";
 import { EventRecorder } from "./reports/event-recorder.ts";
+import { OwnResults } from "./reports/own-results.ts";
 import { guarded, withReloading } from "./respond-file.ts";
 import { SharedChecks } from "./shared-checks.ts";
 import { clockLagMs, SystemClock, unixSeconds } from "./system-clock.ts";
@@ -218,6 +219,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		feed({ type: "batches-read", id: requestId, ...result });
 	};
 
+	const ownResults = new OwnResults();
 	const write = async (records: Records, durable: boolean, done: Done): Promise<void> => {
 		const error = await database.write(records, { durable }).then(
 			() => null,
@@ -226,8 +228,9 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		if (error !== null && !(error instanceof StorageError) && !isStopping()) throw error;
 		done(error);
 		if (error !== null) return;
-		for (const { batch } of records.batches ?? [])
-			if (batch.key === identity.publicKey) await tests.forget(recordsOf(batch).map(({ exponent }) => exponent));
+		const own = (records.batches ?? []).filter(({ batch }) => batch.key === identity.publicKey);
+		for (const { batch } of own) ownResults.onStored(batch);
+		for (const { batch } of own) await tests.forget(recordsOf(batch).map(({ exponent }) => exponent));
 	};
 
 	// The handlers that perform the outputs of the core. node/events.ts describes the outputs.
@@ -282,6 +285,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		lists,
 		recorder,
 		workDone,
+		ownResults,
+		secondsPerTest: (exponent: number) => searchEngine.estimateSeconds(exponent),
 		/** Whether the DHT has shown that another running node has the same key. */
 		hasTwin: () => hasTwin,
 	};

@@ -22,6 +22,8 @@ import { openNodeDatabase } from "../storage/node-database.ts";
 import { StorageError } from "../storage/types.ts";
 import { addressWarnings } from "./address-warnings.ts";
 import { addressesOf, type NodeAddresses } from "./addresses.ts";
+import { OwnerControl } from "./control/owner-control.ts";
+import { PauseGate } from "./control/pause-gate.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
 import type { EventBus } from "./events.ts";
 import { HttpServers } from "./http-servers.ts";
@@ -44,6 +46,8 @@ const MAINTENANCE_INTERVAL_MS = 60_000;
  * node may still be on its way.
  */
 const DONE_DELAY_MS = 250;
+/** An idle node leaves this late, so that the command can still read its answer. */
+const LEAVE_DELAY_MS = 2_000;
 const POLL_INTERVAL_MS = 100;
 
 export interface Dependencies {
@@ -129,18 +133,28 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const name = config.name ?? (config.join === null ? undefined : computerName()) ?? defaultName(id);
 	dependencies.events.nodeId = id;
 	let stopping: Promise<void> | null = null;
-	const node = createNode(config, id, resources, () => stopping !== null);
+	const gate = new PauseGate();
+	const pausable = { searchEngine: gate.guard(resources.searchEngine), proofEngine: gate.guard(resources.proofEngine) };
+	const node = createNode(config, id, { ...resources, ...pausable }, () => stopping !== null);
+	const control = new OwnerControl(config, node, gate);
 	const { core, driver, transport, recorder } = node;
 	const httpServers = new HttpServers(config, node);
 	const timers: NodeJS.Timeout[] = [];
 	const stop = (): Promise<void> => {
 		timers.forEach(clearInterval);
+		control.stop();
 		stopping ??= shutDown(node, httpServers, nodeFolder(config));
 		return stopping;
 	};
 
 	const address = await transport.listen();
-	const view = createView(config, node, { name, id, port: config.port, key, version: VERSION }, dependencies.logLosses);
+	const view = createView(
+		config,
+		node,
+		{ name, id, port: config.port, key, version: VERSION },
+		dependencies.logLosses,
+		() => control.pauseReason,
+	);
 	let addresses: NodeAddresses;
 	try {
 		const httpUrl = await httpServers.open({ id, name }, view, createControl(node));
@@ -160,7 +174,9 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 			recorder.write("open-to-all", { host: address.host, hint });
 		for (const warning of await addressWarnings(config, address.host))
 			recorder.write("not-reachable", { hint: warning });
+		control.restore();
 		await load(config, node, resources);
+		control.listen(() => view.state());
 	} catch (error) {
 		await stop();
 		throw error;
@@ -184,7 +200,9 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		 * Resolves when the search has finished its range and, if it is shared, has waited up to a
 		 * minute for its peers (search/shared/termination.ts). Its results must be stored.
 		 */
-		done: () => waitUntil(() => core.isDone, DONE_DELAY_MS),
+		done: () => waitUntil(() => core.isDone && !core.isLeaving, DONE_DELAY_MS),
+		/** Resolves when the node has finished its begun tests after `gimps-node leave`. */
+		left: () => waitUntil(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS).then(() => control.onLeft()),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => waitUntil(() => core.needsNewKey || node.hasTwin(), 0),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
@@ -222,6 +240,7 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
 	if (config.search === "shared") {
+		await node.ownResults.restore(database, identity.publicKey, node.core.ownBatchCount);
 		const saves = await searchEngine.savedTests();
 		driver.feed({ type: "files-found", saves, downloads: node.proofs.interrupted });
 	}

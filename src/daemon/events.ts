@@ -30,6 +30,12 @@ interface DaemonEvents {
 		readonly join?: string | undefined;
 	};
 	readonly stopped: NoFields;
+	/** The node stops computing, on request or because of an option such as --hours. */
+	readonly paused: { readonly reason: string };
+	readonly resumed: NoFields;
+	readonly "test-dropped": { readonly exponent: number };
+	/** After `gimps-node leave`, the begun tests are finished. The node stops next. */
+	readonly left: NoFields;
 	readonly "open-to-all": Hint & { readonly host: string };
 	readonly "tests-left-behind": Hint & { readonly folder: string };
 	readonly "not-reachable": Hint;

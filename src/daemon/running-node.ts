@@ -48,6 +48,7 @@ export function runNode(config: NodeConfig, dependencies: Omit<Dependencies, "si
 				void daemon.done().then(() => stop("done"));
 				void daemon.gaveUp().then(() => stop("gave-up"));
 			}
+			void daemon.left().then(() => stop("requested"));
 			const reason = await Promise.race([stopRequested, daemon.keySpent()]);
 			await daemon.stop();
 			if (reason !== undefined) return reason;

@@ -213,6 +213,25 @@ const SEARCH_STATE = {
 	listed: nullable({ factors: 0, tests: 0, bounds: 0 }),
 };
 
+/** What the owner of a node wants to know first. */
+const HUNT_STATE = {
+	/** Whether the search is shared, and a test in its range takes this node over ten minutes. */
+	has_long_tests: false,
+	/** Why the node does not compute; null unless it is paused. */
+	paused: nullable(""),
+	/** Whether it exits after its begun tests. */
+	is_leaving: false,
+	/**
+	 * The latest ten results that it has computed and stored under its present key, newest first.
+	 * value: the factor, or the residue.
+	 */
+	results: [{ exponent: 0, outcome: "composite" as "factor" | "composite" | "prime", value: "", timestamp: TIME }],
+	/** The recent primes of its range that it has verified itself, by a test or by a proof. */
+	primes: [0],
+	/** The problems that it has now, each with its cause. */
+	warnings: [""],
+};
+
 export const NODE_STATE = {
 	name: "",
 	id: NUMBER_OR_NAN,
@@ -257,6 +276,8 @@ export const NODE_STATE = {
 		},
 	],
 	search: SEARCH_STATE,
+	/** Absent for older nodes and for other programs. */
+	...({ hunt: HUNT_STATE } as { readonly hunt?: typeof HUNT_STATE }),
 	/** At most 64, this node first. Absent for older nodes and for other programs. */
 	...({ members: [MEMBER_STATE] } as { readonly members?: (typeof MEMBER_STATE)[] }),
 	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
@@ -302,6 +323,7 @@ export type TestingState = SearchState["testing"][number];
 export type StripState = NonNullable<SearchState["strip"]>;
 export type StandingState = SearchState["standing"][number];
 export type MemberState = Immutable<typeof MEMBER_STATE>;
+export type HuntState = Immutable<typeof HUNT_STATE>;
 export type LinkState = NodeState["links"][number];
 export type Discovery = NodeState["discoveries"][number];
 export type Confirmation = NodeState["confirmations"][number];

@@ -144,9 +144,21 @@ export function otherReservations(reporter: ShownState, states: readonly ShownSt
 		const { key, exponent } = reservation;
 		const node = states.find((state) => key !== "" && state.key.startsWith(key));
 		if (node?.search.testing.some((test) => test.exponent === exponent) === true) return [];
-		const [peer] = [...reporter.ways].find(([, link]) => key !== "" && link.key.startsWith(key)) ?? [];
-		return { ...reservation, holder: node?.name ?? (peer === undefined ? `key ${key}` : `node ${peer}`) };
+		const isConnected = key !== "" && [...reporter.ways.values()].some((link) => link.key.startsWith(key));
+		return { ...reservation, isConnected, holder: node?.name ?? nameOfKey(reporter, key) };
 	});
+}
+
+/** What to call the owner of a key, which may be given by its first eight characters. */
+export function nameOfKey(reporter: ShownState, key: string): string {
+	const members = reporter.members ?? [];
+	const member = members.find((each) => each.key === key.slice(0, 8));
+	if (member !== undefined && member.name !== "") {
+		const isAmbiguous = members.some((other) => other !== member && other.name === member.name);
+		return isAmbiguous ? `${member.name} (${member.key})` : member.name;
+	}
+	const [peer] = [...reporter.ways].find(([, link]) => key !== "" && link.key.startsWith(key)) ?? [];
+	return peer === undefined ? `key ${key.slice(0, 8)}` : `node ${peer}`;
 }
 
 const asShare = (value: number): number => Math.min(1, Math.max(0, value));

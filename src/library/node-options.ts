@@ -46,6 +46,14 @@ export interface TableOptions {
 	readonly publicUrl?: string | URL | null | undefined;
 	/** cores to use, or all; chooses `workers` and `threads` to suit the exponents, the memory and the disk */
 	readonly cores?: number | string | null | undefined;
+	/** work only between these hours of local time, as in 22-6 */
+	readonly hours?: string | null | undefined;
+	/** pause while other programs cause a load above this */
+	readonly pauseWhenBusy?: number | string | null | undefined;
+	/** pause while the machine runs on battery; default: false */
+	readonly pauseOnBattery?: Flag | undefined;
+	/** pause while one of these programs runs, as in blender,game.exe */
+	readonly pauseWhile?: List<number | string> | undefined;
 	/** compute processes; all: one per core; 0: the node does not search; default: 1 */
 	readonly workers?: number | string | undefined;
 	/** threads for each test; default: 1 */

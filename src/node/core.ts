@@ -10,6 +10,7 @@ import type { Column } from "../search/knowledge/exponent-states.ts";
 import { isByProof } from "../search/knowledge/table.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { SharedInput, SharedOutput } from "../search/shared/events.ts";
+import { type ExponentStatus, exponentStatus } from "../search/shared/exponent-status.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
 import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
 import { OWN } from "../search/shared/checks/trust.ts";
@@ -79,6 +80,16 @@ export class Core {
 		return this.#shared?.evidence.knowledge.states.strip(bounds) ?? [];
 	}
 
+	/** Null unless the search is shared. */
+	exponentStatus(now: number, exponent: number): ExponentStatus | null {
+		return this.#shared && exponentStatus(this.#shared, now, exponent);
+	}
+
+	/** Whether the node only finishes its begun tests. Once it has, `isDone` becomes true. */
+	get isLeaving(): boolean {
+		return this.#shared?.isLeaving === true;
+	}
+
 	/** The addresses that help to find peers after a restart. */
 	addressesToStore(): RestoredCore["node"]["peers"] {
 		return this.#node.links.addressBook.addressesToStore();
@@ -94,6 +105,11 @@ export class Core {
 	/** Whether the node has stopped searching, because it has computed too many wrong results. */
 	get hasGivenUp(): boolean {
 		return this.#shared?.mistakes.hasGivenUp === true;
+	}
+
+	/** The length of this node's journal. */
+	get ownBatchCount(): number {
+		return this.#shared?.journals.table.own.seq ?? 0;
 	}
 
 	/** The records that wait to be signed; null unless the search is shared. */

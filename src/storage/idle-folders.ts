@@ -6,16 +6,26 @@ import { attempt } from "../common/attempt.ts";
 
 /** The folders next to this one that have saves of tests, and whose nodes are not running. */
 export function idleFoldersBeside(folder: string): string[] {
-	const names = namesIn(dirname(folder)).filter((name) => /^node-\d+$/.test(name));
-	const others = names.map((name) => join(dirname(folder), name)).filter((other) => other !== folder);
+	const others = nodeFoldersIn(dirname(folder)).filter((other) => other !== folder);
 	return others.filter((other) => namesIn(join(other, "tests")).length > 0 && !isInUse(other));
 }
 
+export function nodeFoldersIn(dataDir: string): string[] {
+	return namesIn(dataDir)
+		.filter((name) => /^node-\d+$/.test(name))
+		.map((name) => join(dataDir, name));
+}
+
 /** Trying the lock instead could make a node fail that is starting at this moment. */
-function isInUse(folder: string): boolean {
+export function isInUse(folder: string): boolean {
 	const pid = attempt(() => Number.parseInt(readFileSync(join(folder, "lock.pid"), "utf8")), 0);
-	// Signal 0 is not sent. The system only checks whether it could be.
-	return pid > 0 && attempt(() => process.kill(pid, 0), false);
+	try {
+		// Signal 0 is not sent. The system only checks whether it could be.
+		return pid > 0 && process.kill(pid, 0);
+	} catch (error) {
+		// EPERM means that the process belongs to another user.
+		return (error as NodeJS.ErrnoException).code === "EPERM";
+	}
 }
 
 function namesIn(folder: string): string[] {

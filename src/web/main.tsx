@@ -1,13 +1,15 @@
 // The entry point of the live page of a node or cluster. It feeds the server's events into the
-// model (model/network.ts), and renders one of three views from it. The URL's fragment names the
+// model (model/network.ts), and renders one of its views from it. The URL's fragment names the
 // view, so that links and the browser's back button work.
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
+import type { ShownState } from "../http/reading.ts";
 import { ClassView } from "./audience/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
 import { formatDate, joinNames, plural } from "./common/format.ts";
 import { classes, throttle } from "./common/ui.tsx";
 import { Gossip } from "./gossip/gossip.tsx";
+import { Hunt } from "./hunt/hunt.tsx";
 import { followServer } from "./model/event-stream.ts";
 import { type Condition, network } from "./model/network.ts";
 import type { NodeRecord } from "./model/node-record.ts";
@@ -15,6 +17,7 @@ import { Nodes } from "./nodes/nodes.tsx";
 import { Search } from "./search/search.tsx";
 import "./common/base.css";
 import "./gossip/gossip.css";
+import "./hunt/hunt.css";
 import "./search/search.css";
 import "./nodes/nodes.css";
 
@@ -22,7 +25,16 @@ import "./nodes/nodes.css";
 const REDRAW_INTERVAL_MS = 1_000;
 const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs" } as const;
 
+const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES } as const;
+
+/** The state of the page's only node, if its tests are long. */
+function hunterState(): ShownState | null {
+	const state = network.nodes.length === 1 ? network.nodes[0]!.state : null;
+	return state?.hunt?.has_long_tests === true ? state : null;
+}
+
 function App() {
+	const hunter = hunterState();
 	const view = currentView();
 	// The page on which phones join. null: it is switched off. undefined: the server has not answered
 	// yet, or has no such page.
@@ -35,13 +47,13 @@ function App() {
 				<Health />
 				{visitorsUrl !== undefined && !isClass && <PhoneInvitation url={visitorsUrl} />}
 				<nav aria-label="Views">
-					{Object.entries(VIEW_TITLES).map(([name, title]) => (
+					{Object.entries(hunter === null ? VIEW_TITLES : HUNTER_VIEW_TITLES).map(([name, title]) => (
 						<a key={name} href={`#${name}`} aria-current={name === view ? "page" : undefined}>
 							{title}
 						</a>
 					))}
 					{/* A separate page, since the content security policy of this one does not allow running the visitor's code. */}
-					<a href="gossip.html#exercise">Exercise</a>
+					{hunter === null && <a href="gossip.html#exercise">Exercise</a>}
 				</nav>
 			</header>
 			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
@@ -49,6 +61,12 @@ function App() {
 				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}
 				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
 				{view === "gossip" && !isClass && <Gossip />}
+				{view === "overview" && hunter !== null && (
+					<Hunt
+						state={hunter}
+						isCurrent={!network.isServerLost && network.conditionOf(network.nodes[0]!) !== "stopped"}
+					/>
+				)}
 				{view === "search" && <Search />}
 				{view === "nodes" && <Nodes />}
 			</main>
@@ -63,14 +81,15 @@ function App() {
 let defaultView: string | null = null;
 
 /**
- * If the URL names no view, a single node or a search of a given range opens on "Search", and
- * anything else on "Gossip".
+ * If the URL names no view, a node with long tests opens on "Overview", another single node or a
+ * search of a given range on "Search", and anything else on "Gossip".
  */
 function currentView(): string {
 	const states = network.nodes.flatMap(({ state }) => state ?? []);
 	const hasRange = states.some(({ search }) => search.to !== null || search.from > 2);
 	if (states.length > 0) defaultView ??= network.nodes.length === 1 || hasRange ? "search" : "gossip";
-	return Object.keys(VIEW_TITLES).find((name) => location.hash === `#${name}`) ?? defaultView ?? "gossip";
+	const fallback = hunterState() === null ? defaultView : "overview";
+	return Object.keys(VIEW_TITLES).find((name) => location.hash === `#${name}`) ?? fallback ?? "gossip";
 }
 
 /**
@@ -118,6 +137,14 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	addNote("starting", nodesThatAre("starting", "unknown"));
 	const isolated = nodesThatAre("awake").filter(({ state }) => state?.linked.length === 0);
 	if (nodes.length > 1) addNote("not connected", isolated);
+	addNote(
+		"paused",
+		nodesThatAre("awake").filter(({ state }) => state?.hunt?.paused != null),
+	);
+	// Among several nodes, one without connections has its note already.
+	const others = nodesThatAre("awake").filter((node) => nodes.length === 1 || !isolated.includes(node));
+	const warnings = others.flatMap(({ state }) => state?.hunt?.warnings ?? []);
+	if (warnings.length > 0) notes.push(hunterState() === null ? warnings[0]! : plural(warnings.length, "warning"));
 	if (cluster?.cut.length) notes.push(`${plural(cluster.cut.length, "link")} cut`);
 	if (cluster?.is_paused) notes.push("all messages held");
 

@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { machineProbes } from "../../src/cli/work/machine.ts";
+import { machineProbes } from "../../src/platform/machine-probes.ts";
 import { CLI } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 import { TestBed } from "./test-bed.ts";

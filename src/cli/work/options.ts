@@ -1,8 +1,9 @@
 // The options of `gimps-node work`, and the parsers that only they need.
 import { CORES_OPTION } from "../../config/cores.ts";
 import { SHARED_OPTIONS } from "../../config/options.ts";
+import { PAUSE_OPTIONS } from "../../config/pauses.ts";
 import { flagOption, optionGroup } from "../../config/reading.ts";
-import { decimal, integer, list, nodeName, path, workerCount } from "../../config/values.ts";
+import { integer, nodeName, path, workerCount } from "../../config/values.ts";
 import { MAX_FACTORED_EXPONENT } from "../../engine/limits.ts";
 import { PROOF_OPTIONS } from "../proof-choice.ts";
 
@@ -41,15 +42,7 @@ export const WORK_OPTIONS = {
 			read: parseWorkPreference,
 		},
 	}),
-	...optionGroup("Pauses:", {
-		hours: { help: "work only between these hours of local time, as in 22-6", read: parseHours },
-		"pause-when-busy": {
-			help: "pause while other programs cause a load above this",
-			read: decimal(0.1, 1_000, "a number from 0.1 to 1000"),
-		},
-		"pause-on-battery": flagOption("pause while the machine runs on battery"),
-		"pause-while": { help: "pause while one of these programs runs, as in blender,game.exe", fallback: "", read: list },
-	}),
+	...optionGroup("Pauses:", PAUSE_OPTIONS),
 };
 
 function parseName(text: string): string {
@@ -81,12 +74,4 @@ function parseWorkPreference(text: string): string {
 	throw new Error(
 		"must be 150 (first PRP tests), 151 (double checks), 152 (candidates for a record), 154 (exponents that need P-1), 4 (P-1 only), or 100 to 102 (Lucas-Lehmer tests); this program does not fetch other kinds",
 	);
-}
-
-/** Parses a range of hours. It may cross midnight, as 22-6 does. */
-function parseHours(text: string): Readonly<Record<"from" | "to", number>> {
-	const [from, to] = /^\d{1,2}-\d{1,2}$/.test(text) ? text.split("-").map(Number) : [];
-	if (from === undefined || to === undefined || from > 23 || to > 24 || from === to)
-		throw new Error("must be two different full hours of the day, as in 22-6");
-	return { from, to };
 }

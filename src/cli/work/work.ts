@@ -20,7 +20,7 @@ import { withCores } from "./cores.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
-import { createPauses } from "./pauses.ts";
+import { createPauses } from "../../daemon/control/pauses.ts";
 import { startStatusFile, STATUS_FILE } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 

@@ -80,6 +80,10 @@ export const LOG_LINES = {
 		},
 		started: { text: "node started", sentence: "started[ with the peers {peers}]" },
 		stopped: { text: "node stopped", tone: "gone", sentence: "ended" },
+		paused: { text: "node paused", tone: "gone", sentence: "pauses: {reason}" },
+		resumed: { text: "node resumed", tone: "peer", sentence: "continues after its pause" },
+		"test-dropped": { sentence: "dropped its test of 2^{exponent} - 1 on request" },
+		left: { text: "node left", tone: "gone", sentence: "has no begun test left, and leaves" },
 		asleep: { text: "node asleep", tone: "gone", sentence: "fell asleep" },
 		awake: { text: "node awake", tone: "peer", sentence: "woke up" },
 		"routines-chosen": {

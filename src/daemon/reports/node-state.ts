@@ -7,6 +7,7 @@ import type { CoreStatus, LinkStatus } from "../../node/status.ts";
 import type { DaemonNode } from "../create-node.ts";
 import { unixSeconds } from "../system-clock.ts";
 import type { LogLosses } from "./event-log.ts";
+import { huntState } from "./hunt-state.ts";
 import { createSearchReport, toThreeDigits } from "./search-state.ts";
 
 type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
@@ -16,6 +17,7 @@ export function createView(
 	daemon: DaemonNode,
 	identity: Identity,
 	{ linesLost, linesWithheld }: LogLosses,
+	pauseReason: () => string | null,
 ): NodeView {
 	const { core, tests, transport, engines, clock, workDone } = daemon;
 	const { messageLog, searchRate } = daemon.recorder;
@@ -58,7 +60,10 @@ export function createView(
 		acquaintances: messageLog.peers.list, // Statistics about present and former peers.
 	});
 	return {
-		state: () => stateOf(core.status()),
+		state: () => {
+			const state = stateOf(core.status());
+			return { ...state, hunt: huntState(config, daemon, state, pauseReason()) };
+		},
 		finds: (after) => messageLog.finds(after),
 		messageLog: () => messageLog.entries,
 		lastEntryId: () => messageLog.lastEntryId,

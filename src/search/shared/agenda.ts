@@ -36,6 +36,7 @@ export class Agenda {
 		const clockLagMs = this.#dependencies.unixMs(0);
 		this.#storedText = JSON.stringify(stored);
 		begun.restore(stored.tests);
+		for (const exponent of stored.dropped ?? []) begun.dropped.add(exponent);
 		begun.lostShare = stored.lostShare;
 		// A node without workers keeps the waiting double checks for a later run.
 		const dropsDoubleChecks = options.doubleCheck === 0 && options.workers > 0;
@@ -69,6 +70,7 @@ export class Agenda {
 		const agenda: StoredAgenda = {
 			tests: begun.toStore(now, isUrgent),
 			lostShare: begun.lostShare,
+			dropped: begun.dropped.size > 0 ? [...begun.dropped] : undefined,
 			checks,
 			failedProofs: failedProofs.length > 0 ? failedProofs : undefined,
 			doubleChecksInARow: evidence.checks.doubleChecks.inARow || undefined,

@@ -209,6 +209,10 @@ export type SharedInput =
 	 * batch.
 	 */
 	| { readonly type: "stop" }
+	/** The user wants the node to finish its begun tests and begin no others, or takes that back. */
+	| { readonly type: "leave"; readonly isLeaving: boolean }
+	/** The user wants the node never to test this exponent, or takes that back. */
+	| { readonly type: "drop-test"; readonly exponent: number; readonly isDropped: boolean }
 	| { readonly type: "linked"; readonly partner: Partner }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Partner; readonly message: SharedPayload }

@@ -86,6 +86,8 @@ export class SharedSearch {
 	/** Set from the input "start" until "loaded". */
 	#startUp: StartUp | null = null;
 	#isLoaded = false;
+	/** Whether the node only finishes the tests that it has begun. */
+	isLeaving = false;
 	/**
 	 * paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all.
 	 */
@@ -175,6 +177,7 @@ export class SharedSearch {
 			scheduler: this.scheduler,
 			small: this.small,
 			tests: this.tests,
+			isLeaving: () => this.isLeaving,
 			isStopped: () => this.#mode === "stopped",
 		});
 	}
@@ -196,6 +199,7 @@ export class SharedSearch {
 		this.#dispatch(now, input);
 		if (!this.#isLoaded) return this.#outputs;
 		if (this.#mode !== "stopped" && this.options.workers > 0 && !this.mistakes.isFound) this.#startTests(now);
+		if (this.isLeaving) this.scheduler.own.releaseWaiting(now);
 		// An idle node has no further results to wait for.
 		if (this.tests.size === 0 && this.scheduler.own.isEmpty) this.journals.writer.write(now);
 		this.#outputs.push(...this.#termination.update(now));
@@ -293,6 +297,13 @@ export class SharedSearch {
 				if (!this.#isLoaded) return;
 				if (this.options.workers > 0) evidence.review.storeTrust();
 				return journals.stop(now);
+			case "leave":
+				this.isLeaving = input.isLeaving;
+				return;
+			case "drop-test":
+				if (input.isDropped) scheduler.begun.drop(now, input.exponent);
+				else scheduler.begun.dropped.delete(input.exponent);
+				return this.#agenda.store(now, { isUrgent: true });
 			case "tested":
 				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);
 				return this.#onTested(now, input.exponent, input.outcome);

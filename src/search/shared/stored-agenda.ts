@@ -7,6 +7,8 @@ export interface StoredAgenda {
 	readonly tests: readonly BegunTest[];
 	/** How much of a test this node has left to others since its last result (begun-tests.ts). */
 	readonly lostShare: number;
+	/** The exponents whose tests the user has dropped. */
+	readonly dropped?: readonly number[] | undefined;
 	readonly checks: readonly OwedCheck[];
 	/** The exponents of those for which only a trusted key's proof may replace the test. */
 	readonly failedProofs?: readonly number[] | undefined;

@@ -27,6 +27,8 @@ interface Dependencies extends Pick<PartDependencies, "journals" | "options"> {
 	readonly tests: RunningTests;
 	/** Whether the search has yet to begin, or is asleep. */
 	readonly isStopped: () => boolean;
+	/** Whether the user wants the node to exit after its begun tests. */
+	readonly isLeaving: () => boolean;
 }
 
 export class Termination {
@@ -69,12 +71,13 @@ export class Termination {
 	 * the range, but only once.
 	 */
 	update(now: number): SharedEventOutput[] {
-		const { evidence, isStopped, journals, options, scheduler, tests } = this.#dependencies;
+		const { evidence, isLeaving, isStopped, journals, options, scheduler, tests } = this.#dependencies;
 		const { from, to } = options;
 		// The timeout starts even while other checks run. Otherwise a liar could keep this node here
 		// forever, by provoking one after another.
 		const isDone = this.#isSettled && !(scheduler.begun.hasOwnTest && this.#mayHaveTests);
-		this.#doneSince = isDone ? (this.#doneSince ?? now) : null;
+		const hasLeft = isLeaving() && tests.size === 0 && (!scheduler.begun.hasOwnTest || options.workers === 0);
+		this.#doneSince = isDone || hasLeft ? (this.#doneSince ?? now) : null;
 		if (to === null || !this.#isResolved) return [];
 		const checking = isStopped() ? undefined : (tests.oldest ?? evidence.checks.doubleChecks.owedFinal);
 		if (checking !== undefined) scheduler.own.holdForCheck(now, checking);
@@ -92,11 +95,12 @@ export class Termination {
 	 * new one.
 	 */
 	mayExit(now: number): boolean {
-		const { journals, proofs, scheduler } = this.#dependencies;
+		const { isLeaving, journals, proofs, scheduler } = this.#dependencies;
 		if (this.#doneSince === null || journals.isKeyUnusable) return false;
 		if (now - this.#doneSince < PROOF_EXIT_TIMEOUT_MS && proofs.own.areWanted(now)) return false;
 		if (now - this.#doneSince >= EXIT_TIMEOUT_MS) return true;
-		const isAnybodyBusy = this.#mayHaveTests || proofs.isBusy(now) || scheduler.leases.active.size > 0;
+		const awaitsOthers = !isLeaving() && scheduler.leases.active.size > 0;
+		const isAnybodyBusy = this.#mayHaveTests || proofs.isBusy(now) || awaitsOthers;
 		if (journals.writer.pendingCount > 0 || isAnybodyBusy) return false;
 		return !journals.fetcher.isBehind && journals.isReplicated(now);
 	}

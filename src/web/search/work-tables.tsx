@@ -25,6 +25,7 @@ export function WorkTable() {
 	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
 	const searchers = network.nodes.filter((node) => !relays.includes(node));
 	const idleNodes = searchers.filter((node) => network.conditionOf(node) !== "awake");
+	const isAllWell = network.states.every(({ hunt }) => hunt?.paused == null && !hunt?.warnings.length);
 	const idle = idleNodes.map((node) => `${node.name} (${network.conditionOf(node)})`);
 	return (
 		<>
@@ -33,7 +34,7 @@ export function WorkTable() {
 				{relays.length === 1 && `${relays[0]!.name} does not search, but forwards messages.`}
 				{relays.length > 1 &&
 					`${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search, but forward messages.`}
-				{idle.length + relays.length === 0 && "All nodes are taking part."}
+				{idle.length + relays.length === 0 && isAllWell && "All nodes are taking part."}
 			</p>
 			<div class="table work" role="region" aria-label="The nodes' work" tabIndex={0} hidden={searchers.length === 0}>
 				<table>

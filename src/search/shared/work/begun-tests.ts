@@ -29,12 +29,12 @@ import { OWN } from "../checks/trust.ts";
 
 interface Dependencies extends Pick<
 	PartDependencies,
-	"emit" | "journals" | "options" | "secondsPerTest" | "shareDone" | "unixMs"
+	"emit" | "isListedComposite" | "journals" | "options" | "secondsPerTest" | "shareDone" | "unixMs"
 > {
 	readonly evidence: Evidence;
 	readonly own: Pick<OwnBlocks, "leave" | "resume">;
 	readonly reservations: Reservations;
-	readonly tests: Pick<RunningTests, "cancelCheck" | "has" | "isCheck">;
+	readonly tests: Pick<RunningTests, "cancelCheck" | "has" | "isCheck" | "remove">;
 }
 
 type Entry = { -readonly [Field in keyof BegunTest]: BegunTest[Field] } & {
@@ -80,6 +80,8 @@ export class BegunTests {
 	readonly #failedStarts = new Map<number, { readonly since: number; readonly retryAt: number }>();
 	/** How much of a test this node has left to others since its last result. */
 	lostShare = 0;
+	/** The exponents whose tests the user has dropped. This node does not take them again. */
+	readonly dropped = new Set<number>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
@@ -92,19 +94,21 @@ export class BegunTests {
 
 	/**
 	 * Adds the saves on the disk. One that the agenda does not list, as after an upgrade, continues
-	 * unless another key is about as far. A test outside the range ends if it has no save, so
-	 * that a user can get rid of it. The saves decide how far each test is.
+	 * unless another key is about as far. A test without a save ends if it is outside the range, or
+	 * an imported list has its result. The saves decide how far each test is.
 	 */
 	addSaves(saves: readonly SavedTest[]): void {
 		for (const { exponent } of saves)
-			if (!this.has(exponent) && exponent >= MIN_SHARED_EXPONENT)
+			if (!this.has(exponent) && !this.dropped.has(exponent) && exponent >= MIN_SHARED_EXPONENT)
 				this.restore([{ exponent, reason: "own-block", done: 0, isLeft: true }]);
 		for (const entry of this.#entries.values()) {
 			const { exponent, reason, done } = entry;
 			const saved = saves.filter((save) => save.exponent === exponent).map((save) => save.done);
 			const isLongCheck =
 				reason !== "confirmation" && done > 0 && isLongTest(exponent, this.#dependencies.secondsPerTest(exponent));
-			if (saved.length === 0 && this.#isOutsideRange(exponent) && (reason === "own-block" || isLongCheck)) {
+			const isOutside = this.#isOutsideRange(exponent) && (reason === "own-block" || isLongCheck);
+			const isListed = reason === "own-block" && this.#dependencies.isListedComposite?.(exponent) === true;
+			if (saved.length === 0 && (isOutside || isListed)) {
 				this.#entries.delete(exponent);
 				this.#dependencies.evidence.checks.doubleChecks.dismiss(exponent);
 			}
@@ -138,6 +142,20 @@ export class BegunTests {
 		return this.#entries.has(exponent);
 	}
 
+	reasonOf(exponent: number): Test["reason"] | undefined {
+		return this.#entries.get(exponent)?.reason;
+	}
+
+	/** Ends a test of this node's own, and releases its reservation. Checks cannot be dropped. */
+	drop(now: number, exponent: number): void {
+		if (this.reasonOf(exponent) !== "own-block") return;
+		this.dropped.add(exponent);
+		this.#entries.delete(exponent);
+		this.#dependencies.tests.remove(exponent);
+		this.#dependencies.own.leave(now, exponent);
+		this.update(now);
+	}
+
 	/** Whether this node has begun a long test of the exponent, and has verified no result for it. */
 	mustFinish(exponent: number): boolean {
 		const { evidence, secondsPerTest } = this.#dependencies;
@@ -162,8 +180,9 @@ export class BegunTests {
 		}
 	}
 
-	/** Whether the test has to wait, because the engine has failed in it. */
+	/** Whether the test has to wait, because the engine has failed in it or the user has dropped it. */
 	isPaused(now: number, exponent: number): boolean {
+		if (this.dropped.has(exponent)) return true;
 		return now < (this.#entries.get(exponent)?.retryAt ?? this.#failedStarts.get(exponent)?.retryAt ?? now);
 	}
 

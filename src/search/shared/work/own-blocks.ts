@@ -107,6 +107,12 @@ export class OwnBlocks {
 		this.renew(now);
 	}
 
+	/** Leaves all exponents whose tests have not started to other nodes. */
+	releaseWaiting(now: number): void {
+		const emptied = this.waiting.filter((exponent) => this.removeExponent(exponent));
+		if (emptied.length > 0) this.renew(now);
+	}
+
 	/** Leaves the block of a failed test to other nodes, unless another test is running in it. */
 	onFailed(now: number, exponent: number): void {
 		const { start } = blockOf(exponent);

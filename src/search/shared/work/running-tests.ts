@@ -95,15 +95,15 @@ export class RunningTests {
 		const lostSeconds = done * secondsPerTest(exponent);
 		if (lostSeconds >= MIN_LOGGED_LOSS_SECONDS)
 			emit(event("test-given-up", { exponent, done: Number(done.toFixed(3)), why }));
-		this.#remove(exponent);
+		this.remove(exponent);
 	}
 
 	cancelCheck(exponent: number): void {
-		if (this.isCheck(exponent)) this.#remove(exponent);
+		if (this.isCheck(exponent)) this.remove(exponent);
 	}
 
 	cancelAll(): void {
-		for (const exponent of this.#tests.keys()) this.#remove(exponent);
+		for (const exponent of this.#tests.keys()) this.remove(exponent);
 	}
 
 	onClaimTestStarted(exponent: number): void {
@@ -115,7 +115,7 @@ export class RunningTests {
 		this.#claimTests.delete(exponent);
 		const test = this.#tests.get(exponent);
 		if (test === undefined) return;
-		if (isResultUsed) this.#remove(exponent);
+		if (isResultUsed) this.remove(exponent);
 		else if (this.#heldBack.delete(exponent)) this.#start(test);
 	}
 
@@ -128,8 +128,9 @@ export class RunningTests {
 		});
 	}
 
-	#remove(exponent: number): void {
-		this.#tests.delete(exponent);
+	/** Cancels the test, if it is running, and logs nothing. */
+	remove(exponent: number): void {
+		if (!this.#tests.delete(exponent)) return;
 		const wasHeldBack = this.#heldBack.delete(exponent);
 		if (!wasHeldBack) this.#dependencies.emit({ type: "cancel", exponent });
 	}

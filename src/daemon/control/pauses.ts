@@ -1,9 +1,9 @@
-// Decides when `gimps-node work` pauses: outside its hours, under load from other programs, while
+// Decides when `run` or `work` pauses: outside its hours, under load from other programs, while
 // named programs run, on battery, and on request.
 import type { Config } from "../../config/reading.ts";
-import type { WORK_OPTIONS } from "./options.ts";
-import { isPausedByUser, setPausedByUser } from "./pause-commands.ts";
-import { type MachineProbes, machineProbes } from "./machine.ts";
+import type { PAUSE_OPTIONS } from "../../config/pauses.ts";
+import { hasMarker, setMarker } from "./markers.ts";
+import { type MachineProbes, machineProbes } from "../../platform/machine-probes.ts";
 
 /** How soon a pause by the user takes effect. */
 const CHECK_INTERVAL_MS = 1_000;
@@ -22,17 +22,26 @@ interface PauseDependencies {
 	readonly ownLoad: () => number;
 	/** Called when a pause begins. Resolves with whether the work was saved, which can take minutes. */
 	readonly onPause: () => Promise<boolean>;
+	readonly onResume?: () => void;
+	/** What ends a pause by the user. */
+	readonly resumedBy?: string;
 	readonly log: (line: string) => void;
 	readonly machine?: MachineProbes;
 }
 
-type PauseConfig = Pick<Config<typeof WORK_OPTIONS>, "hours" | "pause-when-busy" | "pause-on-battery" | "pause-while">;
-
 export type Pauses = ReturnType<typeof createPauses>;
 
 export function createPauses(
-	config: PauseConfig,
-	{ dataDir, ownLoad, onPause, log, machine = machineProbes() }: PauseDependencies,
+	config: Omit<Config<typeof PAUSE_OPTIONS>, "given">,
+	{
+		dataDir,
+		ownLoad,
+		onPause,
+		onResume,
+		resumedBy = "gimps-node resume, or SIGUSR1",
+		log,
+		machine = machineProbes(),
+	}: PauseDependencies,
 ) {
 	const { hours, "pause-when-busy": busyLoad, "pause-on-battery": onBattery, "pause-while": programs } = config;
 	/** Why the work is paused; undefined while it is not. */
@@ -44,7 +53,7 @@ export function createPauses(
 	let ticks = 0;
 
 	const findReason = (): string | undefined => {
-		if (isUserPause) return "until gimps-node resume, or SIGUSR1";
+		if (isUserPause) return `until ${resumedBy}`;
 		if (hours !== null) {
 			const { from, to } = hours;
 			const time = machine.time();
@@ -69,14 +78,17 @@ export function createPauses(
 		}
 	};
 	const check = (): void => {
-		isUserPause = isPausedByUser(dataDir);
+		isUserPause = hasMarker(dataDir, "paused");
 		const previous = reason;
 		reason = findReason();
 		if (reason !== undefined && previous === undefined) {
 			log(`pausing: ${reason}`);
 			void save();
 		}
-		if (reason === undefined && previous !== undefined) log("continuing");
+		if (reason === undefined && previous !== undefined) {
+			log("continuing");
+			onResume?.();
+		}
 	};
 	return {
 		get reason() {
@@ -87,14 +99,14 @@ export function createPauses(
 			check();
 			timer = setInterval(() => {
 				ticks = (ticks + 1) % TICKS_PER_FULL_CHECK;
-				if (ticks === 0 || isPausedByUser(dataDir) !== isUserPause) check();
+				if (ticks === 0 || hasMarker(dataDir, "paused") !== isUserPause) check();
 			}, CHECK_INTERVAL_MS);
 		},
 		stop: (): void => clearInterval(timer),
 		/** Starts or ends the user's pause. */
 		toggle: (): void => {
 			try {
-				setPausedByUser(dataDir, !isPausedByUser(dataDir));
+				setMarker(dataDir, "paused", !hasMarker(dataDir, "paused"));
 			} catch (error) {
 				log(`cannot save whether to pause: ${error instanceof Error ? error.message : String(error)}`);
 			}

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { join, win32 } from "node:path";
-import { attempt } from "../../common/attempt.ts";
+import { attempt } from "../common/attempt.ts";
 
 /** Linux has a folder for each power supply here. */
 const POWER_SUPPLIES = "/sys/class/power_supply";

@@ -1,0 +1,32 @@
+// The commands leave and drop, with which the owner of a running node gives up work.
+import { parseOption } from "../config/reading.ts";
+import { integer } from "../config/values.ts";
+import { LARGEST_EXPONENT } from "../search/exponents.ts";
+import { defineCommand, switchOption } from "./command.ts";
+import { askNodes, LOCAL_NODE_OPTIONS, textOfAnswers } from "./local-nodes.ts";
+
+export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
+	command: "leave",
+	describe: "Let a node finish its begun tests, and exit",
+	builder: (yargs) =>
+		yargs
+			.option("undo", switchOption("stay, and take new tests again"))
+			.example("$0 leave", "for the node that was started in this folder"),
+	handler: async (config, { undo }) => {
+		process.stderr.write(textOfAnswers(await askNodes(config, { command: "leave", undo })));
+	},
+});
+
+export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
+	command: "drop <exponent>",
+	describe: "End a node's test, and release its reservation",
+	builder: (yargs) =>
+		yargs
+			.positional("exponent", { type: "string", demandOption: true, describe: "the exponent, as status shows it" })
+			.option("undo", switchOption("let the node test this exponent again"))
+			.example("$0 drop 160000391", "leave this exponent to other nodes"),
+	handler: async (config, { exponent: text, undo }) => {
+		const exponent = parseOption(integer(2, LARGEST_EXPONENT), { source: "exponent", text: text.replace(/^M/i, "") });
+		process.stderr.write(textOfAnswers(await askNodes(config, { command: "drop", exponent, undo })));
+	},
+});
