@@ -45,7 +45,7 @@ function App() {
 			<header class="top">
 				<b>gimps-node</b>
 				<Health />
-				{visitorsUrl !== undefined && !isClass && <PhoneInvitation url={visitorsUrl} />}
+				{visitorsUrl !== undefined && !isClass && view !== "overview" && <PhoneInvitation url={visitorsUrl} />}
 				<nav aria-label="Views">
 					{Object.entries(hunter === null ? VIEW_TITLES : HUNTER_VIEW_TITLES).map(([name, title]) => (
 						<a key={name} href={`#${name}`} aria-current={name === view ? "page" : undefined}>
@@ -153,7 +153,9 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const present = students.filter(({ condition }) => condition !== "away" && condition !== "ended").length;
 	const size =
 		students.length > 0 ? `${present} of ${plural(students.length, "student")} here` : plural(nodes.length, "node");
-	if (first === undefined) return { alarm: "", summary: `${size}, ${notes.join(", ") || "all well"}` };
+	const hunter = hunterState();
+	const subject = hunter === null ? size : `${plural(hunter.linked.length, "peer")} connected`;
+	if (first === undefined) return { alarm: "", summary: `${subject}, ${notes.join(", ") || "all well"}` };
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;
 	const when = stoppedAt === null ? "" : ` at ${formatDate(stoppedAt)}`;
 	const alarm =

@@ -1,5 +1,5 @@
 // The owner's commands and the hunter's page, with real nodes.
-import { statSync } from "node:fs";
+import { rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished } from "vitest";
 import { type NodeOptions, type StartedNode, startNode } from "../../src/library/node.ts";
@@ -70,6 +70,25 @@ it("computes nothing while paused, and lists its results after a restart", LIMIT
 	const believer = await start(bed.folder(), { ...range, id: 2, workers: 0, peers });
 	await expect.poll(() => believer.status().search.settled.primes, LIMIT).toBe(1);
 	expect(believer.status().hunt).toMatchObject({ results: [], primes: [], warnings: [] });
+});
+
+it("warns of a test whose result is listed, and does not begin it again from zero", LIMIT, async () => {
+	const dir = bed.folder();
+	const first = await start(dir, HUNT);
+	await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
+	await command(dir, "pause");
+	expect(first.status().hunt?.warnings).toEqual([]);
+	const list = join(dir, "results.json.txt");
+	const madeUp = { status: "C", exponent: EXPONENT, worktype: "PRP-3", res64: "0123456789ABCDEF", "residue-type": 1 };
+	writeFileSync(list, `${JSON.stringify(madeUp)}\n`);
+	await runGimpsNode(["known", list], { dataDir: dir });
+	await expect.poll(() => first.status().hunt?.warnings, LIMIT).toEqual([expect.stringContaining(`drop ${EXPONENT}`)]);
+	await first.stop();
+	rmSync(join(dir, "node-1", "tests"), { recursive: true, force: true });
+	const second = await start(dir, { ...HUNT, to: EXPONENT + 10_000 });
+	await expect.poll(() => second.status().search.testing, LIMIT).toHaveLength(1);
+	expect(second.status().search.testing[0]!.exponent).not.toBe(EXPONENT);
+	expect(second.status().hunt?.warnings).toEqual([]);
 });
 
 it.skipIf(noBrowser)("the page says all well only while the peer is connected", LIMIT, async () => {

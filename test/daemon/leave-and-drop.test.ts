@@ -22,7 +22,7 @@ it("a dropped test is released to the others, and its node takes another", () =>
 	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  reserved by Ada, who last reported 0.00 %`);
 	ada.feed({ type: "drop-test", exponent, isDropped: true });
 	network.run(60_000);
-	expect(explain(bob)).not.toContain("reserved");
+	expect(explain(bob)).not.toContain("reserved by");
 	expect(explain(ada)).toContain("you have dropped it");
 	expect(ada.core.shared!.tests.size).toBe(1);
 	expect(ada.core.shared!.tests.oldest).not.toBe(exponent);

@@ -32,11 +32,14 @@ function networkWarnings({ join, peers }: NodeConfig, { recorder }: DaemonNode, 
 	const expectsPeers = join !== null || peers.length > 0 || state.search.standing.length > 1;
 	if (!expectsPeers || !state.awake || state.links.length > 0) return [];
 	const failure = recorder.latest("peer-missed", "dial-failed")?.fields;
+	const closed = recorder.latest("link-closed")?.fields;
 	let cause = "waiting for one";
 	if (recorder.latest("table-missed", "table-reached")?.name === "table-missed") {
 		cause = "the DHT does not answer; check the internet connection";
 	} else if (failure !== undefined) {
 		cause = `could not reach ${failure.address} (${failure.reason})`;
+	} else if (closed !== undefined) {
+		cause = `the last connection ended (${closed.reason})`;
 	} else if (join !== null) {
 		cause = `looking for others in the network "${join}"`;
 	}

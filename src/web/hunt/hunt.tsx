@@ -53,7 +53,7 @@ function Table({ title, columns, rows }: OverviewTable) {
 						{rows.map((row, index) => (
 							<tr key={index}>
 								{row.map((cell, column) => (
-									<td key={column}>{cell}</td>
+									<td key={column}>{cell.replace(" %", "\u00a0%")}</td>
 								))}
 							</tr>
 						))}

@@ -151,7 +151,7 @@ function largestPrime(): number {
 
 function describeLatestPrime() {
 	const latest = network.finds.at(-1);
-	if (latest === undefined && largestPrime() === 2) return "Nothing found yet.";
+	if (latest === undefined && largestPrime() === 2) return "No prime found yet.";
 	if (latest === undefined)
 		return ["Nothing found since the start. The largest prime so far is ", <Mersenne exponent={largestPrime()} />, "."];
 	const age = Math.max(1, nowSeconds() - latest.found);

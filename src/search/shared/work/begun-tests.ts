@@ -32,7 +32,7 @@ interface Dependencies extends Pick<
 	"emit" | "isListedComposite" | "journals" | "options" | "secondsPerTest" | "shareDone" | "unixMs"
 > {
 	readonly evidence: Evidence;
-	readonly own: Pick<OwnBlocks, "leave" | "resume">;
+	readonly own: Pick<OwnBlocks, "leave" | "onFailed" | "resume">;
 	readonly reservations: Reservations;
 	readonly tests: Pick<RunningTests, "cancelCheck" | "has" | "isCheck" | "remove">;
 }
@@ -152,7 +152,7 @@ export class BegunTests {
 		this.dropped.add(exponent);
 		this.#entries.delete(exponent);
 		this.#dependencies.tests.remove(exponent);
-		this.#dependencies.own.leave(now, exponent);
+		this.#dependencies.own.onFailed(now, exponent);
 		this.update(now);
 	}
 

@@ -113,7 +113,7 @@ export class OwnBlocks {
 		if (emptied.length > 0) this.renew(now);
 	}
 
-	/** Leaves the block of a failed test to other nodes, unless another test is running in it. */
+	/** Leaves the block of a failed or dropped test to other nodes, unless another test runs in it. */
 	onFailed(now: number, exponent: number): void {
 		const { start } = blockOf(exponent);
 		if (this.#open.get(start)?.has(exponent) !== true) return;
