@@ -28,7 +28,7 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 	handler: run,
 });
 
-async function run(config: NodeConfig): Promise<void> {
+export async function run(config: NodeConfig): Promise<void> {
 	checkNode(config);
 	// These modules are imported this late because the help and some other commands load this file
 	// too, and would be delayed by them.

@@ -201,12 +201,16 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: linkCount,
 	},
 	name: {
-		help: "display name; default: a name such as Euler, or with --join this computer's name",
+		help: "name that the other nodes show for this one; default: a name such as Euler, or with --join this computer's name",
 		read: parse.nodeName,
 	},
 	id: {
 		help: "without --join: number that identifies the node; default: its port",
 		read: parse.integer(0, Number.MAX_SAFE_INTEGER),
+	},
+	"on-prime": {
+		help: "shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT has the exponent",
+		read: parse.shellCommand,
 	},
 	respond: {
 		help: "TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program",

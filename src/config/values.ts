@@ -190,6 +190,8 @@ export const networkName = parser("number | string", (given): string => {
 /** Parses the name of a node, a user or a computer, and truncates it to 64 characters. */
 export const nodeName = parser("number | string", (given) => printableName(textOf(given, "a text"), 64));
 
+export const shellCommand = parser("string", (given) => textOf(given, "a command"));
+
 export const networkKey = parser("string | URL", (given): NetworkKey => {
 	const file = path(given);
 	let text: string;

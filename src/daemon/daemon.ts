@@ -29,6 +29,7 @@ import type { EventBus } from "./events.ts";
 import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
 import type { LogLosses } from "./reports/event-log.ts";
+import { Members, MEMBERS_INTERVAL_MS } from "./reports/members.ts";
 import { createControl, createView } from "./reports/node-state.ts";
 import { createProgressLog } from "./reports/progress-log.ts";
 import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
@@ -148,9 +149,10 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	};
 
 	const address = await transport.listen();
+	const members = new Members(node, config, name);
 	const view = createView(
 		config,
-		node,
+		{ ...node, members },
 		{ name, id, port: config.port, key, version: VERSION },
 		dependencies.logLosses,
 		() => control.pauseReason,
@@ -182,11 +184,16 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		throw error;
 	}
 	void node.lists.watch();
+	// A default name may be that of the computer, which is not published without being asked for.
+	const publishedName = node.database.summaries.get(key)?.name ?? "";
+	if (config.name !== null && config.name.trim() !== publishedName) driver.feed({ type: "named", name });
+	members.update();
 
 	const sampleSpeed = (): void => recorder.searchRate.sample(node.clock.now(), node.workDone());
 	sampleSpeed();
 	const logProgress = createProgressLog(recorder, node.clock.now());
 	timers.push(
+		setInterval(() => members.update(), MEMBERS_INTERVAL_MS).unref(),
 		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);

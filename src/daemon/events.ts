@@ -38,6 +38,12 @@ interface DaemonEvents {
 	readonly left: NoFields;
 	readonly "open-to-all": Hint & { readonly host: string };
 	readonly "tests-left-behind": Hint & { readonly folder: string };
+	/** `peer` is the id of the key's node, if it is known. */
+	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };
+	/** `others` is an exponent at which another node works. */
+	readonly "range-apart": Hint & { readonly from: number; readonly others: number };
+	readonly "new-prime": Hint & { readonly exponent: number };
+	readonly "on-prime-failed": { readonly exponent: number; readonly reason: string };
 	readonly "not-reachable": Hint;
 	readonly "proxy-misconfigured": Hint;
 

@@ -5,6 +5,7 @@ import type { NodeConfig } from "../config/options.ts";
 import type { NodeState } from "../http/contract.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
+import { alertOnPrimes } from "./prime-alert.ts";
 import { readRespond } from "./respond-file.ts";
 
 /**
@@ -36,6 +37,7 @@ export function runNode(config: NodeConfig, dependencies: Omit<Dependencies, "si
 	const respond = config.respond === null ? dependencies.respond : readRespond(config.respond);
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
+	alertOnPrimes(dependencies.events, config["on-prime"]);
 	let daemon: Daemon;
 	const start = async (): Promise<Daemon> =>
 		(daemon = await startDaemon(config, { ...dependencies, respond: await respond, signal: stopping.signal }));

@@ -89,8 +89,8 @@ const MEMBER_STATE = {
 	name: "",
 	state: "stranger" as Standing,
 	/**
-	 * What the key has published. tests: residues that were the first for their exponents. checks:
-	 * later residues, and checked proofs. factors: without those from imported lists.
+	 * What the key has published. tests: including repeated ones. factors: without those from
+	 * imported lists. checks: the proofs of others that it has verified.
 	 */
 	tests: 0,
 	factors: 0,

@@ -33,6 +33,8 @@ export type Input =
 	| Only<SharedInput, "drained">
 	// Storage, proof files, and imported lists of known factors
 	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "proof-kept" | "factors-listed">
+	// The name to publish
+	| Only<SharedInput, "named">
 	// Signatures
 	| Only<NodeInput, "verified">
 	| Only<SharedInput, "batches-verified" | "leases-verified">

@@ -52,7 +52,7 @@ export interface FinderRecord {
 
 /**
  * The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C
- * (finders), and those of notices.ts.
+ * (finders), N (name), and those of notices.ts.
  */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 

@@ -120,6 +120,7 @@ export const LOG_LINES = {
 			tone: "warn",
 			sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}",
 		},
+		"member-named": { isRateLimited: true, tone: "peer", sentence: "knows the key {key} as {member}" },
 		"key-known": { isRateLimited: true, tone: "peer", sentence: "now trusts the key {key}" },
 		"checking-proof": { sentence: "checks a proof for 2^{exponent} - 1 ({percent} %, {seconds_to_go} to go)" },
 		"proof-verified": {
@@ -184,6 +185,13 @@ export const LOG_LINES = {
 			sentence: "finds no other nodes, because no DHT bootstrap node answers",
 		},
 		"tests-left-behind": { sentence: "is a new node, and no node is running the tests in {folder}: {hint}" },
+		"range-apart": { sentence: "searches from {from}, far from all other nodes, which work near {others}: {hint}" },
+		"new-prime": {
+			tone: "find",
+			sentence:
+				"*** NEW PRIME *** 2^{exponent} - 1 has passed its test, and is not in the list of known primes: {hint}",
+		},
+		"on-prime-failed": { sentence: "ran the command of --on-prime for 2^{exponent} - 1, which failed: {reason}" },
 		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
 		"own-id-met": {
 			isRateLimited: true,

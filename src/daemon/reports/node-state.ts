@@ -8,13 +8,14 @@ import type { DaemonNode } from "../create-node.ts";
 import { unixSeconds } from "../system-clock.ts";
 import type { LogLosses } from "./event-log.ts";
 import { huntState } from "./hunt-state.ts";
+import type { Members } from "./members.ts";
 import { createSearchReport, toThreeDigits } from "./search-state.ts";
 
 type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
 
 export function createView(
 	config: NodeConfig,
-	daemon: DaemonNode,
+	daemon: DaemonNode & { readonly members: Members },
 	identity: Identity,
 	{ linesLost, linesWithheld }: LogLosses,
 	pauseReason: () => string | null,
@@ -53,6 +54,7 @@ export function createView(
 			checks_done: status.checksDone,
 			share_done_twice: tests.testsDone === 0 ? 0 : toThreeDigits(status.checksDone / tests.testsDone),
 		},
+		members: daemon.members.list(),
 		unverified: status.unverified,
 		discoveries: messageLog.acceptedPrimes,
 		confirmations: messageLog.confirmedPrimes,

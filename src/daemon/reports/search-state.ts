@@ -16,7 +16,7 @@ const MAX_LEASES = 64;
 const MAX_RESERVATIONS = 256;
 const MAX_KEYS = 64;
 /** The API's name for each level of trust, in the order in which keys are listed. */
-const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
+export const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
 	own: "own",
 	forked: "forked",
 	rejected: "wrong",

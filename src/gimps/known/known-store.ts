@@ -97,7 +97,7 @@ export class KnownStore {
 	 * Imports a list in one transaction, and throws StorageError if the database is damaged or
 	 * unusable. time: Unix seconds.
 	 */
-	async add(name: string, time: number, facts: AsyncIterable<Fact>): Promise<void> {
+	async add(name: string, time: number, facts: AsyncIterable<Fact> | Iterable<Fact>): Promise<void> {
 		try {
 			this.#database.exec("BEGIN IMMEDIATE");
 			const [importId] = query<[number]>(
@@ -162,6 +162,21 @@ export class KnownStore {
 			FROM known WHERE exponent BETWEEN ? AND ?`;
 		const [factors, tests, bounds] = query<[number, number, number]>(this.#database, sql, from, to)[0]!;
 		return { factors, tests, bounds };
+	}
+
+	/** What is known about up to `limit` exponents of a range, in the form that add() takes. */
+	facts(from: number, to: number, limit: number): Fact[] {
+		const sql = "SELECT * FROM known WHERE exponent BETWEEN ? AND ? ORDER BY exponent LIMIT ?";
+		type Row = ReportedWork & { exponent: number; factor: string | null; composite: number };
+		const rows = this.#database.prepare(sql).all(from, to, limit) as unknown as Row[];
+		return rows.flatMap(({ exponent, factor, bits, b1, b2, composite, ll, prp }) => {
+			const facts: Fact[] = [
+				{ exponent, bits, b1, b2, ...(factor !== null && { factor }), ...(composite === 1 && { isComposite: true }) },
+			];
+			if (ll !== null) facts.push({ exponent, kind: "LL", res64: ll });
+			if (prp !== null) facts.push({ exponent, kind: "PRP", res64: prp });
+			return facts;
+		});
 	}
 
 	reported(exponent: number): ReportedWork | undefined {

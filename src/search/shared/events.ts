@@ -237,7 +237,9 @@ export type SharedInput =
 	 * Factors from an imported list, already verified by division; one for each exponent, in
 	 * ascending order.
 	 */
-	| { readonly type: "factors-listed"; readonly factors: readonly ListedFactor[] };
+	| { readonly type: "factors-listed"; readonly factors: readonly ListedFactor[] }
+	/** The node has a name that is not in its journal yet. */
+	| { readonly type: "named"; readonly name: string };
 
 /** What the database returns after a restart. */
 export interface RestoredSearch {

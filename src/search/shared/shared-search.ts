@@ -11,6 +11,7 @@
 // - Mistakes retires the key of a node that has computed a wrong residue.
 import { SoloSearch, type SoloInput } from "../alone.ts";
 import { type Batch, recordsOf } from "../batch.ts";
+import { nameToWire } from "../journal-summaries.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
 import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
 import { Journals } from "../journals/journals.ts";
@@ -321,6 +322,8 @@ export class SharedSearch {
 				return this.#onClaimTested(now, input.exponent, input.outcome);
 			case "factors-listed":
 				return this.#publishListedFactors(now, input.factors);
+			case "named":
+				return journals.writer.add(now, nameToWire(input.name));
 			case "peers-expected":
 				return journals.expectPartner(now);
 			case "linked":

@@ -1,0 +1,48 @@
+// The command invite: writes the file with which the members of a club join its search.
+import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { checkRange, NODE_OPTIONS } from "../../config/options.ts";
+import { optionGroup, UsageError } from "../../config/reading.ts";
+import { KnownStore } from "../../gimps/known/known-store.ts";
+import { formatNetworkKey } from "../../net/network-key.ts";
+import { writeAtomicallySync } from "../../platform/atomic-file.ts";
+import { CommandError } from "../../platform/shutdown.ts";
+import { LARGEST_EXPONENT } from "../../search/exponents.ts";
+import { defineCommand, withFile } from "../command.ts";
+import { formatInvitation, MAX_FACTS } from "./invitation.ts";
+
+const INVITE_OPTIONS = optionGroup("Club:", {
+	from: { help: "lowest exponent to search; required", read: NODE_OPTIONS.from.read },
+	to: NODE_OPTIONS.to,
+	join: { help: "name of the network", fallback: "club", read: NODE_OPTIONS.join.read },
+	"network-key": { ...NODE_OPTIONS["network-key"], help: "key file of an existing network; default: a new key" },
+	peers: NODE_OPTIONS.peers,
+	"dht-bootstrap": NODE_OPTIONS["dht-bootstrap"],
+	"data-dir": { ...NODE_OPTIONS["data-dir"], help: "data folder with the imported lists" },
+});
+
+export const inviteCommand = defineCommand(INVITE_OPTIONS, {
+	command: "invite <file>",
+	describe: "Write an invitation to search together",
+	builder: (yargs) =>
+		withFile(yargs, "file to write; it must not exist yet").example(
+			"$0 invite club.txt --from 160000000 --to 161000000",
+			"found a club",
+		),
+	handler: (config, { file }) => {
+		const { from, to, peers, join: network, "data-dir": dataDir } = config;
+		if (from === null) throw new UsageError("an invitation needs a range: give --from");
+		checkRange({ from, to });
+		if (existsSync(file)) throw new CommandError(`${file} exists already: give another name`);
+		const store = KnownStore.existsIn(dataDir) ? new KnownStore(dataDir) : undefined;
+		const facts = store?.facts(from, to ?? LARGEST_EXPONENT, MAX_FACTS + 1) ?? [];
+		store?.close();
+		if (facts.length > MAX_FACTS) throw new UsageError("the lists are too long for an invitation: give a lower --to");
+		const key = formatNetworkKey(config["network-key"] ?? randomBytes(32));
+		const bootstrap = config["dht-bootstrap"] ?? [];
+		writeAtomicallySync(file, formatInvitation({ network, key, peers, bootstrap, from, to, facts }), { mode: 0o600 });
+		process.stderr.write(
+			`wrote ${file}, with the network's key and ${facts.length} entries of imported lists. Pass it on privately; each member, you too, runs: gimps-node join ${file} --name NAME\n`,
+		);
+	},
+});
