@@ -26,10 +26,12 @@ export interface TableOptions {
 	readonly relay?: Flag | null | undefined;
 	/** how many peers to connect to; other peers can connect as well; default: 8 */
 	readonly links?: number | string | undefined;
-	/** display name; default: a name such as Euler, or with `join` this computer's name */
+	/** name that the other nodes show for this one; default: a name such as Euler, or with `join` this computer's name */
 	readonly name?: number | string | null | undefined;
 	/** without `join`: number that identifies the node; default: its port */
 	readonly id?: number | string | null | undefined;
+	/** shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT has the exponent */
+	readonly onPrime?: string | null | undefined;
 	/** TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program */
 	readonly respond?: string | URL | null | undefined;
 	/** port for the node's page and HTTP API; 0: any free port; default: no HTTP */
