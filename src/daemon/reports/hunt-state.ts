@@ -3,6 +3,7 @@
 import type { NodeConfig } from "../../config/options.ts";
 import type { HuntState, NodeState } from "../../http/contract.ts";
 import type { DaemonNode } from "../create-node.ts";
+import { distantWork } from "./members.ts";
 
 const LONG_TEST_SECONDS = 600;
 /** A failed test is tried again within this time, so a lasting problem stays visible. */
@@ -53,6 +54,9 @@ function workWarnings({ clock, core, driver, lists, recorder }: DaemonNode, { se
 	}
 	if (core.hasGivenUp)
 		warnings.push("The search has stopped after several wrong results: check this machine with gimps-node torture.");
+	const shared = recorder.latest("range-apart") === undefined ? null : core.sharedStatus(clock.now());
+	const distant = shared === null ? null : distantWork(shared, search);
+	if (distant !== null) warnings.push(`The other nodes search far away, near ${distant}: check --from and --to.`);
 	const failure = recorder.latest("search-failed");
 	if (failure !== undefined && clock.now() - failure.at < FAILURE_SHOWN_MS) {
 		warnings.push(`A test failed within the last hour: ${failure.fields.err.message}`);
