@@ -74,20 +74,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"node:",
 		"package",
 	],
-	lab: [
-		"common",
-		"platform",
-		"config",
-		"daemon",
-		"engine",
-		"http",
-		"net",
-		"protocol",
-		"search",
-		"simulation",
-		"storage",
-		"node:",
-	],
+	lab: ["common", "platform", "config", "daemon", "engine", "http", "net", "protocol", "search", "storage", "node:"],
 	web: ["common", "engine", "http", "lab", "node", "protocol", "python", "search", "simulation", "node:", "package"],
 	cli: [
 		"common",
@@ -128,6 +115,38 @@ describe("each folder uses only those below it", () => {
 			({ file, target }) => folderOf(file) === folder && !allowed.includes(folderOf(target)),
 		);
 		expect(found.filter((one) => !importsLimits(one))).toEqual([]);
+	});
+});
+
+describe("the diagram in docs/ARCHITECTURE.md", () => {
+	const drawn = Object.keys(ALLOWED_IMPORTS).filter((folder) => !["common", "platform"].includes(folder));
+	const usedBy = (folder: string): string[] => ALLOWED_IMPORTS[folder]!.filter((other) => drawn.includes(other));
+	const below = (folder: string): string[] => usedBy(folder).flatMap((other) => [other, ...below(other)]);
+
+	/** Leaves out the arrows that a longer path implies (transitive reduction). */
+	function arrowsFrom(folder: string): string[] {
+		const implied = usedBy(folder).flatMap(below);
+		return usedBy(folder).filter((other) => !implied.includes(other));
+	}
+
+	it.each(drawn)("has no arrow from %s without an import", (folder) => {
+		const used = imports.filter(({ file }) => folderOf(file) === folder).map(({ target }) => folderOf(target));
+		expect(used).toEqual(expect.arrayContaining(arrowsFrom(folder)));
+	});
+
+	// After changing ALLOWED_IMPORTS, run `npx vitest run test/imports.test.ts --update`.
+	it("is generated from the allowed imports", async () => {
+		const page = join(src, "../docs/ARCHITECTURE.md");
+		const importers = drawn.toReversed().filter((folder) => usedBy(folder).length > 0);
+		const diagram = [
+			"flowchart TD",
+			...importers.map((folder) => `  ${folder} --> ${arrowsFrom(folder).join(" & ")}`),
+			"  classDef pure fill:#dde,color:#000",
+			`  class ${PURE.filter((folder) => drawn.includes(folder)).join()} pure`,
+		].join("\n");
+		const text = readFileSync(page, "utf8").replaceAll("\r\n", "\n");
+		expect(text).toContain("flowchart TD");
+		await expect(text.replace(/flowchart TD[^`]*/, `${diagram}\n`)).toMatchFileSnapshot(page);
 	});
 });
 
