@@ -27,6 +27,7 @@ function duration(ms: number): string {
 }
 
 const seconds = (count: number): string => duration(1_000 * count);
+const deadline = (exponent: number): string => seconds(RESERVATION_TESTS * limits.ordinaryTestSeconds(exponent));
 const integer = (count: number): string => count.toLocaleString("en");
 
 function longestShortTest(exponent: number): string {
@@ -47,7 +48,7 @@ it("docs/SEARCH.md has the constants of the source", async () => {
 		"a long test": `over ${longestShortTest(large - 1)}; from the exponent ${integer(large)}, over ${longestShortTest(large)}`,
 		"an ordinary test": `${seconds(limits.ordinaryTestSeconds(large))} up to ${integer(large)}, growing with the square to ${seconds(limits.ordinaryTestSeconds(160e6))} at 160 million; the node's own time if that is longer`,
 		"expiry of a reservation that is not repeated": duration(EXPIRES_AFTER_MS),
-		"deadline of a reservation": `${RESERVATION_TESTS} ordinary tests`,
+		"deadline of a reservation": `${RESERVATION_TESTS} ordinary tests: ${deadline(10e6)} at 10 million, ${deadline(160e6)} at 160 million`,
 		"reservations of one key": MAX_RESERVATIONS_PER_KEY,
 		"longest wait for a key that says it is further": `${MAX_LEFT_TESTS} ordinary tests`,
 		"confirmed results that make a key trusted": limits.CONFIRMATIONS_FOR_TRUST,
