@@ -95,8 +95,8 @@ export interface PackedRecord {
 	readonly high: number;
 	readonly low: number;
 	/**
-	 * 0 for a factor. For PRP, 0 marks a residue from the check of a proof: real tests choose a
-	 * random shift, which is not 0.
+	 * 0 for a factor. For PRP, 0 marks a residue from the check of a proof: a test without a
+	 * shift, as on a graphics card, has 1 here.
 	 */
 	readonly shift: number;
 }
@@ -109,7 +109,8 @@ export const PACKED_NUMBERS = 6;
 
 export function packRecord(record: ResultRecord): PackedRecord {
 	if (record.kind === "factor") return { kind: FACTOR, high: 0, low: 0, shift: 0 };
-	const { kind, res64, shift } = record;
+	const { kind, res64, isByProof = false } = record;
+	const shift = kind === "PRP" && !isByProof ? Math.max(1, record.shift) : record.shift;
 	const high = Number.parseInt(res64.slice(0, 8), 16);
 	return { kind: kind === "LL" ? LL : PRP, high, low: Number.parseInt(res64.slice(8), 16), shift };
 }

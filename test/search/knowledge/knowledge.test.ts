@@ -84,7 +84,13 @@ function recordAt(start: number, step: Step & { type: "add" }): ResultRecord {
 	const exponent = exponentAt(start, step.offset);
 	return step.kind === "factor"
 		? { kind: "factor", exponent, factor: "7" }
-		: { kind: step.kind, exponent, res64: RESIDUES[step.residue]!, shift: step.shift };
+		: {
+				kind: step.kind,
+				exponent,
+				res64: RESIDUES[step.residue]!,
+				shift: step.shift,
+				...(step.kind === "PRP" && step.shift === 0 && { isByProof: true }),
+			};
 }
 
 /** A Knowledge and its simple model, which receive the same records. */

@@ -1,7 +1,7 @@
 // Tests the table that holds the results of all keys in memory.
 import { expect, it } from "vitest";
-import { type Entry, RecordTable, unpacked } from "../../../src/search/knowledge/table.ts";
-import { FACTOR, LL, PRP } from "../../../src/search/record.ts";
+import { type Entry, isByProof, RecordTable, unpacked } from "../../../src/search/knowledge/table.ts";
+import { FACTOR, LL, packRecord, PRP } from "../../../src/search/record.ts";
 
 const [P, Q] = [9_689, 9_941];
 const entry = (key: number, kind = LL, high = 0, low = 0, shift = 0): Entry => ({ key, kind, high, low, shift });
@@ -53,4 +53,10 @@ it("a result takes 32 bytes, and at most half as much is held in reserve", () =>
 	const table = new RecordTable();
 	for (let exponent = 1; exponent <= 216; exponent++) table.insert(exponent, entry(1));
 	expect(table.bytes).toBeLessThanOrEqual(48 * 216);
+});
+
+it("a test without a shift does not count as the check of a proof", () => {
+	const record = { kind: "PRP", exponent: P, res64: "0123456789ABCDEF", shift: 0 } as const;
+	expect(isByProof({ key: 1, ...packRecord(record) })).toBe(false);
+	expect(isByProof({ key: 1, ...packRecord({ ...record, isByProof: true }) })).toBe(true);
 });
