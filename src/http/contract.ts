@@ -51,9 +51,11 @@ const TESTING_STATE = {
 	 * the progress of that step, or else of the stage, from 0 to 1. Older nodes report neither.
 	 */
 	...({ step: nullable(""), stage_done: NUMBER_OR_NAN } as {
-		readonly step?: "tuning" | "gcd" | "proof" | null;
+		readonly step?: "tuning" | "gcd" | "proof" | "waiting" | null;
 		readonly stage_done?: number;
 	}),
+	/** The outside program that is running the test, such as "PRPLL". The step "waiting" precedes it. */
+	...({ program: "" } as { readonly program?: string }),
 	/**
 	 * The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes
 	 * report neither.
@@ -89,8 +91,8 @@ const MEMBER_STATE = {
 	name: "",
 	state: "stranger" as Standing,
 	/**
-	 * What the key has published. tests: including repeated ones. factors: without those from
-	 * imported lists. checks: the proofs of others that it has verified.
+	 * What the key has published. tests: first tests. factors: without those from imported lists.
+	 * checks: the tests that it has repeated, and the proofs that it has verified.
 	 */
 	tests: 0,
 	factors: 0,

@@ -131,8 +131,9 @@ export function formatShare(share: number): string {
 }
 
 /** Returns the current stage and its progress, as in "PRP 12.34 %". */
-export function describeStage({ stage, step, stage_done }: ShownTest): string {
-	return `${step ?? stage} ${formatShare(stage_done)}`;
+export function describeStage({ stage, step, stage_done, program = "" }: ShownTest): string {
+	if (step === "waiting") return step;
+	return `${step ?? stage} ${formatShare(stage_done)}${program === "" ? "" : ` on ${program}`}`;
 }
 
 /**

@@ -6,48 +6,101 @@ import type { Batch } from "./batch.ts";
 import type { WireRecord } from "./record.ts";
 
 const MAX_NAME_LENGTH = 64;
-
-export interface JournalSummary {
-	readonly key: string;
-	readonly name: string;
-	/** The number of the batch with that name; 0 if there is none. */
-	readonly nameSeq: number;
-	readonly tests: number;
-	readonly factors: number;
-	readonly checks: number;
-	/** When the latest batch was written, by its owner's clock: Unix seconds. */
-	readonly time: number;
-}
-
+/** Bounds the memory. Repeated tests of further exponents count as first tests. */
+const MAX_FIRST_TESTS = 65_536;
 /** Every record begins with an exponent. No journal has a result for this one. */
-export function nameToWire(name: string): WireRecord {
-	return [3, "N", name];
+export const NAME_EXPONENT = 3;
+
+export interface BatchSummary extends Pick<Batch, "key" | "seq" | "time"> {
+	readonly name: string | undefined;
+	/** The exponents of its tests, and the shift of each. */
+	readonly tested: readonly number[];
+	readonly shifts: readonly number[];
+	readonly factors: number;
+	readonly proofsChecked: number;
 }
 
-export function summarize({ key, seq, time, records }: Batch): JournalSummary {
+interface JournalSummary {
+	name: string;
+	/** The number of the batch with that name; 0 if there is none. */
+	nameSeq: number;
+	tests: number;
+	factors: number;
+	/** Checked proofs, and tests that repeat an earlier one. */
+	checks: number;
+	/** When the latest batch was written, by its owner's clock: Unix seconds. */
+	time: number;
+}
+
+interface PublishedTest {
+	readonly journal: JournalSummary;
+	readonly time: number;
+	readonly shift: number;
+}
+
+export function nameToWire(name: string): WireRecord {
+	return [NAME_EXPONENT, "N", name];
+}
+
+export function summarize({ key, seq, time, records }: Batch): BatchSummary {
 	const count = (wanted: string): number => records.filter(([, kind]) => kind === wanted).length;
-	const name = records.findLast(([, kind]) => kind === "N")?.[2];
-	const hasName = typeof name === "string";
+	const name = records.findLast(([exponent, kind]) => exponent === NAME_EXPONENT && kind === "N")?.[2];
+	const tests = records.filter(([, kind]) => kind === "L" || kind === "R");
 	return {
 		key,
-		name: hasName ? printableName(name, MAX_NAME_LENGTH) : "",
-		nameSeq: hasName ? seq : 0,
-		tests: count("L") + count("R"),
-		factors: count("F"),
-		checks: count("V"),
+		seq,
 		time,
+		name: typeof name === "string" ? printableName(name, MAX_NAME_LENGTH) : undefined,
+		tested: tests.map(([exponent]) => exponent),
+		shifts: tests.map((record) => Number(record[3])),
+		factors: count("F"),
+		proofsChecked: count("V"),
 	};
 }
 
-/** Adds the summary of further batches to that of their key. The order does not matter. */
-export function addSummary(byKey: Map<string, JournalSummary>, added: JournalSummary): void {
-	const old = byKey.get(added.key);
-	if (old === undefined) return void byKey.set(added.key, added);
-	byKey.set(added.key, {
-		...(added.nameSeq > old.nameSeq ? added : old),
-		tests: old.tests + added.tests,
-		factors: old.factors + added.factors,
-		checks: old.checks + added.checks,
-		time: Math.max(old.time, added.time),
-	});
+/**
+ * The dates of the batches decide which of two tests is the check, so a node that joins late counts
+ * like the others. A key can state any date, so these numbers are only for display.
+ */
+export class JournalSummaries {
+	readonly #byKey = new Map<string, JournalSummary>();
+	readonly #firstTests = new Map<number, PublishedTest>();
+
+	get(key: string): Readonly<JournalSummary> | undefined {
+		return this.#byKey.get(key);
+	}
+
+	add({ key, seq, time, name, tested, shifts, factors, proofsChecked }: BatchSummary): void {
+		const journal = this.#byKey.get(key) ?? { name: "", nameSeq: 0, tests: 0, factors: 0, checks: 0, time };
+		this.#byKey.set(key, journal);
+		if (name !== undefined && seq > journal.nameSeq) Object.assign(journal, { name, nameSeq: seq });
+		journal.factors += factors;
+		journal.checks += proofsChecked;
+		journal.time = Math.max(journal.time, time);
+		for (const [index, exponent] of tested.entries()) this.#addTest(exponent, { journal, time, shift: shifts[index]! });
+	}
+
+	delete(keys: readonly string[]): void {
+		if (keys.length === 0) return;
+		const journals = new Set(keys.map((key) => this.#byKey.get(key)));
+		for (const key of keys) this.#byKey.delete(key);
+		for (const [exponent, { journal }] of this.#firstTests) {
+			if (journals.has(journal)) this.#firstTests.delete(exponent);
+		}
+	}
+
+	#addTest(exponent: number, test: PublishedTest): void {
+		const other = this.#firstTests.get(exponent);
+		test.journal.tests++;
+		if (other === undefined) {
+			if (this.#firstTests.size < MAX_FIRST_TESTS) this.#firstTests.set(exponent, test);
+			return;
+		}
+		// The same random shift means the same test, which its node has published again with a new key.
+		if (test.shift > 0 && test.shift === other.shift) return;
+		const [first, check] = test.time < other.time ? [test, other] : [other, test];
+		this.#firstTests.set(exponent, first);
+		check.journal.tests--;
+		check.journal.checks++;
+	}
 }

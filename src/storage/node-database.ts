@@ -7,7 +7,7 @@ import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { hasRoomForThread } from "../platform/thread-limit.ts";
-import { addSummary, type JournalSummary, summarize } from "../search/journal-summaries.ts";
+import { JournalSummaries, summarize } from "../search/journal-summaries.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import type { Want } from "../search/payloads.ts";
 import type { BatchesRead } from "../search/shared/events.ts";
@@ -86,7 +86,7 @@ async function shutDown({ port, thread }: Server, lock: FolderLock): Promise<voi
 export class NodeDatabase {
 	readonly restored: StoredState;
 	/** Describes the stored journals, by key. Complete once records() has resolved. */
-	readonly summaries = new Map<string, JournalSummary>();
+	readonly summaries = new JournalSummaries();
 	readonly #server: Server;
 	readonly #lock: FolderLock;
 	/** The requests that wait for a reply, oldest first. */
@@ -121,8 +121,8 @@ export class NodeDatabase {
 	 */
 	async write(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
 		await this.#request({ type: "write", change: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
-		for (const key of change.dropKeys ?? []) this.summaries.delete(key);
-		for (const { batch } of change.batches ?? []) addSummary(this.summaries, summarize(batch));
+		this.summaries.delete(change.dropKeys ?? []);
+		for (const { batch } of change.batches ?? []) this.summaries.add(summarize(batch));
 	}
 
 	/** Reads the signed batches of results that a peer wants, until they fill one RESULT message. */
@@ -140,7 +140,7 @@ export class NodeDatabase {
 		let next: Promise<RecordsChunk> | null = this.#request({ type: "records", afterId: 0 });
 		while (next !== null) {
 			const { records, summaries, lastId }: RecordsChunk = await next;
-			for (const summary of summaries.values()) addSummary(this.summaries, summary);
+			for (const summary of summaries) this.summaries.add(summary);
 			// The thread reads the next chunk while we handle this one. The catch() prevents an unhandled
 			// rejection if onChunk() throws.
 			next = lastId === null ? null : this.#request({ type: "records", afterId: lastId });

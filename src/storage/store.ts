@@ -5,7 +5,7 @@
 // because SQLite does not notice a flipped bit in a text.
 import type { DatabaseSync } from "node:sqlite";
 import { type Batch, batchText, type HashedBatch, MAX_BATCH_BYTES, recordsOf } from "../search/batch.ts";
-import { addSummary, type JournalSummary, summarize } from "../search/journal-summaries.ts";
+import { type BatchSummary, summarize } from "../search/journal-summaries.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../search/limits.ts";
 import { isNotice, type Notice } from "../search/notices.ts";
@@ -46,7 +46,7 @@ export interface BatchTexts {
 
 export interface RecordsChunk {
 	readonly records: PackedRecords;
-	readonly summaries: ReadonlyMap<string, JournalSummary>;
+	readonly summaries: readonly BatchSummary[];
 	/** The id of the last batch in this chunk, after which the next chunk starts; null at the end. */
 	readonly lastId: number | null;
 }
@@ -140,7 +140,7 @@ export class Store {
 		const rows = new Uint32Array((RECORDS_PER_CHUNK + MAX_RECORDS_PER_BATCH) * PACKED_NUMBERS);
 		const finders: PackedRecords["finders"][number][] = [];
 		const notices: Notice[] = [];
-		const summaries = new Map<string, JournalSummary>();
+		const summaries: BatchSummary[] = [];
 		let count = 0;
 		const chunk = (lastId: number | null): RecordsChunk => ({
 			records: { rows: rows.slice(0, count * PACKED_NUMBERS), finders, notices },
@@ -161,7 +161,7 @@ export class Store {
 			if (journal === undefined) continue;
 			assertIntact({ key: journal.key, seq, sum, sig, text });
 			const batch = toBatch({ text, sig });
-			addSummary(summaries, summarize(batch));
+			summaries.push(summarize(batch));
 			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? []))
 				finders.push({ ...credit, key: journal.index });
 			for (const record of batch.records.filter(isNotice))

@@ -211,6 +211,8 @@ export type SharedInput =
 	| { readonly type: "stop" }
 	/** The user wants the node to finish its begun tests and begin no others, or takes that back. */
 	| { readonly type: "leave"; readonly isLeaving: boolean }
+	/** While the engine is paused the node begins no tests, which would reserve their exponents. */
+	| { readonly type: "hold"; readonly isOnHold: boolean }
 	/** The user wants the node never to test this exponent, or takes that back. */
 	| { readonly type: "drop-test"; readonly exponent: number; readonly isDropped: boolean }
 	| { readonly type: "linked"; readonly partner: Partner }

@@ -15,6 +15,7 @@ export function exponentStatus({ evidence, journals, proofs, scheduler }: Shared
 		isVerifiedHere: evidence.isTestedHere(exponent),
 		/** Why this node has begun a test of it; undefined if it has not. */
 		begunFor: scheduler.begun.reasonOf(exponent),
+		isLeftToOthers: scheduler.begun.isLeftToOthers(exponent),
 		isDropped: scheduler.begun.dropped.has(exponent),
 		isPostponed: evidence.postponed.has(now, exponent),
 		isProofOffered: proofs.isOffered(exponent),

@@ -89,6 +89,7 @@ export class SharedSearch {
 	#isLoaded = false;
 	/** Whether the node only finishes the tests that it has begun. */
 	isLeaving = false;
+	#isOnHold = false;
 	/**
 	 * paused: after finding a prime, the search starts only checks. stopped: it runs no tests at all.
 	 */
@@ -200,7 +201,7 @@ export class SharedSearch {
 		this.#dispatch(now, input);
 		if (!this.#isLoaded) return this.#outputs;
 		if (this.#mode !== "stopped" && this.options.workers > 0 && !this.mistakes.isFound) this.#startTests(now);
-		if (this.isLeaving) this.scheduler.own.releaseWaiting(now);
+		if (!this.takesNewTests) this.scheduler.own.releaseWaiting(now);
 		// An idle node has no further results to wait for.
 		if (this.tests.size === 0 && this.scheduler.own.isEmpty) this.journals.writer.write(now);
 		this.#outputs.push(...this.#termination.update(now));
@@ -233,6 +234,10 @@ export class SharedSearch {
 			this.scheduler.gossip.forwarding.dueAt,
 		);
 		return Math.max(dueAt, this.#lastTimerAt + MIN_TIMER_INTERVAL_MS);
+	}
+
+	get takesNewTests(): boolean {
+		return !this.isLeaving && !this.#isOnHold;
 	}
 
 	get isSearching(): boolean {
@@ -300,6 +305,9 @@ export class SharedSearch {
 				return journals.stop(now);
 			case "leave":
 				this.isLeaving = input.isLeaving;
+				return;
+			case "hold":
+				this.#isOnHold = input.isOnHold;
 				return;
 			case "drop-test":
 				if (input.isDropped) scheduler.begun.drop(now, input.exponent);

@@ -2,6 +2,7 @@
 // represented by a small number; here it is the key itself.
 import type { Block } from "../blocks.ts";
 import type { SharedSearch } from "./shared-search.ts";
+import type { BegunTest } from "./stored-agenda.ts";
 import { OWN } from "./checks/trust.ts";
 
 const MAX_GAPS = 5;
@@ -25,6 +26,8 @@ export interface SharedStatus {
 		readonly done: number;
 		readonly lastSeenAt: number;
 	}[];
+	/** The tests that this node is going to finish, running or not. */
+	readonly begun: readonly Pick<BegunTest, "exponent" | "reason" | "done">[];
 	/** This node's key, and those that have a journal here, were rejected, or hold a lease. */
 	readonly keys: readonly KeyStatus[];
 }
@@ -58,6 +61,7 @@ export function sharedStatus(search: SharedSearch, now: number): SharedStatus {
 		reservations: scheduler.reservations
 			.list(now)
 			.map(({ exponent, key, done, lastSeenAt }) => ({ exponent, key: keyOf(key), done, lastSeenAt })),
+		begun: scheduler.begun.list(),
 		keys: [...keyNumbers].toSorted((a, b) => a - b).map((number) => keyStatus(search, number)),
 	};
 }

@@ -61,7 +61,7 @@ export class DoubleChecks {
 		for (const evicted of highestFirst.slice(0, MAX_OWED * EVICTION_FRACTION)) this.#drawn.delete(evicted);
 	}
 
-	/** Only the user may do this, by deleting the save of a check outside the range. */
+	/** Only the user may do this, by dropping a check or deleting the save of one outside the range. */
 	dismiss(exponent: number): void {
 		this.#drawn.delete(exponent);
 	}

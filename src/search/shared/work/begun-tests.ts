@@ -146,13 +146,27 @@ export class BegunTests {
 		return this.#entries.get(exponent)?.reason;
 	}
 
-	/** Ends a test of this node's own, and releases its reservation. Checks cannot be dropped. */
+	/** Whether the test is kept only in case the other node that continues it does not finish. */
+	isLeftToOthers(exponent: number): boolean {
+		return this.#entries.get(exponent)?.isLeft === true;
+	}
+
+	/** The tests that this node is going to finish, running or not. */
+	list(): Pick<BegunTest, "exponent" | "reason" | "done">[] {
+		const entries = [...this.#entries.values()].filter(({ isLeft }) => isLeft !== true);
+		return entries.map(({ exponent, reason }) => ({ exponent, reason, done: this.shareDone(exponent) }));
+	}
+
+	/** Ends a test or a check, and releases its reservation. The second run of a prime goes on. */
 	drop(now: number, exponent: number): void {
-		if (this.reasonOf(exponent) !== "own-block") return;
+		if (!this.has(exponent) || this.reasonOf(exponent) === "confirmation") return;
+		this.#dependencies.evidence.checks.doubleChecks.dismiss(exponent);
 		this.dropped.add(exponent);
 		this.#entries.delete(exponent);
 		this.#dependencies.tests.remove(exponent);
 		this.#dependencies.own.onFailed(now, exponent);
+		// At the end of the range, another check is drawn in its place.
+		this.#dependencies.evidence.checks.doubleChecks.update();
 		this.update(now);
 	}
 
