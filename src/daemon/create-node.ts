@@ -287,8 +287,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		workDone,
 		ownResults,
 		secondsPerTest: (exponent: number) => searchEngine.estimateSeconds(exponent),
-		/** Whether the DHT has shown that another running node has the same key. */
-		hasTwin: () => hasTwin,
+		/** Whether the DHT or a link has shown that another running node has the same key. */
+		hasTwin: () => hasTwin || core.hasTwin,
 	};
 }
 

@@ -102,6 +102,11 @@ export class Core {
 		return this.#shared?.needsNewKey === true;
 	}
 
+	/** Whether a peer has this node's key too, and keeps it. */
+	get hasTwin(): boolean {
+		return this.#node.links.hasTwin;
+	}
+
 	/** Whether the node has stopped searching, because it has computed too many wrong results. */
 	get hasGivenUp(): boolean {
 		return this.#shared?.mistakes.hasGivenUp === true;

@@ -66,10 +66,18 @@ export class Peer {
 		this.send("HAVE", { heads: [], forks: [], version: 2, ...have });
 	}
 
-	proveKey(key = keyOf(`peer ${this.id}`)): void {
+	proveKey(key = keyOf(`peer ${this.id}`), binding = ""): void {
 		const { key: other, options } = this.#node;
 		this.send("KEY", { key, challenge: keyOf("own challenge") });
-		const text = JSON.stringify(["gimps-node link", key, this.id, other, options.id ?? 5000, keyOf("challenge"), ""]);
+		const text = JSON.stringify([
+			"gimps-node link",
+			key,
+			this.id,
+			other,
+			options.id ?? 5000,
+			keyOf("challenge"),
+			binding,
+		]);
 		this.send("PROOF", { sig: signature(key, text) });
 	}
 

@@ -66,8 +66,10 @@ export class KeyProof {
 	 */
 	onKey({ data, msg_forwarder: id }: MessageOf<"KEY">, isIdTaken: boolean): IdentityPayload[] {
 		const { self } = this.#prover;
-		// A peer that merely echoes this node's key gets no signature.
-		if (self === null || this.claimed !== null || data.key === self.key) return [];
+		if (self === null || this.claimed !== null) return [];
+		// A peer that names this node's key gets a signature only in a private network, where it may be
+		// a clone. It cannot pass that signature off as its own, because the text has the signer's id.
+		if (data.key === self.key && (this.#binding === "" || isIdTaken)) return [];
 		this.claimed = { key: data.key, id };
 		this.#textToSign = linkText(self, this.claimed, data.challenge, this.#binding);
 		return [...this.request(), ...(isIdTaken ? [] : this.takeProof())];

@@ -49,6 +49,8 @@ const LOCAL_CLOSE_REASONS: ReadonlySet<string> = new Set(["slept", "reset", "own
 
 export class Links extends Map<number, PeerLink> {
 	readonly addressBook: AddressBook;
+	/** Whether a node with a lower id has proved that it has this node's key. That one keeps the key. */
+	hasTwin = false;
 	readonly #options: NodeOptions;
 	readonly #prover: Prover;
 	readonly #base: BaseNode;
@@ -258,6 +260,10 @@ export class Links extends Map<number, PeerLink> {
 	onKeyProved(now: number, link: PeerLink): void {
 		const { keyProof } = link;
 		const { key, id } = keyProof.claimed!;
+		if (key === this.#options.key) {
+			this.hasTwin ||= id < this.#options.id;
+			return;
+		}
 		keyProof.provedKey = key;
 		this.#emit(event("key-proved", { peer: id, key }));
 		const isIdTaken = this.#duplicates.isIdTaken(id, link);

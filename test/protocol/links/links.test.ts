@@ -321,6 +321,22 @@ describe("a proof of a key", () => {
 		expect([echo.got("PROOF"), node.events("key-proved")]).toEqual([[], []]);
 	});
 
+	it.for([
+		{ id: 1, isGenuine: true, hasTwin: true },
+		{ id: 9_999, isGenuine: true, hasTwin: false },
+		{ id: 1, isGenuine: false, hasTwin: false },
+	])("of the node's own key in a private network makes it give way to a lower id: %o", ({ id, isGenuine, hasTwin }) => {
+		const node = new ScriptedNode({ workers: 0 });
+		const peer = node.connect({ id, binding: "private" });
+		if (isGenuine) peer.proveKey(node.key, "private");
+		else {
+			// It has the node sign its own challenge, and sends that signature back.
+			peer.send("KEY", { key: node.key, challenge: keyOf("challenge") });
+			peer.send("PROOF", peer.got("PROOF")[0]!.data);
+		}
+		expect(node.core.hasTwin).toBe(hasTwin);
+	});
+
 	it("is verified at most twice, however often it is sent", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		node.delayed.add("verify");
