@@ -26,7 +26,7 @@ const LOADERS: Readonly<Record<string, () => Promise<Command>>> = {
 	class: () => import("./class.ts").then((module) => module.classCommand),
 	invite: () => import("./club/invite.ts").then((module) => module.inviteCommand),
 	join: () => import("./club/join.ts").then((module) => module.joinCommand),
-	"remove-service": () => import("./club/service.ts").then((module) => module.removeServiceCommand),
+	"remove-service": () => import("./service/install.ts").then((module) => module.removeServiceCommand),
 	key: () => import("./private-network.ts").then((module) => module.keyCommand),
 	dht: () => import("./private-network.ts").then((module) => module.dhtCommand),
 };

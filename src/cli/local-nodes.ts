@@ -6,6 +6,7 @@ import { type Answer, askNode, hasChannel, type Request } from "../daemon/contro
 import { explainFileError } from "../platform/file-error.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { isInUse, nodeFoldersIn } from "../storage/idle-folders.ts";
+import { folderOfService } from "./service/install.ts";
 
 export const LOCAL_NODE_OPTIONS = {
 	"data-dir": { help: "data folder of the running node", fallback: "gimps-data", read: path },
@@ -28,7 +29,9 @@ export function runningNodes({ "data-dir": dataDir, node }: NodeChoice): string[
 }
 
 export function describeNoNode({ "data-dir": dataDir, node }: NodeChoice): string {
-	return `no node${node === null ? "" : ` ${node}`} is running in ${resolve(dataDir)} (--data-dir chooses another folder)`;
+	const serviceFolder = folderOfService("node") ?? resolve(dataDir);
+	const hint = serviceFolder === resolve(dataDir) ? "" : `; your service uses ${serviceFolder}`;
+	return `no node${node === null ? "" : ` ${node}`} is running in ${resolve(dataDir)} (--data-dir chooses another folder${hint})`;
 }
 
 /** Throws CommandError if no node is running. A node that cannot be asked counts as refusing. */

@@ -7,13 +7,14 @@ import { rmSync, writeFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LOOPBACK } from "../common/address.ts";
-import { optionGroup } from "../config/reading.ts";
+import { type Config, optionGroup } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
 import { formatNetworkKey } from "../net/network-key.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { ownAddresses, reachableAddress } from "../platform/own-addresses.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
+import { type OnState, runOrInstall, withServiceOption } from "./service/service.ts";
 
 const KEY_BYTES = 32;
 const OWNER_ONLY = 0o600;
@@ -63,27 +64,34 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 	command: "dht",
 	describe: "Run a DHT bootstrap node for a private network",
 	builder: (yargs) =>
-		yargs.example("$0 dht", "run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737"),
-	handler: async ({ port, host }) => {
-		let address = host ?? reachableAddress();
-		const isDetected = host === null;
-		let close = await openBootstrapNode(address, port, isDetected);
-		let isStopping = false;
-		onStopSignal(() => {
-			isStopping = true;
-			void close().then(() => process.exit(0));
-		});
-		if (!isDetected) return;
-		for (;;) {
-			await sleep(ADDRESS_CHECK_INTERVAL_MS);
-			const current = ownAddresses();
-			if (isStopping || current[0] === undefined || current.includes(address)) continue;
-			await close();
-			address = current[0];
-			close = await openBootstrapNode(address, port, isDetected);
-		}
-	},
+		withServiceOption(yargs).example(
+			"$0 dht",
+			"run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737",
+		),
+	handler: (config, argv) =>
+		runOrInstall({ kind: "dht", command: ["dht"], options: DHT_OPTIONS }, argv, (onState) => runDht(config, onState)),
 });
+
+async function runDht({ port, host }: Config<typeof DHT_OPTIONS>, onState: OnState): Promise<void> {
+	let address = host ?? reachableAddress();
+	const isDetected = host === null;
+	let close = await openBootstrapNode(address, port, isDetected);
+	let isStopping = false;
+	onStopSignal(() => {
+		isStopping = true;
+		void close().then(() => process.exit(0));
+	});
+	onState("running");
+	if (!isDetected) return;
+	for (;;) {
+		await sleep(ADDRESS_CHECK_INTERVAL_MS);
+		const current = ownAddresses();
+		if (isStopping || current[0] === undefined || current.includes(address)) continue;
+		await close();
+		address = current[0];
+		close = await openBootstrapNode(address, port, isDetected);
+	}
+}
 
 /**
  * Returns a function that closes the node. isDetected: whether the address was chosen by this

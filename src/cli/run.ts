@@ -12,12 +12,13 @@ import { StorageError } from "../storage/types.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import { createPaint, chooseStyle } from "./terminal/style.ts";
 import { asTyped, defineCommand, suggestBasePort } from "./command.ts";
+import { type OnState, runOrInstall, type Service, withServiceOption } from "./service/service.ts";
 
 export const runCommand = defineCommand(NODE_OPTIONS, {
 	command: ["run", "$0"],
 	describe: "Run a node in the foreground",
 	builder: (yargs) =>
-		yargs
+		withServiceOption(yargs)
 			.example("$0 --port 5001", "the first node")
 			.example("$0 --port 5002 --peers 5001", "a second node on the same machine")
 			.example(
@@ -25,11 +26,18 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 				"a node on a LAN, where each needs its own id",
 			)
 			.example("$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"),
-	handler: run,
+	handler: (config, argv) => {
+		checkNode(config);
+		return runOrInstall(nodeService(["run"], config), argv, (onState) => run(config, onState));
+	},
 });
 
-export async function run(config: NodeConfig): Promise<void> {
-	checkNode(config);
+export function nodeService(command: readonly string[], { "data-dir": folder, nice, workers }: NodeConfig): Service {
+	return { kind: "node", command, options: NODE_OPTIONS, folder, ...(workers > 0 && { nice }) };
+}
+
+/** The config must have passed checkNode(). */
+export async function run(config: NodeConfig, onState: OnState, defaultId?: (key: string) => number): Promise<void> {
 	// These modules are imported this late because the help and some other commands load this file
 	// too, and would be delayed by them.
 	const [{ runNode }, { openLog }] = await Promise.all([
@@ -43,7 +51,10 @@ export async function run(config: NodeConfig): Promise<void> {
 	const events = new EventBus(config.id ?? config.port);
 	const { end: closeLog, ...logLosses } = openLog(events, { level: config["log-level"], show });
 
-	const node = runNode(config, { events, logLosses });
+	events.subscribe((name) => {
+		if (name === "left") onState("left");
+	});
+	const node = runNode(config, { events, logLosses, defaultId });
 	onStopSignal(node.stop);
 	node.whenStarted(() => {
 		// A cluster sends simulated network conditions, and the results of prime checks that it runs
@@ -55,6 +66,7 @@ export async function run(config: NodeConfig): Promise<void> {
 		// is set this late because it would slow the start.
 		setFlagsFromString("--memory-saver-mode");
 		sendToCluster({ type: "ready" });
+		onState("running");
 	});
 	try {
 		if ((await node.stopped) === "gave-up") process.exitCode = 1;

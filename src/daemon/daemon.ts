@@ -55,6 +55,8 @@ export interface Dependencies {
 	readonly events: EventBus;
 	readonly logLosses: LogLosses;
 	readonly respond?: Respond | undefined;
+	/** Replaces the port as the id of a node without --id and --join. */
+	readonly defaultId?: ((key: string) => number) | undefined;
 	/** Shortens the start of a node that has been asked to stop. */
 	readonly signal?: AbortSignal;
 }
@@ -130,7 +132,7 @@ async function withCores(config: NodeConfig, dataDir: string, { events, signal }
 
 async function startNode(config: NodeConfig, dependencies: Dependencies, resources: Resources) {
 	const key = resources.identity.publicKey;
-	const id = config.join === null ? (config.id ?? config.port) : idOfKey(key);
+	const id = config.join === null ? (config.id ?? dependencies.defaultId?.(key) ?? config.port) : idOfKey(key);
 	const name = config.name ?? (config.join === null ? undefined : computerName()) ?? defaultName(id);
 	dependencies.events.nodeId = id;
 	let stopping: Promise<void> | null = null;

@@ -1,68 +1,87 @@
-// Runs the commands of docs/HUNTING.md on loopback, with a range that takes seconds.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+// Clubs on loopback, with a range that takes seconds.
+import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { formatInvitation, parseInvitation } from "../../src/cli/club/invitation.ts";
+import { afterEach, expect, onTestFinished, test } from "vitest";
+import { parseInvitation } from "../../src/cli/club/invitation.ts";
 import type { NodeState } from "../../src/http/contract.ts";
-import { CLI, ROOT } from "../end-to-end/daemon-process.ts";
+import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
+import { readPublicKey } from "../../src/storage/identity.ts";
 import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
-import { ENVIRONMENT } from "./gimps-node.ts";
+import { type RunningNode, TestBed } from "../end-to-end/test-bed.ts";
+import { runGimpsNode } from "./gimps-node.ts";
 
-const PAGE = readFileSync(`${ROOT}docs/HUNTING.md`, "utf8")
-	.replaceAll("160000000", "9400")
-	.replaceAll("161000000", "9700")
-	.replace("*.txt.xz report*", "list")
-	.replaceAll(" --cores all", "");
+const bed = new TestBed();
+afterEach(() => bed.close());
 
-test("a member hunts with a mailed invitation, and the founder sees who did what", { timeout: 200_000 }, async () => {
-	const cwd = mkdtempSync(join(tmpdir(), "club-"));
-	onTestFinished(() => rmSync(cwd, { recursive: true }));
-	const start = (command: string, ...more: string[]) => {
-		const words = new RegExp(`^gimps-node (${command} .*)`, "m").exec(PAGE)![1]!.split(" ");
-		const child = spawn(process.execPath, [CLI, ...words, ...more], { cwd, env: ENVIRONMENT });
-		const run = {
-			out: "",
-			ended: once(child, "close"),
-			stop: async () => {
-				child.kill();
-				await run.ended;
-			},
-		};
-		for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (run.out += text));
-		onTestFinished(run.stop);
-		return run;
-	};
+async function invite(option: string, dataDir = bed.folder()): Promise<string> {
+	const file = join(dataDir, "club.txt");
+	expect(await runGimpsNode(["invite", file, "--from=9400", "--to=9700", option], { dataDir })).toMatchObject({
+		code: 0,
+	});
+	return file;
+}
+
+async function membersOf(node: RunningNode): Promise<NonNullable<NodeState["members"]>> {
+	const { http } = await node.logged("listening");
+	const answer = await fetch(new URL("/state", String(http)));
+	return ((await answer.json()) as NodeState).members ?? [];
+}
+
+test("a member hunts with a mailed invitation to a DHT, and the founder sees who did what", async ({ skip }) => {
+	const dht = await loadDht().catch((error: Error) => skip(error.message));
+	const dhtPort = await freePorts(4);
+	onTestFinished(await openDht({ package: dht, host: "127.0.0.1", port: dhtPort }));
+	const dataDir = bed.folder();
+	writeFileSync(join(dataDir, "list"), "9419,18839\n");
+	await runGimpsNode(["known", join(dataDir, "list")], { dataDir });
+	const file = await invite(`--dht-bootstrap=127.0.0.1:${dhtPort}`, dataDir);
+	writeFileSync(file, `\uFEFF${readFileSync(file, "utf8").replaceAll("\n", "\r\n> ")}`, "utf16le");
+
+	const founding = ["join", file, "--port", String(await freePorts()), "--data-dir", dataDir];
+	const founder = await bed.node(founding);
+	const memberDir = bed.folder();
+	const alert = join(memberDir, "alert");
+	const onPrime = `--on-prime=echo $GIMPS_EXPONENT >${alert}`;
+	const member = await bed.node(["join", file, "--data-dir", memberDir, "--workers", "1", "--name=Sophie", onPrime]);
+	const testers = async (node: RunningNode) => (await membersOf(node)).filter(({ tests }) => tests > 0);
+	await expect.poll(() => readFileSync(alert, "utf8")).toBe("9689\n");
+	await expect.poll(() => testers(founder)).toMatchObject([{ name: "Sophie", is_connected: true }]);
+	expect(member.log.map(({ msg }) => msg).join()).not.toMatch(/new prime|range apart/);
+	await Promise.all([member.end("SIGTERM"), founder.end("SIGTERM")]);
+	const restarted = await bed.node(founding);
+	await expect.poll(() => testers(restarted)).toMatchObject([{ name: "Sophie", is_connected: false }]);
+
+	const passedOn = parseInvitation(readFileSync(await invite("--peers=1", memberDir), "utf8"));
+	expect(passedOn.facts).toMatchObject([{ exponent: 9_419, factor: "18839" }]);
+});
+
+test("clones of a member part without a DHT, and one keeps the key", async () => {
 	const port = await freePorts(3);
-	writeFileSync(join(cwd, "list"), "9419,18839\n");
-	expect(await start("known").ended).toEqual([0, null]);
-	expect(await start("invite", `--peers=${port}`).ended).toEqual([0, null]);
-	const text = readFileSync(join(cwd, "club.txt"), "utf8");
-	const invitation = parseInvitation(text);
-	expect(invitation.facts).toMatchObject([{ exponent: 9419, factor: "18839" }]);
-	const changed = (fields: object) => parseInvitation(formatInvitation({ ...invitation, ...fields }));
-	expect(changed({ "on-prime": "echo" })).toEqual(invitation);
-	expect(() => changed({ facts: [{ exponent: 9689, factor: "19379" }] })).toThrow("false factor");
-	expect(() => parseInvitation(text.slice(0, 200))).toThrow("damaged");
-	writeFileSync(join(cwd, "club.txt"), `\uFEFF${text.replaceAll("\n", "\r\n> ")}`, "utf16le");
+	const file = await invite(`--peers=${port}`);
+	const dataDir = bed.folder();
+	const start = (at: number) => bed.node(["join", file, "--port", String(at), "--name=Lab", "--data-dir", dataDir]);
+	const folders = [join(dataDir, `node-${port + 1}`), join(dataDir, `node-${port + 2}`)] as const;
+	await (await start(port + 1)).end("SIGTERM");
+	cpSync(...folders, { recursive: true });
+	const key = readPublicKey(folders[0]);
 
-	const startFounder = () =>
-		start("join", `--port=${port}`, `--http=${port + 2}`, "--workers=0", "--log-format=pretty");
-	const founder = startFounder();
-	await until("the founder listens", () => founder.out.includes("listens"));
-	const member = start("join", `--port=${port + 1}`, "--data-dir=member", "--on-prime=echo alert $GIMPS_EXPONENT");
-	const hasMember = async (isConnected: boolean): Promise<boolean | undefined> => {
-		const { members } = (await (await fetch(`http://127.0.0.1:${port + 2}/state`)).json()) as NodeState;
-		return members?.some((one) => one.name === "Sophie" && one.tests > 0 && one.is_connected === isConnected);
-	};
-	await until("the command has run", () => member.out.includes("alert 9689"));
-	await until("the member is listed", () => hasMember(true));
-	await until("the log has the name", () => founder.out.includes("as Sophie"));
-	expect(member.out).not.toMatch(/new prime|range apart/);
-	await Promise.all([member.stop(), founder.stop()]);
-	startFounder();
-	await until("the absent member is listed after a restart", () => hasMember(false));
+	const founder = await start(port);
+	await Promise.all([start(port + 1), start(port + 2)]);
+	await expect.poll(() => folders.filter((folder) => readPublicKey(folder) === key)).toHaveLength(1);
+	await expect.poll(() => membersOf(founder)).toHaveLength(3);
+	expect(founder.log.map(({ msg }) => msg)).not.toContain("own id met");
+});
+
+test("a member keeps a folder that is named after a random id, and does not change clubs unasked", async () => {
+	const port = await freePorts();
+	const dataDir = bed.folder();
+	const joining = ["join", await invite(`--peers=${port}`), "--port", String(port), "--data-dir", dataDir];
+	const first = await bed.node(joining);
+	const { key, node } = await first.logged("listening");
+	await first.end("SIGTERM");
+	renameSync(join(dataDir, `node-${port}`), join(dataDir, "node-123456789012"));
+
+	const other = await runGimpsNode(["join", await invite(`--peers=${port}`)], { dataDir });
+	expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining("a club with another key") });
+	expect(await (await bed.node(joining)).logged("listening")).toMatchObject({ key, node });
 });

@@ -4,7 +4,7 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as parse from "../../config/values.ts";
 import type { Fact } from "../../gimps/known/list-parser.ts";
-import { parseNetworkKey } from "../../net/network-key.ts";
+import { formatNetworkKey, parseNetworkKey } from "../../net/network-key.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { fieldsOf } from "../../search/batch.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../search/exponents.ts";
@@ -13,7 +13,7 @@ import { isCount, MAX_FACTOR_DIGITS } from "../../search/record.ts";
 export const MAX_FILE_MIB = 32;
 const MAX_JSON_BYTES = 64 * 2 ** 20;
 export const MAX_FACTS = 300_000;
-const MAX_ADDRESSES = 64;
+export const MAX_ADDRESSES = 64;
 
 export interface Invitation {
 	readonly network: string;
@@ -21,6 +21,8 @@ export interface Invitation {
 	readonly key: string;
 	readonly peers: readonly string[];
 	readonly bootstrap: readonly string[];
+	/** If not, members connect only over TCP, starting with the peers. */
+	readonly usesDht: boolean;
 	readonly from: number;
 	readonly to: number | null;
 	readonly facts: readonly Fact[];
@@ -34,11 +36,14 @@ export function formatInvitation(invitation: Invitation): string {
 }
 
 export function parseInvitation(text: string): Invitation {
-	const [, version, body = ""] = /BEGIN GIMPS-NODE INVITATION (\d+)-----([^-]*)/.exec(text) ?? [];
+	const [, version, body = ""] = /BEGIN[\s>]+GIMPS-NODE[\s>]+INVITATION[\s>]+(\d+)\p{Pd}+(\P{Pd}*)/u.exec(text) ?? [];
 	if (version === undefined) throw new CommandError("this is not an invitation: give a file from gimps-node invite");
 	if (version !== "1") throw new CommandError("this invitation is from a later version: upgrade gimps-node");
 	try {
-		const json = gunzipSync(Buffer.from(body.replaceAll(/[\s>]/g, ""), "base64"), { maxOutputLength: MAX_JSON_BYTES });
+		// This removes what mail adds: quoting, spaces, and the "=3D" of quoted-printable.
+		const json = gunzipSync(Buffer.from(body.replaceAll(/=3D|[^A-Za-z\d+/]/g, ""), "base64"), {
+			maxOutputLength: MAX_JSON_BYTES,
+		});
 		return readFields(JSON.parse(json.toString()));
 	} catch (error) {
 		throw new CommandError(`the invitation is damaged (${(error as Error).message}): ask for it again`);
@@ -46,19 +51,23 @@ export function parseInvitation(text: string): Invitation {
 }
 
 function readFields(value: unknown): Invitation {
-	const { network, key, peers, bootstrap, facts, ...range } = fieldsOf(value);
-	if (typeof key !== "string" || parseNetworkKey(key) === undefined) throw new Error("no network key");
+	const { network, key, facts, ...fields } = fieldsOf(value);
+	const keyBytes = typeof key === "string" ? parseNetworkKey(key) : undefined;
+	if (keyBytes === undefined) throw new Error("no network key");
 	if (!Array.isArray(facts) || facts.length > MAX_FACTS) throw new Error("invalid lists");
-	const from = parse.integer(2, LARGEST_EXPONENT)(range["from"]);
-	const to = range["to"] === null ? null : parse.integer(from, LARGEST_EXPONENT)(range["to"]);
+	const from = parse.integer(2, LARGEST_EXPONENT)(fields["from"]);
+	const to = fields["to"] === null ? null : parse.integer(from, LARGEST_EXPONENT)(fields["to"]);
 	const readExponent = parse.integer(from, to ?? LARGEST_EXPONENT);
+	const peers = parse.addresses(fields["peers"]).slice(0, MAX_ADDRESSES);
+	const bootstrap = parse.addresses(fields["bootstrap"]).slice(0, MAX_ADDRESSES);
 	return {
 		network: parse.networkName(network),
-		key,
+		key: formatNetworkKey(keyBytes),
 		from,
 		to,
-		peers: parse.addresses(peers).slice(0, MAX_ADDRESSES),
-		bootstrap: parse.addresses(bootstrap).slice(0, MAX_ADDRESSES),
+		peers,
+		bootstrap,
+		usesDht: fields["usesDht"] === true || bootstrap.length > 0 || peers.length === 0,
 		facts: facts.map((fact) => readFact(fact, readExponent)),
 	};
 }

@@ -1,63 +1,79 @@
 // The command join: turns an invitation into options of the command run, which the member's own
 // options override, and runs the node or installs it as a service.
-import { randomInt } from "node:crypto";
-import { readdirSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { formatAddress, isLoopback, parseAddress } from "../../common/address.ts";
+import { attempt } from "../../common/attempt.ts";
 import { encodingOf } from "../../common/text-encoding.ts";
 import { checkNode, NODE_OPTIONS, type NodeConfig } from "../../config/options.ts";
 import { gatherOptions, readConfig } from "../../config/reading.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
+import { parseNetworkKey } from "../../net/network-key.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
-import { reachableAddress } from "../../platform/own-addresses.ts";
 import { readLimitedSync } from "../../platform/retrying-files.ts";
+import { CommandError } from "../../platform/shutdown.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
-import { defineCommand, switchOption, withFile } from "../command.ts";
-import { run } from "../run.ts";
+import { defineCommand, withFile } from "../command.ts";
+import { nodeService, run } from "../run.ts";
+import { runOrInstall, withServiceOption } from "../service/service.ts";
 import { formatInvitation, type Invitation, MAX_FILE_MIB, parseInvitation } from "./invitation.ts";
-import { installService } from "./service.ts";
+import { adoptFolderOfRandomId, memberId, withOwnAddress } from "./tcp-member.ts";
+
+/** Files in the data folder. A service reads the copy, so the member may delete the original. */
+const COPY_FILE = "invitation.txt";
+const KEY_FILE = "invitation.key";
 
 export const joinCommand = defineCommand(NODE_OPTIONS, {
 	command: "join <file>",
 	describe: "Run a node with an invitation",
 	builder: (yargs) =>
-		withFile(yargs, "the invitation")
-			.option("service", switchOption("install the node as a systemd service, which starts at boot"))
-			.example("$0 join club.txt --name Sophie --cores all", "search with a club"),
-	handler: async (own, argv) => {
+		withServiceOption(withFile(yargs, "the invitation"))
+			.example("$0 join club.txt --name Sophie --cores all", "search with a club")
+			.example("$0 join club.txt --name Sophie --cores all --service", "the same, now and after every boot"),
+	handler: async (_, argv) => {
 		const bytes = readLimitedSync(argv.file, MAX_FILE_MIB);
 		const invitation = parseInvitation(new TextDecoder(encodingOf(bytes)).decode(bytes));
-		const dataDir = own["data-dir"];
-		makeFolder(dataDir);
-		const keyFile = resolve(dataDir, "invitation.key");
-		writeAtomicallySync(keyFile, invitation.key, { mode: 0o600 });
-		const given = [...gatherOptions(NODE_OPTIONS, argv, process.env)].map(([name, { text }]) => [name, text] as const);
-		const { from, to, peers, facts } = invitation;
-		const invited = { from, to: to ?? undefined, peers, "network-key": keyFile, ...networkOptions(invitation, own) };
-		const config = readConfig(NODE_OPTIONS, { ...invited, ...Object.fromEntries(given) }, {});
+		const config = configOf(invitation, argv);
 		checkNode(config);
-		if (argv.service) {
-			const copy = resolve(dataDir, "invitation.txt");
-			writeAtomicallySync(copy, formatInvitation(invitation), { mode: 0o600 });
-			return installService(["join", copy, ...given.map(([name, text]) => `--${name}=${text}`)]);
-		}
-		if (facts.length > 0) {
-			const store = new KnownStore(dataDir);
-			await store.add("invitation", Math.floor(Date.now() / 1_000), facts).finally(() => store.close());
-		}
-		return run(config);
+		const dataDir = config["data-dir"];
+		await importInvitation(invitation, dataDir);
+		await runOrInstall(nodeService(["join", resolve(dataDir, COPY_FILE)], config), argv, async (onState) => {
+			adoptFolderOfRandomId(config);
+			const located = await withOwnAddress(config);
+			await run(located, onState, (key) => memberId(key, located));
+		});
 	},
 });
 
-/** An invitation with peers and no bootstrap node is for a LAN, and uses no DHT. */
-function networkOptions({ network, peers, bootstrap }: Invitation, own: NodeConfig): Record<string, unknown> {
-	const isLocal = peers.every((peer) => isLoopback(parseAddress(peer)!.host));
-	const tcp = isLocal
-		? {}
-		: { host: "0.0.0.0", advertise: formatAddress({ host: reachableAddress(), port: own.port }) };
-	if (bootstrap.length > 0) return { ...tcp, join: network, "dht-bootstrap": bootstrap };
-	if (peers.length === 0) return { join: network };
-	// Without a DHT the default id is the port, which all members share. The node's folder keeps ours.
-	const [storedId] = readdirSync(own["data-dir"]).flatMap((name) => /^node-(\d{12})$/.exec(name)?.[1] ?? []);
-	return { ...tcp, id: storedId ?? randomInt(1e11, 1e12) };
+function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>>): NodeConfig {
+	const { network, usesDht, bootstrap, peers, from, to, key } = invitation;
+	const texts: Record<string, unknown> = { peers, from };
+	if (to !== null) texts["to"] = to;
+	if (usesDht) texts["join"] = network;
+	if (bootstrap.length > 0) texts["dht-bootstrap"] = bootstrap;
+	for (const [name, { text }] of gatherOptions(NODE_OPTIONS, argv, process.env)) texts[name] = text;
+	return readConfig(NODE_OPTIONS, texts, {}, "network-key" in texts ? {} : { "network-key": parseNetworkKey(key) });
+}
+
+/** Writes nothing if the folder has this invitation already. Its copy is written last, to show that. */
+async function importInvitation(invitation: Invitation, dataDir: string): Promise<void> {
+	const read = (name: string): string | undefined =>
+		attempt(() => readFileSync(resolve(dataDir, name), "utf8"), undefined);
+	const write = (name: string, text: string): void =>
+		writeAtomicallySync(resolve(dataDir, name), text, { mode: 0o600 });
+	const copy = formatInvitation(invitation);
+	const earlierKey = read(KEY_FILE);
+	if (earlierKey !== undefined && earlierKey !== invitation.key) {
+		// The node would pass one club's results to the other, and a service would change clubs unasked.
+		throw new CommandError(
+			`${dataDir} belongs to a club with another key: give another --data-dir, or delete ${resolve(dataDir, KEY_FILE)} to take its results and tests to the new club`,
+		);
+	}
+	if (earlierKey !== undefined && read(COPY_FILE) === copy) return;
+	makeFolder(dataDir);
+	if (invitation.facts.length > 0) {
+		const store = new KnownStore(dataDir);
+		await store.add("invitation", Math.floor(Date.now() / 1_000), invitation.facts).finally(() => store.close());
+	}
+	write(KEY_FILE, invitation.key);
+	write(COPY_FILE, copy);
 }

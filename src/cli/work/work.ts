@@ -14,6 +14,7 @@ import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { CommandError, ignoreOutputErrors } from "../../platform/shutdown.ts";
 import { defineCommand } from "../command.ts";
 import { chooseProof } from "../proof-choice.ts";
+import { type OnState, runOrInstall, withServiceOption } from "../service/service.ts";
 import { withEngine } from "../with-engine.ts";
 import { type Credit, creditFor } from "./credit.ts";
 import { withCores } from "./cores.ts";
@@ -39,47 +40,56 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 	command: "work",
 	describe: "Do the GIMPS assignments in worktodo.txt",
 	builder: (yargs) =>
-		yargs
+		withServiceOption(yargs)
 			.example("$0 work", "do the lines of ./worktodo.txt in order; Ctrl-C saves, and the same command resumes")
 			.example("$0 work --user NAME --primenet", "fetch work from GIMPS's server, and send the results")
 			.example("$0 work --cores all", "use the whole machine")
 			.example("$0 work --dir ~/gimps --workers 4 --exit-when-done", "do four lines at a time, until none is left")
 			.example("$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"),
-	handler: async (given) => {
+	handler: (given, argv) => {
 		checkFolder(given.dir);
 		if (given.primenet && given.user === null)
 			throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
-		// The work continues if the program that reads its output exits.
-		ignoreOutputErrors();
-		const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
-		const progress = workProgress({ workers: config.workers, stream: process.stderr });
-		const credit = creditFor(config, progress.log);
-		const { workers, threads, nice, memory } = config;
-		const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
-		const saves = { failures: 0 };
-		const onLog = (line: string): void => {
-			if (SAVE_FAILED.test(line)) saves.failures++;
-			progress.log(line);
-		};
-		/** Undefined if the user interrupted the work. */
-		const isAllDone = await withEngine(
-			{
-				...settings,
-				dataDir: join(config.dir, DATA_DIR),
-				folderOption: "--dir",
-				keepsTrying: !config["exit-when-done"],
-				onLog,
-			},
-			(engine, signal) => work(config, credit, progress, engine, saves, signal),
-		);
-		progress.clearAll();
-		if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
-		else if (!isAllDone)
-			throw new CommandError(
-				"some lines could not be done; they are still in worktodo.txt, and the reason for each is given above",
-			);
+		if (argv.service && given["give-back"] !== null) {
+			throw new UsageError("--give-back is done only once: leave out --service");
+		}
+		const { dir: folder, nice } = given;
+		const service = { kind: "work", command: ["work"], options: WORK_OPTIONS, folder, nice } as const;
+		return runOrInstall(service, argv, (onState) => startWork(given, onState));
 	},
 });
+
+async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
+	// The work continues if the program that reads its output exits.
+	ignoreOutputErrors();
+	const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
+	const progress = workProgress({ workers: config.workers, stream: process.stderr });
+	const credit = creditFor(config, progress.log);
+	const { workers, threads, nice, memory } = config;
+	const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
+	const saves = { failures: 0 };
+	const onLog = (line: string): void => {
+		if (SAVE_FAILED.test(line)) saves.failures++;
+		progress.log(line);
+	};
+	/** Undefined if the user interrupted the work. */
+	const isAllDone = await withEngine(
+		{
+			...settings,
+			dataDir: join(config.dir, DATA_DIR),
+			folderOption: "--dir",
+			keepsTrying: !config["exit-when-done"],
+			onLog,
+		},
+		(engine, signal) => work(config, credit, progress, engine, saves, signal, onState),
+	);
+	progress.clearAll();
+	if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
+	else if (!isAllDone)
+		throw new CommandError(
+			"some lines could not be done; they are still in worktodo.txt, and the reason for each is given above",
+		);
+}
 
 /**
  * Returns false if some assignments could not be done. Rejects with the signal's reason if
@@ -92,6 +102,7 @@ async function work(
 	engine: Engine,
 	saves: { readonly failures: number },
 	signal: AbortSignal,
+	onState: OnState,
 ): Promise<boolean> {
 	const { dir, threads, "exit-when-done": exitWhenDone, "give-back": giveBackExponent } = config;
 	const { log } = progress;
@@ -162,6 +173,7 @@ async function work(
 	// 4. Do the work.
 	try {
 		await folder.recover();
+		onState("running");
 		if (client === undefined) return await workers.run();
 		if (giveBackExponent !== null) return await giveBack(giveBackExponent, folder, client);
 		signal.addEventListener("abort", () => void client.stop());

@@ -1,0 +1,61 @@
+// All members of a club get the same invitation. If it names peers, each member still needs an
+// address and an id of its own, which these functions choose in place of --host, --advertise and --id.
+import { createHash } from "node:crypto";
+import { lookup } from "node:dns/promises";
+import { existsSync, renameSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { formatAddress, isLoopback, parseAddress } from "../../common/address.ts";
+import type { NodeConfig } from "../../config/options.ts";
+import { ownAddresses } from "../../platform/own-addresses.ts";
+import { waitUntil } from "../../platform/wait-until.ts";
+import { isInUse, nodeFoldersIn } from "../../storage/idle-folders.ts";
+
+/** A service may start before the network is up. Without an address it can still dial its peers. */
+const NETWORK_WAIT_SECONDS = 30;
+/** Above all ports, and below the ids that come from a key alone. */
+const MIN_MEMBER_ID = 2 ** 40;
+
+/** Lets other machines reach the node if its peers are on other machines, and keeps it from dialling itself. */
+export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
+	const { port, given } = config;
+	const hosts = config.peers.map((peer) => parseAddress(peer)!.host);
+	const isLocal = given.has("host") ? isLoopback(config.host) : hosts.every(isLoopback);
+	const usesIpv6 = hosts.some((host) => host.includes(":"));
+	if (!isLocal && !usesIpv6) await waitUntil(() => ownAddresses().length > 0, NETWORK_WAIT_SECONDS);
+
+	const isOwn = await Promise.all(config.peers.map((peer) => leadsHere(peer, port)));
+	const peers = config.peers.filter((_, index) => !isOwn[index]);
+	if (isLocal) return { ...config, peers };
+	const allInterfaces = usesIpv6 ? "::" : "0.0.0.0";
+	const host = given.has("host") ? config.host : allInterfaces;
+	const ownHost = ["0.0.0.0", "::"].includes(host) ? ownAddresses()[0] : host;
+	const detected = ownHost === undefined ? null : formatAddress({ host: ownHost, port });
+	return { ...config, peers, host, advertise: config.advertise ?? detected };
+}
+
+/** On Debian a machine's own name resolves to a loopback address. */
+async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
+	const { host, port } = parseAddress(peer)!;
+	if (port !== ownPort) return false;
+	const found = await lookup(host, { all: true }).catch(() => []);
+	const own = ownAddresses();
+	return found.some(({ address }) => isLoopback(address) || own.includes(address));
+}
+
+/**
+ * The id depends on the machine as well as the key, and is not stored. So clones of one image can
+ * connect to each other, and then notice that they share a key (protocol/links/key-proof.ts).
+ */
+export function memberId(key: string, { advertise, port }: NodeConfig): number {
+	const hash = createHash("sha256").update(JSON.stringify([key, hostname(), advertise, port]));
+	return MIN_MEMBER_ID + hash.digest().readUIntBE(0, 5);
+}
+
+/** Earlier versions of join drew an id of twelve digits, and named the node's folder after it. */
+export function adoptFolderOfRandomId({ "data-dir": dataDir, port, id, join: network }: NodeConfig): void {
+	const folder = join(dataDir, `node-${port}`);
+	if (id !== null || network !== null || existsSync(folder)) return;
+	const earlier = nodeFoldersIn(dataDir).find((other) => /node-\d{12}$/.test(other) && !isInUse(other));
+	if (earlier !== undefined) renameSync(earlier, folder);
+}

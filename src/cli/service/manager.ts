@@ -1,0 +1,53 @@
+// What the service managers of the three systems have in common. Each user can have one service of
+// each kind.
+import { spawnSync } from "node:child_process";
+import { CommandError } from "../../platform/shutdown.ts";
+
+export const SERVICE_KINDS = ["node", "work", "dht"] as const;
+export type ServiceKind = (typeof SERVICE_KINDS)[number];
+
+/** A definition without these words is the user's own, and is never changed. */
+export const SIGNATURE = "Written by gimps-node";
+/** How long a service may take to save its tests before it is killed. */
+export const STOP_TIMEOUT_SECONDS = 300;
+
+export interface Program {
+	/** The absolute path of the executable, and its arguments. */
+	readonly command: readonly [string, ...string[]];
+	readonly workingFolder: string;
+	/** The PATH, on which the service finds Python and the command of --on-prime. */
+	readonly searchPath: string;
+}
+
+/** Controls one service. The methods throw CommandError if the system refuses. */
+export interface ServiceManager {
+	readonly definitionFile: string;
+	readonly encoding: BufferEncoding;
+	/** See report.ts. */
+	readonly reportFile: string;
+	/** Completes the sentence "Its log: ...". */
+	readonly log: string;
+	definitionOf(program: Program): string;
+	/** Makes sure that this user can have a service, before anything is written. */
+	prepare?(): void | Promise<void>;
+	/** Registers the definition file, and asks the system to start the service. */
+	register(): void;
+	/** Stops the service if it runs, waits for its end, and deletes the definition file. */
+	remove(): void | Promise<void>;
+	/** A sentence on when the system starts the service. */
+	describeStart(): string;
+	/** Called by the service itself, once it has started. */
+	lowerPriority?(): void;
+}
+
+/** Returns the output of a system's tool. Throws CommandError with its message if it fails. */
+export function runTool(tool: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): string {
+	const { error, status, stdout, stderr } = spawnSync(tool, args, { encoding: "utf8", env, windowsHide: true });
+	if (status === 0) return stdout.trim();
+	const reason = error?.message ?? (stderr.trim() || `exit code ${status}`);
+	throw new CommandError(`${tool} ${args.join(" ")} failed: ${reason}`);
+}
+
+export function escapeXml(text: string): string {
+	return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
+}

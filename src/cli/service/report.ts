@@ -1,0 +1,56 @@
+// A service manager knows only that it has created a process, not that the node has opened its port
+// and its database. So a service writes its own state to a file, and the command that installs it
+// repeats what it reads there.
+import { existsSync, readFileSync } from "node:fs";
+import { attempt } from "../../common/attempt.ts";
+import { writeAtomicallySync } from "../../platform/atomic-file.ts";
+import { rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { waitUntil } from "../../platform/wait-until.ts";
+import { STOP_TIMEOUT_SECONDS } from "./manager.ts";
+
+const POLL_INTERVAL_MS = 250;
+/** If nobody takes a request to stop within this time, the service is not running. */
+const STOP_REQUEST_SECONDS = 10;
+
+export interface Report {
+	readonly pid: number;
+	/** "left": the node has ended after `gimps-node leave`. A killed service leaves its last state. */
+	readonly state: "starting" | "running" | "ended" | "left" | "failed";
+	readonly error?: string | undefined;
+	/** The absolute path of its --data-dir or --dir. */
+	readonly folder?: string | undefined;
+}
+
+export function readReport(file: string): Report | undefined {
+	return attempt(() => JSON.parse(readFileSync(file, "utf8")) as Report, undefined);
+}
+
+/** A service keeps running if it cannot write its report, as on a full disk. */
+export function writeReport(file: string, report: Report): void {
+	attempt(() => writeAtomicallySync(file, `${JSON.stringify(report)}\n`), undefined);
+}
+
+export function isAlive({ pid }: Report): boolean {
+	return attempt(() => process.kill(pid, 0), false);
+}
+
+/** Windows has no SIGTERM, so a file beside the report asks a service to save and end. */
+export async function requestStop(reportFile: string): Promise<void> {
+	const report = readReport(reportFile);
+	if (report === undefined || !isAlive(report)) return;
+	const request = `${reportFile}.stop`;
+	writeFileSync(request, "");
+	const isTaken = await waitUntil(() => !existsSync(request), STOP_REQUEST_SECONDS);
+	if (isTaken) await waitUntil(() => !isAlive(report), STOP_TIMEOUT_SECONDS);
+	rmSync(request, { force: true });
+}
+
+export function obeyStopRequests(reportFile: string): void {
+	const request = `${reportFile}.stop`;
+	rmSync(request, { force: true });
+	setInterval(() => {
+		if (!existsSync(request)) return;
+		rmSync(request, { force: true });
+		if (!process.emit("SIGTERM", "SIGTERM")) process.exit();
+	}, POLL_INTERVAL_MS).unref();
+}

@@ -1,0 +1,14 @@
+// Polls for a change that the system does not announce, such as the end of another process.
+import { setTimeout as sleep } from "node:timers/promises";
+
+const POLL_INTERVAL_MS = 250;
+
+/** Resolves with false if the time is up first. */
+export async function waitUntil(condition: () => boolean, seconds: number): Promise<boolean> {
+	const deadline = performance.now() + seconds * 1_000;
+	while (!condition()) {
+		if (performance.now() > deadline) return false;
+		await sleep(POLL_INTERVAL_MS);
+	}
+	return true;
+}
