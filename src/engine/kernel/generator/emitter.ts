@@ -7,6 +7,7 @@ import { CONSTANTS_NAME } from "../description.ts";
 import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
 import { isWide } from "../kernel.ts";
 import { isNative, type Variant } from "../variants.ts";
+import { type Processor, processorOf } from "./processors.ts";
 
 export type { Vector } from "../description.ts";
 
@@ -38,6 +39,7 @@ const DEFAULT_LAG = 2;
 const MAX_INTERLEAVED_AVX2 = 4;
 
 export class Emitter {
+	readonly processor: Processor;
 	/** L, the number of doubles in a vector. */
 	readonly lanes: number;
 	/**
@@ -73,7 +75,9 @@ export class Emitter {
 	#hoisted: { readonly items: Item[]; readonly names: Map<number, Vector> } | undefined;
 	#nameCount = 0;
 
-	constructor({ name, lanes, fusedMultiplyAdd, independentLanes }: Variant) {
+	constructor(variant: Variant) {
+		const { name, lanes, fusedMultiplyAdd, independentLanes } = variant;
+		this.processor = processorOf(variant);
 		this.native = isNative(name);
 		this.lanes = lanes;
 		this.vectorBytes = lanes * BYTES_PER_DOUBLE;
@@ -94,6 +98,34 @@ export class Emitter {
 		this.line(`${head} {`);
 		emit();
 		this.line("}");
+	}
+
+	/** Emits a function without a result. `signature` is its name with the list of parameters. */
+	function(signature: string, emit: () => void): void {
+		this.block(`function ${signature}: void`, emit);
+	}
+
+	/** Emits a loop in which the variable `counter` runs from 0 to count - 1. */
+	repeat(counter: string, count: string | number, emit: () => void): void {
+		this.block(`for (let ${counter}: i32 = 0; ${counter} < ${count}; ${counter}++)`, emit);
+	}
+
+	/** Emits pointer variables with these names and initial values. */
+	pointers(addresses: Readonly<Record<string, string>>): void {
+		for (const [name, address] of Object.entries(addresses)) this.line(`let ${name}: usize = ${address};`);
+	}
+
+	/** Moves each of the named pointers by a number of bytes. */
+	advance(steps: Readonly<Record<string, string | number>>): void {
+		for (const [name, bytes] of Object.entries(steps)) {
+			const isBackward = typeof bytes === "number" && bytes < 0;
+			this.line(isBackward ? `${name} -= ${-bytes};` : `${name} += ${bytes};`);
+		}
+	}
+
+	/** Makes the sum of a pointer and an index usable as an address, through a variable if necessary. */
+	address(sum: string): string {
+		return this.processor.hasIndexedAddresses ? sum : this.pointer(sum);
 	}
 
 	description(): Description {
@@ -171,7 +203,7 @@ export class Emitter {
 			multiples.map(({ scale, factor }) => {
 				if (factor === 0) return pointer;
 				const sum = `${pointer} + ${scale} * ${distance}${factor === 1 ? "" : factor}`;
-				return this.native ? sum : this.pointer(sum);
+				return this.address(sum);
 			});
 	}
 

@@ -30,6 +30,7 @@ import {
 	TWIDDLES_BYTES,
 } from "./dft.ts";
 import { at, type Complex, type Emitter } from "./emitter.ts";
+import { include } from "./include.ts";
 import { emitLaneMixing } from "./lane-mixing.ts";
 import { BLOCK_COLUMNS, emitLongRows, IS_LONG } from "./long-rows.ts";
 import {
@@ -54,6 +55,7 @@ const L1_CACHE_BYTES = 32_768;
  * residue by which others will be multiplied.
  */
 export function emitRowPass(e: Emitter): void {
+	include(e, "rows.ts", { LANE_ROOTS_BYTES: laneRootVectors(e.lanes) * e.complexBytes });
 	for (const direction of ["forward", "inverse"] as const) {
 		emitRowStage(e, direction);
 		if (hasFastRows(e)) emitRowStage(e, direction, "Large");
@@ -193,9 +195,6 @@ function emitWholeRows(e: Emitter): void {
 	const wholeRow = "const columns = g_columns; const rowTwiddles = rowTwiddlesOf(r); const node: i32 = 0;";
 	const ifLong = (code: string): string => (hasFastRows(e) ? `if (${IS_LONG}) { ${code} return; }` : "");
 	e.line(`
-function laneRootsOf(r: i32): usize { return g_laneRoots + r * ${laneRootVectors(e.lanes) * e.complexBytes}; }
-function rowTwiddlesOf(r: i32): usize { return g_rowTwiddles + r * g_rowStages * ${next}; }
-
 /** Does the next \`stages\` stages for the node at p, which has \`columns\` vectors and the index \`node\` among the nodes of its size. */
 function forwardNode(p: usize, node: i32, stages: i32, columns: i32, rowTwiddles: usize): void {
 	let quarter: usize = columns * ${e.complexBytes / 4}; let nodes: i32 = 1;
@@ -275,7 +274,5 @@ function processPair(i: i32, nextPair: i32, operation: i32): void {
 	inverseRow(p, r, stages, 0, nextRow + half);
 	inverseRow(m, mirror, stages, 1, nextMirror + half);
 }
-/** Returns the row index of special row s, where s is 0 or 1. */
-function specialRow(s: i32): i32 { return s == 0 ? 0 : g_secondSpecialRow; }
 `);
 }
