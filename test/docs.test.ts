@@ -2,8 +2,10 @@
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { LOG_LINES } from "../src/daemon/reports/log-lines.ts";
+import { fnv1a, weight } from "../src/search/blocks.ts";
 import { surface } from "./promises/surface.ts";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
@@ -55,6 +57,22 @@ describe.each(pages)("%s", (page) => {
 		const named = [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, script = ""]) => script);
 		expect(named.filter((script) => !(script in scripts))).toEqual([]);
 	});
+});
+
+it("the README's figures of speed are those of docs/BENCHMARKS.md", () => {
+	const numbersIn = (text: string): string[] => text.match(/\d+([.,]\d+)*/g) ?? [];
+	const measured = numbersIn(textOf("docs/BENCHMARKS.md"));
+	const [row] = /^\| speed \|.*/m.exec(textOf("README.md"))!;
+	expect(numbersIn(row).filter((number) => !measured.includes(number))).toEqual([]);
+});
+
+it("docs/EXTENSIONS.md has the code and an example of the weight that nodes compute", () => {
+	const text = textOf("docs/EXTENSIONS.md");
+	const [, code] = /```js\s([^`]*)```/.exec(text)!;
+	const weights = ["A", "B"].map((key) => weight(fnv1a(key), 300_072).toFixed(3));
+	expect(text).toContain(`300,072 would be ${weights.join(" and ")}`);
+	const key = "dJuoduXsFHOmNYmac5PxNCMUYB-IB08V3GQ1L28L06Q";
+	expect(runInNewContext(`${code} weight(fnv1a(key), 160e6)`, { key })).toBe(weight(fnv1a(key), 160e6));
 });
 
 it("docs/LOGS.md gives the text and the name of each event under its level, and no others", () => {

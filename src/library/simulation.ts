@@ -65,6 +65,10 @@ export interface Network {
 
 /** Returns the network once its nodes have connected. */
 export function createNetwork(options: NetworkOptions): Network {
+	// This entry point also runs in browsers, so it checks for a feature and not for a version.
+	if (!Object.hasOwn(Object, "groupBy")) {
+		throw new Error("gimps-node/simulation needs Node 24 or newer, or a browser with Object.groupBy()");
+	}
 	const given = optionsOf(NETWORK_OPTIONS, ["nodes"])("options", options);
 	const { nodes, links = 4, seed = 1, maxDelayMs = 20 } = given;
 	const guard = given.respond && deferErrors(given.respond as Respond);

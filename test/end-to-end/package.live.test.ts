@@ -143,6 +143,14 @@ test.skipIf(skipReason !== undefined || !isOld).for([
 	expect(spawnSync(oldNode, args, { cwd: app, encoding: "utf8" }).stderr).toMatch(message);
 });
 
+test.skipIf(skipReason !== undefined || !isOld).for([
+	["the README", examples[0]!],
+	["the simulation", examples.find((code) => code.includes("createNetwork"))!],
+] as const)("on an old Node, the example of %s runs or says which Node it needs", ([, code]) => {
+	const { stderr } = spawnSync(oldNode, ["--input-type=module", "--eval", code], { cwd: app, encoding: "utf8" });
+	expect(stderr).toMatch(/^$|\nError: gimps-node\S* needs Node 24/);
+});
+
 /** Returns the error message if npm fails, like pack() and install(). */
 function npm(args: readonly string[], cwd: string): string | undefined {
 	const { status, stderr, error } = spawnSync("npm", args, {

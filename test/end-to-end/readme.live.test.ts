@@ -21,6 +21,22 @@ const socket = require("node:net").connect(port, host).setTimeout(seconds * 1000
 process.stdin.pipe(socket, { end: false }).pipe(process.stdout);
 `;
 
+function parse(output: string): Record<string, unknown>[] {
+	const completeLines = output.split("\n").slice(0, -1);
+	return completeLines.map((line) => JSON.parse(line) as Record<string, unknown>);
+}
+
+const fieldsOf = (log: string): string[] => parse(log).map((line) => [line["msg"], ...Object.keys(line)].join());
+
+/** Leaves out what differs between runs: counters, the largest prime, and the order of the peers. */
+function conversationOf(output: string): object {
+	const messages = parse(output);
+	return {
+		lines: messages.map((line) => [line["msg_type"], line["ttl"], line["data"] === 2, ...Object.keys(line)].join()),
+		originators: new Set(messages.map((line) => line["msg_originator"])),
+	};
+}
+
 test.skipIf(!canRun)("the commands of the README print what it shows", async () => {
 	const first = await freePorts(3);
 	const readme = readFileSync(`${ROOT}README.md`, "utf8").replaceAll(/\b500([123])\b/g, (_, n) =>
@@ -29,7 +45,7 @@ test.skipIf(!canRun)("the commands of the README print what it shows", async () 
 	const blocks = (language: string) =>
 		[...readme.matchAll(new RegExp(`\`\`\`${language}\\n([^]*?)\\n\`\`\``, "g"))].map(([, code]) => code!);
 	const [nodes, tail, ping] = blocks("sh") as [string, string, string];
-	const [shownLog, shownWire] = blocks("json") as [string, string];
+	const [shownLog, shownWire] = blocks("json").map((lines) => `${lines}\n`) as [string, string];
 
 	const folder = bed.folder();
 	symlinkSync(`${ROOT}node_modules`, join(folder, "node_modules"));
@@ -54,20 +70,14 @@ test.skipIf(!canRun)("the commands of the README print what it shows", async () 
 		shell.stdout.on("data", (data) => (output += data));
 		return () => output;
 	};
-	const fieldsOf = (lines: string) =>
-		lines
-			.split("\n")
-			.filter((line) => line.endsWith("}"))
-			.map((line) => JSON.parse(line) as Record<string, unknown>)
-			.map((line) => [line["msg"] ?? line["msg_type"], ...Object.keys(line)].join());
 
 	for (const command of nodes.split("\n")) run(command);
 	await expect
 		.poll(() => fieldsOf(readFileSync(join(folder, "node.log"), "utf8")))
 		.toEqual(expect.arrayContaining(fieldsOf(shownLog)));
 	await expect.poll(run(tail)).toMatch(/INFO.*: \S*prime found/);
-	// nc waits only a second, which a busy machine can miss.
+	// nc waits only a second, which a busy machine can miss, and in which a routine PING may arrive too.
 	const answers: (() => string)[] = [];
-	const ask = () => (answers.push(run(ping)), answers.flatMap((output) => fieldsOf(output())));
-	await expect.poll(ask, { interval: 2_000 }).toEqual(expect.arrayContaining(fieldsOf(shownWire)));
+	const ask = () => (answers.push(run(ping)), answers.map((output) => conversationOf(output())));
+	await expect.poll(ask, { interval: 2_000 }).toContainEqual(conversationOf(shownWire));
 });
