@@ -1,6 +1,7 @@
 /** @module-tag rounds */
 // The challenge: flooding misses its targets, known techniques meet them and are named, and equal
 // behaviour has an equal score in both languages.
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { runChallenge } from "../../../src/web/exercise/challenge-network.ts";
 import { TARGETS } from "../../../src/web/exercise/challenge.ts";
@@ -107,6 +108,14 @@ test("the techniques meet their targets in other networks too, so a student need
 		const missed = [2, 3, 4, 5, 6].filter((seed) => !TARGETS[index]!.isMet(runChallenge(program, seed).score));
 		expect(missed).toEqual([]);
 	}
+});
+
+test("the course gives the score of flooding", async () => {
+	const { reached, messagesPerPrime } = ((await tryCode(flooding.js, "js", "challenge")).outcome as ChallengeResult)
+		.score;
+	const course = readFileSync(new URL("../../../docs/course/README.md", import.meta.url), "utf8");
+	const score = `${Math.min(...reached)} nodes with ${Math.round(messagesPerPrime).toLocaleString("en")}`;
+	expect(/flooding reaches (.*?) messages/.exec(course)?.[1]).toBe(score);
 });
 
 test("the order in which a node sends does not change the score", async () => {
