@@ -210,6 +210,20 @@ describe("a reservation", () => {
 		expect(runningOn(newcomer)).toEqual([ONLY]);
 	});
 
+	it("of a test of hours times out within a month, and its holder then accepts the other's proof", () => {
+		const world = new Volunteers(1);
+		const options = { ...SINGLE, testMs: 6 * HOUR_MS };
+		const holder = start(world, options);
+		world.run(HOUR_MS);
+		start(world, options);
+		world.run(HOUR_MS);
+		const events = eventsOf(holder);
+		restart(world, holder, 30 * DAY_MS);
+		world.run(HOUR_MS);
+		expect(events).toContain("proof-verified");
+		expect(runningOn(holder)).toEqual([]);
+	});
+
 	it("holds for some minutes even against a node that needs only a second for the test", () => {
 		const world = new Volunteers(1);
 		const [holder] = [start(world, { ...SINGLE, testMs: 2 * MINUTE_MS }), start(world, { ...SINGLE, workers: 0 })];
