@@ -1,9 +1,19 @@
 // The commands leave and drop, with which the owner of a running node gives up work.
 import { parseOption } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
+import type { Request } from "../daemon/control/channel.ts";
+import { CommandError } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { askNodes, LOCAL_NODE_OPTIONS, textOfAnswers } from "./local-nodes.ts";
+import {
+	askNodes,
+	describeNoNode,
+	LOCAL_NODE_OPTIONS,
+	type NodeChoice,
+	runningNodes,
+	textOfAnswers,
+} from "./local-nodes.ts";
+import { isWorkFolder } from "./work/folder-report.ts";
 
 export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "leave",
@@ -13,7 +23,7 @@ export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 			.option("undo", switchOption("stay, and take new tests again"))
 			.example("$0 leave", "for the node that was started in this folder"),
 	handler: async (config, { undo }) => {
-		process.stderr.write(textOfAnswers(await askNodes(config, { command: "leave", undo })));
+		await send(config, { command: "leave", undo });
 	},
 });
 
@@ -26,7 +36,19 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 			.option("undo", switchOption("let the node test this exponent again"))
 			.example("$0 drop 160000391", "leave this exponent to other nodes"),
 	handler: async (config, { exponent: text, undo }) => {
-		const exponent = parseOption(integer(2, LARGEST_EXPONENT), { source: "exponent", text: text.replace(/^M/i, "") });
-		process.stderr.write(textOfAnswers(await askNodes(config, { command: "drop", exponent, undo })));
+		const exponent = parseOption(integer(2, LARGEST_EXPONENT), {
+			source: "exponent",
+			text: text.replace(/^M|,/gi, ""),
+		});
+		await send(config, { command: "drop", exponent, undo });
 	},
 });
+
+async function send(choice: NodeChoice, request: Request): Promise<void> {
+	if (isWorkFolder(".") && runningNodes(choice).length === 0) {
+		throw new CommandError(
+			`${describeNoNode(choice)}; for gimps-node work, use its option --give-back, or edit worktodo.txt`,
+		);
+	}
+	process.stderr.write(textOfAnswers(await askNodes(choice, request)));
+}

@@ -1,10 +1,13 @@
 // Finds the nodes that run in a data folder, and sends commands to them (daemon/control/channel.ts).
+import { accessSync, constants } from "node:fs";
 import { basename, resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { integer, path } from "../config/values.ts";
-import { type Answer, askNode, hasChannel, type Request } from "../daemon/control/channel.ts";
-import { explainFileError } from "../platform/file-error.ts";
+import { type Answer, askNode, hasChannel, refuse, type Request } from "../daemon/control/channel.ts";
+import { explainFileError, isSystemError } from "../platform/file-error.ts";
+import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";
+import { lockHolder } from "../storage/data-folder.ts";
 import { isInUse, nodeFoldersIn } from "../storage/idle-folders.ts";
 import { folderOfService } from "./service/install.ts";
 
@@ -15,6 +18,8 @@ export const LOCAL_NODE_OPTIONS = {
 		read: integer(0, Number.MAX_SAFE_INTEGER),
 	},
 };
+
+const OTHER_USER = "belongs to another user: run this command as that user";
 
 export interface NodeChoice {
 	readonly "data-dir": string;
@@ -29,9 +34,21 @@ export function runningNodes({ "data-dir": dataDir, node }: NodeChoice): string[
 }
 
 export function describeNoNode({ "data-dir": dataDir, node }: NodeChoice): string {
+	const closed = [dataDir, ...nodeFoldersIn(dataDir)].find(isClosed);
+	if (closed !== undefined) return `${resolve(closed)} ${OTHER_USER}`;
 	const serviceFolder = folderOfService("node") ?? resolve(dataDir);
 	const hint = serviceFolder === resolve(dataDir) ? "" : `; your service uses ${serviceFolder}`;
 	return `no node${node === null ? "" : ` ${node}`} is running in ${resolve(dataDir)} (--data-dir chooses another folder${hint})`;
+}
+
+/** Whether this user may not look into the folder, and so cannot know what runs there. */
+function isClosed(folder: string): boolean {
+	try {
+		accessSync(folder, constants.R_OK);
+		return false;
+	} catch (error) {
+		return isSystemError(error) && error.code === "EACCES";
+	}
 }
 
 /** Throws CommandError if no node is running. A node that cannot be asked counts as refusing. */
@@ -54,15 +71,21 @@ export function textOfAnswers(answers: readonly Answer[]): string {
 	return lines.map((line) => `${line}\n`).join("");
 }
 
-async function ask(folder: string, request: Request): Promise<Answer> {
-	const fail = (problem: string): Answer => ({ lines: [`the node in ${folder} ${problem}`], isRefused: true });
-	if (!hasChannel(folder))
+/** Asks the process that has locked the folder. `subject` names it if it cannot be asked. */
+export async function ask(folder: string, request: Request, subject = `the node in ${folder}`): Promise<Answer> {
+	const fail = (problem: string): Answer => refuse(`${subject} ${problem}`);
+	const pid = lockHolder(folder);
+	if (processStat(pid)?.isStopped === true) return fail(`is suspended: continue it with fg, or with kill -CONT ${pid}`);
+	if (!hasChannel(folder)) {
 		return fail("takes no commands: it is starting or stopping, part of a cluster, or an older release");
+	}
 	try {
-		return (await askNode(folder, request)) ?? fail("does not answer: it has ended, or is suspended");
+		const answer = await askNode(folder, request);
+		return (
+			answer ?? fail(hasChannel(folder) && isInUse(folder) ? "does not answer: it may be suspended" : "has stopped")
+		);
 	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code === "EACCES")
-			return fail("belongs to another user: run this command as that user");
-		return fail(`cannot be asked: ${explainFileError(error)}`);
+		if (!isSystemError(error)) throw error;
+		return fail(error.code === "EACCES" ? OTHER_USER : `cannot be asked: ${explainFileError(error)}`);
 	}
 }

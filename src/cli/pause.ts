@@ -1,10 +1,11 @@
-// The commands pause and resume. A running node is asked, and answers. For `gimps-node work` they
-// create and delete a file, so they also take effect if it is started later.
+// The commands pause and resume, for nodes and for `gimps-node work`. Whatever runs in the folder is
+// asked, and answers. For `work` they also take effect if it is started later.
 import { join } from "node:path";
+import { type Answer, hasChannel, say } from "../daemon/control/channel.ts";
 import { hasMarker, setMarker } from "../daemon/control/markers.ts";
-import { nodeFoldersIn } from "../storage/idle-folders.ts";
+import { isInUse } from "../storage/idle-folders.ts";
 import { type Command, defineCommand } from "./command.ts";
-import { askNodes, LOCAL_NODE_OPTIONS, runningNodes, textOfAnswers } from "./local-nodes.ts";
+import { ask, askNodes, describeNoNode, LOCAL_NODE_OPTIONS, runningNodes, textOfAnswers } from "./local-nodes.ts";
 import { checkFolder, currentStatus, isWorkFolder } from "./work/folder-report.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./work/options.ts";
 
@@ -25,30 +26,29 @@ function define(command: "pause" | "resume", describe: string): Command {
 			checkFolder(dir);
 			const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
 			const choice = isNodeNamed || dir === "." ? config : { ...config, "data-dir": join(dir, DATA_DIR) };
-			const isForWork = !isNodeNamed && (isWorkFolder(dir) || nodeFoldersIn(choice["data-dir"]).length === 0);
-			if (isForWork) commandWork(command, dir);
-			if (!isForWork || runningNodes(choice).length > 0) {
-				process.stderr.write(textOfAnswers(await askNodes(choice, { command })));
-			}
+			const hasNodes = isNodeNamed || runningNodes(choice).length > 0;
+			const answers = hasNodes ? await askNodes(choice, { command }) : [];
+			const hasWork = !isNodeNamed && isWorkFolder(dir);
+			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(choice)));
+			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
+			const text = textOfAnswers(answers);
+			if (!isNodeNamed) setMarker(join(dir, DATA_DIR), "paused", command === "pause");
+			process.stderr.write(text);
 		},
 	});
 }
 
-function commandWork(command: "pause" | "resume", dir: string): void {
+/** Never a refusal: work that does not answer finds the marker later. */
+async function commandWork(command: "pause" | "resume", dir: string): Promise<Answer> {
 	const dataDir = join(dir, DATA_DIR);
-	const outcome = describeOutcome(command, hasMarker(dataDir, "paused"), currentStatus(dir) !== undefined);
-	setMarker(dataDir, "paused", command === "pause");
-	process.stderr.write(`the work in ${dir} ${outcome}\n`);
-}
-
-function describeOutcome(command: "pause" | "resume", wasPaused: boolean, isRunning: boolean): string {
-	if (command === "pause") {
-		return isRunning
-			? "pauses within a second, and stays paused after a restart; gimps-node resume continues it"
-			: "is not running (--dir chooses another folder); if it is started, it waits for gimps-node resume";
+	const subject = `the work for GIMPS in ${dir}`;
+	if (hasChannel(dataDir) && isInUse(dataDir)) {
+		const { lines, isRefused = false } = await ask(dataDir, { command }, subject);
+		return say(...lines, ...(isRefused ? [`the request to ${command} waits for it`] : []));
 	}
-	if (!wasPaused) return "was not paused";
-	return isRunning
-		? "continues, unless one of its options pauses it"
-		: "is no longer paused, but it is not running: start it with gimps-node work";
+	if (currentStatus(dir) !== undefined)
+		return say(`${subject} is asked to ${command}; gimps-node status shows whether it has`);
+	if (command === "pause")
+		return say(`${subject} is not running; gimps-node work would wait there for gimps-node resume`);
+	return say(`${subject} is not running, and ${hasMarker(dataDir, "paused") ? "is no longer" : "was not"} paused`);
 }

@@ -10,9 +10,11 @@ import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { shortKey } from "../daemon/reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
+import { memberNames } from "../http/member-names.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { dividesMersenne } from "../search/exponents.ts";
 import type { ResidueRecord, ResultRecord } from "../search/record.ts";
+import { NAME_EXPONENT, summarize } from "../search/journal-summaries.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { type Batch, recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";
@@ -75,6 +77,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 		if (reasons.length > 0)
 			process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
 		const isVerifiedHere = verifierOf(reader, range, folder);
+		const nameOf = namesIn(reader);
 		let printed = 0;
 		// Batches that the node has added since scan() are not printed.
 		for (const batch of reader.batches(range).take(batches)) {
@@ -82,7 +85,9 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 			for (const record of recordsIn(batch, range)) {
 				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
 				const key = repeatedExponents.has(record.exponent) ? shortKey(batch.key) : undefined;
-				const line = { ...result, key, "verified-here": isVerifiedHere(record) };
+				// The node that has imported a factor has not found it.
+				const member = record.kind === "factor" && record.isListed === true ? undefined : nameOf(batch.key);
+				const line = { ...result, key, "verified-here": isVerifiedHere(record), member };
 				printed++;
 				if (!process.stdout.write(`${JSON.stringify(line)}\n`)) await once(process.stdout, "drain");
 			}
@@ -91,6 +96,14 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 	} finally {
 		reader.close();
 	}
+}
+
+function namesIn(reader: DatabaseReader): (key: string) => string {
+	const names = new Map<string, string>();
+	for (const { key, name } of reader.batches({ from: NAME_EXPONENT, to: NAME_EXPONENT }).map(summarize)) {
+		if (name !== undefined) names.set(key, name);
+	}
+	return memberNames(Array.from(names, ([key, name]) => ({ key, name })));
 }
 
 /**

@@ -10,10 +10,12 @@ import { excerpt, sanitize } from "../common/printable-name.ts";
 import { optionGroup, UsageError } from "../config/reading.ts";
 import { httpRoot, integer } from "../config/values.ts";
 import { hasChannel } from "../daemon/control/channel.ts";
+import { MAX_READABLE_ID } from "../http/member-names.ts";
 import {
 	describeStage,
 	formatShare,
 	longTests,
+	nameOfPeer,
 	otherReservations,
 	readState,
 	type ShownSearch,
@@ -117,7 +119,8 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			if (isNodeNamed || (local.length > 0 && local.every(hasChannel))) return localReport(config, argv.json, maxWidth);
 			return nodesReport(root, argv.json, maxWidth).catch(
 				ifNoAnswer((message) => {
-					throw new CommandError(local.length > 0 ? message : `${message}; ${describeNoNode(config)}`);
+					if (local.length > 0) return localReport(config, argv.json, maxWidth);
+					throw new CommandError(`${message}; ${describeNoNode(config)}`);
 				}),
 			);
 		};
@@ -129,7 +132,9 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		const render = async (maxWidth: number): Promise<string> => {
 			if (exponent !== null) return textOfAnswers(await askNodes(config, { command: "explain", exponent }));
 			if (dir === undefined) return reportNodes(maxWidth);
-			const nodes = isFolderGuessed ? await reportNodes(maxWidth).catch(ifNoAnswer(() => "")) : "";
+			const explain = (message: string): string =>
+				argv.json || runningNodes(config).length === 0 ? "" : `${message}\n`;
+			const nodes = isFolderGuessed ? await reportNodes(maxWidth).catch(ifNoAnswer(explain)) : "";
 			return workReport(dir, argv.json) + nodes;
 		};
 		if (argv.watch) await watch(render);
@@ -141,7 +146,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
  * Returns a handler for catch() that substitutes another report if no node answers. Any other error
  * is a bug, and is rethrown.
  */
-function ifNoAnswer(report: (message: string) => string): (error: unknown) => string {
+function ifNoAnswer<Report>(report: (message: string) => Report): (error: unknown) => Report {
 	return (error) => {
 		if (error instanceof CommandError) return report(error.message);
 		throw error;
@@ -152,6 +157,7 @@ async function localReport(choice: NodeChoice, isJson: boolean, maxWidth: number
 	const answers = await askNodes(choice, { command: "state" });
 	const problems = textOfAnswers(answers);
 	const states = answers.flatMap(({ state }) => state ?? []);
+	if (isJson) process.stderr.write(problems);
 	if (isJson) return states.map((state) => `${JSON.stringify(state)}\n`).join("");
 	return statusTable(states, maxWidth) + problems;
 }
@@ -258,6 +264,10 @@ function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
 	return shown;
 }
 
+function nodeName({ id, name }: ShownState): string {
+	return id > MAX_READABLE_ID ? sanitize(name) : `node ${id}`;
+}
+
 function conditionOf({ awake, hunt }: ShownState): string {
 	if (!awake) return "asleep";
 	if (hunt?.paused != null) return "paused";
@@ -290,13 +300,18 @@ function testCells({
 	reported,
 	search: { testing, workers },
 	awake,
+	hunt,
 }: ShownState): [test: string, done: string, toGo: string] {
 	if (!reported.has("search.testing")) return [UNKNOWN, "", ""];
 	const [first, ...more] = testing;
 	if (first === undefined) return [workers === 0 || !awake ? "nothing" : "nothing now", "", ""];
 	const { exponent, purpose, to_go: toGo } = first;
 	const test = purpose === "search" ? `M${exponent}` : `M${exponent} (${purpose})`;
-	return [more.length === 0 ? test : `${test} +${more.length}`, describeStage(first), duration(toGo)];
+	return [
+		more.length === 0 ? test : `${test} +${more.length}`,
+		describeStage(first),
+		hunt?.paused == null ? duration(toGo) : "",
+	];
 }
 
 function keysOf({ keys, standing }: ShownSearch): string {
@@ -325,7 +340,7 @@ function testLines(states: readonly ShownState[]): string[] {
 		return tests.length < 2
 			? []
 			: tests.map(
-					(test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on node ${state.id}`,
+					(test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on ${nodeName(state)}`,
 				);
 	});
 	const reporter = bestInformed(states);
@@ -335,10 +350,10 @@ function testLines(states: readonly ShownState[]): string[] {
 			return `M${exponent} ${formatShare(done)}, by ${holder}, last seen ${duration(Math.max(0, Date.now() / 1_000 - at))} ago`;
 		},
 	);
-	const proofs = states.flatMap(({ id, search }) =>
-		search.proof_checks.map(
+	const proofs = states.flatMap((state) =>
+		state.search.proof_checks.map(
 			({ exponent, done, to_go: toGo }) =>
-				`M${exponent} ${formatShare(done)} checked, ${duration(toGo)} to go, on node ${id}`,
+				`M${exponent} ${formatShare(done)} checked, ${duration(toGo)} to go, on ${nodeName(state)}`,
 		),
 	);
 	const titled = (title: string, lines: readonly string[]): string[] =>
@@ -358,9 +373,11 @@ function bestInformed(states: readonly ShownState[]): ShownState | undefined {
  */
 function linkLines([state, ...others]: readonly ShownState[]): string[] {
 	if (state === undefined || others.length > 0 || state.ways.size === 0) return [];
-	const shown = [...state.ways].map(
-		([peer, { text, key }]) => `         ${peer}: ${text}${key === "" ? "" : `, key ${key}`}`,
-	);
+	const shown = [...state.ways].map(([peer, { text, key }]) => {
+		const name = nameOfPeer(state, peer);
+		if (name !== undefined) return `         ${name}: ${text}`;
+		return `         ${peer}: ${text}${key === "" ? "" : `, key ${key}`}`;
+	});
 	return ["links", ...shown].map(sanitize);
 }
 
@@ -374,11 +391,13 @@ function searchSummary(states: readonly ShownState[]): string[] {
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
 	return [
 		"",
-		`range    from ${from} ${to === null ? "upwards" : `to ${to}`}, according to node ${best.id}`,
+		`range    from ${from} ${to === null ? "upwards" : `to ${to}`}, according to ${nodeName(best)}`,
 		`done     ${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
 		...(best.reported.has("search.verified_here") ? [basis] : []),
 		// Long tests are chosen at random from a wide window, so the spaces between them mean nothing.
-		...(best.hunt?.has_long_tests === true ? [] : [`gaps     ${shown.join(", ") || "none"}`]),
+		...(best.hunt?.has_long_tests === true || best.search.reservations.length > 0
+			? []
+			: [`gaps     ${shown.join(", ") || "none"}`]),
 		...(listed === null ? [] : [`lists    ${listed}`]),
 	];
 }

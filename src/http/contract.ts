@@ -217,10 +217,14 @@ const SEARCH_STATE = {
 
 /** What the owner of a node wants to know first. */
 const HUNT_STATE = {
-	/** Whether the search is shared, and a test in its range takes this node over ten minutes. */
+	/** Whether the search is shared, and a test of this node takes over ten minutes. */
 	has_long_tests: false,
 	/** Why the node does not compute; null unless it is paused. */
 	paused: nullable(""),
+	/** Less than 24 with --hours. */
+	hours_per_day: 24,
+	/** The long tests that it is going to finish, running or not. done: from 0 to 1. */
+	begun: [{ exponent: 0, is_check: false, done: 0 }],
 	/** Whether it exits after its begun tests. */
 	is_leaving: false,
 	/**

@@ -1,19 +1,23 @@
 // The statements of a hunter's overview. `gimps-node status` and the page only lay them out, so
 // they cannot disagree.
 import type { HuntState, MemberState } from "./contract.ts";
-import {
-	describeStage,
-	formatShare,
-	nameOfKey,
-	otherReservations,
-	type ShownState,
-	type ShownTest,
-} from "./reading.ts";
+import { memberNames } from "./member-names.ts";
+import { describeStage, formatShare, otherReservations, type ShownState, type ShownTest } from "./reading.ts";
+
+/** Chooses a colour on the page. The words always say the same. */
+export type Tone = "good" | "idle" | "bad";
+
+export interface OverviewRow {
+	readonly cells: readonly string[];
+	/** The progress that one of the cells states, from 0 to 1. */
+	readonly share?: number;
+	readonly tone?: Tone;
+}
 
 export interface OverviewTable {
 	readonly title: string;
 	readonly columns: readonly string[];
-	readonly rows: readonly (readonly string[])[];
+	readonly rows: readonly OverviewRow[];
 }
 
 const TIME_FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
@@ -25,38 +29,32 @@ const MAX_PRECISE_SECONDS = 2 * 86_400;
 export function overviewOf(state: ShownState, now: number | null) {
 	const { hunt, members = [], search } = state;
 	const { factored, tested, double_checked: twice, primes, disputed } = search.settled;
-	const reserved = otherReservations(state, [state]);
-	const reservedBy = (key: string) => reserved.filter((each) => each.key === key);
-	const running = search.testing.map((test) => [
-		`M${test.exponent}${test.purpose === "search" ? "" : " (check)"}`,
-		// A test that has not started yet is reported as tuning.
-		hunt?.paused != null && test.step === "tuning" ? "waiting" : describeStage(test),
-		describeEnd(state, test, now),
-	]);
-	const proofs = search.proof_checks.map((check) => [
-		`M${check.exponent}`,
-		`checking a proof ${formatShare(check.done)}`,
-		describeEnd(state, check, now),
-	]);
-	const waiting = reservedBy(state.key.slice(0, 8)).map(({ exponent }) => [`M${exponent}`, "waiting", "unknown"]);
-	const memberRow = (member: MemberState): string[] => [
-		nameOfKey(state, member.key) + (member.state === "wrong" || member.state === "forked" ? " (rejected)" : ""),
-		...[member.tests, member.factors, member.checks].map(String),
-		describeContact(member, now),
-	];
-	const others = reserved.filter(({ key }) => !state.key.startsWith(key));
+	const nameOf = memberNames(members);
+	const ownName = members.find((member) => member.state === "own")?.name ?? state.name;
+	const others = otherReservations(state, [state]).filter(({ key }) => !state.key.startsWith(key));
+	const counts: Readonly<Record<string, number>> = {
+		factored,
+		tested: tested + twice,
+		prime: primes,
+		...(disputed > 0 && { disputed }),
+	};
 	return {
-		headline: `${state.name} ${now === null ? "does not answer; this is its last report" : describeActivity(state)}`,
-		range: `Exponents from ${search.from} ${search.to === null ? "upwards" : `to ${search.to}`}: ${factored} factored, ${tested + twice} tested, ${primes} prime, ${disputed} disputed`,
-		primes: (hunt?.primes ?? []).map(
-			(exponent) => `Prime found: 2^${exponent} - 1 has passed its test, and this node has verified that`,
-		),
+		headline: `${ownName} ${now === null ? "does not answer; this is its last report" : describeActivity(state)}`,
+		tone: toneOf(state, now),
+		range: `Exponents from ${formatCount(search.from)} ${search.to === null ? "upwards" : `to ${formatCount(search.to)}`}`,
+		counts: Object.entries(counts).map(([label, count]) => ({ label, count: formatCount(count) })),
+		notes: [
+			...(search.on_others_word > 0
+				? [`For ${formatCount(search.on_others_word)} of these, this node has only the word of others.`]
+				: []),
+			...(search.listed === null ? [] : [`Imported lists: ${search.listed}.`]),
+		],
+		primes: (hunt?.primes ?? []).map((exponent) => ({
+			exponent,
+			text: `It has ${formatCount(Math.floor(exponent * Math.log10(2)) + 1)} digits and has passed its test, which this node has verified.`,
+		})),
 		warnings: hunt?.warnings ?? [],
-		tests: {
-			title: "My exponents",
-			columns: ["Number", "Stage", "Finishes"],
-			rows: [...running, ...proofs, ...waiting],
-		},
+		tests: { title: "My exponents", columns: ["Number", "Stage", "Finishes"], rows: testRows(state, now) },
 		results: {
 			title: "My latest results",
 			columns: ["Number", "Result", "When"],
@@ -65,14 +63,48 @@ export function overviewOf(state: ShownState, now: number | null) {
 		members: {
 			title: "Members",
 			columns: ["Name", "Tests", "Factors", "Checks", "Last contact"],
-			rows: members.map(memberRow),
+			rows: members.map((member) => memberRow(member, nameOf(member.key), state.started, now)),
 		},
 		reserved: {
 			title: "Reserved by others",
 			columns: ["Number", "Member", "Last reported"],
-			rows: others.map(({ exponent, holder, done }) => [`M${exponent}`, holder, formatShare(done)]),
+			rows: others.map(({ exponent, holder, done }) => ({ cells: [`M${exponent}`, holder, formatShare(done)] })),
 		},
 	};
+}
+
+const formatCount = (count: number): string => count.toLocaleString("en");
+
+function toneOf({ hunt, search }: ShownState, now: number | null): Tone {
+	if (now === null || (hunt?.warnings.length ?? 0) > 0) return "bad";
+	return hunt?.paused == null && search.testing.length + search.proof_checks.length > 0 ? "good" : "idle";
+}
+
+function testRows(state: ShownState, now: number | null): OverviewRow[] {
+	const { hunt, search } = state;
+	const isPaused = hunt?.paused != null;
+	const tone = isPaused || now === null ? "idle" : "good";
+	const numberOf = (exponent: number, isCheck: boolean): string => `M${exponent}${isCheck ? " (check)" : ""}`;
+	// A test that a pause has kept from starting is reported as tuning, with no progress.
+	const running = search.testing.filter(({ step }) => !isPaused || step !== "tuning");
+	const waiting = (hunt?.begun ?? []).filter(({ exponent }) => !running.some((test) => test.exponent === exponent));
+	return [
+		...running.map((test): OverviewRow => ({
+			cells: [numberOf(test.exponent, test.purpose !== "search"), describeStage(test), describeEnd(state, test, now)],
+			share: test.step === "waiting" ? 0 : test.stage_done,
+			tone,
+		})),
+		...search.proof_checks.map((check): OverviewRow => ({
+			cells: [`M${check.exponent}`, `checking a proof ${formatShare(check.done)}`, describeEnd(state, check, now)],
+			share: check.done,
+			tone,
+		})),
+		...waiting.map(({ exponent, is_check, done }): OverviewRow => ({
+			cells: [numberOf(exponent, is_check), `waiting at ${formatShare(done)}`, "unknown"],
+			share: done,
+			tone: "idle",
+		})),
+	];
 }
 
 function describeActivity({ awake, hunt, search }: ShownState): string {
@@ -86,22 +118,38 @@ function describeActivity({ awake, hunt, search }: ShownState): string {
 }
 
 function describeEnd({ hunt }: ShownState, test: Pick<ShownTest, "step" | "to_go">, now: number | null): string {
-	if (now === null) return "unknown";
-	if (hunt?.paused != null) return "paused";
-	if (test.step === "tuning") return "not measured yet";
-	const end = new Date(1_000 * (now + test.to_go));
+	if (now === null || test.step === "waiting") return "unknown";
+	if (hunt?.paused != null) return "unknown while paused";
+	if (test.step === "tuning" || test.to_go === 0) return "not measured yet";
+	const hoursPerDay = hunt?.hours_per_day ?? 24;
+	const end = new Date(1_000 * (now + (test.to_go * 24) / hoursPerDay));
 	if (Number.isNaN(end.getTime())) return "unknown";
+	if (hoursPerDay < 24) return `about ${DAY_FORMAT.format(end)}, at ${hoursPerDay} h a day`;
 	return `about ${(test.to_go > MAX_PRECISE_SECONDS ? DAY_FORMAT : TIME_FORMAT).format(end)}`;
 }
 
-function describeContact({ state, is_connected, last_contact }: MemberState, now: number | null): string {
-	if (state === "own") return "this node";
-	if (is_connected && now !== null) return "connected";
-	return last_contact === null ? "unknown" : formatTime(last_contact);
+function memberRow(member: MemberState, name: string, startedAt: number, now: number | null): OverviewRow {
+	const { state, tests, factors, checks } = member;
+	const cells = [...[tests, factors, checks].map(formatCount), describeContact(member, startedAt, now)];
+	if (state === "wrong" || state === "forked") return { cells: [`${name} (rejected)`, ...cells], tone: "bad" };
+	const isPresent = now !== null && (state === "own" || member.is_connected);
+	return { cells: [name, ...cells], tone: isPresent ? "good" : "idle" };
 }
 
-function resultRow({ exponent, outcome, value, timestamp }: HuntState["results"][number]): string[] {
-	return [`M${exponent}`, outcome === "factor" ? `factor ${value}` : outcome, formatTime(timestamp)];
+function describeContact(
+	{ state, is_connected, last_contact }: MemberState,
+	startedAt: number,
+	now: number | null,
+): string {
+	if (state === "own") return "this node";
+	if (is_connected && now !== null) return "connected";
+	if (last_contact === null) return "unknown";
+	// Of the time before its start, the node knows only when the member last published something.
+	return `${formatTime(last_contact)}${last_contact < startedAt ? " or later" : ""}`;
+}
+
+function resultRow({ exponent, outcome, value, timestamp }: HuntState["results"][number]): OverviewRow {
+	return { cells: [`M${exponent}`, outcome === "factor" ? `factor ${value}` : outcome, formatTime(timestamp)] };
 }
 
 /** Another node may state any number as a time. */

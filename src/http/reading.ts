@@ -2,6 +2,7 @@
 // page and `gimps-node status` show them. The node may be an older version, or a user's own
 // program, so any input is accepted: missing fields get defaults, and nothing throws.
 import { type LinkState, NODE_STATE, type SearchState, type TestingState } from "./contract.ts";
+import { MAX_READABLE_ID, memberNames } from "./member-names.ts";
 import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "./schema.ts";
 
 /**
@@ -141,25 +142,22 @@ export function describeStage({ stage, step, stage_done, program = "" }: ShownTe
  * `holder` is a node's name if one is known.
  */
 export function otherReservations(reporter: ShownState, states: readonly ShownState[]) {
+	const nameOf = memberNames(reporter.members);
 	return reporter.search.reservations.flatMap((reservation) => {
 		const { key, exponent } = reservation;
 		const node = states.find((state) => key !== "" && state.key.startsWith(key));
 		if (node?.search.testing.some((test) => test.exponent === exponent) === true) return [];
 		const isConnected = key !== "" && [...reporter.ways.values()].some((link) => link.key.startsWith(key));
-		return { ...reservation, isConnected, holder: node?.name ?? nameOfKey(reporter, key) };
+		return { ...reservation, isConnected, holder: node?.name ?? nameOf(key) };
 	});
 }
 
-/** What to call the owner of a key, which may be given by its first eight characters. */
-export function nameOfKey(reporter: ShownState, key: string): string {
-	const members = reporter.members ?? [];
-	const member = members.find((each) => each.key === key.slice(0, 8));
-	if (member !== undefined && member.name !== "") {
-		const isAmbiguous = members.some((other) => other !== member && other.name === member.name);
-		return isAmbiguous ? `${member.name} (${member.key})` : member.name;
-	}
-	const [peer] = [...reporter.ways].find(([, link]) => key !== "" && link.key.startsWith(key)) ?? [];
-	return peer === undefined ? `key ${key.slice(0, 8)}` : `node ${peer}`;
+/** What to call a connected peer; undefined if its id says as much. */
+export function nameOfPeer({ members = [], ways }: ShownState, peer: number): string | undefined {
+	const key = ways.get(peer)?.key.slice(0, 8);
+	const member = members.find((each) => each.key === key);
+	if (member === undefined || (member.name === "" && peer <= MAX_READABLE_ID)) return undefined;
+	return memberNames(members)(member.key);
 }
 
 const asShare = (value: number): number => Math.min(1, Math.max(0, value));

@@ -1,7 +1,7 @@
 // Creates the data folder and locks it, so that only one process uses it at a time. The lock is
 // SQLite's lock on an empty database. The operating system releases it when the process ends, even
 // after a crash, so there are no stale locks. A second attempt in the same process fails too.
-import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
+import { accessSync, constants, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
@@ -11,6 +11,11 @@ import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./
 import { atExit } from "../platform/at-exit.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
+
+/** isLocked() takes the lock for an instant, which must not make a start fail. */
+const LOCK_WAIT_MS = 250;
+/** The same for two simultaneous calls of isLocked(). */
+const PROBE_WAIT_MS = 10;
 
 /**
  * Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used.
@@ -36,8 +41,7 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 	let database: DatabaseSync | undefined;
 	try {
 		database = openSqlite(join(folder, "lock.sqlite"));
-		// Nothing is ever written to this database, so it needs no journal file.
-		database.exec("PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE");
+		takeLock(database, LOCK_WAIT_MS);
 		// For the error message of a second process. After a crash this file remains, but the lock does
 		// not.
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
@@ -58,6 +62,36 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 	// lock.
 	const cancelRelease = atExit(release);
 	return { release };
+}
+
+/**
+ * Whether a process holds the lock. Its id would not tell: another process may have it after a crash,
+ * and it means nothing outside its container. Undefined if the lock cannot be tried, as in the folder
+ * of another user.
+ */
+export function isLocked(folder: string): boolean | undefined {
+	if (!existsSync(join(folder, "lock.pid"))) return false;
+	let database: DatabaseSync | undefined;
+	try {
+		accessSync(join(folder, "lock.sqlite"), constants.W_OK);
+		database = openSqlite(join(folder, "lock.sqlite"));
+		takeLock(database, PROBE_WAIT_MS);
+		return false;
+	} catch (error) {
+		return isBusy(error) ? true : undefined;
+	} finally {
+		database?.close();
+	}
+}
+
+/** The id of the process that took the lock last; 0 if it has released it. */
+export function lockHolder(folder: string): number {
+	return attempt(() => Number.parseInt(readFileSync(join(folder, "lock.pid"), "utf8")), 0) || 0;
+}
+
+function takeLock(database: DatabaseSync, waitMs: number): void {
+	// Nothing is ever written to this database, so it needs no journal file.
+	database.exec(`PRAGMA busy_timeout = ${waitMs}; PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE`);
 }
 
 /** The process id, with the host name if that differs from ours, as in another container. */

@@ -1,8 +1,9 @@
 // A node's folder is named after its port or id, so another --port starts a new node. This finds the
 // work that its user may have left behind in that way.
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { isLocked, lockHolder } from "./data-folder.ts";
 
 /** The folders next to this one that have saves of tests, and whose nodes are not running. */
 export function idleFoldersBeside(folder: string): string[] {
@@ -16,9 +17,11 @@ export function nodeFoldersIn(dataDir: string): string[] {
 		.map((name) => join(dataDir, name));
 }
 
-/** Trying the lock instead could make a node fail that is starting at this moment. */
 export function isInUse(folder: string): boolean {
-	const pid = attempt(() => Number.parseInt(readFileSync(join(folder, "lock.pid"), "utf8")), 0);
+	return isLocked(folder) ?? processExists(lockHolder(folder));
+}
+
+function processExists(pid: number): boolean {
 	try {
 		// Signal 0 is not sent. The system only checks whether it could be.
 		return pid > 0 && process.kill(pid, 0);

@@ -23,6 +23,8 @@ import "./nodes/nodes.css";
 
 /** Ages such as "3 s ago" have to be updated even when no event arrives. */
 const REDRAW_INTERVAL_MS = 1_000;
+/** The state of a hunter changes every two seconds, since it has the time of its own last contact. */
+const MAX_STATE_AGE_MS = 12_000;
 const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs" } as const;
 
 const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES } as const;
@@ -31,6 +33,12 @@ const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES } as const;
 function hunterState(): ShownState | null {
 	const state = network.nodes.length === 1 ? network.nodes[0]!.state : null;
 	return state?.hunt?.has_long_tests === true ? state : null;
+}
+
+/** A suspended machine does not close the page's connection, but only falls silent. */
+function isServerLost(): boolean {
+	if (network.isServerLost) return true;
+	return hunterState() !== null && Date.now() - network.nodes[0]!.stateReceivedAt > MAX_STATE_AGE_MS;
 }
 
 function App() {
@@ -62,10 +70,7 @@ function App() {
 				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
 				{view === "gossip" && !isClass && <Gossip />}
 				{view === "overview" && hunter !== null && (
-					<Hunt
-						state={hunter}
-						isCurrent={!network.isServerLost && network.conditionOf(network.nodes[0]!) !== "stopped"}
-					/>
+					<Hunt state={hunter} isCurrent={!isServerLost() && network.conditionOf(network.nodes[0]!) !== "stopped"} />
 				)}
 				{view === "search" && <Search />}
 				{view === "nodes" && <Nodes />}
@@ -119,7 +124,7 @@ function Health() {
 /** `alarm` is a problem that needs attention, or ""; `summary` is everything else. */
 function checkHealth(): { readonly alarm: string; readonly nodeId?: number | null; readonly summary: string } {
 	const { nodes, cluster } = network;
-	if (network.isServerLost)
+	if (isServerLost())
 		return { alarm: "the page's server does not answer", summary: "showing its last report, and retrying" };
 	if (nodes.length === 0) return { alarm: "", summary: "starting" };
 	// Students come and go, which is no alarm. The list of the class shows it.

@@ -89,6 +89,7 @@ describe("gimps-node results", () => {
 			"program",
 			"timestamp",
 			"verified-here",
+			"member",
 		]);
 		expect(all[1]!["timestamp"]).toMatch(/^2027-\d\d-\d\d \d\d:\d\d:\d\d$/);
 		const inRange = linesOf(await results("--data-dir", join(folder, "node-5001"), "--from", "10000", "--to", "10010"));

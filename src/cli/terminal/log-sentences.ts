@@ -2,9 +2,9 @@
 // daemon/reports/log-lines.ts. For example, {"node":5001,"msg":"prime found","exponent":13,...}
 // becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
 import { sanitize } from "../../common/printable-name.ts";
-import { dropOldest } from "../../common/drop-oldest.ts";
 import { attempt } from "../../common/attempt.ts";
 import { LOG_LINES, shortKey, type Tone } from "../../daemon/reports/log-lines.ts";
+import { NODE_ID_FIELDS } from "../../daemon/reports/log-names.ts";
 import { duration } from "./format.ts";
 import type { Paint } from "./style.ts";
 
@@ -32,13 +32,8 @@ export interface LogEvent {
 
 type NamesById = Readonly<Record<number, string>>;
 
-/** The names that other nodes have signed, by key and by node id. */
-type MemberNames = ReadonlyMap<unknown, string>;
-
 const LINES_BY_MSG = new Map(Object.values(LOG_LINES).map((line) => [line.text, line]));
-const MAX_MEMBER_NAMES = 1_024;
 const COMMON_FIELDS = new Set(["level", "time", "node", "msg", "pid"]);
-const NODE_ID_FIELDS = new Set(["peer", "originator", "finder"]);
 
 /**
  * Returns a function that turns a log line into a sentence, and leaves other lines unchanged. It
@@ -46,20 +41,12 @@ const NODE_ID_FIELDS = new Set(["peer", "originator", "finder"]);
  */
 export function createLogFormatter(paint: Paint): (line: string) => string {
 	const names: Record<number, string> = {};
-	const members = new Map<unknown, string>();
 	return (line) => {
 		const record = parseRecord(line);
 		if (record === null) return line;
 		const { node, name } = record;
 		if (typeof name === "string") names[node] = name;
-		const { key, peer, member } = record;
-		const isNaming = typeof member === "string";
-		if (isNaming) {
-			members.set(key, member);
-			if (typeof peer === "number") members.set(peer, member);
-			dropOldest(members, MAX_MEMBER_NAMES);
-		}
-		const event = toEvent(record, names, isNaming ? undefined : members);
+		const event = toEvent(record, names);
 		// Two nodes may have the same name, so the id is shown as well.
 		return formatEvent(event, { [node]: `${node} ${names[node] ?? ""}`.trimEnd() }, paint);
 	};
@@ -73,14 +60,14 @@ export function parseRecord(line: string): LogRecord | null {
 	return isRecord ? (record as LogRecord) : null;
 }
 
-export function toEvent(record: LogRecord, names: NamesById, members?: MemberNames): LogEvent {
+export function toEvent(record: LogRecord, names: NamesById): LogEvent {
 	const line = LINES_BY_MSG.get(record.msg);
 	const tone = line?.tone ?? toneOf(line?.level ?? record.level);
 	return {
 		at: Date.parse(record.time),
 		nodes: [record.node],
 		tone,
-		text: sanitize(sentenceOf(record, names, members)),
+		text: sanitize(sentenceOf(record, names)),
 	};
 }
 
@@ -97,7 +84,7 @@ export function timeOfDay(at: number): string {
 }
 
 /** A log line without a template is shown as its `msg` and its fields. */
-function sentenceOf(record: LogRecord, names: NamesById, members?: MemberNames): string {
+function sentenceOf(record: LogRecord, names: NamesById): string {
 	const sentence = LINES_BY_MSG.get(record.msg)?.sentence;
 	if (sentence === undefined) {
 		const fields = Object.keys(record).filter((field) => !COMMON_FIELDS.has(field));
@@ -105,10 +92,10 @@ function sentenceOf(record: LogRecord, names: NamesById, members?: MemberNames):
 	}
 	const fieldText = (field: string): string => {
 		const value = record[field];
-		const member = members?.get(value);
-		// Anybody can choose any name, so a sentence about a key still shows the key.
-		if (field === "key" && member !== undefined) return `${shortKey(toText(value))} (${member})`;
-		if (NODE_ID_FIELDS.has(field) && typeof value === "number") return names[value] ?? member ?? String(value);
+		const member = record.msg === LOG_LINES["member-named"].text ? "" : toText(record["member"]);
+		if (field === "key" && member !== "") return `${shortKey(toText(value))} (${member})`;
+		if (NODE_ID_FIELDS.has(field) && typeof value === "number")
+			return names[value] ?? toText(record[`${field}_name`] ?? value);
 		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);
 		return field === "key" ? shortKey(toText(value)) : toText(value);
 	};

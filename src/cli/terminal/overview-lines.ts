@@ -6,12 +6,17 @@ import type { ShownState } from "../../http/reading.ts";
 import { pad } from "./screen.ts";
 
 export function overviewLines(state: ShownState): string[] {
-	const { headline, range, primes, warnings, tests, results, members, reserved } = overviewOf(
+	const { headline, range, counts, notes, primes, warnings, tests, results, members, reserved } = overviewOf(
 		state,
 		Date.now() / 1_000,
 	);
-	const lists = state.search.listed === null ? [] : [`Imported lists: ${state.search.listed}`];
-	const top = [headline, ...primes.map((prime) => `*** ${prime} ***`), ...warnings.map(asWarning), range, ...lists];
+	const top = [
+		headline,
+		...primes.map(({ exponent, text }) => `*** Prime found: 2^${exponent} - 1 *** ${text}`),
+		...warnings.map(asWarning),
+		`${range}: ${counts.map(({ count, label }) => `${count} ${label}`).join(", ")}`,
+		...notes,
+	];
 	return [...top.map(sanitize), ...[tests, results, members, reserved].flatMap(tableLines)];
 }
 
@@ -29,7 +34,7 @@ const asWarning = (text: string): string => `Warning: ${text}`;
 
 function tableLines({ title, columns, rows }: OverviewTable): string[] {
 	if (rows.length === 0) return ["", `${title}: none`];
-	const cells = [columns, ...rows].map((row) => row.map(sanitize));
+	const cells = [columns, ...rows.map((row) => row.cells)].map((row) => row.map(sanitize));
 	const widths = columns.map((_, column) => Math.max(...cells.map((row) => stringWidth(row[column]!))));
 	return [
 		"",

@@ -2,12 +2,23 @@
 // can open. A command writes ID.request, and the node replaces that with ID.answer. Unlike a socket,
 // this works alike on every system, with paths of any length, and in a folder that gets copied.
 import { randomUUID } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import {
+	closeSync,
+	existsSync,
+	fchmodSync,
+	mkdirSync,
+	openSync,
+	readdirSync,
+	readFileSync,
+	writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../common/attempt.ts";
 import type { NodeState } from "../../http/contract.ts";
-import { renameSync, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { renameSync, rmSync } from "../../platform/retrying-files.ts";
+import { StorageError } from "../../storage/types.ts";
 
 export type Request =
 	| { readonly command: "state" | "pause" | "resume" }
@@ -21,6 +32,12 @@ export interface Answer {
 	readonly state?: NodeState;
 }
 
+/** `expiresAt` is in Unix milliseconds. */
+type SentRequest = Request & { readonly expiresAt: number };
+
+export const say = (...lines: readonly string[]): Answer => ({ lines });
+export const refuse = (line: string): Answer => ({ lines: [line], isRefused: true });
+
 const NODE_POLL_MS = 250;
 const COMMAND_POLL_MS = 25;
 const ANSWER_TIMEOUT_MS = 20_000;
@@ -31,16 +48,29 @@ export function hasChannel(folder: string): boolean {
 	return existsSync(channelOf(folder));
 }
 
-/** Answers requests until the returned function is called. Those to an earlier run are discarded. */
-export function serveChannel(folder: string, answer: (request: Request) => Promise<Answer>): () => void {
+/**
+ * Answers requests until the returned function is called. Those to an earlier run are discarded.
+ * `onFailure` gets the reason if the channel cannot be created.
+ */
+export function serveChannel(
+	folder: string,
+	answer: (request: Request) => Promise<Answer>,
+	onFailure: (reason: string) => void,
+): () => void {
 	const channel = channelOf(folder);
 	const remove = (): void => rmSync(channel, { recursive: true, force: true });
-	remove();
-	mkdirSync(channel, { mode: 0o700 });
+	try {
+		remove();
+		mkdirSync(channel, { mode: 0o700 });
+	} catch (error) {
+		onFailure(describeFileError(error));
+		return () => {};
+	}
 	const serve = async (file: string): Promise<void> => {
-		const request = attempt(() => take(file) as Request | null, null);
-		if (request === null) return;
-		const reply = await answer(request);
+		const request = attempt(() => take(file) as SentRequest | null, null);
+		// A command that was interrupted has left its request, which a suspended node finds much later.
+		if (request === null || Date.now() > request.expiresAt) return;
+		const reply = await answer(request).catch((error: unknown) => refuse(describeFileError(error)));
 		// If this fails, the command reports that it got no answer.
 		attempt(() => put(file.replace(/request$/, "answer"), reply), undefined);
 	};
@@ -58,7 +88,7 @@ export function serveChannel(folder: string, answer: (request: Request) => Promi
 /** Null if the node does not answer in time. The request is then withdrawn. */
 export async function askNode(folder: string, request: Request): Promise<Answer | null> {
 	const path = join(channelOf(folder), randomUUID());
-	put(`${path}.request`, request);
+	put(`${path}.request`, { ...request, expiresAt: Date.now() + ANSWER_TIMEOUT_MS });
 	const deadline = performance.now() + ANSWER_TIMEOUT_MS;
 	while (performance.now() < deadline && hasChannel(folder)) {
 		await sleep(COMMAND_POLL_MS);
@@ -68,8 +98,15 @@ export async function askNode(folder: string, request: Request): Promise<Answer 
 	return null;
 }
 
-function put(file: string, value: Request | Answer): void {
-	writeFileSync(`${file}.part`, JSON.stringify(value));
+function put(file: string, value: SentRequest | Answer): void {
+	const descriptor = openSync(`${file}.part`, "wx");
+	try {
+		// The folder keeps others out. The node must be able to read a request of root, whatever its umask.
+		attempt(() => fchmodSync(descriptor, 0o644), undefined);
+		writeFileSync(descriptor, JSON.stringify(value));
+	} finally {
+		closeSync(descriptor);
+	}
 	renameSync(`${file}.part`, file);
 }
 
@@ -77,4 +114,11 @@ function take(file: string): unknown {
 	const text = readFileSync(file, "utf8");
 	rmSync(file, { force: true });
 	return JSON.parse(text);
+}
+
+/** Any other error is a bug, and is rethrown. */
+function describeFileError(error: unknown): string {
+	if (error instanceof StorageError) return error.message;
+	if (isSystemError(error)) return explainFileError(error);
+	throw error;
 }

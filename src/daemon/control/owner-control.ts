@@ -1,38 +1,30 @@
 // Carries out the commands of a node's owner (channel.ts), and its rules for pauses (pauses.ts).
 // Each answer describes the state that the node is in after the command.
-import { setTimeout as sleep } from "node:timers/promises";
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../http/contract.ts";
-import { nameOfKey, readState } from "../../http/reading.ts";
-import { explainFileError } from "../../platform/file-error.ts";
-import { StorageError } from "../../storage/types.ts";
+import { memberNames } from "../../http/member-names.ts";
 import { type DaemonNode, nodeFolder } from "../create-node.ts";
-import { type Answer, type Request, serveChannel } from "./channel.ts";
+import { type Answer, refuse, type Request, say, serveChannel } from "./channel.ts";
 import { explainExponent } from "./explain.ts";
 import { hasMarker, setMarker } from "./markers.ts";
 import type { PauseGate } from "./pause-gate.ts";
-import { createPauses, type Pauses } from "./pauses.ts";
+import { createPauses, type Pauses, SAVE_FAILED } from "./pauses.ts";
 
-/** How long the answer to "pause" waits for the tests to stop. */
-const PAUSE_WAIT_MS = 5_000;
-
-const say = (line: string): Answer => ({ lines: [line] });
-const refuse = (line: string): Answer => ({ lines: [line], isRefused: true });
 const NOT_SHARED = refuse(
 	"this node has --search alone, and so no reservations: stop it with Ctrl-C, which saves its tests",
 );
 
 export class OwnerControl {
 	readonly #node: DaemonNode;
-	readonly #gate: PauseGate;
 	readonly #folder: string;
 	readonly #isShared: boolean;
 	readonly #pauses: Pauses;
+	/** Resolves with the function that reads the state, once the node has loaded its results. */
+	readonly #loaded = Promise.withResolvers<() => NodeState>();
 	#closeChannel: (() => void) | undefined;
 
 	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate) {
 		this.#node = node;
-		this.#gate = gate;
 		this.#folder = nodeFolder(config);
 		this.#isShared = config.search === "shared";
 		this.#pauses = createPauses(config, {
@@ -41,12 +33,16 @@ export class OwnerControl {
 			ownLoad: () => Math.min(gate.runningCount, config.workers) * config.threads,
 			onPause: async () => {
 				node.recorder.write("paused", { reason: this.pauseReason! });
+				node.feed({ type: "hold", isOnHold: true });
+				const earlier = node.recorder.latest("engine");
 				await gate.pause();
-				return true;
+				const report = node.recorder.latest("engine");
+				return report === earlier || !SAVE_FAILED.test(report!.fields.engine);
 			},
 			onResume: () => {
 				node.recorder.write("resumed", {});
 				gate.resume();
+				node.feed({ type: "hold", isOnHold: false });
 			},
 			// A node logs events instead, and its engine reports a save that fails.
 			log: () => {},
@@ -57,22 +53,24 @@ export class OwnerControl {
 		return this.#pauses.reason ?? null;
 	}
 
-	/** Call this before the search starts, so that a paused or leaving node begins nothing. */
+	/**
+	 * Call this before the search starts, so that a paused or leaving node begins nothing. From now
+	 * on commands are accepted, and wait for listen().
+	 */
 	restore(): void {
 		this.#pauses.start();
 		if (hasMarker(this.#folder, "leaving")) this.#node.feed({ type: "leave", isLeaving: true });
+		// The nodes of a cluster are controlled through its dashboard.
+		if (process.env[IN_CLUSTER_VARIABLE] !== undefined) return;
+		this.#closeChannel = serveChannel(
+			this.#folder,
+			(request) => this.#answer(request),
+			(reason) => this.#node.recorder.write("ledger", { ledger: `commands cannot reach this node: ${reason}` }),
+		);
 	}
 
 	listen(readNodeState: () => NodeState): void {
-		// The nodes of a cluster are controlled through its dashboard.
-		if (process.env[IN_CLUSTER_VARIABLE] !== undefined) return;
-		try {
-			this.#closeChannel = serveChannel(this.#folder, (request) =>
-				this.#answer(request, readNodeState).catch((error: unknown) => refuse(describeFileError(error))),
-			);
-		} catch (error) {
-			this.#node.recorder.write("ledger", { ledger: `commands cannot reach this node: ${describeFileError(error)}` });
-		}
+		this.#loaded.resolve(readNodeState);
 	}
 
 	stop(): void {
@@ -87,14 +85,14 @@ export class OwnerControl {
 		this.#node.recorder.write("left", {});
 	}
 
-	async #answer(request: Request, readNodeState: () => NodeState): Promise<Answer> {
+	async #answer(request: Request): Promise<Answer> {
+		const readNodeState = await this.#loaded.promise;
 		switch (request.command) {
 			case "state":
 				return { lines: [], state: readNodeState() };
 			case "pause":
-				return this.#pause();
 			case "resume":
-				return this.#resume();
+				return say(`the node ${await this.#pauses.obey(request.command)}`);
 			case "leave":
 				return this.#leave(!request.undo);
 			case "drop":
@@ -106,51 +104,46 @@ export class OwnerControl {
 		}
 	}
 
-	async #pause(): Promise<Answer> {
-		setMarker(this.#folder, "paused", true);
-		this.#pauses.check();
-		await Promise.race([this.#gate.pause(), sleep(PAUSE_WAIT_MS, undefined, { ref: false })]);
-		const outcome = this.#gate.runningCount === 0 ? "has paused" : "pauses once its tests are saved";
-		return say(`the node ${outcome}, and stays paused after a restart; gimps-node resume continues it`);
-	}
-
-	#resume(): Answer {
-		const wasPaused = this.pauseReason !== null;
-		setMarker(this.#folder, "paused", false);
-		this.#pauses.check();
-		if (this.pauseReason !== null) return say(`one of the node's options still pauses it: ${this.pauseReason}`);
-		return say(wasPaused ? "the node continues" : "the node was not paused");
-	}
-
 	#leave(isLeaving: boolean): Answer {
+		const { clock, core, feed } = this.#node;
 		if (!this.#isShared) return NOT_SHARED;
+		if (!isLeaving && !core.isLeaving) return say("the node was not leaving");
 		setMarker(this.#folder, "leaving", isLeaving);
-		this.#node.feed({ type: "leave", isLeaving });
-		if (!isLeaving) return say("the node stays, and takes new tests");
-		const lines = [
-			"the node takes no new tests, and exits after those that it has begun; gimps-node leave --undo takes that back",
-		];
-		if (this.pauseReason !== null) lines.push(`it is paused now: ${this.pauseReason}`);
-		return { lines };
+		feed({ type: "leave", isLeaving });
+		if (!isLeaving) return say("the node stays");
+		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
+		if (begun.length === 0)
+			return say("the node has no test to finish, and exits after offering its results to its peers");
+		return say(
+			`the node takes no new tests, and exits after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
+			...(this.pauseReason === null ? [] : [`it is paused now: ${this.pauseReason}`]),
+			"gimps-node drop EXPONENT ends a test at once",
+		);
 	}
 
 	#drop(exponent: number, isDropped: boolean): Answer {
-		const { clock, core, feed } = this.#node;
+		const { clock, core, feed, proofs, recorder } = this.#node;
 		const status = core.exponentStatus(clock.now(), exponent);
 		if (status === null) return NOT_SHARED;
-		if (!isDropped && !status.isDropped) return refuse(`M${exponent} was not dropped`);
-		if (isDropped && status.begunFor === undefined) {
+		if (!isDropped) {
+			if (!status.isDropped) return refuse(`M${exponent} was not dropped`);
+			feed({ type: "drop-test", exponent, isDropped });
+			return say(`the node may test M${exponent} again; a restart continues it from its save, if it has one`);
+		}
+		if (status.isDropped) return say(`the node had dropped M${exponent} already`);
+		if (status.begunFor === "confirmation")
+			return refuse(`M${exponent} is a probable prime, whose second run cannot be dropped`);
+		if (status.begunFor === undefined) {
+			const isProof = proofs.running().some((check) => check.exponent === exponent);
+			if (isProof)
+				return refuse(`the node only checks a proof for M${exponent}, which reserves nothing and cannot be dropped`);
 			return refuse(`the node has not begun M${exponent}: gimps-node status lists its tests`);
 		}
-		if (isDropped && status.begunFor !== "own-block") {
-			return refuse(`the test of M${exponent} checks a result; only first tests can be dropped`);
-		}
 		feed({ type: "drop-test", exponent, isDropped });
-		if (!isDropped)
-			return say(`the node may test M${exponent} again; a restart continues it from its save, if it has one`);
-		this.#node.recorder.write("test-dropped", { exponent });
+		recorder.write("test-dropped", { exponent });
 		return say(
-			`the node has dropped M${exponent} and released it to the others; gimps-node drop ${exponent} --undo takes that back`,
+			`the node has dropped M${exponent} and released it; gimps-node drop ${exponent} --undo takes that back`,
+			...(core.status().links.length > 0 ? [] : ["no peer is connected: the others learn of it once one is"]),
 		);
 	}
 
@@ -158,14 +151,7 @@ export class OwnerControl {
 		const { clock, core, lists } = this.#node;
 		const status = core.exponentStatus(clock.now(), exponent);
 		if (status === null) return refuse("this node has --search alone, and keeps no results for single exponents");
-		const nameOf = (key: string): string => (key === state.key ? "this node" : nameOfKey(readState(state), key));
+		const nameOf = (key: string): string => (key === state.key ? "this node" : memberNames(state.members)(key));
 		return { lines: explainExponent(exponent, status, { isListed: lists.isListedComposite(exponent), nameOf }) };
 	}
-}
-
-/** Any other error is a bug, and is rethrown. */
-function describeFileError(error: unknown): string {
-	if (error instanceof StorageError) return error.message;
-	if (error instanceof Error && "syscall" in error) return explainFileError(error);
-	throw error;
 }

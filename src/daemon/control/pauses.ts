@@ -1,5 +1,6 @@
 // Decides when `run` or `work` pauses: outside its hours, under load from other programs, while
 // named programs run, on battery, and on request.
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Config } from "../../config/reading.ts";
 import type { PAUSE_OPTIONS } from "../../config/pauses.ts";
 import { hasMarker, setMarker } from "./markers.ts";
@@ -12,6 +13,11 @@ const CHECK_INTERVAL_MS = 1_000;
  * tick, and when the user pauses or resumes.
  */
 const TICKS_PER_FULL_CHECK = 10;
+/** How long the answer to the command pause waits for the work to be saved. */
+const SAVE_WAIT_MS = 5_000;
+
+/** Matches the line with which the engine reports a failed save. */
+export const SAVE_FAILED = /\bcannot save\b/;
 
 interface PauseDependencies {
 	readonly dataDir: string;
@@ -50,6 +56,8 @@ export function createPauses(
 	/** Whether the user's pause was in effect at the last check(). */
 	let isUserPause = false;
 	let pauseCount = 0;
+	/** Resolves with whether the latest pause has saved the work. */
+	let saving = Promise.resolve(true);
 	let ticks = 0;
 
 	const findReason = (): string | undefined => {
@@ -71,7 +79,8 @@ export function createPauses(
 	};
 	const save = async (): Promise<void> => {
 		const pause = ++pauseCount;
-		const isSaved = await onPause();
+		saving = onPause();
+		const isSaved = await saving;
 		// In the meantime this pause may have ended, and another one begun.
 		if (reason !== undefined && pause === pauseCount) {
 			log(isSaved ? "paused and saved" : "paused, but the work since the last save is lost, for the reason above");
@@ -103,6 +112,19 @@ export function createPauses(
 			}, CHECK_INTERVAL_MS);
 		},
 		stop: (): void => clearInterval(timer),
+		/** Carries out a command of the user. Returns the outcome, as a sentence without its subject. */
+		obey: async (command: "pause" | "resume"): Promise<string> => {
+			const wasPaused = reason !== undefined;
+			setMarker(dataDir, "paused", command === "pause");
+			check();
+			if (reason === undefined) return wasPaused ? "continues" : "was not paused";
+			if (command === "resume") return `stays paused by one of its options: ${reason}`;
+			const outcome = await Promise.race([
+				saving.then((isSaved) => (isSaved ? "has paused" : "has paused, but could not save (see its log)")),
+				sleep(SAVE_WAIT_MS, "pauses once its tests are saved", { ref: false }),
+			]);
+			return `${outcome}; it stays paused, also after a restart, until gimps-node resume`;
+		},
 		/** Starts or ends the user's pause. */
 		toggle: (): void => {
 			try {

@@ -4,6 +4,7 @@
 import type { BaseLogger } from "pino";
 import type { EventBus, EventName } from "../events.ts";
 import { LOG_LINES } from "./log-lines.ts";
+import { LogNames } from "./log-names.ts";
 
 /** For each kind of line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
@@ -23,6 +24,7 @@ export function logEvents(
 ): Pick<LogLosses, "linesWithheld"> {
 	/** For each kind of line: when its current minute began, and how many have occurred since. */
 	const windows = new Map<EventName, { readonly startedAt: number; lines: number }>();
+	const names = new LogNames();
 	let linesWithheld = 0;
 
 	const closeExpiredWindows = (): void => {
@@ -41,8 +43,9 @@ export function logEvents(
 	events.subscribe((name, fields) => {
 		closeExpiredWindows();
 		const { level, text, isRateLimited } = LOG_LINES[name];
+		const nameFields = names.fieldsFor(name, fields);
 		if (isRateLimited && countLine(name) > MAX_LINES_PER_MINUTE) linesWithheld++;
-		else logger[level]<object>({ node: events.nodeId, ...fields }, text);
+		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields }, text);
 	});
 	return { linesWithheld: () => linesWithheld };
 }

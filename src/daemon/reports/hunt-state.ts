@@ -1,17 +1,15 @@
-// Computes the field `hunt` of GET /state. A warning follows from the node's present state, so it
-// disappears with its cause. Events supply the words for that cause.
+// Computes the field `hunt` of GET /state.
 import type { NodeConfig } from "../../config/options.ts";
 import type { HuntState, NodeState } from "../../http/contract.ts";
 import type { DaemonNode } from "../create-node.ts";
 import { distantWork } from "./members.ts";
+import { warningsOf } from "./warnings.ts";
 
 const LONG_TEST_SECONDS = 600;
-/** A failed test is tried again within this time, so a lasting problem stays visible. */
-const FAILURE_SHOWN_MS = 3_600_000;
 
 export function huntState(config: NodeConfig, node: DaemonNode, state: NodeState, paused: string | null): HuntState {
-	const { clock, core, ownResults } = node;
-	const { frontier, from, mode } = state.search;
+	const { clock, core, driver, lists, ownResults, recorder } = node;
+	const { frontier, from, mode, standing, testing } = state.search;
 	const candidates = [...state.discoveries, ...state.confirmations, ...ownResults.latest].map(
 		({ exponent }) => exponent,
 	);
@@ -19,52 +17,38 @@ export function huntState(config: NodeConfig, node: DaemonNode, state: NodeState
 		const status = exponent < from ? null : core.exponentStatus(clock.now(), exponent);
 		return status?.state === "prime" && status.isInRange && status.isVerifiedHere;
 	};
+	const isLong = (exponent: number): boolean => node.secondsPerTest(exponent) > LONG_TEST_SECONDS;
+	// A node finishes its begun tests even if its range has changed.
+	const hasLongTests = mode === "shared" && [frontier ?? from, ...testing.map(({ exponent }) => exponent)].some(isLong);
+	const wasApart = recorder.latest("range-apart") !== undefined;
+	const shared = hasLongTests || wasApart ? core.sharedStatus(clock.now()) : null;
+	const begun = shared?.begun.filter(({ exponent }) => isLong(exponent)) ?? [];
+	const listed = begun.filter(({ exponent, reason }) => reason === "own-block" && lists.isListedComposite(exponent));
+	const { hours, join, peers } = config;
+	const expectsPeers = join !== null || peers.length > 0 || standing.length > 1;
 	return {
-		has_long_tests: mode === "shared" && node.secondsPerTest(frontier ?? from) > LONG_TEST_SECONDS,
+		has_long_tests: hasLongTests,
 		paused,
+		hours_per_day: hours === null ? 24 : (hours.to - hours.from + 24) % 24 || 24,
 		is_leaving: core.isLeaving,
+		begun: begun.map(({ exponent, reason, done }) => ({
+			exponent,
+			is_check: reason !== "own-block" && reason !== "confirmation",
+			done,
+		})),
 		results: ownResults.latest,
 		primes: [...new Set(candidates)].filter(isVerifiedPrime),
-		warnings: [...networkWarnings(config, node, state), ...workWarnings(node, state)],
+		warnings: warningsOf({
+			now: clock.now(),
+			recorder,
+			isIsolated: expectsPeers && state.awake && state.links.length === 0,
+			join,
+			isStorageFailing: driver.isStorageFailing,
+			hasGivenUp: core.hasGivenUp,
+			paused,
+			testing,
+			distantWork: shared !== null && wasApart ? distantWork(shared, config) : null,
+			listedTests: listed.map(({ exponent }) => exponent),
+		}),
 	};
-}
-
-function networkWarnings({ join, peers }: NodeConfig, { recorder }: DaemonNode, state: NodeState): string[] {
-	const expectsPeers = join !== null || peers.length > 0 || state.search.standing.length > 1;
-	if (!expectsPeers || !state.awake || state.links.length > 0) return [];
-	const failure = recorder.latest("peer-missed", "dial-failed")?.fields;
-	const closed = recorder.latest("link-closed")?.fields;
-	let cause = "waiting for one";
-	if (recorder.latest("table-missed", "table-reached")?.name === "table-missed") {
-		cause = "the DHT does not answer; check the internet connection";
-	} else if (failure !== undefined) {
-		cause = `could not reach ${failure.address} (${failure.reason})`;
-	} else if (closed !== undefined) {
-		cause = `the last connection ended (${closed.reason})`;
-	} else if (join !== null) {
-		cause = `looking for others in the network "${join}"`;
-	}
-	return [`No peer is connected: ${cause}. New results stay on this machine meanwhile.`];
-}
-
-function workWarnings({ clock, core, driver, lists, recorder }: DaemonNode, { search }: NodeState): string[] {
-	const warnings: string[] = [];
-	if (driver.isStorageFailing) {
-		warnings.push(`Results cannot be stored: ${recorder.latest("keeping-failed")?.fields.reason ?? "see the log"}`);
-	}
-	if (core.hasGivenUp)
-		warnings.push("The search has stopped after several wrong results: check this machine with gimps-node torture.");
-	const shared = recorder.latest("range-apart") === undefined ? null : core.sharedStatus(clock.now());
-	const distant = shared === null ? null : distantWork(shared, search);
-	if (distant !== null) warnings.push(`The other nodes search far away, near ${distant}: check --from and --to.`);
-	const failure = recorder.latest("search-failed");
-	if (failure !== undefined && clock.now() - failure.at < FAILURE_SHOWN_MS) {
-		warnings.push(`A test failed within the last hour: ${failure.fields.err.message}`);
-	}
-	for (const { exponent, purpose, to_go } of search.testing) {
-		if (purpose === "search" && to_go > LONG_TEST_SECONDS && lists.isListedComposite(exponent)) {
-			warnings.push(`An imported list has a result for M${exponent}: gimps-node drop ${exponent} ends its test.`);
-		}
-	}
-	return warnings;
 }

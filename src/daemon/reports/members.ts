@@ -1,6 +1,8 @@
 // The members of a shared search: their list for the node's state, and the events about them.
 import type { NodeConfig } from "../../config/options.ts";
 import type { MemberState } from "../../http/contract.ts";
+import { memberNames } from "../../http/member-names.ts";
+import type { LinkStatus } from "../../node/status.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
 import type { DaemonNode } from "../create-node.ts";
@@ -22,7 +24,10 @@ export class Members {
 	readonly #config: NodeConfig;
 	readonly #ownName: string;
 	/** By key, as of the last update. `peer` is the id of the key's node, if it is known. */
-	#members = new Map<string, { readonly state: MemberState; readonly peer: number | null }>();
+	#members = new Map<
+		string,
+		{ readonly state: Omit<MemberState, "is_connected">; readonly peer: number | null; readonly label: string }
+	>();
 	#hasWarned = false;
 
 	constructor(node: DaemonNode, config: NodeConfig, ownName: string) {
@@ -31,8 +36,10 @@ export class Members {
 		this.#ownName = ownName;
 	}
 
-	list(): MemberState[] {
-		return Array.from(this.#members.values(), ({ state }) => state);
+	/** The counts are those of the last update. A connection that has ended since is not reported. */
+	list(links: readonly LinkStatus[]): MemberState[] {
+		const connected = new Set(links.map(({ provedKey }) => provedKey));
+		return Array.from(this.#members, ([key, { state }]) => ({ ...state, is_connected: connected.has(key) }));
 	}
 
 	update(): void {
@@ -53,9 +60,20 @@ export class Members {
 		const now = unixSeconds(clock.now());
 		const previous = this.#members;
 		this.#members = new Map();
-		const sorted = ORDER.flatMap((wanted) => keys.filter(({ trust }) => trust === wanted));
-		for (const { key, trust } of sorted.slice(0, MAX_MEMBERS)) {
-			const { name = "", tests = 0, factors = 0, checks = 0, time = 0 } = database.summaries.get(key) ?? {};
+		// A peer that has published nothing yet is a member too.
+		const trustByKey = new Map(keys.map(({ key, trust }) => [key, trust]));
+		for (const { provedKey } of links) {
+			if (provedKey !== null && !trustByKey.has(provedKey)) trustByKey.set(provedKey, "untrusted");
+		}
+		const listed = ORDER.flatMap((wanted) => [...trustByKey].filter(([, trust]) => trust === wanted))
+			.slice(0, MAX_MEMBERS)
+			.map(([key, trust]) => ({ key, trust, name: database.summaries.get(key)?.name ?? "" }))
+			.map((member) =>
+				member.trust === "own" ? { ...member, name: this.#config.name ?? (member.name || this.#ownName) } : member,
+			);
+		const nameOf = memberNames(listed);
+		for (const { key, trust, name } of listed) {
+			const { tests = 0, factors = 0, checks = 0, time = 0 } = database.summaries.get(key) ?? {};
 			const old = previous.get(key);
 			const isOwn = trust === "own";
 			const link = links.find(({ provedKey }) => provedKey === key);
@@ -66,17 +84,17 @@ export class Members {
 			const peer = link?.peer ?? old?.peer ?? (this.#config.join === null ? null : idOfKey(key));
 			const state = {
 				key: shortKey(key),
-				name: isOwn ? this.#ownName : name,
+				name,
 				state: STANDINGS[trust],
 				tests,
 				factors,
 				checks,
-				is_connected: link !== undefined,
 				last_contact: isOwn ? now : lastContact || null,
 			};
-			this.#members.set(key, { state, peer });
-			const isChanged = name !== old?.state.name || peer !== old.peer;
-			if (!isOwn && name !== "" && isChanged) recorder.write("member-named", { key, peer, member: name });
+			const label = nameOf(key);
+			this.#members.set(key, { state, peer, label });
+			const isChanged = label !== old?.label || peer !== old.peer;
+			if (!isOwn && name !== "" && isChanged) recorder.write("member-named", { key, peer, member: label });
 		}
 	}
 }

@@ -54,7 +54,7 @@ export function createView(
 			checks_done: status.checksDone,
 			share_done_twice: tests.testsDone === 0 ? 0 : toThreeDigits(status.checksDone / tests.testsDone),
 		},
-		members: daemon.members.list(),
+		members: daemon.members.list(status.links),
 		unverified: status.unverified,
 		discoveries: messageLog.acceptedPrimes,
 		confirmations: messageLog.confirmedPrimes,

@@ -9,7 +9,7 @@ import type { ClusterState } from "../../http/contract.ts";
 import { findKey, readFind } from "../../http/finds.ts";
 import type { PaceSample } from "../../http/history.ts";
 import type { Find } from "../../http/merge-finds.ts";
-import type { LogLine, ShownState } from "../../http/reading.ts";
+import { type LogLine, nameOfPeer, type ShownState } from "../../http/reading.ts";
 import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../../http/schema.ts";
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
@@ -144,7 +144,8 @@ export class Network {
 	}
 
 	nameOf(id: number): string {
-		return this.visitorNames.get(id) ?? this.nodes.find((node) => node.id === id)?.name ?? String(id);
+		const name = this.visitorNames.get(id) ?? this.nodes.find((node) => node.id === id)?.name;
+		return name ?? this.states.flatMap((state) => nameOfPeer(state, id) ?? [])[0] ?? String(id);
 	}
 
 	/** For example "Cole, Robinson and 3 more". */

@@ -38,6 +38,8 @@ export class NodeRecord {
 	 */
 	silentSince: number | null = null;
 	state: ShownState | null = null;
+	/** When that state arrived, in milliseconds on the browser's clock. */
+	stateReceivedAt = 0;
 	/** The process that sent the state; null if the node does not belong to a cluster. */
 	pid: number | null = null;
 	/** Newest first, like the next two lists. */
@@ -85,6 +87,7 @@ export class NodeRecord {
 	setState(raw: unknown, clockLagSeconds = this.#clockLagSeconds): void {
 		this.#clockLagSeconds = clockLagSeconds;
 		this.state = readState(raw, clockLagSeconds);
+		this.stateReceivedAt = Date.now();
 		this.id = this.state.id;
 		this.name = this.state.name;
 	}

@@ -107,11 +107,12 @@ function peerList({ name, evictedPeers }: NodeRecord, { peers, ways: links, stal
  * Says what a node is doing while it runs no long test. `next_look` is when its pause ends, and it
  * searches above the exponent `above`.
  */
-export function idleReason({ awake, key, search }: ShownState): string {
+export function idleReason({ awake, hunt, key, search }: ShownState): string {
 	if (!awake) return "sleeping";
 	// A node that reports no key is taken for another implementation, which does not report its tests
 	// either.
 	if (key === "") return "not reported";
+	if (hunt?.paused != null) return `paused: ${hunt.paused}`;
 	if (search.workers === 0) return "not searching";
 	if (search.next_look !== null) return `paused for another ${secondsUntil(search.next_look)} s`;
 	if (search.above === null) return "nothing left to test";

@@ -129,6 +129,7 @@ function describeRemaining({ to, strip, frontier, network_squarings_per_second: 
 function describeRate(): string {
 	const states = network.states.filter(({ awake }) => awake);
 	if (states.length === 0) return "No node is responding";
+	if (states.every(({ hunt }) => hunt?.paused != null)) return "The search is paused";
 	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
 	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only
 	// if some nodes do not report to this page.
@@ -153,9 +154,13 @@ function describeLatestPrime() {
 	const latest = network.finds.at(-1);
 	if (latest === undefined && largestPrime() === 2) return "No prime found yet.";
 	if (latest === undefined)
-		return ["Nothing found since the start. The largest prime so far is ", <Mersenne exponent={largestPrime()} />, "."];
+		return [
+			"No prime found since the start. The largest prime so far is ",
+			<Mersenne exponent={largestPrime()} />,
+			".",
+		];
 	const age = Math.max(1, nowSeconds() - latest.found);
-	if (age > RECENT_PRIME_SECONDS) return `Nothing found since ${formatDate(latest.found)}.`;
+	if (age > RECENT_PRIME_SECONDS) return `No prime found since ${formatDate(latest.found)}.`;
 	return [
 		`${network.nameOf(latest.finder)} found `,
 		<Mersenne exponent={latest.exponent} />,

@@ -14,9 +14,6 @@ import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
 import { idleReason } from "../nodes/node-state.tsx";
 
-/** A machine that was seen within this time counts as present. */
-const PRESENT_SECONDS = 120;
-
 /**
  * What each node is working on, and how fast. Relays, the nodes without workers, get no row in the
  * table.
@@ -51,7 +48,10 @@ function workRows(node: NodeRecord) {
 	const condition = network.conditionOf(node);
 	const state = condition === "awake" ? node.state! : undefined;
 	// A worker runs several small tests side by side, and one of them stands for all.
-	const tests = state === undefined ? [] : longTests(state).slice(0, Math.max(1, state.search.workers));
+	const tests =
+		state === undefined || state.hunt?.paused != null
+			? []
+			: longTests(state).slice(0, Math.max(1, state.search.workers));
 	const status = state ? idleReason(state) : condition;
 	return (tests.length === 0 ? [undefined] : tests).map((test, row) => (
 		<tr key={`${node.index} ${row}`}>
@@ -82,7 +82,7 @@ export function ReservationTable({ reporter }: { readonly reporter: ShownState }
 				<table>
 					<TableHead names={["Exponent", "Machine", "Done", "Last seen"]} />
 					<tbody>
-						{reservations.map(({ exponent, key, holder, done, last_seen: lastSeen }) => (
+						{reservations.map(({ exponent, key, holder, done, isConnected, last_seen: lastSeen }) => (
 							<tr key={`${exponent} ${key}`}>
 								<th scope="row">{formatInt(exponent)}</th>
 								<td>{holder}</td>
@@ -90,9 +90,7 @@ export function ReservationTable({ reporter }: { readonly reporter: ShownState }
 									<progress value={done} aria-label={`Test of exponent ${exponent}`} />{" "}
 									<span class="share">{formatShare(done)}</span>
 								</td>
-								<td>
-									{nowSeconds() - lastSeen < PRESENT_SECONDS ? "now" : `${formatDuration(nowSeconds() - lastSeen)} ago`}
-								</td>
+								<td>{isConnected ? "connected" : `${formatDuration(Math.max(1, nowSeconds() - lastSeen))} ago`}</td>
 							</tr>
 						))}
 					</tbody>

@@ -1,0 +1,62 @@
+// What a member is called in `status`, `results`, the log and on the page. Anybody can sign any name,
+// so one that could be taken for another member's is followed by the start of its key. Pure.
+
+interface Member {
+	/** The key, or its first eight characters. */
+	readonly key: string;
+	readonly name: string;
+}
+
+/** A port or a chosen --id can stand for a node without a name. A larger id is derived from a key. */
+export const MAX_READABLE_ID = 999_999;
+
+/** Names that imitate what we write ourselves, such as "key 13TTlE47" and "Ada (13TTlE47)". */
+const OUR_OWN_FORMS = /^(key |this node)|\(.{8,9}\)/iu;
+/** Small Cyrillic and Greek letters, digits and the i, by the Latin letter that they or their capitals resemble. */
+const LOOKALIKES = {
+	a: "аα",
+	b: "вβ",
+	c: "с",
+	d: "ԁ",
+	e: "еε",
+	h: "нη",
+	j: "ј",
+	k: "кκ",
+	l: "i1іι",
+	m: "мμ",
+	n: "ν",
+	o: "0оο",
+	p: "рρ",
+	s: "ѕ",
+	t: "тτ",
+	x: "хχ",
+	y: "уυ",
+	z: "ζ",
+};
+const LATIN = new Map(
+	Object.entries(LOOKALIKES).flatMap(([latin, others]) => Array.from(others, (other) => [other, latin] as const)),
+);
+
+/** Returns the function that names the owner of a key. */
+export function memberNames(members: readonly Member[] = []): (key: string) => string {
+	const names = new Map(members.map(({ key, name }) => [key.slice(0, 8), name.replaceAll(/\s+/gu, " ")]));
+	const counts = new Map<string, number>();
+	for (const form of members.map(({ name }) => skeleton(name))) counts.set(form, (counts.get(form) ?? 0) + 1);
+	return (fullKey) => {
+		const key = fullKey.slice(0, 8);
+		const name = names.get(key) ?? "";
+		if (name === "") return `key ${key}`;
+		const form = skeleton(name);
+		const isAmbiguous = form === "" || counts.get(form)! > 1 || OUR_OWN_FORMS.test(name.normalize("NFKC"));
+		return isAmbiguous ? `${name} (${key})` : name;
+	};
+}
+
+/** Equal for names that look alike. A small version of the skeleton of Unicode's UTS #39. */
+function skeleton(name: string): string {
+	const letters = name
+		.normalize("NFKD")
+		.toLowerCase()
+		.replaceAll(/[^\p{L}\p{N}]|\p{Default_Ignorable_Code_Point}/gu, "");
+	return Array.from(letters, (letter) => LATIN.get(letter) ?? letter).join("");
+}
