@@ -15,20 +15,23 @@ export function alertOnPrimes(events: EventBus, command: string | null): void {
 		if (alerted.has(exponent) || (name === "prime-confirmed" && !isNew)) return;
 		alerted.add(exponent);
 		if (isNew) events.emit("new-prime", { exponent, hint: "docs/HUNTING.md says what to do now" });
-		if (command === null || command === "") return;
-
-		const onFailure = (reason: string): void => events.emit("on-prime-failed", { exponent, reason });
-		const env = { ...process.env, GIMPS_EXPONENT: String(exponent), GIMPS_IS_NEW: String(isNew) };
-		try {
-			// The standard output belongs to the log.
-			const child = spawn(command, { shell: true, env, stdio: ["ignore", 2, 2], windowsHide: true });
-			child.on("error", ({ message }) => onFailure(message));
-			child.on("exit", (code, signal) => {
-				if (code !== 0) onFailure(signal ?? `exit code ${code}`);
-			});
-			child.unref();
-		} catch (error) {
-			onFailure((error as Error).message);
-		}
+		runOnPrime(command, exponent, (reason) => events.emit("on-prime-failed", { exponent, reason }));
 	});
+}
+
+/** Starts the command of --on-prime, if there is one, and does not wait for it. */
+export function runOnPrime(command: string | null, exponent: number, onFailure: (reason: string) => void): void {
+	if (command === null || command === "") return;
+	const env = { ...process.env, GIMPS_EXPONENT: String(exponent), GIMPS_IS_NEW: String(!isKnownMersenne(exponent)) };
+	try {
+		// The standard output belongs to the log, or to the results.
+		const child = spawn(command, { shell: true, env, stdio: ["ignore", 2, 2], windowsHide: true });
+		child.on("error", ({ message }) => onFailure(message));
+		child.on("exit", (code, signal) => {
+			if (code !== 0) onFailure(signal ?? `exit code ${code}`);
+		});
+		child.unref();
+	} catch (error) {
+		onFailure((error as Error).message);
+	}
 }

@@ -1,8 +1,9 @@
 // The owner's commands and the hunter's page, with real nodes.
-import { rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished } from "vitest";
 import { type NodeOptions, type StartedNode, startNode } from "../../src/library/node.ts";
+import { processStat } from "../../src/platform/process-stat.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "../web/browser.ts";
 import { runGimpsNode } from "./gimps-node.ts";
@@ -30,7 +31,7 @@ async function command(dataDir: string, line: string): Promise<string> {
 	return `${code} ${out}${stderr}`;
 }
 
-it("pause and drop outlast a restart, and leave ends the node", LIMIT, async () => {
+it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, async () => {
 	const dir = bed.folder();
 	const first = await start(dir, HUNT);
 	expect(statSync(join(dir, "node-1", "control")).mode & 0o077).toBe(0);
@@ -43,8 +44,22 @@ it("pause and drop outlast a restart, and leave ends the node", LIMIT, async () 
 	const second = await start(dir, HUNT);
 	expect(await command(dir, "status")).toMatch(/^0 Ada is paused.*My exponents: none/s);
 	expect(await command(dir, `status --exponent ${EXPONENT}`)).toContain("you have dropped it");
-	expect(await command(dir, "leave")).toMatch(/^0 the node takes no new tests/);
-	await second.stopped;
+	expect(await command(dir, "drop 11 --undo")).toMatch(/^1 .*was not dropped/);
+	expect(await command(dir, `drop ${EXPONENT} --undo`)).toMatch(/^0 the node may test/);
+	await command(dir, "resume");
+	await expect.poll(() => second.status().search.testing, LIMIT).toHaveLength(1);
+	await command(dir, "pause");
+	expect(await command(dir, "leave")).toMatch(
+		/^0 the node takes no new tests, and exits after M136279841.*paused now/s,
+	);
+	await second.stop();
+	const third = await start(dir, HUNT);
+	expect(await command(dir, "status")).toMatch(/^0 Ada is paused.*, and leaves.*M136279841 +waiting at/s);
+	expect(await command(dir, "leave --undo")).toBe("0 the node stays\n");
+	expect(third.status().hunt?.is_leaving).toBe(false);
+	await command(dir, `drop ${EXPONENT}`);
+	expect(await command(dir, "leave")).toContain("has none to finish");
+	await third.stopped;
 	expect(await command(dir, "pause")).toMatch(/^1 .*no node is running/);
 });
 
@@ -53,12 +68,13 @@ it("computes nothing while paused, and lists its results after a restart", LIMIT
 	const range = { from: 21_690, to: 21_710 };
 	const hour = (new Date().getHours() + 12) % 24;
 	const first = await start(dir, { ...range, hours: `${hour}-${hour + 1}` });
-	expect(await command(dir, "resume")).toContain(`still pauses it: until ${hour}:00`);
+	expect(await command(dir, "resume")).toContain(`by one of its options: until ${hour}:00`);
+	expect(first.status().hunt?.hours_per_day).toBe(1);
 	await command(dir, "pause");
 	await first.stop();
 	const second = await start(dir, range);
 	expect(await command(dir, "status")).toContain("paused");
-	expect(second.status().hunt).toMatchObject({ results: [], primes: [], has_long_tests: false });
+	expect(second.status().hunt).toMatchObject({ results: [], primes: [], has_long_tests: false, hours_per_day: 24 });
 	expect(await command(dir, "resume")).toBe("0 the node continues\n");
 	const found = { results: [{ exponent: 21_701, outcome: "prime" }], primes: [21_701] };
 	await expect.poll(() => second.status().hunt, LIMIT).toMatchObject(found);
@@ -86,24 +102,81 @@ it("warns of a test whose result is listed, and does not begin it again from zer
 	await first.stop();
 	rmSync(join(dir, "node-1", "tests"), { recursive: true, force: true });
 	const second = await start(dir, { ...HUNT, to: EXPONENT + 10_000 });
+	await command(dir, "resume");
 	await expect.poll(() => second.status().search.testing, LIMIT).toHaveLength(1);
 	expect(second.status().search.testing[0]!.exponent).not.toBe(EXPONENT);
 	expect(second.status().hunt?.warnings).toEqual([]);
 });
 
-it.skipIf(noBrowser)("the page says all well only while the peer is connected", LIMIT, async () => {
-	const bob = await start(bed.folder(), { ...HUNT, id: 2, name: "Bob", workers: 0 });
-	const ada = await start(bed.folder(), { ...HUNT, http: 0, throttle: 10, peers: [bob.addresses.port] });
+it("a member has one name in status, results and the log, even with another's name", LIMIT, async () => {
+	const dir = bed.folder();
+	const ada = await bed.node(["--name", "Ada", "--data-dir", dir, "--stale-after", "600"]);
+	const other = await start(bed.folder(), { from: 21_690, to: 21_710, name: "ADA", peers: [ada.port] });
+	const unnamed = await start(bed.folder(), { id: 8_293_947_881_612_219, workers: 0, peers: [ada.port] });
+	const names = [`ADA (${other.status().key.slice(0, 8)})`, `key ${unnamed.status().key.slice(0, 8)}`];
+	await expect
+		.poll(async () => (await ada.state()).members!.map(({ tests }) => tests).toSorted((a, b) => a - b), LIMIT)
+		.toEqual([0, 0, 1]);
+	const status = await command(dir, "status");
+	for (const name of names)
+		expect([status.includes(`${name}: tcp`), status.includes(`\n  ${name}  `)], status).toEqual([true, true]);
+	expect(status).not.toContain("8293947881612219");
+	expect(await command(dir, "status --exponent 21701")).toContain(
+		`is prime, according to a trusted result\n  ${names[0]} has published`,
+	);
+	expect(await command(dir, "results")).toContain(`"member":"${names[0]}"`);
+	await Promise.all([other.stop(), unnamed.stop()]);
+	for (const name of names) await ada.logged("link closed", { peer_name: name });
+});
+
+it("tells a suspended node from a killed one", LIMIT, async () => {
+	const dir = bed.folder();
+	const data = join(dir, "gimps-data");
+	const node = await bed.node(["--data-dir", data]);
+	const folder = join(data, `node-${node.port}`);
+	expect(await command(data, "status")).toMatch(/^0 .*awake/s);
+	node.child.kill("SIGSTOP");
+	await expect.poll(() => processStat(node.pid)?.isStopped, LIMIT).toBe(true);
+	expect(await command(data, "pause")).toMatch(/^1 .*is suspended/);
+	// What a command leaves behind if it is interrupted.
+	writeFileSync(join(folder, "control", "0.request"), JSON.stringify({ command: "pause", expiresAt: Date.now() - 1 }));
+	node.child.kill("SIGCONT");
+	expect(await command(data, "resume")).toBe("0 the node was not paused\n");
+	await node.end("SIGKILL");
+	// After a reboot, another process has its id.
+	writeFileSync(join(folder, "lock.pid"), `${process.pid}\n`);
+	expect(await command(data, "status")).toMatch(/^1 .*no node is running/);
+	// Scripts pause a folder before they start work in it.
+	expect(await runGimpsNode(["pause", "--dir", dir], { dataDir: data })).toMatchObject({
+		code: 0,
+		stderr: expect.stringMatching(/^no node is running/),
+	});
+	expect(existsSync(join(data, "paused"))).toBe(true);
+});
+
+it.skipIf(noBrowser)("the page says all well only while the node and its peer answer", LIMIT, async () => {
+	const name = "<img src=x onerror=alert(1)>WWWWWWWWWWWWWWWWWWWWWWWWWWWWWW";
+	const bob = await start(bed.folder(), { ...HUNT, id: 2, name, workers: 0 });
+	const options = `--name Ada --from ${EXPONENT} --to ${EXPONENT} --workers 1 --throttle 10 --stale-after 600`;
+	const ada = await bed.node([...options.split(" "), "--peers", String(bob.addresses.port)]);
 	const browser = await launch();
 	onTestFinished(() => browser.close());
-	const { page, problems } = await openPage(browser, ada.addresses.http!, { viewport: { width: 390, height: 800 } });
+	const { page, problems } = await openPage(browser, ada.url, { viewport: { width: 390, height: 800 } });
 	await page.getByText("all well").waitFor();
-	await page.getByRole("cell", { name: `M${EXPONENT}` }).waitFor();
+	await page.getByText(`M${EXPONENT}`).waitFor();
+	await page.getByText(name).waitFor();
 	await bob.stop();
 	await page.getByText("No peer is connected").waitFor();
-	expect(await page.locator("body").innerText()).not.toMatch(/all well|Largest prime|per second|Reset|Exercise/);
+	expect(await page.locator("body").innerText()).not.toMatch(
+		/all well|Largest prime|per second|Reset|Exercise|Prime found/,
+	);
+	expect(await page.getByRole("region", { name: "Members" }).innerText()).not.toContain("connected");
 	expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
 	expect([...problems, ...(await accessibilityViolations(page))]).toEqual([]);
-	await ada.stop();
-	await page.getByText("Ada does not answer").waitFor();
+	ada.child.kill("SIGSTOP");
+	await page
+		.getByText("Ada does not answer")
+		.waitFor()
+		.finally(() => ada.child.kill("SIGCONT"));
+	await page.getByText("Ada is hunting").waitFor();
 });

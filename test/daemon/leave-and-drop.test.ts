@@ -1,11 +1,18 @@
 // Leaving, dropping a test and explaining an exponent, for two nodes in virtual time.
 import { expect, it } from "vitest";
 import { explainExponent } from "../../src/daemon/control/explain.ts";
-import { SharedNetwork } from "../simulation/shared-network.ts";
+import { SharedNetwork, type SharedNetworkOptions } from "../simulation/shared-network.ts";
 import type { SimulatedDaemon } from "../simulation/simulated-daemon.ts";
 
-function startClub() {
-	const network = new SharedNetwork({ seed: 7, nodes: 2, secondsPerTest: 600, from: 1_000_000, to: 1_010_000 });
+function startClub(options: Partial<SharedNetworkOptions> = {}) {
+	const network = new SharedNetwork({
+		seed: 7,
+		nodes: 2,
+		secondsPerTest: 600,
+		from: 1_000_000,
+		to: 1_010_000,
+		...options,
+	});
 	const [ada, bob] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 	network.start();
 	network.run(60_000);
@@ -13,7 +20,13 @@ function startClub() {
 	const nameOf = (key: string): string => (key === ada.key ? "Ada" : "Bob");
 	const explain = ({ core }: SimulatedDaemon, which = exponent, isListed = false): string =>
 		explainExponent(which, core.exponentStatus(network.clock.now, which)!, { isListed, nameOf }).join(";");
-	return { network, ada, bob, exponent, explain };
+	const runUntil = (condition: () => boolean): void => {
+		for (let steps = 0; !condition(); steps++) {
+			expect(steps).toBeLessThan(10_000);
+			network.run(1_000);
+		}
+	};
+	return { runUntil, network, ada, bob, exponent, explain };
 }
 
 it("a dropped test is released to the others, and its node takes another", () => {
@@ -44,4 +57,61 @@ it("explains exponents that the node will not test", () => {
 	const { ada, explain } = startClub();
 	expect(explain(ada, 1_000_000)).toBe("M1000000 needs no test: its exponent is not prime");
 	expect(explain(ada, 160_000_391, true)).toMatch(/outside this node's range;  an imported list calls it composite$/);
+});
+
+it("a paused node reserves nothing in place of a dropped test", () => {
+	const { network, ada, bob, exponent, explain } = startClub();
+	ada.feed({ type: "hold", isOnHold: true });
+	ada.feed({ type: "drop-test", exponent, isDropped: true });
+	network.run(60_000);
+	expect(bob.core.sharedStatus(network.clock.now)!.reservations.map(({ key }) => key)).toEqual([bob.key]);
+	ada.feed({ type: "drop-test", exponent, isDropped: false });
+	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  this node knows of nobody who has begun it`);
+	ada.feed({ type: "hold", isOnHold: false });
+	network.run(60_000);
+	expect(ada.core.shared!.tests.size).toBe(1);
+});
+
+it("a dropped check is not begun again, and its result stays unverified", () => {
+	const { network, ada, explain, runUntil } = startClub({ startsTrusted: true, doubleCheck: 1 });
+	const { tests } = ada.core.shared!;
+	runUntil(() => tests.isCheck(tests.oldest!));
+	const dropped = tests.oldest!;
+	expect(explain(ada, dropped)).toMatch(/one test;  Bob has published.*has not verified that;.*begun to check it$/);
+	ada.feed({ type: "drop-test", exponent: dropped, isDropped: true });
+	runUntil(() => tests.isCheck(tests.oldest!));
+	const finished = tests.oldest!;
+	network.run(1_200_000);
+	expect(explain(ada, dropped)).toMatch(/one test;.*has not verified that;  you have dropped it/);
+	expect(explain(ada, finished)).toMatch(/double-checked(;  \w+ has published the \w+ residue \w+){2}$/);
+});
+
+it("names the holder of a lease only until it expires", () => {
+	const { network, ada, bob, exponent, explain } = startClub({ startsTrusted: true, doubleCheck: 0, secondsPerTest: 5, from: 50_000, to: 60_000 });
+	bob.feed({ type: "hold", isOnHold: true });
+	ada.feed({ type: "sleep" });
+	network.run(1_000);
+	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  Ada has leased its block`);
+	network.run(600_000);
+	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  this node knows of nobody who has begun it`);
+});
+
+it("waits for a proof only until it has checked it", () => {
+	const { network, ada, bob, explain, runUntil } = startClub({ isProving: () => true });
+	expect(explain(bob)).not.toContain("proof");
+	while (ada.proofFiles.size === 0) network.run(5);
+	const files = [...ada.proofFiles];
+	ada.proofFiles.clear();
+	runUntil(() => explain(bob).includes("a proof is on offer, which this node has not checked"));
+	runUntil(() => explain(bob).includes("waiting for its proof, which no peer has delivered"));
+	for (const [hash, file] of files) ada.proofFiles.set(hash, file);
+	runUntil(() => explain(bob).includes("is composite"));
+	expect(explain(bob) + explain(ada)).not.toMatch(/waiting|on offer|postponed|not verified/);
+});
+
+it("says that a test is left to another node, and not that it is begun or postponed", () => {
+	const { network, ada, exponent } = startClub();
+	const status = { ...ada.core.exponentStatus(network.clock.now, exponent)!, isLeftToOthers: true, isPostponed: true };
+	const [, ...reasons] = explainExponent(exponent, status, { isListed: false, nameOf: String });
+	expect(reasons).toEqual(["  this node has left its test to another node, and keeps its save"]);
 });

@@ -74,8 +74,11 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 		await until("the search continues", async () => (await tests(node)) > before + 20, TIMEOUT_MS);
 		expectStored(node);
 		const received = await published();
+		const warnings = async (): Promise<string> => (await node.state()).hunt!.warnings.join("\n");
+		expect(await warnings()).toMatch(/Results cannot be stored.*full/);
 		disk.empty();
 		await node.logged("keeping again", { lost: 0 });
+		expect(await warnings()).not.toContain("Results cannot be stored");
 		await until("the withheld results are published", async () => (await published()) > received, TIMEOUT_MS);
 		expectStored(node);
 		const lines = node.log.filter(({ level, msg }) => level === "error" || msg === "ledger");

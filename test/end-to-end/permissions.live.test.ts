@@ -27,6 +27,24 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 describe.skipIf(skipReason !== undefined)("a node", () => {
+	test("obeys its owner and root, and no other user", async () => {
+		const folder = bed.folder();
+		chownSync(folder, USER, USER);
+		chmodSync(folder, 0o755);
+		await bed.node(["--data-dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
+		const run = async (user: number, command: string): Promise<string> => {
+			const asUser = AS_USER.map((word) => word.replace(`${USER}`, `${user}`));
+			const program = ["sh", "-c", 'umask 077; exec "$@"', "sh", ...asUser, process.execPath, CLI] as const;
+			const started = bed.run([command, "--data-dir", folder], { tied: false, program });
+			return `${(await started.ended).code} ${started.stderr}`;
+		};
+		expect(await run(USER, "pause")).toMatch(/^0 the node has paused/);
+		expect(await run(USER + 1, "resume")).toMatch(/^1 .*belongs to another user/);
+		chmodSync(folder, 0o700);
+		expect(await run(USER + 1, "status")).toMatch(/^1 .*belongs to another user/);
+		expect(await run(0, "resume")).toBe("0 the node continues\n");
+	});
+
 	test("that may not use one of its files names it, and starts when the permissions are correct", async () => {
 		const [port, folder] = [await freePorts(), bed.folder()];
 		const home = join(folder, `node-${port}`);

@@ -153,8 +153,10 @@ test.skipIf(dht === null)(
 		const later = await freePorts();
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
 		await node.logged("table unreachable", { join: "lab" });
+		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("the DHT does not answer")]);
 		const close = await openDht({ package: dht!, host: "127.0.0.1", port: later });
 		await node.logged("table reached", { join: "lab" });
+		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("looking for others")]);
 		expect(node.log.filter(({ msg }) => msg.startsWith("table"))).toHaveLength(2);
 		await close();
 	},

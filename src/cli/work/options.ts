@@ -3,7 +3,7 @@ import { CORES_OPTION } from "../../config/cores.ts";
 import { SHARED_OPTIONS } from "../../config/options.ts";
 import { PAUSE_OPTIONS } from "../../config/pauses.ts";
 import { flagOption, optionGroup } from "../../config/reading.ts";
-import { integer, nodeName, path, workerCount } from "../../config/values.ts";
+import { integer, nodeName, path, shellCommand, workerCount } from "../../config/values.ts";
 import { MAX_FACTORED_EXPONENT } from "../../engine/limits.ts";
 import { PROOF_OPTIONS } from "../proof-choice.ts";
 
@@ -28,6 +28,10 @@ export const WORK_OPTIONS = {
 	...optionGroup("Results:", {
 		user: { help: "your name on mersenne.org, for the result lines; at most 20 characters", read: parseName },
 		computer: { help: "a name for this machine, for the result lines; at most 20 characters", read: parseName },
+		"on-prime": {
+			help: "shell command to run when a test finds a prime; GIMPS_EXPONENT has the exponent",
+			read: shellCommand,
+		},
 		status: { help: "JSON file to write the progress to, every 5 seconds", read: path },
 	}),
 	...optionGroup("PrimeNet, the server of GIMPS:", {

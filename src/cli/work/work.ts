@@ -4,6 +4,9 @@
 // resumes it.
 import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
+import { refuse, say, serveChannel } from "../../daemon/control/channel.ts";
+import { createPauses, SAVE_FAILED } from "../../daemon/control/pauses.ts";
+import { runOnPrime } from "../../daemon/prime-alert.ts";
 import type { Engine, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
@@ -21,7 +24,6 @@ import { withCores } from "./cores.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
-import { createPauses } from "../../daemon/control/pauses.ts";
 import { startStatusFile, STATUS_FILE } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 
@@ -30,8 +32,6 @@ import { workProgress, type WorkProgress } from "./work-progress.ts";
  * `gimps-node verify` can check.
  */
 const MIN_ACCEPTED_POWER = 5;
-/** The engine continues after a failed save, and only warns of it. */
-const SAVE_FAILED = /\bcannot save\b/;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 type Log = (line: string) => void;
@@ -143,6 +143,8 @@ async function work(
 			removeMlucasProgress(dir, Number(result["exponent"]));
 			writeStatus(true);
 			process.stdout.write(`${process.stdout.isTTY ? resultSentence(result) : JSON.stringify(result)}\n`);
+			if (result["status"] !== "P") return;
+			runOnPrime(config["on-prime"], Number(result["exponent"]), (reason) => log(`--on-prime failed: ${reason}`));
 		},
 	});
 	progress.track(
@@ -160,6 +162,16 @@ async function work(
 	const pauses = createPauses(config, { dataDir, ownLoad, onPause, log });
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);
 	pauses.start();
+	const closeChannel = serveChannel(
+		dataDir,
+		async ({ command }) => {
+			if (command !== "pause" && command !== "resume") return refuse("the work can only pause and resume");
+			const outcome = pauses.obey(command);
+			writeStatus(true);
+			return say(`the work ${await outcome}`);
+		},
+		(reason) => log(`pause and resume will get no answer: ${reason}`),
+	);
 	const files = [join(dataDir, STATUS_FILE), ...(config.status === null ? [] : [config.status])];
 	const writeStatus = startStatusFile({
 		files,
@@ -202,6 +214,7 @@ async function work(
 			`cannot use the files in ${dir}: ${explainFileError(error)}; then start again, nothing is lost`,
 		);
 	} finally {
+		closeChannel();
 		pauses.stop();
 		writeStatus(false);
 		process.off("SIGUSR1", pauses.toggle);

@@ -113,7 +113,7 @@ export class OwnerControl {
 		if (!isLeaving) return say("the node stays");
 		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
 		if (begun.length === 0)
-			return say("the node has no test to finish, and exits after offering its results to its peers");
+			return say("the node takes no new tests, has none to finish, and exits after offering its results to its peers");
 		return say(
 			`the node takes no new tests, and exits after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
 			...(this.pauseReason === null ? [] : [`it is paused now: ${this.pauseReason}`]),

@@ -290,6 +290,14 @@ describe("the command work", () => {
 		await put("", "gimps-data/paused");
 		await until("it pauses", () => work.stderr().includes("paused"));
 		expect(work.stderr()).toContain("paused, but the work since the last save is lost");
+		const pause = start([], "pause");
+		expect([await pause.ended, pause.stderr()]).toEqual([0, expect.stringContaining("has paused, but could not save")]);
+	});
+
+	it("runs the command of --on-prime for a prime only", async () => {
+		await put("Test=4409\nTest=4423\n");
+		const work = start(["--exit-when-done", "--on-prime", "echo alert $GIMPS_EXPONENT"]);
+		expect([await work.ended, work.stderr().match(/alert \d+/g)]).toEqual([0, ["alert 4423"]]);
 	});
 
 	it(
