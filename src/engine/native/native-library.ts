@@ -7,10 +7,13 @@ import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
 import { type FactorKernelName, KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
 
 /**
- * Each function for the host has two entry points, with the calling conventions of the two systems.
- * These are the prefixes of their names.
+ * What differs between the supported systems. Each function has an entry point for the calling
+ * convention of each, named with `entryPrefix`. `threadsLibrary` has the SYSTEM_FUNCTIONS.
  */
-export const ENTRY_PREFIXES = { linux: "kernel_", win32: "windows_" } as const;
+export const SYSTEMS = {
+	linux: { extension: "so", entryPrefix: "kernel_", threadsLibrary: undefined },
+	win32: { extension: "dll", entryPrefix: "windows_", threadsLibrary: "kernelbase.dll" },
+} as const;
 /**
  * The exported function that checks whether the processor and the operating system support the
  * code.
@@ -94,7 +97,8 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 			reason: `Node ${process.versions.node} has no node:ffi`,
 			remedy: "use Node 26 or newer, from https://nodejs.org",
 		};
-	const file = fileURLToPath(new URL(`${kernel}.${platform === "win32" ? "dll" : "so"}`, KERNELS_FOLDER));
+	const { extension, entryPrefix, threadsLibrary } = SYSTEMS[platform];
+	const file = fileURLToPath(new URL(`${kernel}.${extension}`, KERNELS_FOLDER));
 	if (!waitForBuiltFileSync(file))
 		return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
 	try {
@@ -102,12 +106,10 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 		const check = library.getFunction(PROCESSOR_CHECK, { return: "i32", arguments: [] });
 		if (check() !== 1) return { reason: `the processor has no ${LIBRARIES[kernel].needs}` };
 		const entries = Object.entries(LIBRARIES[kernel].signatures).map(([name, types]) => {
-			return [
-				name,
-				library.getFunction(`${ENTRY_PREFIXES[platform]}${name}`, { return: "u64", arguments: ["pointer", ...types] }),
-			];
+			const entry = library.getFunction(entryPrefix + name, { return: "u64", arguments: ["pointer", ...types] });
+			return [name, entry];
 		});
-		const system = platform === "win32" ? new ffi.DynamicLibrary("kernelbase.dll") : undefined;
+		const system = threadsLibrary && new ffi.DynamicLibrary(threadsLibrary);
 		return {
 			entries: Object.fromEntries(entries),
 			addressOf: (buffer) => ffi.getRawPointer(new Uint8Array(buffer)),

@@ -6,18 +6,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { allocate, type Location, type ScalarCode, Slots } from "../../../src/engine/native/compiler/allocator.ts";
-import {
-	Assembler,
-	AVX2,
-	AVX512,
-	type Memory,
-	type Operand,
-	type VectorSet,
-} from "../../../src/engine/native/compiler/assembler.ts";
+import { compileBlock } from "../../../src/engine/native/compiler/vector-code.ts";
+import { type Location, type ScalarCode, SpillSlots } from "../../../src/engine/native/compiler/storage.ts";
+import { Assembler, type Memory, type Operand } from "../../../src/engine/native/compiler/assembler.ts";
+import { AVX2, AVX512, type VectorSet } from "../../../src/engine/native/compiler/vector-sets.ts";
 import type { Step } from "../../../src/engine/native/compiler/block.ts";
-import { parse } from "../../../src/engine/native/compiler/syntax-tree.ts";
-import { sharedObject } from "../../../src/engine/native/compiler/library-files.ts";
+import { parse } from "../../../src/engine/native/compiler/parser.ts";
+import { sharedObject } from "../../../src/engine/native/compiler/elf-file.ts";
 import { compileModule } from "../../../src/engine/native/compiler/module.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { seeded } from "../reference.ts";
@@ -44,10 +39,10 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 				registers: Array.from({ length: count }, (_, i) => i),
 				masks: Array.from({ length: 1 + Math.floor(random() * 6) }, (_, i) => i + 1),
 				homes: new Map(),
-				slots: new Slots(),
+				slots: new SpillSlots(),
 			};
 			const machine = new Interpreter(code, vectors, count);
-			allocate(code.statements.map(withPointer), storage, machine, machine);
+			compileBlock(code.statements.map(withPointer), storage, machine, machine);
 			expect(unsigned(machine.out), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
 		}
 	});

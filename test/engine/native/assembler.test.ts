@@ -2,7 +2,8 @@
 // an instruction for each vector set.
 import { Decoder, DecoderOptions } from "iced-x86";
 import { expect, it } from "vitest";
-import { Assembler, AVX2, AVX512, type Condition, Label, r9 } from "../../../src/engine/native/compiler/assembler.ts";
+import { Assembler, type Condition, Label, r9 } from "../../../src/engine/native/compiler/assembler.ts";
+import { AVX2, AVX512 } from "../../../src/engine/native/compiler/vector-sets.ts";
 
 it("resolves forward and backward references to labels", () => {
 	const x = new Assembler(AVX512);

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { AVX2 } from "../../../src/engine/native/compiler/assembler.ts";
-import { parse } from "../../../src/engine/native/compiler/syntax-tree.ts";
-import { sharedObject } from "../../../src/engine/native/compiler/library-files.ts";
+import { AVX2 } from "../../../src/engine/native/compiler/vector-sets.ts";
+import { parse } from "../../../src/engine/native/compiler/parser.ts";
+import { sharedObject } from "../../../src/engine/native/compiler/elf-file.ts";
 import { compileModule } from "../../../src/engine/native/compiler/module.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 

@@ -1,9 +1,9 @@
 // The compiler for machine code compiles a product of two constants, and refuses source that it
 // would translate wrongly.
 import { expect, it } from "vitest";
-import { AVX2 } from "../../../src/engine/native/compiler/assembler.ts";
+import { AVX2 } from "../../../src/engine/native/compiler/vector-sets.ts";
 import { compileModule } from "../../../src/engine/native/compiler/module.ts";
-import { parse } from "../../../src/engine/native/compiler/syntax-tree.ts";
+import { parse } from "../../../src/engine/native/compiler/parser.ts";
 
 function compile(source: string): string[] {
 	return compileModule(parse({ items: [source], constants: [] }), AVX2).functions.map(({ name }) => name);

@@ -8,8 +8,6 @@ import { Code } from "iced-x86";
 import { afterAll, describe, expect, it } from "vitest";
 import {
 	Assembler,
-	AVX2,
-	AVX512,
 	Label,
 	r8,
 	rax,
@@ -20,8 +18,10 @@ import {
 	rsi,
 	rsp,
 } from "../../../src/engine/native/compiler/assembler.ts";
-import { parse } from "../../../src/engine/native/compiler/syntax-tree.ts";
-import { dynamicLinkLibrary, sharedObject } from "../../../src/engine/native/compiler/library-files.ts";
+import { AVX2, AVX512 } from "../../../src/engine/native/compiler/vector-sets.ts";
+import { parse } from "../../../src/engine/native/compiler/parser.ts";
+import { dynamicLinkLibrary } from "../../../src/engine/native/compiler/pe-file.ts";
+import { sharedObject } from "../../../src/engine/native/compiler/elf-file.ts";
 import { compileModule } from "../../../src/engine/native/compiler/module.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 

@@ -4,21 +4,17 @@
 // instruction with the kinds of its operands. This module adds labels, and one interface for both
 // vector instruction sets.
 import { Code, Encoder, Instruction, MemoryOperand, Register } from "iced-x86";
+import { instructionFor, type VectorSet } from "./vector-sets.ts";
 
 export const { RAX: rax, RCX: rcx, RDX: rdx, RBX: rbx, RSP: rsp, RBP: rbp, RSI: rsi, RDI: rdi } = Register;
 export const { R8: r8, R9: r9, R10: r10, R11: r11, R12: r12, R13: r13, R14: r14, R15: r15 } = Register;
 
-/** Mask registers. The first stands for an instruction without a mask. */
-const MASKS = [
-	Register.None,
-	Register.K1,
-	Register.K2,
-	Register.K3,
-	Register.K4,
-	Register.K5,
-	Register.K6,
-	Register.K7,
-];
+/** The size of an integer register. */
+export const WORD_BYTES = 8;
+/** Mask register 0 cannot select lanes: as the mask of an instruction, it means all lanes. */
+export const ALL_LANES = 0;
+/** The size of the field of an instruction that holds the distance to a label. */
+const DISTANCE_BYTES = 4;
 
 /** The address base + index * scale + displacement, in bytes. rsp cannot be the index. */
 export interface Address {
@@ -70,92 +66,12 @@ const ARITHMETIC = {
 	cmp: [Code.Cmp_r64_rm64, Code.Cmp_rm64_imm8, Code.Cmp_rm64_imm32],
 } as const;
 
-/** A vector instruction set that the compiler can target. */
-export interface VectorSet {
-	readonly bytes: number;
-	readonly registers: number;
-	/**
-	 * EVEX instructions can also broadcast a double from memory as their last operand, and write only
-	 * the lanes of a mask.
-	 */
-	readonly prefix: "VEX" | "EVEX";
-	readonly firstRegister: number;
-	/** How iced-x86 names the operands of an operation on two vectors. */
-	readonly operands: string;
-	readonly move: Code;
-	readonly load: Code;
-	readonly store: Code;
-	readonly broadcast: Code;
-	readonly broadcastHalf: Code;
-	/** The feature bits that the processor must report in CPUID leaf 7, EBX. */
-	readonly cpuidBits: number;
-	/** The bits of the register state that the operating system must save, in XCR0. */
-	readonly xcr0Bits: number;
+interface VectorOptions {
+	/** The number of the mask register that selects the lanes to write. */
+	readonly mask?: number;
+	/** Whether the memory operand is one double, which is used for all lanes. */
+	readonly broadcast?: boolean;
 }
-
-export const AVX2: VectorSet = {
-	bytes: 32,
-	registers: 16,
-	prefix: "VEX",
-	firstRegister: Register.YMM0,
-	operands: "ymm_ymm_",
-	move: Code.VEX_Vmovapd_ymm_ymmm256,
-	load: Code.VEX_Vmovupd_ymm_ymmm256,
-	store: Code.VEX_Vmovupd_ymmm256_ymm,
-	broadcast: Code.VEX_Vbroadcastsd_ymm_m64,
-	broadcastHalf: Code.VEX_Vbroadcastf128_ymm_m128,
-	cpuidBits: 1 << 5,
-	// XMM and YMM registers.
-	xcr0Bits: 0b110,
-};
-export const AVX512: VectorSet = {
-	bytes: 64,
-	registers: 32,
-	prefix: "EVEX",
-	firstRegister: Register.ZMM0,
-	operands: "zmm_k1z_zmm_",
-	move: Code.EVEX_Vmovapd_zmm_k1z_zmmm512,
-	load: Code.EVEX_Vmovupd_zmm_k1z_zmmm512,
-	store: Code.EVEX_Vmovupd_zmmm512_k1z_zmm,
-	broadcast: Code.EVEX_Vbroadcastsd_zmm_k1z_xmmm64,
-	broadcastHalf: Code.EVEX_Vbroadcastf64x4_zmm_k1z_m256,
-	// The extensions AVX-512 F, DQ and VL.
-	cpuidBits: (1 << 16) | (1 << 17) | (1 << 31),
-	// Also masks, the upper halves of ZMM0 to 15, and ZMM16 to 31.
-	xcr0Bits: 0b1110_0110,
-};
-
-/**
- * The instructions for most vector operations (../../kernel/description.ts). Some of those that
- * move lanes need a constant that selects the lanes.
- */
-const INSTRUCTIONS: Readonly<Record<string, readonly [mnemonic: string, selector?: number]>> = {
-	add: ["vaddpd"],
-	sub: ["vsubpd"],
-	mul: ["vmulpd"],
-	div: ["vdivpd"],
-	max: ["vmaxpd"],
-	and: ["vandpd"],
-	addIntegers: ["vpaddq"],
-	subIntegers: ["vpsubq"],
-	minIntegers: ["vpminuq"],
-	shiftRight: ["vpsravq"],
-	addLowProduct: ["vpmadd52luq"],
-	addHighProduct: ["vpmadd52huq"],
-	/** The second vector in the lanes of the mask, and the first in the others. */
-	blend: ["vblendmpd"],
-	permute: ["vpermpd"],
-	evenLanes: ["vunpcklpd"],
-	oddLanes: ["vunpckhpd"],
-	innerNeighbours: ["vshufpd", 0x05],
-	swapUpperPair: ["vshufpd", 0x06],
-	swapNeighbours: ["vshufpd", 0x55],
-	replaceFirstLane: ["vblendpd", 0x01],
-	innerHalves: ["vperm2f128", 0x21],
-	shiftLanes: ["valignq", 7],
-	swapHalves: ["vshuff64x2", 0x4e],
-	swapPairs: ["vshuff64x2", 0xb1],
-};
 
 export class Assembler {
 	readonly vectors: VectorSet;
@@ -171,12 +87,9 @@ export class Assembler {
 		this.vectors = vectors;
 	}
 
-	/**
-	 * Appends an instruction with its operands in Intel's order. mask: the number of the mask
-	 * register that selects the lanes to write; 0 writes all. broadcast: the memory operand is one
-	 * double, which is used for all lanes.
-	 */
-	emit(code: Code, operands: readonly (Operand | Constant)[] = [], { broadcast = false, mask = 0 } = {}): void {
+	/** Appends an instruction with its operands in Intel's order, the target first. */
+	emit(code: Code, operands: readonly (Operand | Constant)[] = [], options: VectorOptions = {}): void {
+		const { broadcast = false, mask = ALL_LANES } = options;
 		// iced-x86 has a function for each combination of operands, such as createRegMem().
 		const kinds = operands.map(kindOf);
 		const args = operands.map((operand) => {
@@ -184,7 +97,7 @@ export class Assembler {
 			return isConstant(operand) ? operand.value : memoryOperand(operand, broadcast);
 		});
 		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...args);
-		if (mask > 0) instruction.opMask = MASKS[mask] ?? Register.None;
+		if (mask !== ALL_LANES) instruction.opMask = maskRegister(mask);
 		const to = operands.find((operand) => typeof operand === "object" && "label" in operand);
 		// The distance to a label is the last field of the instruction, unless a one-byte constant that
 		// selects lanes follows.
@@ -198,7 +111,8 @@ export class Assembler {
 	#append(instruction: Instruction, to?: LabelAddress, bytesAfter = 0): void {
 		this.length += this.#encoder.encode(instruction, 0n);
 		instruction.free();
-		if (to !== undefined) this.#fixups.push({ offset: this.length - bytesAfter - 4, to, end: this.length });
+		if (to !== undefined)
+			this.#fixups.push({ offset: this.length - bytesAfter - DISTANCE_BYTES, to, end: this.length });
 	}
 
 	data(bytes: Iterable<number>): void {
@@ -218,6 +132,7 @@ export class Assembler {
 		this.data(new Uint8Array(-this.length & (bytes - 1)));
 	}
 
+	/** Returns the code, with the distances to all labels filled in. */
 	finish(): Uint8Array {
 		const code = this.#encoder.takeBuffer();
 		const view = new DataView(code.buffer, code.byteOffset);
@@ -238,7 +153,8 @@ export class Assembler {
 
 	/** Loads 32 bits, sign-extended to 64. */
 	mov32(target: number, from: Operand): void {
-		this.emit(Code.Movsxd_r64_rm32, [target, typeof from === "number" ? from - rax + Register.EAX : from]);
+		const lowerHalf = isRegister(from) ? Register.EAX + (from - rax) : from;
+		this.emit(Code.Movsxd_r64_rm32, [target, lowerHalf]);
 	}
 
 	/** target := target (operation) operand. cmp only sets the flags that jumpIf() reads. */
@@ -273,27 +189,19 @@ export class Assembler {
 		this.#append(Instruction.createBranch(code, 0n), { label, displacement: 0 });
 	}
 
-	/**
-	 * target := first (operation) second. The operation is a key of INSTRUCTIONS, or the mnemonic of
-	 * another instruction.
-	 */
-	vector(
-		operation: string,
-		target: number,
-		first: number,
-		second: number | Memory,
-		{ broadcast = false, mask = 0 } = {},
-	): void {
-		if (this.vectors.prefix === "VEX" && (broadcast || mask > 0))
-			throw new RangeError("AVX2 has neither masks nor broadcast operands");
-		const [mnemonic, selector] = INSTRUCTIONS[operation] ?? [operation];
+	/** target := first (operation) second. Here and below, vector registers are numbered from 0. */
+	vector(operation: string, target: number, first: number, second: number | Memory, options: VectorOptions = {}): void {
+		const { broadcast = false, mask = ALL_LANES } = options;
+		if (broadcast && !this.vectors.hasBroadcastOperands) throw new RangeError("AVX2 has no broadcast operands");
+		if (mask !== ALL_LANES && !this.vectors.hasMasks) throw new RangeError("AVX2 has no masks");
+		const { code, selector } = instructionFor(operation, this.vectors);
 		const operands = [
 			this.#register(target),
 			this.#register(first),
 			typeof second === "number" ? this.#register(second) : second,
 		];
 		const constants = selector === undefined ? [] : [{ value: selector }];
-		this.emit(codeOf(mnemonic, this.vectors), [...operands, ...constants], { broadcast, mask });
+		this.emit(code, [...operands, ...constants], options);
 	}
 
 	moveVector(target: number, from: number): void {
@@ -323,7 +231,7 @@ export class Assembler {
 	 */
 	loadMask(mask: number, memory: Memory): void {
 		this.#encoder.preventVEX2 = true;
-		this.emit(Code.VEX_Kmovb_kr_km8, [Register.K0 + mask, memory]);
+		this.emit(Code.VEX_Kmovb_kr_km8, [maskRegister(mask), memory]);
 		this.#encoder.preventVEX2 = false;
 	}
 
@@ -337,6 +245,14 @@ export class Assembler {
 	}
 }
 
+function maskRegister(mask: number): Register {
+	return Register.K0 + mask;
+}
+
+export function isRegister(operand: number | object | undefined): operand is number {
+	return typeof operand === "number";
+}
+
 export function isConstant(operand: Operand | Constant): operand is Constant {
 	return typeof operand === "object" && "value" in operand;
 }
@@ -346,30 +262,15 @@ function kindOf(operand: Operand | Constant): "Reg" | "I32" | "Mem" {
 	return isConstant(operand) ? "I32" : "Mem";
 }
 
+/** How iced-x86 is told the size of an address's displacement. */
+const DISPLACEMENT_SIZE = { none: 0, shortest: 1, full: 8 } as const;
+
 function memoryOperand(memory: Memory, broadcast: boolean): MemoryOperand {
-	if ("label" in memory) return new MemoryOperand(Register.RIP, Register.None, 1, 0n, 8, broadcast, Register.None);
+	const segment = Register.None;
+	if ("label" in memory) {
+		return new MemoryOperand(Register.RIP, Register.None, 1, 0n, DISPLACEMENT_SIZE.full, broadcast, segment);
+	}
 	const { base, index = Register.None, scale = 1, displacement } = memory;
-	return new MemoryOperand(
-		base,
-		index,
-		scale,
-		BigInt(displacement),
-		displacement === 0 ? 0 : 1,
-		broadcast,
-		Register.None,
-	);
-}
-
-const codes = new Map<string, Code>();
-
-/**
- * Looks up the instruction for an operation on two vectors by its name, and caches it. For vaddpd
- * and AVX2, the name is VEX_Vaddpd_ymm_ymm_ymmm256.
- */
-function codeOf(mnemonic: string, { prefix, operands }: VectorSet): Code {
-	const start = `${prefix}_V${mnemonic.slice(1)}_${operands}`;
-	const code = codes.get(start) ?? Object.entries(Code).find(([name]) => name.startsWith(start))?.[1];
-	if (typeof code !== "number") throw new RangeError(`no instruction ${start}`);
-	codes.set(start, code);
-	return code;
+	const size = displacement === 0 ? DISPLACEMENT_SIZE.none : DISPLACEMENT_SIZE.shortest;
+	return new MemoryOperand(base, index, scale, BigInt(displacement), size, broadcast, segment);
 }

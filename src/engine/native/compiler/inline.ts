@@ -2,8 +2,13 @@
 // it, calls would take a third of the time of a short squaring. It works on the syntax tree, and
 // handles two cases:
 //
-//   A function that only returns an expression is substituted for a call whose arguments are constants or local variables: `square(a)` becomes `a * a`.
-//   A call statement is replaced by the function's statements, if canBeInlined() allows it. Its variables get a suffix, so that they differ from the caller's.
+// 1. A function that only returns an expression is substituted for a call whose arguments are
+//    constants or local variables: `square(a)` becomes `a * a`.
+// 2. A call statement is replaced by the function's statements. Its variables get a suffix, so that
+//    they differ from the caller's:
+//
+//        function f(p, n) { g(p); h(p, n); }
+//        f(a + 8, 3);      ->      p_1 = a + 8; g(p_1); h(p_1, 3);
 import { flatten, isVector, mapParts } from "./syntax-tree.ts";
 import type { Body, Call, Expression, FunctionNode, Module, Statement } from "./syntax-tree.ts";
 
@@ -57,8 +62,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		const value = mapParts(original, (part) => rewriteExpression(part, substitutions));
 		if (value.kind !== "call") return value;
 		const callee = processFunction(value.name);
-		const [first, second] = callee?.body ?? [];
-		const result = first?.kind === "return" && second === undefined ? first.parts[0] : undefined;
+		const result = callee && onlyResultOf(callee);
 		if (callee !== undefined && result !== undefined && value.parts.every(isStable))
 			return rewriteExpression(result, argumentsByName(callee, value));
 		stillCalled.add(value.name);
@@ -74,19 +78,16 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		}
 		suffix++;
 		const substitutions = argumentsByName(callee, call);
-		const locals = new Set(
-			flatten(callee.body).flatMap((each) => (each.kind === "set" && !globals.includes(each.name) ? each.name : [])),
-		);
-		// A parameter needs a variable of its own unless its argument is stable and the function never
-		// assigns to it.
-		const copied = [...substitutions].filter(([name, value]) => locals.has(name) || !isStable(value));
-		const copies = copied.map(([name, value]): Statement => ({
-			kind: "set",
-			name: `${name}_${suffix}`,
-			parts: [value],
-		}));
-		for (const [name] of copied) locals.add(name);
-		for (const name of locals) substitutions.set(name, { kind: "variable", name: `${name}_${suffix}` });
+		const assigned = flatten(callee.body).flatMap((statement) => (statement.kind === "set" ? [statement.name] : []));
+		const ownVariables = new Set(assigned.filter((name) => !globals.includes(name)));
+		const copies: Statement[] = [];
+		for (const [parameter, argument] of substitutions) {
+			// A stable argument can stand for its parameter, unless the function assigns to that.
+			if (isStable(argument) && !ownVariables.has(parameter)) continue;
+			ownVariables.add(parameter);
+			copies.push({ kind: "set", name: `${parameter}_${suffix}`, parts: [argument] });
+		}
+		for (const name of ownVariables) substitutions.set(name, { kind: "variable", name: `${name}_${suffix}` });
 		return [...copies, ...rewriteBody(callee.body, substitutions)];
 	}
 
@@ -97,6 +98,12 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 	function isStable(value: Expression): boolean {
 		return value.kind === "number" || (value.kind === "variable" && !globals.includes(value.name));
 	}
+}
+
+/** Returns x if the whole function is `return x`. */
+function onlyResultOf({ body }: FunctionNode): Expression | undefined {
+	const [statement] = body;
+	return body.length === 1 && statement?.kind === "return" ? statement.parts[0] : undefined;
 }
 
 function argumentsByName({ parameters }: FunctionNode, { parts }: Call): Map<string, Expression> {

@@ -1,15 +1,22 @@
 // The main file of a small compiler that translates a kernel, the generated SIMD code for squaring
-// or factoring, into x86-64 machine code at build time. Its input is the syntax tree from
-// syntax-tree.ts. It inlines short functions (inline.ts), compiles those that remain (function.ts),
-// and appends the entry points for the host (system.ts) and the constants. library-files.ts then
-// wraps the result in a shared library.
-import { ENTRY_PREFIXES, PROCESSOR_CHECK, SYSTEM_FUNCTIONS } from "../native-library.ts";
-import { Assembler, Label, type VectorSet } from "./assembler.ts";
-import { type FunctionNode, type Module, flatten } from "./syntax-tree.ts";
-import { compileFunction, type FunctionOptions, type Target } from "./function.ts";
+// or factoring, into x86-64 machine code. It runs at build time, in these steps:
+//
+//     parser.ts                 builds the syntax tree
+//     inline.ts                 inlines short functions
+//     function.ts               compiles each function that remains
+//     entry-points.ts           adds the wrappers through which Node calls the exported ones
+//     elf-file.ts, pe-file.ts   wrap the code in a shared library, for Linux and for Windows
+//
+// This file runs the three steps in the middle, and decides where each function goes in the code.
+import { PROCESSOR_CHECK, SYSTEM_FUNCTIONS, SYSTEMS } from "../native-library.ts";
+import { Assembler, Label, WORD_BYTES } from "./assembler.ts";
+import { type ExportedFunction, PAGE_BYTES } from "./binary-file.ts";
+import { emitLinuxEntry, emitWindowsEntry } from "./entry-points.ts";
+import { compileFunction, type Symbols } from "./function.ts";
 import { inlineShortFunctions } from "./inline.ts";
-import { PAGE_BYTES, type ExportedFunction } from "./library-files.ts";
-import { emitEntry, emitProcessorCheck, emitWindowsEntry, WORD_BYTES } from "./system.ts";
+import { emitProcessorCheck } from "./processor-check.ts";
+import { flatten, type FunctionNode, type Module } from "./syntax-tree.ts";
+import type { VectorSet } from "./vector-sets.ts";
 
 /**
  * Functions start at multiples of this, so that a change to one hardly affects the speed of the
@@ -43,11 +50,6 @@ const ADJACENT_FUNCTIONS = [
 	"rowSquareWithin",
 	"turnShort21",
 ] as const;
-/**
- * bestOptions() pins no more than this share of the vector registers. The others are needed for
- * intermediate results.
- */
-const MAX_PINNED_SHARE = 11 / 16;
 
 /**
  * The module's exported functions can be called from C, with the address of the globals as an
@@ -61,55 +63,49 @@ export function compileModule(
 	// The last globals are the addresses of system functions.
 	if (globals.length > Math.min(...Object.values(SYSTEM_FUNCTIONS))) throw new RangeError("too many globals");
 	const functions = inlineShortFunctions(module);
-	const newTarget = (): Target => {
-		const labels = new Map(functions.map(({ name }) => [name, new Label()]));
-		return { asm: new Assembler(vectors), functions: labels, globals, constants: new Label() };
-	};
-	const target = newTarget();
-	const { asm } = target;
-	const missing = ADJACENT_FUNCTIONS.find((name) => !target.functions.has(name));
-	if (missing !== undefined && target.functions.has(ADJACENT_FUNCTIONS[0]))
-		throw new RangeError(`ADJACENT_FUNCTIONS lists ${missing}, which does not exist`);
-	const symbols: ExportedFunction[] = [];
+	const labels = new Map(functions.map(({ name }) => [name, new Label()]));
+	const symbols: Symbols = { functions: labels, globals, constants: new Label() };
+	const asm = new Assembler(vectors);
+	const offsets: ExportedFunction[] = [];
 	const beginFunction = (name: string): Label => {
 		asm.align(name === ADJACENT_FUNCTIONS[0] ? PAGE_BYTES : CODE_ALIGNMENT);
-		symbols.push({ name, offset: asm.length });
-		const label = target.functions.get(name) ?? new Label();
+		offsets.push({ name, offset: asm.length });
+		const label = labels.get(name) ?? new Label();
 		asm.bind(label);
 		return label;
 	};
-	// Functions that are not in the list have the rank -1, so they come first.
-	const rank = ({ name }: FunctionNode) => ADJACENT_FUNCTIONS.findIndex((adjacent) => adjacent === name);
-	for (const node of functions.toSorted((a, b) => rank(a) - rank(b))) {
+
+	for (const node of inLayoutOrder(functions)) {
 		beginFunction(node.name);
-		compileFunction(node, target, bestOptions(node, vectors, newTarget));
+		compileFunction(asm, node, symbols);
 	}
 	for (const node of functions.filter(({ exported }) => exported)) {
-		const linuxEntry = beginFunction(`${ENTRY_PREFIXES.linux}${node.name}`);
-		emitEntry(asm, node, target.functions.get(node.name) as Label);
-		beginFunction(`${ENTRY_PREFIXES.win32}${node.name}`);
+		const linuxEntry = beginFunction(SYSTEMS.linux.entryPrefix + node.name);
+		emitLinuxEntry(asm, node, labels.get(node.name)!);
+		beginFunction(SYSTEMS.win32.entryPrefix + node.name);
 		emitWindowsEntry(asm, linuxEntry);
 	}
 	beginFunction(PROCESSOR_CHECK);
-	const statements = flatten(functions.flatMap(({ body }) => body));
-	const usesIfma = statements.some((each) => each.kind === "operation" && each.operation === "addLowProduct");
-	emitProcessorCheck(asm, usesIfma);
+	emitProcessorCheck(asm, functions.some(usesIfma));
+
 	asm.align(WORD_BYTES);
-	asm.bind(target.constants);
+	asm.bind(symbols.constants);
 	asm.data(new Uint8Array(Float64Array.from(constants).buffer));
-	return { bytes: asm.finish(), functions: symbols };
+	return { bytes: asm.finish(), functions: offsets };
 }
 
-/**
- * A pinned vector keeps its register throughout the function. This compiles the function with 0, 2,
- * 4 ... of them, and returns the cheapest choice.
- */
-function bestOptions(node: FunctionNode, vectors: VectorSet, newTarget: () => Target): FunctionOptions {
-	let best = { pinned: 0, frameBytes: 0, cost: Number.POSITIVE_INFINITY };
-	for (let pinned = 0; pinned <= MAX_PINNED_SHARE * vectors.registers; pinned += 2) {
-		const trial = compileFunction(node, newTarget(), { pinned, frameBytes: 0 });
-		if (trial.cost < best.cost) best = { pinned, ...trial };
-		if (pinned >= trial.sharedVectors) break;
+/** Moves the ADJACENT_FUNCTIONS to the end. A kernel that has the first of them must have all. */
+function inLayoutOrder(functions: readonly FunctionNode[]): FunctionNode[] {
+	const byName = new Map(functions.map((node) => [node.name, node]));
+	const missing = ADJACENT_FUNCTIONS.find((name) => !byName.has(name));
+	if (missing !== undefined && byName.has(ADJACENT_FUNCTIONS[0])) {
+		throw new RangeError(`ADJACENT_FUNCTIONS lists ${missing}, which does not exist`);
 	}
-	return best;
+	const adjacent = ADJACENT_FUNCTIONS.flatMap((name) => byName.get(name) ?? []);
+	return [...functions.filter((node) => !adjacent.includes(node)), ...adjacent];
+}
+
+/** IFMA is the extension of AVX-512 that multiplies integers of 52 bits. */
+function usesIfma({ body }: FunctionNode): boolean {
+	return flatten(body).some((statement) => statement.kind === "operation" && statement.operation === "addLowProduct");
 }

@@ -1,0 +1,69 @@
+// The places where a function of the generated machine code (module.ts) can keep its vectors:
+// registers, and "spill slots" on the stack. AVX-512 also has registers for masks, which select lanes.
+//
+// Registers are allocated for one basic block, a run of code without jumps, at a time. So a value
+// that several blocks use needs a fixed place, its "home", where each block finds and leaves it.
+import type { Memory } from "./assembler.ts";
+import type { MemoryLocation } from "./block.ts";
+import type { Assignment } from "./syntax-tree.ts";
+import type { FunctionUsage } from "./usage.ts";
+
+/** Where a vector is in memory: in a spill slot, or at the address from which the code loads it. */
+export type Location = { readonly slot: number; readonly broadcast?: false } | MemoryLocation;
+/** The number of a register, or a location in memory. */
+export type Place = number | Location;
+
+export interface Storage {
+	/** The homes of vectors and masks, by their names. */
+	readonly homes: ReadonlyMap<string, Place>;
+	/** The vector and mask registers that are not homes, so that a block may use them freely. */
+	readonly registers: readonly number[];
+	readonly masks: readonly number[];
+	readonly slots: SpillSlots;
+}
+
+/** What the code for vectors needs from that for integers. */
+export interface ScalarCode {
+	/** Returns the memory operand for a location, valid for the next instruction only. */
+	memory(location: Location): Memory;
+	/** Emits an assignment to an integer variable. */
+	set(assignment: Assignment): void;
+}
+
+/** Mask register 0 cannot select lanes. */
+const MASK_REGISTERS = [1, 2, 3, 4, 5, 6, 7];
+
+/** Constant masks and the first `pinned` shared vectors get the highest registers as their homes. */
+export function storageFor(usage: FunctionUsage, pinned: number, registerCount: number): Storage {
+	const registers = Array.from({ length: registerCount }, (_, i) => i);
+	const masks = [...MASK_REGISTERS];
+	const slots = new SpillSlots();
+	const homes = new Map<string, Place>();
+	for (const mask of usage.constantMasks) homes.set(mask, masks.pop()!);
+	for (const [rank, vector] of usage.sharedVectors.entries()) {
+		homes.set(vector, rank < pinned ? registers.pop()! : { slot: slots.allocate() });
+	}
+	// The allocator takes registers from the end of the list, and should begin with the lowest.
+	return { homes, registers: registers.toReversed(), masks, slots };
+}
+
+/** Numbers the spill slots in a function's stack frame. `count` is how many the frame needs. */
+export class SpillSlots {
+	readonly #free: number[] = [];
+	count = 0;
+
+	allocate(): number {
+		return this.#free.pop() ?? this.count++;
+	}
+
+	release(slot: number): void {
+		this.#free.push(slot);
+	}
+}
+
+/** Removes the first entry from a map of names to registers, and returns its register. */
+export function evictOldest<Register>(registers: Map<string, Register>): Register {
+	const [name, register] = [...registers][0]!;
+	registers.delete(name);
+	return register;
+}
