@@ -1,5 +1,7 @@
-// The interface between the sieve of trial factoring (factor-kernel.ts) and the drivers of its
-// tests (double-powers.ts, montgomery-powers.ts).
+// The interface between the two halves of trial factoring, the search for small factors of 2^p - 1.
+// A sieve (factor-kernel.ts) lists the candidates q that have no small prime factor. A "test", which
+// is a function in a kernel of SIMD code, then checks for all of them whether 2^p = 1 modulo q.
+// double-powers.ts and montgomery-powers.ts implement this interface for the different tests.
 
 /**
  * The candidates first + distance * j, up to `last`. The sieve lists those that remain by their j,
@@ -26,6 +28,12 @@ export interface CandidateTester {
 	 */
 	mayContainFactor(list: number, count: number): boolean;
 }
+
+/**
+ * `words` is the number of doubles or integers that the test uses for a candidate. `memory` is where
+ * it gets its parameters. Testers can share that if each sets all parameters before it is used.
+ */
+export type CreateTester = (test: TestFunction, words: 1 | 2, memory: Float64Array) => CandidateTester;
 
 /** Calls a test. The addresses are offsets in the memory of the sieve. */
 export type TestFunction = (parameters: number, list: number, count: number) => void;

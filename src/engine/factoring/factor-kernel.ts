@@ -10,66 +10,18 @@
 import { EngineError } from "../engine.ts";
 import { compileKernel } from "../host/flags.ts";
 import { powerOfTwo } from "../integers/primes.ts";
-import {
-	FACTOR_GROUP_SIZE as GROUP_SIZE,
-	FACTOR_VARIANTS,
-	FACTOR_WORD_BITS,
-	type FactorKernelName,
-	isNative,
-} from "../kernel/variants.ts";
-import { type KernelChoice, MAX_FACTOR_BITS } from "../limits.ts";
+import { GROUP_SIZE, LIST_OFFSET } from "../kernel/factor-parameters.ts";
+import { FACTOR_VARIANTS, type FactorKernelName, isNative } from "../kernel/variants.ts";
+import type { KernelChoice } from "../limits.ts";
 import { openNativeLibrary } from "../native/native-library.ts";
 import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
-import { createDoubleTester } from "./double-powers.ts";
-import { createDekkerTester, createIntegerTester } from "./montgomery-powers.ts";
+import { KERNEL_TESTS, type TestProperties } from "./factor-tests.ts";
 
-/** A function of a kernel that tests whether 2^p = 1 modulo q, with its limits and its speed. */
-export interface FactorTest {
+/** A test that is ready to be called. */
+export interface FactorTest extends TestProperties {
 	readonly tester: CandidateTester;
-	readonly name: "testOneWord" | "testTwoWords" | "testOneDouble" | "testTwoDoubles" | "testLongDoubles";
-	/** It accepts only q < 2^bits. */
-	readonly bits: number;
-	/**
-	 * If this is set, it accepts only q > 2^minBits, and the largest q of a call must be less than
-	 * twice the smallest.
-	 */
-	readonly minBits?: number;
-	/**
-	 * Nanoseconds on a typical machine for one modular squaring, averaged over all k, including those
-	 * that the sieve drops.
-	 */
-	readonly squaringNs: number;
 }
 
-/** The tests with fused multiply-add. squaringNs is the time of testTwoDoubles. */
-function testsWithDoubles(squaringNs: number): readonly Omit<FactorTest, "tester">[] {
-	return [
-		{ name: "testOneDouble", bits: 49, squaringNs: 0.28 * squaringNs },
-		{ name: "testTwoDoubles", bits: 75, minBits: 48, squaringNs },
-		{ name: "testLongDoubles", bits: MAX_FACTOR_BITS, minBits: 74, squaringNs: 1.12 * squaringNs },
-	];
-}
-
-/**
- * The tests of each kernel, the fastest first. Section 11 of docs/ARITHMETIC.md derives the limits
- * of those named after doubles.
- */
-const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester">[]>> = {
-	"native-factor-512": [
-		// x < q is doubled, and must still fit into a word.
-		{ name: "testOneWord", bits: FACTOR_WORD_BITS.native - 1, squaringNs: 0.007 },
-		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.015 },
-	],
-	"native-factor-fma-512": testsWithDoubles(0.018),
-	"native-factor-fma-256": testsWithDoubles(0.03),
-	"factor-fma-256": testsWithDoubles(0.036),
-	"factor-128": [
-		// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below
-		// 2q if q < W / 8.
-		{ name: "testOneWord", bits: FACTOR_WORD_BITS.singleDouble - 3, squaringNs: 0.12 },
-		{ name: "testTwoWords", bits: MAX_FACTOR_BITS, squaringNs: 0.6 },
-	],
-};
 /**
  * The sieve uses up to this many odd primes for a segment of the maximum length. Before a fast
  * test, more would take longer than the tests that they save. Before a slower one it uses all that
@@ -78,6 +30,7 @@ const TESTS: Readonly<Record<FactorKernelName, readonly Omit<FactorTest, "tester
 const SIEVE_PRIMES = { beforeFastTest: 9_000, all: 16_384 } as const;
 const MAX_FAST_SQUARING_NS = 0.015;
 
+/** The tests, and the exports of the sieve (../kernel/assembly/factor-sieve.ts). */
 interface KernelExports extends Record<FactorTest["name"], TestFunction> {
 	readonly memory: WebAssembly.Memory & { grow(pages: number): number };
 	readonly LIST: WebAssembly.Global;
@@ -89,8 +42,6 @@ interface KernelExports extends Record<FactorTest["name"], TestFunction> {
 const PAGE_BYTES = 65_536;
 /** The maximum number of candidates that the sieve processes at once. */
 export const MAX_SEGMENT_LENGTH = 262_144;
-/** See Candidates. */
-const LIST_OFFSET = 2 ** 52;
 
 export function candidateFor(k: bigint, exponent: number): bigint {
 	return 2n * k * BigInt(exponent) + 1n;
@@ -106,7 +57,8 @@ export class FactorKernel {
 	readonly name: FactorKernelName;
 	readonly tests: readonly FactorTest[];
 	readonly #wasm: KernelExports;
-	readonly #doubles: Float64Array;
+	/** The sieve's output: LIST_OFFSET + j for each remaining candidate. */
+	readonly #list: Float64Array;
 
 	/** Throws EngineError if the kernel was not built or does not work on this machine. */
 	constructor(name: FactorKernelName) {
@@ -117,13 +69,13 @@ export class FactorKernel {
 		const { memory } = this.#wasm;
 		// Growing the memory invalidates existing views, so it is grown before they are created.
 		const page = memory.grow(1) * PAGE_BYTES;
-		this.#doubles = new Float64Array(memory.buffer);
+		this.#list = new Float64Array(memory.buffer, this.#wasm.LIST.value);
 		const parameters = new Float64Array(memory.buffer, page);
-		const createMontgomeryTester = isNative(name) ? createIntegerTester : createDekkerTester;
-		this.tests = TESTS[name].map((test) => {
-			const create = test.name.includes("Double") ? createDoubleTester : createMontgomeryTester;
-			return { ...test, tester: create(this.#testFunction(test.name), test.name.startsWith("testOne"), parameters) };
-		});
+		const { tests, createTester } = KERNEL_TESTS[name];
+		this.tests = tests.map((test) => ({
+			...test,
+			tester: createTester(this.#testFunction(test.name), test.words, parameters),
+		}));
 		this.#wasm.makePrimes();
 		if (!this.tests.every((test) => this.#passesSelfTest(test)))
 			throw new EngineError(`${name}: its results in the self-test were wrong`);
@@ -161,45 +113,49 @@ export class FactorKernel {
 		this.#wasm.setExponent(exponent, modulus, Math.ceil((primes * length) / MAX_SEGMENT_LENGTH));
 		const { tester } = test;
 		tester.setExponent(exponent);
-		const list = this.#wasm.LIST.value;
 		const factor = (k: bigint): bigint => candidateFor(k, exponent);
 		return (kClass, first) => {
 			const kAt = (j: number): bigint => BigInt(kClass) + BigInt(modulus) * BigInt(first + j);
 			const count = this.#wasm.sieve(kClass, BigInt(first), length);
 			const distance = factor(kAt(1)) - factor(kAt(0));
 			tester.setCandidates({ first: factor(kAt(0)), distance, last: factor(kAt(length - 1)) });
-			if (!tester.mayContainFactor(list, count)) return undefined;
-			// A hit is rare. Narrow it down to a group, and check that group's candidates with BigInt.
-			for (let from = 0; from < count; from += GROUP_SIZE) {
-				const group = list + from * Float64Array.BYTES_PER_ELEMENT;
-				if (!tester.mayContainFactor(group, GROUP_SIZE)) continue;
-				const start = group / Float64Array.BYTES_PER_ELEMENT;
-				const ks = Array.from(this.#doubles.subarray(start, start + GROUP_SIZE), (listed) => kAt(listed - LIST_OFFSET));
-				const k = ks.find((candidateK) => candidateK > 0n && powerOfTwo(exponent, factor(candidateK)) === 1n);
-				if (k !== undefined) return k;
+			if (!tester.mayContainFactor(this.#list.byteOffset, count)) return undefined;
+			for (const j of this.#narrowDown(tester, count)) {
+				const k = kAt(j);
+				if (k > 0n && powerOfTwo(exponent, factor(k)) === 1n) return k;
 			}
 			return undefined;
 		};
 	}
 
+	/** After a hit, tests the list again in small groups, and yields the j of those with a hit. */
+	*#narrowDown(tester: CandidateTester, count: number): Generator<number> {
+		for (let start = 0; start < count; start += GROUP_SIZE) {
+			const group = this.#list.subarray(start, start + GROUP_SIZE);
+			if (!tester.mayContainFactor(group.byteOffset, GROUP_SIZE)) continue;
+			yield* group.map((entry) => entry - LIST_OFFSET);
+		}
+	}
+
 	/**
 	 * For self-tests: whether the test reports a hit in a group that has the known factor at this
-	 * index. With index -1, the group does not contain it.
+	 * index, which may also lie outside the group.
 	 */
 	detects({ factor, exponent }: KnownFactor, { tester }: FactorTest, index: number, distance = 2n): boolean {
-		const list = this.#wasm.LIST.value;
-		for (let j = 0; j < GROUP_SIZE; j++) this.#doubles[list / Float64Array.BYTES_PER_ELEMENT + j] = LIST_OFFSET + j;
+		for (let j = 0; j < GROUP_SIZE; j++) this.#list[j] = LIST_OFFSET + j;
 		tester.setExponent(exponent);
 		const first = factor - distance * BigInt(index);
 		tester.setCandidates({ first, distance, last: first + distance * BigInt(GROUP_SIZE - 1) });
-		return tester.mayContainFactor(list, GROUP_SIZE);
+		return tester.mayContainFactor(this.#list.byteOffset, GROUP_SIZE);
 	}
 
 	#passesSelfTest(test: FactorTest): boolean {
 		const { bits, minBits = 0 } = test;
 		const inRange = KNOWN_FACTORS.filter(({ factor }) => factor > 2 ** minBits && factor < 2 ** bits);
-		const indices = Array.from({ length: GROUP_SIZE + 1 }, (_, i) => i - 1);
-		const isCorrect = (known: KnownFactor) => indices.every((index) => this.detects(known, test, index) === index >= 0);
+		const inside = Array.from({ length: GROUP_SIZE }, (_, index) => index);
+		const justOutside = -1;
+		const isCorrect = (known: KnownFactor): boolean =>
+			!this.detects(known, test, justOutside) && inside.every((index) => this.detects(known, test, index));
 		return inRange.length > 0 && inRange.every(isCorrect);
 	}
 }
@@ -238,8 +194,10 @@ export function loadFactorKernel({
 	choice = "auto",
 	fused = true,
 }: { choice?: KernelChoice; fused?: boolean } = {}): FactorKernel {
-	const isAllowed = (name: string): boolean =>
-		!isNative(name) || !(choice.startsWith("wasm") || (choice === "native-256" && name.endsWith("512")));
+	const isAllowed = (name: string): boolean => {
+		if (choice.startsWith("wasm")) return !isNative(name);
+		return choice !== "native-256" || !name.endsWith("512");
+	};
 	const names = FACTOR_VARIANTS.filter(({ name, fusedMultiplyAdd }) => isAllowed(name) && (fused || !fusedMultiplyAdd));
 	const reasons: string[] = [];
 	for (const { name } of names) {

@@ -57,11 +57,11 @@ async function runTrialFactoring(
 	{ factoring, signal, onProgress }: FactoringContext,
 ) {
 	const { from = bitsForK(1, exponent) } = search;
-	const worthwhileBits = (): number => bitsForK(factoring.trialLimit(exponent), exponent);
-	const bits = Math.max(
-		from,
-		search.bits ?? (search.from === undefined ? worthwhileBits() : Math.floor(worthwhileBits())),
-	);
+	const defaultBits = (): number => {
+		const worthwhileBits = bitsForK(factoring.trialLimit(exponent), exponent);
+		return search.from === undefined ? worthwhileBits : Math.floor(worthwhileBits);
+	};
+	const bits = Math.max(from, search.bits ?? defaultBits());
 	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as
 	// at 99 bits.
 	if (bits === from) return { method: "TF", from, bits, factor: undefined } as const;
@@ -95,15 +95,20 @@ async function runTrialFactoring(
 async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
 	const slots = context.squarers.slotsFor(exponent);
 	const chosen = boundsFor(exponent, search, slots);
-	// The best bounds depend on the memory and may have changed, but a stage that has begun is worth
-	// more.
 	const begun = search.b1 === "auto" ? savedBounds(context.dataDir, exponent) : undefined;
-	const { b1, b2 } = begun !== undefined && begun.b1 >= chosen.b1 / 2 ? { ...chosen, ...begun } : chosen;
-	const bounds =
-		begun === undefined || Number.isFinite(costInSquarings(slots, { b1, b2 })) ? { b1, b2 } : { b1, b2: 0 };
-	const found =
-		bounds.b1 === 0 ? { factor: undefined, transformLength: 0 } : await searchPMinusOne(exponent, bounds, context);
-	return { method: "P-1", ...bounds, ...found } as const;
+	const bounds = begun === undefined ? chosen : boundsForResuming(begun, chosen, slots);
+	if (bounds.b1 === 0) return { method: "P-1", ...bounds, factor: undefined, transformLength: 0 } as const;
+	return { method: "P-1", ...bounds, ...(await searchPMinusOne(exponent, bounds, context)) } as const;
+}
+
+/**
+ * The best bounds depend on the memory, and may have changed since the search began. Its saved work
+ * is kept unless its B1 is far too small. `slots` is the memory, in numbers of p bits.
+ */
+function boundsForResuming(begun: Pick<Bounds, "b1"> & Partial<Bounds>, best: Bounds, slots: number): Bounds {
+	const { b1, b2 } = begun.b1 >= best.b1 / 2 ? { ...best, ...begun } : best;
+	const fitsMemory = Number.isFinite(costInSquarings(slots, { b1, b2 }));
+	return { b1, b2: fitsMemory ? b2 : 0 };
 }
 
 function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bounds {
@@ -115,5 +120,6 @@ function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bo
 	const { b1, b2 = 0 } = search;
 	if (b2 !== "auto") return { b1, b2 };
 	const balanced = Math.min(MAX_B2, BALANCED_B2_RATIO * b1);
-	return { b1, b2: b1 < MIN_B1_WITH_B2 || chooseStageTwo(b1, balanced, slots) === undefined ? 0 : balanced };
+	const canRunStageTwo = b1 >= MIN_B1_WITH_B2 && chooseStageTwo(b1, balanced, slots) !== undefined;
+	return { b1, b2: canRunStageTwo ? balanced : 0 };
 }

@@ -6,8 +6,9 @@
 // This file is the driver of those kernels: it writes the parameters into their memory, calls them
 // and reads the result. The kernel in machine code takes integers, and the one in WebAssembly takes
 // doubles. Each has one function for candidates that fit into one word, and one for two words.
-import { FACTOR_PARAMETERS, FACTOR_WORD_BITS } from "../kernel/variants.ts";
+import { MONTGOMERY_PARAMETERS, MONTGOMERY_WORD_BITS } from "../kernel/factor-parameters.ts";
 import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
+import { ParameterRecord } from "./parameter-record.ts";
 
 /**
  * The kernels do not reduce x fully, so for a factor x - 1 may be a small multiple of q rather
@@ -16,80 +17,74 @@ import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
  * get this close.
  */
 const MAX_QUOTIENT = 4;
-const MAX_LANES = 8;
+/** As a mask, this selects all lanes. As an unsigned integer, it is the largest. */
+const ALL_BITS = -1n;
 
-/**
- * For machine code. `memory` is where the kernel's function gets its parameters: FACTOR_PARAMETERS
- * has their offsets in bytes, and each takes 8.
- */
-export function createIntegerTester(test: TestFunction, isOneWord: boolean, memory: Float64Array): CandidateTester {
-	const wordBits = FACTOR_WORD_BITS.native;
-	const parameters = new BigInt64Array(memory.buffer, memory.byteOffset);
-	const result = parameters.subarray(FACTOR_PARAMETERS.result / 8).subarray(0, MAX_LANES);
+/** For machine code. See CreateTester. */
+export function createIntegerTester(test: TestFunction, words: 1 | 2, memory: Float64Array): CandidateTester {
+	const wordBits = MONTGOMERY_WORD_BITS.integers;
+	const parameters = new ParameterRecord(memory, MONTGOMERY_PARAMETERS);
+	const result = parameters.vectorOfIntegers("result");
 	return {
 		setExponent(exponent) {
-			const { start, doublings } = planSquarings(exponent, isOneWord ? wordBits : 2 * wordBits);
-			parameters[FACTOR_PARAMETERS.start / 8] = BigInt(start);
-			parameters[FACTOR_PARAMETERS.steps / 8] = BigInt(doublings.length);
-			// Each doubling is passed as a mask: all bits set, or none.
-			for (const [i, bit] of doublings.entries()) parameters[FACTOR_PARAMETERS.bits / 8 + i] = BigInt(-bit);
+			const { start, doublings } = planSquarings(exponent, words * wordBits);
+			parameters.setInteger("start", start);
+			parameters.setInteger("steps", doublings.length);
+			doublings.forEach((isDoubled, i) => parameters.setInteger("doublings", isDoubled ? ALL_BITS : 0n, i));
 		},
 		setCandidates({ first, distance }) {
-			parameters[FACTOR_PARAMETERS.low / 8] = BigInt.asUintN(wordBits, first);
-			parameters[FACTOR_PARAMETERS.high / 8] = first >> BigInt(wordBits);
-			parameters[FACTOR_PARAMETERS.distance / 8] = distance;
+			parameters.setInteger("low", BigInt.asUintN(wordBits, first));
+			parameters.setInteger("high", first >> BigInt(wordBits));
+			parameters.setInteger("distance", distance);
 		},
 		mayContainFactor(list, count) {
-			// The kernel compares without sign, so -1 is the largest value.
-			result.fill(-1n);
-			test(parameters.byteOffset, list, count);
+			result.fill(ALL_BITS);
+			test(parameters.address, list, count);
 			return result.some((quotient) => quotient >= 0n && quotient <= MAX_QUOTIENT);
 		},
 	};
 }
 
-/** The same for WebAssembly without fused multiply-add. */
-export function createDekkerTester(test: TestFunction, isOneWord: boolean, parameters: Float64Array): CandidateTester {
-	const wordBits = isOneWord ? FACTOR_WORD_BITS.singleDouble : FACTOR_WORD_BITS.double;
-	const scaleBits = isOneWord ? wordBits : 2 * wordBits;
-	const address: number = parameters.byteOffset;
-	const result = parameters.subarray(FACTOR_PARAMETERS.result / 8).subarray(0, MAX_LANES);
+/** For WebAssembly without fused multiply-add, which gets exact products by Dekker's method. */
+export function createDekkerTester(test: TestFunction, words: 1 | 2, memory: Float64Array): CandidateTester {
+	const wordBits = words === 1 ? MONTGOMERY_WORD_BITS.oneDouble : MONTGOMERY_WORD_BITS.twoDoubles;
+	const scaleBits = words * wordBits;
+	const parameters = new ParameterRecord(memory, MONTGOMERY_PARAMETERS);
+	const result = parameters.vectorOfDoubles("result");
 	return {
 		setExponent(exponent) {
 			const { start, doublings } = planSquarings(exponent, scaleBits);
-			parameters[FACTOR_PARAMETERS.start / 8] = start;
-			// The number of squarings is the only integer.
-			new BigInt64Array(parameters.buffer, address)[FACTOR_PARAMETERS.steps / 8] = BigInt(doublings.length);
+			parameters.setDouble("start", start);
+			parameters.setInteger("steps", doublings.length);
 			// Each doubling is passed as a factor, which includes Montgomery's division.
-			for (const [i, bit] of doublings.entries()) parameters[FACTOR_PARAMETERS.bits / 8 + i] = 2 ** (bit - scaleBits);
+			doublings.forEach((isDoubled, i) => parameters.setDouble("doublings", (isDoubled ? 2 : 1) / 2 ** scaleBits, i));
 		},
 		setCandidates({ first, distance }) {
 			const low = BigInt.asIntN(wordBits, first);
-			parameters[FACTOR_PARAMETERS.low / 8] = Number(low);
-			parameters[FACTOR_PARAMETERS.high / 8] = Number(first - low);
-			parameters[FACTOR_PARAMETERS.distance / 8] = Number(distance);
+			parameters.setDouble("low", low);
+			parameters.setDouble("high", first - low);
+			parameters.setDouble("distance", distance);
 		},
 		mayContainFactor(list, count) {
 			// The quotients have a sign here, so the kernel reports the maximum of -quotient^2.
 			result.fill(Number.NEGATIVE_INFINITY);
-			test(address, list, count);
+			test(parameters.address, list, count);
 			return result.some((minusSquare) => minusSquare >= -(MAX_QUOTIENT ** 2));
 		},
 	};
 }
 
 /**
- * Returns a start value from which x reaches 2^-p, and for each squaring whether it is followed by
- * a doubling (1) or not (0). A squaring changes x to x^2 / 2^scaleBits. So if x = 2^(scaleBits +
- * f), it turns f into 2f, and a doubling into 2f + 1: each step appends one bit to f. This goes
- * backwards from the final f, and removes its last bit until x is an integer.
+ * Returns an integer from which x reaches 2^-p, and for each squaring whether a doubling follows.
+ * A squaring turns 2^e into 2^(2 e - scaleBits), so this works backwards from e = -p until e >= 0.
+ * For p = 11 and scaleBits = 4, x goes 2^0, 2^-4, and with a doubling 2^-11.
  */
-function planSquarings(
-	exponent: number,
-	scaleBits: number,
-): { readonly start: number; readonly doublings: readonly number[] } {
-	const doublings: number[] = [];
-	let f = -exponent - scaleBits;
-	for (; scaleBits + f < 0; f = Math.floor(f / 2)) doublings.unshift(f & 1);
-	return { start: 2 ** (scaleBits + f), doublings };
+function planSquarings(p: number, scaleBits: number): { start: number; doublings: boolean[] } {
+	const doublings: boolean[] = [];
+	let e = -p;
+	while (e < 0) {
+		doublings.unshift((e + scaleBits) % 2 !== 0);
+		e = Math.floor((e + scaleBits) / 2);
+	}
+	return { start: 2 ** e, doublings };
 }

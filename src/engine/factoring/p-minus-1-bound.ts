@@ -101,21 +101,31 @@ export function costInSquarings(slots: number, { b1, b2 }: Bounds): number {
 
 /**
  * The probability that P-1 finds a factor above 2^factoredBits. It integrates over the size of the
- * factor: on average, there are dx / x factors between 2^x and 2^(x+dx). Write their k as B1^u, and
- * let rho be Dickman's function. Then the share rho(u) of these k has no prime factor above B1, and
- * a further share rho(u - v) dv / v has exactly one, near B1^v. If m factors are expected in total,
- * the probability of at least one is 1 - e^-m.
+ * factor: on average, there are dx / x factors between 2^x and 2^(x + dx). If m factors with a smooth
+ * k are expected in total, the probability of at least one is 1 - e^-m.
  */
 export function factorProbability({ exponent, factoredBits, b1, b2 }: Omit<BoundsOptions, "slots"> & Bounds): number {
 	const end = Math.min(factoredBits + INTEGRATED_BITS, exponent / 2);
 	const maxV = b2 > b1 ? Math.log(b2) / Math.log(b1) : 1;
 	let expectedFactors = 0;
 	for (let bits = factoredBits + INTEGRATION_STEP_BITS / 2; bits < end; bits += INTEGRATION_STEP_BITS) {
-		const u = (Math.log2(kForBits(bits, exponent)) - SMOOTHER_BITS) / Math.log2(b1);
-		const step = (Math.min(maxV, Math.max(1, u)) - 1) / INTEGRATION_STEPS;
-		let smoothShare = dickman(u);
-		for (let v = 1 + step / 2, i = 0; i < INTEGRATION_STEPS; v += step, i++) smoothShare += (dickman(u - v) * step) / v;
-		expectedFactors += (INTEGRATION_STEP_BITS / bits) * Math.min(1, smoothShare);
+		const bitsOfK = Math.log2(kForBits(bits, exponent)) - SMOOTHER_BITS;
+		expectedFactors += (INTEGRATION_STEP_BITS / bits) * smoothShare(bitsOfK / Math.log2(b1), maxV);
 	}
 	return -Math.expm1(-expectedFactors);
+}
+
+/**
+ * The share of the numbers near B1^u that are smooth, where B2 = B1^maxV. With Dickman's function
+ * rho, the share rho(u) has no prime factor above B1, and a further share rho(u - v) dv / v has
+ * exactly one, near B1^v.
+ */
+function smoothShare(u: number, maxV: number): number {
+	const dv = (Math.min(maxV, Math.max(1, u)) - 1) / INTEGRATION_STEPS;
+	let share = dickman(u);
+	for (let i = 0; i < INTEGRATION_STEPS; i++) {
+		const v = 1 + (i + 0.5) * dv;
+		share += (dickman(u - v) * dv) / v;
+	}
+	return Math.min(1, share);
 }

@@ -86,6 +86,13 @@ async function runEuclid(
 	return await runInThread(HALF_GCD_MODULE, calculate, [value, modulus], reportingPause(exponent, "gcd", context));
 }
 
+/** Returns h + 1/h modulo 2^exponent - 1, with which one method of the second stage begins. */
+async function addInverse(h: bigint, exponent: number, context: WorkContext): Promise<Uint8Array> {
+	const sum = h + (await runEuclid(inverse, h, exponent, context));
+	const modulus = (1n << BigInt(exponent)) - 1n;
+	return bigIntToBytes(sum % modulus, Math.ceil(exponent / 8));
+}
+
 type StageContext = WorkContext & { readonly store: SaveStore | undefined };
 
 async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageContext) {
@@ -125,12 +132,7 @@ async function runStageTwo(
 		throw new EngineError(
 			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
 		);
-	let base = first.h;
-	if (plan.method === "recurrence") {
-		const h = first.hMinusOne + 1n;
-		const sum = h + (await runEuclid(inverse, h, exponent, context));
-		base = bigIntToBytes(sum % ((1n << BigInt(exponent)) - 1n), base.length);
-	}
+	const base = plan.method === "recurrence" ? await addInverse(first.hMinusOne + 1n, exponent, context) : first.h;
 	context.onStageTwo?.();
 	const pause = reportingPause(exponent, "tuning", context);
 	const squarer = await squarers.fastest(exponent, { pause, slots: plan.slots, coefficients: plan.length });

@@ -1,8 +1,10 @@
-// Chooses the terms for the low-memory method of the second stage of P-1 (stage-two-pairs.ts). A
-// term belongs to a giant step m and a baby step d, and covers both m - d and m + d. Baby steps
-// that reach beyond the nearest giant step give each number several possible partners, so more
-// terms cover two numbers (P. L. Montgomery, Speeding the Pollard and elliptic curve methods of
-// factorization, 1987).
+// Forms pairs of primes for the second stage of P-1 factoring (stage-two-pairs.ts), where one
+// multiplication, a "term", covers both m - d and m + d. The "giant step" m is a multiple of `step`,
+// and d comes from a list of "baby steps". The more primes have a partner, the fewer terms are needed.
+//
+// With step 30, the primes 113 and 127 are 120 - 7 and 120 + 7. The prime 107 has no partner around
+// 120, because 133 is composite. But if the baby steps go up to 43, it pairs with 193 around 150
+// (P. L. Montgomery, Speeding the Pollard and elliptic curve methods of factorization, 1987).
 
 export interface PairingOptions {
 	/** The distance between giant steps. */
@@ -27,26 +29,46 @@ export interface GiantStepTerms {
  * In ascending order, each number takes the smallest partner that is still free.
  */
 export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions): Generator<GiantStepTerms, void> {
-	const reach = babySteps.at(-1) ?? 0;
-	const indexOf = new Map(babySteps.map((babyStep, index) => [babyStep, index]));
+	const maxBabyStep = babySteps.at(-1) ?? 0;
+	const indexOfBabyStep = new Map(babySteps.map((babyStep, index) => [babyStep, index]));
 	/** The wanted numbers up to `listedUpTo` that have no term yet, ascending. */
 	const free = new Set<number>();
 	let listedUpTo = Math.floor(from);
-	/** The terms of this giant step and the following ones. */
+	/** The terms of the current giant step and of the following ones. */
 	const pending: number[][] = [];
-	const last = step * Math.round(to / step);
-	for (let m = step * Math.round(from / step); m <= last; m += step) {
-		const nearestUpTo = m + step / 2;
-		while (listedUpTo < Math.min(to, nearestUpTo + 2 * reach)) if (isWanted(++listedUpTo)) free.add(listedUpTo);
+
+	const lastGiant = step * Math.round(to / step);
+	for (let giant = step * Math.round(from / step); giant <= lastGiant; giant += step) {
+		const halfwayToNext = giant + step / 2;
+		listWantedUpTo(Math.min(to, halfwayToNext + 2 * maxBabyStep));
 		for (const number of free) {
-			if (number > nearestUpTo) break;
+			if (number > halfwayToNext) break;
 			free.delete(number);
-			let giant = number < m ? m : m + step;
-			while (giant - number <= reach && !free.delete(2 * giant - number)) giant += step;
-			if (giant - number > reach) giant = m;
-			(pending[(giant - m) / step] ??= []).push(indexOf.get(Math.abs(giant - number))!);
+			const centre = takePartner(number) ?? giant;
+			const stepsAhead = (centre - giant) / step;
+			pending[stepsAhead] ??= [];
+			pending[stepsAhead].push(indexOfBabyStep.get(Math.abs(centre - number))!);
 		}
-		const coveredUpTo = m === last ? to : Math.min(nearestUpTo, m + step - reach - 1);
+		// From here on, numbers may still wait for a term of a later giant step.
+		const firstWaiting = giant + step - maxBabyStep;
+		const coveredUpTo = giant === lastGiant ? to : Math.min(halfwayToNext, firstWaiting - 1);
 		yield { terms: pending.shift() ?? [], coveredUpTo };
+	}
+
+	function listWantedUpTo(limit: number): void {
+		while (listedUpTo < limit) {
+			listedUpTo++;
+			if (isWanted(listedUpTo)) free.add(listedUpTo);
+		}
+	}
+
+	/** Removes the smallest free partner, if any, and returns the giant step between the two. */
+	function takePartner(number: number): number | undefined {
+		const nextGiant = number - (number % step) + step;
+		for (let centre = nextGiant; centre - number <= maxBabyStep; centre += step) {
+			const partner = 2 * centre - number;
+			if (free.delete(partner)) return centre;
+		}
+		return undefined;
 	}
 }

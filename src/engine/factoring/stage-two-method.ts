@@ -1,81 +1,40 @@
-// The base class of the methods for the second stage of P-1 factoring (see stage-two.ts). Each
-// prime of the stage is a multiple of a step size (a "giant step") plus or minus a small offset (a
-// "baby step"). All methods multiply the squarer's current value x by terms made from these powers
-// of h, the result of the first stage. They hold the powers in the squarer's "slots", its numbered
-// storage cells. The work takes long, so it is written as generators: each one yields after every
-// small piece, with that piece's cost in squarings.
+// What the second stage of P-1 factoring (stage-two.ts) requires of its three methods.
+//
+// The first stage has computed a number h. The second builds one product, modulo 2^p - 1, that is a
+// multiple of h^r - 1 for every prime r in a range. We say that the product "covers" r. A method is
+// one way to build it: stage-two-pairs.ts, stage-two-recurrence.ts or stage-two-polynomials.ts.
+//
+// A method computes with a Squarer. The product is the squarer's current value, and all other
+// numbers are in its "slots", which are numbered like the registers of a calculator.
 import type { Sweep } from "../saves/save-file.ts";
-import type { Product, Squarer } from "../squaring/squarer.ts";
-import { babyStepsOf, convolutionCost, COST, FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
+import type { Slot } from "../squaring/squarer.ts";
+import type { Work } from "./slot-arithmetic.ts";
 
-/**
- * The numbers to cover are above `from` and at most b2: the primes above b1, and their products
- * with powers of RELOCATION_FACTOR.
- */
-export interface StageTwoRange {
-	readonly b1: number;
-	readonly from: number;
-	readonly b2: number;
-	/** Work beyond `from` that is done already. */
+export interface StageTwoMethod {
+	/** Computes the method's tables from the INPUT_SLOTS. It may overwrite the current value. */
+	prepare(): Work;
+	/** Multiplies the current value, the product so far, until it covers the whole range. */
+	multiplyAll(): Work;
+	/** The progress of multiplyAll(). To resume, pass it to a new method as `from`. */
+	readonly coveredUpTo: number;
+	/** Progress beyond coveredUpTo, for the method that goes through the range several times. */
 	readonly sweep?: Sweep | undefined;
 }
 
-/** The slots that hold 1 and h. */
-export const ONE = 0;
-export const BASE = 1;
-/** In place of a slot: the number 0, or a result that is not needed. */
-export const NONE = -1;
+/** The slots that the stage fills before it calls prepare(). All others belong to the method. */
+export const INPUT_SLOTS = {
+	/** Holds the number 1. */
+	one: 0,
+	/** Holds h, or h + 1/h for the recurrence. */
+	base: 1,
+} as const satisfies Record<string, Slot>;
 
-export abstract class StageTwoMethod {
-	/** x has the terms for the numbers up to this one. */
-	coveredUpTo: number;
-	/** With the recurrence, x has these terms too. */
-	sweep: Sweep | undefined;
-	protected readonly squarer: Squarer;
-	protected readonly step: number;
-	protected readonly babySteps: readonly number[];
-	protected readonly range: StageTwoRange;
-
-	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
-		this.coveredUpTo = range.from;
-		this.squarer = squarer;
-		this.step = plan.step;
-		this.babySteps = babyStepsOf(plan.step, plan.method === "pairs" ? plan.slots - FIXED_SLOTS : undefined);
-		this.range = range;
-	}
-
-	/** Fills the slots. This overwrites x. */
-	abstract prepare(): Generator<number, void>;
-	/** Multiplies x by all terms, and advances coveredUpTo after each giant step. */
-	abstract multiplyAll(): Generator<number, void>;
-
-	/** The products must not depend on each other. */
-	protected *multiply(...products: readonly Product[]): Generator<number, void> {
-		for (const share of this.squarer.multiplySlots(products)) yield share * products.length * COST.product;
-	}
-
-	/** The arguments list the slots of the coefficients; see Squarer. */
-	protected *multiplyPolynomials(
-		first: readonly number[],
-		second: readonly number[],
-		result: readonly number[],
-	): Generator<number, void> {
-		const cost = convolutionCost(result.length) + COST.carry * result.filter((slot) => slot >= 0).length;
-		for (const share of this.squarer.multiplyPolynomials(first, second, result)) yield share * cost;
-	}
-
-	/**
-	 * Slot `to` becomes slot `base` raised to the power, or the negative of that. This overwrites x.
-	 */
-	protected raise(to: number, base: number, power: bigint, isNegative = false): void {
-		const { squarer } = this;
-		squarer.load(1n);
-		for (const bit of power.toString(2)) {
-			squarer.square(1);
-			if (bit === "1") squarer.multiplyByKept(base);
-		}
-		// Modulo 2^p - 1, the number 2^p - 2 is -1.
-		if (isNegative) squarer.multiply(squarer.digitsOf((1n << BigInt(squarer.exponent)) - 2n));
-		squarer.keep(to);
-	}
+export interface StageTwoRange {
+	/** The stage as a whole covers the primes r with b1 < r <= b2. */
+	readonly b1: number;
+	readonly b2: number;
+	/** The method begins after this number. */
+	readonly from: number;
+	/** Progress beyond `from`, if the stage is resumed. */
+	readonly sweep?: Sweep | undefined;
 }

@@ -1,53 +1,86 @@
 // The low-memory method for the second stage of P-1 factoring (see stage-two.ts). That stage needs
-// a product that contains h^r - 1 for every prime r in a range, where h is the result of the first
-// stage. Each r is m - d or m + d, for a "giant step" m and a small "baby step" d.
+// a product that is a multiple of h^r - 1 for every prime r in a range, where h is the result of the
+// first stage. Each r is m - d or m + d, for a "giant step" m and a small "baby step" d.
 //
-// Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) is a multiple of both h^(m -
-// d) - 1 and h^(m + d) - 1. So this method stores h^(d^2) for as many baby steps as fit, and needs
-// one multiplication for each pair (m, d) that prime-pairs.ts chooses.
+// Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) serves both numbers: with
+// m = 120 and d = 7, it is a multiple of h^113 - 1 and of h^127 - 1. So this method stores h^(d^2)
+// for many baby steps, and needs one multiplication for each pair that prime-pairs.ts chooses.
 import { isPrime } from "../integers/primes.ts";
+import type { Slot, Squarer } from "../squaring/squarer.ts";
+import { babyStepsOf, nearestGiantIndex, RELOCATION_FACTOR } from "./baby-steps.ts";
 import { pairUp } from "./prime-pairs.ts";
-import { BASE, StageTwoMethod } from "./stage-two-method.ts";
-import { COST, FIXED_SLOTS, RELOCATION_FACTOR } from "./stage-two-plan.ts";
+import { SlotArithmetic, type Work } from "./slot-arithmetic.ts";
+import { COST } from "./stage-two-costs.ts";
+import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
+import { FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
-// Three slots (storage cells of the squarer) lead from one giant step m to the next, m + size.
-// GIANT holds h^(m^2), and is multiplied by RATIO, which holds h^((m + size)^2 - m^2). RATIO is in
-// turn multiplied by GROWTH, which holds the constant h^(2 size^2).
-const GIANT = 2;
-const RATIO = 3;
-const GROWTH = 4;
+/** The squarer's memory cells that lead from one giant step to the next by two multiplications. */
+const SLOT = {
+	/** h^(m^2) */
+	giant: 2,
+	/** h^((m + step)^2 - m^2), by which `giant` is multiplied */
+	ratio: 3,
+	/** h^(2 step^2), by which `ratio` is multiplied */
+	growth: 4,
+} as const;
 
-export class PairMethod extends StageTwoMethod {
-	*prepare(): Generator<number, void> {
-		const size = BigInt(this.step);
-		const m = size * BigInt(Math.round(this.range.from / this.step));
-		const powers: (readonly [slot: number, power: bigint])[] = [
-			[GIANT, m ** 2n],
-			[RATIO, (m + size) ** 2n - m ** 2n],
-			[GROWTH, 2n * size ** 2n],
-			...this.babySteps.map((babyStep, i) => [FIXED_SLOTS + i, BigInt(babyStep) ** 2n] as const),
-		];
-		for (const [slot, power] of powers) {
-			this.raise(slot, BASE, power);
-			yield COST.power;
+/** The slot that holds h^(d^2) for the baby step with this index. */
+function babySlot(index: number): Slot {
+	return FIXED_SLOTS.pairs + index;
+}
+
+export class PairMethod implements StageTwoMethod {
+	coveredUpTo: number;
+	readonly #squarer: Squarer;
+	readonly #arithmetic: SlotArithmetic;
+	readonly #range: StageTwoRange;
+	readonly #step: number;
+	readonly #babySteps: readonly number[];
+
+	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
+		this.coveredUpTo = range.from;
+		this.#squarer = squarer;
+		this.#arithmetic = new SlotArithmetic(squarer);
+		this.#range = range;
+		this.#step = plan.step;
+		this.#babySteps = babyStepsOf(plan.step, plan.slots - FIXED_SLOTS.pairs);
+	}
+
+	*prepare(): Work {
+		const step = BigInt(this.#step);
+		const m = step * BigInt(nearestGiantIndex(this.#range.from, this.#step));
+		yield* this.#storePowerOfH(SLOT.giant, m ** 2n);
+		yield* this.#storePowerOfH(SLOT.ratio, (m + step) ** 2n - m ** 2n);
+		yield* this.#storePowerOfH(SLOT.growth, 2n * step ** 2n);
+		for (const [index, d] of this.#babySteps.entries()) {
+			yield* this.#storePowerOfH(babySlot(index), BigInt(d) ** 2n);
 		}
 	}
 
-	*multiplyAll(): Generator<number, void> {
-		const { step, babySteps } = this;
-		const { b1, from, b2 } = this.range;
-		const isWanted = (number: number): boolean =>
-			number > RELOCATION_FACTOR && number % RELOCATION_FACTOR === 0
-				? isWanted(number / RELOCATION_FACTOR)
-				: number > b1 && isPrime(number);
-		for (const { terms, coveredUpTo } of pairUp({ step, babySteps, from, to: b2, isWanted })) {
-			for (const index of terms) {
-				this.squarer.multiplyByKept(GIANT, FIXED_SLOTS + index);
+	*multiplyAll(): Work {
+		const { b1, from, b2 } = this.#range;
+		const isWanted = (number: number): boolean => standsForPrimeAbove(b1, number);
+		for (const giantStep of pairUp({ step: this.#step, babySteps: this.#babySteps, from, to: b2, isWanted })) {
+			for (const index of giantStep.terms) {
+				// Multiplies the product by the difference of the two slots.
+				this.#squarer.multiplyByKept(SLOT.giant, babySlot(index));
 				yield COST.pair;
 			}
-			this.coveredUpTo = Math.max(from, coveredUpTo);
-			yield* this.multiply([GIANT, GIANT, RATIO]);
-			yield* this.multiply([RATIO, RATIO, GROWTH]);
+			this.coveredUpTo = Math.max(from, giantStep.coveredUpTo);
+			yield* this.#arithmetic.multiply(SLOT.giant, SLOT.giant, SLOT.ratio);
+			yield* this.#arithmetic.multiply(SLOT.ratio, SLOT.ratio, SLOT.growth);
 		}
 	}
+
+	*#storePowerOfH(to: Slot, power: bigint): Work {
+		this.#arithmetic.raise(to, INPUT_SLOTS.base, power);
+		yield COST.power;
+	}
+}
+
+/** The stage skips the small primes, and covers each by its product with a power of 13 instead. */
+function standsForPrimeAbove(bound: number, number: number): boolean {
+	let rest = number;
+	while (rest > RELOCATION_FACTOR && rest % RELOCATION_FACTOR === 0) rest /= RELOCATION_FACTOR;
+	return rest > bound && isPrime(rest);
 }

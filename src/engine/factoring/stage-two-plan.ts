@@ -1,16 +1,19 @@
-// Plans the second stage of P-1 factoring: it estimates the cost of each possible configuration,
-// and picks the cheapest that fits into memory. Costs are in squarings, and memory is in "slots",
-// each of which holds one number modulo 2^p - 1.
+// Plans the second stage of P-1 factoring (stage-two.ts): estimates the cost of each method with each
+// step size, and picks the cheapest that fits into memory. A poor estimate only costs time. Costs are
+// in squarings, and memory is in "slots", each of which holds one number modulo 2^p - 1.
 //
-// The stage (stage-two.ts) multiplies a running product by a term for each prime up to a bound B2.
-// It writes each prime as a "giant step", a multiple of `step`, plus or minus a small "baby step".
-// The pair method does one multiplication for each prime or pair of primes. The recurrence gets the
-// terms of many baby steps from one sum of products. The polynomial method works in "passes", each
-// of which gets those of many giant steps from one product of polynomials; it needs most memory.
+// The stage multiplies a product by a term for each prime up to a bound B2. It writes each prime as
+// a "giant step", a multiple of `step`, plus or minus a small "baby step". The methods are:
+//
+//   pairs         one multiplication for each prime or pair of primes; needs the least memory
+//   recurrence    one sum of products for each giant step, which treats many baby steps at once
+//   polynomials   one product of polynomials for many giant steps; needs the most memory
 import { MAX_SUMS } from "../kernel/kernel.ts";
 import { polynomialLength } from "../kernel/points.ts";
 import type { Sweep } from "../saves/save-file.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
+import { babyStepCount, nearestGiantIndex, RELOCATION_FACTOR, STEPS } from "./baby-steps.ts";
+import { convolutionCost, COST, sumCost } from "./stage-two-costs.ts";
 
 export interface StageTwoPlan {
 	readonly method: "pairs" | "recurrence" | "polynomials";
@@ -23,196 +26,164 @@ export interface StageTwoPlan {
 	readonly squarings: number;
 }
 
-/** Slots of the pair method that are not for baby steps. */
-export const FIXED_SLOTS = 5;
-/** Slots of the recurrence that are not for its coefficients and values. */
-export const RECURRENCE_SLOTS = 5;
-/**
- * Measured costs. product: multiplying two slots. carry: normalizing one coefficient of a product
- * of polynomials. term: multiplying the running product by a slot. pair: multiplying it by the
- * difference of two slots. power: raising a slot to a small power. slot: allocating a slot.
- * sum: normalizing a sum of products. read: reading a slot for it. summand: one of its products.
- * inverse: the modular inverse that the recurrence begins with.
- */
-export const COST = {
-	product: 1.5,
-	carry: 1.4,
-	term: 1.2,
-	pair: 1.25,
-	power: 25,
-	slot: 8,
-	sum: 1.3,
-	read: 0.07,
-	summand: 0.11,
-	inverse: 4_500,
-} as const;
+/** Each method has this many slots for constants and intermediate results. Its tables follow. */
+export const FIXED_SLOTS = { pairs: 5, recurrence: 5, polynomials: 3 } as const;
 
-/**
- * The primes up to B2 divided by this are covered by multiples of theirs, as in mprime. It is the
- * smallest prime that divides no step.
- */
-export const RELOCATION_FACTOR = 13;
-
-/** Returns the number after which the stage begins, if nothing up to `from` needs to be covered. */
-export function stageTwoStart(from: number, b2: number): number {
-	return Math.max(from, Math.floor(b2 / RELOCATION_FACTOR));
+/** The work to plan for, with one choice of the step. */
+interface Task {
+	readonly step: number;
+	/** How many giant steps the range has. */
+	readonly giantSteps: number;
+	readonly maxSlots: number;
 }
-
-/**
- * The steps to choose from. The more of the primes up to 11 divide a step, the fewer baby steps it
- * needs for its size.
- */
-const STEPS = [
-	6, 12, 18, 30, 60, 90, 120, 150, 180, 210, 270, 330, 420, 630, 660, 840, 1050, 1260, 1470, 1680, 1890, 2310, 2940,
-	3780, 4620, 6930, 9240,
-] as const;
-/** Numbers of coefficients in the products of polynomials. */
-const LENGTHS = [
-	48, 64, 80, 96, 112, 128, 160, 192, 256, 320, 384, 448, 512, 640, 768, 1024, 1280, 1536, 1792, 2048, 2560, 3072, 4096,
-] as const;
-
-/** The polynomial method has slots for 1, h and one constant. */
-const CONSTANT_SLOTS = 3;
-/** It has one chain for this many slots, within these limits. */
-const CHAINS = { slots: 50, min: 2, max: 16 } as const;
-
-/**
- * The pair method has at most this many baby steps for each one that it needs. More hardly give
- * more pairs.
- */
-const MAX_PARTNERS = 8;
-
-/** The most baby steps in a sweep of the recurrence. With more, polynomials are faster. */
-const MAX_WIDTH = 64;
-/** A short stage may be cheaper with a smaller share of those that fit, which needs less setup. */
-const WIDTH_SHARES = [1, 0.75, 0.5] as const;
-
-/** The results of buildCost(), computed on first use. */
-const buildCosts = new Map<number, number>();
 
 /**
  * Returns the cheapest plan for the primes from `from` to `b2`, or undefined if none fits into the
  * slots. `sweep` is work that the recurrence has done already.
  */
 export function chooseStageTwo(from: number, b2: number, maxSlots: number, sweep?: Sweep): StageTwoPlan | undefined {
-	const giantStepsOf = (step: number): number => Math.round(b2 / step) - Math.round(stageTwoStart(from, b2) / step) + 1;
-	// About x / (ln x - 1) primes are below x.
-	const primesUpTo = (x: number): number => x / Math.max(1, Math.log(x) - 1);
-	const primes = Math.max(1, primesUpTo(b2) - primesUpTo(from));
+	const primes = Math.max(1, estimatePrimeCount(b2) - estimatePrimeCount(from));
+	const tasks = STEPS.map((step): Task => {
+		const giantSteps = nearestGiantIndex(b2, step) - nearestGiantIndex(stageTwoStart(from, b2), step) + 1;
+		return { step, giantSteps, maxSlots };
+	});
 	const plans = [
-		...STEPS.flatMap((step) => pairPlans(step, giantStepsOf(step), primes, maxSlots)),
-		...STEPS.flatMap((step) => recurrencePlans(step, giantStepsOf(step), maxSlots, sweep)),
-		...STEPS.flatMap((step) => polynomialPlans(step, giantStepsOf(step), maxSlots)),
+		...tasks.flatMap((task) => pairPlans(task, primes)),
+		...tasks.flatMap((task) => recurrencePlans(task, sweep)),
+		...tasks.flatMap((task) => polynomialPlans(task)),
 	];
-	return plans.reduce<StageTwoPlan | undefined>(
-		(best, plan) => (best === undefined || plan.squarings < best.squarings ? plan : best),
-		undefined,
-	);
+	const lowestCost = Math.min(...plans.map((plan) => plan.squarings));
+	return plans.find((plan) => plan.squarings === lowestCost);
 }
 
-/** The setup computes one power for each baby step, and a few larger ones. */
-function pairPlans(step: number, giantSteps: number, primes: number, maxSlots: number): StageTwoPlan[] {
-	const needed = neededBabySteps(step);
-	if (FIXED_SLOTS + needed > maxSlots) return [];
-	const primeShare = Math.min(0.9, primes / (2 * needed * giantSteps));
-	return [1, 2, 4, MAX_PARTNERS].map((partners) => {
-		const babySteps = Math.min(partners * needed, maxSlots - FIXED_SLOTS);
-		// The share of the primes without a partner. This is exact for one and two possible partners.
-		const singles = (1 - primeShare) / (1 - primeShare + (primeShare * babySteps) / needed);
-		const squarings =
-			COST.power * (babySteps + 12) + 2 * COST.product * giantSteps + (COST.pair * primes * (1 + singles)) / 2;
-		return { method: "pairs", step, length: 1, slots: FIXED_SLOTS + babySteps, squarings };
+/** Returns the number after which the stage begins, if the primes up to `from` are done. */
+export function stageTwoStart(from: number, b2: number): number {
+	return Math.max(from, Math.floor(b2 / RELOCATION_FACTOR));
+}
+
+/** About x / (ln x - 1) primes are below x. */
+function estimatePrimeCount(x: number): number {
+	return x / Math.max(1, Math.log(x) - 1);
+}
+
+// Pairs (stage-two-pairs.ts)
+
+/**
+ * With k times the necessary baby steps, each prime has k numbers to form a pair with. These values
+ * of k are tried; larger ones hardly give more pairs.
+ */
+const PARTNER_COUNTS = [1, 2, 4, 8] as const;
+/** Setting up the giant steps costs as much as this many small powers. */
+const GIANT_SETUP_POWERS = 12;
+const MAX_PRIME_SHARE = 0.9;
+
+function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageTwoPlan[] {
+	const minBabySteps = babyStepCount(step);
+	const maxBabySteps = maxSlots - FIXED_SLOTS.pairs;
+	if (minBabySteps > maxBabySteps) return [];
+	// The share of primes among the numbers that are coprime to the step.
+	const primeShare = Math.min(MAX_PRIME_SHARE, primes / (2 * minBabySteps * giantSteps));
+	return PARTNER_COUNTS.map((partners) => {
+		const babySteps = Math.min(partners * minBabySteps, maxBabySteps);
+		// This estimate is exact for one and two possible partners.
+		const unpairedShare = (1 - primeShare) / (1 - primeShare + (primeShare * babySteps) / minBabySteps);
+		const setupCost = COST.power * (babySteps + GIANT_SETUP_POWERS);
+		const giantStepsCost = 2 * COST.product * giantSteps;
+		const termsCost = (COST.pair * primes * (1 + unpairedShare)) / 2;
+		const squarings = setupCost + giantStepsCost + termsCost;
+		return { method: "pairs", step, length: 1, slots: FIXED_SLOTS.pairs + babySteps, squarings };
 	});
 }
 
-/**
- * The recurrence computes its values in blocks of this length. Longer blocks read the older values
- * less often, and their own more often.
- */
-export function blockLength(babySteps: number): number {
-	return Math.min(MAX_SUMS, babySteps, Math.round(Math.sqrt(3 * babySteps)));
-}
+// The recurrence (stage-two-recurrence.ts). It goes through the giant steps in several "sweeps". A
+// sweep of width n treats n baby steps, and stores n coefficients and the last 2 n + 1 values.
 
-/** The cost of sums that are computed together, with this many slots and products in all. */
-export function sumCost(slots: number, products: number): number {
-	return COST.sum + COST.read * slots + COST.summand * products;
-}
+/** With memory for wider sweeps, polynomials are faster. */
+const MAX_SWEEP_WIDTH = 64;
+/** These shares of the largest width are tried, because narrow sweeps need less setup. */
+const WIDTH_SHARES = [1, 0.75, 0.5] as const;
 
-function recurrencePlans(step: number, giantSteps: number, maxSlots: number, sweep?: Sweep): StageTwoPlan[] {
-	const maxWidth = Math.min(MAX_WIDTH, (maxSlots - RECURRENCE_SLOTS - 1) / 3);
-	const babySteps = neededBabySteps(step) - (sweep?.step === step ? sweep.start : 0);
+function recurrencePlans(task: Task, begun?: Sweep): StageTwoPlan[] {
+	const { step, maxSlots } = task;
+	const maxWidth = Math.min(MAX_SWEEP_WIDTH, (maxSlots - FIXED_SLOTS.recurrence - 1) / 3);
+	const babyStepsDone = begun?.step === step ? begun.start : 0;
+	const babySteps = babyStepCount(step) - babyStepsDone;
 	return WIDTH_SHARES.flatMap((share) => {
 		if (maxWidth * share < 1) return [];
 		const sweeps = Math.ceil(babySteps / Math.floor(maxWidth * share));
-		const n = Math.ceil(babySteps / sweeps);
-		const length = 2 * n + 1;
-		const block = blockLength(n);
-		const setup = sumCost(3, 1) * (2.5 * n * n + 8 * n + step / 4 + 2 * Math.log2(giantSteps));
-		const value = sumCost((3 * n) / block + block, n + block / 2);
-		const slots = RECURRENCE_SLOTS + n + length;
-		const perSweep = setup + value * Math.max(0, giantSteps - length) + COST.term * giantSteps;
-		const squarings = COST.inverse + slots * COST.slot + sweeps * perSweep;
+		const width = Math.ceil(babySteps / sweeps);
+		const length = 2 * width + 1;
+		const slots = FIXED_SLOTS.recurrence + width + length;
+		const squarings = COST.inverse + slots * COST.slot + sweeps * sweepCost(task, width);
 		return [{ method: "recurrence", step, length, slots, squarings }];
 	});
 }
 
-/** Divides the slots of the polynomial method (stage-two-polynomials.ts). */
-export function polynomialSlots(babySteps: number, slots: number): { chains: number; window: number } {
-	const chains = Math.min(babySteps, CHAINS.max, Math.max(CHAINS.min, Math.floor(slots / CHAINS.slots)));
-	return { chains, window: slots - CONSTANT_SLOTS - chains - (babySteps + 1) };
+function sweepCost({ step, giantSteps }: Task, width: number): number {
+	const productsForTables = 2.5 * width * width + 8 * width;
+	const productsForBabySteps = step / 4;
+	const productsForFirstGiantStep = 2 * Math.log2(giantSteps);
+	const setupCost = sumCost(3, 1) * (productsForTables + productsForBabySteps + productsForFirstGiantStep);
+	// A block reads the tables once. Each of its values also needs the earlier ones of the block.
+	const block = blockLength(width);
+	const costPerValue = sumCost((3 * width) / block + block, width + block / 2);
+	const valuesAfterSetup = Math.max(0, giantSteps - (2 * width + 1));
+	return setupCost + costPerValue * valuesAfterSetup + COST.term * giantSteps;
 }
 
-function polynomialPlans(step: number, giantSteps: number, maxSlots: number): StageTwoPlan[] {
-	const { product, carry, term, power, slot } = COST;
-	const babySteps = neededBabySteps(step);
+/** The recurrence computes its values in blocks. This length minimizes the reads in sweepCost(). */
+export function blockLength(width: number): number {
+	return Math.min(MAX_SUMS, width, Math.round(Math.sqrt(3 * width)));
+}
+
+// Polynomials (stage-two-polynomials.ts). The baby steps give a polynomial. Each "pass" multiplies it
+// by a "window" of powers, and so treats as many giant steps as the window exceeds its degree.
+
+/** The numbers of coefficients that are tried for that product. */
+const LENGTHS = [
+	48, 64, 80, 96, 112, 128, 160, 192, 256, 320, 384, 448, 512, 640, 768, 1024, 1280, 1536, 1792, 2048, 2560, 3072, 4096,
+] as const;
+/** The window is filled by independent chains of products, which threads can share. */
+const CHAINS = { onePerSlots: 50, min: 2, max: 16 } as const;
+
+function polynomialPlans({ step, giantSteps, maxSlots }: Task): StageTwoPlan[] {
+	const babySteps = babyStepCount(step);
 	const degree = 2 * babySteps;
 	const maxWindow = polynomialSlots(babySteps, maxSlots).window;
+	const costPerGiantStep = 2 * COST.product + COST.carry + COST.term;
 	return LENGTHS.flatMap((length) => {
 		if (length > maxCoefficients(maxSlots) || degree >= PRODUCTS_PER_COEFFICIENT * length) return [];
+		// Gives up slots until the window is no longer than the product.
 		let slots = maxSlots - Math.max(0, maxWindow - length);
-		// Fewer slots may have fewer chains.
 		while (polynomialSlots(babySteps, slots).window > length) slots--;
 		const { chains, window } = polynomialSlots(babySteps, slots);
 		if (window <= degree) return [];
-		const setup = buildCost(babySteps) + 2 * degree * product + 2 * chains * power + slots * slot;
+		const setupCost = buildCost(babySteps) + 2 * degree * COST.product + 2 * chains * COST.power + slots * COST.slot;
 		const passes = Math.ceil(giantSteps / (window - degree));
-		const squarings = setup + (2 * product + carry + term) * giantSteps + passes * convolutionCost(length);
+		const squarings = setupCost + costPerGiantStep * giantSteps + passes * convolutionCost(length);
 		return [{ method: "polynomials", step, length, slots, squarings }];
 	});
 }
 
-/** The cost of building and scaling the polynomial, which is the product of two halves. */
+/** Divides the slots: one for each chain and each coefficient, and the rest for the window. */
+export function polynomialSlots(babySteps: number, slots: number): { chains: number; window: number } {
+	const chains = Math.min(babySteps, CHAINS.max, Math.max(CHAINS.min, Math.floor(slots / CHAINS.onePerSlots)));
+	const coefficients = babySteps + 1;
+	return { chains, window: slots - FIXED_SLOTS.polynomials - chains - coefficients };
+}
+
+const buildCostCache = new Map<number, number>();
+
+/** The cost of building the polynomial of the baby steps. */
 function buildCost(babySteps: number): number {
-	const known = buildCosts.get(babySteps);
+	const known = buildCostCache.get(babySteps);
 	if (known !== undefined) return known;
-	let cost = babySteps * (4 * COST.product + COST.carry) + convolutionCost(polynomialLength(2 * babySteps + 1));
-	// A half is built as a product tree: each level multiplies babySteps / degree polynomials of this
-	// degree in pairs.
-	for (let degree = 1; degree < babySteps; degree *= 2)
-		cost += (babySteps / degree / 2) * convolutionCost(polynomialLength(2 * degree + 1)) + babySteps * COST.carry;
-	buildCosts.set(babySteps, cost);
+	const costOfProduct = (degree: number): number => convolutionCost(polynomialLength(2 * degree + 1));
+	let cost = babySteps * (4 * COST.product + COST.carry) + costOfProduct(babySteps);
+	// Each level of a product tree multiplies babySteps / degree polynomials in pairs.
+	for (let degree = 1; degree < babySteps; degree *= 2) {
+		cost += (babySteps / degree / 2) * costOfProduct(degree) + babySteps * COST.carry;
+	}
+	buildCostCache.set(babySteps, cost);
 	return cost;
-}
-
-/** The cost of a product of polynomials without the carries, as measured. */
-export function convolutionCost(length: number): number {
-	return 0.25 * length * (Math.log2(length) - 1);
-}
-
-function primeFactorsOf(step: number): number[] {
-	return [2, 3, 5, 7, 11].filter((prime) => step % prime === 0);
-}
-
-/** How many numbers up to step / 2 are coprime to the step. */
-function neededBabySteps(step: number): number {
-	return primeFactorsOf(step).reduce((count, prime) => (count / prime) * (prime - 1), step) / 2;
-}
-
-/** Returns the smallest numbers that are coprime to the step: by default those up to step / 2. */
-export function babyStepsOf(step: number, count: number = neededBabySteps(step)): readonly number[] {
-	const primes = primeFactorsOf(step);
-	const babySteps: number[] = [];
-	for (let number = 1; babySteps.length < count; number++)
-		if (primes.every((prime) => number % prime !== 0)) babySteps.push(number);
-	return babySteps;
 }

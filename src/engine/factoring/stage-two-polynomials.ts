@@ -1,186 +1,121 @@
-// The fast, memory-hungry method for the second stage of P-1 factoring (see stage-two.ts), after P.
-// L. Montgomery and A. Kruppa, Improved stage 2 to P±1 factoring algorithms (2008).
+// The fast, memory-hungry method for the second stage of P-1 factoring (see stage-two.ts), after
+// P. L. Montgomery and A. Kruppa, Improved stage 2 to P±1 factoring algorithms (2008).
 //
-// The problem: compute a product, modulo 2^p - 1, that contains h^(m + d) - 1 and h^(m - d) - 1 for
-// all "giant steps" m (multiples of `step`) and all small "baby steps" d. Here h is the result of
-// the first stage. Extra factors that are powers of h do no harm. The method:
+// The problem: given h, compute a product modulo 2^p - 1 that has the factors h^(m + d) - 1 and
+// h^(m - d) - 1, for all "giant steps" m = i * step in a range, and for n small "baby steps" d. Its
+// sign does not matter, and neither do extra powers of h.
 //
-//   1. Build the polynomial F(X), the product of (h^d X + 1)(X + h^d) over all d. Its value at X = -h^m contains all the terms for that m.
-//   2. Evaluate F at many giant steps at once, with a single multiplication of polynomials.
-//   3. Multiply those values into the result, move on to the next giant steps, and repeat from 2. Each repetition is a "pass".
+// The idea: let F(X) be the product of (h^d X + 1)(X + h^d) over all d. Then F(-h^m) has all factors
+// for one m. These X form a geometric progression, so Bluestein's algorithm can evaluate F at many
+// of them with one multiplication of polynomials. It uses:
 //
-// Step 2 is Bluestein's algorithm (the chirp z-transform). Giant step number i has X = -c^(2 i),
-// where c = h^(step / 2). With n baby steps, F has the degree 2 n and is symmetric: X^(n + t) and
-// X^(n - t) have the same coefficient F[t]. As 2 i t = (i + t)^2 - i^2 - t^2, the value of F is,
-// apart from its sign and a power of c,
-//     the sum of A[|t|] G[i + t] for t from -n to n
-// A[t] = F[t] (-c)^(n^2 - t^2) are the scaled coefficients, and G[k] = c^(k^2) is the "chirp".
-// These sums are coefficients of the product of A and a "window" of successive G[k]. They replace
-// the oldest entries of the window, which then moves on.
+//     c = h^(step / 2)               so that giant step i has X = -c^(2 i)
+//     F[t]                           the coefficient of X^(n + t), which is also that of X^(n - t)
+//     A[t] = F[t] (-c)^(n^2 - t^2)   the scaled coefficients
+//     G[k] = c^(k^2)                 the "chirp"
 //
-// Example: step 6 has only the baby step 1, so F = h X^2 + (h^2 + 1) X + h, c = h^3, A[0] = -(h^2 +
-// 1) c and A[1] = h. The window G[19] to G[22] gives the values for m = 120 and 126:
-//     A[1] G[19] + A[0] G[20] + A[1] G[21], which contains h^119 - 1 and h^121 - 1
-//     A[1] G[20] + A[0] G[21] + A[1] G[22], which contains h^125 - 1 and h^127 - 1
+// As 2 i t = (i + t)^2 - i^2 - t^2, the value for giant step i is the sum of A[|t|] G[i + t] for t
+// from -n to n. Such sums are the coefficients of A times a "window" of successive G[k].
 //
-// All numbers are held in the squarer's "slots", so the arrays in this file contain slot numbers,
-// not values.
-import { polynomialLength } from "../kernel/points.ts";
-import type { Product, Squarer } from "../squaring/squarer.ts";
-import { BASE, NONE, ONE, StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
-import { COST, polynomialSlots, type StageTwoPlan } from "./stage-two-plan.ts";
+// Example: step 6 has only the baby step 1. The window G[19] to G[22] gives two values:
+//
+//     A[1] G[19] + A[0] G[20] + A[1] G[21]   for m = 120, with the factors h^119 - 1 and h^121 - 1
+//     A[1] G[20] + A[0] G[21] + A[1] G[22]   for m = 126, with the factors h^125 - 1 and h^127 - 1
+//
+// The next window is G[21] to G[24]. All numbers are stored in "slots", the squarer's memory cells.
+import type { Product, Slot, Squarer } from "../squaring/squarer.ts";
+import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
+import { Chirp } from "./chirp.ts";
+import { buildPolynomial, resultFrom } from "./product-tree.ts";
+import { SlotArithmetic, slotRange, type Work } from "./slot-arithmetic.ts";
+import { COST } from "./stage-two-costs.ts";
+import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
+import { FIXED_SLOTS, polynomialSlots, type StageTwoPlan } from "./stage-two-plan.ts";
 
-/** The slot with the constant by which the ratios grow. */
-const GROWTH = 2;
+/** Holds a constant, first for scaling the coefficients and then for the chirp. */
+const SPARE_SLOT = 2;
 
-/** Extends a list of result slots to a length that the squarer supports. */
-function padded(slots: readonly number[]): number[] {
-	return Array.from({ length: polynomialLength(slots.length) }, (_, i) => slots[i] ?? NONE);
-}
-
-function rotated(slots: readonly number[], count: number): number[] {
-	return [...slots.slice(count), ...slots.slice(0, count)];
-}
-
-export class PolynomialMethod extends StageTwoMethod {
-	/**
-	 * The chirp is computed in independent chains, so that threads can share the work. With K chains,
-	 * these K slots hold G[k + K] / G[k] for the last K values of k.
-	 */
-	#ratios: readonly number[];
+export class PolynomialMethod implements StageTwoMethod {
+	coveredUpTo: number;
+	readonly #squarer: Squarer;
+	readonly #arithmetic: SlotArithmetic;
+	readonly #range: StageTwoRange;
+	readonly #step: number;
+	readonly #babySteps: readonly number[];
+	readonly #chirp: Chirp;
 	/** F[0] to F[n], and later A[0] to A[n]. */
-	readonly #coefficients: readonly number[];
-	/** The slots of the window, in ascending order of k. */
-	#window: readonly number[];
+	readonly #coefficients: readonly Slot[];
+	/** In ascending order of k. Between two multiplications, only the first 2 n are filled. */
+	#window: readonly Slot[];
 
 	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
-		super(squarer, plan, range);
-		const { chains, window } = polynomialSlots(this.babySteps.length, plan.slots);
-		const slots = Array.from({ length: plan.slots }, (_, slot) => slot).slice(GROWTH + 1);
-		this.#ratios = slots.splice(0, chains);
-		this.#window = slots.splice(0, window);
-		this.#coefficients = slots;
+		this.coveredUpTo = range.from;
+		this.#squarer = squarer;
+		this.#arithmetic = new SlotArithmetic(squarer);
+		this.#range = range;
+		this.#step = plan.step;
+		this.#babySteps = babyStepsOf(plan.step);
+		const counts = polynomialSlots(this.#babySteps.length, plan.slots);
+		const free = slotRange(FIXED_SLOTS.polynomials, plan.slots - FIXED_SLOTS.polynomials);
+		this.#chirp = new Chirp(this.#arithmetic, {
+			base: INPUT_SLOTS.base,
+			power: plan.step / 2,
+			growth: SPARE_SLOT,
+			ratios: free.splice(0, counts.chains),
+		});
+		this.#window = free.splice(0, counts.window);
+		this.#coefficients = free;
 	}
 
-	*prepare(): Generator<number, void> {
-		// The window's slots are still free, so they serve as scratch space.
-		yield* this.#buildPolynomial(this.#window);
-		yield* this.#scaleCoefficients(this.#window);
-		const n = this.babySteps.length;
-		const first = Math.round(this.range.from / this.step) - n;
-		// G[-k] = G[k], so the entries with a negative k are computed in reverse order.
-		const negative = Math.max(0, -first);
-		this.raise(GROWTH, BASE, BigInt(this.step * this.#ratios.length ** 2));
-		yield* this.#startChirp(this.#window.slice(0, negative).toReversed(), 1);
-		yield* this.#startChirp(this.#window.slice(negative, 2 * n), first + negative);
+	*prepare(): Work {
+		const n = this.#babySteps.length;
+		const scratch = this.#window.slice(0, n);
+		yield* buildPolynomial(this.#arithmetic, this.#babySteps, this.#coefficients, scratch);
+		yield* this.#scaleCoefficients(scratch);
+		const firstGiant = nearestGiantIndex(this.#range.from, this.#step);
+		yield* this.#chirp.start(this.#window.slice(0, 2 * n), firstGiant - n);
 	}
 
-	*multiplyAll(): Generator<number, void> {
-		const { step } = this;
-		const polynomial = [...this.#coefficients.slice(1).toReversed(), ...this.#coefficients];
-		const degree = polynomial.length - 1;
-		// The giant steps are counted in multiples of the step.
-		const last = Math.round(this.range.b2 / step);
-		for (let next = Math.round(this.range.from / step); next <= last;) {
-			const window = this.#window.slice(0, degree + last + 1 - next);
-			const values = window.slice(0, -degree);
-			yield* this.#continueChirp(window, degree);
-			yield* this.multiplyPolynomials(polynomial, window, padded([...Array<number>(degree).fill(NONE), ...values]));
-			for (const slot of values) {
-				this.squarer.multiplyByKept(slot);
-				// A giant step covers the numbers within half a step of it.
-				this.coveredUpTo = (next + 0.5) * step;
-				next++;
+	*multiplyAll(): Work {
+		const lastGiant = nearestGiantIndex(this.#range.b2, this.#step);
+		let giant = nearestGiantIndex(this.#range.from, this.#step);
+		while (giant <= lastGiant) {
+			const values = yield* this.#evaluateNext(lastGiant + 1 - giant);
+			for (const value of values) {
+				this.#squarer.multiplyByKept(value);
+				this.coveredUpTo = endOfGiantStep(giant, this.#step);
+				giant++;
 				yield COST.term;
 			}
-			this.#window = rotated(window, values.length);
 		}
 	}
 
-	/** Computes the coefficients of F. `free` are scratch slots. */
-	*#buildPolynomial(free: readonly number[]): Generator<number, void> {
-		// Each h^d is the previous one times h^gap. There are only a few different gaps between baby
-		// steps.
-		const slotOfGap = new Map<number, number>();
-		let polynomials: (readonly number[])[] = [];
-		let previousSlot = ONE;
-		for (const [i, babyStep] of this.babySteps.entries()) {
-			const gap = babyStep - (this.babySteps[i - 1] ?? 0);
-			if (!slotOfGap.has(gap)) {
-				const slot = free[slotOfGap.size]!;
-				this.raise(slot, BASE, BigInt(gap));
-				slotOfGap.set(gap, slot);
-			}
-			const slot = this.#coefficients[i + 1]!;
-			yield* this.multiply([slot, previousSlot, slotOfGap.get(gap)!]);
-			polynomials.push([ONE, slot]);
-			previousSlot = slot;
-		}
-		// A product tree multiplies all (h^d X + 1). The product of all (X + h^d) has the same
-		// coefficients in reverse order.
-		while (polynomials.length > 1) {
-			const products: (readonly number[])[] = [];
-			for (let i = 0; i < polynomials.length; i += 2) {
-				const [a, b] = [polynomials[i]!, polynomials[i + 1]];
-				products.push(b === undefined ? a : yield* this.#multiplyInPlace(a, b));
-			}
-			polynomials = products;
-		}
-		const half = polynomials[0]!;
-		yield* this.multiplyPolynomials(
-			half,
-			half.toReversed(),
-			padded([...half.slice(1).fill(NONE), ...this.#coefficients]),
-		);
+	/** Returns the values for as many further giant steps as the window allows, up to `maxCount`. */
+	*#evaluateNext(maxCount: number): Work<readonly Slot[]> {
+		// A[n] ... A[1], A[0], A[1] ... A[n]
+		const polynomial = [...this.#coefficients.slice(1).toReversed(), ...this.#coefficients];
+		const degree = polynomial.length - 1;
+		const window = this.#window.slice(0, degree + maxCount);
+		yield* this.#chirp.extend(window, degree);
+		// The end of this window is the start of the next. The values overwrite the rest.
+		const overlap = window.slice(-degree);
+		const values = window.slice(0, -degree);
+		yield* this.#arithmetic.multiplyPolynomials(polynomial, window, resultFrom(degree, values));
+		this.#window = [...overlap, ...values];
+		return values;
 	}
 
-	/**
-	 * Multiplies two polynomials that begin with the coefficient 1, and stores the product in their
-	 * slots. Returns the slots of its coefficients.
-	 */
-	*#multiplyInPlace(a: readonly number[], b: readonly number[]): Generator<number, readonly number[]> {
-		const product = [...a, ...b.slice(1)];
-		// The product also begins with 1. That coefficient is not computed, because it would overwrite
-		// the slot ONE.
-		yield* this.multiplyPolynomials(a, b, padded(product.with(0, NONE)));
-		return product;
-	}
-
-	/** Changes F[t] to A[t]. `free` are scratch slots. */
-	*#scaleCoefficients(free: readonly number[]): Generator<number, void> {
-		const factors = free.slice(0, this.babySteps.length);
-		this.raise(GROWTH, BASE, BigInt(this.step));
-		this.raise(factors[0]!, BASE, BigInt(this.step / 2), true);
-		// First factor t becomes (-c)^(2 t + 1). Then each is multiplied by all that follow.
-		for (let t = 1; t < factors.length; t++) yield* this.multiply([factors[t]!, factors[t - 1]!, GROWTH]);
-		for (let t = factors.length - 2; t >= 0; t--) yield* this.multiply([factors[t]!, factors[t]!, factors[t + 1]!]);
-		yield* this.multiply(
-			...factors.map((factor, t): Product => [this.#coefficients[t]!, this.#coefficients[t]!, factor]),
-		);
-	}
-
-	/** Fills the slots with G[first], G[first + 1] and so on. */
-	*#startChirp(slots: readonly number[], first: number): Generator<number, void> {
-		const chains = this.#ratios.length;
-		const exponentOf = (k: number): bigint => BigInt(this.step / 2) * BigInt(k) ** 2n;
-		for (const [i, slot] of slots.slice(0, chains).entries()) {
-			this.raise(slot, BASE, exponentOf(first + i));
-			this.raise(this.#ratios[i]!, BASE, exponentOf(first + i + chains) - exponentOf(first + i));
-			yield 2 * COST.power;
-		}
-		yield* this.#continueChirp(slots, chains);
-	}
-
-	/** Fills the slots that follow the first `existing` ones. */
-	*#continueChirp(slots: readonly number[], existing: number): Generator<number, void> {
-		const chains = this.#ratios.length;
-		for (let start = existing; start < slots.length; start += chains) {
-			const ratios = this.#ratios.slice(0, slots.length - start);
-			yield* this.multiply(
-				...ratios.map((ratio, i): Product => [slots[start + i]!, slots[start + i - chains]!, ratio]),
-			);
-			yield* this.multiply(...ratios.map((ratio): Product => [ratio, ratio, GROWTH]));
-			this.#ratios = rotated(this.#ratios, ratios.length);
-		}
+	/** Changes F[t] to A[t]. `scales` are n scratch slots. */
+	*#scaleCoefficients(scales: readonly Slot[]): Work {
+		const arithmetic = this.#arithmetic;
+		const cSquared = SPARE_SLOT;
+		arithmetic.raise(cSquared, INPUT_SLOTS.base, BigInt(this.#step));
+		// scales[t] := (-c)^(2 t + 1)
+		arithmetic.raiseAndNegate(scales[0]!, INPUT_SLOTS.base, BigInt(this.#step / 2));
+		for (let t = 1; t < scales.length; t++) yield* arithmetic.multiply(scales[t]!, scales[t - 1]!, cSquared);
+		// scales[t] := (-c)^(n^2 - t^2), as the odd numbers from 2 t + 1 to 2 n - 1 have that sum.
+		for (let t = scales.length - 2; t >= 0; t--) yield* arithmetic.multiply(scales[t]!, scales[t]!, scales[t + 1]!);
+		const products = scales.map((scale, t): Product => [this.#coefficients[t]!, this.#coefficients[t]!, scale]);
+		yield* arithmetic.multiplyEach(products);
 	}
 }

@@ -1,167 +1,200 @@
-// The method for the second stage of P-1 factoring (see stage-two.ts) with room for some dozens of
-// residues, as is usual for the largest exponents. The stage needs a product that contains
-// h^(m + d) - 1 and h^(m - d) - 1 for all "giant steps" m (multiples of `step`) and all small "baby
-// steps" d. Here h is the result of the first stage. With the Lucas sequence V[k] = h^k + h^-k,
-// both are factors of V[m] - V[d].
+// The method for the second stage of P-1 factoring (see stage-two.ts) when some dozens of numbers of
+// p bits fit into memory, as is usual for the largest exponents.
 //
-// For n baby steps, let y[i] be (-1)^i times the product of all V[m] - V[d] at m = i step. That
-// product is a polynomial of degree n in q^i + q^-i, where q = h^step. So y is a sum of geometric
-// sequences with the ratios -q^-n to -q^n, and satisfies a linear recurrence. Its characteristic
-// polynomial is symmetric, and has the degree N = 2 n + 1:
+// The problem: given h, compute a product modulo 2^p - 1 that has the factors h^(m + d) - 1 and
+// h^(m - d) - 1, for all "giant steps" m = i * step in a range, and for n small "baby steps" d. With
+// the Lucas sequence V[k] = h^k + h^-k, both divide V[m] - V[d]. So giant step i needs the value
 //
-//     (z + 1)(z^2 + V[step] z + 1) ... (z^2 + V[n step] z + 1) = z^N - e[1] z^(N - 1) - ... - e[1] z + 1
+//     y[i] = (-1)^i times the product of V[i step] - V[d] over all d.
+//
+// The idea: like the Fibonacci numbers, y satisfies a linear recurrence. So each value is a sum of
+// products of earlier ones, and such a sum needs no more Fourier transforms than a single product.
+// With N = 2 n + 1:
+//
 //     y[i] = -y[i - N] + the sum of e[j] (y[i - j] + y[i - N + j]) for j from 1 to n
 //
-// A sum of products needs no more transforms than one product. So the terms for 2 n numbers cost
-// that and a multiplication into the result, and the memory holds n coefficients and N values. If
-// a step has more than n baby steps, there are several "sweeps" through the giant steps.
+// The reason: multiplied out, y is a sum of geometric sequences with the ratios -h^(t step), for t
+// from -n to n. The polynomial with these roots gives the coefficients e:
 //
-// All numbers are held in the squarer's "slots", so the arrays in this file contain slot numbers.
-// The slot BASE holds V[1] instead of h.
+//     (z + 1)(z^2 + V[step] z + 1) ... (z^2 + V[n step] z + 1) = z^N - e[1] z^(N - 1) - ... - e[1] z + 1
+//
+// For example, one baby step gives y[i] = -y[i - 3] - (V[step] + 1)(y[i - 1] + y[i - 2]).
+//
+// The coefficients and the last N values are stored in "slots", the squarer's memory cells. If there
+// are too few, the baby steps are divided among several "sweeps" through the giant steps.
 import type { Sweep } from "../saves/save-file.ts";
-import type { Squarer, Sum } from "../squaring/squarer.ts";
-import { BASE, NONE, ONE, StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
-import { blockLength, COST, RECURRENCE_SLOTS, type StageTwoPlan, sumCost } from "./stage-two-plan.ts";
+import { NO_SLOT, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
+import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
+import { lucasAdd, lucasLadder, lucasNext, type Neighbours } from "./lucas-sequence.ts";
+import { SlotArithmetic, slotRange, type Work } from "./slot-arithmetic.ts";
+import { COST } from "./stage-two-costs.ts";
+import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
+import { blockLength, FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
-/** The slot for V[step], and two for intermediate results. */
-const STEP = 2;
-const SPARE = [3, 4] as const;
+/** The slots of 1, V[1] and V[step]. */
+const SLOT = { one: INPUT_SLOTS.one, v1: INPUT_SLOTS.base, vStep: 2 } as const;
+const SCRATCH: Neighbours = [3, 4];
 
-export class RecurrenceMethod extends StageTwoMethod {
+interface Recurrence {
+	/** e[1] to e[n]. */
+	readonly coefficients: readonly Slot[];
+	/** A ring buffer: y[i] is at the index i modulo N, where i counts from the start of the sweep. */
+	readonly values: readonly Slot[];
+}
+
+export class RecurrenceMethod implements StageTwoMethod {
+	coveredUpTo: number;
+	sweep: Sweep | undefined;
+	readonly #squarer: Squarer;
+	readonly #arithmetic: SlotArithmetic;
+	readonly #b2: number;
+	readonly #step: number;
+	readonly #babySteps: readonly number[];
 	/** The most baby steps in a sweep. */
-	readonly #width: number;
+	readonly #maxWidth: number;
 
 	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
-		super(squarer, plan, range);
-		this.#width = (plan.length - 1) / 2;
+		this.coveredUpTo = range.from;
 		if (range.sweep?.step === plan.step) this.sweep = range.sweep;
+		this.#squarer = squarer;
+		this.#arithmetic = new SlotArithmetic(squarer);
+		this.#b2 = range.b2;
+		this.#step = plan.step;
+		this.#babySteps = babyStepsOf(plan.step);
+		this.#maxWidth = (plan.length - 1) / 2;
 	}
 
-	*prepare(): Generator<number, void> {
-		yield* this.#jumpTo(this.step, BASE, [STEP, SPARE[0]]);
+	prepare(): Work {
+		return lucasLadder(this.#arithmetic, this.#step, SLOT.v1, [SLOT.vStep, SCRATCH[0]]);
 	}
 
-	*multiplyAll(): Generator<number, void> {
-		const { step, sweep: begun } = this;
-		const count = this.babySteps.length;
-		// With less memory than before, some baby steps of a sweep that has begun must start again.
-		if (begun !== undefined) yield* this.#run({ ...begun, end: Math.min(begun.end, begun.start + this.#width) });
-		for (let start = this.sweep?.end ?? 0; start < count; start = this.sweep!.end) {
-			const sweeps = Math.ceil((count - start) / this.#width);
-			yield* this.#run({ step, start, end: start + Math.ceil((count - start) / sweeps), upTo: this.coveredUpTo });
+	*multiplyAll(): Work {
+		if (this.sweep !== undefined) {
+			// With less memory than before, some baby steps of a resumed sweep must start again later.
+			const end = Math.min(this.sweep.end, this.sweep.start + this.#maxWidth);
+			yield* this.#runSweep({ ...this.sweep, end });
+		}
+		let start = this.sweep?.end ?? 0;
+		while (start < this.#babySteps.length) {
+			const babyStepsLeft = this.#babySteps.length - start;
+			const sweepsLeft = Math.ceil(babyStepsLeft / this.#maxWidth);
+			const end = start + Math.ceil(babyStepsLeft / sweepsLeft);
+			yield* this.#runSweep({ step: this.#step, start, end, upTo: this.coveredUpTo });
+			start = end;
 		}
 	}
 
-	/** Multiplies x by the values of a sweep that are still missing. */
-	*#run(sweep: Sweep): Generator<number, void> {
-		const { step } = this;
+	/** Multiplies the product by y for the sweep's baby steps, at all giant steps from `upTo` on. */
+	*#runSweep(sweep: Sweep): Work {
 		this.sweep = sweep;
-		const first = Math.round(sweep.upTo / step);
-		const count = Math.round(this.range.b2 / step) - first + 1;
-		const n = sweep.end - sweep.start;
-		const order = 2 * n + 1;
-		const slots = Array.from({ length: n + order }, (_, i) => RECURRENCE_SLOTS + i);
-		const [coefficients, window] = [slots.slice(0, n), slots.slice(n)];
-		yield* this.#computeValues(window, first, this.babySteps.slice(sweep.start, sweep.end), coefficients);
-		yield* this.#computeCoefficients(coefficients);
-		// With i counted from the first giant step, y[i] replaces y[i - N].
-		const y = (i: number): number => window[i % order]!;
-		// To read the memory less often, a block of values is computed at once from the values before
-		// it. The k-th value of the block then lacks only k products.
-		const begin = (i: number, k: number): Sum => ({
-			to: y(i),
-			minus: [y(i)],
-			products: coefficients.map((e, j) => [e, y(i + j + 1), j < k ? NONE : y(i - j - 1)]),
-		});
-		const complete = (i: number, k: number): Sum => ({
-			to: y(i),
-			plus: [y(i)],
-			products: coefficients.slice(0, k).map((e, j) => [e, y(i - j - 1), NONE]),
-		});
-		const block = blockLength(n);
-		for (let i = 0; i < count; i++) {
-			const k = (i - order) % block;
-			if (i >= order && k > 0) yield* this.#sum(complete(i, k));
-			else if (i >= order) yield* this.#sum(...Array.from({ length: block }, (_, later) => begin(i + later, later)));
-			this.squarer.multiplyByKept(y(i));
-			// A giant step covers the numbers within half a step of it.
-			this.sweep = { ...sweep, upTo: (first + i + 0.5) * step };
-			if (sweep.end === this.babySteps.length) this.coveredUpTo = this.sweep.upTo;
+		const arithmetic = this.#arithmetic;
+		const firstGiant = nearestGiantIndex(sweep.upTo, this.#step);
+		const lastGiant = nearestGiantIndex(this.#b2, this.#step);
+		const babySteps = this.#babySteps.slice(sweep.start, sweep.end);
+		const isLastSweep = sweep.end === this.#babySteps.length;
+		const n = babySteps.length;
+		const coefficients = slotRange(FIXED_SLOTS.recurrence, n);
+		const values = slotRange(FIXED_SLOTS.recurrence + n, 2 * n + 1);
+
+		// The first N values come from the definition of y. The coefficients' slots are still free.
+		const negatedBabies = coefficients;
+		yield* storeNegatedBabies(arithmetic, babySteps, negatedBabies);
+		yield* storeGiants(arithmetic, firstGiant, values);
+		yield* turnGiantsIntoValues(arithmetic, values, negatedBabies);
+		yield* storeCoefficients(arithmetic, coefficients);
+
+		for (let i = 0; firstGiant + i <= lastGiant; i++) {
+			if (i >= values.length) yield* arithmetic.sum(...sumsForValue({ coefficients, values }, i));
+			this.#squarer.multiplyByKept(values[i % values.length]!);
+			this.sweep = { ...sweep, upTo: endOfGiantStep(firstGiant + i, this.#step) };
+			if (isLastSweep) this.coveredUpTo = this.sweep.upTo;
 			yield COST.term;
 		}
 	}
+}
 
-	/**
-	 * Fills the window with y[first] and the following values, or with their negatives. `babies` are
-	 * scratch slots.
-	 */
-	*#computeValues(
-		window: readonly number[],
-		first: number,
-		babySteps: readonly number[],
-		babies: readonly number[],
-	): Generator<number, void> {
-		yield* this.#jumpTo(1, BASE, SPARE);
-		for (let d = 1; d <= babySteps.at(-1)!; d++) {
-			const [current, next] = [SPARE[1 - (d % 2)]!, SPARE[d % 2]!];
-			// The slots of the baby steps get -V[d].
-			if (babySteps.includes(d)) yield* this.#sum({ to: babies[babySteps.indexOf(d)]!, minus: [current] });
-			yield* this.#add(current, next, BASE, current);
-		}
-		// The first giant step is computed backwards, because it may be V[0].
-		yield* this.#jumpTo(first + 1, STEP, [window[1]!, window[2]!]);
-		yield* this.#add(window[0]!, window[1]!, STEP, window[2]!);
-		for (let i = 3; i < window.length; i++) yield* this.#add(window[i]!, window[i - 1]!, STEP, window[i - 2]!);
-		const [product] = SPARE;
-		for (const [i, giant] of window.entries()) {
-			for (const [j, baby] of babies.entries())
-				yield* this.#sum({ to: product, products: [[j === 0 ? ONE : product, giant, baby]] });
-			yield* this.#sum({ to: giant, [i % 2 === 0 ? "plus" : "minus"]: [product] });
-		}
+/**
+ * Returns the sums that replace y[index - N] by y[index]. To read the memory less often, the values
+ * are computed in blocks. At the start of a block, all its sums are computed as far as their terms
+ * are known. The value at position k then lacks only the k terms from within the block.
+ */
+function sumsForValue({ coefficients, values }: Recurrence, index: number): Sum[] {
+	const order = values.length;
+	const y = (i: number): Slot => values[i % order]!;
+	const block = blockLength(coefficients.length);
+	const position = (index - order) % block;
+	// A product [a, b, c] means a (b + c). The coefficient at the array index j is e[j + 1].
+	if (position > 0) {
+		const missing = coefficients.slice(0, position).map((e, j) => [e, y(index - j - 1), NO_SLOT] as const);
+		return [{ to: y(index), plus: [y(index)], products: missing }];
 	}
+	return Array.from({ length: block }, (_, k): Sum => {
+		const i = index + k;
+		const known = coefficients.map((e, j) => {
+			const isWithinBlock = j < k;
+			return [e, y(i - order + j + 1), isWithinBlock ? NO_SLOT : y(i - j - 1)] as const;
+		});
+		return { to: y(i), minus: [y(i - order)], products: known };
+	});
+}
 
-	/** Computes e[1] to e[n], by multiplying -z - 1 by one quadratic factor after another. */
-	*#computeCoefficients(slots: readonly number[]): Generator<number, void> {
-		yield* this.#jumpTo(1, STEP, SPARE);
-		for (let t = 1; t <= slots.length; t++) {
-			const [current, next] = [SPARE[1 - (t % 2)]!, SPARE[t % 2]!];
-			// e[j] becomes e[j] + V[t step] e[j - 1] + e[j - 2]. The polynomial so far has the degree
-			// 2 t - 1, so e[t] is the same as e[t - 1]. And e[0] = -1 has no slot.
-			for (let j = t; j > 1; j--) {
-				const to = slots[j - 1]!;
-				const plus = [Math.min(j, t - 1), j - 2].flatMap((index) => slots[index - 1] ?? []);
-				yield* this.#sum({ to, plus, products: [[current, slots[j - 2]!, NONE]] });
-				if (j === 2) yield* this.#sum({ to, plus: [to], minus: [ONE] });
-			}
-			const to = slots[0]!;
-			yield* this.#sum(t === 1 ? { to, minus: [ONE, current] } : { to, plus: [to], minus: [current] });
-			yield* this.#add(current, next, STEP, current);
+/** Stores -V[d] for each baby step d. */
+function* storeNegatedBabies(arithmetic: SlotArithmetic, babySteps: readonly number[], slots: readonly Slot[]): Work {
+	let neighbours = SCRATCH;
+	yield* lucasLadder(arithmetic, 1, SLOT.v1, neighbours);
+	for (let d = 1; d <= babySteps.at(-1)!; d++) {
+		if (babySteps.includes(d)) yield* arithmetic.sum({ to: slots[babySteps.indexOf(d)]!, minus: [neighbours[0]] });
+		neighbours = yield* lucasNext(arithmetic, SLOT.v1, neighbours);
+	}
+}
+
+/** Stores V[i step] for i = first, first + 1 and so on. */
+function* storeGiants(arithmetic: SlotArithmetic, first: number, slots: readonly Slot[]): Work {
+	// The first one is computed backwards, because it may be V[0], from which lucasAdd() cannot start.
+	yield* lucasLadder(arithmetic, first + 1, SLOT.vStep, [slots[1]!, slots[2]!]);
+	yield* lucasAdd(arithmetic, slots[0]!, slots[1]!, SLOT.vStep, slots[2]!);
+	for (let i = 3; i < slots.length; i++) {
+		yield* lucasAdd(arithmetic, slots[i]!, slots[i - 1]!, SLOT.vStep, slots[i - 2]!);
+	}
+}
+
+/** Replaces each V[m] by the product of all V[m] - V[d], with alternating signs. */
+function* turnGiantsIntoValues(
+	arithmetic: SlotArithmetic,
+	giants: readonly Slot[],
+	negatedBabies: readonly Slot[],
+): Work {
+	const [product] = SCRATCH;
+	for (const [i, giant] of giants.entries()) {
+		for (const [j, negatedBaby] of negatedBabies.entries()) {
+			const productSoFar = j === 0 ? SLOT.one : product;
+			yield* arithmetic.sum({ to: product, products: [[productSoFar, giant, negatedBaby]] });
 		}
+		yield* arithmetic.sum(i % 2 === 0 ? { to: giant, plus: [product] } : { to: giant, minus: [product] });
 	}
+}
 
-	/** If `base` holds V[a], the two slots get V[k a] and V[(k + 1) a]. */
-	*#jumpTo(k: number, base: number, [lower, upper]: readonly [number, number]): Generator<number, void> {
-		yield* this.#sum({ to: lower, plus: [ONE, ONE] });
-		yield* this.#sum({ to: upper, plus: [base] });
-		for (const bit of k.toString(2)) {
-			const [doubled, other] = bit === "1" ? [upper, lower] : [lower, upper];
-			yield* this.#add(other, lower, upper, base);
-			yield* this.#sum({ to: doubled, products: [[doubled, doubled, NONE]] });
-			yield* this.#sum({ to: doubled, plus: [doubled], minus: [ONE, ONE] });
+/** Computes e[1] to e[n], by multiplying -z - 1 by z^2 + V[t step] z + 1 for t from 1 to n. */
+function* storeCoefficients(arithmetic: SlotArithmetic, slots: readonly Slot[]): Work {
+	const e = (j: number): Slot => slots[j - 1]!;
+	let neighbours = SCRATCH;
+	yield* lucasLadder(arithmetic, 1, SLOT.vStep, neighbours);
+	for (let t = 1; t <= slots.length; t++) {
+		const [v] = neighbours;
+		// e[j] := e[j] + v e[j - 1] + e[j - 2]. The polynomial so far is symmetric and has the degree
+		// 2 t - 1, so its e[t] is the same as e[t - 1].
+		const old = (j: number): Slot => e(Math.min(j, t - 1));
+		for (let j = t; j > 2; j--) {
+			yield* arithmetic.sum({ to: e(j), plus: [old(j), old(j - 2)], products: [[v, old(j - 1), NO_SLOT]] });
 		}
-	}
-
-	/**
-	 * V[a + b] = V[a] V[b] - V[a - b]. The slot `difference` must not hold V[0] = 2, because a small
-	 * number cannot be added to a product (Squarer).
-	 */
-	*#add(to: number, a: number, b: number, difference: number): Generator<number, void> {
-		yield* this.#sum({ to, minus: [difference], products: [[a, b, NONE]] });
-	}
-
-	*#sum(...sums: readonly Sum[]): Generator<number, void> {
-		this.squarer.sumProducts(sums);
-		const products = sums[0]!.products?.length ?? 0;
-		yield sumCost((sums.length > 1 ? 3 : 2) * products + sums.length, products * sums.length);
+		// The same for j = 2 and j = 1, which need e[0] = -1.
+		if (t === 1) {
+			yield* arithmetic.sum({ to: e(1), minus: [SLOT.one, v] });
+		} else {
+			yield* arithmetic.sum({ to: e(2), plus: [old(2)], products: [[v, old(1), NO_SLOT]] });
+			yield* arithmetic.sum({ to: e(2), plus: [e(2)], minus: [SLOT.one] });
+			yield* arithmetic.sum({ to: e(1), plus: [old(1)], minus: [v] });
+		}
+		neighbours = yield* lucasNext(arithmetic, SLOT.vStep, neighbours);
 	}
 }

@@ -3,22 +3,19 @@
 // was not covered, that factor divides h^r - 1. So this stage builds one product, modulo 2^p - 1,
 // that contains h^r - 1 for all those primes. A gcd with 2^p - 1 then reveals the factor.
 //
-// To avoid a separate power for each prime, it uses baby steps and giant steps: each prime is
-// written as m - d or m + d, where the giant step m is a multiple of `step`, and the baby step d is
-// coprime to `step`. With step 30 it takes the baby steps 1, 7, 11 and 13, and the primes 113 and
-// 127 are 120 - 7 and 120 + 7. As h^r - 1 divides h^(13 r) - 1, the stage begins at B2 / 13, and
-// covers a smaller prime by its product with a power of 13.
-//
-// Three methods compute the terms. In the order of the memory with which each is the fastest, they
-// are stage-two-pairs.ts, stage-two-recurrence.ts and stage-two-polynomials.ts. This class wraps
-// them as a Sequence that can be saved, resumed and rolled back.
+// Three methods can build the product. From the least memory to the most, they are
+// stage-two-pairs.ts, stage-two-recurrence.ts and stage-two-polynomials.ts. This file runs the chosen
+// one in short pieces, as a Sequence: a computation that can be saved, resumed, and rolled back to
+// its last check after an error. Only the product and the position are kept for that; the method
+// computes its tables again.
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import type { Point, Save, SequenceState } from "../saves/save-file.ts";
 import { STEP_MS } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { PMinusOneStage } from "./p-minus-1-stage.ts";
-import { BASE, ONE, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
+import type { Work } from "./slot-arithmetic.ts";
+import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
 import { PairMethod } from "./stage-two-pairs.ts";
 import type { StageTwoPlan } from "./stage-two-plan.ts";
 import { PolynomialMethod } from "./stage-two-polynomials.ts";
@@ -44,7 +41,7 @@ export class StageTwo extends PMinusOneStage {
 	/** What remained to be covered at the last check, for rollBack(). */
 	#verifiedRange: StageTwoRange;
 	/** Each call of next() does a small piece of the work and yields its cost. */
-	#pieces: Iterator<number, void>;
+	#pieces: Work;
 	#costSoFar: number;
 	/** During the preparation, the squarer holds intermediate values instead of the product. */
 	#isPreparing = true;
@@ -101,14 +98,14 @@ export class StageTwo extends PMinusOneStage {
 		return new METHODS[plan.method](this.squarer, plan, this.#verifiedRange);
 	}
 
-	*#compute(): Generator<number, void> {
+	*#compute(): Work {
 		const { squarer } = this;
 		const { base } = this.#options;
 		this.#isPreparing = true;
 		squarer.load(1n);
-		squarer.keep(ONE);
+		squarer.keep(INPUT_SLOTS.one);
 		squarer.load(base);
-		squarer.keep(BASE);
+		squarer.keep(INPUT_SLOTS.base);
 		yield* this.#method.prepare();
 		squarer.load(this.verified.residue);
 		this.#isPreparing = false;
@@ -124,8 +121,11 @@ export function coveredUpTo({ iterations, state }: Save, from: number, b2: numbe
 	// Only saves of earlier versions have `pairing`. Their `iteration` counts multiplications, each
 	// of which covered at least one prime. The primes came in ascending order, except that the two of
 	// a pair were up to 2 * reach apart.
-	let products = current.iteration;
-	for (const prime of primesUpTo(b2))
-		if (prime > pairing.from && --products < 0) return Math.max(pairing.from, prime - 2 * pairing.reach);
+	let primesLeft = current.iteration;
+	for (const prime of primesUpTo(b2)) {
+		if (prime <= pairing.from) continue;
+		if (primesLeft === 0) return Math.max(pairing.from, prime - 2 * pairing.reach);
+		primesLeft--;
+	}
 	return pairing.from;
 }

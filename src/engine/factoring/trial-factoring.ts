@@ -52,22 +52,8 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 	const modulus = MODULI.find((candidate) => (toK - fromK) / candidate >= MIN_SEGMENT_LENGTH) ?? MODULI[2];
 	const classes = possibleClasses(exponent, modulus);
 	let lastPauseAt = now();
-	let length = 0;
 	let finder: { readonly test: FactorTest; readonly length: number; readonly find: Finder } | undefined;
-	// A segment covers the k from first * modulus up to (first + length) * modulus.
-	for (let first = Math.floor(fromK / modulus); first * modulus < toK; first += length) {
-		// The segments start short and double in length, because small factors are the most likely.
-		length = Math.min(MAX_SEGMENT_LENGTH, Math.max(first, MIN_SEGMENT_LENGTH), Math.ceil(toK / modulus) - first);
-		// The logarithm may be rounded down, so a little is added. If count > first, the largest
-		// candidate may be more than twice the smallest.
-		const testFor = (count: number) =>
-			kernel.testFor(bitsForK((first + count) * modulus, exponent) + 1e-9, count > first);
-		// The tests for large candidates may not allow that. Every kernel has one that does up to 2^48,
-		// which is more than the first 4620 k need.
-		while (length > first && testFor(length) === undefined) length = Math.max(first, Math.floor(length / 2));
-		const test = testFor(length);
-		if (test === undefined)
-			throw new EngineError(`factors of M${exponent} above ${MAX_FACTOR_BITS} bits cannot be searched for`);
+	for (const { first, length, test } of segmentsOf(search, modulus)) {
 		if (finder?.test !== test || finder.length !== length)
 			finder = { test, length, find: kernel.createFinder({ exponent, modulus, length }, test) };
 		for (const kClass of classes) {
@@ -80,6 +66,36 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 		onTried(Math.min(toK, (first + length) * modulus));
 	}
 	return undefined;
+}
+
+/** The k from first * modulus up to (first + length) * modulus, and the kernel's function for them. */
+interface Segment {
+	readonly first: number;
+	readonly length: number;
+	readonly test: FactorTest;
+}
+
+/** Added to a size in bits, because the logarithm may have been rounded down. */
+const BITS_MARGIN = 1e-9;
+
+/** The segments start short and double in length, because small factors are the most likely. */
+function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: number): Generator<Segment> {
+	const testFor = (first: number, length: number): FactorTest | undefined => {
+		const spansFactorOfTwo = length > first;
+		return kernel.testFor(bitsForK((first + length) * modulus, exponent) + BITS_MARGIN, spansFactorOfTwo);
+	};
+	let first = Math.floor(fromK / modulus);
+	while (first * modulus < toK) {
+		let length = Math.min(MAX_SEGMENT_LENGTH, Math.max(first, MIN_SEGMENT_LENGTH), Math.ceil(toK / modulus) - first);
+		// Above 2^48, a kernel may need a segment whose candidates differ by less than a factor of two.
+		while (length > first && testFor(first, length) === undefined) length = Math.max(first, Math.floor(length / 2));
+		const test = testFor(first, length);
+		if (test === undefined) {
+			throw new EngineError(`factors of M${exponent} above ${MAX_FACTOR_BITS} bits cannot be searched for`);
+		}
+		yield { first, length, test };
+		first += length;
+	}
 }
 
 const MEASURED_RUNS = 20;

@@ -133,6 +133,11 @@ export interface Kernel {
  */
 export const OPERATION = { square: 0, squareMinusTwo: 1, raise: 2, multiply: 3, multiplyDifference: 4 } as const;
 
+/** The index of a slot, a cell of memory for one residue. */
+export type Slot = number;
+/** In place of a slot: the number 0 as an input, or a result that is not needed. */
+export const NO_SLOT = -1;
+
 /** The largest number of squarings in one call of OPERATION.raise. */
 export const MAX_RAISE_BITS = 1024;
 

@@ -2,7 +2,10 @@
 // and slow, and simple enough to be checked by reading. It is used for small exponents, for moduli
 // other than 2^p - 1, as the reference for the fast code, and as a last resort.
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
-import type { Digits, Product, Residue, Squarer, Sum } from "./squarer.ts";
+import { type Digits, NO_SLOT, type Product, type Residue, type Slot, type Squarer, type Sum } from "./squarer.ts";
+
+/** The shares of the work that the steps of an operation have done. */
+const ALL_IN_ONE_STEP = [1] as const;
 
 export class BigIntSquarer implements Squarer {
 	/** Number of bits of the modulus. */
@@ -80,37 +83,34 @@ export class BigIntSquarer implements Squarer {
 		this.#slots[slot] = this.#residue;
 	}
 
-	multiplyByKept(slot: number, subtractedSlot?: number): void {
-		const multiplier = this.#slot(slot) - (subtractedSlot === undefined ? 0n : this.#slot(subtractedSlot));
+	multiplyByKept(slot: Slot, subtractedSlot: Slot = NO_SLOT): void {
+		const multiplier = this.#slot(slot) - this.#slotOrZero(subtractedSlot);
 		this.#residue = this.#reduce(this.#residue * (multiplier < 0n ? multiplier + this.#modulus : multiplier));
 	}
 
-	multiplyPolynomials(
-		first: readonly number[],
-		second: readonly number[],
-		result: readonly number[],
-	): Iterable<number> {
-		const coefficient = (power: number): bigint =>
-			first.reduce((sum, a, i) => {
-				const b = second[(power - i + result.length) % result.length] ?? -1;
-				return a < 0 || b < 0 ? sum : sum + this.#slot(a) * this.#slot(b);
-			}, 0n);
-		// The result may overwrite slots of `first` and `second`, so all coefficients are computed
-		// before any is stored.
-		const sums = result.map((slot, power) => (slot < 0 ? 0n : coefficient(power)));
-		for (const [power, slot] of result.entries()) if (slot >= 0) this.#slots[slot] = this.#reduce(sums[power] ?? 0n);
-		return [1];
+	multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Iterable<number> {
+		const { length } = result;
+		// The factors are read first, because the result may overwrite their slots.
+		const a = first.map((slot) => this.#slotOrZero(slot));
+		const b = second.map((slot) => this.#slotOrZero(slot));
+		for (const [power, slot] of result.entries()) {
+			if (slot === NO_SLOT) continue;
+			let sum = 0n;
+			for (const [i, coefficient] of a.entries()) sum += coefficient * (b[(power - i + length) % length] ?? 0n);
+			this.#slots[slot] = this.#reduce(sum);
+		}
+		return ALL_IN_ONE_STEP;
 	}
 
 	multiplySlots(products: readonly Product[]): Iterable<number> {
 		for (const [to, a, b] of products) this.#slots[to] = this.#reduce(this.#slot(a) * this.#slot(b));
-		return [1];
+		return ALL_IN_ONE_STEP;
 	}
 
 	sumProducts(sums: readonly Sum[]): void {
 		for (const { to, products = [], plus = [], minus = [] } of sums) {
 			let sum = 0n;
-			for (const [a, b, c] of products) sum += this.#slot(a) * (this.#slot(b) + (c < 0 ? 0n : this.#slot(c)));
+			for (const [a, b, c] of products) sum += this.#slot(a) * (this.#slot(b) + this.#slotOrZero(c));
 			for (const slot of plus) sum += this.#slot(slot);
 			for (const slot of minus) sum += this.#modulus - this.#slot(slot);
 			this.#slots[to] = this.#reduce(sum);
@@ -134,7 +134,11 @@ export class BigIntSquarer implements Squarer {
 		return reduced === this.#modulus ? 0n : reduced;
 	}
 
-	#slot(slot: number): bigint {
+	#slotOrZero(slot: Slot): bigint {
+		return slot === NO_SLOT ? 0n : this.#slot(slot);
+	}
+
+	#slot(slot: Slot): bigint {
 		const value = this.#slots[slot];
 		if (value === undefined) throw new RangeError(`nothing in slot ${slot}`);
 		return value;

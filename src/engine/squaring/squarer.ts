@@ -2,9 +2,10 @@
 // the "residue", which its methods change in place. It may also have numbered "slots" that store
 // other residues to multiply by. BigIntSquarer is the simple implementation, and TransformSquarer
 // the fast one, based on a floating-point Fourier transform. Both must agree in every bit.
+import { NO_SLOT, type Slot } from "../kernel/kernel.ts";
 import type { Sum } from "../transform/transform.ts";
 
-export type { Sum };
+export { NO_SLOT, type Slot, type Sum };
 
 /** A residue in the internal format of a squarer. Another squarer may use another format. */
 export type Digits = Int32Array;
@@ -16,7 +17,7 @@ export type Digits = Int32Array;
 export type Residue = bigint | Uint8Array;
 
 /** A multiplication: slot `to` becomes slot `a` times slot `b`. */
-export type Product = readonly [to: number, a: number, b: number];
+export type Product = readonly [to: Slot, a: Slot, b: Slot];
 
 /**
  * If a result of the transform is farther than this from the nearest integer, it may have been
@@ -69,11 +70,12 @@ export interface Squarer {
 	squareMinusTwo(count: number, shift: number): number;
 	/** x := x * y. */
 	multiply(digits: Digits): void;
+	/** The number of slots. */
 	readonly slots: number;
 	/** Stores x in a slot. */
-	keep(slot: number): void;
+	keep(slot: Slot): void;
 	/** x := x * slot, or x * (slot - subtractedSlot). This takes little more time than a squaring. */
-	multiplyByKept(slot: number, subtractedSlot?: number): void;
+	multiplyByKept(slot: Slot, subtractedSlot?: Slot): void;
 	/**
 	 * The maximum number of coefficients in multiplyPolynomials(); sums may have half as many
 	 * products.
@@ -81,18 +83,21 @@ export interface Squarer {
 	readonly coefficients: number;
 	/**
 	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n =
-	 * result.length must be a value of polynomialLength(). The arrays list slot numbers; -1 stands
+	 * result.length must be a value of polynomialLength(). NO_SLOT stands
 	 * for zero, or for a result that is not needed. The caller must iterate to the end, because a
 	 * transform does the work only then. Each step yields its share of the work.
 	 */
-	multiplyPolynomials(first: readonly number[], second: readonly number[], result: readonly number[]): Iterable<number>;
+	multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Iterable<number>;
 	/** The products must not depend on each other. Iterate as for multiplyPolynomials(). */
 	multiplySlots(products: readonly Product[]): Iterable<number>;
 	/**
-	 * Computes up to MAX_SUMS sums in their order, which takes less time than one by one. Only the
-	 * first is a normal residue. The others must not depend on it, and can later only be added. A
-	 * sum with products must not add or subtract a small number: its transform is the same at all
-	 * points, so it is rounded away at all of them alike, which the round-off need not reveal.
+	 * Computes up to MAX_SUMS sums in their order, which takes less time than one by one. The fast
+	 * implementation has two restrictions:
+	 *
+	 * - It propagates the carries only in the first sum. The others must not depend on that one, and
+	 *   are only partial results: a later sum may add them, but nothing may multiply by them.
+	 * - A sum with products must not add or subtract a small number, such as 2. Beside the products it
+	 *   would be lost in rounding, and takeRoundOff() need not reveal that.
 	 */
 	sumProducts(sums: readonly Sum[]): void;
 	/**

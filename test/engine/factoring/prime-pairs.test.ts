@@ -2,7 +2,7 @@
 import { assert, constantFrom, integer, property } from "fast-check";
 import { expect, it } from "vitest";
 import { pairUp } from "../../../src/engine/factoring/prime-pairs.ts";
-import { babyStepsOf } from "../../../src/engine/factoring/stage-two-plan.ts";
+import { babyStepsOf } from "../../../src/engine/factoring/baby-steps.ts";
 import { isPrime, primesUpTo } from "../../../src/engine/integers/primes.ts";
 
 it("covers all primes in the end, and after each giant step those that it reports", async () => {

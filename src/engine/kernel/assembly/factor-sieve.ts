@@ -1,11 +1,16 @@
 // The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form
-// q = 2kp + 1. The caller takes one class of k at a time, k = residue + modulus * j. For a range of
-// j, this removes the q that have a small prime factor r, and lists the remaining j for the slower
-// full test.
+// q = 2kp + 1. The caller (../../factoring/factor-kernel.ts) takes one class of k at a time,
+// k = residue + modulus * j. For a range of j, this removes the q that have a small prime factor r,
+// and lists the remaining j for the slower full test.
 //
-// It is a sieve of Eratosthenes with one flag bit for each j: a prime r clears every r-th bit. It
-// does so in one of three ways, depending on the size of r. All data is at fixed addresses, which
-// the constants in capitals give. ../../factoring/factor-kernel.ts calls it.
+// It is a sieve of Eratosthenes with one flag bit for each j. If r divides the q of some j, it also
+// divides that of j + r. So sieve() does the following, only faster:
+//
+//     set all flags
+//     for each prime r:  find the first j whose q it divides, and from there clear every r-th flag
+//     list the j whose flag is still set
+//
+// There is no heap. The constants of the type usize are the addresses of the arrays.
 
 /**
  * The largest number of j in one call; factor-kernel.ts has the same limit. Their flags fit the L1
@@ -27,16 +32,18 @@ const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
 const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
 /** The full test is compiled into the same module, and has its constants at address 1024. */
-const PRIMES: usize = 2048;
+const FIRST_FREE_ADDRESS: usize = 2048;
+/** The odd primes, as u32. */
+const PRIMES: usize = FIRST_FREE_ADDRESS;
 /**
- * Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. r divides q if j =
- * root - slope * residue modulo r.
+ * Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. Solving q = 0 for j gives
+ * j = root - slope * residue, with root = -1 / (2 p modulus) and slope = 1 / modulus, all modulo r.
  */
 const DIVISORS: usize = PRIMES + 4 * MAX_PRIMES;
 const RECIPROCALS: usize = DIVISORS + 8 * MAX_PRIMES;
 const ROOTS: usize = RECIPROCALS + 8 * MAX_PRIMES;
 const SLOPES: usize = ROOTS + 8 * MAX_PRIMES;
-/** For each prime r in use: r, and the first j of this call that it removes. */
+/** For each prime r in use: two u32, which primeAt() and startAt() read. */
 const STARTS: usize = SLOPES + 8 * MAX_PRIMES;
 const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
 /**
@@ -44,13 +51,18 @@ const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
  * sides.
  */
 const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
+const BYTES_AFTER_FLAGS: i32 = 32768;
 /**
  * The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding,
  * because the test takes up to 64 at a time.
  */
-export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + 32768;
+export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + BYTES_AFTER_FLAGS;
 const PADDING_COUNT: i32 = 64;
+/** Adding an integer j to these bits gives those of the double 2^52 + j. */
 const BITS_OF_2_TO_52: u64 = 0x4330000000000000;
+
+const ALL_FLAGS_SET: u8 = 255;
+const ALL_BUT_LOWEST_BIT: u32 = 0xfffffffe;
 
 let primeCount: i32 = 0;
 /** The number of primes that are in use for the current exponent. */
@@ -76,7 +88,7 @@ export function makePrimes(): void {
  */
 export function setExponent(p: u32, modulus: u32, count: i32): void {
 	usedCount = 0;
-	memory.fill(PATTERN_TABLES, 255, PATTERN_COUNT * PATTERN_BYTES);
+	memory.fill(PATTERN_TABLES, ALL_FLAGS_SET, PATTERN_COUNT * PATTERN_BYTES);
 	for (let i = 0; i < count; i++) {
 		const r = load<u32>(PRIMES + 4 * i);
 		if (<u64>r >= 2 * <u64>p + 1) break;
@@ -103,6 +115,7 @@ export function setExponent(p: u32, modulus: u32, count: i32): void {
  */
 export function sieve(residue: u32, first: u64, length: i32): i32 {
 	findStarts(residue, <f64>first);
+	// Small, medium and large primes each have their own way to clear their flags.
 	applyPatterns(length);
 	let i = min(PATTERN_COUNT, usedCount);
 	for (; i < usedCount && primeAt(i) < MAX_PRIME_BY_EIGHTS; i++) clearByEights(primeAt(i), startAt(i), length);
@@ -114,8 +127,9 @@ export function sieve(residue: u32, first: u64, length: i32): i32 {
 		while (multiples * r > <u32>length) multiples--;
 		let j = startAt(i);
 		for (let n: u32 = 0; n <= multiples; n++) {
+			// Clears flag j, which is bit j mod 32 of word j / 32.
 			const word = FLAGS + ((j >> 5) << 2);
-			store<u32>(word, load<u32>(word) & rotl<u32>(0xfffffffe, j));
+			store<u32>(word, load<u32>(word) & rotl<u32>(ALL_BUT_LOWEST_BIT, j));
 			j += r;
 		}
 	}
@@ -126,6 +140,7 @@ function primeAt(i: i32): u32 {
 	return load<u32>(STARTS + 8 * i);
 }
 
+/** The first flag that prime i clears in this call. */
 function startAt(i: i32): u32 {
 	return load<u32>(STARTS + 8 * i, 4);
 }
@@ -139,8 +154,10 @@ function findStarts(residue: u32, first: f64): void {
 		const r = v128.load(DIVISORS + at);
 		const root = f64x2.sub(v128.load(ROOTS + at), f64x2.mul(f64x2.splat(residue), v128.load(SLOPES + at)));
 		const j = f64x2.sub(root, f64x2.splat(first));
+		// j mod r is j - floor(j / r) r, plus r if that is negative.
 		const rest = f64x2.sub(j, f64x2.mul(f64x2.floor(f64x2.mul(j, v128.load(RECIPROCALS + at))), r));
 		const start = i32x4.relaxed_trunc_f64x2_s_zero(f64x2.add(rest, v128.and(f64x2.lt(rest, f64x2.splat(0.0)), r)));
+		// The last two arguments are the lane, and the offset of its prime's second u32.
 		v128.store32_lane(STARTS + at, start, 0, 4);
 		v128.store32_lane(STARTS + at, start, 1, 12);
 	}
@@ -149,7 +166,7 @@ function findStarts(residue: u32, first: f64): void {
 /** Sets the flags to 1 where no prime with a pattern divides the candidate. */
 function applyPatterns(length: i32): void {
 	const bytes: usize = (length + 7) >> 3;
-	memory.fill(FLAGS, 255, bytes);
+	memory.fill(FLAGS, ALL_FLAGS_SET, bytes);
 	for (let i = 0; i < min(PATTERN_COUNT, usedCount); i++) {
 		for (let done: usize = 0; done < bytes; done += CHUNK_BYTES) {
 			const pattern = patternAt(i, done);
@@ -174,7 +191,8 @@ function patternAt(i: i32, done: usize): usize {
 
 /**
  * Clears every r-th bit, eight at a time. The next eight are r bytes further on, at the same bit
- * positions, which depend only on r modulo 8.
+ * positions, which depend only on r modulo 8. For r = 11, the flags 0, 11, 22 ... are the bits 0, 3,
+ * 6 ... of the bytes 0, 1, 2 ..., and the flags 88, 99, 110 ... the same bits 11 bytes later.
  */
 function clearByEights(r: u32, start: u32, length: i32): void {
 	// Goes back in steps of r to a bit that is the lowest of its byte. This takes start * r modulo 8
@@ -230,6 +248,7 @@ function clearBit(byte: usize, bit: i32): void {
  * are overwritten.
  */
 function listCandidates(length: i32): i32 {
+	// The flags are read in words of 64 bits. Those past the end are cleared first.
 	const last = FLAGS + ((length >> 6) << 3);
 	store<u64>(last, load<u64>(last) & (((<u64>1) << (length & 63)) - 1));
 	let at = LIST;
@@ -237,6 +256,7 @@ function listCandidates(length: i32): i32 {
 		const value = BITS_OF_2_TO_52 + j;
 		let bits = load<u64>(FLAGS + (j >> 3));
 		const end = at + 8 * <usize>popcnt(bits);
+		// ctz() is the position of the lowest 1, and `bits &= bits - 1` clears it.
 		for (; at < end; at += 32) {
 			store<u64>(at, value + ctz(bits));
 			bits &= bits - 1;

@@ -1,0 +1,78 @@
+// Computes the "chirp" G[k] = c^(k^2) modulo 2^p - 1 for successive k, with two multiplications each.
+// The second stage of P-1 factoring needs it to evaluate a polynomial (stage-two-polynomials.ts).
+//
+// The squares 1, 4, 9, 16 have the differences 3, 5, 7, which grow by 2. So each G is the previous
+// one times a ratio, and each ratio is the previous one times a constant. To give several threads
+// work, K such chains are interleaved:
+//
+//     G[k + K] = G[k] * ratio[k]        ratio[k + K] = ratio[k] * growth        growth = c^(2 K^2)
+//
+// All these numbers are stored in "slots", numbered memory cells.
+import type { Product, Slot } from "../squaring/squarer.ts";
+import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
+import { COST } from "./stage-two-costs.ts";
+
+interface ChirpOptions {
+	/** c is the number in the slot `base`, raised to `power`. */
+	readonly base: Slot;
+	readonly power: number;
+	/** Slots for the chirp's own use. There is one ratio for each chain. */
+	readonly growth: Slot;
+	readonly ratios: readonly Slot[];
+}
+
+export class Chirp {
+	readonly #arithmetic: SlotArithmetic;
+	readonly #options: ChirpOptions;
+	readonly #chains: number;
+	/** The ratios that lead to the next K values, in their order. */
+	#ratios: readonly Slot[];
+
+	constructor(arithmetic: SlotArithmetic, options: ChirpOptions) {
+		this.#arithmetic = arithmetic;
+		this.#options = options;
+		this.#chains = options.ratios.length;
+		this.#ratios = options.ratios;
+	}
+
+	/** Fills the slots with G[firstK], G[firstK + 1] and so on. At least K must have k >= 0. */
+	*start(slots: readonly Slot[], firstK: number): Work {
+		this.#storePowerOfC(this.#options.growth, 2n * squareOf(this.#chains));
+		// G[-k] = G[k], so the values for negative k are those from G[1] on, in reverse order.
+		const negativeCount = Math.max(0, -firstK);
+		yield* this.#startChains(slots.slice(0, negativeCount).toReversed(), 1);
+		yield* this.#startChains(slots.slice(negativeCount), firstK + negativeCount);
+	}
+
+	/** The first `knownCount` slots hold the latest values. Fills the others with those that follow. */
+	*extend(slots: readonly Slot[], knownCount: number): Work {
+		for (let next = knownCount; next < slots.length; next += this.#chains) {
+			const ratios = this.#ratios.slice(0, slots.length - next);
+			const newValues = ratios.map((ratio, i): Product => [slots[next + i]!, slots[next + i - this.#chains]!, ratio]);
+			const newRatios = ratios.map((ratio): Product => [ratio, ratio, this.#options.growth]);
+			yield* this.#arithmetic.multiplyEach(newValues);
+			yield* this.#arithmetic.multiplyEach(newRatios);
+			// Chains that had no turn in a short last round come first in the next call.
+			this.#ratios = [...this.#ratios.slice(ratios.length), ...ratios];
+		}
+	}
+
+	*#startChains(slots: readonly Slot[], firstK: number): Work {
+		for (const [chain, slot] of slots.slice(0, this.#chains).entries()) {
+			const k = firstK + chain;
+			this.#storePowerOfC(slot, squareOf(k));
+			this.#storePowerOfC(this.#ratios[chain]!, squareOf(k + this.#chains) - squareOf(k));
+			yield 2 * COST.power;
+		}
+		yield* this.extend(slots, this.#chains);
+	}
+
+	#storePowerOfC(to: Slot, exponent: bigint): void {
+		const { base, power } = this.#options;
+		this.#arithmetic.raise(to, base, BigInt(power) * exponent);
+	}
+}
+
+function squareOf(k: number): bigint {
+	return BigInt(k) ** 2n;
+}

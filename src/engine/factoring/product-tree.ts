@@ -1,0 +1,76 @@
+// Builds the polynomial that the second stage of P-1 factoring evaluates (stage-two-polynomials.ts):
+//
+//     F(X) = the product of (h^d X + 1)(X + h^d) for n small numbers d, the "baby steps"
+//
+// Here h and all coefficients are large numbers modulo 2^p - 1, each stored in a "slot", a numbered
+// memory cell. A polynomial is the list of its coefficients' slots, starting with that of X^0.
+import { polynomialLength } from "../kernel/points.ts";
+import { NO_SLOT, type Slot } from "../squaring/squarer.ts";
+import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
+import { INPUT_SLOTS } from "./stage-two-method.ts";
+
+type Polynomial = readonly Slot[];
+
+/**
+ * Stores the coefficients of X^n to X^(2 n) in the n + 1 slots of `result`. F is symmetric, so the
+ * lower ones are the same in reverse order. Up to n `scratch` slots are overwritten.
+ */
+export function* buildPolynomial(
+	arithmetic: SlotArithmetic,
+	babySteps: readonly number[],
+	result: readonly Slot[],
+	scratch: readonly Slot[],
+): Work {
+	const powers = result.slice(1);
+	yield* storePowersOfH(arithmetic, babySteps, powers, scratch);
+	const linearFactors = powers.map((power): Polynomial => [INPUT_SLOTS.one, power]);
+	const half = yield* productOfAll(arithmetic, linearFactors);
+	// The product of all (X + h^d) has the coefficients of that of all (h^d X + 1) in reverse order.
+	yield* arithmetic.multiplyPolynomials(half, half.toReversed(), resultFrom(babySteps.length, result));
+}
+
+/**
+ * Returns the `result` for multiplyPolynomials() that stores the coefficients from X^firstPower on
+ * in the slots, and drops the others. It is padded to a length that the squarer supports.
+ */
+export function resultFrom(firstPower: number, slots: readonly Slot[]): Slot[] {
+	const length = polynomialLength(firstPower + slots.length);
+	return Array.from({ length }, (_, power) => slots[power - firstPower] ?? NO_SLOT);
+}
+
+/** Each h^d is the previous one times h^gap. There are few different gaps, so these are cached. */
+function* storePowersOfH(
+	arithmetic: SlotArithmetic,
+	babySteps: readonly number[],
+	powers: readonly Slot[],
+	scratch: readonly Slot[],
+): Work {
+	const slotOfGap = new Map<number, Slot>();
+	for (const [i, babyStep] of babySteps.entries()) {
+		const gap = babyStep - (babySteps[i - 1] ?? 0);
+		if (!slotOfGap.has(gap)) {
+			const slot = scratch[slotOfGap.size]!;
+			arithmetic.raise(slot, INPUT_SLOTS.base, BigInt(gap));
+			slotOfGap.set(gap, slot);
+		}
+		yield* arithmetic.multiply(powers[i]!, powers[i - 1] ?? INPUT_SLOTS.one, slotOfGap.get(gap)!);
+	}
+}
+
+/** A product tree: multiplies the polynomials in pairs, level by level, until one is left. */
+function* productOfAll(arithmetic: SlotArithmetic, factors: readonly Polynomial[]): Work<Polynomial> {
+	if (factors.length === 1) return factors[0]!;
+	const products: Polynomial[] = [];
+	for (let i = 0; i < factors.length; i += 2) {
+		const [a, b] = [factors[i]!, factors[i + 1]];
+		products.push(b === undefined ? a : yield* multiplyInPlace(arithmetic, a, b));
+	}
+	return yield* productOfAll(arithmetic, products);
+}
+
+/** Both factors begin with 1, and so does the product. Its other coefficients replace theirs. */
+function* multiplyInPlace(arithmetic: SlotArithmetic, a: Polynomial, b: Polynomial): Work<Polynomial> {
+	const higherCoefficients = [...a.slice(1), ...b.slice(1)];
+	yield* arithmetic.multiplyPolynomials(a, b, resultFrom(1, higherCoefficients));
+	return [INPUT_SLOTS.one, ...higherCoefficients];
+}

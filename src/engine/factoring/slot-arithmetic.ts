@@ -1,0 +1,76 @@
+// Arithmetic modulo 2^p - 1 on the "slots" of a Squarer, the numbered cells in which it stores large
+// numbers. The second stage of P-1 factoring uses these wrappers, which add each operation's cost.
+import { NO_SLOT, type Product, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
+import { convolutionCost, COST, sumCost } from "./stage-two-costs.ts";
+
+/**
+ * A long computation that can be paused. After each short piece it yields the cost of that piece,
+ * in squarings, so that the caller can report progress, save or stop.
+ */
+export type Work<Result = void> = Generator<number, Result>;
+
+/** Returns `count` successive slots. */
+export function slotRange(first: Slot, count: number): Slot[] {
+	return Array.from({ length: count }, (_, i) => first + i);
+}
+
+export class SlotArithmetic {
+	readonly #squarer: Squarer;
+
+	constructor(squarer: Squarer) {
+		this.#squarer = squarer;
+	}
+
+	/** to := a * b */
+	multiply(to: Slot, a: Slot, b: Slot): Work {
+		return this.multiplyEach([[to, a, b]]);
+	}
+
+	/** The products must not depend on each other, because several threads may compute them. */
+	*multiplyEach(products: readonly Product[]): Work {
+		for (const shareDone of this.#squarer.multiplySlots(products)) {
+			yield shareDone * products.length * COST.product;
+		}
+	}
+
+	/** Each polynomial is given by the slots of its coefficients, as in Squarer. */
+	*multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Work {
+		const storedCount = result.filter((slot) => slot !== NO_SLOT).length;
+		const cost = convolutionCost(result.length) + COST.carry * storedCount;
+		for (const shareDone of this.#squarer.multiplyPolynomials(first, second, result)) {
+			yield shareDone * cost;
+		}
+	}
+
+	/** Computes sums of products. For the cost, all are assumed to read nearly the same slots. */
+	*sum(...sums: readonly Sum[]): Work {
+		this.#squarer.sumProducts(sums);
+		const productsPerSum = sums[0]!.products?.length ?? 0;
+		const slotsPerProduct = sums.length > 1 ? 3 : 2;
+		yield sumCost(slotsPerProduct * productsPerSum + sums.length, productsPerSum * sums.length);
+	}
+
+	/** to := base^power. This overwrites the squarer's current value. */
+	raise(to: Slot, base: Slot, power: bigint): void {
+		this.#loadPower(base, power);
+		this.#squarer.keep(to);
+	}
+
+	/** to := -(base^power). This overwrites the squarer's current value. */
+	raiseAndNegate(to: Slot, base: Slot, power: bigint): void {
+		const squarer = this.#squarer;
+		const modulus = (1n << BigInt(squarer.exponent)) - 1n;
+		this.#loadPower(base, power);
+		squarer.multiply(squarer.digitsOf(modulus - 1n));
+		squarer.keep(to);
+	}
+
+	/** Square-and-multiply, from the highest bit down. */
+	#loadPower(base: Slot, power: bigint): void {
+		this.#squarer.load(1n);
+		for (const bit of power.toString(2)) {
+			this.#squarer.square(1);
+			if (bit === "1") this.#squarer.multiplyByKept(base);
+		}
+	}
+}

@@ -1,0 +1,178 @@
+// Generates x := x^2 mod q in floating point, for the SIMD code of trial factoring (double-powers.ts).
+// It uses Barrett's reduction, x := x^2 - n q, where n is x^2 times 1/q, rounded to an integer. An n
+// that is slightly wrong only leaves a larger x. Everything else must be exact, although the products
+// have more than the 53 bits of a double. Two idioms achieve that:
+//
+//   Rounding        (y + R) - R rounds y to a multiple of 2^i, if R is 1.5 * 2^(52 + i).
+//   Exact errors    A fused multiply-add rounds only once. So if u is s + a b, rounded, then
+//                   (s - u) + a b gives exactly what was lost.
+//
+// For example, with three decimal digits, 123 * 456 is rounded to 56100, and the error is -12.
+// docs/ARITHMETIC.md, "Powers in doubles", proves that each operation is exact. It writes a and c
+// for x1 and x0.
+//
+// The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and
+// e.subProduct(s, a, b) is s - a b.
+import type { Vector } from "../description.ts";
+import { DOUBLE_PARAMETERS, ROUNDING } from "../factor-parameters.ts";
+import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
+
+/** What memory holds for a vector of candidates: x = x1 + x0, q = q1 + q0, and 1 / q1. */
+export const STATE_FIELDS = ["x1", "q1", "inverse", "x0", "q0"] as const;
+
+export interface State {
+	load(field: (typeof STATE_FIELDS)[number]): Vector;
+	store(field: (typeof STATE_FIELDS)[number], value: Vector): void;
+}
+
+/** Each method emits the code for one vector of candidates. */
+export interface PowerSteps {
+	/** q := high + low + distance * j, and x := start mod q, with the parameters of these names. */
+	start(state: State, j: Vector): void;
+	/** x := f x^2 mod q, where f is 2 if `isDoubled`, and otherwise 1. */
+	square(state: State, isDoubled: boolean): void;
+	/** Returns x - 1. */
+	minusOne(state: State): Vector;
+}
+
+/** For q < 2^49, which fits into one double. x0 and q0 are not used. */
+export function oneDoubleSteps(e: Emitter): PowerSteps {
+	const roundToInteger = e.constant(ROUNDING);
+	return {
+		start(state, j) {
+			const q = e.addProduct(parameter(e, "high"), j, parameter(e, "distance"));
+			const inverse = e.operation("div", e.constant(1), q);
+			const start = parameter(e, "start");
+			const n = roundedProduct(e, start, inverse, roundToInteger);
+			state.store("x1", e.subProduct(start, n, q));
+			state.store("q1", q);
+			state.store("inverse", inverse);
+		},
+		square(state, isDoubled) {
+			const x = state.load("x1");
+			const fx = isDoubled ? e.add(x, x) : x;
+			// f x^2 is exactly square - excess.
+			const square = e.mul(x, fx);
+			const excess = e.subProduct(square, x, fx);
+			const n = roundedProduct(e, square, state.load("inverse"), roundToInteger);
+			state.store("x1", e.sub(e.subProduct(square, n, state.load("q1")), excess));
+		},
+		minusOne: (state) => e.sub(state.load("x1"), e.constant(1)),
+	};
+}
+
+/** The constants R of the rounding idiom. `belowW` is a few W less than `toW`. */
+type Rounding = Readonly<Record<"toInteger" | "toW" | "belowW", Vector>>;
+
+/**
+ * For larger q, each number has two parts. The large ones, q1, x1 and n1, are multiples of a power
+ * of 2, W. The small ones, q0, x0 and n0, are at most a few W. `isLong`: x0^2 may exceed 53 bits.
+ */
+export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boolean }): PowerSteps {
+	const rounding: Rounding = {
+		toInteger: e.constant(ROUNDING),
+		toW: parameter(e, "roundToW"),
+		belowW: parameter(e, "roundBelowW"),
+	};
+	return {
+		start: (state, j) => startInTwoParts(e, state, rounding, j),
+		square: (state, isDoubled) => squareInTwoParts(e, state, rounding, { isDoubled, isLong }),
+		minusOne: (state) => e.add(state.load("x1"), e.sub(state.load("x0"), e.constant(1))),
+	};
+}
+
+/**
+ * Long multiplication, from the largest terms to the smallest:
+ *
+ *     f x^2 - n q = (f x1^2 - n1 q1) + (2 f x1 x0 - n1 q0 - n0 q1) + (f x0^2 - n0 q0)
+ */
+function squareInTwoParts(
+	e: Emitter,
+	state: State,
+	rounding: Rounding,
+	{ isDoubled, isLong }: { readonly isDoubled: boolean; readonly isLong: boolean },
+): void {
+	// s := f x1^2 - n1 q1. n1 is a little too small, so that s is larger than the next two products.
+	// Only then are their rounding errors exact.
+	const x1 = state.load("x1");
+	const twiceX1 = e.add(x1, x1);
+	const fx1 = isDoubled ? twiceX1 : x1;
+	const square = e.mul(x1, fx1);
+	const excess = e.subProduct(square, x1, fx1);
+	const n1 = e.sub(e.addProduct(rounding.belowW, square, state.load("inverse")), rounding.toW);
+	const s = e.sub(e.subProduct(square, n1, state.load("q1")), excess);
+
+	// large := s + 2 f x1 x0 - n1 q0 - n0 q1, where n0 is chosen to leave about q / 2 at most.
+	const x0 = state.load("x0");
+	const fx0 = isDoubled ? e.add(x0, x0) : x0;
+	const u1 = addWithError(e, s, twiceX1, fx0);
+	const u2 = subWithError(e, u1.rounded, n1, state.load("q0"));
+	const errors = e.add(u1.error, u2.error);
+	const n0 = roundedProduct(e, u2.rounded, state.load("inverse"), rounding.toInteger);
+	const large = e.add(e.subProduct(u2.rounded, n0, state.load("q1")), errors);
+
+	// f x0^2 - n0 q0 is split: a multiple of W is carried into x1, and the rest is the new x0.
+	const q0 = state.load("q0");
+	if (isLong) {
+		const first = addWithError(e, rounding.toW, x0, fx0);
+		const both = subWithError(e, first.rounded, n0, q0);
+		const carry = e.sub(both.rounded, rounding.toW);
+		state.store("x1", e.add(large, carry));
+		state.store("x0", e.add(first.error, both.error));
+	} else {
+		const minusCarry = e.sub(rounding.toW, e.subProduct(e.addProduct(rounding.toW, x0, fx0), n0, q0));
+		const rest = e.addProduct(e.subProduct(minusCarry, n0, q0), x0, fx0);
+		state.store("x1", e.sub(large, minusCarry));
+		state.store("x0", rest);
+	}
+}
+
+/** Reduces the start value like a square, except that n1 is a multiple of a larger power of 2, V. */
+function startInTwoParts(e: Emitter, state: State, rounding: Rounding, j: Vector): void {
+	const { q1, q0 } = splitCandidate(e, rounding, j);
+	const inverse = e.operation("div", e.constant(1), q1);
+	const start = parameter(e, "start");
+	const n1 = e.sub(e.addProduct(parameter(e, "roundBelowV"), start, inverse), parameter(e, "roundToV"));
+	const u = subWithError(e, e.subProduct(start, n1, q1), n1, q0);
+	const n0 = roundedProduct(e, u.rounded, inverse, rounding.toInteger);
+	const small = subWithError(e, rounding.toW, n0, q0);
+	const large = e.add(e.subProduct(u.rounded, n0, q1), u.error);
+	const carry = e.sub(small.rounded, rounding.toW);
+	state.store("x1", e.add(large, carry));
+	state.store("x0", small.error);
+	state.store("q1", q1);
+	state.store("q0", q0);
+	state.store("inverse", inverse);
+}
+
+/** Computes q = high + low + distance * j. Its multiples of W go into q1, and the rest into q0. */
+function splitCandidate(e: Emitter, rounding: Rounding, j: Vector): { q1: Vector; q0: Vector } {
+	const product = addWithError(e, rounding.toW, j, parameter(e, "distance"));
+	const small = e.add(product.error, parameter(e, "low"));
+	const withCarry = e.add(product.rounded, small);
+	const minusCarry = e.sub(product.rounded, withCarry);
+	const q0 = e.add(small, minusCarry);
+	const q1 = e.add(e.sub(withCarry, rounding.toW), parameter(e, "high"));
+	return { q1, q0 };
+}
+
+/** sum + a b = rounded + error */
+function addWithError(e: Emitter, sum: Vector, a: Vector, b: Vector): { rounded: Vector; error: Vector } {
+	const rounded = e.addProduct(sum, a, b);
+	return { rounded, error: e.addProduct(e.sub(sum, rounded), a, b) };
+}
+
+/** sum - a b = rounded + error */
+function subWithError(e: Emitter, sum: Vector, a: Vector, b: Vector): { rounded: Vector; error: Vector } {
+	const rounded = e.subProduct(sum, a, b);
+	return { rounded, error: e.subProduct(e.sub(sum, rounded), a, b) };
+}
+
+function roundedProduct(e: Emitter, a: Vector, b: Vector, rounding: Vector): Vector {
+	return e.sub(e.addProduct(rounding, a, b), rounding);
+}
+
+/** Loads a field of the generated function's argument `parameters` into every lane. */
+function parameter(e: Emitter, name: keyof typeof DOUBLE_PARAMETERS): Vector {
+	return e.broadcast("parameters", DOUBLE_PARAMETERS[name] / BYTES_PER_DOUBLE);
+}

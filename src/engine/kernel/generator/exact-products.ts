@@ -1,0 +1,61 @@
+// Generates exact products of doubles for processors without fused multiply-add (T. J. Dekker, A
+// floating-point technique for extending the available precision, 1971). Trial factoring needs them.
+//
+// Each factor is split into two halves of 26 bits. The four products of the halves fit into doubles,
+// and their sum tells what the rounded product has lost. The emitter `e` appends operations on
+// vectors to the code; nothing is computed here.
+import type { Vector } from "../description.ts";
+import type { Emitter } from "./emitter.ts";
+
+/** Multiplying by this, and subtracting twice, rounds a double to its upper half. */
+const SPLITTER = 2 ** 27 + 1;
+
+interface Halves {
+	readonly high: Vector;
+	readonly low: Vector;
+}
+
+export class ExactProducts {
+	readonly #e: Emitter;
+	/** Each factor is split only once, so a variable must not change between its products. */
+	readonly #halves = new Map<Vector, Halves>();
+
+	constructor(e: Emitter) {
+		this.#e = e;
+	}
+
+	/** Returns sum + a * b exactly, provided that the sum cancels the upper bits of the product. */
+	addProduct(sum: Vector, a: Vector, b: Vector): Vector {
+		const { rounded, error } = this.#multiply(a, b);
+		return this.#e.add(this.#e.add(sum, rounded), error);
+	}
+
+	/** Returns sum - a * b exactly, provided that the sum cancels the lower bits of the product. */
+	subProduct(sum: Vector, a: Vector, b: Vector): Vector {
+		const { rounded, error } = this.#multiply(a, b);
+		return this.#e.sub(this.#e.sub(sum, error), rounded);
+	}
+
+	/** Splits a factor here, for all later products. */
+	split(value: Vector): Halves {
+		const e = this.#e;
+		const scaled = e.mul(value, e.constant(SPLITTER));
+		const high = e.sub(scaled, e.sub(scaled, value));
+		const halves = { high, low: e.sub(value, high) };
+		this.#halves.set(value, halves);
+		return halves;
+	}
+
+	/** first * second = rounded + error */
+	#multiply(first: Vector, second: Vector): { rounded: Vector; error: Vector } {
+		const e = this.#e;
+		const a = this.#halves.get(first) ?? this.split(first);
+		const b = this.#halves.get(second) ?? this.split(second);
+		const rounded = e.mul(first, second);
+		let error = e.sub(e.mul(a.high, b.high), rounded);
+		error = e.add(error, e.mul(a.high, b.low));
+		error = e.add(error, e.mul(a.low, b.high));
+		error = e.add(error, e.mul(a.low, b.low));
+		return { rounded, error };
+	}
+}
