@@ -49,10 +49,14 @@ export function overviewOf(state: ShownState, now: number | null) {
 				: []),
 			...(search.listed === null ? [] : [`Imported lists: ${search.listed}.`]),
 		],
-		primes: (hunt?.primes ?? []).map((exponent) => ({
-			exponent,
-			text: `It has ${formatCount(Math.floor(exponent * Math.log10(2)) + 1)} digits and has passed its test, which this node has verified.`,
-		})),
+		// A search from 2 has found dozens by the time that its tests are long.
+		primes: (hunt?.primes ?? [])
+			.toSorted((a, b) => b - a)
+			.slice(0, 1)
+			.map((exponent) => ({
+				exponent,
+				text: `It has ${formatCount(Math.floor(exponent * Math.log10(2)) + 1)} digits and has passed its test, which this node has verified.`,
+			})),
 		warnings: hunt?.warnings ?? [],
 		tests: { title: "My exponents", columns: ["Number", "Stage", "Finishes"], rows: testRows(state, now) },
 		results: {
@@ -117,15 +121,21 @@ function describeActivity({ awake, hunt, search }: ShownState): string {
 	return search.frontier === null ? "has nothing left to test in its range" : "has no test running";
 }
 
-function describeEnd({ hunt }: ShownState, test: Pick<ShownTest, "step" | "to_go">, now: number | null): string {
+function describeEnd(
+	{ hunt }: ShownState,
+	test: Partial<ShownTest> & Pick<ShownTest, "to_go">,
+	now: number | null,
+): string {
 	if (now === null || test.step === "waiting") return "unknown";
 	if (hunt?.paused != null) return "unknown while paused";
 	if (test.step === "tuning" || test.to_go === 0) return "not measured yet";
 	const hoursPerDay = hunt?.hours_per_day ?? 24;
 	const end = new Date(1_000 * (now + (test.to_go * 24) / hoursPerDay));
 	if (Number.isNaN(end.getTime())) return "unknown";
-	if (hoursPerDay < 24) return `about ${DAY_FORMAT.format(end)}, at ${hoursPerDay} h a day`;
-	return `about ${(test.to_go > MAX_PRECISE_SECONDS ? DAY_FORMAT : TIME_FORMAT).format(end)}`;
+	const format = test.to_go > MAX_PRECISE_SECONDS || hoursPerDay < 24 ? DAY_FORMAT : TIME_FORMAT;
+	const hours = hoursPerDay < 24 ? `, at ${hoursPerDay} h a day` : "";
+	// Trial factoring says little about the speed of the squarings, which take nearly all the time.
+	return `about ${format.format(end)}${hours}${test.stage === "TF" ? " (a first guess)" : ""}`;
 }
 
 function memberRow(member: MemberState, name: string, startedAt: number, now: number | null): OverviewRow {

@@ -27,7 +27,7 @@ const REDRAW_INTERVAL_MS = 1_000;
 const MAX_STATE_AGE_MS = 12_000;
 const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs" } as const;
 
-const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES } as const;
+const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs" } as const;
 
 /** The state of the page's only node, if its tests are long. */
 function hunterState(): ShownState | null {
@@ -159,6 +159,8 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const size =
 		students.length > 0 ? `${present} of ${plural(students.length, "student")} here` : plural(nodes.length, "node");
 	const hunter = hunterState();
+	const away = hunter?.members?.filter(({ state, is_connected }) => state !== "own" && !is_connected) ?? [];
+	if (away.length > 0 && notes.length === 0) notes.push(`${plural(away.length, "member")} not connected`);
 	const subject = hunter === null ? size : `${plural(hunter.linked.length, "peer")} connected`;
 	if (first === undefined) return { alarm: "", summary: `${subject}, ${notes.join(", ") || "all well"}` };
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;

@@ -2,9 +2,11 @@
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished } from "vitest";
+import { startNodeHttp } from "../../src/http/serve.ts";
 import { type NodeOptions, type StartedNode, startNode } from "../../src/library/node.ts";
 import { processStat } from "../../src/platform/process-stat.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
+import { FakeNode } from "../http/fake-node.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "../web/browser.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 
@@ -179,4 +181,14 @@ it.skipIf(noBrowser)("the page says all well only while the node and its peer an
 		.waitFor()
 		.finally(() => ada.child.kill("SIGCONT"));
 	await page.getByText("Ada is hunting").waitFor();
+
+	// No test can wait for a prime of this size, so a copy of the state gets one.
+	const state = await ada.state();
+	const finder = new FakeNode(5_001, { ...state, hunt: { ...state.hunt!, primes: [EXPONENT], warnings: [] } });
+	const http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: finder, control: finder });
+	onTestFinished(() => http.close());
+	const { page: wide } = await openPage(browser, http.url, { viewport: { width: 1_280, height: 720 } });
+	await wide.getByText(/Prime found.*41,024,320 digits/).waitFor();
+	expect(await wide.getByRole("status").innerText()).not.toContain("all well");
+	expect((await wide.getByRole("region", { name: "Members" }).boundingBox())!.x).toBeGreaterThan(640);
 });

@@ -87,7 +87,13 @@ it("a dropped check is not begun again, and its result stays unverified", () => 
 });
 
 it("names the holder of a lease only until it expires", () => {
-	const { network, ada, bob, exponent, explain } = startClub({ startsTrusted: true, doubleCheck: 0, secondsPerTest: 5, from: 50_000, to: 60_000 });
+	const { network, ada, bob, exponent, explain } = startClub({
+		startsTrusted: true,
+		doubleCheck: 0,
+		secondsPerTest: 5,
+		from: 50_000,
+		to: 60_000,
+	});
 	bob.feed({ type: "hold", isOnHold: true });
 	ada.feed({ type: "sleep" });
 	network.run(1_000);
@@ -114,4 +120,17 @@ it("says that a test is left to another node, and not that it is begun or postpo
 	const status = { ...ada.core.exponentStatus(network.clock.now, exponent)!, isLeftToOthers: true, isPostponed: true };
 	const [, ...reasons] = explainExponent(exponent, status, { isListed: false, nameOf: String });
 	expect(reasons).toEqual(["  this node has left its test to another node, and keeps its save"]);
+});
+
+it("speaks of a factor or a dispute only once there is one", () => {
+	const { ada, explain } = startClub();
+	const { knowledge } = ada.core.shared!.evidence;
+	expect(explain(ada, 1_000_151)).toBe("M1000151 is composite, and needs no test");
+	const exponent = 160_053_331;
+	expect(explain(ada, exponent)).not.toMatch(/factor|disputed/);
+	knowledge.setTrusted(1, true);
+	for (const key of [0, 1]) knowledge.add(key, { kind: "LL", exponent, res64: `${key + 1}`.repeat(16), shift: 1 });
+	expect(explain(ada, exponent)).toContain("is disputed");
+	knowledge.add(1, { kind: "factor", exponent, factor: "83547838783" });
+	expect(explain(ada, exponent)).toMatch(/^M\d+ has a factor.*Bob has published a factor/);
 });

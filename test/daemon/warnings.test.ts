@@ -47,8 +47,8 @@ it("gives the latest cause for having no peer", () => {
 	write("table-missed", { join: "club" });
 	write("table-reached", { join: "club" });
 	expect(warnings({ join: "club" })).toContain('looking for others in the network "club"');
-	write("dial-failed", { address: "lab1:5001", reason: "refused" });
-	expect(warnings()).toContain("could not reach lab1:5001 (refused)");
+	write("dial-failed", { address: "lab1:5001", reason: "ECONNREFUSED" });
+	expect(warnings()).toContain("could not reach lab1:5001 (the connection was refused");
 	write("link-closed", { peer: 1, reason: "silent" } as never);
 	expect(warnings()).toContain("the last connection ended (silent)");
 	write("outsider-refused", { host: "lab2", reason: "another network key" });

@@ -32,6 +32,7 @@ it.each([
 	["about 1 Apr 2027, at 8 h a day", overview({ hunt: { hours_per_day: 8 } })],
 	["unknown", overview({}, { testing: [{ ...TEST, step: "waiting" }] })],
 	["unknown while paused", overview({ hunt: { paused: "until 22:00" } })],
+	["about 31 Jan 2027 (a first guess)", overview({}, { testing: [{ ...TEST, stage: "TF" }] })],
 	["not measured yet", overview({}, { testing: [{ ...TEST, step: "tuning" }] })],
 	["unknown", overview({}, {}, null)],
 	["unknown", overview({}, { testing: [{ ...TEST, to_go: 1e300 }] })],
@@ -73,7 +74,7 @@ it("lists each reservation once, under its holder", () => {
 
 it("announces no prime on the word of others", () => {
 	expect(overview({ biggest_prime: TEST.exponent }, { settled: { primes: 1 } }).primes).toEqual([]);
-	expect(overview({ hunt: { primes: [TEST.exponent] } }).primes).toEqual([
+	expect(overview({ hunt: { primes: [9_689, TEST.exponent] } }).primes).toEqual([
 		{ exponent: TEST.exponent, text: expect.stringContaining("48,164,918 digits") },
 	]);
 });

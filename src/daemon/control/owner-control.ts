@@ -144,6 +144,9 @@ export class OwnerControl {
 		return say(
 			`the node has dropped M${exponent} and released it; gimps-node drop ${exponent} --undo takes that back`,
 			...(core.status().links.length > 0 ? [] : ["no peer is connected: the others learn of it once one is"]),
+			...(core.isLeaving || this.pauseReason !== null
+				? []
+				: ["it goes on searching; to end that too, run gimps-node leave, and drop the tests that it names"]),
 		);
 	}
 

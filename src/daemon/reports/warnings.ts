@@ -10,6 +10,13 @@ import type { EventRecorder } from "./event-recorder.ts";
 const FAILURE_SHOWN_MS = 3_600_000;
 /** Some steps of a long test report nothing for minutes. */
 const STALLED_AFTER_SECONDS = 1_800;
+const DIAL_ERRORS: ReadonlyMap<string, string> = new Map([
+	["ECONNREFUSED", "the connection was refused; is a node running there?"],
+	["EHOSTUNREACH", "that machine is unreachable"],
+	["ENETUNREACH", "this machine has no route to its network"],
+	["ENOTFOUND", "there is no machine of that name"],
+	["EAI_AGAIN", "its name could not be looked up"],
+]);
 
 export interface Observations {
 	/** On the recorder's clock. */
@@ -60,7 +67,7 @@ function whyIsolated({ join, recorder }: Observations): string {
 	if (fields === undefined) return join === null ? "waiting for one" : `looking for others in the network "${join}"`;
 	if ("peer" in fields) return `the last connection ended (${fields.reason})`;
 	if ("host" in fields) return `refused ${fields.host} (${fields.reason})`;
-	return `could not reach ${fields.address} (${fields.reason})`;
+	return `could not reach ${fields.address} (${DIAL_ERRORS.get(fields.reason) ?? fields.reason})`;
 }
 
 function isStalled({ now, paused, recorder, testing }: Observations): boolean {

@@ -1,0 +1,45 @@
+// The statements that `status` makes beyond the overview (test/http/overview.test.ts), each also in
+// a state in which it would be false.
+import { expect, it } from "vitest";
+import { statusTable } from "../../../src/cli/terminal/status-table.ts";
+
+const TEST = { exponent: 160_000_391, done: 0.25, to_go: 30 * 86_400 };
+const BOB = { key: "bbbbbbbb", name: "Bob" };
+const RESERVED = { reservations: [{ exponent: 11, key: BOB.key, last_seen: 1 }] };
+
+function status(fields: object = {}, search: object = {}): string {
+	const usual = { mode: "shared", workers: 2, settled: {}, testing: [TEST, TEST], proof_checks: [TEST] };
+	return statusTable([{ name: "Ada", awake: true, members: [BOB], search: { ...usual, ...search }, ...fields }], 200);
+}
+
+it("gives no remaining time in a pause", () => {
+	expect(status()).toMatch(/awake.*30 d/);
+	expect(status({ hunt: { is_leaving: true } })).toMatch(/leaving.*30 d/);
+	const paused = status({ hunt: { paused: "until 22:00" } });
+	expect(paused).toContain("Ada is paused (until 22:00)");
+	expect(paused).not.toMatch(/awake|30 d/);
+});
+
+it("does not say when a connected peer was last seen", () => {
+	expect(status({}, RESERVED)).toContain("by Bob, last seen");
+	expect(status({ links: [{ peer: 2, key: "b".repeat(43) }] }, RESERVED)).toContain("by Bob, connected\n");
+});
+
+it("does not call the space between long tests a gap, for an older node either", () => {
+	const gaps = [{ from: 160_000_000, below: 160_060_000 }];
+	expect(status({}, { gaps })).toContain("gaps     160000000 to 160059999\n");
+	expect(status({ hunt: { has_long_tests: true } }, { gaps })).not.toContain("gaps");
+	expect(status({}, { gaps, ...RESERVED })).not.toContain("gaps");
+});
+
+it.each([true, false])("prints names and causes as plain text (long tests: %s)", (has_long_tests) => {
+	const name = "\u001b[2J\u202e\nWarning";
+	const members = [
+		{ ...BOB, name },
+		{ key: "cccccccc", name },
+	];
+	const links = [{ peer: 2, key: "b".repeat(43) }];
+	const text = status({ name, members, links, hunt: { has_long_tests, paused: name, warnings: [name] } }, RESERVED);
+	expect(text.replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);
+	expect(text.match(/^Warning/gm)).toHaveLength(1);
+});
