@@ -7,6 +7,7 @@ import {
 	type Engine,
 	EngineError,
 	type EngineOptions,
+	type FactoredResult,
 	type FactorProgress,
 	NoProcessError,
 	type TestOptions,
@@ -19,7 +20,7 @@ import { removeExpiredSaves, removeFinishedSaves, removeSuperseded } from "./sav
 import { savedTests } from "./saves/saved-tests.ts";
 import { hasSave, testsFolder } from "./saves/saves.ts";
 import { ComputeProcess, type ProcessEnd } from "./process/compute-process.ts";
-import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./process/messages.ts";
+import type { ComputeSettings, NoFactor, Report, WorkOrder, WorkResult } from "./process/messages.ts";
 
 /** A job fails when its count of deaths (see Job) reaches this number. */
 const MAX_DEATHS = 5;
@@ -38,7 +39,13 @@ const SHORT_JOB_SECONDS = 2;
 /** For shorter work it does not matter to the user that it could be faster. */
 const MIN_SECONDS_TO_LOG_SLOWNESS = 600;
 
-const ACTIVITY = { test: "testing", factor: "factoring", verify: "verifying", certify: "certifying" } as const;
+const ACTIVITY = {
+	test: "testing",
+	factor: "factoring",
+	"factor-before-test": "factoring",
+	verify: "verifying",
+	certify: "certifying",
+} as const;
 
 export async function createEngine(options: EngineOptions): Promise<Engine> {
 	const { workers, dataDir = null } = options;
@@ -48,6 +55,11 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
 		test: (exponent, { signal, onProgress, onStep, onOverall, ...request } = {}) =>
 			pool.submit({ type: "test", exponent, ...request }, { signal, onProgress, onStep, onOverall }),
 		factor: (exponent, search, jobOptions) => pool.submit({ type: "factor", exponent, search }, jobOptions),
+		async factorBeforeTest(exponent, request, jobOptions) {
+			const order = { type: "factor-before-test", exponent, ...request } as const;
+			const result = await pool.submit<FactoredResult | NoFactor>(order, jobOptions);
+			return result.factor === null ? undefined : result;
+		},
 		verifyProof: (file, jobOptions) => pool.submit({ type: "verify", file }, jobOptions),
 		certify: (request, jobOptions) => pool.submit({ type: "certify", ...request }, jobOptions),
 		resumableKinds: (exponent) => (["LL", "PRP"] as const).filter((kind) => hasSave(dataDir, exponent, kind)),
@@ -409,7 +421,7 @@ function settingsWithDefaults(options: EngineOptions): Omit<ComputeSettings, "cr
 		saveIntervalMs: saveEverySeconds * 1000,
 		progressIntervalMs: options.progressIntervalMs,
 		saveBytesPerDay: options.saveBytesPerDay ?? SAVE_BYTES_PER_DAY,
-		memoryBytes: (memoryMib * 2 ** 20) / workers,
+		memoryBytes: (memoryMib * 2 ** 20) / (options.memoryShares ?? workers),
 		nice: options.nice ?? LOWEST_PRIORITY,
 		throttle: options.throttle ?? 100,
 		kernel: options.kernel ?? "auto",

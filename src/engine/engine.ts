@@ -29,6 +29,15 @@ export interface Engine {
 	/** Searches for a factor of 2^exponent - 1 within the limits of limits.ts. */
 	factor(exponent: number, search: FactorSearch, options?: WorkOptions<FactorProgress>): Promise<FactorResult>;
 	/**
+	 * Does only the factoring with which test() begins, for a test that another program will run.
+	 * Finished work is not repeated. Resolves with undefined if it finds no factor.
+	 */
+	factorBeforeTest(
+		exponent: number,
+		request: FactoringDepth & Pick<TestRequest, "triedElsewhere">,
+		options?: Pick<TestOptions, "signal" | "onOverall">,
+	): Promise<FactoredResult | undefined>;
+	/**
 	 * Verifies a proof file in GIMPS's format. Rejects with EngineError if the file is not a proof
 	 * that can be checked here.
 	 */
@@ -100,6 +109,8 @@ export interface EngineOptions {
 	 * of the machine's memory.
 	 */
 	readonly memoryMib?: number;
+	/** How many processes share that memory, if other engines use it too. Default: `workers`. */
+	readonly memoryShares?: number;
 	/** Priority of the compute processes, from 0 (normal) to 19 (lowest). Default: 19. */
 	readonly nice?: number;
 	/** Percentage of the time that each compute process may use the processor. Default: 100. */
@@ -189,7 +200,9 @@ export interface OverallProgress {
 	 */
 	readonly done: number;
 	/** Set during a step that precedes or follows the squarings of the stage. */
-	readonly step?: StepProgress["kind"];
+	readonly step?: StepProgress["kind"] | "waiting";
+	/** Set while another program does the squarings. */
+	readonly program?: string;
 	/** Completed share of that step, or else of the stage, 0 to 1. Default: the same as `done`. */
 	readonly stageDone?: number;
 	/** Estimated seconds until the end, smoothed. */
@@ -240,6 +253,13 @@ export interface TriedElsewhere {
 	readonly bits: number;
 	readonly b1: number;
 	readonly b2: number;
+}
+
+export interface FactoringDepth {
+	/** The time that a factor saves. More than that of our own test does not count. */
+	readonly testSeconds: number;
+	/** Leaves out P-1. */
+	readonly isTrialOnly: boolean;
 }
 
 export type TestResult = FactoredResult | ResidueResult;
@@ -293,6 +313,8 @@ export interface ResidueResult extends History {
 	readonly transformLength: number;
 	/** Set if the second run, which confirms a prime, has not been made yet. */
 	readonly isUnconfirmed?: true;
+	/** Set if another program ran the test: its result line, or "" if none agrees with its proof. */
+	readonly programLine?: string;
 	/** The requested proof, possibly with a lower power. If none could be made, it is missing. */
 	readonly proof?: ProofSummary;
 }

@@ -58,9 +58,21 @@ export async function testsThatFit(
 	return Math.floor((MAX_SHARE_OF_SPACE * space) / (proof + RESIDUES_IN_SAVES * Math.ceil(exponent / 8)));
 }
 
+/** The working directory of another program's test, in which that program stores its residues. */
+export function programFolder(dataDir: string, exponent: number): string {
+	return join(testsFolder(dataDir), `M${exponent}-program`);
+}
+
+/** The exponents that have such a folder. */
+export async function programExponents(dataDir: string): Promise<number[]> {
+	const names = await namesIn(testsFolder(dataDir));
+	return names.flatMap((name) => /^M(\d+)-program$/.exec(name)?.[1] ?? []).map(Number);
+}
+
+/** Includes the folders of other programs. */
 async function residueFolders(dataDir: string): Promise<string[]> {
 	const names = await namesIn(testsFolder(dataDir));
-	return names.filter((name) => name.endsWith("-residues")).map((name) => join(testsFolder(dataDir), name));
+	return names.filter((name) => /-(residues|program)$/.test(name)).map((name) => join(testsFolder(dataDir), name));
 }
 
 /**
@@ -68,9 +80,8 @@ async function residueFolders(dataDir: string): Promise<string[]> {
  * folder.
  */
 async function measure(folder: string): Promise<{ readonly bytes: number; readonly changedAt: number }> {
-	const found = await Promise.all(
-		(await namesIn(folder)).map((name) => stat(join(folder, name)).catch(() => undefined)),
-	);
+	const names = await namesIn(folder, { recursive: folder.endsWith("-program") });
+	const found = await Promise.all(names.map((name) => stat(join(folder, name)).catch(() => undefined)));
 	const files = found.filter((file) => file !== undefined);
 	return {
 		bytes: files.reduce((sum, { size }) => sum + size, 0),
@@ -78,6 +89,6 @@ async function measure(folder: string): Promise<{ readonly bytes: number; readon
 	};
 }
 
-function namesIn(folder: string): Promise<string[]> {
-	return readdir(folder).catch(() => []);
+function namesIn(folder: string, options = { recursive: false }): Promise<string[]> {
+	return readdir(folder, options).catch(() => []);
 }

@@ -6,7 +6,7 @@
 // another. Pollard's P-1 finds larger factors, with an effort set by the bounds B1 and B2. This
 // class runs the first and chooses the bounds for the second. It stores the progress of both, so
 // that a restart repeats little work.
-import type { Stage, TriedElsewhere } from "../engine.ts";
+import type { FactoringDepth, Stage, TriedElsewhere } from "../engine.ts";
 import type { CostModel } from "../host/cost-model.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
@@ -34,6 +34,8 @@ interface FactoringDependencies extends Pick<WorkContext, "dataDir" | "onWarning
 	/** Called when the kernel (the SIMD code of trial factoring) is first needed. */
 	readonly loadKernel: () => FactorKernel;
 	readonly costs: CostModel;
+	/** Default: what is worthwhile before our own test. */
+	readonly depth?: FactoringDepth;
 }
 
 /** The first k that trial factoring elsewhere has left open. */
@@ -56,6 +58,10 @@ export class Factoring {
 		this.costs = dependencies.costs;
 	}
 
+	withDepth(depth: FactoringDepth): Factoring {
+		return new Factoring({ ...this.#dependencies, loadKernel: () => this.#kernel, depth });
+	}
+
 	get #kernel(): FactorKernel {
 		this.#loadedKernel ??= this.#dependencies.loadKernel();
 		return this.#loadedKernel;
@@ -68,7 +74,7 @@ export class Factoring {
 	estimateStages(exponent: number, slots: number, elsewhere?: TriedElsewhere): readonly (readonly [Stage, number])[] {
 		const fromK = firstUntriedK(exponent, elsewhere);
 		const toK = Math.max(fromK, this.trialLimit(exponent));
-		const best = bestBounds({ exponent, factoredBits: bitsForK(toK, exponent), slots });
+		const best = this.#bestBounds(exponent, toK, slots);
 		const bounds = (elsewhere?.b1 ?? 0) >= SUFFICIENT_B1_SHARE * best.b1 ? { b1: 0, b2: 0 } : best;
 		const stageOneCost = costInSquarings(slots, { ...bounds, b2: 0 });
 		const secondsPerSquaring = this.costs.msPerIteration(exponent) / 1_000;
@@ -81,7 +87,7 @@ export class Factoring {
 
 	/** The k at which trial factoring stops being worthwhile. */
 	trialLimit(exponent: number): number {
-		const testSeconds = this.costs.testSeconds(exponent);
+		const testSeconds = this.#secondsSaved(exponent);
 		if (testSeconds > MIN_TEST_SECONDS_TO_MEASURE) this.#slowness ??= measureSlowness(this.#kernel, exponent);
 		// The depth depends only on the ratio between the time of the test and the time per k.
 		return worthwhileK(this.#kernel, exponent, testSeconds / (this.#slowness ?? 1));
@@ -132,13 +138,13 @@ export class Factoring {
 	 */
 	async chooseBounds(exponent: number, slots: number): Promise<Bounds> {
 		const toK = this.trialLimit(exponent);
-		const usual = bestBounds({ exponent, factoredBits: bitsForK(toK, exponent), slots });
+		const usual = this.#bestBounds(exponent, toK, slots);
 		if (usual.b1 === 0) return usual;
 		const { tried, b1 = 0, b2 = 0, b1Done = false } = await this.#file(exponent).read();
 		// There may be less memory now than when the bounds were chosen.
 		if (b1 > 0 && !b1Done) return { b1, b2: Number.isFinite(costInSquarings(slots, { b1, b2 })) ? b2 : 0 };
 		// Others may have searched deeper than is worthwhile here, which makes a factor less likely.
-		const best = tried > toK ? bestBounds({ exponent, factoredBits: bitsForK(tried, exponent), slots }) : usual;
+		const best = tried > toK ? this.#bestBounds(exponent, tried, slots) : usual;
 		if (best.b1 === 0 || (b1Done && b1 >= SUFFICIENT_B1_SHARE * best.b1)) return { b1: 0, b2: 0 };
 		await this.#file(exponent).write({ tried: Math.max(tried, toK), ...best });
 		return best;
@@ -159,6 +165,17 @@ export class Factoring {
 
 	async removeProgress(exponent: number): Promise<void> {
 		await this.#file(exponent).remove();
+	}
+
+	/** The time that a factor saves. */
+	#secondsSaved(exponent: number): number {
+		return Math.min(this.costs.testSeconds(exponent), this.#dependencies.depth?.testSeconds ?? Infinity);
+	}
+
+	#bestBounds(exponent: number, triedK: number, slots: number): Bounds {
+		if (this.#dependencies.depth?.isTrialOnly === true) return { b1: 0, b2: 0 };
+		const testsSaved = this.#secondsSaved(exponent) / this.costs.testSeconds(exponent);
+		return bestBounds({ exponent, factoredBits: bitsForK(triedK, exponent), testsSaved, slots });
 	}
 
 	#file(exponent: number, fromK?: number) {

@@ -40,7 +40,7 @@ export class CostModel {
 	 * Learns from the total time of a test. Primes are skipped, because their time may include a
 	 * second run. `busyShare` is the part of that time that counts, without the pauses of a throttle.
 	 */
-	recordResult(result: TestResult | FactorResult | ProofVerdict | Certificate, busyShare = 1): void {
+	recordResult(result: TestResult | Pick<FactorResult, "factor"> | ProofVerdict | Certificate, busyShare = 1): void {
 		if ("kind" in result && !result.prime)
 			this.#learn(result.exponent, (busyShare * result.seconds * 1000) / result.iterations);
 	}

@@ -9,6 +9,7 @@ import type { TestOrder } from "../task/exponent-test.ts";
 export type WorkOrder =
 	| ({ readonly type: "test" } & TestOrder)
 	| ({ readonly type: "factor" } & FactorOrder)
+	| ({ readonly type: "factor-before-test" } & engine.FactoringDepth & Pick<TestOrder, "exponent" | "triedElsewhere">)
 	| { readonly type: "verify"; readonly file: string }
 	| ({ readonly type: "certify" } & engine.CertificateRequest);
 
@@ -19,7 +20,8 @@ export type Order =
 	/** Asks the process to save this order's state and stop working on it. */
 	| { readonly type: "abort"; readonly id: number };
 
-export type WorkResult = engine.TestResult | engine.FactorResult | engine.ProofVerdict | engine.Certificate;
+export type NoFactor = { readonly factor: null };
+export type WorkResult = NoFactor | engine.TestResult | engine.FactorResult | engine.ProofVerdict | engine.Certificate;
 
 export type Report =
 	/** Sent first, and shows that the system could start the process. */

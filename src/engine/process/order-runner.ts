@@ -149,6 +149,10 @@ async function execute(order: WorkOrder, context: TestContext): Promise<WorkResu
 			const test = new ExponentTest(order, context);
 			return (await test.findFactor()) ?? test.test();
 		}
+		case "factor-before-test": {
+			const test = new ExponentTest(order, { ...context, factoring: context.factoring.withDepth(order) });
+			return (await test.findFactor()) ?? { factor: null };
+		}
 		case "factor":
 			return (await import("../factoring/factor-search.ts")).searchFactor(order, context);
 		case "verify":
