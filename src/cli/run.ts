@@ -32,8 +32,11 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 	},
 });
 
-export function nodeService(command: readonly string[], { "data-dir": folder, nice, workers }: NodeConfig): Service {
-	return { kind: "node", command, options: NODE_OPTIONS, folder, ...(workers > 0 && { nice }) };
+export function nodeService(
+	command: readonly string[],
+	{ "data-dir": folder, nice, workers, program }: NodeConfig,
+): Service {
+	return { kind: "node", command, options: NODE_OPTIONS, folder, ...(workers + program.length > 0 && { nice }) };
 }
 
 /** The config must have passed checkNode(). */

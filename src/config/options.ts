@@ -230,6 +230,16 @@ export const NODE_OPTIONS = withHelpGroups({
 	"public-url": publicUrl,
 	"log-format": logFormat,
 	cores: CORES_OPTION,
+	program: {
+		help: 'also search with PRPLL, PrMers or mprime: its path, or "PATH ARGUMENTS"; repeat it for each graphics card',
+		fallback: "",
+		separator: "\n",
+		read: parse.commands,
+	},
+	"program-timeout": {
+		help: "seconds without progress after which a --program is stopped; default: from 120, growing with the exponent",
+		read: parse.seconds,
+	},
 	...PAUSE_OPTIONS,
 	...SHARED_OPTIONS,
 });
@@ -272,6 +282,9 @@ export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
  */
 export function checkNode(config: NodeConfig): void {
 	checkCores(config);
+	if (config.program.length > 0 && (config.search === "alone" || config.kind === "ll" || config["proof-disk"] === 0)) {
+		throw new UsageError("--program needs tests with proofs: leave out --search alone, --kind ll and --proof-disk 0");
+	}
 	checkSharedOptions(config);
 	if (config.join !== null && config.id !== null)
 		throw new UsageError("--id cannot be given with --join, where a node's id comes from its key");

@@ -22,6 +22,8 @@ interface Option<T> {
 	readonly isFlag?: true;
 	/** The value, as text, if the command line has the option without one. */
 	readonly bareValue?: string;
+	/** Joins the values of a repeated option, or of a list in the config file. Default: a comma. */
+	readonly separator?: string;
 	/** Parses the text: see values.ts. */
 	readonly read: (text: string) => T;
 }
@@ -72,9 +74,9 @@ export function gatherOptions(
 			? readConfigFile(table, toText(commandLine["config"]) ?? fromEnvironment(environment, "config"))
 			: {};
 	const gathered = new Map<string, OptionText>();
-	for (const name of Object.keys(table)) {
+	for (const [name, { separator }] of Object.entries(table)) {
 		const sources = [
-			[`--${name}`, toText(commandLine[name])],
+			[`--${name}`, toText(commandLine[name], separator)],
 			[environmentName(name), fromEnvironment(environment, name)],
 			[`"${name}" in the config file`, fromFile[name]],
 		] as const;
@@ -116,10 +118,10 @@ export function parseOption<T>(read: (text: string) => T, { source, text }: Opti
 	}
 }
 
-/** An array, from a repeated option or the config file, becomes a list with commas. */
-function toText(value: unknown): string | undefined {
+/** An array, from a repeated option or the config file, becomes one text. */
+function toText(value: unknown, separator = ","): string | undefined {
 	if (value === undefined) return undefined;
-	if (Array.isArray(value)) return value.map(String).join(",");
+	if (Array.isArray(value)) return value.map(String).join(separator);
 	return typeof value === "string" ? value : JSON.stringify(value);
 }
 
@@ -148,7 +150,7 @@ function readConfigFile(table: Options, pathText: string | undefined): Record<st
 		);
 	// Programs that generate config files often write null for options that are not set.
 	const entries = Object.entries(value).filter(([, option]) => option !== null);
-	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option) ?? ""]));
+	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option, table[name]!.separator) ?? ""]));
 }
 
 const PREFIX = environmentName("");

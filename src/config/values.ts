@@ -192,6 +192,12 @@ export const nodeName = parser("number | string", (given) => printableName(textO
 
 export const shellCommand = parser("string", (given) => textOf(given, "a command"));
 
+/** One command on each line, since paths and arguments may contain commas. */
+export const commands = parser("List<string>", (given): string[] => {
+	const lines = [given].flat().flatMap((item) => textOf(item, "a command or a list of commands").split("\n"));
+	return lines.map((line) => line.trim()).filter((line) => line !== "");
+});
+
 export const networkKey = parser("string | URL", (given): NetworkKey => {
 	const file = path(given);
 	let text: string;

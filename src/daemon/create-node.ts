@@ -38,6 +38,7 @@ import { ProofFiles } from "./proof-files.ts";
 import { EventRecorder } from "./reports/event-recorder.ts";
 import { OwnResults } from "./reports/own-results.ts";
 import { guarded, withReloading } from "./respond-file.ts";
+import type { SearchEngine } from "./search-engine.ts";
 import { SharedChecks } from "./shared-checks.ts";
 import { clockLagMs, SystemClock, unixSeconds } from "./system-clock.ts";
 import { createVerifier } from "./verifier.ts";
@@ -57,7 +58,7 @@ export interface Resources {
 	 * Separate pools of compute processes for the search, for peers' claims of primes and for their
 	 * proofs, so that none waits for another.
 	 */
-	readonly searchEngine: Engine;
+	readonly searchEngine: SearchEngine;
 	readonly checkEngine: Engine;
 	readonly proofEngine: Engine;
 	/**
@@ -112,6 +113,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		isListedComposite: (exponent): boolean => lists.isListedComposite(exponent),
 		secondsPerTest: (exponent) => searchEngine.estimateSeconds(exponent),
 		shareDone: (exponent): number => tests.shareDone(exponent),
+		testsWanted: searchEngine.programs?.testsWanted,
 		clockLagMs,
 		...(respond && { respond: protect(respond) }),
 	});
@@ -181,6 +183,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	const proofs = new ProofFiles({
 		folder: join(nodeFolder(config), "proofs"),
 		workers: config.workers,
+		isChecked: (exponent): boolean => core.exponentStatus(clock.now(), exponent)?.state === "double-checked",
+		emit: recorder.write,
 		onPlan: (plan) => recorder.write("proof-planned", plan),
 		maxBytes: config["proof-disk"] * 2 ** 30,
 		engine: proofEngine,
@@ -286,6 +290,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		recorder,
 		workDone,
 		ownResults,
+		programs: searchEngine.programs,
 		secondsPerTest: (exponent: number) => searchEngine.estimateSeconds(exponent),
 		/** Whether the DHT or a link has shown that another running node has the same key. */
 		hasTwin: () => hasTwin || core.hasTwin,

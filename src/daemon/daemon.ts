@@ -25,6 +25,7 @@ import { addressesOf, type NodeAddresses } from "./addresses.ts";
 import { OwnerControl } from "./control/owner-control.ts";
 import { PauseGate } from "./control/pause-gate.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
+import { createSearchEngine } from "./create-search-engine.ts";
 import type { EventBus } from "./events.ts";
 import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
@@ -99,7 +100,8 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 		const limits = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
 		const onReady = (report: KernelReport): void => emit("kernels", report);
 		const saves = { dataDir: folder, saveEverySeconds: SAVE_INTERVAL_SECONDS };
-		const searchEngine = await createEngine({ ...limits, ...saves, keepsTrying: true, onLog, onReady });
+		const search = { ...limits, ...saves, keepsTrying: true, onLog, onReady };
+		const searchEngine = await createSearchEngine(config, search, emit, dependencies.signal);
 		// Checks are rare, so their processes exit soon when idle. That of a claim takes a minute at
 		// most, and is not throttled.
 		const checks = { threads: 1, nice, kernel, idleSeconds: 2, dataDir: join(folder, "claims"), onLog };
@@ -111,7 +113,9 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 			saveEverySeconds: SAVE_INTERVAL_SECONDS,
 		});
 		const engines = { searchEngine, checkEngine, proofEngine };
-		return await startNode(config, dependencies, { emit, database, identity, ...engines, dht, respond });
+		// From here on, a program counts as a worker.
+		const withPrograms = { ...config, workers: workers + config.program.length };
+		return await startNode(withPrograms, dependencies, { emit, database, identity, ...engines, dht, respond });
 	} catch (error) {
 		await database.close();
 		throw error;

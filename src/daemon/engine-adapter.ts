@@ -26,6 +26,7 @@ import { FailurePause } from "../search/failure-pause.ts";
 import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proof-files.ts";
+import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 
 /**
  * Claims of smaller exponents are tested in the daemon's own process, which takes up to about 2 ms.
@@ -57,8 +58,8 @@ interface SearchTest extends RunningTest {
 interface Dependencies {
 	readonly config: Pick<NodeConfig, "kind" | "search" | "prove-above">;
 	readonly searchEngine: Pick<
-		Engine,
-		"parallel" | "test" | "resumableKinds" | "estimateSeconds" | "forgetFinishedTests"
+		SearchEngine,
+		"parallel" | "programs" | "test" | "resumableKinds" | "estimateSeconds" | "forgetFinishedTests"
 	>;
 	readonly checkEngine: Pick<Engine, "test">;
 	readonly proofs: Pick<ProofFiles, "plan" | "isBegun" | "addOwn" | "removeNew" | "drop">;
@@ -141,12 +142,13 @@ export class EngineAdapter {
 		return this.#searchTests.get(exponent)?.overallProgress?.done ?? 0;
 	}
 
-	/** The tests that have reported progress or will take long, for GET /state. */
+	/** The tests that have reported progress or will take long, for GET /state; those on programs first. */
 	running(): TestingState[] {
 		const { parallel } = this.#dependencies.searchEngine;
 		const searches = [...this.#searchTests.values()].flatMap(
 			(test, index) => testingState(test, "search") ?? (index < parallel ? this.#startingState(test) : null) ?? [],
 		);
+		searches.sort((a, b) => Number("program" in b) - Number("program" in a));
 		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
 	}
 
@@ -174,7 +176,11 @@ export class EngineAdapter {
 			test.result = this.#compute(test, kind, isConfirmation);
 			result = await test.result;
 			if ("proof" in result && result.proof !== undefined)
-				proof = await proofs.addOwn(result.proof, result.prime ? exponent : undefined);
+				proof = await proofs.addOwn(
+					result.proof,
+					result.prime ? exponent : undefined,
+					result.programLine !== undefined,
+				);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
 			if (this.#searchTests.get(exponent) !== test) return this.#removeUnusedProof(exponent);
@@ -222,19 +228,20 @@ export class EngineAdapter {
 	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
 		const { isCompositeHere, searchEngine, triedElsewhere } = this.#dependencies;
 		const { exponent, abort } = test;
-		const run = (request: TestOptions): Promise<TestResult> =>
+		const run = (request: SearchOptions): Promise<TestResult> =>
 			searchEngine.test(exponent, {
 				triedElsewhere: triedElsewhere(exponent),
 				signal: abort.signal,
 				...trackProgress(test),
 				...request,
 			});
-		if (isConfirmation) return run({ kind: kind ?? "PRP", factorFirst: false });
+		if (isConfirmation)
+			return run({ kind: kind ?? "PRP", factorFirst: false, ...(searchEngine.programs && { isConfirmation }) });
 		// An earlier run may have ended before it could delete the last save.
 		if (isCompositeHere(exponent)) this.#answered.add(exponent);
 		if (this.#answered.has(exponent)) await this.forget([exponent]);
 		const plan = await this.#chooseKindAndProof(exponent, kind);
-		if (plan.proof === undefined) return run(plan);
+		if (plan.proof === undefined && plan.planProof === undefined) return run(plan);
 		const result = await run({ ...plan, confirm: false });
 		return result.prime && result.proof === undefined ? run({ kind: result.kind }) : result;
 	}
@@ -253,9 +260,13 @@ export class EngineAdapter {
 	async #chooseKindAndProof(
 		exponent: number,
 		requestedKind: TestKind | undefined,
-	): Promise<Pick<TestOptions, "kind" | "proof">> {
+	): Promise<Pick<SearchOptions, "kind" | "proof" | "planProof">> {
 		const { config, searchEngine, proofs } = this.#dependencies;
 		const seconds = searchEngine.estimateSeconds(exponent);
+		// Another program's result counts only with a proof, however short its test is.
+		if (requestedKind !== "LL" && searchEngine.programs?.accept(exponent) === true) {
+			return { kind: "PRP", planProof: (minPower) => proofs.plan(exponent, seconds, minPower) };
+		}
 		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the
 		// estimate is only a guess, which must not cost a begun proof.
 		const isProofUseful = config.search === "shared" && (seconds > config["prove-above"] || proofs.isBegun(exponent));
@@ -352,6 +363,7 @@ function testingState(
 		stage_done: Number((overall.stageDone ?? overall.done).toFixed(6)),
 		done: Number(overall.done.toFixed(6)),
 		to_go: Number(overall.secondsToGo.toFixed(1)),
+		...(overallProgress?.program !== undefined && { program: overallProgress.program }),
 	};
 }
 

@@ -12,7 +12,14 @@ type NoFields = Readonly<Record<string, never>>;
 type Hint = { readonly hint: string };
 type Refusal = { readonly host: string; readonly reason: string };
 type Residue = { readonly exponent: number; readonly res64: string };
-type StageProgress = { readonly stage: string; readonly percent: number; readonly seconds_to_go: number };
+type StageProgress = {
+	readonly stage: string;
+	readonly percent: number;
+	readonly seconds_to_go: number;
+	readonly program?: string;
+};
+type ProgramTest = { readonly program: string; readonly exponent: number };
+type ProgramProblem = { readonly program: string; readonly reason: string };
 type MessageFields = Omit<MessageEntry, "timestamp" | "received" | "duplicate">;
 
 interface DaemonEvents {
@@ -72,6 +79,17 @@ interface DaemonEvents {
 	readonly "test-progress": StageProgress & { readonly exponent: number };
 	readonly "proof-planned": Readonly<Record<"exponent" | "power" | "wanted" | "disk_mb", number>>;
 	readonly "checking-proof": Readonly<Record<"exponent" | "percent" | "seconds_to_go", number>>;
+	/** An own proof that had not been exported. `checked`: whether another node had confirmed its result. */
+	readonly "proof-deleted": Hint & { readonly exponent: number; readonly checked: boolean };
+	/** Proofs of programs that nobody has checked or exported are kept beyond --proof-disk. */
+	readonly "proofs-over-limit": Hint & { readonly proofs: number };
+	readonly "program-self-test": ProgramTest;
+	/** `from` is the lowest exponent that the program gets. */
+	readonly "program-ready": { readonly program: string; readonly path: string; readonly from: number };
+	readonly "program-started": ProgramTest & { readonly folder: string };
+	readonly "program-verified": ProgramTest & Residue;
+	readonly "program-paused": ProgramProblem & { readonly failures: number; readonly seconds_paused: number };
+	readonly "processor-behind": ProgramProblem & Hint;
 	readonly "proof-failed": { readonly reason: string };
 	readonly "residue-confirmed": Residue;
 	readonly "residue-contradicted": Residue;

@@ -1,11 +1,12 @@
 // The node's folder of proof files. A proof lets other nodes verify a long primality test in a
 // fraction of its time; they download it in pieces, by its SHA-256 hash. When the proofs take too
-// much space, the oldest are deleted, those of other nodes first. That does not affect the results.
+// much space, some are deleted (prune-proofs.ts). That does not affect the results.
 // The files are:
 //   M<exponent>-<power>.new   made by a test of this node whose result is not stored yet
 //   <hash>.part               being downloaded from a peer, or verified; both continue after a restart
 //   <hash>.proof              complete, and offered to peers: our own, verified, or passed on without workers
-//   <hash>.own                empty; marks a proof of this node, which its user may want to send to GIMPS
+//   <hash>.own                marks a proof of this node, and says whether another program made it
+//   <hash>.exported           empty; `results --export` has copied the proof
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
@@ -17,21 +18,14 @@ import { MAX_PROOF_POWER, powerForSpeed, powerWithin, residueDiskBytes, residueF
 import { proofSpace } from "../engine/proof-space.ts";
 import type { Input } from "../node/events.ts";
 import { isSystemError } from "../platform/file-error.ts";
-import { freeDiskBytes } from "../platform/resources.ts";
 import { open, rename, rm } from "../platform/retrying-files.ts";
 import { PROOF_PIECE_BYTES } from "../search/limits.ts";
 import type { Proof } from "../search/payloads.ts";
 import type { KeepOutcome, PartialDownload, ProofVerdict } from "../search/shared/events.ts";
+import { looksLikeProofOf, readBytes } from "./proof-header.ts";
+import { BY_PROGRAM, type PruneOptions, pruneProofs, removeProof } from "./prune-proofs.ts";
 
-/**
- * The header of a proof file, see docs/ENGINE.md. Files with several proofs have an x in POWER, and
- * do not match.
- */
-const HEADER = /^PRP PROOF\n(?:[A-Z]+=\d+\n)*?POWER=(\d+)\n(?:[A-Z]+=\d+\n)*?NUMBER=M(\d+)\n/;
-const MAX_HEADER_BYTES = 256;
-const MAX_SHARE_OF_FREE_DISK = 0.9;
-
-interface ProofFilesOptions {
+interface ProofFilesOptions extends Partial<Pick<PruneOptions, "isChecked" | "emit">> {
 	/** A folder in the data folder of the engine that runs the tests. */
 	readonly folder: string;
 	/** How many tests share the disk. Default: 1. */
@@ -51,6 +45,8 @@ interface ProofFilesOptions {
 }
 
 export class ProofFiles {
+	/** How many proofs were kept beyond the limit when the last one was added. */
+	overLimit = 0;
 	readonly #options: ProofFilesOptions;
 	/** The hashes of the .part files. */
 	readonly #downloads: Set<string>;
@@ -61,7 +57,7 @@ export class ProofFiles {
 	/** The .part files that earlier runs have left. The search continues or drops each. */
 	readonly interrupted: readonly PartialDownload[];
 	/**
-	 * The file operations of storePiece() and drop() run one after another. Resolves when the last
+	 * The file operations of storePiece(), drop() and #makeRoom() run one after another. Resolves when the last
 	 * one has ended.
 	 */
 	#queue: Promise<void> = Promise.resolve();
@@ -78,11 +74,11 @@ export class ProofFiles {
 	 * Plans the proof of a new test. With power n it is verified about 2^n times faster than the
 	 * test; a higher n needs more disk. Undefined if none fits.
 	 */
-	async plan(exponent: number, testSeconds: number): Promise<ProofOptions | undefined> {
+	async plan(exponent: number, testSeconds: number, minPower = 0): Promise<ProofOptions | undefined> {
 		const { folder, maxBytes, workers = 1, onPlan } = this.#options;
 		const finished = this.#finishedProof(exponent);
-		if (finished !== undefined) return finished;
-		const wanted = powerForSpeed(exponent, testSeconds);
+		if (finished !== undefined && finished.power >= minPower) return finished;
+		const wanted = Math.max(minPower, powerForSpeed(exponent, testSeconds));
 		const power = powerWithin(
 			exponent,
 			wanted,
@@ -118,14 +114,16 @@ export class ProofFiles {
 	 * `prime` is the exponent, if it gives one. The file also keeps its old name until removeNew(),
 	 * because after a crash the test continues from its last save and looks there.
 	 */
-	async addOwn({ file, power }: ProofSummary, prime?: number): Promise<Proof | undefined> {
+	async addOwn({ file, power }: ProofSummary, prime?: number, isByProgram = false): Promise<Proof | undefined> {
 		try {
 			const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
 			// The proof can be published even if the disk has no room for its copy or its marker.
 			if (prime !== undefined) await this.#keepForever(file, prime).catch((error: unknown) => this.#report(error));
 			await addName(file, this.#path(hash, "proof"));
-			await writeFile(this.#path(hash, "own"), "").catch((error: unknown) => this.#report(error));
-			await this.#deleteOldest().catch((error: unknown) => this.#report(error));
+			await writeFile(this.#path(hash, "own"), isByProgram ? BY_PROGRAM : "").catch((error: unknown) =>
+				this.#report(error),
+			);
+			await this.#makeRoom();
 			return { power, bytes: size, hash };
 		} catch (error) {
 			return this.#report(error);
@@ -205,7 +203,7 @@ export class ProofFiles {
 		const path = this.#path(hash, this.#downloads.delete(hash) ? "part" : "proof");
 		this.#enqueue(() => {
 			this.#incomplete.delete(hash);
-			return remove(path);
+			return removeProof(path);
 		});
 	}
 
@@ -234,7 +232,7 @@ export class ProofFiles {
 	async #offer(hash: string): Promise<void> {
 		await rename(this.#path(hash, "part"), this.#path(hash, "proof"));
 		this.#downloads.delete(hash);
-		await this.#deleteOldest().catch((error: unknown) => this.#report(error));
+		await this.#makeRoom();
 	}
 
 	async #keepForever(file: string, exponent: number): Promise<void> {
@@ -243,33 +241,13 @@ export class ProofFiles {
 		await copyFile(file, join(folder, `M${exponent}.proof`));
 	}
 
-	/**
-	 * Keeps the proofs that fit into the limits, our own and then the newest first, and deletes the
-	 * others.
-	 */
-	async #deleteOldest(): Promise<void> {
-		const { folder } = this.#options;
-		const paths = new Set((await readdir(folder)).map((name) => join(folder, name)));
-		const proofs = [...paths].filter((path) => path.endsWith(".proof"));
-		const files = await Promise.all(
-			proofs.map(async (path) => ({ path, isOwn: paths.has(markerOf(path)), stats: await stat(path) })),
-		);
-		let budget = await this.#usableBytes(files.reduce((sum, { stats }) => sum + stats.size, 0));
-		for (const { path, stats } of files.toSorted(
-			(a, b) => Number(b.isOwn) - Number(a.isOwn) || b.stats.mtimeMs - a.stats.mtimeMs,
-		)) {
-			budget -= stats.size;
-			if (budget < 0) await remove(path);
-		}
-	}
-
-	/**
-	 * How much disk space may be used. `ownBytes` is space that our files occupy now, and that counts
-	 * as free.
-	 */
-	async #usableBytes(ownBytes = 0): Promise<number> {
-		const freeBytes = await freeDiskBytes(this.#options.folder);
-		return Math.min(this.#options.maxBytes, (ownBytes + freeBytes) * MAX_SHARE_OF_FREE_DISK);
+	/** Two runs at once would delete each other's files. */
+	#makeRoom(): Promise<void> {
+		const { folder, maxBytes, workers = 1, isChecked = () => false, emit = () => {} } = this.#options;
+		this.#enqueue(async () => {
+			this.overLimit = await pruneProofs({ folder, maxBytes, workers, isChecked, emit });
+		});
+		return this.#queue;
 	}
 
 	#path(hash: string, extension: "part" | "proof" | "own"): string {
@@ -294,32 +272,6 @@ async function addName(file: string, path: string): Promise<void> {
 		.catch(() => copyFile(file, path))
 		// If there is no room for the copy, the new name matters more.
 		.catch(() => rename(file, path));
-}
-
-function markerOf(path: string): string {
-	return path.replace(/\.proof$/, ".own");
-}
-
-async function remove(path: string): Promise<void> {
-	for (const each of new Set([path, markerOf(path)])) await rm(each, { force: true });
-}
-
-/**
- * A cheap check of header and size before the verification, which could take days if a peer sent us
- * the proof of a much larger exponent.
- */
-async function looksLikeProofOf(exponent: number, path: string): Promise<boolean> {
-	const start = await readBytes(path, 0, MAX_HEADER_BYTES);
-	const [header = "", power, statedExponent] = HEADER.exec(start.toString("latin1")) ?? [];
-	const { size } = await stat(path);
-	// After the header come power + 1 residues of `exponent` bits each.
-	return statedExponent === String(exponent) && size === header.length + (Number(power) + 1) * Math.ceil(exponent / 8);
-}
-
-async function readBytes(path: string, offset: number, maxLength: number): Promise<Buffer> {
-	await using file = await open(path, "r");
-	const { buffer, bytesRead } = await file.read(Buffer.alloc(maxLength), 0, maxLength, offset);
-	return buffer.subarray(0, bytesRead);
 }
 
 async function hashFile(path: string): Promise<string> {

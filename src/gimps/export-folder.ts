@@ -2,7 +2,7 @@
 // results.json.txt, and files in proof/. It adds only results that the folder does not have yet, so
 // an export can be repeated at any time, and nothing is uploaded twice.
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync, mkdirSync } from "node:fs";
+import { createReadStream, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
@@ -46,7 +46,16 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 		const lines: string[] = [];
 		let proofs = 0;
 		for (const { record, time, details, proof } of results) {
-			const identity = identityOf(gimpsRecordResult(record, { time }));
+			// Our own tests always have a shift, so one without is not ours even if its details are lost.
+			const isUnshifted = record.kind === "PRP" && record.shift === 0;
+			const programLine = details === undefined && isUnshifted ? "" : details?.programLine;
+			if (programLine === "") {
+				log(`M${record.exponent} is left out: its program left no result line that agrees with its proof`);
+				continue;
+			}
+			const identity = identityOf(
+				programLine === undefined ? gimpsRecordResult(record, { time }) : JSON.parse(programLine),
+			);
 			if (present.has(identity)) continue;
 			present.add(identity);
 			const md5 = proof && (await copyProof(proof, join(folder, "proof", `${record.exponent}-${proof.power}.proof`)));
@@ -54,7 +63,8 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 			else if (proof !== undefined)
 				log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
 			const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
-			lines.push(`${JSON.stringify(gimpsRecordResult(record, { time, ...credit }, { ...details, proof: summary }))}\n`);
+			const ownLine = gimpsRecordResult(record, { time, ...credit }, { ...details, proof: summary });
+			lines.push(`${programLine ?? JSON.stringify(ownLine)}\n`);
 		}
 		// The lines come last: after an interruption, the next export copies their proofs again.
 		const lineBreak = earlier === "" || earlier.endsWith("\n") ? "" : "\n";
@@ -107,5 +117,7 @@ async function copyProof({ file, hash }: StoredProof, target: string): Promise<s
 	for await (const piece of createReadStream(file)) for (const each of [md5, sha256]) each.update(piece as Buffer);
 	if (sha256.digest("base64url") !== hash) return undefined;
 	await writeAtomically(target, createReadStream(file));
+	// Tells the node that it may delete this proof. Its folder may be read-only for this user.
+	attempt(() => writeFileSync(file.replace(/(\.proof)?$/, ".exported"), ""), undefined);
 	return md5.digest("hex");
 }

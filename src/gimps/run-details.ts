@@ -10,12 +10,13 @@ import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { ResultRecord } from "../search/record.ts";
 
 export type RunDetails = Partial<
-	Pick<ResidueResult, "transformLength" | "errors" | "failedChecks" | "res2048"> & Pick<FactoredResult, "b2">
+	Pick<ResidueResult, "transformLength" | "errors" | "failedChecks" | "res2048" | "programLine"> &
+		Pick<FactoredResult, "b2">
 >;
 
 const FILE = "runs.jsonl";
 /** The fields of a line. `run` identifies the result. */
-const FIELDS = ["run", "transformLength", "errors", "failedChecks", "res2048", "b2"];
+const FIELDS = ["run", "transformLength", "errors", "failedChecks", "res2048", "b2", "programLine"];
 /** The details of a shorter test are not worth waiting for the disk. */
 const MIN_SYNCED_SECONDS = 60;
 
@@ -24,7 +25,7 @@ export function storeRunDetails(nodeFolder: string, result: TestResult): void {
 	const isFromTrialFactoring = "factor" in result && result.b1 === undefined;
 	if (isFromTrialFactoring || result.exponent < MIN_SHARED_EXPONENT) return;
 	const line = `${JSON.stringify({ ...result, run: runOf(result) }, FIELDS)}\n`;
-	const flush = result.seconds >= MIN_SYNCED_SECONDS;
+	const flush = result.seconds >= MIN_SYNCED_SECONDS || "programLine" in result;
 	attempt(() => appendFileSync(join(nodeFolder, FILE), line, { flush }), undefined);
 }
 
@@ -34,7 +35,7 @@ export async function readRunDetails(nodeFolder: string): Promise<(record: Resul
 	const byRun = new Map<unknown, RunDetails>();
 	for await (const line of existsSync(path) ? createInterface(createReadStream(path)) : []) {
 		// After a crash or a full disk, a line may begin with a part of an earlier one.
-		const { run, ...details } = attempt(() => JSON.parse(line.slice(line.lastIndexOf("{"))), {});
+		const { run, ...details } = attempt(() => JSON.parse(line.slice(line.lastIndexOf('{"run"'))), {});
 		byRun.set(run, details);
 	}
 	return (record) => byRun.get(runOf(record));

@@ -48,6 +48,10 @@ export interface TableOptions {
 	readonly publicUrl?: string | URL | null | undefined;
 	/** cores to use, or all; chooses `workers` and `threads` to suit the exponents, the memory and the disk */
 	readonly cores?: number | string | null | undefined;
+	/** also search with PRPLL, PrMers or mprime: its path, or "PATH ARGUMENTS"; repeat it for each graphics card */
+	readonly program?: List<string> | undefined;
+	/** seconds without progress after which a `program` is stopped; default: from 120, growing with the exponent */
+	readonly programTimeout?: number | string | null | undefined;
 	/** work only between these hours of local time, as in 22-6 */
 	readonly hours?: string | null | undefined;
 	/** pause while other programs cause a load above this */

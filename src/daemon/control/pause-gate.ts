@@ -14,7 +14,7 @@ export class PauseGate {
 	}
 
 	/** Returns an engine whose tests and checks of proofs obey this gate. */
-	guard(engine: Engine): Engine {
+	guard<Guarded extends Engine>(engine: Guarded): Guarded {
 		return {
 			...engine,
 			test: (exponent, options) =>

@@ -71,9 +71,15 @@ export const LOG_LINES = {
 		"rumour-started": { sentence: "started a test broadcast" },
 		searching: {
 			sentence:
-				"searches above 2^{above}[, now 2^{exponent} - 1][ ({stage} {percent} %, {seconds_to_go} to go)]: {tests_done} tests done[, but has computed nothing for {seconds_idle}]",
+				"searches above 2^{above}[, now 2^{exponent} - 1][ with {program}][ ({stage} {percent} %, {seconds_to_go} to go)]: {tests_done} tests done[, but has computed nothing for {seconds_idle}]",
 		},
-		"test-progress": { sentence: "also works on 2^{exponent} - 1 ({stage} {percent} %, {seconds_to_go} to go)" },
+		"test-progress": {
+			sentence: "also works on 2^{exponent} - 1[ with {program}] ({stage} {percent} %, {seconds_to_go} to go)",
+		},
+		"program-self-test": { sentence: "tries {program} on the known prime 2^{exponent} - 1" },
+		"program-ready": { tone: "news", sentence: "uses {program} ({path}) for exponents from {from}" },
+		"program-started": { sentence: "started {program} on 2^{exponent} - 1, in {folder}" },
+		"program-verified": { sentence: "verified the proof of {program} for 2^{exponent} - 1" },
 		"proof-planned": {
 			sentence: (fact) =>
 				`plans ${fact("power") === "0" ? "no proof" : "a proof of power {power}"} for 2^{exponent} - 1, with {disk_mb} MB on disk${fact("power") === fact("wanted") ? "" : ": power {wanted} needs more free space or a higher --proof-disk"}`,
@@ -219,6 +225,17 @@ export const LOG_LINES = {
 			sentence: "no longer trusts the key {key}: it signed two versions of its journal",
 		},
 		ledger: { sentence: "reports about its database: {ledger}" },
+		"program-paused": {
+			sentence: "pauses {program} for {seconds_paused} after {failures} failures in a row: {reason}",
+		},
+		"processor-behind": { sentence: "has a processor that cannot keep up with {program}: {reason}; {hint}" },
+		"proof-deleted": {
+			sentence: (fact) =>
+				`deleted its ${fact("checked") === "true" ? "" : "unchecked and "}unexported proof for 2^{exponent} - 1 to make room: {hint}`,
+		},
+		"proofs-over-limit": {
+			sentence: "exceeds --proof-disk by {proofs} proofs that nobody has checked or exported: {hint}",
+		},
 		"proof-failed": { sentence: "could not store or check a proof: {reason}" },
 		engine: { sentence: "reports about its computations: {engine}" },
 		"log-lost": {

@@ -28,7 +28,9 @@ export function createProgressLog(
 	let lastWork = { at: startedAt, testsDone: 0, cpuSeconds: 0 };
 	let otherTestsAt = Number.NEGATIVE_INFINITY;
 	return ({ now, above, testing, testsDone, squarings, cpuSeconds }) => {
-		const isIdle = above !== null && testsDone === lastWork.testsDone && cpuSeconds === lastWork.cpuSeconds;
+		// Another program may report only every few minutes, and is stopped if it hangs.
+		const isWatched = above !== null && testing.every(({ program }) => program === undefined);
+		const isIdle = isWatched && testsDone === lastWork.testsDone && cpuSeconds === lastWork.cpuSeconds;
 		if (!isIdle) lastWork = { at: now, testsDone, cpuSeconds };
 		const tests = testing.filter(({ purpose }) => purpose !== "claim");
 		if (above !== null) {
@@ -45,11 +47,12 @@ export function createProgressLog(
 }
 
 /** A test of three months advances by about 0.001 % a minute. */
-function describe({ exponent, stage, step, done, stage_done = done, to_go }: TestingState) {
+function describe({ exponent, stage, step, done, stage_done = done, to_go, program }: TestingState) {
 	return {
 		exponent,
 		stage: step ?? stage,
 		percent: Number((100 * stage_done).toFixed(4)),
 		seconds_to_go: Math.round(to_go),
+		...(program !== undefined && { program }),
 	};
 }

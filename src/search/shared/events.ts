@@ -15,7 +15,7 @@ export interface SharedSearchOptions {
 	/** The range of exponents, both ends included. If `to` is null, the search has no end. */
 	readonly from: number;
 	readonly to: number | null;
-	/** The number of compute processes; 0 if this node runs no tests. */
+	/** The number of compute processes and other programs; 0 if this node runs no tests. */
 	readonly workers: number;
 	/** The engine is given up to this many short tests at the same time. */
 	readonly testsAtOnce: number;
@@ -34,6 +34,11 @@ export interface SharedSearchDependencies {
 	readonly secondsPerTest: (exponent: number) => number;
 	/** How much of this node's running test of the exponent is done, from 0 to 1. */
 	readonly shareDone: (exponent: number) => number;
+	/**
+	 * How many long tests the engine can use at this moment, if it prepares some and finishes others
+	 * beside those that occupy its workers. Default: one for each worker.
+	 */
+	readonly testsWanted?: (() => number) | undefined;
 	/** Whether the decimal number is a proper divisor of 2^exponent - 1. */
 	readonly isFactor: (exponent: number, factor: string) => boolean;
 	/**

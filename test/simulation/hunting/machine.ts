@@ -39,6 +39,14 @@ export interface MachineOptions extends Pick<SharedSearchOptions, "from" | "to" 
 	readonly power?: number;
 }
 
+/** Runs a machine's tests in place of its simple workers, and reports them with finish(). */
+export interface MachineEngine {
+	test(exponent: number, isConfirmation: boolean): void;
+	cancel(exponent: number): void;
+	shareDone(exponent: number): number;
+	testsWanted(): number;
+}
+
 interface Link {
 	readonly peer: Machine;
 	readonly pieces: TokenBucket;
@@ -50,6 +58,11 @@ const LINK_AFTER_MS = 5_000;
 const MAX_TIMER_DELAY_MS = 29 * 60_000;
 const STOP_MS = 50;
 const PIECE = "x".repeat(base64Length(PROOF_PIECE_BYTES));
+
+/** What all machines accept as a factor. */
+export function pretendedFactor(exponent: number): string {
+	return String(2_000_000 * exponent + 1);
+}
 
 export class Machine {
 	readonly #world: World;
@@ -85,6 +98,7 @@ export class Machine {
 	readonly tested: { readonly exponent: number; readonly at: number }[] = [];
 	readonly checked: { readonly exponent: number; readonly at: number }[] = [];
 	receivedPieces = 0;
+	engine: MachineEngine | undefined;
 	/** Replaces the outcome of a test, unless it returns undefined. */
 	outcomeOf: (exponent: number) => TestOutcome | undefined = () => undefined;
 	onEvent: (output: SharedEventOutput) => void = () => {};
@@ -121,8 +135,10 @@ export class Machine {
 				sign: (text) => signature(this.key, text),
 				hash: hashOf,
 				secondsPerTest: () => testMs / 1_000,
-				shareDone: (exponent) => (this.running.has(exponent) ? this.#progressMs(exponent) / testMs : 0),
-				isFactor: () => false,
+				testsWanted: () => this.engine?.testsWanted() ?? workers,
+				shareDone: (exponent) =>
+					this.engine?.shareDone(exponent) ?? (this.running.has(exponent) ? this.#progressMs(exponent) / testMs : 0),
+				isFactor: (exponent, factor) => factor === pretendedFactor(exponent),
 				clockLagMs: () => this.clockLagMs,
 			},
 		);
@@ -226,8 +242,10 @@ export class Machine {
 			case "await-drain":
 				return this.#later(0, () => this.feed({ type: "drained", link: output.link }));
 			case "test":
+				if (this.engine !== undefined) return this.engine.test(output.exponent, output.isConfirmation === true);
 				return this.#test(output.exponent);
 			case "cancel":
+				this.engine?.cancel(output.exponent);
 				return this.#interrupt(output.exponent);
 			case "read-piece": {
 				const length = Math.max(0, Math.min(PROOF_PIECE_BYTES, (this.proofs.get(output.hash) ?? 0) - output.at));
@@ -280,11 +298,17 @@ export class Machine {
 			if (this.running.get(exponent) !== test) return;
 			this.#interrupt(exponent);
 			this.saves.delete(exponent);
-			this.tested.push({ exponent, at: clock.now });
-			const outcome = this.outcomeOf(exponent) ?? { kind: "PRP", res64: prpResidueOf(exponent), shift: this.#id };
-			const proof = outcome.kind === "PRP" && this.options.power !== 0 ? { proof: this.#keepProof(exponent) } : {};
-			this.feed({ type: "tested", exponent, outcome: { ...outcome, ...proof } });
+			this.finish(
+				exponent,
+				this.outcomeOf(exponent) ?? { kind: "PRP", res64: prpResidueOf(exponent), shift: this.#id },
+			);
 		});
+	}
+
+	finish(exponent: number, outcome: TestOutcome): void {
+		this.tested.push({ exponent, at: this.#world.clock.now });
+		const proof = outcome.kind === "PRP" && this.options.power !== 0 ? { proof: this.#keepProof(exponent) } : {};
+		this.feed({ type: "tested", exponent, outcome: { ...outcome, ...proof } });
 	}
 
 	#interrupt(exponent: number): void {

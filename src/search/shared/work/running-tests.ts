@@ -6,7 +6,7 @@ import { event } from "../events.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import type { Test } from "../stored-agenda.ts";
 
-type Dependencies = Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "shareDone">;
+type Dependencies = Pick<PartDependencies, "emit" | "options" | "secondsPerTest" | "shareDone" | "testsWanted">;
 
 /**
  * A test counts as short up to this duration. That is meant to include the tests that the engine
@@ -136,10 +136,10 @@ export class RunningTests {
 	}
 
 	#hasCapacity(): boolean {
-		const { options, secondsPerTest } = this.#dependencies;
+		const { options, secondsPerTest, testsWanted } = this.#dependencies;
 		const { workers, testsAtOnce } = options;
 		const requested = [...this.#tests.keys()].filter((exponent) => !this.#heldBack.has(exponent));
-		if (requested.length < workers) return true;
+		if (requested.length < (testsWanted?.() ?? workers)) return true;
 		if (requested.length >= testsAtOnce) return false;
 		const durations = requested.map(secondsPerTest);
 		if (durations.some((seconds) => seconds > MAX_SHORT_TEST_SECONDS)) return false;

@@ -1,0 +1,90 @@
+// A real node with --program, and a stand-in for PrMers.
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, expect, it } from "vitest";
+import { processStat } from "../../src/platform/process-stat.ts";
+import { StandIn } from "../daemon/programs/stand-in.ts";
+import { freePorts } from "./ports.ts";
+import { HAS_PROC, isAlive } from "./process-tree.ts";
+import { TestBed } from "./test-bed.ts";
+import { until } from "./until.ts";
+
+const PRIME = 9_941;
+const RANGE = ["--from", `${PRIME}`, "--to", `${PRIME}`];
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+/** Starts a node once with an exponent that is too small for the program, so that the self-test is done. */
+async function prepare() {
+	const standIn = new StandIn("PrMers", bed.folder());
+	const [dataDir, config] = [bed.folder(), join(bed.folder(), "config.json")];
+	writeFileSync(config, JSON.stringify({ program: [`${standIn.path} -d 1`] }));
+	const options = ["--port", `${await freePorts()}`, "--data-dir", dataDir, "--config", config];
+	const first = await bed.node([...options, "--from", "3217", "--to", "3217"]);
+	await until("it has found the prime", async () => (await first.state()).biggest_prime === 3_217);
+	await first.end("SIGTERM");
+	expect(standIn.events).toEqual(["began 9689"]);
+	const command = async (...args: string[]): Promise<string> => {
+		const started = bed.run([...args, "--data-dir", dataDir]);
+		expect((await started.ended).code, started.stderr).toBe(0);
+		return started.stdout;
+	};
+	return { standIn, command, start: () => bed.node([...options, ...RANGE]) };
+}
+
+it("a test survives a pause and two kills, and is exported in the program's name", async ({ skip }) => {
+	skip(!HAS_PROC, "needs /proc");
+	const { standIn, command, start } = await prepare();
+	standIn.setFault("slow");
+	let node = await start();
+	await until("the state has the progress", async () => (await node.state()).search.testing[0]!.done > 0.49);
+	expect((await node.state()).search).toMatchObject({ workers: 1, testing: [{ exponent: PRIME, program: "PrMers" }] });
+	await command("pause");
+	await standIn.untilLatest(`saved ${PRIME}`);
+	await command("resume");
+	await standIn.untilLatest(`resumed ${PRIME}`);
+
+	await node.end("SIGKILL");
+	await standIn.untilLatest(`saved ${PRIME}`);
+	await until("the program has ended", () => !isAlive(standIn.pid));
+	node = await start();
+	await standIn.untilLatest(`resumed ${PRIME}`);
+
+	// This time the supervisor is killed too.
+	const orphan = standIn.pid;
+	node.child.kill("SIGSTOP");
+	process.kill(processStat(orphan)!.group!, "SIGKILL");
+	await node.end("SIGKILL");
+	node = await start();
+	await until("the orphan has ended", () => !isAlive(orphan));
+	standIn.setFault("");
+	await node.logged("second run agrees", { exponent: PRIME });
+	await node.end("SIGTERM");
+
+	const folder = bed.folder();
+	for (let times = 0; times < 2; times++) await command("results", "--export", folder);
+	const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");
+	expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+		{ status: "P", exponent: PRIME, program: { name: "PrMers" } },
+		{ status: "P", exponent: PRIME, worktype: "LL", program: { name: "gimps-node" } },
+	]);
+	expect(readdirSync(join(folder, "proof"))).toHaveLength(1);
+});
+
+it("wrong proofs are not published, and the node says why it pauses the program", async () => {
+	const { standIn, command, start } = await prepare();
+	standIn.setFault("wrong proof");
+	const node = await start();
+	expect((await node.logged("program paused"))["reason"]).toContain("PrMers left a wrong proof");
+	await node.end("SIGTERM");
+	expect(await command("results")).not.toContain(`${PRIME}`);
+});
+
+it("a failed self-test ends the start with the program's last lines", async () => {
+	const [good, bad] = [new StandIn("PrMers", bed.folder()), new StandIn("PRPLL", bed.folder())];
+	bad.setFault("no device");
+	const programs = ["--program", good.path, "--program", `${bad.path} -use A,B`];
+	const node = bed.run(["--port", `${await freePorts()}`, "--data-dir", bed.folder(), ...programs]);
+	expect((await node.ended).code).toBe(1);
+	expect(node.stderr).toMatch(/^.*failed its self-test.*PRPLL left no proof for M859433.*No device found\n$/);
+});

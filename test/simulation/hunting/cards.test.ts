@@ -1,0 +1,61 @@
+// Graphics cards in a search near 160 million, where a test takes a core a month.
+import { expect, it } from "vitest";
+import { DAY_MS } from "../../../src/search/limits.ts";
+import { SEED } from "../../seed.ts";
+import { CardMachine } from "./card-machine.ts";
+import { HOUR_MS, Volunteers } from "./volunteers.ts";
+
+const CORE = { from: 160_000_000, to: 160_020_000, workers: 1, testMs: 30 * DAY_MS };
+const DESKTOP = { ...CORE, workers: 0, cores: 4, speedups: [100] };
+
+it("a card is busy, and five slow members beside it lose no test", { tags: "long" }, async ({ annotate }) => {
+	const world = new Volunteers(SEED);
+	// The card gets through most of this range, so it would meet the members' exponents.
+	const range = { to: CORE.from + 7_000 };
+	const members = Array.from({ length: 5 }, () => world.add({ ...CORE, ...range }));
+	for (const member of members) member.start();
+	world.run(HOUR_MS);
+	const begun = members.map((member) => [...member.running.keys()][0]!);
+	// One is away for as long as 33 tests take on the card.
+	world.clock.after(DAY_MS, () => members[0]!.stop());
+	world.clock.after(11 * DAY_MS, () => members[0]!.start());
+	const desktop = new CardMachine(world, { ...DESKTOP, ...range, workers: 4 });
+
+	const [busy] = await desktop.run(25 * DAY_MS);
+	await annotate(`the card was busy for ${(100 * busy!).toFixed(1)} % of the time`);
+	expect(busy).toBeGreaterThan(0.95);
+	await desktop.run(16 * DAY_MS);
+	expect(desktop.events).toEqual([]);
+	expect(members.map(({ tested }) => tested[0]?.exponent)).toEqual(begun);
+	const tested = world.machines.flatMap((machine) => machine.tested.map(({ exponent }) => exponent));
+	expect(new Set(tested).size).toBe(tested.length);
+	expect(members.flatMap(({ checked }) => checked).length).toBeGreaterThan(80);
+});
+
+it("unequal cards are all busy, also during the second run of a prime", async () => {
+	const desktop = new CardMachine(new Volunteers(SEED), { ...DESKTOP, speedups: [100, 100, 20] });
+	desktop.findsPrime = true;
+	expect(Math.min(...(await desktop.run(6 * DAY_MS)))).toBeGreaterThan(0.95);
+	expect(desktop.events).toEqual(["second run"]);
+});
+
+it("a node says that its processor cannot keep up, and does not reserve ever more", async () => {
+	const desktop = new CardMachine(new Volunteers(SEED), { ...DESKTOP, cores: 0.2 });
+	await desktop.run(12 * DAY_MS);
+	expect(desktop.events).toContain("processor-behind");
+	expect(desktop.testCount).toBeLessThan(10);
+});
+
+it("a broken card is paused while the other works, and returns when it is repaired", async () => {
+	const desktop = new CardMachine(new Volunteers(SEED), { ...DESKTOP, speedups: [100, 100] });
+	desktop.cards[0]!.isBroken = true;
+	const [, working] = await desktop.run(4 * DAY_MS);
+	expect(working).toBeGreaterThan(0.95);
+	expect(desktop.dispatcher.warnings()).toEqual([expect.stringMatching(/^card 1 is paused .*no device/)]);
+	expect(desktop.events.length).toBeLessThan(10);
+
+	desktop.cards[0]!.isBroken = false;
+	await desktop.run(DAY_MS);
+	expect(Math.min(...(await desktop.run(3 * DAY_MS)))).toBeGreaterThan(0.95);
+	expect(desktop.dispatcher.warnings()).toEqual([]);
+});
