@@ -18,7 +18,6 @@
 //   twiddles    the factors w, w^2 ... w^(k - 1) by which that stage multiplies the parts of a node, where w^k = zeta
 //   mirror      The mirror of a point, node or row is the one with the conjugate zeta. The two must be squared together, because the words are real.
 //   special     One or two special rows are their own mirrors. All other rows form pairs.
-import type { Variant } from "./variants.ts";
 
 /**
  * The fields, each with its description. The kernel calls them g_main, g_pitch and so on. Addresses
@@ -57,7 +56,7 @@ export const FIELDS = {
 	constants: "address of the table that CONSTANTS describes",
 	flags: "address of the words' flags: FLAG_BYTES for each group, row of a band, column of the group, and band",
 	flagTable: "address of each of the FLAGGED_VALUES for each of flagBits()",
-	points: "T",
+	bands: "T",
 	oddRadix: "F",
 	hasOddTwiddles: "1 if F is one stage with twiddles, 0 if it is coprime to T",
 	chunks: "T * F; each chunk has 4^columnStages rows",
@@ -98,6 +97,8 @@ export interface KernelFunctions {
 	iterate(count: number, operation: number): void;
 	/** The same with several threads, all of which must call it. */
 	iterateTogether(count: number, operation: number): void;
+	/** Does one PASS of a squaring in this thread, for tests and measurements. */
+	runPass(pass: number): void;
 	/** Transforms the rows of the residue at `multiplier`, so that main can be multiplied by it. */
 	prepareMultiplier(): void;
 	/**
@@ -138,6 +139,8 @@ export type Slot = number;
 /** In place of a slot: the number 0 as an input, or a result that is not needed. */
 export const NO_SLOT = -1;
 
+export const PASS = { rows: 0, columns: 1 } as const;
+
 /** The largest number of squarings in one call of OPERATION.raise. */
 export const MAX_RAISE_BITS = 1024;
 
@@ -147,36 +150,6 @@ export const MAX_RAISE_BITS = 1024;
  */
 export const CONSTANTS_ADDRESS = 1024;
 export const CONSTANTS_END = 4096;
-
-/** Indices in the host's table of constants, in doubles. */
-export const CONSTANTS = {
-	/** 1.5 * 2^52. Adding it rounds a double to an integer. */
-	magic: 0,
-	/** All bits except the sign. */
-	absoluteMask: 1,
-	/**
-	 * The number of points in a row. readGroup() multiplies by it, because it skips the row pass,
-	 * which would do so.
-	 */
-	readScale: 2,
-	/** Up to three vectors of signs for the DFT across the lanes (generator/lane-mixing.ts). */
-	signs: 8,
-	/**
-	 * With 8 lanes, a vector of integers for each special row: which lane holds the mirror points of
-	 * each lane.
-	 */
-	mirrorLanes: 24,
-	/** 1 and 3, the numbers by which the carry can multiply the words. */
-	oneAndThree: 40,
-	/** For each lane, a vector with 1 in this lane and 0 in the others. */
-	unitVectors: 42,
-	/**
-	 * For each bit b of a word, -2^b as a real and as an imaginary number, scaled like the data
-	 * (generator/minus-two.ts).
-	 */
-	negatedBits: 106,
-	length: 202,
-} as const;
 
 /**
  * Offsets in the record for the "- 2" of a Lucas-Lehmer step. The host writes the exponent, and the
@@ -246,59 +219,10 @@ export const SUM_PHASE = { add: 0, turn: 1, finish: 2, prepare: 3 } as const;
 export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } as const;
 
 /**
- * Offsets of the flag bytes of a complex vector, each of which stands for a bit in each lane.
- * `overflows`: whether the product of the row's and the column's weight reaches 2, for the even
- * words, the odd words and the next column's even words. With a table of weights, `big` follows
- * instead of the third: whether the even and the odd words have the larger of the two sizes.
- */
-export const FLAGS = { overflows: 0, big: 2 } as const;
-export const FLAG_BYTES = 4;
-
-/** The vectors that a flag selects: the carry's magic number, and 2^-b. A bit halves its lane. */
-export const FLAGGED_VALUES = ["magic", "inverseBase"] as const;
-export type FlaggedValue = (typeof FLAGGED_VALUES)[number];
-
-/**
- * Returns a string that contains each pattern of L bits. `flagTable` has a double for each of its
- * bits, and a flag is the position of its pattern, from which the kernel loads a vector. A byte can
- * address all patterns of 8 bits only if they overlap, in a de Bruijn sequence.
- */
-export function flagBits(lanes: number): string {
-	if (!isWide(lanes)) return Array.from({ length: 2 ** lanes }, (_, i) => i.toString(2).padStart(lanes, "0")).join("");
-	let bits = "0".repeat(lanes);
-	while (bits.length < 2 ** lanes + lanes - 1) bits += bits.includes(`${bits.slice(1 - lanes)}1`) ? "0" : "1";
-	return bits;
-}
-
-/**
  * The width of the groups of long transforms in machine code. The column pass prefetches this far
  * ahead, which is then the next group.
  */
 export const NARROW_GROUP_BYTES = 512;
-
-type Lanes = Pick<Variant, "lanes" | "independentLanes">;
-
-/**
- * The numbers for a word in `columnWeights`: 2^b weight, 2 / (N weight) and 2^-b, where b is the
- * word's size in the rows whose weights do not overflow.
- */
-export const COLUMN_WEIGHTS = { weight: 0, inverseWeight: 1, inverseBase: 2, length: 3 } as const;
-
-/**
- * Doubles for a column in `columnWeights`. If each lane holds a separate residue, each number is a
- * vector.
- */
-export function columnWeightDoubles({ lanes, independentLanes }: Lanes): number {
-	return 2 * COLUMN_WEIGHTS.length * (independentLanes ? lanes : 1);
-}
-
-/**
- * The largest N for which the carry reads complete weights from `wordWeights`, or 0 if it never
- * does. That table saves a quarter of the carry's operations, but it is twice as large as the data.
- */
-export function maxLengthWithWeightTable({ lanes, independentLanes }: Lanes): number {
-	return lanes >= 4 && !independentLanes ? 16_384 : 0;
-}
 
 /**
  * Whether vectors have the 8 lanes of AVX-512, which can select lanes by masks and permute them
@@ -306,13 +230,4 @@ export function maxLengthWithWeightTable({ lanes, independentLanes }: Lanes): nu
  */
 export function isWide(lanes: number): boolean {
 	return lanes === 8;
-}
-
-/**
- * Complex vectors for a row in `laneRoots`. With 8 lanes there are two for each direction,
- * otherwise L - 1 forward and one inverse. With 4 lanes, two inverse ones for AVX2 follow.
- */
-export function laneRootVectors(lanes: number): number {
-	if (isWide(lanes)) return 4;
-	return lanes === 4 ? 6 : lanes;
 }

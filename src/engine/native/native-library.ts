@@ -34,6 +34,7 @@ export const SYSTEM_FUNCTIONS = { WaitOnAddress: 62, WakeByAddressAll: 63 } as c
 const TRANSFORM_SIGNATURES = {
 	iterate: ["i32", "i32"],
 	iterateTogether: ["i32", "i32"],
+	runPass: ["i32"],
 	prepareMultiplier: [],
 	convolve: ["i32", "i32", "i32"],
 	settle: ["i32"],
@@ -182,6 +183,7 @@ export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Ke
 		functions: {
 			iterate: (count, operation) => void entries.iterate(globalsAddress, count, operation),
 			iterateTogether: (count, operation) => void entries.iterateTogether(globalsAddress, count, operation),
+			runPass: (pass) => void entries.runPass(globalsAddress, pass),
 			prepareMultiplier: () => void entries.prepareMultiplier(globalsAddress),
 			convolve: (count, firstRadix, part) => void entries.convolve(globalsAddress, count, firstRadix, part),
 			settle: (isProduct) => void entries.settle(globalsAddress, isProduct),

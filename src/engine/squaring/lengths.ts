@@ -2,7 +2,7 @@
 // are split into `length` words, each held in a double. Fewer words are faster, but then each has
 // more bits, and the rounding error grows until results round to the wrong integer. The limit
 // depends a little on the kernel, the code that computes the transform.
-import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
+import { maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { LENGTHS, shapesFor } from "../transform/shape.ts";
 

@@ -5,7 +5,7 @@
 // BigInt's.
 import { EngineError } from "../engine.ts";
 import type { KernelChoice } from "../limits.ts";
-import { maxLengthWithWeightTable } from "../kernel/kernel.ts";
+import { maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { COPRIME_STAGES } from "../kernel/points.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";

@@ -6,6 +6,7 @@
 import {
 	CONSTANTS_END,
 	COUNTERS,
+	type FieldValues,
 	MAX_RAISE_BITS,
 	MAX_SUMS,
 	NARROW_GROUP_BYTES,
@@ -14,22 +15,18 @@ import {
 	POLYNOMIAL_PIECE_BYTES,
 	SUBTRACTION,
 } from "../kernel/kernel.ts";
-import {
-	columnWeightDoubles,
-	CONSTANTS,
-	FLAG_BYTES,
-	FLAGGED_VALUES,
-	flagBits,
-	laneRootVectors,
-	maxLengthWithWeightTable,
-} from "../kernel/kernel.ts";
-import type { FieldValues } from "../kernel/kernel.ts";
 import { hasOddTwiddles } from "../kernel/points.ts";
-import { rowPairs, type Shape, specialRowsOf } from "./shape.ts";
+import { rowPairs, specialRowsOf } from "./row-order.ts";
+import type { Shape } from "./shape.ts";
+import { mapTables } from "./table-views.ts";
 
 /** A cache line has 64 bytes, or 128 in Apple's processors. */
 const CACHE_LINE_BYTES = 128;
 const DOUBLE_BYTES = 8;
+const I32_BYTES = 4;
+const PAGE_BYTES = 4096;
+/** Each thread has this many spare rows for the row pass. */
+const SCRATCH_ROWS = 3;
 
 /**
  * Unused bytes after each row. Without them, the vectors of a column would all compete for the same
@@ -41,7 +38,7 @@ const ROW_PADDING_BYTES = 128;
  * compete in the same way for the cache of address translations.
  */
 const LONG_ROW_BYTES = 2 ** 17;
-const LONG_ROW_PADDING_BYTES = ROW_PADDING_BYTES + 4096 + NARROW_GROUP_BYTES;
+const LONG_ROW_PADDING_BYTES = ROW_PADDING_BYTES + PAGE_BYTES + NARROW_GROUP_BYTES;
 /** Matrices up to this size get no padding. */
 const MAX_UNPADDED_BYTES = 8192;
 
@@ -86,23 +83,10 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const vectorBytes = shape.lanes * DOUBLE_BYTES;
 	const complexBytes = 2 * vectorBytes;
 	const rowBytes = shape.columns * complexBytes;
-	const padding = rowBytes >= LONG_ROW_BYTES ? LONG_ROW_PADDING_BYTES : ROW_PADDING_BYTES;
-	const pitch = rowBytes + (shape.rows * rowBytes > MAX_UNPADDED_BYTES ? padding : 0);
+	const pitch = rowBytes + paddingOf(rowBytes, shape.rows);
 	// An odd number of lines, for the same reason as the padding of the rows.
 	const slotBytes = (Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) | 1) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
-	/**
-	 * The kernel's convolve() needs at least four pieces for each coefficient. For the special rows,
-	 * which it processes whole, it needs two rows for each coefficient, and four more. Only thread 0
-	 * does this for long polynomials; the others do it for products of two slots, which have one
-	 * coefficient.
-	 */
-	const polynomialAreaBytes = (thread: number): number =>
-		Math.max(
-			coefficients > 1 ? POLYNOMIAL_CACHE_BYTES : 0,
-			4 * coefficients * POLYNOMIAL_PIECE_BYTES,
-			(2 * (thread === 0 ? coefficients : 1) + 4) * pitch,
-		);
 	// The parts are placed in this order.
 	return {
 		pitch,
@@ -113,18 +97,18 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		carries: allocate((segments + 1) * shape.rows * vectorBytes),
 		segments,
 		counters: allocate(COUNTERS.bytes),
-		raiseBits: allocate(4 * MAX_RAISE_BITS),
+		raiseBits: allocate(I32_BYTES * MAX_RAISE_BITS),
 		polynomial: allocate(POLYNOMIAL.entries + coefficients * POLYNOMIAL.entryBytes),
 		polynomialRoots: allocate(2 * coefficients * DOUBLE_BYTES),
 		/** A record for a product of two slots, for each thread. */
 		products: allocate(multipliesPolynomials ? threads * PRODUCT_BYTES : 0),
-		sums: allocate(4 * sumsLength(coefficients)),
+		sums: allocate(I32_BYTES * sumsLength(coefficients)),
 		tables: mapTables(shape, (size) => allocate(size * DOUBLE_BYTES)),
 		threads: Array.from({ length: threads }, (_, thread) => ({
-			scratch: allocate(3 * rowBytes),
+			scratch: allocate(SCRATCH_ROWS * rowBytes),
 			roundOff: allocate(vectorBytes),
 			subtractions: allocate(shape.lanes * SUBTRACTION.bytes),
-			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(thread) : 0),
+			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(coefficients, pitch, thread) : 0),
 			/**
 			 * Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a
 			 * single segment.
@@ -133,6 +117,21 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		})),
 		bytes: end,
 	};
+}
+
+function paddingOf(rowBytes: number, rows: number): number {
+	if (rows * rowBytes <= MAX_UNPADDED_BYTES) return 0;
+	return rowBytes >= LONG_ROW_BYTES ? LONG_ROW_PADDING_BYTES : ROW_PADDING_BYTES;
+}
+
+/** The size of a thread's work area for products of polynomials. */
+function polynomialAreaBytes(coefficients: number, pitch: number, thread: number): number {
+	// Most rows are multiplied in pieces: at least four for each coefficient, and more if they fit the cache.
+	const forPieces = Math.max(4 * coefficients * POLYNOMIAL_PIECE_BYTES, coefficients > 1 ? POLYNOMIAL_CACHE_BYTES : 0);
+	// One or two rows are multiplied whole, which takes two rows for each coefficient and four spare ones.
+	// Only thread 0 does that for polynomials with more than one coefficient.
+	const wholeRows = 2 * (thread === 0 ? coefficients : 1) + 4;
+	return Math.max(forPieces, wholeRows * pitch);
 }
 
 /**
@@ -153,6 +152,7 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 		...layout,
 		...area,
 		...layout.tables,
+		bands: shape.points,
 		subtrahend: 0,
 		hasOddTwiddles: Number(hasOddTwiddles(shape.points, shape.oddRadix)),
 		pairCount: rowPairs(shape).length,
@@ -160,52 +160,5 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 		secondSpecialRow: specialRows[1] ?? 0,
 		threads: layout.threads.length,
 		words: shape.length,
-	};
-}
-
-type Table = keyof ReturnType<typeof tableSizes>;
-
-export type TableViews = ReturnType<typeof viewTables>;
-
-/** Returns a typed array for each table in the kernel's memory. All but four are Float64Arrays. */
-export function viewTables(buffer: SharedArrayBuffer, shape: Shape, { tables }: Layout) {
-	const sizes = tableSizes(shape);
-	return {
-		...mapTables(shape, (size, table) => new Float64Array(buffer, tables[table], size)),
-		specialMirrors: new Int32Array(buffer, tables.specialMirrors, sizes.specialMirrors),
-		pairs: new Int32Array(buffer, tables.pairs, sizes.pairs),
-		carryOrder: new Int32Array(buffer, tables.carryOrder, sizes.carryOrder),
-		flags: new Uint8Array(buffer, tables.flags, sizes.flags),
-	};
-}
-
-function mapTables<T>(shape: Shape, create: (size: number, table: Table) => T): Record<Table, T> {
-	const entries = Object.entries(tableSizes(shape)).map(([table, size]) => [table, create(size, table as Table)]);
-	return Object.fromEntries(entries);
-}
-
-/**
- * The number of elements in each table; the layout reserves 8 bytes for each. A complex number has
- * 2 elements, and the twiddles w, w^2, w^3 have 6.
- */
-function tableSizes(shape: Shape) {
-	const { lanes, points, oddRadix, columnStages, rowStages, rows, columns } = shape;
-	return {
-		columnRoots: (6 * shape.chunks * (4 ** columnStages - 1)) / 3,
-		oddRoots: hasOddTwiddles(points, oddRadix) ? 2 * points * (oddRadix - 1) : 0,
-		rowRoots: 6 * 4 ** (rowStages - 1),
-		rowTwiddles: rows * rowStages * 6 * lanes,
-		laneRoots: rows * laneRootVectors(lanes) * 2 * lanes,
-		specialWeights: 2 * columns * 2 * lanes,
-		specialMirrors: 2 * columns * lanes,
-		pairs: rows,
-		carryOrder: rows,
-		rowWeights: rows * 2 * lanes,
-		columnWeights: columns * columnWeightDoubles(shape),
-		wordWeights: shape.length <= maxLengthWithWeightTable(shape) ? 2 * shape.length : 0,
-		constants: CONSTANTS.length,
-		flags: rows * columns * FLAG_BYTES,
-		flagTable: flagBits(lanes).length * FLAGGED_VALUES.length,
-		pointRoots: 2 * points * points,
 	};
 }

@@ -6,16 +6,18 @@
 // with the product F, and `columnStages` stages of radix 4. The rows then have one stage across the
 // lanes and `rowStages` stages of radix 4. So N = 2 * rows * L * columns, with rows = T * F *
 // 4^columnStages and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
-import { chunkOrder, chunkPositions, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
+//
+// For example, with L = 4, one shape for 6,144 words has T = 3, F = 1, and two radix-4 stages in each
+// direction: 48 rows and 16 columns. docs/ARITHMETIC.md has a picture.
+import { POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
 import { isWide } from "../kernel/kernel.ts";
 
 export interface Shape {
-	/**
-	 * T and F, which is 1 without an odd stage. Their product is the number of chunks: the ranges of
-	 * rows that their stages produce.
-	 */
+	/** T, the radix of the first stage. It splits the rows into this many ranges, called bands. */
 	readonly points: number;
+	/** F, or 1 if there is no odd stage. */
 	readonly oddRadix: number;
+	/** T * F, the number of ranges of rows after the odd stages. */
 	readonly chunks: number;
 	readonly columnStages: number;
 	readonly rowStages: number;
@@ -71,8 +73,7 @@ const MIN_GROUP_COLUMNS = 4;
 export function shapesFor(length: number, lanes: number, independentLanes = false): Shape[] {
 	const shapes: Shape[] = [];
 	const lanesPerResidue = independentLanes ? 1 : lanes;
-	const wide = isWide(lanes) && !independentLanes ? WIDE_POINT_COUNTS.map((points) => [points, 1] as const) : [];
-	for (const [points, oddRadix] of [...wide, ...RADIX_PAIRS, ...(independentLanes ? [] : LONG_RADIX_PAIRS)]) {
+	for (const [points, oddRadix] of radixPairsFor(lanes, independentLanes)) {
 		const chunks = points * oddRadix;
 		// The radix-4 stages must account for the rest of the length, and the rows need at least one.
 		const stages = Math.log2(length / 2 / chunks / lanesPerResidue) / 2;
@@ -96,6 +97,12 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 		}
 	}
 	return shapes;
+}
+
+function radixPairsFor(lanes: number, independentLanes: boolean): typeof RADIX_PAIRS {
+	if (independentLanes) return RADIX_PAIRS;
+	const widePairs = isWide(lanes) ? WIDE_POINT_COUNTS.map((points) => [points, 1] as const) : [];
+	return [...widePairs, ...RADIX_PAIRS, ...LONG_RADIX_PAIRS];
 }
 
 type ShapeIdentity = Pick<Shape, "points" | "columnStages" | "groupColumns">;
@@ -122,46 +129,3 @@ export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortes
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
 }).toSorted((a, b) => a - b);
-
-/**
- * The number is cut into as many successive parts as there are rows. Returns which of them each row
- * holds.
- */
-export function rowPositions({ points, oddRadix, columnStages }: Shape): number[] {
-	const chunkRows = 4 ** columnStages;
-	return chunkPositions(points, oddRadix).flatMap((position) =>
-		Array.from({ length: chunkRows }, (_, row) => position * chunkRows + row),
-	);
-}
-
-/**
- * Returns the pairs of rows whose points have conjugate roots; the kernel must square such a row
- * and its "mirror" together. In chunk 0, each octave of rows (2-3, 4-7, 8-15 ...) is its own mirror
- * in reverse order. Every other chunk has a mirror chunk, possibly itself, with the mirror rows in
- * reverse order.
- */
-export function rowPairs(shape: Shape): (readonly [row: number, mirror: number])[] {
-	const { chunks } = shape;
-	const order = chunkOrder(shape.points, shape.oddRadix);
-	const chunkRows = 4 ** shape.columnStages;
-	const pairs: (readonly [number, number])[] = [];
-	for (let octave = 2; octave < chunkRows; octave *= 2) {
-		for (let i = 0; i < octave / 2; i++) pairs.push([octave + i, 2 * octave - 1 - i]);
-	}
-	for (let chunk = 1; chunk < chunks; chunk++) {
-		const mirror = order.indexOf((chunks - (order[chunk] ?? 0)) % chunks);
-		if (mirror < chunk) continue;
-		const count = mirror === chunk ? Math.floor(chunkRows / 2) : chunkRows;
-		for (let i = 0; i < count; i++) pairs.push([chunk * chunkRows + i, mirror * chunkRows + chunkRows - 1 - i]);
-	}
-	return pairs;
-}
-
-/**
- * Returns the special rows, which are their own mirrors: row 0, with the root 1, and if the number
- * of rows is even, the row with the root -1.
- */
-export function specialRowsOf(shape: Shape): readonly number[] {
-	if (shape.rows % 2 !== 0) return [0];
-	return [0, shape.columnStages > 0 ? 1 : chunkOrder(shape.points, shape.oddRadix).indexOf(shape.chunks / 2)];
-}

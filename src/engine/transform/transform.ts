@@ -28,7 +28,6 @@ import {
 	PRODUCT_BYTES,
 	sumsLength,
 	type ThreadFields,
-	viewTables,
 } from "./layout.ts";
 import {
 	type Command,
@@ -37,11 +36,13 @@ import {
 	polynomialTables,
 	runPolynomialItem,
 } from "./polynomials.ts";
-import { fillRootTables } from "./roots.ts";
-import { rowPositions } from "./shape.ts";
+import { fillTwiddleTables } from "./twiddles.ts";
+import { viewTables } from "./table-views.ts";
+import { fillConstants } from "./constants.ts";
+import { rowPositions } from "./row-order.ts";
 import { StackTuner } from "./stack-tuner.ts";
 import { Team } from "./team.ts";
-import { fillCarryTables } from "./weights.ts";
+import { fillWeightTables } from "./weights.ts";
 
 /**
  * Slot `to` becomes the sum of the products a (b + c) and of the slots in `plus`, less those in
@@ -87,9 +88,10 @@ export class Transform {
 		this.#rowPositions = rowPositions(shape);
 		const memory = allocateMemory(Math.ceil(this.#layout.bytes / PAGE_BYTES), kernel);
 		this.#buffer = memory.buffer as SharedArrayBuffer;
-		const views = viewTables(this.#buffer, shape, this.#layout);
-		fillRootTables(views, shape);
-		fillCarryTables(views, shape, exponents);
+		const views = viewTables(this.#buffer, shape, this.#layout.tables);
+		fillConstants(views.constants, shape);
+		fillTwiddleTables(views, shape);
+		fillWeightTables(views, shape, exponents);
 		const code = isNative(kernel) ? kernel : compileKernel(kernel);
 		this.#fields = fieldValues(shape, this.#layout);
 		this.#kernel = createKernel(code, memory, this.#fields);

@@ -1,197 +1,152 @@
-// Fills the tables that a kernel, the SIMD code that squares by FFT, needs to carry from word to
-// word. FIELDS in ../kernel/kernel.ts describes each table.
+// Fills the tables from which a kernel, the SIMD code that squares by FFT, takes the size and the
+// weight of each word. ../kernel/tables.ts has their layouts, and word-sizes.ts the formulas.
 //
-// In the weighted transform of Crandall and Fagin (1994; docs/ARITHMETIC.md, sections 1 and 3), a
-// number of p bits is cut into N (`length`) words. Word j has the weight 2^(s(j) / N), where s(j) =
-// N ceil(p j / N) - p j is an integer from 0 to N - 1. It is "big", with one bit more than the
-// others, if s(j) < p mod N.
-//
-// The words are stored in a matrix of vectors. They fill lane 0 of row 0, an even and an odd word
-// in each column, then the residue's next lane, or the next row in the order of rowPositions(). The
-// rows form bands (`shape.points` is their number), and the columns form groups. To keep the tables
-// small, j is split into the first word of its lane and row, plus an offset for its column. Then
-// s(j) = s(first) + s(offset) modulo N, and the weight is the product of a row's and a column's
-// weight. If that sum reaches N, the weight "overflows": the product is twice the true weight.
+// The words lie in a matrix of vectors. Each lane of a row holds a run of successive words, two in
+// each column. So the index of a word is the first index of its run, plus an offset for its column.
+// Weights multiply when indices add, so it is enough to store a weight for each run, and one for
+// each offset. The product is twice too large if it reaches 2, and a flag marks this "overflow".
+// For example, with 13 bits in 4 words, word 3 = 2 + 1 gets 2^(2/4) * 2^(3/4), not the true 2^(1/4).
+import { isWide } from "../kernel/kernel.ts";
 import {
 	COLUMN_WEIGHTS,
-	columnWeightDoubles,
-	CONSTANTS,
 	FLAG_BYTES,
-	FLAGGED_VALUES,
 	flagBits,
+	FLAGGED_VALUES,
 	FLAGS,
-	isWide,
-} from "../kernel/kernel.ts";
-import type { TableViews } from "./layout.ts";
-import { rowPositions, type Shape } from "./shape.ts";
+	WEIGHT_PAIR,
+	WORD_WEIGHT_VECTORS,
+} from "../kernel/tables.ts";
+import { MAGIC } from "./constants.ts";
+import { firstWordOf, rowPositions } from "./row-order.ts";
+import type { Shape } from "./shape.ts";
+import type { TableViews } from "./table-views.ts";
+import { WordSizes } from "./word-sizes.ts";
 
-const MAX_WORD_BITS = 24;
-/** Adding this to a double rounds it to an integer. */
-const ROUNDING = 1.5 * 2 ** 52;
-/** A complex vector has even and odd words, each with a weight and its inverse. */
-const WEIGHTS_PER_VECTOR = 4;
-
-/** `exponents` has one p, or one for each lane if the lanes hold separate residues. */
-export function fillCarryTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
-	fillConstants(views.constants, shape);
-	fillLaneConstants(views.constants, shape.lanes);
-	rowPositions(shape).forEach((position, row) => {
-		views.carryOrder[position] = rowIndex(shape, row);
-	});
-	const laneExponents = Array.from({ length: shape.lanes }, (_, lane) => exponents[lane % exponents.length] ?? 0);
-	laneExponents.forEach((exponent, lane) => {
-		fillWords(views, shape, exponent, lane);
-		fillWeightFactors(views, shape, exponent, lane);
-	});
-	fillFlagTable(views, shape, exponents[0] ?? 0);
+/** The successive words in one lane of one row. */
+interface Run {
+	readonly row: number;
+	readonly lane: number;
+	readonly firstWord: number;
+	readonly sizes: WordSizes;
 }
 
-function fillConstants(view: Float64Array, { rows, columns, lanesPerResidue, points: bands }: Shape): void {
-	view[CONSTANTS.magic] = ROUNDING;
-	// An AND with this mask clears the sign of a double.
-	integersOf(view)[CONSTANTS.absoluteMask] = (1n << 63n) - 1n;
-	// The FFT of a row and its inverse scale the data by this factor. When the host reads the words,
-	// the kernel skips both and multiplies instead.
-	const rowScale = columns * lanesPerResidue;
-	view[CONSTANTS.readScale] = rowScale;
-	// To compute a power of 3, the carry multiplies the words by 1 or by 3 after each squaring.
-	view.set([1, 3], CONSTANTS.oneAndThree);
-	// A Lucas-Lehmer step computes x^2 - 2. As x is stored rotated, the 2 can be any bit of any word.
-	// The kernel subtracts it while the data is still scaled by the FFTs within the rows and bands.
-	// Each bit has two complex numbers: a real one for an even word, and an imaginary one for an odd
-	// word.
-	const scale = (rowScale * rows) / bands;
-	for (let bit = 0; bit < MAX_WORD_BITS; bit++)
-		view.set([-scale * 2 ** bit, 0, 0, -scale * 2 ** bit], CONSTANTS.negatedBits + 4 * bit);
+/** `exponents` has one exponent, or one for each lane if the lanes hold separate residues. */
+export function fillWeightTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
+	const sizesOf = (lane: number): WordSizes => new WordSizes(exponents[lane % exponents.length] ?? 0, shape.length);
+	const hasWordWeights = views.wordWeights.length > 0;
+	const positions = rowPositions(shape);
+	for (const [row, position] of positions.entries()) views.carryOrder[position] = rowIndex(shape, row);
+	for (let lane = 0; lane < shape.lanes; lane++) {
+		const sizes = sizesOf(lane);
+		// The lanes of a single residue share the columns' weights.
+		if (lane === 0 || shape.independentLanes) setColumnWeights(views, shape, sizes, lane);
+		const offsetLogs = Array.from({ length: 2 * shape.columns + 1 }, (_, offset) => sizes.logWeight(offset));
+		for (const [row, position] of positions.entries()) {
+			const run = { row, lane, firstWord: firstWordOf(shape, position, lane), sizes };
+			setRowWeight(views, shape, run);
+			// The third flag is for the next column's even word, which only products of weights need.
+			flagOverflows(views, shape, run, offsetLogs, hasWordWeights ? 2 : 3);
+			if (hasWordWeights) setWordWeights(views, shape, run);
+		}
+	}
+	fillFlagTable(views, shape, sizesOf(0));
+	encodeFlags(views.flags, shape.lanes);
 }
 
-/**
- * Sets the vectors with which the kernel selects a lane, and with which it does the FFT across the
- * lanes (../kernel/generator/lane-mixing.ts).
- */
-function fillLaneConstants(view: Float64Array, lanes: number): void {
-	for (let lane = 0; lane < lanes; lane++) view[CONSTANTS.unitVectors + lane * lanes + lane] = 1;
-	const repeated = (pattern: readonly number[]) =>
-		Array.from({ length: lanes }, (_, lane) => pattern[lane % pattern.length] ?? 0);
-	// For lane l, the first vector of signs is (-1)^l. With 4 lanes, the real and imaginary parts of
-	// i^l follow; with 8 lanes, (-1)^floor(l / 2).
-	view.set(repeated([1, -1]), CONSTANTS.signs);
-	if (lanes === 4) view.set([...repeated([1, 0, -1, 0]), ...repeated([0, 1, 0, -1])], CONSTANTS.signs + lanes);
-	if (!isWide(lanes)) return;
-	view.set(repeated([1, 1, -1, -1]), CONSTANTS.signs + lanes);
-	// Up to two rows of the FFT contain both a root and its conjugate. For each lane of such a row,
-	// these name the lane with the conjugate roots.
-	const mirrorLanes = { firstRow: [0, 1, 3, 2, 7, 6, 5, 4], secondRow: [7, 6, 5, 4, 3, 2, 1, 0] };
-	integersOf(view).set([...mirrorLanes.firstRow, ...mirrorLanes.secondRow].map(BigInt), CONSTANTS.mirrorLanes);
+function setRowWeight({ rowWeights }: TableViews, shape: Shape, { row, lane, firstWord, sizes }: Run): void {
+	const entry = rowIndex(shape, row) * WEIGHT_PAIR.length;
+	const weight = sizes.weight(firstWord);
+	rowWeights[(entry + WEIGHT_PAIR.weight) * shape.lanes + lane] = weight;
+	rowWeights[(entry + WEIGHT_PAIR.inverse) * shape.lanes + lane] = 1 / weight;
 }
 
-function integersOf(view: Float64Array): BigInt64Array {
-	return new BigInt64Array(view.buffer, view.byteOffset, view.length);
+function setColumnWeights({ columnWeights }: TableViews, shape: Shape, sizes: WordSizes, lane: number): void {
+	const doublesPerNumber = shape.independentLanes ? shape.lanes : 1;
+	for (let offset = 0; offset < 2 * shape.columns; offset++) {
+		const indexOf = (field: number): number => (offset * COLUMN_WEIGHTS.length + field) * doublesPerNumber + lane;
+		const weight = sizes.weight(offset);
+		const base = sizes.base(offset);
+		columnWeights[indexOf(COLUMN_WEIGHTS.weight)] = weight * base;
+		columnWeights[indexOf(COLUMN_WEIGHTS.inverseWeight)] = 1 / weight / fftScale(shape);
+		columnWeights[indexOf(COLUMN_WEIGHTS.inverseBase)] = 1 / base;
+	}
 }
 
-/**
- * Fills the table, and replaces the bits of each flag by their position in it. Only kernels for a
- * single exponent read 2^-b from it.
- */
-function fillFlagTable({ flagTable, flags }: TableViews, { lanes, length }: Shape, exponent: number): void {
-	const bits = flagBits(lanes);
-	const values = { magic: ROUNDING, inverseBase: 2 ** -Math.floor(exponent / length) };
-	flagTable.set(FLAGGED_VALUES.flatMap((value) => Array.from(bits, (bit) => values[value] / 2 ** Number(bit))));
-	// Fewer than 8 lanes are loaded from aligned positions.
-	const positions = Array.from({ length: 2 ** lanes }, (_, i) =>
-		isWide(lanes) ? bits.indexOf(i.toString(2).padStart(lanes, "0")) : i * lanes,
-	);
-	for (let i = 0; i < flags.length; i++) flags[i] = positions[flags[i]!]!;
-}
-
-/** Sets a lane's bit in the flags. Also fills `wordWeights`, if the shape has it. */
-function fillWords({ flags, wordWeights }: TableViews, shape: Shape, exponent: number, lane: number): void {
-	const { lanes, length, columns } = shape;
-	const laneBit = 2 ** (lanes - 1 - lane);
-	const columnNumerators = Array.from({ length: 2 * columns + 1 }, (_, word) =>
-		weightNumerator(exponent, length, word),
-	);
-	const setFlag = (index: number, isSet: boolean): void => {
-		if (isSet) flags[index] = (flags[index] ?? 0) + laneBit;
-	};
-	const isTabled = wordWeights.length > 0;
-	for (const [row, position] of rowPositions(shape).entries()) {
-		const rowNumerator = weightNumerator(exponent, length, firstWord(shape, position, lane));
-		for (let column = 0; column < columns; column++) {
-			const vector = carryIndex(shape, row, column);
-			// A column has an even word (part 0) and an odd one. Part 2 is the next column's even word.
-			for (let part = 0; part < (isTabled ? 2 : 3); part++) {
-				const sum = rowNumerator + (columnNumerators[2 * column + part] ?? 0);
-				setFlag(vector * FLAG_BYTES + FLAGS.overflows + part, sum >= length);
-				if (!isTabled) continue;
-				const numerator = sum % length;
-				setFlag(vector * FLAG_BYTES + FLAGS.big + part, numerator < exponent % length);
-				const weight = 2 ** (numerator / length);
-				const index = (vector * WEIGHTS_PER_VECTOR + 2 * part) * lanes + lane;
-				wordWeights[index] = weight * baseOf(exponent, length, numerator);
-				wordWeights[index + lanes] = 1 / weight / (length / 2);
-			}
+/** `offsetLogs` has logWeight() for each offset in a run. */
+function flagOverflows(
+	{ flags }: TableViews,
+	shape: Shape,
+	run: Run,
+	offsetLogs: readonly number[],
+	flagsPerColumn: number,
+): void {
+	const runLog = run.sizes.logWeight(run.firstWord);
+	const bit = laneBit(shape, run.lane);
+	for (let column = 0; column < shape.columns; column++) {
+		const firstFlag = vectorIndex(shape, run.row, column) * FLAG_BYTES + FLAGS.overflows;
+		for (let i = 0; i < flagsPerColumn; i++) {
+			if (runLog + offsetLogs[2 * column + i]! >= shape.length) flags[firstFlag + i]! |= bit;
 		}
 	}
 }
 
+/** Short transforms also get the true weight of every word, and a flag for its size. */
+function setWordWeights({ flags, wordWeights }: TableViews, shape: Shape, { row, lane, firstWord, sizes }: Run): void {
+	for (let column = 0; column < shape.columns; column++) {
+		const vector = vectorIndex(shape, row, column);
+		for (let parity = 0; parity < 2; parity++) {
+			const word = firstWord + 2 * column + parity;
+			const weight = sizes.weight(word);
+			const entry = vector * WORD_WEIGHT_VECTORS + parity * WEIGHT_PAIR.length;
+			wordWeights[(entry + WEIGHT_PAIR.weight) * shape.lanes + lane] = weight * sizes.base(word);
+			wordWeights[(entry + WEIGHT_PAIR.inverse) * shape.lanes + lane] = 1 / weight / fftScale(shape);
+			if (sizes.isBig(word)) flags[vector * FLAG_BYTES + FLAGS.big + parity]! |= laneBit(shape, lane);
+		}
+	}
+}
+
+/** With a flag, the kernel looks up a vector in which the flagged lanes have half the usual value. */
+function fillFlagTable({ flagTable }: TableViews, { lanes }: Shape, sizes: WordSizes): void {
+	const usual = { magic: MAGIC, inverseBase: 2 ** -sizes.smallBits };
+	const bits = flagBits(lanes);
+	flagTable.set(
+		FLAGGED_VALUES.flatMap((name) => Array.from(bits, (bit) => (bit === "1" ? usual[name] / 2 : usual[name]))),
+	);
+}
+
+/** Replaces each flag's pattern of bits by the position of its vector in that table. */
+function encodeFlags(flags: Uint8Array, lanes: number): void {
+	const bits = flagBits(lanes);
+	const positions = Array.from({ length: 2 ** lanes }, (_, pattern) =>
+		isWide(lanes) ? bits.indexOf(pattern.toString(2).padStart(lanes, "0")) : pattern * lanes,
+	);
+	for (let i = 0; i < flags.length; i++) flags[i] = positions[flags[i]!]!;
+}
+
+/** Lane 0 has the highest bit of a pattern. */
+function laneBit({ lanes }: Shape, lane: number): number {
+	return 1 << (lanes - 1 - lane);
+}
+
+/** The FFT and its inverse multiply the data by their number of complex points. */
+function fftScale({ length }: Shape): number {
+	return length / 2;
+}
+
 /**
- * Sets the rows' and the columns' weights with their inverses. The columns' inverses also undo the
- * factor N / 2 that the FFT and its inverse leave.
+ * The rows form bands, and the kernel carries one row of every band at a time. So it wants its tables
+ * as arrays [row in the band][band]. With 3 bands of 2 rows, their order is 0 2 4 1 3 5.
  */
-function fillWeightFactors(views: TableViews, shape: Shape, exponent: number, lane: number): void {
-	const { lanes, length, columns } = shape;
-	for (const [row, position] of rowPositions(shape).entries()) {
-		const weight = 2 ** (weightNumerator(exponent, length, firstWord(shape, position, lane)) / length);
-		const index = rowIndex(shape, row) * 2 * lanes + lane;
-		views.rowWeights[index] = weight;
-		views.rowWeights[index + lanes] = 1 / weight;
-	}
-	// The lanes of a single residue share the columns' weights.
-	if (lane > 0 && !shape.independentLanes) return;
-	const stride = columnWeightDoubles(shape) / (2 * COLUMN_WEIGHTS.length);
-	for (let word = 0; word < 2 * columns; word++) {
-		const numerator = weightNumerator(exponent, length, word);
-		const weight = 2 ** (numerator / length);
-		const base = baseOf(exponent, length, numerator);
-		const indexOf = (entry: number): number => (word * COLUMN_WEIGHTS.length + entry) * stride + lane;
-		views.columnWeights[indexOf(COLUMN_WEIGHTS.weight)] = weight * base;
-		views.columnWeights[indexOf(COLUMN_WEIGHTS.inverseWeight)] = 1 / weight / (length / 2);
-		views.columnWeights[indexOf(COLUMN_WEIGHTS.inverseBase)] = 1 / base;
-	}
-}
-
-/** Returns 2^b for a word of b bits, given its s(j). */
-function baseOf(exponent: number, length: number, numerator: number): number {
-	return 2 ** (Math.floor(exponent / length) + (numerator < exponent % length ? 1 : 0));
-}
-
-/** Returns s(j) for the word j. */
-function weightNumerator(exponent: number, length: number, word: number): number {
-	const remainder = ((exponent % length) * word) % length;
-	return remainder === 0 ? 0 : length - remainder;
-}
-
-/** Returns the index of a lane's first word in the row with this position (rowPositions()). */
-function firstWord(shape: Shape, position: number, lane: number): number {
-	return 2 * (position * shape.lanesPerResidue + (shape.independentLanes ? 0 : lane)) * shape.columns;
-}
-
-/** The index of a row among the carries and the rows' weights: by row within a band, and band. */
 function rowIndex({ rows, points: bands }: Shape, row: number): number {
 	const bandRows = rows / bands;
 	return (row % bandRows) * bands + Math.floor(row / bandRows);
 }
 
-/**
- * The index of a complex vector in the order in which the carry visits them: by group, row within a
- * band, column, and band.
- */
-function carryIndex({ rows, points: bands, groupColumns }: Shape, row: number, column: number): number {
+/** The index in an array [group of columns][row in the band][column in the group][band]. */
+function vectorIndex({ rows, points: bands, groupColumns }: Shape, row: number, column: number): number {
 	const bandRows = rows / bands;
-	const group = Math.floor(column / groupColumns);
-	return (
-		((group * bandRows + (row % bandRows)) * groupColumns + (column % groupColumns)) * bands +
-		Math.floor(row / bandRows)
-	);
+	let index = Math.floor(column / groupColumns);
+	index = index * bandRows + (row % bandRows);
+	index = index * groupColumns + (column % groupColumns);
+	return index * bands + Math.floor(row / bandRows);
 }

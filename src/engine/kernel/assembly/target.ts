@@ -21,3 +21,14 @@ export declare const NODE_BYTES: i32;
 export declare const TWIDDLES_BYTES: i32;
 /** The same as three complex vectors, for twiddle factors that differ from lane to lane. */
 export declare const ROW_TWIDDLES_BYTES: i32;
+/** The size of one column's entry in the table of the columns' weights. */
+export declare const COLUMN_WEIGHTS_BYTES: i32;
+
+/** Rows with at least this many radix-4 stages count as long (long-rows.ts). */
+export declare const LONG_ROW_STAGES: i32;
+/** In a long row, a node of this many vectors goes through all its stages before the next one. */
+export declare const BLOCK_COLUMNS: i32;
+
+/** 0 and 1, for the parameters that say whether a row is the second of its pair (rows.ts). */
+export declare const PLAIN_ROW: i32;
+export declare const MIRROR_ROW: i32;

@@ -33,7 +33,7 @@ const names = process.argv.slice(2).filter((argument) => !argument.startsWith("-
 const isWanted = ({ name }: Variant): boolean => names.length === 0 || names.includes(name);
 for (const variant of [...VARIANTS, ...LANE_VARIANTS].filter(isWanted))
 	await build(variant, describeKernel(variant), transformOptions(variant));
-const sieve = await readAssembly("factor-sieve");
+const sieve = await readFile(new URL("../assembly/factor-sieve.ts", import.meta.url), "utf8");
 for (const variant of FACTOR_VARIANTS.filter(isWanted)) {
 	const describe = variant.name.includes("-fma-") ? describeDoublePowers : describeMontgomeryPowers;
 	await build(variant, describe(variant), FACTOR_OPTIONS, `${sieve}\n`);
@@ -41,17 +41,6 @@ for (const variant of FACTOR_VARIANTS.filter(isWanted)) {
 // Replaced libraries that are still in use cannot be removed. The next build tries again.
 const old = (await readdir(KERNELS_FOLDER)).filter((name) => name.endsWith(OLD_SUFFIX));
 await Promise.allSettled(old.map((name) => rm(new URL(name, KERNELS_FOLDER))));
-
-/**
- * Reads a handwritten AssemblyScript file. Its decorators are written as comments, because
- * TypeScript's tools reject them on functions.
- */
-async function readAssembly(name: string): Promise<string> {
-	return (await readFile(new URL(`../assembly/${name}.ts`, import.meta.url), "utf8")).replaceAll(
-		"/* @inline */",
-		"@inline",
-	);
-}
 
 /** Optimisation level 1, because higher levels reorder the code so that registers spill. */
 function transformOptions({ fusedMultiplyAdd }: Variant): string {
@@ -70,7 +59,9 @@ async function build(variant: Variant, description: Description, options: string
 		await write(`${name}.so`, sharedObject(bytes, functions));
 		return write(`${name}.dll`, dynamicLinkLibrary(bytes, functions));
 	}
-	await compile(name, prefix + printAssemblyScript(description, variant), options);
+	const source = prefix + printAssemblyScript(description, variant);
+	// Decorators are written as comments, because TypeScript's tools reject them on functions.
+	await compile(name, source.replaceAll("/* @inline */", "@inline"), options);
 }
 
 async function compile(name: string, source: string, options: string): Promise<void> {

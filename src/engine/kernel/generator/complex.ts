@@ -1,5 +1,6 @@
 // Emits arithmetic on vectors of complex numbers. The functions that take an emitter `e` append
 // their operations to it, and return the names of the results.
+import type { Operation } from "../description.ts";
 import type { Complex, Emitter, Vector } from "./emitter.ts";
 
 export function add(e: Emitter, a: Complex, b: Complex): Complex {
@@ -12,7 +13,7 @@ export function sub(e: Emitter, a: Complex, b: Complex): Complex {
 
 /** The DFT of 2 points: sum and difference. Each part is completed first, to save registers. */
 export function butterfly(e: Emitter, a: Complex, b: Complex): [Complex, Complex] {
-	if (e.native && b.butterflyWith !== undefined) return b.butterflyWith(a);
+	if (e.processor.fusesButterflies && b.butterflyWith !== undefined) return b.butterflyWith(a);
 	const [sumRe, differenceRe] = [e.add(a.re, b.re), e.sub(a.re, b.re)];
 	return [
 		{ re: sumRe, im: e.add(a.im, b.im) },
@@ -69,4 +70,14 @@ export function mulConjugate(e: Emitter, w: Complex, z: Complex): Complex {
 
 export function mapParts(z: Complex, change: (part: Vector) => Vector): Complex {
 	return { re: change(z.re), im: change(z.im) };
+}
+
+/** Moves the complex numbers between the lanes. */
+export function shuffle(e: Emitter, pattern: Operation, z: Complex): Complex {
+	return mapParts(z, (part) => e.operation(pattern, part));
+}
+
+/** i conj(z), which takes no instruction. */
+export function swapParts({ re, im }: Complex): Complex {
+	return { re: im, im: re };
 }

@@ -24,7 +24,7 @@ export interface Complex {
 
 export const BYTES_PER_DOUBLE = 8;
 const CACHE_LINE_BYTES = 64;
-/** So many radix-4 butterflies take longer than a load from the L2 cache. */
+/** This many radix-4 butterflies take longer than a load from the L2 cache. */
 export const PREFETCH_ITERATIONS = 4;
 
 /**
@@ -32,22 +32,16 @@ export const PREFETCH_ITERATIONS = 4;
  * kernels were slower.
  */
 const DEFAULT_LAG = 2;
-/**
- * With AVX2, no more than this many functions are interleaved, so that their values fit its 16
- * registers.
- */
-const MAX_INTERLEAVED_AVX2 = 4;
 
 export class Emitter {
 	readonly processor: Processor;
 	/** L, the number of doubles in a vector. */
 	readonly lanes: number;
-	/**
-	 * Sizes of a vector; of a complex vector, which is L real parts followed by L imaginary parts;
-	 * and of the four that a radix-4 butterfly takes.
-	 */
 	readonly vectorBytes: number;
+	/** A complex vector has L real parts, followed by L imaginary parts. */
+	readonly complexDoubles: number;
 	readonly complexBytes: number;
+	/** Size of the four complex vectors that a radix-4 butterfly takes. */
 	readonly nodeBytes: number;
 	/**
 	 * Size of the twiddle factors of a radix-4 stage for one row of the FFT's matrix: three complex
@@ -81,6 +75,7 @@ export class Emitter {
 		this.native = isNative(name);
 		this.lanes = lanes;
 		this.vectorBytes = lanes * BYTES_PER_DOUBLE;
+		this.complexDoubles = 2 * lanes;
 		this.complexBytes = 2 * this.vectorBytes;
 		this.nodeBytes = 4 * this.complexBytes;
 		this.rowTwiddlesBytes = 3 * this.complexBytes;
@@ -135,18 +130,19 @@ export class Emitter {
 	/**
 	 * Calls the functions and interleaves the operations that they emit, so that the processor can
 	 * execute more of them at the same time. With a lag of 2, the operations a1, a2 ... of the first
-	 * function and b1, b2 ... of the second come in the order a1 a2 a3 b1 a4 b2 a5 b3. By default
-	 * this is done only for machine code, because V8 would run out of registers.
+	 * function and b1, b2 ... of the second come in the order a1 a2 a3 b1 a4 b2 a5 b3. WebAssembly
+	 * is interleaved only if `isForced`, because V8 usually runs out of registers.
 	 */
-	interleave<T>(functions: readonly (() => T)[], lag = DEFAULT_LAG, isEnabled = this.native): T[] {
-		if (!isEnabled) return functions.map((emit) => emit());
-		if (this.native && !this.avx512 && functions.length > MAX_INTERLEAVED_AVX2) {
-			const first = this.interleave(functions.slice(0, MAX_INTERLEAVED_AVX2), lag);
-			return [...first, ...this.interleave(functions.slice(MAX_INTERLEAVED_AVX2), lag)];
-		}
+	interleave<T>(functions: readonly (() => T)[], lag = DEFAULT_LAG, isForced = false): T[] {
+		const { maxInterleaved } = this.processor;
+		const batchSize = isForced && maxInterleaved === 1 ? functions.length : maxInterleaved;
+		return batchesOf(functions, batchSize).flatMap((batch) => this.#interleaveAll(batch, lag));
+	}
+
+	#interleaveAll<T>(functions: readonly (() => T)[], lag: number): T[] {
 		const captured = functions.map((emit) => this.#capture(emit));
 		const timed = captured.flatMap(({ items }, k) => items.map((item, i) => ({ item, time: i + k * lag })));
-		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
+		this.#appendInOrder(timed);
 		return captured.map(({ result }) => result);
 	}
 
@@ -162,6 +158,10 @@ export class Emitter {
 			item,
 			time: typeof item !== "string" && item.kind === "store" ? indexOf(item.operands[0]) + 0.5 : i,
 		}));
+		this.#appendInOrder(timed);
+	}
+
+	#appendInOrder(timed: readonly { item: Item; time: number }[]): void {
 		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
 	}
 
@@ -271,7 +271,7 @@ export class Emitter {
 	 * it has no such instruction.
 	 */
 	prefetch(pointer: string, offset: number, bytes = CACHE_LINE_BYTES): void {
-		if (!this.native) return;
+		if (!this.processor.hasPrefetch) return;
 		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES)
 			this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
 	}
@@ -293,7 +293,7 @@ export class Emitter {
 		const timed = [prefetch, emit].flatMap((each) =>
 			this.#capture(each).items.map((item, i, { length }) => ({ item, time: (i + 0.5) / length })),
 		);
-		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
+		this.#appendInOrder(timed);
 	}
 
 	loadComplex(pointer: string, offset = 0): Complex {
@@ -303,6 +303,13 @@ export class Emitter {
 	storeComplex(pointer: string, value: Complex, offset = 0): void {
 		this.store(pointer, value.re, offset);
 		this.store(pointer, value.im, offset + this.lanes);
+	}
+
+	/** Replaces the complex vectors with these indices, in the array at `pointer`, by new values. */
+	updateComplex(pointer: string, indices: readonly number[], update: (values: Complex[]) => Complex[]): void {
+		const offsets = indices.map((index) => index * this.complexDoubles);
+		const results = update(offsets.map((offset) => this.loadComplex(pointer, offset)));
+		results.forEach((z, i) => this.storeComplex(pointer, z, at(offsets, i)));
 	}
 
 	/** Loads one complex number (two doubles) into every lane. */
@@ -334,22 +341,15 @@ export class Emitter {
 
 	/** a * b - c */
 	productMinus(a: Vector, b: Vector, c: Vector): Vector {
-		return this.native ? this.operation("multiplySubtract", a, b, c) : this.sub(this.mul(a, b), c);
+		return this.processor.hasMultiplySubtract
+			? this.operation("multiplySubtract", a, b, c)
+			: this.sub(this.mul(a, b), c);
 	}
 
 	operation(operation: Operation, ...operands: Vector[]): Vector {
 		const target = this.newName();
 		this.#items.push({ kind: "operation", target, operation, operands });
 		return target;
-	}
-
-	/**
-	 * Moves each element up by one lane. The result is (before[L - 1], vector[0], ..., vector[L -
-	 * 2]). For machine code only.
-	 */
-	shiftLanes(vector: Vector, before: Vector): Vector {
-		if (this.avx512) return this.operation("shiftLanes", vector, before);
-		return this.operation("innerNeighbours", this.operation("innerHalves", before, vector), vector);
 	}
 
 	/** Loads a byte as a mask, with one bit for each lane. `offset` is in bytes. */
@@ -384,4 +384,11 @@ export function at<T>(list: readonly T[], index: number): T {
 	const item = list[index];
 	if (item === undefined) throw new RangeError(`no element ${index} of ${list.length}`);
 	return item;
+}
+
+/** Cuts a list into pieces of at most `size` elements. */
+export function batchesOf<T>(list: readonly T[], size: number): T[][] {
+	const batches: T[][] = [];
+	for (let start = 0; start < list.length; start += size) batches.push(list.slice(start, start + size));
+	return batches;
 }

@@ -6,14 +6,17 @@
 // and only the first argument of a call may contain a call that is not inlined.
 import { readFileSync } from "node:fs";
 import * as kernel from "../kernel.ts";
-import { TWIDDLES_BYTES } from "./dft.ts";
+import * as tables from "../tables.ts";
+import { TWIDDLES_BYTES } from "./butterflies.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
+import { BLOCK_COLUMNS, LONG_ROW_STAGES } from "./long-rows.ts";
 import { type Constants, preprocess } from "./preprocessor.ts";
 
 /** The functions that the host can call. Other exports are only for the other files of the kernel. */
 const ENTRY_POINTS: readonly (keyof kernel.KernelFunctions)[] = [
 	"iterate",
 	"iterateTogether",
+	"runPass",
 	"prepareMultiplier",
 	"convolve",
 	"settle",
@@ -25,7 +28,7 @@ const ENTRY_POINTS: readonly (keyof kernel.KernelFunctions)[] = [
 /** `ownConstants` are the values of the file's `declare const` statements. */
 export function include(e: Emitter, file: string, ownConstants: Constants = {}): void {
 	const source = readFileSync(new URL(`../assembly/${file}`, import.meta.url), "utf8");
-	e.line(preprocess(source, { ...kernel, ...targetConstants(e), ...ownConstants }, ENTRY_POINTS));
+	e.line(preprocess(source, { ...kernel, ...tables, ...targetConstants(e), ...ownConstants }, ENTRY_POINTS));
 }
 
 /** The values of the constants that ../assembly/target.ts declares and explains. */
@@ -41,5 +44,10 @@ function targetConstants(e: Emitter): Constants {
 		NODE_BYTES: e.nodeBytes,
 		TWIDDLES_BYTES,
 		ROW_TWIDDLES_BYTES: e.rowTwiddlesBytes,
+		COLUMN_WEIGHTS_BYTES: tables.columnWeightDoubles(e) * BYTES_PER_DOUBLE,
+		LONG_ROW_STAGES,
+		BLOCK_COLUMNS,
+		PLAIN_ROW: 0,
+		MIRROR_ROW: 1,
 	};
 }

@@ -1,37 +1,27 @@
-// Emits the middle of an FFT multiplication: the pointwise square of a transform, or the product of
-// two. The row pass (row-pass.ts) uses it.
+// Generates the middle of a multiplication by FFT: the pointwise square of a transform, or the
+// product of two.
 //
-// The FFT packs two real words into each complex number, z = x[even] + i x[odd], so it is not
-// enough to multiply each point by itself. Let Z be the transform's value at the root of unity
-// zeta, and M its value at conj(zeta), the mirror point. The even words alone would give E = (Z +
-// conj M) / 2, and the odd words O = (Z - conj M) / 2i. The product of two numbers has the value E1
-// E2 + zeta O1 O2 + i (E1 O2 + E2 O1), which simplifies to
+// The FFT packs two real words into each complex number, so it is not enough to multiply each point
+// by itself. Let Z be the transform's value at the root of unity zeta, and M its value at conj(zeta),
+// the mirror point. The product of two numbers then has these values, as squarePoint() in
+// ../reference/row-pass.ts shows the long way:
 //
-//   Z = Z1 Z2 - D   and   M = M1 M2 - conj D,   where D = (1 + zeta) / 4 * (Z1 - conj M1) (Z2 - conj M2).
+//   Z = Z1 Z2 - D
+//   M = M1 M2 - conj D        where D = (1 + zeta) / 4 * (Z1 - conj M1) (Z2 - conj M2)
 //
-// A node here is the four successive vectors, its leaves, that the last radix-4 stage produces.
-// Their zeta are w, -w, iw and -iw, where w is its twiddle.
-import { OPERATION } from "../kernel.ts";
+// (1 + zeta) / 4 is called the point's weight here. A node is the four vectors, its leaves, that the
+// last radix-4 stage produces. Their zeta are w, -w, i w and -i w, where w is its twiddle factor.
 import { mul } from "./complex.ts";
 import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 
-export const POINT_OPERATIONS = ["square", "multiply"] as const;
-export type PointOperation = (typeof POINT_OPERATIONS)[number];
-
-/**
- * A condition for the emitted code: whether its variable `operation` asks for a square rather than
- * a product.
- */
-export const IS_SQUARING: string = `operation < ${OPERATION.multiply}`;
-
-export const LEAVES = [0, 1, 2, 3];
+const LEAVES = [0, 1, 2, 3];
 
 export function loadNode(e: Emitter, pointer: string): Complex[] {
-	return LEAVES.map((leaf) => e.loadComplex(pointer, leaf * 2 * e.lanes));
+	return LEAVES.map((leaf) => e.loadComplex(pointer, leaf * e.complexDoubles));
 }
 
 export function storeNode(e: Emitter, pointer: string, values: readonly Complex[]): void {
-	values.forEach((z, leaf) => e.storeComplex(pointer, z, leaf * 2 * e.lanes));
+	values.forEach((z, leaf) => e.storeComplex(pointer, z, leaf * e.complexDoubles));
 }
 
 /** The leaves of a node, and those of the node that has their mirror points, in reverse order. */
@@ -80,7 +70,7 @@ export function leafWeights(e: Emitter, quarter: Vector, w: Complex): (() => Com
 	];
 }
 
-interface PointPair {
+export interface PointPair {
 	readonly point: Complex;
 	readonly mirror: Complex;
 }

@@ -26,8 +26,8 @@ import {
 	POLYNOMIAL_PIECE_BYTES,
 } from "../kernel.ts";
 import { POLYNOMIAL_RADICES } from "../points.ts";
-import { stageCall } from "./column-pass.ts";
-import { loadTwiddles, nodeTwiddles, transformMirrorNode, transformNode, TWIDDLES_BYTES } from "./dft.ts";
+import { stageCall } from "./column-stages.ts";
+import { loadTwiddles, nodeTwiddles, transformMirrorNode, transformNode, TWIDDLES_BYTES } from "./butterflies.ts";
 import { scaled } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 import { leafWeights, loadNode, multiplyNodes, pointProduct, storeNode } from "./point-product.ts";

@@ -43,8 +43,11 @@ export function preprocess(source: string, constants: Constants, entryPoints: re
 			}
 			return "";
 		}
-		const isEntryPoint = node.type === "FunctionDeclaration" && entryPoints.includes(node.id?.name ?? "");
-		return isEntryPoint ? `export ${print(node)}` : print(node);
+		if (node.type !== "FunctionDeclaration") return print(node);
+		if (entryPoints.includes(node.id?.name ?? "")) return `export ${print(node)}`;
+		// A function that only names an expression should cost nothing. AssemblyScript needs a hint.
+		const isExpression = node.body?.body[0]?.type === "ReturnStatement";
+		return isExpression ? `/* @inline */ ${print(node)}` : print(node);
 	}
 
 	function print(node: SyntaxNode): string {

@@ -1,227 +1,232 @@
-// Emits the sums of products of residues that stage 2 of P-1 factoring needs for its recurrence
-// (../../factoring/stage-two-recurrence.ts). Each residue is stored in a slot as its complete FFT.
-// That is linear, so the products are added point by point, and only their sum is transformed back
-// and carried. The time goes into reading the slots. So one call computes several sums, vector by
-// vector, and all but the first find their slots in the cache.
+// Generates the vector code for sums of products of residues, which ../assembly/sums.ts calls. Each
+// residue is stored in a numbered slot as its complete FFT, so a sum is computed point by point. The
+// time goes into reading the slots. So for each vector the code computes all sums in the list at
+// g_sums, and all but the first find their slots in the cache.
 //
-// In the emitted AssemblyScript, g_NAME is the field NAME of FIELDS (../kernel.ts), and `entry`
-// moves through the list g_sums (END_OF_LIST). The other files of this folder emit the functions
-// that are not defined here.
-import { END_OF_LIST, OPERATION, SUM_PHASE } from "../kernel.ts";
+// The list consists of i32. With | for END_OF_LIST, "slot 9 := s1 (s2 + s3) + s4 s5 + s6 - s7" is
+//
+//   9   1 2 3   4 5 NO_SLOT |   6 |   7 |     and one more | after the last sum
+import { END_OF_LIST } from "../kernel.ts";
 import { add, mul, sub } from "./complex.ts";
-import { type Complex, type Emitter, range } from "./emitter.ts";
-import { mirrorDifference, pointProduct } from "./point-product.ts";
+import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
+import { include } from "./include.ts";
+import { mirrorDifference, type PointPair, pointProduct } from "./point-product.ts";
 
-/**
- * The slots are prefetched one after another, in pieces of this size. The memory is much slower if
- * it has to deliver from all of them in turns.
- */
-const PIECE_BYTES = 1024;
+const ENTRY_BYTES = Int32Array.BYTES_PER_ELEMENT;
+/** A condition for the generated code: whether the current product a (b + c) has a c. */
+const HAS_THIRD_SLOT = `load<i32>(entry, ${2 * ENTRY_BYTES}) >= 0`;
 
 export function emitSums(e: Emitter): void {
 	// Kernels with a separate residue in each lane compute no sums, but must have the same exports.
 	if (e.independentLanes) return e.line("export function sumPhase(phase: i32, part: i32): void {}");
 	emitPieceSums(e);
 	emitSpecialSums(e);
-	e.line(`
-/** \`next\` points to the pair of rows that follows. */
-function sumRowPair(r: i32, mirror: i32, next: usize): void {
-	computeWeights(g_scratch, g_columns >> 2, g_rowRoots, rowTwiddlesOf(r) + (g_rowStages - 1) * ${e.rowTwiddlesBytes});
-	const rowBytes: usize = g_columns * ${e.complexBytes}; const bytes: usize = min(rowBytes, ${PIECE_BYTES});
-	for (let at: usize = 0; at < rowBytes; at += bytes) {
-		const p: usize = g_slots + r * g_pitch + at; const m: usize = g_slots + mirror * g_pitch + rowBytes - at;
-		const nextP: usize = at + bytes < rowBytes ? p + bytes : g_slots + load<i32>(next) * g_pitch;
-		const nextM: usize = at + bytes < rowBytes ? m - bytes : g_slots + load<i32>(next, 4) * g_pitch + rowBytes;
-		sumPieces(p, m, g_scratch + at, bytes, nextP, nextM - bytes - nextP);
-	}
-}
-export function sumPhase(phase: i32, part: i32): void {
-	if (phase == ${SUM_PHASE.turn}) {
-		// With this operation, the column pass neither subtracts 2 nor multiplies by 3.
-		locateTwo(${OPERATION.square});
-		const checkAll = prepareCarry(${OPERATION.square}, 0);
-		turnSegment(part, checkAll);
-		return;
-	}
-	if (phase == ${SUM_PHASE.finish}) { finishSegment(part); return; }
-	if (part == 0) for (let s: i32 = 0; s < g_specialRows; s++) {
-		const p = g_main + specialRow(s) * g_pitch;
-		if (phase == ${SUM_PHASE.add}) { sumSpecialRow(s); inverseRow(p, specialRow(s), g_rowStages, 0, p); }
-		else forwardRow(p, specialRow(s), g_rowStages, 0, p);
-	}
-	const end: i32 = (part + 1) * g_pairCount / g_segments;
-	for (let i: i32 = part * g_pairCount / g_segments; i < end; i++) {
-		const r = load<i32>(g_pairs + i * 8); const mirror = load<i32>(g_pairs + i * 8, 4);
-		const p = g_main + r * g_pitch; const m = g_main + mirror * g_pitch; const next = g_pairs + min(i + 1, g_pairCount - 1) * 8;
-		if (phase == ${SUM_PHASE.add}) {
-			sumRowPair(r, mirror, next);
-			inverseRow(p, r, g_rowStages, 0, p);
-			inverseRow(m, mirror, g_rowStages, 1, m);
-		} else {
-			forwardRow(p, r, g_rowStages, 0, g_main + load<i32>(next) * g_pitch);
-			forwardRow(m, mirror, g_rowStages, 1, g_main + load<i32>(next, 4) * g_pitch);
-		}
-	}
-}`);
+	include(e, "sums.ts");
 }
 
-/** Emits a loop through a list whose items have these slots. Each name gets its slot's offset. */
-function forEachItem(e: Emitter, names: readonly string[], emit: () => void): void {
-	e.block(`for (; load<i32>(entry) != ${END_OF_LIST}; entry += ${4 * names.length})`, () => {
-		e.line(...names.map((name, i) => `const ${name}: usize = load<i32>(entry, ${4 * i}) * g_slotBytes;`));
-		emit();
-	});
-	e.line("entry += 4;");
-}
-
-/** Emits a loop through the sums, in which `to` is the offset of the slot for the result. */
+/** Emits a loop in which `entry` moves through the list. `to` is the offset of the result's slot. */
 function forEachSum(e: Emitter, emit: () => void): void {
-	e.line("let entry: usize = g_sums;");
+	e.pointers({ entry: "g_sums" });
 	e.block(`while (load<i32>(entry) != ${END_OF_LIST})`, () => {
-		e.line("const to: usize = load<i32>(entry) * g_slotBytes; entry += 4;");
+		e.pointers({ to: "load<i32>(entry) * g_slotBytes" });
+		e.advance({ entry: ENTRY_BYTES });
 		emit();
 	});
 }
 
-/** A condition for the emitted code: whether the current product a (b + c) has a c. */
-const HAS_THIRD_SLOT = "load<i32>(entry, 8) >= 0";
-
-/**
- * Returns functions that prefetch the piece at `next` in slot 0, and its mirror piece, from all
- * slots of the first sum: one for the next vector, and one for all that remain.
- */
-function prefetcher(e: Emitter): { step: () => void; finish: () => void } {
-	if (!e.native) return { step() {}, finish() {} };
-	e.line("let later: usize = g_sums + 4; let lists: i32 = 3; let at: usize = 0; let pieceEnd: usize = 0;");
-	const prefetch = (): void => {
-		e.prefetch("at", 0, e.complexBytes);
-		e.prefetch("at + toMirror", 0, e.complexBytes);
-		e.line(`at += ${e.complexBytes};`);
-	};
-	const takeSlot = `
-		const slot = load<i32>(later); later += 4;
-		if (slot >= 0) { at = next + slot * g_slotBytes; pieceEnd = at + bytes; } else if (slot == ${END_OF_LIST}) lists--;`;
-	return {
-		step() {
-			e.block("if (at < pieceEnd)", prefetch);
-			e.line(`else if (lists > 0) { ${takeSlot} }`);
-		},
-		finish: () =>
-			e.block("while (lists > 0)", () => {
-				e.block("while (at < pieceEnd)", prefetch);
-				e.line(takeSlot);
-			}),
-	};
+/** Emits a loop up to the next END_OF_LIST. The named variables get the offsets of a term's slots. */
+function forEachTerm(e: Emitter, slots: readonly string[], emit: () => void): void {
+	e.block(`for (; load<i32>(entry) != ${END_OF_LIST}; entry += ${slots.length * ENTRY_BYTES})`, () => {
+		slots.forEach((slot, i) => e.pointers({ [slot]: `load<i32>(entry, ${i * ENTRY_BYTES}) * g_slotBytes` }));
+		emit();
+	});
+	e.advance({ entry: ENTRY_BYTES });
 }
 
 /**
- * Emits sumPieces(), which computes all sums for the vectors that start at p in slot 0, and for
- * their mirror vectors, which end at m. The three products in the formula of point-product.ts are
- * added up separately, so that the weight is needed only once.
+ * Emits sumPieces(), which works on `bytes` bytes of a row. A product needs each point together with
+ * its mirror point, and those come in reverse order. So `data` moves forward and `mirror` backward.
+ * Both are addresses in slot 0.
  */
 function emitPieceSums(e: Emitter): void {
-	// AVX-512 has enough registers for two vectors at a time.
-	const vectors = range(e.avx512 ? 2 : 1);
-	const stride = vectors.length * e.complexBytes;
-	const placesOf = (slot: string, vector: number) => {
-		const pointer = (sum: string): string => (e.native ? sum : e.pointer(sum));
-		return {
-			point: [pointer(`p + ${slot}`), 2 * e.lanes * vector],
-			mirror: [pointer(`m + ${slot}`), 2 * e.lanes * (vectors.length - 1 - vector)],
-		} as const;
-	};
-	const loadPair = (slot: string, vector: number) => {
-		const { point, mirror } = placesOf(slot, vector);
-		return { point: e.loadComplex(...point), mirror: e.loadComplex(...mirror) };
-	};
-	const assign = (variable: Complex, { re, im }: Complex): void => {
-		e.assign(variable.re, re);
-		e.assign(variable.im, im);
-	};
-	const accumulate = ({ re, im }: Complex, w: Complex, z: Complex): void => {
-		e.assign(re, e.addProduct(re, w.re, z.re));
-		e.assign(im, e.addProduct(im, w.re, z.im));
-		e.assign(re, e.subProduct(re, w.im, z.im));
-		e.assign(im, e.addProduct(im, w.im, z.re));
-	};
-	const parameters = "p: usize, m: usize, weights: usize, bytes: usize, next: usize, toMirror: usize";
-	e.block(`function sumPieces(${parameters}): void`, () => {
-		const zero = e.constant(0);
-		const newSum = (): Complex => ({ re: e.variable(zero), im: e.variable(zero) });
-		const prefetch = prefetcher(e);
-		e.block(`for (const end: usize = weights + bytes; weights < end; weights += ${stride})`, () => {
-			e.line(`m -= ${stride};`);
-			forEachSum(e, () => {
-				const sums = vectors.map(() => ({ points: newSum(), mirrors: newSum(), differences: newSum() }));
-				const addProduct = (hasThirdSlot: boolean): void =>
-					sums.forEach(({ points, mirrors, differences }, vector) => {
-						const b = loadPair("b", vector);
-						const c = hasThirdSlot ? loadPair("c", vector) : undefined;
-						const factor = c ? { point: add(e, b.point, c.point), mirror: add(e, b.mirror, c.mirror) } : b;
-						const a = loadPair("a", vector);
-						accumulate(points, a.point, factor.point);
-						accumulate(mirrors, a.mirror, factor.mirror);
-						accumulate(differences, mirrorDifference(e, a), mirrorDifference(e, factor));
-					});
-				forEachItem(e, ["a", "b", "c"], () => {
-					prefetch.step();
-					e.block(`if (${HAS_THIRD_SLOT})`, () => addProduct(true));
-					e.block("else", () => addProduct(false));
+	const { vectorsPerSum, hasPrefetch } = e.processor;
+	const stride = vectorsPerSum * e.complexBytes;
+	e.function(
+		"sumPieces(data: usize, mirror: usize, weights: usize, bytes: usize, next: usize, toMirror: usize)",
+		() => {
+			const zero = e.constant(0);
+			const prefetch = hasPrefetch ? prefetcher(e) : undefined;
+			const emitSum = (): void => {
+				const sums = range(vectorsPerSum).map((index) => new VectorSum(e, index, zero));
+				forEachTerm(e, ["a", "b", "c"], () => {
+					prefetch?.step();
+					e.block(`if (${HAS_THIRD_SLOT})`, () => sums.forEach((sum) => sum.addProduct("a", "b", "c")));
+					e.block("else", () => sums.forEach((sum) => sum.addProduct("a", "b")));
 				});
-				sums.forEach(({ points, mirrors, differences }, vector) => {
-					const d = mul(e, e.loadComplex("weights", 2 * e.lanes * vector), differences);
-					assign(points, sub(e, points, d));
-					assign(mirrors, { re: e.sub(mirrors.re, d.re), im: e.add(mirrors.im, d.im) });
-				});
-				for (const combine of [add, sub])
-					forEachItem(e, ["a"], () =>
-						sums.forEach(({ points, mirrors }, vector) => {
-							const { point, mirror } = loadPair("a", vector);
-							assign(points, combine(e, points, point));
-							assign(mirrors, combine(e, mirrors, mirror));
-						}),
-					);
-				sums.forEach(({ points, mirrors }, vector) => {
-					const { point, mirror } = placesOf("to", vector);
-					e.storeComplex(point[0], points, point[1]);
-					e.storeComplex(mirror[0], mirrors, mirror[1]);
-				});
+				for (const sum of sums) sum.finishProducts();
+				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(add, "a")));
+				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(sub, "a")));
+				for (const sum of sums) sum.store("to");
+			};
+			e.block(`for (const end: usize = weights + bytes; weights < end; weights += ${stride})`, () => {
+				e.advance({ mirror: -stride });
+				forEachSum(e, emitSum);
+				e.advance({ data: stride });
 			});
-			e.line(`p += ${stride};`);
-		});
-		prefetch.finish();
-	});
+			prefetch?.finish();
+		},
+	);
 }
 
 /**
- * Emits sumSpecialRow(), which does the same for a row that contains its own mirror points
- * (special-rows.ts). Spare rows hold the sum, b + c, and the mirror points of both factors.
+ * The variables that add up one vector of points and its mirror points. The formula in
+ * point-product.ts has three products. They are summed separately, so its weight is needed only once.
+ */
+class VectorSum {
+	readonly #e: Emitter;
+	readonly #offset: number;
+	readonly #mirrorOffset: number;
+	readonly #points: Complex;
+	readonly #mirrors: Complex;
+	readonly #differences: Complex;
+
+	/** `index` counts the vectors of one iteration of the loop. */
+	constructor(e: Emitter, index: number, zero: Vector) {
+		const newVariable = (): Complex => ({ re: e.variable(zero), im: e.variable(zero) });
+		this.#e = e;
+		this.#offset = index * e.complexDoubles;
+		this.#mirrorOffset = (e.processor.vectorsPerSum - 1 - index) * e.complexDoubles;
+		this.#points = newVariable();
+		this.#mirrors = newVariable();
+		this.#differences = newVariable();
+	}
+
+	/** Adds a (b + c), or a b. */
+	addProduct(a: string, b: string, c?: string): void {
+		const e = this.#e;
+		let right = this.#load(b);
+		if (c !== undefined) {
+			const { point, mirror } = this.#load(c);
+			right = { point: add(e, right.point, point), mirror: add(e, right.mirror, mirror) };
+		}
+		const left = this.#load(a);
+		accumulate(e, this.#points, left.point, right.point);
+		accumulate(e, this.#mirrors, left.mirror, right.mirror);
+		accumulate(e, this.#differences, mirrorDifference(e, left), mirrorDifference(e, right));
+	}
+
+	/** Subtracts the formula's D from the points, and its conjugate from the mirror points. */
+	finishProducts(): void {
+		const e = this.#e;
+		const d = mul(e, e.loadComplex("weights", this.#offset), this.#differences);
+		assign(e, this.#points, sub(e, this.#points, d));
+		assign(e, this.#mirrors, { re: e.sub(this.#mirrors.re, d.re), im: e.add(this.#mirrors.im, d.im) });
+	}
+
+	combine(addOrSubtract: typeof add, slot: string): void {
+		const { point, mirror } = this.#load(slot);
+		assign(this.#e, this.#points, addOrSubtract(this.#e, this.#points, point));
+		assign(this.#e, this.#mirrors, addOrSubtract(this.#e, this.#mirrors, mirror));
+	}
+
+	store(slot: string): void {
+		const [data, mirror] = this.#addressesIn(slot);
+		this.#e.storeComplex(data, this.#points, this.#offset);
+		this.#e.storeComplex(mirror, this.#mirrors, this.#mirrorOffset);
+	}
+
+	#load(slot: string): PointPair {
+		const [data, mirror] = this.#addressesIn(slot);
+		return { point: this.#e.loadComplex(data, this.#offset), mirror: this.#e.loadComplex(mirror, this.#mirrorOffset) };
+	}
+
+	#addressesIn(slot: string): [data: string, mirror: string] {
+		return [this.#e.address(`data + ${slot}`), this.#e.address(`mirror + ${slot}`)];
+	}
+}
+
+function assign(e: Emitter, variable: Complex, value: Complex): void {
+	e.assign(variable.re, value.re);
+	e.assign(variable.im, value.im);
+}
+
+/** Adds w z to a variable. */
+function accumulate(e: Emitter, { re, im }: Complex, w: Complex, z: Complex): void {
+	e.assign(re, e.addProduct(re, w.re, z.re));
+	e.assign(im, e.addProduct(im, w.re, z.im));
+	e.assign(re, e.subProduct(re, w.im, z.im));
+	e.assign(im, e.addProduct(im, w.im, z.re));
+}
+
+/**
+ * Prefetches the next call's pieces, at `next` and `next + toMirror`, from each slot in the three
+ * lists of the first sum. step() emits the code for one vector, and finish() for all that remain.
+ */
+function prefetcher(e: Emitter): { step: () => void; finish: () => void } {
+	e.pointers({ nextEntry: `g_sums + ${ENTRY_BYTES}` });
+	e.line("let listsLeft: i32 = 3;");
+	e.pointers({ cursor: "0", pieceEnd: "0" });
+	const prefetchVector = (): void => {
+		e.prefetch("cursor", 0, e.complexBytes);
+		e.prefetch("cursor + toMirror", 0, e.complexBytes);
+		e.advance({ cursor: e.complexBytes });
+	};
+	const goToNextSlot = (): void => {
+		e.line("const slot = load<i32>(nextEntry);");
+		e.advance({ nextEntry: ENTRY_BYTES });
+		e.line("if (slot >= 0) { cursor = next + slot * g_slotBytes; pieceEnd = cursor + bytes; }");
+		e.line(`else if (slot == ${END_OF_LIST}) listsLeft--;`);
+	};
+	return {
+		step() {
+			e.block("if (cursor < pieceEnd)", prefetchVector);
+			e.block("else if (listsLeft > 0)", goToNextSlot);
+		},
+		finish() {
+			e.block("while (listsLeft > 0)", () => {
+				e.block("while (cursor < pieceEnd)", prefetchVector);
+				goToNextSlot();
+			});
+		},
+	};
+}
+
+/**
+ * Emits sumSpecialRow(), for a row that contains its own mirror points. It works on whole rows, and
+ * copies the mirror points with gatherMirror() of special-rows.ts.
  */
 function emitSpecialSums(e: Emitter): void {
-	const load = (row: string): Complex => e.loadComplex(e.pointer(`${row} + at`));
-	const fill = (row: string, valueOf: () => Complex): void =>
-		e.block(`for (let at: usize = 0; at < bytes; at += ${e.complexBytes})`, () =>
-			e.storeComplex(e.pointer(`${row} + at`), valueOf()),
+	const load = (row: string): Complex => e.loadComplex(e.pointer(`${row} + offset`));
+	const fillRow = (row: string, valueOf: () => Complex): void =>
+		e.block(`for (let offset: usize = 0; offset < bytes; offset += ${e.complexBytes})`, () =>
+			e.storeComplex(e.pointer(`${row} + offset`), valueOf()),
 		);
-	e.block("function sumSpecialRow(s: i32): void", () => {
-		e.line(`
-			const bytes: usize = g_columns * ${e.complexBytes}; const p: usize = g_slots + specialRow(s) * g_pitch; const weights: usize = g_specialWeights + s * bytes;
-			const sum: usize = g_polynomialArea; const both = sum + bytes; const mirrors = both + bytes; const mirrors2 = mirrors + bytes;`);
+	e.function("sumSpecialRow(special: i32)", () => {
+		e.pointers({
+			bytes: `g_columns * ${e.complexBytes}`,
+			data: "g_slots + specialRow(special) * g_pitch",
+			weights: "g_specialWeights + special * bytes",
+			// Four spare rows.
+			sum: "g_polynomialArea",
+			bPlusC: "sum + bytes",
+			leftMirrors: "bPlusC + bytes",
+			rightMirrors: "leftMirrors + bytes",
+		});
 		forEachSum(e, () => {
-			fill("sum", () => ({ re: e.constant(0), im: e.constant(0) }));
-			forEachItem(e, ["a", "b", "c"], () => {
-				e.line(`const factor: usize = ${HAS_THIRD_SLOT} ? both : p + b;`);
-				e.block("if (factor == both)", () => fill("both", () => add(e, load("p + b"), load("p + c"))));
-				e.line("gatherMirror(p + a, s, mirrors); gatherMirror(factor, s, mirrors2);");
-				fill("sum", () => {
-					const first = { point: load("p + a"), mirror: load("mirrors") };
-					const second = { point: load("factor"), mirror: load("mirrors2") };
-					return add(e, load("sum"), pointProduct(e, first, second, load("weights")).point);
+			fillRow("sum", () => ({ re: e.constant(0), im: e.constant(0) }));
+			forEachTerm(e, ["a", "b", "c"], () => {
+				e.pointers({ right: `${HAS_THIRD_SLOT} ? bPlusC : data + b` });
+				e.block("if (right == bPlusC)", () => fillRow("bPlusC", () => add(e, load("data + b"), load("data + c"))));
+				e.line("gatherMirror(data + a, special, leftMirrors);", "gatherMirror(right, special, rightMirrors);");
+				fillRow("sum", () => {
+					const left = { point: load("data + a"), mirror: load("leftMirrors") };
+					const right = { point: load("right"), mirror: load("rightMirrors") };
+					return add(e, load("sum"), pointProduct(e, left, right, load("weights")).point);
 				});
 			});
-			for (const combine of [add, sub])
-				forEachItem(e, ["a"], () => fill("sum", () => combine(e, load("sum"), load("p + a"))));
-			fill("p + to", () => load("sum"));
+			forEachTerm(e, ["a"], () => fillRow("sum", () => add(e, load("sum"), load("data + a"))));
+			forEachTerm(e, ["a"], () => fillRow("sum", () => sub(e, load("sum"), load("data + a"))));
+			fillRow("data + to", () => load("sum"));
 		});
 	});
 }

@@ -1,0 +1,49 @@
+// Finds the place in the FFT's matrix where a Lucas-Lehmer step, s := s^2 - 2 modulo 2^p - 1, must
+// subtract its 2 (AssemblyScript). The host sets the g_ variables (../kernel.ts).
+//
+// That place moves, because s is stored rotated left by `shift` bits, and each squaring doubles the
+// shift. For example, with p = 13 a shift of 9 becomes 18 mod 13 = 5, so the 2 is bit 6. If the
+// number is cut into 4 words, which begin at the bits 0, 4, 7 and 10, that is bit 2 of word 1.
+import { OPERATION, SUBTRACTION } from "../kernel.ts";
+import { I32_BYTES, INDEPENDENT_LANES, LANES } from "./target.ts";
+
+/** The number of residues in the matrix, and log2 of the number of lanes that each one has. */
+const RESIDUES = INDEPENDENT_LANES ? LANES : 1;
+declare const LANE_BITS: i32;
+
+/** Doubles the shift in each residue's SUBTRACTION record, and writes the new place there. */
+export function locateTwo(operation: i32): void {
+	for (let residue: i32 = 0; residue < RESIDUES; residue++) {
+		const record: usize = g_subtractions + residue * SUBTRACTION.bytes;
+		// Other operations subtract nothing: their place is beyond the last group of columns.
+		store<i32>(record, g_groups, SUBTRACTION.group);
+		if (operation != OPERATION.squareMinusTwo) continue;
+
+		const p: i64 = load<i32>(record, SUBTRACTION.exponent);
+		const words: i64 = g_words;
+		// shift = 2 * shift mod p, without a branch, which the processor would often mispredict.
+		const excess = i64(load<i32>(record, SUBTRACTION.shift)) * 2 - p;
+		const shift = excess + ((excess >> 63) & p);
+		store<i32>(record, i32(shift), SUBTRACTION.shift);
+		const bit = shift + 1 == p ? 0 : shift + 1;
+		const word = (bit * words) / p;
+
+		// Two words form a complex point. From the lowest bit up, its index consists of the column
+		// (2 * g_rowStages bits), the lane of the vector, and the position of the row in the number.
+		const point = i32(word >> 1);
+		const column = point & (g_columns - 1);
+		// The rows are divided into bands. This table yields rowInBand * g_bands + band.
+		const rowAndBand = load<i32>(g_carryOrder + (point >> (2 * g_rowStages + LANE_BITS)) * I32_BYTES);
+		const rowInBand: i32 = rowAndBand / g_bands;
+		store<i32>(record, g_groups == 1 ? 0 : column / g_groupColumns, SUBTRACTION.group);
+		store<i32>(record, rowAndBand - rowInBand * g_bands, SUBTRACTION.band);
+		store<i32>(record, rowInBand, SUBTRACTION.row);
+		store<i32>(record, column, SUBTRACTION.column);
+		store<i32>(record, INDEPENDENT_LANES ? residue : (point >> (2 * g_rowStages)) & (LANES - 1), SUBTRACTION.lane);
+		store<i32>(record, i32(word & 1), SUBTRACTION.odd);
+		store<i32>(record, i32((bit * words - word * p) / words), SUBTRACTION.bit);
+	}
+}
+
+/** Does the subtraction, if its place is in this group of columns (../generator/minus-two.ts). */
+export declare function subtractTwo(group: i32, start: usize, pitch: usize, bandBytes: usize): void;

@@ -1,0 +1,54 @@
+// Takes the place of special-rows.ts in the kernels that square a separate number in each lane
+// (AssemblyScript). It transforms the special rows of the FFT's matrix, squares or multiplies their
+// points, and transforms them back, in place. The host sets the g_ variables (../kernel.ts).
+//
+// Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is
+// usually in another row, but one or two "special" rows contain their own mirror points:
+//
+//   point                         0   1   2 3   4 5 6 7   8 ... 15
+//   its mirror in special row 0   0   1   3 2   7 6 5 4   15 ... 8     each "octave" is reversed
+//   its mirror in special row 1   15  14  13 ...               1 0     the whole row is reversed
+//
+// Here a point is a whole vector. So rowProduct(), which normally takes two rows, can work through a
+// reversed range from both ends to the middle. It counts in nodes of four points, and includes the
+// last stage of the FFT.
+import { forwardRow, inverseRow } from "./row-fft.ts";
+import { isSquaring, multiplierRow, rowProduct } from "./row-products.ts";
+import { nodeRootsOf, rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
+import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./target.ts";
+
+export function processSpecialRows(operation: i32): void {
+	const end: usize = g_columns * COMPLEX_BYTES;
+	const stages = g_rowStages - 1;
+	for (let special: i32 = 0; special < g_specialRows; special++) {
+		const row = specialRow(special);
+		const twiddles = rowTwiddlesOf(row) + stages * ROW_TWIDDLES_BYTES;
+		const data = rowAddress(row);
+		const factor = g_multiplier + row * g_pitch;
+		forwardRow(data, row, stages, PLAIN_ROW, data);
+		if (special == 0) processOctaves(operation, data, factor, twiddles);
+		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), g_rowRoots, twiddles, 0);
+		inverseRow(data, row, stages, PLAIN_ROW, data);
+	}
+}
+
+/** After node 0, the octaves of row 0 are node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
+function processOctaves(operation: i32, data: usize, factor: usize, twiddles: usize): void {
+	const firstFactor = multiplierRow(0, operation, g_scratch);
+	if (isSquaring(operation)) squareFirstNode(data, 0);
+	else multiplyFirstNode(data, firstFactor);
+	for (let node: i32 = 1; node < g_columns / 4; node *= 2) {
+		const start: usize = node * NODE_BYTES;
+		const end: usize = 2 * start;
+		const half = max(1, node / 2);
+		rowProduct(operation, data + start, data + end, factor + start, factor + end, half, nodeRootsOf(node), twiddles, 0);
+	}
+}
+
+function nodesInHalfRow(): i32 {
+	return max(1, g_columns / 8);
+}
+
+// From ../generator/special-rows.ts. The squaring ignores the factor.
+declare function multiplyFirstNode(data: usize, factor: usize): void;
+declare const squareFirstNode: typeof multiplyFirstNode;

@@ -1,0 +1,119 @@
+// Generates the butterflies of the FFT: small DFTs (dft.ts) together with their twiddle factors.
+//
+// The FFT is organised as a tree of remainders. A node is a polynomial modulo y^n - w^4, for some root
+// of unity w. A stage of radix 4 splits it into its remainders modulo
+//
+//   y^(n/4) - w,   y^(n/4) + w,   y^(n/4) - i w,   y^(n/4) + i w.
+//
+// Each butterfly takes one coefficient from each quarter of the node, multiplies them by 1 and the
+// twiddle factors w, w^2, w^3, and does a DFT of 4 points. So all butterflies of a node have the same
+// twiddle factors. Other radices work in the same way.
+import { mul, mulConjugate, swapParts } from "./complex.ts";
+import { forward, inverse } from "./dft.ts";
+import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
+
+export const DIRECTIONS = ["forward", "inverse"] as const;
+export type Direction = (typeof DIRECTIONS)[number];
+
+/** The size of a root of unity in a table: its cosine and its sine. */
+export const ROOT_BYTES: number = 2 * BYTES_PER_DOUBLE;
+
+/**
+ * One butterfly of a stage. Forward: multiplies the inputs by 1 and the twiddles w, w^2 ..., and
+ * does a DFT. Inverse: undoes this, times the radix. Without twiddles, w is 1.
+ */
+export function transformNode(
+	e: Emitter,
+	direction: Direction,
+	node: readonly Complex[],
+	twiddles: readonly Complex[] = [],
+): Complex[] {
+	const twiddled = (values: readonly Complex[], product: typeof mul): Complex[] =>
+		values.map((z, k) => {
+			const power = twiddles[k - 1];
+			return power === undefined ? z : product(e, power, z);
+		});
+	return direction === "forward" ? forward(e, twiddled(node, mul)) : twiddled(inverse(e, node), mulConjugate);
+}
+
+/** The same for inputs in memory, which the results replace. */
+export function transformAt(
+	e: Emitter,
+	direction: Direction,
+	addresses: readonly string[],
+	twiddles: readonly Complex[],
+): void {
+	const values = addresses.map((address) => e.loadComplex(address));
+	const transform = (): void =>
+		transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z));
+	// Four points fit the registers anyway.
+	if (values.length > 4 && e.processor.storesEarly) e.withEarlyStores(transform);
+	else transform();
+}
+
+/**
+ * Two radix-4 stages for the 16 complex vectors at the addresses. These nearly fit the registers of
+ * AVX-512, which saves half of the loads and stores. A butterfly of the inner stage works on a
+ * quarter of them, and one of the outer stage across the quarters.
+ */
+export function transformSixteen(
+	e: Emitter,
+	direction: Direction,
+	addresses: readonly string[],
+	outerTwiddles: readonly Complex[],
+	innerTwiddlesOf: (quarter: number) => readonly Complex[],
+): void {
+	const outer = { indexOf: (i: number, k: number) => i + 4 * k, twiddlesOf: () => outerTwiddles };
+	const inner = { indexOf: (i: number, k: number) => 4 * i + k, twiddlesOf: innerTwiddlesOf };
+	const [first, second] = direction === "forward" ? [outer, inner] : [inner, outer];
+	const between = range(4).map((i) => {
+		const values = range(4).map((k) => e.loadComplex(at(addresses, first.indexOf(i, k))));
+		return transformNode(e, direction, values, first.twiddlesOf(i));
+	});
+	for (const i of range(4)) {
+		const values = between.map((results) => at(results, i));
+		for (const [k, z] of transformNode(e, direction, values, second.twiddlesOf(i)).entries())
+			e.storeComplex(at(addresses, second.indexOf(i, k)), z);
+	}
+}
+
+/** The twiddle factors w, w^2, w^3. */
+export type Twiddles = readonly [Complex, Complex, Complex];
+
+/** Size of the twiddles of a node in bytes, if they are the same in all lanes. */
+export const TWIDDLES_BYTES = 3 * ROOT_BYTES;
+
+/** Loads twiddles that differ from lane to lane. */
+export function loadTwiddles(e: Emitter, pointer: string): Twiddles {
+	return [
+		e.loadComplex(pointer),
+		e.loadComplex(pointer, e.complexDoubles),
+		e.loadComplex(pointer, 2 * e.complexDoubles),
+	];
+}
+
+/**
+ * Returns the twiddles of a node in the row pass. Each is the product of a factor for the node, at
+ * the pointer `roots`, and one for the row (f1 to f3).
+ */
+export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles): Twiddles {
+	const root = (power: number): Complex => e.broadcastComplex(roots, 2 * (power - 1));
+	return [mul(e, root(1), f1), mul(e, root(2), f2), mul(e, root(3), f3)];
+}
+
+/**
+ * transformNode() for the mirror node, whose roots of unity are the complex conjugates of those of
+ * the node with these twiddles, in reverse order. Swapping the real and imaginary parts before and
+ * after conjugates the transform, so the two nodes can share their twiddles.
+ */
+export function transformMirrorNode(
+	e: Emitter,
+	direction: Direction,
+	node: readonly Complex[],
+	twiddles: Twiddles,
+): Complex[] {
+	const swapped = (values: readonly Complex[]): Complex[] => values.map(swapParts);
+	return direction === "forward"
+		? swapped(transformNode(e, direction, swapped(node), twiddles)).toReversed()
+		: swapped(transformNode(e, direction, swapped(node.toReversed()), twiddles));
+}

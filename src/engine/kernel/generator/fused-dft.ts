@@ -1,0 +1,97 @@
+// Generates an inverse DFT of T complex vectors, a conversion of each result (the carry), and a
+// forward DFT, as one piece of code. It computes the same as
+//
+//   forward(inverse(bins).map(convert)).forEach(store)          with the functions of dft.ts
+//
+// but in an order that needs fewer registers: a few points at a time go through the conversion and
+// the steps next to it. "Bins" are the outputs of the forward DFT, in the order of binOrder(T).
+import { binOrder } from "../points.ts";
+import { butterfly, swapParts } from "./complex.ts";
+import { forwardFromPairs, inverse } from "./dft.ts";
+import { at, batchesOf, type Complex, type Emitter, range } from "./emitter.ts";
+import { coprimeFactor, dft, dftOf, pairsOf, twistedDft3 } from "./odd-dft.ts";
+
+type Convert = (value: Complex, point: number) => Complex;
+type Store = (value: Complex, index: number) => void;
+
+/** Operations between the starts of two interleaved pairs of points. */
+const PAIR_LAG = 8;
+/** Interleaving 3 or 7 columns of the table was slower. */
+const MAX_INTERLEAVED_COLUMNS = 5;
+
+export function inverseAndForward(e: Emitter, bins: readonly Complex[], convert: Convert, store: Store): void {
+	const factor = coprimeFactor(bins.length);
+	if (bins.length === 9) fuseNine(e, bins, convert, store);
+	else if (factor === undefined) fuseByPairs(e, bins, convert, store);
+	else fuseByColumns(e, bins, factor, convert, store);
+}
+
+/** For T = 4, 8 or a prime, the forward DFT begins with butterflies. Each follows its two conversions. */
+function fuseByPairs(e: Emitter, bins: readonly Complex[], convert: Convert, store: Store): void {
+	const values = inverse(e, bins);
+	const convertPoint = (k: number): Complex => convert(at(values, k), k);
+	const unpaired = bins.length % 2 === 1 ? convertPoint(0) : undefined;
+	const steps = pairsOf(bins.length).map((pair) => () => {
+		const converted = e.interleave(pair.map((k) => () => convertPoint(k)));
+		return butterfly(e, at(converted, 0), at(converted, 1));
+	});
+	// Each pair needs the registers of two interleaved computations.
+	const pairsAtOnce = Math.ceil(e.processor.maxInterleaved / 2);
+	const pairs = batchesOf(steps, pairsAtOnce).flatMap((batch) => e.interleave(batch, PAIR_LAG));
+	forwardFromPairs(e, pairs, unpaired).forEach(store);
+}
+
+/**
+ * If T = height * width with coprime factors, the prime-factor algorithm arranges the inputs in a
+ * table, and transforms its rows and its columns, in either order. For T = 6:
+ *
+ *   inputs  0 2 4      outputs  0 4 2      (output k is in row k mod 2, and column k mod 3)
+ *           3 5 1               3 1 5
+ *
+ * The columns of both tables have the same points. So the inverse DFT does the columns last, the
+ * forward DFT does them first, and each column goes through all three steps at once. The inverse DFT
+ * is computed as a forward one, whose output T - k is point k.
+ */
+function fuseByColumns(e: Emitter, bins: readonly Complex[], height: number, convert: Convert, store: Store): void {
+	const points = bins.length;
+	const width = points / height;
+	const order = binOrder(points);
+	const inputAt = (row: number, column: number): number => (width * row + height * column) % points;
+	/** For each column of the forward DFT, the column of the inverse DFT that yields its points. */
+	const sources = range(width).map((column) => (points - inputAt(0, column)) % width);
+
+	const rows = range(height).map((row) => dftOf(e, width, (column) => at(bins, order.indexOf(inputAt(row, column)))));
+	const steps = range(width).map((source) => () => {
+		const values = dftOf(e, height, (row) => at(at(rows, row), source));
+		const columnPoints = range(height).map((row) => inputAt(row, sources.indexOf(source)));
+		return dft(e, e.interleave(columnPoints.map((k) => () => convert(at(values, (points - k) % height), k))));
+	});
+	const batches = Math.ceil(width / MAX_INTERLEAVED_COLUMNS);
+	const columns = batchesOf(steps, Math.ceil(width / batches)).flatMap((batch) => e.interleave(batch));
+	for (const row of range(height)) {
+		const outputs = dftOf(e, width, (column) => at(at(columns, at(sources, column)), row));
+		for (const [index, bin] of order.entries()) {
+			if (bin % height === row) store(at(outputs, bin % width), index);
+		}
+	}
+}
+
+/**
+ * The same for T = 9, with twiddle factors. The columns have the points 0 3 6, 1 4 7 and 2 5 8. Here
+ * the inverse DFT is a forward one with the real and imaginary parts swapped.
+ */
+function fuseNine(e: Emitter, bins: readonly Complex[], convert: Convert, store: Store): void {
+	const order = binOrder(9);
+	const binAt = (bin: number): Complex => swapParts(at(bins, order.indexOf(bin)));
+	const rows = range(3).map((row) => twistedDft3(e, 0, (column) => binAt(row + 3 * column)));
+	const steps = range(3).map((column) => () => {
+		const values = twistedDft3(e, column, (row) => at(at(rows, row), column));
+		const converted = e.interleave(values.map((z, row) => () => convert(swapParts(z), column + 3 * row)));
+		return twistedDft3(e, 0, (row) => at(converted, row));
+	});
+	const columns = e.interleave(steps);
+	for (const row of range(3)) {
+		const outputs = twistedDft3(e, row, (column) => at(at(columns, column), row));
+		outputs.forEach((z, column) => store(z, order.indexOf(row + 3 * column)));
+	}
+}

@@ -1,0 +1,161 @@
+// Generates discrete Fourier transforms (DFTs) of T complex vectors in registers, where T is odd or
+// twice an odd number. Output q, or "bin" q, is the sum of a[k] exp(2 pi i k q / T) over all inputs k.
+//
+//   T = 3, 5, 7          from this definition, using the symmetry of the sine and the cosine
+//   T = 9, 25            as two stages with twiddle factors (Cooley and Tukey)
+//   T = 6, 10, 14, 21    as two stages without them (the prime-factor algorithm)
+import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, scaled, swapParts } from "./complex.ts";
+import { at, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
+import { exactRoot } from "./exact-root.ts";
+
+/**
+ * The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ...
+ */
+export function dft(e: Emitter, a: readonly Complex[]): Complex[] {
+	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
+	if (a.length === 9) return squareDft(3, a, (twist, input) => twistedDft3(e, twist, input));
+	if (a.length === 25) {
+		return squareDft(5, a, (twist, input) => dftOf(e, 5, (k) => timesRoot(e, input(k), k * twist, 25)));
+	}
+	const factor = coprimeFactor(a.length);
+	return factor === undefined ? oddDft(e, at(a, 0), butterflies(e, a)) : primeFactorDft(e, a, factor);
+}
+
+/**
+ * The DFT of r^2 points, as two stages of radix r. `stage` is a DFT of r points whose input k is
+ * first multiplied by exp(2 pi i k twist / r^2).
+ */
+function squareDft(
+	r: number,
+	a: readonly Complex[],
+	stage: (twist: number, input: (k: number) => Complex) => Complex[],
+): Complex[] {
+	const columns = range(r).map((j) => stage(0, (i) => at(a, j + r * i)));
+	const rows = range(r).map((i) => stage(i, (j) => at(at(columns, j), i)));
+	return range(r * r).map((bin) => at(at(rows, bin % r), Math.floor(bin / r)));
+}
+
+/** z exp(2 pi i numerator / denominator) */
+function timesRoot(e: Emitter, z: Complex, numerator: number, denominator: number): Complex {
+	if (numerator === 0) return z;
+	const [cos, sin] = exactRoot(numerator, denominator);
+	return mul(e, { re: e.constant(cos), im: e.constant(sin) }, z);
+}
+
+/** The DFT of input(0) ... input(count - 1). */
+export function dftOf(e: Emitter, count: number, input: (k: number) => Complex): Complex[] {
+	return dft(e, range(count).map(input));
+}
+
+/** Returns f = 2 or 3 if T = f g, where g > 1 is coprime to f. */
+export function coprimeFactor(points: number): number | undefined {
+	return [2, 3].find((factor) => points % factor === 0 && points > factor && (points / factor) % factor !== 0);
+}
+
+/**
+ * The prime-factor algorithm (I. J. Good 1958): writes a[(g i + f j) mod T] into row i and column j
+ * of a table, and transforms rows, then columns.
+ */
+function primeFactorDft(e: Emitter, a: readonly Complex[], f: number): Complex[] {
+	const points = a.length;
+	const g = points / f;
+	const rows = range(f).map((i) => dftOf(e, g, (j) => at(a, (g * i + f * j) % points)));
+	const columns = range(g).map((j) => dftOf(e, f, (i) => at(at(rows, i), j)));
+	return range(points).map((bin) => at(at(columns, bin % g), bin % f));
+}
+
+/** The sum and the difference of two points. */
+export type Pair = readonly [sum: Complex, difference: Complex];
+
+/** If T is 4, 8 or odd, the DFT begins with butterflies of these points: for T = 5, of 1-4 and 2-3. */
+export function pairsOf(points: number): (readonly [number, number])[] {
+	return range(Math.floor(points / 2)).map((k) => (points % 2 === 0 ? [k, k + points / 2] : [k + 1, points - k - 1]));
+}
+
+export function butterflies(e: Emitter, a: readonly Complex[]): Pair[] {
+	return pairsOf(a.length).map(([k, l]) => butterfly(e, at(a, k), at(a, l)));
+}
+
+/**
+ * Computes a DFT with an odd T from its definition. With the angles t = 2 pi k q / T for 0 < k <
+ * T/2, bins q and T - q are even + i odd and even - i odd:
+ *     even = a[0] + sum of cos t * (a[k] + a[T - k])     odd = sum of sin t * (a[k] - a[T - k])
+ */
+export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Complex[] {
+	const half = pairs.length;
+	const points = 2 * half + 1;
+	const ks = range(half).map((i) => i + 1);
+	const sums = pairs.map(([sum]) => sum);
+	const differences = pairs.map(([, difference]) => difference);
+	const cosines = ks.map((k) => e.constant(exactRoot(k, points)[0]));
+	const sines = ks.map((k) => e.constant(exactRoot(k, points)[1]));
+	const bins: Complex[] = [sums.reduce((total, sum) => add(e, total, sum), first)];
+	for (const q of ks) {
+		let even = first;
+		let odd: Complex | undefined;
+		for (const k of ks) {
+			const angle = (k * q) % points;
+			if (angle === 0) {
+				even = add(e, even, at(sums, k - 1));
+				continue;
+			}
+			// An angle above half a circle has the cosine of T - angle, and minus its sine.
+			const index = Math.min(angle, points - angle) - 1;
+			const sine = at(sines, index);
+			const d = at(differences, k - 1);
+			even = addScaled(e, even, at(cosines, index), at(sums, k - 1));
+			if (odd === undefined) odd = points === 3 ? timesSine60(e, sine, d) : mapParts(d, (part) => e.mul(sine, part));
+			else if (angle > half) odd = { re: e.subProduct(odd.re, sine, d.re), im: e.subProduct(odd.im, sine, d.im) };
+			else odd = addScaled(e, odd, sine, d);
+		}
+		if (odd === undefined) throw new RangeError("a DFT needs more than one point");
+		[bins[q], bins[points - q]] = butterflyTimesI(e, even, odd);
+	}
+	return bins;
+}
+
+/** The difference between sqrt(3)/2 and the nearest double. */
+const SINE_60_ERROR = 5.0175421109034514e-17;
+
+/**
+ * The rounding error of sqrt(3)/2 is large, and with two stages of radix 3, a squaring would
+ * contain it four times with the same sign. So it is corrected.
+ */
+function timesSine60(e: Emitter, sine: Vector, d: Complex): Complex {
+	const rest = e.constant(SINE_60_ERROR);
+	return { re: e.addProduct(e.mul(rest, d.re), sine, d.re), im: e.addProduct(e.mul(rest, d.im), sine, d.im) };
+}
+
+/** The DFT of a, b w and c w^2, where a, b and c are the inputs, and w = exp(2 pi i twist / 9). */
+export function twistedDft3(e: Emitter, twist: number, input: (k: number) => Complex): Complex[] {
+	const [a, b, c] = [input(0), input(1), input(2)];
+	if (twist === 0) {
+		const pair = butterfly(e, b, c);
+		return [add(e, a, pair[0]), ...lastBinsOfThree(e, a, pair, 1)];
+	}
+	// A factor cos t + i sin t is cos t (1 + i tan t). The cosine of w is left out of both products,
+	// and merged with the constants that follow.
+	const [cos, sin] = exactRoot(twist, 9);
+	const [cos2, sin2] = exactRoot(2 * twist, 9);
+	const second = timesOnePlusI(e, b, sin / cos);
+	const third = scaled(e, e.constant(cos2 / cos), timesOnePlusI(e, c, sin2 / cos2));
+	const pair = butterfly(e, second, third);
+	return [addScaled(e, a, e.constant(cos), pair[0]), ...lastBinsOfThree(e, a, pair, cos)];
+}
+
+/** z (1 + i tangent) */
+function timesOnePlusI(e: Emitter, { re, im }: Complex, tangent: number): Complex {
+	const factor = e.constant(tangent);
+	return { re: e.subProduct(re, factor, im), im: e.addProduct(im, factor, re) };
+}
+
+/** Bins 1 and 2 of a DFT of 3 points: a - scale sum / 2, plus and minus i sin(60 degrees) scale difference. */
+function lastBinsOfThree(e: Emitter, a: Complex, [sum, difference]: Pair, scale: number): Complex[] {
+	const [, sine] = exactRoot(1, 3);
+	const even = addScaled(e, a, e.constant(-scale / 2), sum);
+	const [plus, minus] = butterfly(e, even, scaled(e, e.constant(scale * sine), swapParts(difference)));
+	return [
+		{ re: minus.re, im: plus.im },
+		{ re: plus.re, im: minus.im },
+	];
+}

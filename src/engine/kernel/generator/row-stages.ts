@@ -1,0 +1,113 @@
+// Generates the vector code for the radix-4 stages of the FFT along a row of the matrix. A stage
+// works on nodes: ranges of complex vectors, each the input of one sub-FFT. It splits every node into
+// four, in place, by butterflies of vectors that are a quarter of the node apart.
+//
+// The last stage, whose nodes have four vectors, is merged with the pointwise squares and with its
+// own inverse, so that the data stays in registers. ../assembly/row-fft.ts and row-products.ts call
+// the generated functions.
+import {
+	type Direction,
+	DIRECTIONS,
+	loadTwiddles,
+	nodeTwiddles,
+	transformAt,
+	transformMirrorNode,
+	transformNode,
+	TWIDDLES_BYTES,
+} from "./butterflies.ts";
+import { sub } from "./complex.ts";
+import { at, type Complex, type Emitter } from "./emitter.ts";
+import { loadNode, multiplyNodes, storeNode } from "./point-product.ts";
+import { mirrorLanes } from "./shuffles.ts";
+
+export function emitRowStages(e: Emitter): void {
+	for (const direction of DIRECTIONS) {
+		const name = direction === "forward" ? "rowForwardStage" : "rowInverseStage";
+		emitStage(e, name, direction, { prefetches: false });
+		// For nodes that do not fit the L1 cache.
+		if (e.processor.hasTunedRows) emitStage(e, `${name}Large`, direction, { prefetches: true });
+	}
+	emitLastStage(e, "rowSquare", { multiplyBy: "itself" });
+	emitLastStage(e, "rowMultiply", { multiplyBy: "multiplier" });
+	emitLastStage(e, "rowMultiplyDifference", { multiplyBy: "difference" });
+	if (e.processor.hasTunedRows) emitLastStage(e, "rowSquareWithin", { multiplyBy: "itself", isWithinRow: true });
+	emitRowSubtraction(e);
+}
+
+/**
+ * The generated function works on `nodes` successive nodes of 4 * `quarter` bytes. Each twiddle
+ * factor is the product of one for the node, at `nodeRoots`, and one for the row, at `rowTwiddles`.
+ */
+function emitStage(e: Emitter, name: string, direction: Direction, { prefetches }: { prefetches: boolean }): void {
+	e.function(`${name}(data: usize, nodes: i32, quarter: usize, nodeRoots: usize, rowTwiddles: usize)`, () => {
+		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
+		const inputsAt = e.stridedAddresses("quarter", 4);
+		e.repeat("n", "nodes", () => {
+			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles);
+			e.pointers({ end: "data + quarter" });
+			e.block(`for (; data < end; data += ${e.complexBytes})`, () => {
+				if (prefetches) e.prefetchAhead(inputsAt("data"));
+				transformAt(e, direction, inputsAt("data"), twiddles);
+			});
+			// stridedAddresses() has declared quarter3 = 3 * quarter.
+			e.advance({ data: "quarter3", nodeRoots: TWIDDLES_BYTES });
+		});
+	});
+}
+
+interface LastStage {
+	/** "difference" is the matrix g_multiplier minus the matrix g_subtrahend. */
+	readonly multiplyBy: "itself" | "multiplier" | "difference";
+	/** Whether the mirror points are in the same row (special row 1), and so in reversed lanes. */
+	readonly isWithinRow?: boolean;
+}
+
+/**
+ * A product needs each point together with its mirror point (point-product.ts), and those come in
+ * reverse order. So `data` moves forward through a row, and `mirror` backward from the end of its
+ * mirror row. `factor` and `factorMirror` do the same in the multiplier.
+ */
+function emitLastStage(e: Emitter, name: string, { multiplyBy, isWithinRow = false }: LastStage): void {
+	const isProduct = multiplyBy !== "itself";
+	const loadFactor = (pointer: string): Complex[] =>
+		multiplyBy === "difference" ? loadDifference(e, pointer) : loadNode(e, pointer);
+	const prefetches = e.processor.hasTunedRows && !isWithinRow;
+	const prefetch = prefetches ? () => e.prefetch("data + prefetchOffset", 0, e.nodeBytes) : undefined;
+	const rows = "data: usize, mirror: usize, factor: usize, factorMirror: usize";
+	e.function(`${name}(${rows}, nodes: i32, nodeRoots: usize, rowTwiddles: usize, prefetchOffset: usize)`, () => {
+		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
+		const oneQuarter = e.constant(0.25);
+		const matchLanes = isWithinRow ? mirrorLanes(e, 1) : (z: Complex) => z;
+		if (multiplyBy === "difference") e.pointers({ toSubtrahend: "g_subtrahend - g_multiplier" });
+		const emitNodePair = (): void => {
+			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles);
+			const points = transformNode(e, "forward", loadNode(e, "data"), twiddles);
+			const mirrors = transformMirrorNode(e, "forward", loadNode(e, "mirror").map(matchLanes), twiddles);
+			const factor = isProduct ? { points: loadFactor("factor"), mirrors: loadFactor("factorMirror") } : undefined;
+			multiplyNodes(e, { points, mirrors }, factor, oneQuarter, twiddles[0]);
+			storeNode(e, "data", transformNode(e, "inverse", points, twiddles));
+			storeNode(e, "mirror", transformMirrorNode(e, "inverse", mirrors, twiddles).map(matchLanes));
+		};
+		e.repeat("n", "nodes", () => {
+			e.advance({ mirror: -e.nodeBytes });
+			if (isProduct) e.advance({ factorMirror: -e.nodeBytes });
+			e.withPrefetches(prefetch, emitNodePair);
+			e.advance({ data: e.nodeBytes, nodeRoots: TWIDDLES_BYTES });
+			if (isProduct) e.advance({ factor: e.nodeBytes });
+		});
+	});
+}
+
+function loadDifference(e: Emitter, multiplier: string): Complex[] {
+	const subtrahend = loadNode(e, e.pointer(`${multiplier} + toSubtrahend`));
+	return loadNode(e, multiplier).map((z, i) => sub(e, z, at(subtrahend, i)));
+}
+
+function emitRowSubtraction(e: Emitter): void {
+	e.function("subtractRow(minuend: usize, subtrahend: usize, difference: usize)", () => {
+		e.repeat("column", "g_columns", () => {
+			e.storeComplex("difference", sub(e, e.loadComplex("minuend"), e.loadComplex("subtrahend")));
+			e.advance({ minuend: e.complexBytes, subtrahend: e.complexBytes, difference: e.complexBytes });
+		});
+	});
+}

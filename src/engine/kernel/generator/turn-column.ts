@@ -1,0 +1,125 @@
+// Generates the body of the loops in turn.ts, where one squaring ends and the next begins. It works
+// on one complex vector from each band (range of rows) of the matrix, in place:
+//
+//   1. An inverse DFT across the bands completes the inverse FFT. Each complex number now holds two
+//      successive words of the square: an even one as its real part, an odd one as its imaginary part.
+//   2. The carry goes through the even word, then through the odd one, and on to the next column. It
+//      removes each word's weight, and leaves the word as a "fraction" of its base (carry.ts).
+//   3. The fractions are weighted again, and a forward DFT across the bands begins the next FFT.
+import { type CarryConstants, trueWeight, WordCarry, type Words } from "./carry.ts";
+import { mulParts } from "./complex.ts";
+import { forward, inverse } from "./dft.ts";
+import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
+import { inverseAndForward } from "./fused-dft.ts";
+import { EVEN, factoredWeights, ODD, tabledWeights, type WordsLoader } from "./word-weights.ts";
+
+export const MODES = {
+	/** All three steps. */
+	turn: { carries: true, measuresRoundOff: true },
+	/** Steps 1 and 2, for a column whose incoming carries are not known yet. */
+	suspend: { carries: true, measuresRoundOff: true },
+	/** Adds those carries, and does step 3. */
+	resume: { carries: true, measuresRoundOff: false },
+	/** Step 3, for words that the host has written as plain integers. */
+	load: { carries: false, measuresRoundOff: false },
+	/** Step 1, which leaves plain integers for the host to read. */
+	read: { carries: false, measuresRoundOff: false },
+} as const;
+export type Mode = keyof typeof MODES;
+
+/** What distinguishes the generated functions. */
+export interface Turn {
+	readonly bands: number;
+	readonly mode: Mode;
+	/** Whether the round-off error of all words is measured, not only of the even ones in band 0. */
+	readonly isChecked: boolean;
+	/** Whether each word's weight is in a table, rather than the product of two (word-weights.ts). */
+	readonly hasWeightTable: boolean;
+}
+
+/** The vectors that live from one column to the next. */
+export interface TurnVectors {
+	readonly constants: CarryConstants;
+	/** A variable with the largest round-off error so far, in the modes that measure it. */
+	readonly roundOff: Vector | undefined;
+	/** In a checked turn, the number by which the words are multiplied: 1 or 3. */
+	readonly factor?: Vector | undefined;
+	/** A variable for each band, in the modes that carry. */
+	readonly carries: readonly Vector[];
+}
+
+interface Context extends Turn, TurnVectors {
+	readonly e: Emitter;
+	readonly wordsOf: WordsLoader;
+}
+
+/** `addresses` has the address of each band's vector. */
+export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, addresses: readonly string[]): void {
+	const wordsOf = turn.hasWeightTable ? tabledWeights(e, vectors.constants) : factoredWeights(e);
+	const context = { e, wordsOf, ...turn, ...vectors };
+	const convert = (z: Complex, band: number): Complex => CONVERSIONS[turn.mode](context, z, band);
+	const store = (z: Complex, band: number): void => e.storeComplex(at(addresses, band), z);
+	const inputs = addresses.map((address) => e.loadComplex(address));
+	switch (turn.mode) {
+		case "turn":
+			return inverseAndForward(e, inputs, convert, store);
+		case "suspend":
+		case "read":
+			return inverse(e, inputs).map(convert).forEach(store);
+		case "resume":
+		case "load":
+			return forward(e, inputs.map(convert)).forEach(store);
+	}
+}
+
+/** What each mode does to the vector of one band, apart from the DFTs. */
+const CONVERSIONS = {
+	turn: carryWords,
+	suspend: carryWords,
+	resume: addLateCarry,
+	load: addWeights,
+	read: removeWeights,
+};
+
+function carryWords(context: Context, z: Complex, band: number): Complex {
+	const { e, wordsOf, mode, isChecked, constants, roundOff, factor, carries } = context;
+	const carry = at(carries, band);
+	const evenWords = wordsOf(band, EVEN);
+	// A carry of 0 is stored as the number `magic`.
+	const incoming = mode === "suspend" ? evenWords.magic : carry;
+	const evenRoundOff = isChecked || band === 0 ? roundOff : undefined;
+	const even = new WordCarry(e, constants, evenWords).carry(z.re, incoming, evenRoundOff, factor);
+
+	const oddWords = wordsOf(band, ODD, even.nextMagic);
+	const oddRoundOff = isChecked ? roundOff : undefined;
+	const odd = new WordCarry(e, constants, oddWords).carry(z.im, even.carry, oddRoundOff, factor);
+	e.assign(carry, odd.carry);
+
+	const fractions = { re: even.fraction, im: odd.fraction };
+	return mode === "suspend" ? fractions : weighted(e, fractions, evenWords, oddWords);
+}
+
+/** The carry goes no further than the odd word, which may become a little too large by it. */
+function addLateCarry({ e, wordsOf, constants, carries }: Context, fractions: Complex, band: number): Complex {
+	const evenWords = wordsOf(band, EVEN);
+	const evenCarry = new WordCarry(e, constants, evenWords);
+	const even = evenCarry.normalize(evenCarry.absorb(fractions.re, at(carries, band)));
+	const oddWords = wordsOf(band, ODD, even.nextMagic);
+	const oddFraction = new WordCarry(e, constants, oddWords).absorb(fractions.im, even.carry);
+	return weighted(e, { re: even.fraction, im: oddFraction }, evenWords, oddWords);
+}
+
+function weighted(e: Emitter, fractions: Complex, evenWords: Words, oddWords: Words): Complex {
+	return mulParts(e, fractions, { re: evenWords.weight(), im: oddWords.weight() });
+}
+
+function addWeights({ e, wordsOf, constants }: Context, z: Complex, band: number): Complex {
+	const convert = (x: Vector, words: Words): Vector => e.mul(x, trueWeight(e, constants, words));
+	return { re: convert(z.re, wordsOf(band, EVEN)), im: convert(z.im, wordsOf(band, ODD)) };
+}
+
+function removeWeights({ e, wordsOf, constants }: Context, z: Complex, band: number): Complex {
+	const convert = (x: Vector, words: Words): Vector =>
+		new WordCarry(e, constants, words).round(e.mul(x, constants.readScale));
+	return { re: convert(z.re, wordsOf(band, EVEN)), im: convert(z.im, wordsOf(band, ODD)) };
+}

@@ -1,0 +1,108 @@
+// The layouts of the tables that the host (../transform/) fills and a kernel, the SIMD code that
+// squares by FFT, reads. Most of them serve the carry, which must know the size of each word of the
+// number, b bits, and its weight: a factor between 1 and 2 by which the word is multiplied for the
+// FFT. The words lie in a matrix of complex vectors, with an even word in each real part and an odd
+// word in each imaginary part. kernel.ts defines the other terms.
+import { isWide } from "./kernel.ts";
+import type { Variant } from "./variants.ts";
+
+type Lanes = Pick<Variant, "lanes" | "independentLanes">;
+
+/** Indices in the table `constants`, in doubles. Each vector has room for 8 lanes. */
+export const CONSTANTS = {
+	/** 1.5 * 2^52. Adding it rounds a double to an integer. */
+	magic: 0,
+	/** All bits except the sign. */
+	absoluteMask: 1,
+	/** The factor by which the row pass scales the data. Reading the words skips that pass. */
+	readScale: 2,
+	/** The vector 1 -1 1 -1 ..., for the stage of the FFT across the lanes. */
+	neighbourSigns: 8,
+	/** With 4 lanes, the complex vector 1 i -1 -i follows. */
+	powersOfI: 12,
+	/** With 8 lanes, 1 1 -1 -1 ... follows. */
+	pairSigns: 16,
+	/** With 8 lanes, two permutations of them, as vectors of integers (generator/shuffles.ts). */
+	mirrorLanes: 24,
+	/** 1 and 3, the numbers by which the carry can multiply the words. */
+	oneAndThree: 40,
+	/** For each lane, a vector with 1 in this lane and 0 in the others. */
+	unitVectors: 42,
+	/** The complex numbers -2^k and -2^k i for each bit k of a word (generator/minus-two.ts). */
+	negatedBits: 106,
+	length: 202,
+} as const;
+
+/**
+ * Usually a word's weight is the product of its row's and its column's. The table
+ * rowWeights[row in the band][band] has these two vectors in each entry.
+ */
+export const WEIGHT_PAIR = { weight: 0, inverse: 1, length: 2 } as const;
+
+/**
+ * The numbers in an entry of columnWeights[column][even or odd]: 2^b weight, 1 / weight and 2^-b.
+ * The inverse weight also divides by the length of the FFT.
+ */
+export const COLUMN_WEIGHTS = { weight: 0, inverseWeight: 1, inverseBase: 2, length: 3 } as const;
+
+/** Doubles for one column. If each lane holds a separate residue, each number is a vector. */
+export function columnWeightDoubles({ lanes, independentLanes }: Lanes): number {
+	return 2 * COLUMN_WEIGHTS.length * (independentLanes ? lanes : 1);
+}
+
+/**
+ * Up to this number of words, the carry reads complete weights from the table `wordWeights` instead.
+ * That saves a quarter of its operations, but the table is twice as large as the data.
+ */
+export function maxLengthWithWeightTable({ lanes, independentLanes }: Lanes): number {
+	return lanes >= 4 && !independentLanes ? 16_384 : 0;
+}
+
+/** `wordWeights` has a WEIGHT_PAIR for the even and one for the odd words, in the order of the flags. */
+export const WORD_WEIGHT_VECTORS: number = 2 * WEIGHT_PAIR.length;
+
+/**
+ * Offsets in an entry of flags[group][row in the band][column in the group][band]. A flag is a byte
+ * that stands for one bit in each lane.
+ */
+export const FLAGS = {
+	/**
+	 * Whether the product of the row's and the column's weight reaches 2. There are three such flags:
+	 * for the even words, for the odd words, and for the even words of the next column.
+	 */
+	overflows: 0,
+	/** With `wordWeights`, two flags replace the third: whether the words have the larger size. */
+	big: 2,
+} as const;
+export const FLAG_BYTES = 4;
+
+/** A flag selects a vector of one of these values, in which each lane whose bit is set is halved. */
+export const FLAGGED_VALUES = ["magic", "inverseBase"] as const;
+export type FlaggedValue = (typeof FLAGGED_VALUES)[number];
+
+/**
+ * Returns a string that contains every pattern of one bit for each lane. `flagTable` has a double for
+ * each of its characters, and a flag is the position at which its pattern begins. With 2 lanes, the
+ * string is 00 01 10 11, and the flag for "10" is 4.
+ */
+export function flagBits(lanes: number): string {
+	if (!isWide(lanes)) return Array.from({ length: 2 ** lanes }, (_, i) => i.toString(2).padStart(lanes, "0")).join("");
+	// A byte can reach all patterns of 8 bits only if they overlap, in a de Bruijn sequence. The greedy
+	// algorithm appends a 1 whenever that gives a new pattern.
+	let bits = "0".repeat(lanes);
+	while (bits.length < 2 ** lanes + lanes - 1) bits += bits.includes(`${bits.slice(1 - lanes)}1`) ? "0" : "1";
+	return bits;
+}
+
+/**
+ * The complex vectors in an entry of laneRoots[row]: the twiddle factors of the stage across the
+ * lanes, and of its inverse. ../transform/lane-roots.ts gives their values.
+ */
+export const TWO_LANE_ROOTS = { root: 0, inverse: 1 } as const;
+export const FOUR_LANE_ROOTS = { root: 0, rootSquared: 1, rootCubed: 2, inverse: 3, ownHalf: 4, otherHalf: 5 } as const;
+export const EIGHT_LANE_ROOTS = { lowerHalf: 0, upperHalf: 1, ownHalf: 2, otherHalf: 3 } as const;
+
+export function laneRootVectors(lanes: number): number {
+	if (lanes === 2) return Object.keys(TWO_LANE_ROOTS).length;
+	return Object.keys(lanes === 4 ? FOUR_LANE_ROOTS : EIGHT_LANE_ROOTS).length;
+}

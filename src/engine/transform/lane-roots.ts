@@ -1,0 +1,56 @@
+// Computes the twiddle factors for the stage of the FFT that works across the lanes of a vector
+// ("mixing"), and for its inverse ("unmixing"). Each lane has a root of unity r, and mixing the
+// vector (a b c ...) gives it a + b r + c r^2 + ... The first lane's root is called w, and the others
+// are w times -1, i, -i and so on. ../kernel/generator/lane-mixing*.ts generate the code that uses
+// the factors.
+import { type Root, root } from "./roots.ts";
+
+export interface RowLanes {
+	/** The root of each lane is exp(2 pi i angle / circle). */
+	readonly angles: readonly number[];
+	readonly circle: number;
+	/** A mirror row has its lanes in reverse order, so w is the root of the last one. */
+	readonly isMirrorRow: boolean;
+}
+
+/** Returns one lane's factors, in the order of ../kernel/tables.ts (TWO_LANE_ROOTS and so on). */
+export function laneRoots(row: RowLanes, lane: number): Root[] {
+	return row.angles.length === 8 ? forEightLanes(row, lane) : forFewLanes(row, lane);
+}
+
+/**
+ * With AVX2, unmixing ends with (a b c d) -> (a + c, b - i d, -c + a, i d + b), where lane j is also
+ * divided by w^j. These are the powers of i for a lane's own number, and for that of the other half.
+ */
+const POWERS_OF_I = { ownHalf: [0, 0, 2, 1], otherHalf: [0, 3, 0, 0] };
+/** A mirror row needs (a + c, i b - d, c - a, -d - i b). */
+const MIRRORED_POWERS_OF_I = { ownHalf: [0, 1, 0, 2], otherHalf: [0, 2, 2, 3] };
+
+function forFewLanes({ angles, circle, isMirrorRow }: RowLanes, lane: number): Root[] {
+	const angleOfW = isMirrorRow ? angles.at(-1)! : angles[0]!;
+	/** r^exponent */
+	const power = (exponent: number): Root => root(exponent * angles[lane]!, circle);
+	/** i^quarters / w^lane */
+	const inverse = (quarters = 0): Root => root(quarters * circle - 4 * lane * angleOfW, 4 * circle);
+	if (angles.length === 2) return [power(1), inverse()];
+	const { ownHalf, otherHalf } = isMirrorRow ? MIRRORED_POWERS_OF_I : POWERS_OF_I;
+	return [power(1), power(2), power(3), inverse(), inverse(ownHalf[lane]), inverse(otherHalf[lane])];
+}
+
+/**
+ * With 8 lanes, all factors are in the butterflies between a lane k < 4 and the lane l = k + 4. With
+ * e = exp(2 pi i / 8), so that e^4 = -1, these are:
+ *
+ *   mixing     y[k] = w^k x[k] + w^l x[l]          y[l] = (w^k x[k] - w^l x[l]) e^k
+ *   unmixing   x[k] = (y[k] + y[l] / e^k) / w^k    x[l] = (-y[l] / e^k + y[k]) / w^l
+ */
+function forEightLanes({ angles, circle, isMirrorRow }: RowLanes, lane: number): Root[] {
+	// A mirror row takes the factors of the other row of its pair, and the kernel conjugates them.
+	const angleOfW = isMirrorRow ? -angles[0]! : angles[0]!;
+	/** w^power e^eighths */
+	const factor = (power: number, eighths: number): Root => root(8 * power * angleOfW + eighths * circle, 8 * circle);
+	const k = lane % 4;
+	const l = k + 4;
+	if (lane === k) return [factor(k, 0), factor(l, 0), factor(-k, 0), factor(-k, -k)];
+	return [factor(k, k), factor(l, k + 4), factor(-l, 4 - k), factor(-l, 0)];
+}

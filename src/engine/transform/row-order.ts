@@ -1,0 +1,56 @@
+// Says what each row of the FFT's matrix holds (shape.ts). The rows form equal ranges, called chunks,
+// whose order is in ../kernel/points.ts.
+//
+// Before the FFT, a row holds successive words of the number. After the FFT along the columns, it
+// belongs to a root of unity, exp(2 pi i angle / rows). It must then be squared together with its
+// mirror row, which has the opposite angle. With 3 chunks of 4 rows:
+//
+//   row      0  1  2  3  |  4   5   6  7   |  8  9  10  11
+//   angle    0  6  3  9  |  1   7   4  10  |  2  8  5   11
+//   mirror   0  1  3  2  |  11  10  9  8   |  7  6  5   4       rows 0 and 1 are "special"
+import { chunkOrder, chunkPositions } from "../kernel/points.ts";
+import type { Shape } from "./shape.ts";
+
+/** The number is cut into as many parts as there are rows. Returns which of them each row holds. */
+export function rowPositions({ points, oddRadix, columnStages }: Shape): number[] {
+	const chunkRows = 4 ** columnStages;
+	return chunkPositions(points, oddRadix).flatMap((position) =>
+		Array.from({ length: chunkRows }, (_, row) => position * chunkRows + row),
+	);
+}
+
+/** A row's words fill lane 0, two in each column, then lane 1, and so on. Returns a lane's first. */
+export function firstWordOf({ lanesPerResidue, columns }: Shape, position: number, lane: number): number {
+	return 2 * columns * (position * lanesPerResidue + (lane % lanesPerResidue));
+}
+
+/** Returns each row's angle. With fewer radix-4 `stages`, the same for the ranges of rows that they leave. */
+export function rowAngles(shape: Shape, stages: number = shape.columnStages): number[] {
+	const chunkRows = 4 ** stages;
+	return chunkOrder(shape.points, shape.oddRadix).flatMap((chunkAngle) =>
+		Array.from({ length: chunkRows }, (_, row) => chunkAngle + shape.chunks * reverseBits(row, chunkRows)),
+	);
+}
+
+/** Returns each row with its mirror row, the lower one first, except for the special rows. */
+export function rowPairs(shape: Shape): (readonly [row: number, mirror: number])[] {
+	return [...mirrorRows(shape).entries()].filter(([row, mirror]) => row < mirror);
+}
+
+/** Returns the rows that are their own mirrors: row 0, and one more if the number of rows is even. */
+export function specialRowsOf(shape: Shape): number[] {
+	return mirrorRows(shape).filter((mirror, row) => mirror === row);
+}
+
+function mirrorRows(shape: Shape): number[] {
+	const angles = rowAngles(shape);
+	const rowOfAngle = new Map(angles.map((angle, row) => [angle, row]));
+	return angles.map((angle) => rowOfAngle.get((shape.rows - angle) % shape.rows)!);
+}
+
+/** The bit-reversal permutation of a power of 2 of elements. For 8, it is 0 4 2 6 1 5 3 7. */
+export function reverseBits(index: number, count: number): number {
+	let reversed = 0;
+	for (let bit = 1; bit < count; bit *= 2) reversed = 2 * reversed + ((index & bit) === 0 ? 0 : 1);
+	return reversed;
+}

@@ -1,0 +1,67 @@
+// Lists the tables in the memory of a kernel, the SIMD code that squares by FFT, with their sizes, and
+// makes them accessible as typed arrays. FIELDS in ../kernel/kernel.ts says what each one contains.
+// twiddles.ts, weights.ts and constants.ts fill them.
+import { hasOddTwiddles } from "../kernel/points.ts";
+import {
+	columnWeightDoubles,
+	CONSTANTS,
+	FLAG_BYTES,
+	flagBits,
+	FLAGGED_VALUES,
+	laneRootVectors,
+	maxLengthWithWeightTable,
+	WEIGHT_PAIR,
+} from "../kernel/tables.ts";
+import type { Shape } from "./shape.ts";
+
+/** Doubles in a complex number, and in the twiddle factors w, w^2, w^3 of a radix-4 butterfly. */
+const COMPLEX = 2;
+const TWIDDLES = 3 * COMPLEX;
+const MAX_SPECIAL_ROWS = 2;
+
+/** The number of elements in each table. */
+function tableSizes(shape: Shape) {
+	const { lanes, points, oddRadix, chunks, columnStages, rowStages, rows, columns, length } = shape;
+	// The radix-4 stages of a chunk of rows have 1 + 4 + 16 + ... sub-FFTs.
+	const nodesPerChunk = (4 ** columnStages - 1) / 3;
+	return {
+		columnRoots: chunks * nodesPerChunk * TWIDDLES,
+		oddRoots: hasOddTwiddles(points, oddRadix) ? points * (oddRadix - 1) * COMPLEX : 0,
+		rowRoots: (columns / 4) * TWIDDLES,
+		rowTwiddles: rows * rowStages * TWIDDLES * lanes,
+		laneRoots: rows * laneRootVectors(lanes) * COMPLEX * lanes,
+		specialWeights: MAX_SPECIAL_ROWS * columns * COMPLEX * lanes,
+		specialMirrors: MAX_SPECIAL_ROWS * columns * lanes,
+		pairs: rows,
+		carryOrder: rows,
+		rowWeights: rows * WEIGHT_PAIR.length * lanes,
+		columnWeights: columns * columnWeightDoubles(shape),
+		wordWeights: length <= maxLengthWithWeightTable(shape) ? length * WEIGHT_PAIR.length : 0,
+		constants: CONSTANTS.length,
+		flags: rows * columns * FLAG_BYTES,
+		flagTable: flagBits(lanes).length * FLAGGED_VALUES.length,
+		pointRoots: points * points * COMPLEX,
+	};
+}
+
+type Table = keyof ReturnType<typeof tableSizes>;
+
+/** Returns an object with a value for each table. */
+export function mapTables<T>(shape: Shape, create: (size: number, table: Table) => T): Record<Table, T> {
+	const entries = Object.entries(tableSizes(shape)).map(([table, size]) => [table, create(size, table as Table)]);
+	return Object.fromEntries(entries);
+}
+
+export type TableViews = ReturnType<typeof viewTables>;
+
+/** Returns a typed array for each table. All but four contain doubles. */
+export function viewTables(buffer: SharedArrayBuffer, shape: Shape, addresses: Record<Table, number>) {
+	const sizes = tableSizes(shape);
+	return {
+		...mapTables(shape, (size, table) => new Float64Array(buffer, addresses[table], size)),
+		specialMirrors: new Int32Array(buffer, addresses.specialMirrors, sizes.specialMirrors),
+		pairs: new Int32Array(buffer, addresses.pairs, sizes.pairs),
+		carryOrder: new Int32Array(buffer, addresses.carryOrder, sizes.carryOrder),
+		flags: new Uint8Array(buffer, addresses.flags, sizes.flags),
+	};
+}

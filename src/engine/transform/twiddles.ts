@@ -1,0 +1,107 @@
+// Fills the tables of twiddle factors for a kernel, the SIMD code that squares by FFT. Each factor is
+// computed from its exact angle, because products of others would cost precision.
+//
+// The FFT is a tree of sub-FFTs, or nodes. It splits the data into the rows of a matrix, each row
+// into the lanes of its vectors, and each lane into single points. On a level with n nodes, each
+// belongs to a root of unity exp(2 pi i angle / n). A radix-4 stage splits it with the twiddle factors
+// w, w^2 and w^3, where w = exp(2 pi i angle / 4 n). Its children have the angles
+//
+//   angle,   angle + 2 n,   angle + n,   angle + 3 n          (bit-reversed order)
+import { binOrder, hasOddTwiddles, oddRoot } from "../kernel/points.ts";
+import { laneRoots } from "./lane-roots.ts";
+import { type Root, root } from "./roots.ts";
+import { reverseBits, rowAngles, rowPairs, specialRowsOf } from "./row-order.ts";
+import type { Shape } from "./shape.ts";
+import type { TableViews } from "./table-views.ts";
+
+export function fillTwiddleTables(views: TableViews, shape: Shape): void {
+	fillFirstStages(views, shape);
+	fillColumnStages(views, shape);
+	fillNodeFactors(views, shape);
+	const pairs = rowPairs(shape);
+	views.pairs.set(pairs.flat());
+	const mirrorRows = new Set(pairs.map(([, mirror]) => mirror));
+	for (const [row, angle] of rowAngles(shape).entries()) fillRow(views, shape, row, angle, mirrorRows.has(row));
+	if (shape.independentLanes) return;
+	for (const special of specialRowsOf(shape).keys()) fillSpecialRow(views, shape, special);
+}
+
+/** w ... w^(radix - 1) for a node with this angle, on a level with this many nodes. */
+function twiddles(radix: number, angle: number, nodes: number): Root[] {
+	const powers: Root[] = [];
+	for (let power = 1; power < radix; power++) powers.push(root(power * angle, radix * nodes));
+	return powers;
+}
+
+/** The matrix of the first stage, a plain DFT, and the twiddle factors of the odd stage after it. */
+function fillFirstStages(views: TableViews, { points, oddRadix }: Shape): void {
+	const bins = binOrder(points);
+	const matrix = Array.from({ length: points }, (_, input) => bins.map((bin) => root(input * bin, points)));
+	views.pointRoots.set(matrix.flat(2));
+	if (hasOddTwiddles(points, oddRadix)) {
+		views.oddRoots.set(bins.map((bin) => twiddles(oddRadix, oddRoot(bin, points, oddRadix), points)).flat(2));
+	}
+}
+
+function fillColumnStages(views: TableViews, shape: Shape): void {
+	const levels = Array.from({ length: shape.columnStages }, (_, stage) => rowAngles(shape, stage));
+	views.columnRoots.set(levels.map((angles) => angles.map((angle) => twiddles(4, angle, angles.length))).flat(3));
+}
+
+/**
+ * Within a row, a twiddle factor is the product of one for the row, lane and stage (fillRow()), and
+ * this one for the index of the node. Thanks to the bit-reversed order, one list serves all stages.
+ */
+function fillNodeFactors(views: TableViews, { columns }: Shape): void {
+	const nodes = columns / 4;
+	const factors = Array.from({ length: nodes }, (_, node) => twiddles(4, reverseBits(node, nodes), nodes));
+	views.rowRoots.set(factors.flat(2));
+}
+
+/** A mirror row, the second of a pair (row-order.ts), has its lanes in reverse order. */
+function fillRow(views: TableViews, shape: Shape, row: number, rowAngle: number, isMirrorRow: boolean): void {
+	const { lanes, lanesPerResidue, rows, rowStages } = shape;
+	const nodes = rows * lanesPerResidue;
+	const angles = Array.from({ length: lanes }, (_, lane) => rowAngle + rows * reverseBits(lane, lanesPerResidue));
+	if (isMirrorRow) angles.reverse();
+	for (const [lane, angle] of angles.entries()) {
+		setLane(views.laneRoots, row, lane, lanes, laneRoots({ angles, circle: nodes, isMirrorRow }, lane));
+		for (let stage = 0; stage < rowStages; stage++) {
+			setLane(views.rowTwiddles, row * rowStages + stage, lane, lanes, twiddles(4, angle, nodes * 4 ** stage));
+		}
+	}
+}
+
+/**
+ * To square the point with the root zeta, the kernel needs (1 + zeta) / 4, and the mirror point with
+ * the opposite angle. For the one or two special rows, which contain both points, these are in tables.
+ */
+function fillSpecialRow(views: TableViews, { lanes, columns }: Shape, special: number): void {
+	const points = columns * lanes;
+	// The points fill lane 0, then lane 1, and so on.
+	const placeOf = (point: number) => ({ lane: Math.floor(point / columns), column: point % columns });
+	// Special row 0 has the even angles on this circle, and special row 1 the odd ones.
+	const circle = 2 * points;
+	for (let point = 0; point < points; point++) {
+		const { lane, column } = placeOf(point);
+		const entry = special * columns + column;
+		const angle = 2 * reverseBits(point, points) + special;
+		const [cos, sin] = root(angle, circle);
+		setLane(views.specialWeights, entry, lane, lanes, [[(1 + cos) / 4, sin / 4]]);
+
+		const mirrorAngle = (circle - angle) % circle;
+		const mirror = placeOf(reverseBits((mirrorAngle - special) / 2, points));
+		const doublesBeforeMirror = mirror.column * 2 * lanes + mirror.lane;
+		views.specialMirrors[entry * lanes + lane] = doublesBeforeMirror * Float64Array.BYTES_PER_ELEMENT;
+	}
+}
+
+/** Sets one lane of a table's entry, which has a complex vector for each of the values. */
+function setLane(table: Float64Array, entry: number, lane: number, lanes: number, values: readonly Root[]): void {
+	let index = entry * values.length * 2 * lanes + lane;
+	for (const [re, im] of values) {
+		table[index] = re;
+		table[index + lanes] = im;
+		index += 2 * lanes;
+	}
+}
