@@ -1,83 +1,90 @@
 // The interface between a kernel, the generated SIMD code (WebAssembly or x86-64) that squares a
-// number modulo 2^p - 1, and its host (../transform/): the functions that a kernel exports, the
-// fields (global variables) that the host sets, and the layout of the tables that the host fills.
+// number modulo 2^p - 1, and its host (../transform/): the fields (global variables) that the host
+// sets, the functions that it calls, and the records in which it passes further arguments.
 //
-// A kernel squares with a weighted FFT (docs/ARITHMETIC.md). The number is cut into N words, and
-// each even word forms a complex number, a point, with the next odd one. The points are stored as a
-// matrix of vectors. One squaring goes through it twice: the row pass completes the FFT of each
-// row, squares it and transforms it back; the column pass completes the inverse FFT, carries from
-// word to word, and begins the next FFT.
+// A kernel squares with a weighted FFT. The number is cut into words, and two words form a complex
+// number, a point. The points are stored as a matrix of vectors. A squaring goes through it twice: the
+// row pass completes the FFT of each row, squares it and transforms it back; the column pass completes
+// the inverse FFT, carries from word to word, and begins the next FFT. reference/ has both passes in
+// plain TypeScript, and docs/ARITHMETIC.md has a picture of the matrix.
 //
-//   weight      Words have one of two sizes. Each word is multiplied by a weight between 1 and 2 that makes up for this (../transform/weights.ts).
-//   L           lanes: the doubles in a vector. A complex vector has L real parts, followed by L imaginary parts.
-//   R, CL       the numbers of rows and columns of the matrix of complex vectors
-//   W, group    The column pass works on a group of W neighbouring columns at a time.
-//   T, band     The rows form T bands of successive rows. The first stage of the FFT is a DFT of T points, one from each band.
-//   F, chunk    Up to two stages of odd radix divide each band into F chunks; without them F = 1. Later stages have radix 4, or L across the lanes.
-//   node, zeta  A node is the input of a sub-FFT: a polynomial modulo y^n - zeta. A stage of radix k splits each node into k smaller ones.
-//   twiddles    the factors w, w^2 ... w^(k - 1) by which that stage multiplies the parts of a node, where w^k = zeta
-//   mirror      The mirror of a point, node or row is the one with the conjugate zeta. The two must be squared together, because the words are real.
-//   special     One or two special rows are their own mirrors. All other rows form pairs.
+//   lane      one of the 2, 4 or 8 doubles in a vector
+//   group     a few neighbouring columns, which the column pass processes together
+//   band      a range of rows. The first stage of the FFT takes one point from each band.
+//   chunk     a range of rows into which stages of odd radix divide a band. Later ones have radix 4.
+//   node      the input of a sub-FFT. A stage multiplies its parts by twiddle factors, and splits it.
+//   mirror    Each output of the FFT belongs to a root of unity, zeta. It must be squared together
+//             with its mirror point, which has the conjugate root. So rows form pairs.
+//   special   One or two special rows contain their own mirror points.
+//   weight    a factor between 1 and 2 for each word, which makes up for their unequal sizes
 
 /**
  * The fields, each with its description. The kernel calls them g_main, g_pitch and so on. Addresses
  * are in bytes; isAddress() relies on "address of".
  */
 export const FIELDS = {
+	// The matrices
 	main: "address of the matrix with the residue; between two iterations its columns are transformed and its rows are not",
 	pitch: "bytes from one row of a matrix to the next",
 	multiplier: "address of the matrix by which main is multiplied, completely transformed",
 	subtrahend: "address of the matrix that OPERATION.multiplyDifference subtracts from the multiplier",
-	carries:
-		"address of the carries: R vectors for each segment, by row of a band and band, and R more for those that wrap around from the last segment to the first",
+	slots: "address of the slots: further matrices, in which the host stores residues",
+	slotBytes: "bytes from one slot to the next",
+
+	// Their shape
+	words: "number of words of a residue",
+	rows: "chunks * 4^columnStages",
+	columns: "4^rowStages",
+	bands: "number of bands, which is the radix of the first stage",
+	oddRadix: "number of chunks in a band",
+	hasOddTwiddles: "1 if the odd stage needs twiddles, 0 if its radix is coprime to the number of bands",
+	chunks: "bands * oddRadix; each chunk has 4^columnStages rows",
+	columnStages: "number of radix-4 stages in the column pass",
+	rowStages: "number of radix-4 stages in the row pass",
+	groupColumns: "number of columns in a group",
+	groups: "columns / groupColumns",
+
+	// The FFT along the columns
+	pointRoots: "address of the matrix of the first stage's DFT, by input and output",
+	oddRoots: "address of the twiddles of the odd stage, if it has any: w, w^2 ... w^(oddRadix - 1) for each band",
 	columnRoots: "address of the twiddles of the column pass's radix-4 stages: w, w^2, w^3 for each stage and node",
-	carryOrder:
-		"address of an i32 for each row, in the order of the number's words: the index of its vector in the carries",
-	oddRoots: "address of the twiddles of the odd stage, if it has any: w, w^2 ... w^(F - 1) for each band",
+
+	// The row pass
 	rowRoots:
 		"address of the factor of the row pass's twiddles that depends on the node: w, w^2, w^3 for each node of the last stage",
 	rowTwiddles:
 		"address of the factor of the row pass's twiddles that depends on the row: vectors w, w^2, w^3 for each row and stage",
 	laneRoots: "address of the twiddles of the stage that works across the lanes of a vector, for each row",
+	pairs: "address of the pairs of a row and its mirror row: two i32 each",
+	pairCount: "number of these pairs",
+	specialRows: "number of special rows: 2 if the number of rows is even, otherwise 1",
+	secondSpecialRow: "index of the special row other than row 0",
 	specialWeights: "address of (1 + zeta) / 4 for each point of the special rows",
 	specialMirrors:
 		"address of an i32 for each point of the special rows: the offset of its mirror point in the row, in bytes",
 	scratch: "address of this thread's three spare rows, for copies of mirror points and for multiplier - subtrahend",
-	pairs: "address of the pairs of a row and its mirror row: two i32 each",
-	pairCount: "number of these pairs",
-	specialRows: "number of special rows: 2 if R is even, otherwise 1",
-	secondSpecialRow: "index of the special row other than row 0",
-	rowWeights:
-		"address of the rows' factors of the weights: a vector and its inverse for each row of a band and each band",
-	columnWeights:
-		"address of the columns' factors of the weights: COLUMN_WEIGHTS for the even and the odd word of each column",
-	wordWeights:
-		"address of the complete weights, in short transforms: 2^b weight and 2 / (N weight) for all words, in the order of the flags",
-	constants: "address of the table that CONSTANTS describes",
-	flags: "address of the words' flags: FLAG_BYTES for each group, row of a band, column of the group, and band",
-	flagTable: "address of each of the FLAGGED_VALUES for each of flagBits()",
-	bands: "T",
-	oddRadix: "F",
-	hasOddTwiddles: "1 if F is one stage with twiddles, 0 if it is coprime to T",
-	chunks: "T * F; each chunk has 4^columnStages rows",
-	rows: "R = T * F * 4^columnStages",
-	columns: "CL = 4^rowStages",
-	columnStages: "number of radix-4 stages in the column pass",
-	rowStages: "number of radix-4 stages in the row pass",
-	groupColumns: "W",
-	groups: "CL / W",
+
+	// The carry
+	carries: "address of the carries: a vector for each segment and row, and a spare segment",
+	carryOrder:
+		"address of an i32 for each row, in the order of the number's words: the index of its vector in the carries",
+	rowWeights: "address of the rows' factors of the weights: see tables.ts",
+	columnWeights: "address of the columns' factors of the weights: see tables.ts",
+	wordWeights: "address of the complete weights, in short transforms: see tables.ts",
+	constants: "address of the constants: see tables.ts",
+	flags: "address of the words' flags: see tables.ts",
+	flagTable: "address of the vectors that the flags select: see tables.ts",
+	roundOff: "address of this thread's vector of the largest round-off errors (distances of results from integers)",
+	subtractions: "address of this thread's SUBTRACTION records, one for each residue",
+	raiseBits: "address of an i32 for each squaring of OPERATION.raise: 1 if the result is multiplied by 3",
+
+	// Threads
+	threads: "number of threads that work together",
 	segments:
 		"number of segments: ranges of groups that have their own carries, so that threads can process them independently",
-	roundOff: "address of this thread's vector of the largest round-off errors (distances of results from integers)",
-	pointRoots:
-		"address of the matrix of the DFT of T points: T complex numbers for each input, in the order of binOrder()",
-	threads: "number of threads that work together",
 	counters: "address of the counters that the threads share: COUNTERS",
-	subtractions: "address of this thread's SUBTRACTION records, one for each residue",
-	words: "N",
-	raiseBits: "address of an i32 for each squaring of OPERATION.raise: 1 if the result is multiplied by 3",
-	slots: "address of the slots: further matrices, in which the host stores residues",
-	slotBytes: "bytes from one slot to the next",
+
+	// Stage 2 of P-1 factoring
 	polynomial: "address of the POLYNOMIAL record",
 	polynomialRoots: "address of the twiddles of the FFT over the coefficients of a polynomial, stage by stage",
 	polynomialArea: "address of this thread's work area for products of polynomials",
@@ -128,11 +135,22 @@ export interface Kernel {
 	setField(field: Field, value: number): void;
 }
 
-/**
- * What an iteration computes: x^2; x^2 - 2; x^2 or 3 x^2, as `raiseBits` says; x * multiplier; x *
- * (multiplier - subtrahend). Kernels rely on the order: every operation before `multiply` squares.
- */
-export const OPERATION = { square: 0, squareMinusTwo: 1, raise: 2, multiply: 3, multiplyDifference: 4 } as const;
+/** What an iteration computes from the residue x. */
+export const OPERATION = {
+	square: 0,
+	/** x^2 - 2 */
+	squareMinusTwo: 1,
+	/** x^2 or 3 x^2, as `raiseBits` says */
+	raise: 2,
+	/** x * multiplier */
+	multiply: 3,
+	/** x * (multiplier - subtrahend) */
+	multiplyDifference: 4,
+} as const;
+
+export function isSquaring(operation: number): boolean {
+	return operation < OPERATION.multiply;
+}
 
 /** The index of a slot, a cell of memory for one residue. */
 export type Slot = number;
@@ -200,7 +218,7 @@ export const POLYNOMIAL_PIECE_BYTES = 256;
 
 /**
  * `sums` is a list of i32. Each of its sums has the slot for the result, and three lists: products
- * a (b + c) of three slots each, where c may be -1 for none; slots to add; and slots to subtract.
+ * a (b + c) of three slots each, where c may be NO_SLOT; slots to add; and slots to subtract.
  * This number ends every list.
  */
 export const END_OF_LIST = -2;

@@ -1,7 +1,13 @@
-// The radices with which a transform can begin, and the order in which these stages leave their
-// results. The kernel generator and the host's tables must agree on both. The first stage of the
-// FFT is a DFT of T points. One or two stages of odd radix may follow, whose product is F; later
-// stages have radix 4, or work across the lanes.
+// The radices with which the FFT can begin, and the order in which these stages leave their results.
+// The generated code and the tables of twiddle factors must agree on both.
+//
+// The first stage is a DFT of T points. One or two stages of odd radix may follow, whose product is
+// F. Together they are a DFT of T F points, where each point is a whole range of rows, a "chunk". As
+// in most FFTs that work in place, the chunks are not in their natural order. For T = 4 and F = 3:
+//
+//   chunk in memory              0  1  2   3  4   5    6  7   8   9  10  11
+//   input, chunkPositions()      0  4  8   3  7   11   6  10  2   9  1   5
+//   output, chunkOrder()         0  4  8   6  10  2    9  1   5   3  7   11
 
 /** The values of T that all squaring kernels support. */
 export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;

@@ -3,7 +3,7 @@
 // other residues to multiply by. BigIntSquarer is the simple implementation, and TransformSquarer
 // the fast one, based on a floating-point Fourier transform. Both must agree in every bit.
 import { NO_SLOT, type Slot } from "../kernel/kernel.ts";
-import type { Sum } from "../transform/transform.ts";
+import type { Sum } from "../transform/records.ts";
 
 export { NO_SLOT, type Slot, type Sum };
 

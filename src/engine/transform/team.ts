@@ -5,18 +5,24 @@
 // loop.
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
+import { type Command, createCommandBuffer, type SlotTask, writeCommand } from "./commands.ts";
 import type { KernelCode } from "./instance.ts";
 import type { ThreadFields } from "./layout.ts";
-import type { Command } from "./polynomials.ts";
 
-/**
- * Indices in the shared Int32Array. serial: the number of commands so far; helpers wait for it to
- * change. stop: 1 if they must end. ready: how many have started. During share(): nextItem and
- * endItem are the range of items that nobody has taken, and busy is the number of helpers still
- * working.
- */
-export const STATE = { serial: 0, stop: 1, ready: 2, nextItem: 3, endItem: 4, busy: 5, length: 6 } as const;
-const COMMAND_LENGTH = 4;
+/** Indices in the shared Int32Array. */
+export const STATE = {
+	/** The number of commands so far. Helpers wait for it to change. */
+	serial: 0,
+	/** 1 if they must end. */
+	stop: 1,
+	/** How many of them have started. */
+	ready: 2,
+	/** During share(): the range of items that nobody has taken, and the helpers that are still working. */
+	nextItem: 3,
+	endItem: 4,
+	busy: 5,
+	length: 6,
+} as const;
 
 /** A thread that has not started after this time is considered to have failed. */
 const START_TIMEOUT_MS = 20_000;
@@ -26,19 +32,19 @@ export interface ThreadData {
 	readonly memory: WebAssembly.Memory;
 	readonly fields: ThreadFields;
 	readonly state: Int32Array;
-	/** The latest command. It is stored as doubles, because its addresses may exceed 32 bits. */
-	readonly command: Float64Array;
+	/** The latest command. */
+	readonly commandBuffer: Float64Array;
 }
 
 export class Team {
-	readonly #state = new Int32Array(new SharedArrayBuffer(4 * STATE.length));
-	readonly #command = new Float64Array(new SharedArrayBuffer(8 * COMMAND_LENGTH));
+	readonly #state = new Int32Array(new SharedArrayBuffer(STATE.length * Int32Array.BYTES_PER_ELEMENT));
+	readonly #commandBuffer = createCommandBuffer();
 	readonly #workers: readonly Worker[];
 
 	constructor(code: KernelCode, memory: WebAssembly.Memory, helperFields: readonly ThreadFields[]) {
 		const file = new URL(`./team-thread${extname(import.meta.url)}`, import.meta.url);
 		this.#workers = helperFields.map((fields) => {
-			const workerData: ThreadData = { code, memory, fields, state: this.#state, command: this.#command };
+			const workerData: ThreadData = { code, memory, fields, state: this.#state, commandBuffer: this.#commandBuffer };
 			const worker = new Worker(file, { workerData, name: "gimps-node transform" });
 			worker.unref();
 			return worker;
@@ -51,7 +57,7 @@ export class Team {
 	 */
 	begin(command: Command): void {
 		this.#waitUntilReady();
-		this.#command.set(command);
+		writeCommand(this.#commandBuffer, command);
 		this.#wake();
 	}
 
@@ -59,11 +65,13 @@ export class Team {
 	 * Divides the work items from `first` to before `end` among all threads, and returns when they
 	 * are done. The calling thread uses runItem().
 	 */
-	share(command: Command, first: number, end: number, runItem: (item: number) => void): void {
+	share(task: SlotTask, first: number, end: number, runItem: (item: number) => void): void {
 		const state = this.#state;
-		// Sets nextItem, endItem and busy. The first item is reserved for this thread.
-		state.set([first + 1, end, this.#workers.length], STATE.nextItem);
-		this.begin(command);
+		// The first item is reserved for this thread.
+		state[STATE.nextItem] = first + 1;
+		state[STATE.endItem] = end;
+		state[STATE.busy] = this.#workers.length;
+		this.begin(task);
 		runItem(first);
 		takeItems(state, runItem);
 		for (let busy = Atomics.load(state, STATE.busy); busy > 0; busy = Atomics.load(state, STATE.busy))

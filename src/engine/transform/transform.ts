@@ -1,59 +1,33 @@
-// The host side of the arithmetic modulo 2^p - 1. A Transform allocates the memory, fills the
-// tables, and calls a kernel, the generated SIMD code that squares by FFT (../kernel/kernel.ts), in
-// one thread or several. The classes of ../squaring/transform-squarer.ts extend it.
+// Arithmetic modulo 2^p - 1 on top of a kernel, the generated SIMD code that squares by FFT
+// (../kernel/kernel.ts). A Transform owns the kernel's memory and threads. It works like a calculator:
 //
-// It holds a current residue, which squarings and products replace. Callers read and write it as an
-// array of words (words.ts). In memory it is a matrix whose columns have gone through the FFT
-// already, and whose rows have not. Slots store further residues as multipliers, with the FFT
-// completed. Kernels with independent lanes hold one residue in each lane of their vectors, each
-// with its own exponent.
-import { compileKernel, HAS_SHARED_MEMORY } from "../host/flags.ts";
+//   the current residue   Squarings and products replace it. Callers read and write it as an array of
+//                         words, its digits (words.ts).
+//   numbered slots        store further residues, already transformed, to be used as factors.
+//
+// Some kernels have several current residues, one in each lane of their vectors, each with its own
+// exponent. The classes of ../squaring/transform-squarer.ts extend this one.
+import { compileKernel } from "../host/flags.ts";
 import {
 	CONVOLVE_PARTS,
-	END_OF_LIST,
-	type Kernel,
+	isSquaring,
 	MAX_RAISE_BITS,
+	NO_SLOT,
 	OPERATION,
-	POLYNOMIAL,
-	SUBTRACTION,
+	type Slot,
 	SUM_PHASE,
 } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
-import { createKernel } from "./instance.ts";
-import {
-	fieldValues,
-	type Layout,
-	layOut,
-	type LayoutOptions,
-	PRODUCT_BYTES,
-	sumsLength,
-	type ThreadFields,
-} from "./layout.ts";
-import {
-	type Command,
-	POLYNOMIAL_OPERATION,
-	type PolynomialTables,
-	polynomialTables,
-	runPolynomialItem,
-} from "./polynomials.ts";
-import { fillTwiddleTables } from "./twiddles.ts";
-import { viewTables } from "./table-views.ts";
-import { fillConstants } from "./constants.ts";
-import { rowPositions } from "./row-order.ts";
+import type { Iterations, SlotTask } from "./commands.ts";
+import { KernelInstance } from "./instance.ts";
+import { fieldValues, type Layout, layOut, type LayoutOptions, PRODUCT_BYTES, sumsLength } from "./layout.ts";
+import { MatrixWords } from "./matrix-words.ts";
+import { createMemory } from "./memory.ts";
+import { type PolynomialTables, polynomialTables } from "./polynomials.ts";
+import { readShift, type Sum, writeProduct, writeShifts, writeSums } from "./records.ts";
+import { runSlotItem } from "./slot-tasks.ts";
 import { StackTuner } from "./stack-tuner.ts";
 import { Team } from "./team.ts";
-import { fillWeightTables } from "./weights.ts";
-
-/**
- * Slot `to` becomes the sum of the products a (b + c) and of the slots in `plus`, less those in
- * `minus`. c may be -1 for none.
- */
-export interface Sum {
-	readonly to: number;
-	readonly products?: readonly (readonly [a: number, b: number, c: number])[];
-	readonly plus?: readonly number[];
-	readonly minus?: readonly number[];
-}
 
 export interface TransformSettings extends LayoutOptions {
 	/** One exponent, or one for each independent lane. */
@@ -61,22 +35,22 @@ export interface TransformSettings extends LayoutOptions {
 	readonly kernel: KernelName | LaneKernelName;
 }
 
-const PAGE_BYTES = 65_536;
-const MAX_32_BIT_PAGES = 65_536;
-
 export class Transform {
+	/** The number of words of a residue. */
 	readonly transformLength: number;
 	readonly slots: number;
+	/** The most coefficients that multiplyPolynomials() can take. */
 	readonly coefficients: number;
 	readonly #settings: TransformSettings;
+	/** The addresses of all parts of the memory. */
 	readonly #layout: Layout;
-	readonly #rowPositions: readonly number[];
-	readonly #buffer: SharedArrayBuffer;
-	readonly #kernel: Kernel;
-	readonly #fields: ThreadFields;
+	readonly #memory: DataView;
+	readonly #kernel: KernelInstance;
+	readonly #words: MatrixWords;
+	/** The helper threads, if there are any. */
 	readonly #team: Team | undefined;
 	readonly #stackTuner = new StackTuner();
-	readonly #polynomials = new Map<number, PolynomialTables>();
+	readonly #tablesByLength = new Map<number, PolynomialTables>();
 
 	constructor(settings: TransformSettings) {
 		const { exponents, shape, kernel, threads, slots = 0, coefficients = 0 } = settings;
@@ -85,46 +59,27 @@ export class Transform {
 		this.slots = slots;
 		this.coefficients = coefficients;
 		this.#layout = layOut(settings);
-		this.#rowPositions = rowPositions(shape);
-		const memory = allocateMemory(Math.ceil(this.#layout.bytes / PAGE_BYTES), kernel);
-		this.#buffer = memory.buffer as SharedArrayBuffer;
-		const views = viewTables(this.#buffer, shape, this.#layout.tables);
-		fillConstants(views.constants, shape);
-		fillTwiddleTables(views, shape);
-		fillWeightTables(views, shape, exponents);
+
+		const memory = createMemory(kernel, shape, this.#layout, exponents);
 		const code = isNative(kernel) ? kernel : compileKernel(kernel);
-		this.#fields = fieldValues(shape, this.#layout);
-		this.#kernel = createKernel(code, memory, this.#fields);
-		const helperFields = this.#layout.threads.slice(1).map((areas) => ({ ...this.#fields, ...areas }));
+		const fields = fieldValues(shape, this.#layout);
+		this.#kernel = new KernelInstance(code, memory, fields);
+		this.#memory = this.#kernel.memory;
+		this.#words = new MatrixWords(this.#kernel, shape);
+		const helperFields = this.#layout.threads.slice(1).map((ownAreas) => ({ ...fields, ...ownAreas }));
 		this.#team = threads === 1 ? undefined : new Team(code, memory, helperFields);
 	}
 
-	/** Returns the words of each residue, in the given arrays or in new ones. */
+	/** Returns the words of each current residue, in the given arrays or in new ones. */
 	readWords(
-		residues: Int32Array[] = this.#settings.exponents.map(() => new Int32Array(this.#settings.shape.length)),
+		residues: Int32Array[] = this.#settings.exponents.map(() => new Int32Array(this.transformLength)),
 	): Int32Array[] {
-		const { shape } = this.#settings;
-		for (let group = 0; group < shape.groups; group++) {
-			this.#kernel.functions.readGroup(group);
-			this.#copyGroup(this.#layout.main, group, residues, "out");
-			// readGroup() has undone the FFT of this group of columns in place, so it must be done again.
-			this.#kernel.functions.loadGroup(group);
-		}
+		this.#words.read(residues);
 		return residues;
 	}
 
-	loadWords(residues: readonly Int32Array[], matrix: "main" | "multiplier" = "main"): void {
-		const { shape, exponents } = this.#settings;
-		if (residues.length !== exponents.length || residues.some((words) => words.length !== shape.length)) {
-			throw new RangeError("the words do not fit this transform");
-		}
-		// loadGroup() works on the matrix that the field "main" points to.
-		this.#kernel.setField("main", this.#layout[matrix]);
-		for (let group = 0; group < shape.groups; group++) {
-			this.#copyGroup(this.#layout[matrix], group, residues, "in");
-			this.#kernel.functions.loadGroup(group);
-		}
-		this.#kernel.setField("main", this.#layout.main);
+	loadWords(residues: readonly Int32Array[]): void {
+		this.#writeWords(this.#layout.main, residues);
 	}
 
 	square(count: number): void {
@@ -138,7 +93,7 @@ export class Transform {
 	raise(bits: Uint8Array): void {
 		for (let start = 0; start < bits.length; start += MAX_RAISE_BITS) {
 			const batch = bits.subarray(start, start + MAX_RAISE_BITS);
-			new Int32Array(this.#buffer, this.#layout.raiseBits).set(batch);
+			new Int32Array(this.#memory.buffer, this.#layout.raiseBits).set(batch);
 			this.#iterate(batch.length, OPERATION.raise);
 		}
 	}
@@ -149,113 +104,72 @@ export class Transform {
 	 */
 	protected squareShifted(count: number, shifts: readonly number[]): number[] {
 		const { exponents } = this.#settings;
-		const recordOf = (address: number, i: number) =>
-			new Int32Array(this.#buffer, address + i * SUBTRACTION.bytes, SUBTRACTION.bytes / 4);
-		for (const { subtractions } of this.#layout.threads) {
-			for (const [i, exponent] of exponents.entries()) {
-				const record = recordOf(subtractions, i);
-				record[SUBTRACTION.exponent / 4] = exponent;
-				record[SUBTRACTION.shift / 4] = shifts[i] ?? 0;
-			}
-		}
+		// Each thread keeps track of the shifts on its own.
+		for (const { subtractions } of this.#layout.threads) writeShifts(this.#memory, subtractions, exponents, shifts);
 		this.#iterate(count, OPERATION.squareMinusTwo);
-		return exponents.map((_, i) => recordOf(this.#fields.subtractions, i)[SUBTRACTION.shift / 4] ?? 0);
+		return exponents.map((_, residue) => readShift(this.#memory, this.#kernel.fields.subtractions, residue));
 	}
 
 	multiplyByWords(multipliers: readonly Int32Array[]): void {
-		this.loadWords(multipliers, "multiplier");
-		this.#prepareMultiplier(this.#layout.multiplier);
-		this.#iterate(1, OPERATION.multiply, this.#layout.multiplier);
+		const { multiplier } = this.#layout;
+		this.#writeWords(multiplier, multipliers);
+		this.#kernel.prepareMultiplier(multiplier);
+		this.#iterate(1, OPERATION.multiply, multiplier);
 	}
 
 	/** Stores the current residue in a slot. */
-	keep(slot: number): void {
-		const { main, slotBytes } = this.#layout;
-		new Float64Array(this.#buffer, this.#slotAddress(slot)).set(new Float64Array(this.#buffer, main, slotBytes / 8));
-		this.#prepareMultiplier(this.#slotAddress(slot));
+	keep(slot: Slot): void {
+		const doubles = this.#layout.slotBytes / Float64Array.BYTES_PER_ELEMENT;
+		const address = this.#slotAddress(slot);
+		this.#doublesAt(address, doubles).set(this.#doublesAt(this.#layout.main, doubles));
+		this.#kernel.prepareMultiplier(address);
 	}
 
 	/** Multiplies by the residue in a slot, or by the difference of two. */
-	multiplyByKept(slot: number, subtractedSlot?: number): void {
+	multiplyByKept(slot: Slot, subtractedSlot?: Slot): void {
 		if (subtractedSlot === undefined) this.#iterate(1, OPERATION.multiply, this.#slotAddress(slot));
 		else this.#iterate(1, OPERATION.multiplyDifference, this.#slotAddress(slot), this.#slotAddress(subtractedSlot));
 	}
 
 	/**
-	 * The cyclic product of two polynomials. The arrays list the slots of the coefficients, or -1 for
-	 * none. Yields the share of the work done in each step.
+	 * The cyclic product of two polynomials. The arrays list the slots of the coefficients, with NO_SLOT
+	 * for an input of 0 or an unwanted result. Yields the share of the work done in each step.
 	 */
-	*multiplyPolynomials(
-		first: readonly number[],
-		second: readonly number[],
-		result: readonly number[],
-	): Generator<number> {
-		const { polynomial, polynomialRoots } = this.#layout;
-		const count = result.length;
-		const tables = this.#polynomials.get(count) ?? polynomialTables(count);
-		this.#polynomials.set(count, tables);
-		// Describes the task for the kernel, as POLYNOMIAL specifies: 1 and the inverse FFT's scale,
-		// then three slots and a mirror index for each coefficient.
-		new Float64Array(this.#buffer, polynomial, 2).set([1, 1 / count]);
-		new Float64Array(this.#buffer, polynomialRoots, tables.roots.length).set(tables.roots);
-		const entries = new Int32Array(this.#buffer, polynomial + POLYNOMIAL.entries, 4 * count);
-		for (let i = 0; i < count; i++)
-			entries.set([first[i] ?? -1, second[i] ?? -1, result[i] ?? -1, tables.mirrors[i] ?? 0], 4 * i);
-		// Both steps take about the same time.
-		for (const share of this.#runItems(POLYNOMIAL_OPERATION.convolve, count, CONVOLVE_PARTS)) yield share / 2;
-		for (const share of this.#runItems(POLYNOMIAL_OPERATION.carry, count, count)) yield share / 2;
+	*multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Generator<number> {
+		const coefficients = result.length;
+		const tables = this.#tablesByLength.get(coefficients) ?? polynomialTables(coefficients);
+		this.#tablesByLength.set(coefficients, tables);
+		this.#doublesAt(this.#layout.polynomialRoots, tables.roots.length).set(tables.roots);
+		const entries = Array.from(result, (_, i) => ({
+			first: first[i] ?? NO_SLOT,
+			second: second[i] ?? NO_SLOT,
+			result: result[i] ?? NO_SLOT,
+			mirror: tables.mirrors[i] ?? 0,
+		}));
+		writeProduct(this.#memory, this.#layout.polynomial, entries);
+		// Both tasks take about the same time.
+		for (const share of this.#runInRounds({ kind: "convolve", coefficients }, CONVOLVE_PARTS)) yield share / 2;
+		for (const share of this.#runInRounds({ kind: "carry" }, coefficients)) yield share / 2;
 	}
 
-	/**
-	 * For each product, slot `to` := slot a * slot b. Each is a product of polynomials with one
-	 * coefficient. Yields the share of each step.
-	 */
-	*multiplySlots(products: readonly (readonly [to: number, a: number, b: number])[]): Generator<number> {
+	/** For each product, slot `to` := slot a * slot b. Yields the share of the work done in each step. */
+	*multiplySlots(products: readonly (readonly [to: Slot, a: Slot, b: Slot])[]): Generator<number> {
 		const { threads } = this.#settings;
 		for (let start = 0; start < products.length; start += threads) {
 			const batch = products.slice(start, start + threads);
-			for (const [i, [to, a, b]] of batch.entries()) {
-				const record = this.#layout.products + i * PRODUCT_BYTES;
-				new Float64Array(this.#buffer, record, 2).fill(1);
-				new Int32Array(this.#buffer, record + POLYNOMIAL.entries, 4).set([a, b, to, 0]);
+			for (const [i, [result, first, second]] of batch.entries()) {
+				// To the kernel, this is a product of polynomials with one coefficient.
+				writeProduct(this.#memory, this.#layout.products + i * PRODUCT_BYTES, [{ first, second, result, mirror: 0 }]);
 			}
-			for (const _ of this.#runItems(POLYNOMIAL_OPERATION.multiplySlots, 1, batch.length))
-				yield batch.length / products.length;
+			this.#runItems({ kind: "multiply" }, 0, batch.length);
+			yield batch.length / products.length;
 		}
 	}
 
-	/** Computes the sums in their order, but carries only the first. */
+	/** Computes the sums in their order. Only the first is carried, which makes its words small again. */
 	sumProducts(sums: readonly Sum[]): void {
-		const list: number[] = [];
-		for (const { to, products = [], plus = [], minus = [] } of sums) {
-			list.push(to);
-			for (const product of products) list.push(...product);
-			list.push(END_OF_LIST, ...plus, END_OF_LIST, ...minus, END_OF_LIST);
-		}
-		list.push(END_OF_LIST);
-		new Int32Array(this.#buffer, this.#layout.sums, sumsLength(this.coefficients)).set(list);
-		const { segments } = this.#layout;
-		for (const phase of Object.values(SUM_PHASE)) this.#share([POLYNOMIAL_OPERATION.sums, phase, 0, 0], 0, segments);
-	}
-
-	/**
-	 * Runs work items in rounds, with one item for each thread. After each round it yields that
-	 * round's share of all items.
-	 */
-	*#runItems(operation: number, coefficients: number, items: number): Generator<number> {
-		const { threads } = this.#settings;
-		for (let first = 0; first < items; first += threads) {
-			const end = Math.min(items, first + threads);
-			this.#share([operation, coefficients, 0, 0], first, end);
-			yield (end - first) / items;
-		}
-	}
-
-	/** Runs the work items from `first` to before `end`. Without a team, there must be only one. */
-	#share(command: Command, first: number, end: number): void {
-		const runItem = (item: number): void => runPolynomialItem(this.#kernel, this.#fields, this.#buffer, command, item);
-		if (this.#team === undefined) runItem(first);
-		else this.#team.share(command, first, end, runItem);
+		writeSums(this.#memory, this.#layout.sums, sumsLength(this.coefficients), sums);
+		for (const phase of Object.values(SUM_PHASE)) this.#runItems({ kind: "sum", phase }, 0, this.#layout.segments);
 	}
 
 	/**
@@ -265,9 +179,9 @@ export class Transform {
 	takeRoundOff(): number {
 		let largest = 0;
 		for (const { roundOff } of this.#layout.threads) {
-			const lanes = new Float64Array(this.#buffer, roundOff, this.#settings.shape.lanes);
-			largest = Math.max(largest, ...lanes);
-			lanes.fill(0);
+			const errors = this.#doublesAt(roundOff, this.#settings.shape.lanes);
+			largest = Math.max(largest, ...errors);
+			errors.fill(0);
 		}
 		return Math.min(largest, 0.5);
 	}
@@ -277,81 +191,51 @@ export class Transform {
 	}
 
 	/**
-	 * Completes the transform of the residue at this address, so that others can be multiplied by it.
-	 */
-	#prepareMultiplier(address: number): void {
-		this.#kernel.setField("multiplier", address);
-		this.#kernel.functions.prepareMultiplier();
-	}
-
-	#slotAddress(slot: number): number {
-		if (!(slot >= 0 && slot < this.slots)) throw new RangeError(`no slot ${slot}`);
-		return this.#layout.slots + slot * this.#layout.slotBytes;
-	}
-
-	/**
-	 * Runs the operation in all threads. Nothing can interrupt it, so `count` should be small.
+	 * Runs an OPERATION in all threads. Nothing can interrupt it, so `count` should be small.
 	 * `multiplier` and `subtrahend` are addresses.
 	 */
 	#iterate(count: number, operation: number, multiplier = 0, subtrahend = 0): void {
 		if (count === 0) return;
-		const { functions } = this.#kernel;
-		const isSquaring = operation < OPERATION.multiply;
-		if (!isSquaring) {
-			this.#kernel.setField("multiplier", multiplier);
-			this.#kernel.setField("subtrahend", subtrahend);
-		}
-		if (this.#team !== undefined) {
-			this.#team.begin([operation, count, multiplier, subtrahend]);
-			functions.iterateTogether(count, operation);
-		} else if (isSquaring) this.#stackTuner.run(count, () => functions.iterate(count, operation));
-		else functions.iterate(count, operation);
-	}
-
-	/**
-	 * Copies the words of a group of columns into or out of the kernel's matrix. Pairs of words fill
-	 * a residue's lanes one after another, and the rows in the order of rowPositions().
-	 */
-	#copyGroup(address: number, group: number, residues: readonly Int32Array[], direction: "in" | "out"): void {
-		const { shape } = this.#settings;
-		const { lanes, groupColumns, columns, lanesPerResidue } = shape;
-		const stride = this.#layout.pitch / 8;
-		const start = address / 8 + group * groupColumns * 2 * lanes;
-		const doubles = new Float64Array(this.#buffer);
-		for (const [row, position] of this.#rowPositions.entries()) {
-			for (let lane = 0; lane < lanes; lane++) {
-				const words = residues[shape.independentLanes ? lane : 0];
-				if (words === undefined) continue;
-				let index = start + row * stride + lane;
-				let word = 2 * ((position * lanesPerResidue + (lane % lanesPerResidue)) * columns + group * groupColumns);
-				for (let column = 0; column < groupColumns; column++) {
-					if (direction === "in") {
-						doubles[index] = words[word] ?? 0;
-						doubles[index + lanes] = words[word + 1] ?? 0;
-					} else {
-						words[word] = doubles[index] ?? 0;
-						words[word + 1] = doubles[index + lanes] ?? 0;
-					}
-					index += 2 * lanes;
-					word += 2;
-				}
-			}
+		const command: Iterations = { kind: "iterate", operation, count, multiplier, subtrahend };
+		if (this.#team === undefined && isSquaring(operation)) {
+			this.#stackTuner.run(count, () => this.#kernel.iterate(command));
+		} else {
+			this.#team?.begin(command);
+			this.#kernel.iterate(command);
 		}
 	}
-}
 
-/**
- * Allocates the memory. Only machine code, with addresses of 64 bits, can use more than 4 GiB.
- * Throws RangeError if there is not enough.
- */
-function allocateMemory(pages: number, kernel: TransformSettings["kernel"]): WebAssembly.Memory {
-	if (pages <= MAX_32_BIT_PAGES)
-		return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: HAS_SHARED_MEMORY });
-	if (!isNative(kernel)) throw new RangeError(`${kernel} has no addresses for more than 4 GiB of memory`);
-	return new WebAssembly.Memory({
-		initial: BigInt(pages),
-		maximum: BigInt(pages),
-		shared: HAS_SHARED_MEMORY,
-		address: "i64",
-	});
+	/** Runs a task's work items, one in each thread at a time, and yields each round's share of them. */
+	*#runInRounds(task: SlotTask, items: number): Generator<number> {
+		const { threads } = this.#settings;
+		for (let first = 0; first < items; first += threads) {
+			const end = Math.min(items, first + threads);
+			this.#runItems(task, first, end);
+			yield (end - first) / items;
+		}
+	}
+
+	/** Runs the work items from `first` to before `end`. */
+	#runItems(task: SlotTask, first: number, end: number): void {
+		const runItem = (item: number): void => runSlotItem(this.#kernel, task, item);
+		if (this.#team !== undefined) return this.#team.share(task, first, end, runItem);
+		for (let item = first; item < end; item++) runItem(item);
+	}
+
+	#writeWords(address: number, residues: readonly Int32Array[]): void {
+		const haveRightLength = residues.every((words) => words.length === this.transformLength);
+		if (residues.length !== this.#settings.exponents.length || !haveRightLength) {
+			throw new RangeError("the words do not fit this transform");
+		}
+		this.#words.write(address, residues);
+	}
+
+	#slotAddress(slot: Slot): number {
+		if (!(slot >= 0 && slot < this.slots)) throw new RangeError(`no slot ${slot}`);
+		return this.#kernel.slotAddress(slot);
+	}
+
+	#doublesAt(address: number, count: number): Float64Array {
+		return new Float64Array(this.#memory.buffer, address, count);
+	}
 }

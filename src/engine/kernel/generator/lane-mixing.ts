@@ -8,8 +8,8 @@
 //   mix:     (a, b)  ->  (a + b w, a - b w)          w depends on the row
 //   unmix:   (x, y)  ->  (x + y, (x - y) / w)        which is (2 a, 2 b)
 //
-// ../reference/row-pass.ts has the general case in plain TypeScript. Processors differ most in how
-// they move numbers between lanes, so each has its own file, and this one chooses among them.
+// In general it is split() of ../reference/fft.ts, with the number of lanes as the radix. Processors
+// differ in how they move numbers between lanes, so each has its own file, and this one chooses.
 import type { Emitter } from "./emitter.ts";
 import type { LaneMixer } from "./lane-mixer.ts";
 import { avx2Mixer, emitAvx2Mixing } from "./lane-mixing-avx2.ts";

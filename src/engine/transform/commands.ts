@@ -1,0 +1,44 @@
+// The commands that the thread which owns a Transform gives to its helper threads (team.ts), and
+// their form in shared memory.
+
+/** Squarings or products of the current residue, which the kernel itself divides among the threads. */
+export interface Iterations {
+	readonly kind: "iterate";
+	/** One of OPERATION (../kernel/kernel.ts). */
+	readonly operation: number;
+	readonly count: number;
+	/** The addresses of the other operands, for the operations that have them. */
+	readonly multiplier: number;
+	readonly subtrahend: number;
+}
+
+/** Work on stored residues, in numbered items that any thread can take (slot-tasks.ts). */
+export type SlotTask =
+	/** Item i is part i of a product of polynomials, without its carries. */
+	| { readonly kind: "convolve"; readonly coefficients: number }
+	/** Item i completes coefficient i of that product. */
+	| { readonly kind: "carry" }
+	/** Item i is the i-th of several products of two residues. */
+	| { readonly kind: "multiply" }
+	/** Item i is part i of a SUM_PHASE. */
+	| { readonly kind: "sum"; readonly phase: number };
+
+export type Command = Iterations | SlotTask;
+
+const KINDS: readonly Command["kind"][] = ["iterate", "convolve", "carry", "multiply", "sum"];
+const ARGUMENTS = ["operation", "count", "multiplier", "subtrahend", "coefficients", "phase"] as const;
+type AnyCommand = Pick<Command, "kind"> & Partial<Record<(typeof ARGUMENTS)[number], number>>;
+
+/** Room for the kind and all ARGUMENTS. These are doubles, because addresses may exceed 32 bits. */
+export function createCommandBuffer(): Float64Array {
+	return new Float64Array(new SharedArrayBuffer((1 + ARGUMENTS.length) * Float64Array.BYTES_PER_ELEMENT));
+}
+
+export function writeCommand(buffer: Float64Array, command: AnyCommand): void {
+	buffer.set([KINDS.indexOf(command.kind), ...ARGUMENTS.map((name) => command[name] ?? 0)]);
+}
+
+export function readCommand(buffer: Float64Array): Command {
+	const [kind = 0, ...values] = buffer;
+	return { kind: KINDS[kind], ...Object.fromEntries(ARGUMENTS.map((name, i) => [name, values[i]])) } as Command;
+}

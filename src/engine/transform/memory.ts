@@ -1,0 +1,36 @@
+// Creates the memory of a kernel, the SIMD code that squares by FFT, and fills its tables. Machine code
+// uses a WebAssembly memory too, which is aligned, never moves, and can be shared by threads.
+import { HAS_SHARED_MEMORY } from "../host/flags.ts";
+import { isNative } from "../kernel/variants.ts";
+import { fillConstants } from "./constants.ts";
+import type { Layout } from "./layout.ts";
+import type { Shape } from "./shape.ts";
+import { viewTables } from "./table-views.ts";
+import { fillTwiddleTables } from "./twiddles.ts";
+import { fillWeightTables } from "./weights.ts";
+
+const PAGE_BYTES = 65_536;
+const MAX_32_BIT_PAGES = 65_536;
+
+/** Throws RangeError if there is not enough memory. */
+export function createMemory(
+	kernel: string,
+	shape: Shape,
+	layout: Layout,
+	exponents: readonly number[],
+): WebAssembly.Memory {
+	const memory = allocate(Math.ceil(layout.bytes / PAGE_BYTES), kernel);
+	const views = viewTables(memory.buffer as SharedArrayBuffer, shape, layout.tables);
+	fillConstants(views.constants, shape);
+	fillTwiddleTables(views, shape);
+	fillWeightTables(views, shape, exponents);
+	return memory;
+}
+
+/** Only machine code, with addresses of 64 bits, can use more than 4 GiB. */
+function allocate(pages: number, kernel: string): WebAssembly.Memory {
+	const shared = HAS_SHARED_MEMORY;
+	if (pages <= MAX_32_BIT_PAGES) return new WebAssembly.Memory({ initial: pages, maximum: pages, shared });
+	if (!isNative(kernel)) throw new RangeError(`${kernel} has no addresses for more than 4 GiB of memory`);
+	return new WebAssembly.Memory({ initial: BigInt(pages), maximum: BigInt(pages), shared, address: "i64" });
+}
