@@ -8,14 +8,15 @@ import { attempt } from "../common/attempt.ts";
 import { isSystemError } from "./file-error.ts";
 import { processStat } from "./process-stat.ts";
 
+export const NORMAL_PRIORITY = 0;
 export const LOWEST_PRIORITY: number = constants.priority.PRIORITY_LOW;
 
 /** Ordinary users may change only one autogroup of the whole machine in this time. */
 const AUTOGROUP_RETRY_MS = 100;
 const PARENT_POLL_INTERVAL_MS = 250;
 
-/** The nice value that was last requested for this process. */
-let wantedNice = 0;
+/** The timers of changes to sessions that are still to be tried again, by process id. */
+const retries = new Map<number, NodeJS.Timeout>();
 
 /** Whether a child process that will set this priority must be started with `detached`. */
 export function needsOwnSession(nice: number): boolean {
@@ -23,14 +24,13 @@ export function needsOwnSession(nice: number): boolean {
 }
 
 /**
- * Sets the priority, from 0 (normal) to 19 (lowest). A refusal is ignored: usually only root may
- * raise the priority of a process, although everybody may raise that of a session to normal.
+ * Sets the priority of this process or a child, from 0 (normal) to 19 (lowest). A refusal is ignored:
+ * usually only root may raise the priority of a process, although everybody may raise that of a
+ * session to normal.
  */
-export function trySetPriority(nice: number): void {
-	attempt(() => setPriority(nice), undefined);
-	if (nice === wantedNice) return;
-	wantedNice = nice;
-	if (hasOwnSession()) setSessionPriority();
+export function trySetPriority(nice: number, pid: number = process.pid): void {
+	attempt(() => setPriority(pid, nice), undefined);
+	setSessionPriority(nice, pid);
 }
 
 /**
@@ -38,7 +38,7 @@ export function trySetPriority(nice: number): void {
  * also stands still whenever its parent does.
  */
 export function suspendWithParent(): void {
-	if (!hasOwnSession()) return;
+	if (!hasOwnSession(process.pid)) return;
 	const neverNotified = new Int32Array(new SharedArrayBuffer(4));
 	setInterval(() => {
 		while (processStat(process.ppid)?.isStopped === true) {
@@ -47,14 +47,18 @@ export function suspendWithParent(): void {
 	}, PARENT_POLL_INTERVAL_MS).unref();
 }
 
-function hasOwnSession(): boolean {
-	return processStat("self")?.session === process.pid;
+function hasOwnSession(pid: number): boolean {
+	return processStat(pid)?.session === pid;
 }
 
-function setSessionPriority(): void {
+function setSessionPriority(nice: number, pid: number): void {
+	clearTimeout(retries.get(pid));
+	retries.delete(pid);
+	const file = `/proc/${pid}/autogroup`;
 	try {
-		writeFileSync("/proc/self/autogroup", String(wantedNice));
+		if (!readFileSync(file, "utf8").endsWith(` ${nice}\n`) && hasOwnSession(pid)) writeFileSync(file, String(nice));
 	} catch (error) {
-		if (isSystemError(error) && error.code === "EAGAIN") setTimeout(setSessionPriority, AUTOGROUP_RETRY_MS).unref();
+		if (!isSystemError(error) || error.code !== "EAGAIN") return;
+		retries.set(pid, setTimeout(setSessionPriority, AUTOGROUP_RETRY_MS, nice, pid).unref());
 	}
 }

@@ -1,20 +1,20 @@
 import { readFileSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { needsOwnSession } from "../../src/platform/priority.ts";
-import { preloadArgs } from "../cli/gimps-node.ts";
+import { preloadArgs, runGimpsNode } from "../cli/gimps-node.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { until } from "../end-to-end/until.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
 
+const proc = (pid: number | string, file: string): string => readFileSync(`/proc/${pid}/${file}`, "utf8").trim();
 const hasAutogroups = needsOwnSession(1);
 if (!hasAutogroups) process.stderr.write("skipped: the priority of sessions, as this system has no autogroups\n");
 
 it.skipIf(!hasAutogroups)(
 	"a compute process lowers the priority of its own session only, and obeys Ctrl-Z",
 	async () => {
-		const proc = (pid: number | string, file: string): string => readFileSync(`/proc/${pid}/${file}`, "utf8").trim();
 		const before = proc("self", "autogroup");
 		const { pid, child } = bed.run(["test", "3021377", "--nice", "1", "--data-dir", bed.folder()]);
 		const compute = await until("it computes", () => proc(pid, `task/${pid}/children`) || undefined);
@@ -31,6 +31,36 @@ it.skipIf(!hasAutogroups)(
 		await expect.poll(recentStates).toBe("SSS");
 		child.kill("SIGCONT");
 		await expect.poll(recentStates).toBe("RRR");
+	},
+);
+
+it.skipIf(!hasAutogroups)(
+	"a compute process that gets no time to read a request to stop has normal priority until it has",
+	async () => {
+		const dataDir = bed.folder();
+		const node = await bed.node([
+			"--from=3021377",
+			"--to=3021377",
+			"--workers",
+			"1",
+			"--nice",
+			"1",
+			"--data-dir",
+			dataDir,
+		]);
+		await until("it tests", async () =>
+			/M3021377 +(TF|P-1|PRP)/.test((await runGimpsNode(["status"], { dataDir })).out),
+		);
+		const compute = Number.parseInt(proc(node.pid, `task/${node.pid}/children`));
+		process.kill(compute, "SIGSTOP");
+		const pausing = runGimpsNode(["pause"], { dataDir });
+		try {
+			await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 0$/);
+		} finally {
+			process.kill(compute, "SIGCONT");
+		}
+		await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 1$/);
+		await pausing;
 	},
 );
 

@@ -2,7 +2,7 @@
 // engine's pool (create-engine.ts). It receives orders over IPC and runs them at a low priority.
 // When the channel to its parent closes, it saves its work and exits. Only an EngineError is
 // reported as a failed order; any other error is a bug and crashes the process.
-import { suspendWithParent, trySetPriority } from "../../platform/priority.ts";
+import { NORMAL_PRIORITY, suspendWithParent, trySetPriority } from "../../platform/priority.ts";
 import { EngineError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
 import { removeOldFiles } from "../saves/remove-saves.ts";
@@ -14,7 +14,6 @@ import { Tasks } from "./tasks.ts";
 
 const THROTTLE_INTERVAL_MS = 50;
 const MAX_THROTTLE_PAUSE_MS = 1_000;
-const NORMAL_PRIORITY = 0;
 
 const tasks = new Tasks();
 let runner: Promise<OrderRunner> | undefined;
@@ -87,9 +86,6 @@ function startThrottling({ throttle, threads }: ComputeSettings): void {
 function abort(id: number): void {
 	const state = tasks.abort(id);
 	if (state === "dropped") send({ type: "aborted", id });
-	// The caller is waiting for the save, which could take long at the lowest priority on a busy
-	// machine.
-	if (state === "aborting") trySetPriority(NORMAL_PRIORITY);
 }
 
 async function runOrders(): Promise<void> {
@@ -124,6 +120,7 @@ function send(report: Report): void {
  */
 function close(): void {
 	isClosing = true;
+	// The parent does this too, unless it has been killed.
 	trySetPriority(NORMAL_PRIORITY);
 	tasks.close();
 	if (running === undefined) disconnect();

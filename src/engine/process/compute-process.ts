@@ -8,7 +8,7 @@ import { extname } from "node:path";
 import { createInterface } from "node:readline";
 import { atExit } from "../../platform/at-exit.ts";
 import { isSystemError } from "../../platform/file-error.ts";
-import { needsOwnSession } from "../../platform/priority.ts";
+import { needsOwnSession, NORMAL_PRIORITY, trySetPriority } from "../../platform/priority.ts";
 import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
 import { childEnvironment } from "./environment.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
@@ -43,9 +43,11 @@ export class ComputeProcess {
 	/** Undefined if the system refused the fork at once, as it does without memory. */
 	readonly #child: ChildProcess | undefined;
 	readonly #ended: Promise<void>;
+	readonly #nice: number;
 	#isIdle = false;
 
 	constructor(settings: ComputeSettings, listener: ComputeProcessListener) {
+		this.#nice = settings.nice;
 		const { promise, resolve } = Promise.withResolvers<ProcessEnd>();
 		this.#ended = promise.then((end) => listener.onEnd(end));
 		try {
@@ -109,15 +111,26 @@ export class ComputeProcess {
 	}
 
 	/**
-	 * Kills the process after GRACE_SECONDS, unless the returned function is called first. It counts
-	 * timer ticks, so a suspension does not count.
+	 * For a process that was asked to stop, until the returned function is called. After a second it
+	 * gets normal priority, since on a busy machine it might not even read the request for minutes.
+	 * After GRACE_SECONDS it is killed. Timer ticks are counted, so a suspension does not count.
 	 */
 	killIfHung(): () => void {
-		let secondsLeft = GRACE_SECONDS;
+		let seconds = 0;
 		const timer = setInterval(() => {
-			if (--secondsLeft === 0) this.kill();
+			// This is repeated, because a process that was still starting lowers its priority afterwards.
+			this.#setPriority(NORMAL_PRIORITY);
+			if (++seconds === GRACE_SECONDS) this.kill();
 		}, 1_000);
-		return () => clearInterval(timer);
+		return () => {
+			clearInterval(timer);
+			if (seconds > 0) this.#setPriority(this.#nice);
+		};
+	}
+
+	#setPriority(nice: number): void {
+		const { pid, exitCode, signalCode } = this.#child ?? {};
+		if (pid !== undefined && exitCode === null && signalCode === null) trySetPriority(nice, pid);
 	}
 
 	/** Lets the process save its work, and waits until it has ended. */
