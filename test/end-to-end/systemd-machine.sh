@@ -21,6 +21,8 @@ if [ ! -d etc ]; then
 	echo 'member:x:61000:61000::/home/member:/bin/sh' >>etc/passwd
 	echo 'member:x:61000:' >>etc/group
 	echo '127.0.0.1 localhost' >etc/hosts
+	# A login must not meet a user's manager that is just stopping.
+	printf '%s\n' '[Login]' UserStopDelaySec=infinity >etc/systemd/logind.conf
 	tr -d - </proc/sys/kernel/random/uuid >etc/machine-id
 	printf '%s\n' 'auth required pam_rootok.so' 'account required pam_permit.so' 'session required pam_systemd.so' |
 		tee etc/pam.d/runuser >etc/pam.d/systemd-user
@@ -34,7 +36,12 @@ if [ ! -d etc ]; then
 fi
 
 mount --bind -o ro /usr usr
-mount --bind -o ro "$program" opt/program
+# The program's folder itself may be closed to other users.
+for name in bin dist node_modules; do
+	mkdir -p "opt/program/$name"
+	mount --bind -o ro "$program/$name" "opt/program/$name"
+done
+cp "$program/package.json" opt/program
 mount --bind -o ro "$node" opt/bin/node
 mount -t proc proc proc
 mount --bind -o ro proc/sys proc/sys

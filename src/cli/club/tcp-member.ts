@@ -18,6 +18,7 @@ const MIN_MEMBER_ID = 2 ** 40;
 
 /** Lets other machines reach the node if its peers are on other machines, and keeps it from dialling itself. */
 export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
+	if (config.peers.length === 0) return config;
 	const { port, given } = config;
 	const hosts = config.peers.map((peer) => parseAddress(peer)!.host);
 	const isLocal = given.has("host") ? isLoopback(config.host) : hosts.every(isLoopback);

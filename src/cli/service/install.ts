@@ -58,7 +58,7 @@ export async function installService(kind: ServiceKind, args: readonly string[],
 	const report = await waitForStart(reportFile);
 	const isRunning = report?.state === "running" && isAlive(report);
 	if (!isRunning && report?.state !== "ended") {
-		const problem = report?.error ?? `it has not reported a start (its log: ${manager.log})`;
+		const problem = report?.error ?? `it has not reported a start: look for the cause in its log (${manager.log})`;
 		throw new CommandError(
 			`the service is installed, but does not work: ${problem}; then repeat this command, or run gimps-node remove-service ${kind}`,
 		);

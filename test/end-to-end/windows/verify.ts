@@ -12,6 +12,7 @@ import { KERNEL_CHOICES } from "../../../src/engine/limits.ts";
 import { freePorts } from "../ports.ts";
 import { until } from "../until.ts";
 import { type Console, type RunResult, WindowsMachine } from "./machine.ts";
+import { verifyService } from "./service.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const CLI = join(ROOT, "dist/cli/main.js");
@@ -47,6 +48,9 @@ try {
 		await runTest("test gives the right residue with each kernel", kernels);
 		await runTest("work resumes after its window was closed, despite a virus scanner, and its proof is valid", work);
 		await runTest("work waits on a full disk, and loses nothing", fullDisk);
+		await runTest("work is installed as a task, and saves when that is removed", () =>
+			verifyService(machine, machine.windowsPath(CLONE, ...PROGRAM)),
+		);
 		await runTest("two nodes with one on Linux between them complete a range", searchTogether);
 	}
 } finally {
