@@ -99,8 +99,8 @@ interface Job extends Pick<TestOptions, "signal" | "onStep" | "onOverall"> {
 	resumedAt?: number;
 	/** Whether the job holds the memory for the second stage of P-1. */
 	isInStageTwo?: boolean;
-	/** Cancels the timer that kills a process which does not respond to an abort. */
-	cancelKill?: (() => void) | undefined;
+	/** Set while its process has not yet responded to an abort. */
+	stopHurrying?: (() => void) | undefined;
 }
 
 /** A compute process and the jobs that were sent to it, oldest first. */
@@ -184,7 +184,7 @@ class Pool {
 		this.#dispatch();
 		return promise.finally(() => {
 			signal?.removeEventListener("abort", abort);
-			job.cancelKill?.();
+			job.stopHurrying?.();
 		});
 	}
 
@@ -331,7 +331,7 @@ class Pool {
 		}
 		const process = [...this.#workers].find(({ jobs }) => jobs.has(job.id))?.process;
 		process?.send({ type: "abort", id: job.id });
-		job.cancelKill = process?.killIfHung();
+		job.stopHurrying = process?.hurry();
 	}
 
 	/**

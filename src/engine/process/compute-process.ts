@@ -115,7 +115,7 @@ export class ComputeProcess {
 	 * gets normal priority, since on a busy machine it might not even read the request for minutes.
 	 * After GRACE_SECONDS it is killed. Timer ticks are counted, so a suspension does not count.
 	 */
-	killIfHung(): () => void {
+	hurry(): () => void {
 		let seconds = 0;
 		const timer = setInterval(() => {
 			// This is repeated, because a process that was still starting lowers its priority afterwards.
@@ -136,7 +136,7 @@ export class ComputeProcess {
 	/** Lets the process save its work, and waits until it has ended. */
 	async close(): Promise<void> {
 		if (this.#child?.connected) this.#child.disconnect();
-		const cancel = this.killIfHung();
+		const cancel = this.hurry();
 		await this.#ended;
 		cancel();
 	}
