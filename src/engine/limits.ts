@@ -84,3 +84,11 @@ export function problemWithBounds({ b1, b2 }: { readonly b1: number; readonly b2
 	if (!Number.isInteger(b2) || b2 > MAX_B2) return `B2 must be a whole number up to ${MAX_B2}`;
 	return b1 < MIN_B1_WITH_B2 ? `B1 must be at least ${MIN_B1_WITH_B2} where there is a B2` : undefined;
 }
+
+/** The number of squarings after which a test has its verdict. */
+export function fullTestIterations(exponent: number, kind: "LL" | "PRP"): number {
+	if (kind === "LL") return exponent - 2;
+	if (kind === "PRP") return exponent;
+	// Every test and every verdict passes through here, so no other kind can end as "not prime".
+	throw new TypeError(`unknown kind of test: ${String(kind satisfies never)}`);
+}

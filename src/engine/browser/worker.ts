@@ -4,7 +4,8 @@
 import type { FromEngine, ToEngine } from "../browser-messages.ts";
 import type { SequenceState } from "../saves/save-file.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
-import { residueResult, fullTestIterations } from "../sequence/sequence.ts";
+import { residueResult } from "../sequence/sequence.ts";
+import { fullTestIterations } from "../limits.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import { BigIntSquarer } from "../squaring/bigint-squarer.ts";
 import { defaultShape } from "../squaring/default-shape.ts";

@@ -5,12 +5,14 @@
 // Euclid's algorithm subtracts a multiple of the smaller number from the larger one until one is
 // zero, which takes quadratic time. But the multiples depend almost only on the leading bits. So
 // the half-gcd algorithm runs recursively on the upper halves of the numbers, records the steps in
-// a 2x2 matrix, and applies that to the whole numbers with a few fast multiplications.
+// a 2x2 matrix, and applies that to the whole numbers with a few fast multiplications. In decimal:
+// 87 and 38 lead to 87 - 2 * 38 = 11, and the same step is right for 8765 and 3821.
 //
 // N. Möller, On Schönhage's algorithm and subquadratic integer gcd computation (2008), gives the
 // rule for stopping before a step could be wrong for the whole numbers. R. P. Brent and P.
 // Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), describe a related, binary
 // method for the symbol.
+import { A, B, JacobiSign } from "./jacobi-sign.ts";
 
 /** The URL of this module, for runInThread(). */
 export const HALF_GCD_MODULE: string = import.meta.url;
@@ -29,19 +31,19 @@ const SHORT_BITS = 1000;
  */
 export function jacobi(value: bigint, modulus: bigint): number {
 	const numerator = value % modulus;
-	const symbol = new SymbolState(Number(numerator & 7n), Number(modulus & 7n));
-	return reduce(numerator, modulus, symbol) === 1n ? symbol.sign : 0;
+	const symbol = new JacobiSign(numerator, modulus);
+	return runEuclid(numerator, modulus, symbol) === 1n ? symbol.sign : 0;
 }
 
 /** The greatest common divisor of two numbers, which must not be negative. */
 export function gcd(a: bigint, b: bigint): bigint {
-	return reduce(a, b, undefined);
+	return runEuclid(a, b, undefined);
 }
 
 /** Returns 1 / value, from 0 to modulus - 1. The two numbers must be positive and coprime. */
 export function inverse(value: bigint, modulus: bigint): bigint {
 	const matrices: Matrix[] = [];
-	reduce(value, modulus, undefined, matrices);
+	runEuclid(value, modulus, undefined, matrices);
 	// The steps end with (1, 0) or (0, 1). Going back through them keeps x a + y b = 1.
 	let [x, y] = [1n, 1n];
 	for (const [m00, m01, m10, m11] of matrices.toReversed()) [x, y] = [x * m11 - y * m10, y * m00 - x * m01];
@@ -52,70 +54,25 @@ export function inverse(value: bigint, modulus: bigint): bigint {
  * Returns the greatest common divisor. On the way it updates the Jacobi symbol, and appends its
  * steps to `matrices`.
  */
-function reduce(a: bigint, b: bigint, symbol: SymbolState | undefined, matrices?: Matrix[]): bigint {
+function runEuclid(a: bigint, b: bigint, symbol: JacobiSign | undefined, matrices?: Matrix[]): bigint {
 	while (a !== 0n && b !== 0n) {
 		const half = halfGcd(a, b, symbol);
 		// One step of Euclid's algorithm continues where the half-gcd stops.
-		const step = euclidStep(half.a, half.b, 0n, symbol) ?? IDENTITY;
-		[a, b] = applySteps(step, half.a, half.b);
-		matrices?.push(half.matrix, step);
+		const step = reduceByOneStep(half.a, half.b, 0n, symbol);
+		({ a, b } = step ?? half);
+		matrices?.push(half.matrix, step?.matrix ?? IDENTITY);
 	}
 	return a + b;
-}
-
-/**
- * Tracks the Jacobi symbol (a | b) during Euclid's algorithm, which needs only a and b modulo 8.
- * Subtracting a multiple of the "denominator" b from the "numerator" a leaves the symbol unchanged.
- * To reduce b instead, the two swap roles, which may flip the sign by the law of quadratic
- * reciprocity. The denominator must always be odd.
- */
-class SymbolState {
-	readonly #numbers: [a: number, b: number];
-	#denominatorIndex: 0 | 1 = 1;
-	sign = 1;
-
-	constructor(a: number, b: number) {
-		this.#numbers = [a, b];
-	}
-
-	/** Subtracts a multiple of the other number from a (which = 0) or b (which = 1). */
-	reduce(which: 0 | 1, quotient: number): void {
-		const other = which === 0 ? 1 : 0;
-		const from = this.#numbers[which];
-		const numerator = this.#numbers[other];
-		const reduced = (from - quotient * numerator) & 7;
-		this.#numbers[which] = reduced;
-		if (this.#denominatorIndex !== which) return;
-		if (numerator % 2 === 1) {
-			// The denominator is being reduced. An odd numerator can take over its role.
-			this.sign *= reciprocity(from, numerator);
-			this.#denominatorIndex = other;
-		} else if (numerator % 4 === 2) {
-			// An even numerator cannot. For 2m with m odd, (2m | d) = (2 | d)(m | d) gives the change of
-			// sign. For a multiple of 4 there is none.
-			const odd = numerator / 2;
-			this.sign *= symbolOfTwo(from) * symbolOfTwo(reduced) * reciprocity(from, odd) * reciprocity(reduced, odd);
-		}
-	}
-}
-
-/** Returns (a | b)(b | a) for odd a and b, which is -1 if both are 3 modulo 4. */
-function reciprocity(a: number, b: number): number {
-	return (a & b & 3) === 3 ? -1 : 1;
-}
-
-/** Returns (2 | d), which is 1 if d is 1 or 7 modulo 8. */
-function symbolOfTwo(d: number): number {
-	return d === 1 || d === 7 ? 1 : -1;
 }
 
 /**
  * Records steps of Euclid's algorithm: (a, b) before them = matrix * (a, b) after them. Its entries
  * are not negative, and its determinant is 1.
  */
-type Matrix = readonly [bigint, bigint, bigint, bigint];
+type Matrix = readonly [m00: bigint, m01: bigint, m10: bigint, m11: bigint];
 const IDENTITY: Matrix = [1n, 0n, 0n, 1n];
 
+/** Some steps, and the two numbers after them. */
 interface Reduced {
 	readonly matrix: Matrix;
 	readonly a: bigint;
@@ -127,7 +84,7 @@ interface Reduced {
  * stay at least 2^s, with s = floor(n / 2) + 1. The entries of the matrix are then at most 2^(n -
  * s), so the same steps are valid for any longer numbers that begin with a and b.
  */
-function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced {
+function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced {
 	const n = bitLength(a > b ? a : b);
 	const s = Math.floor(n / 2) + 1;
 	if (bitLength(a < b ? a : b) <= s) return { matrix: IDENTITY, a, b };
@@ -140,36 +97,45 @@ function halfGcd(a: bigint, b: bigint, symbol: SymbolState | undefined): Reduced
 		// Recurses on at most maxUpperBits upper bits, and on so few that halving their length leaves
 		// the whole numbers at least 2^s.
 		const droppedBits = Math.max(0, 2 * s - largerBits, largerBits - maxUpperBits);
-		const shift = BigInt(droppedBits);
-		const upper = halfGcd(a >> shift, b >> shift, symbol);
-		// If the upper bits allow no step, a single one is tried on the whole numbers.
-		const steps = upper.matrix === IDENTITY ? euclidStep(a, b, min, symbol) : upper.matrix;
-		if (steps === undefined) return { matrix, a, b };
-		if (steps === upper.matrix && n > SHORT_BITS) {
-			// The upper bits are already reduced, so it is faster to apply the steps only to the lower
-			// ones.
-			const [lowA, lowB] = applySteps(steps, BigInt.asUintN(droppedBits, a), BigInt.asUintN(droppedBits, b));
-			a = (upper.a << shift) + lowA;
-			b = (upper.b << shift) + lowB;
-		} else [a, b] = applySteps(steps, a, b);
-		matrix = matrix === IDENTITY ? steps : multiplyMatrices(matrix, steps);
+		const next = reduceByUpperBits(a, b, droppedBits, n > SHORT_BITS, symbol) ?? reduceByOneStep(a, b, min, symbol);
+		if (next === undefined) return { matrix, a, b };
+		({ a, b } = next);
+		matrix = matrix === IDENTITY ? next.matrix : multiplyMatrices(matrix, next.matrix);
 	}
+}
+
+/** Finds steps without the lowest bits, and applies them to a and b. Returns undefined if there are none. */
+function reduceByUpperBits(
+	a: bigint,
+	b: bigint,
+	droppedBits: number,
+	areLong: boolean,
+	symbol: JacobiSign | undefined,
+): Reduced | undefined {
+	const shift = BigInt(droppedBits);
+	const upper = halfGcd(a >> shift, b >> shift, symbol);
+	const { matrix } = upper;
+	if (matrix === IDENTITY) return undefined;
+	if (!areLong) return applySteps(matrix, a, b);
+	// The upper bits are already reduced, so it is faster to apply the steps only to the lower ones.
+	const lower = applySteps(matrix, BigInt.asUintN(droppedBits, a), BigInt.asUintN(droppedBits, b));
+	return { matrix, a: (upper.a << shift) + lower.a, b: (upper.b << shift) + lower.b };
 }
 
 /**
  * One step: subtracts the smaller number from the larger as often as possible while leaving at
  * least `min`. Returns undefined if it cannot at all.
  */
-function euclidStep(a: bigint, b: bigint, min: bigint, symbol: SymbolState | undefined): Matrix | undefined {
+function reduceByOneStep(a: bigint, b: bigint, min: bigint, symbol: JacobiSign | undefined): Reduced | undefined {
 	if (a < min || b < min) return undefined;
 	const quotient = a >= b ? (a - min) / b : (b - min) / a;
 	if (quotient === 0n) return undefined;
-	symbol?.reduce(a >= b ? 0 : 1, Number(quotient & 7n));
-	return a >= b ? [1n, quotient, 0n, 1n] : [1n, 0n, quotient, 1n];
+	symbol?.subtract(a >= b ? A : B, Number(quotient & 7n));
+	return applySteps(a >= b ? [1n, quotient, 0n, 1n] : [1n, 0n, quotient, 1n], a, b);
 }
 
 /** halfGcd() for small numbers, in doubles, which are exact below 2^53. */
-function halfGcdInDoubles(a: number, b: number, min: number, symbol: SymbolState | undefined): Reduced {
+function halfGcdInDoubles(a: number, b: number, min: number, symbol: JacobiSign | undefined): Reduced {
 	let [m00, m01, m10, m11] = [1, 0, 0, 1];
 	for (;;) {
 		if (a >= b) {
@@ -178,14 +144,14 @@ function halfGcdInDoubles(a: number, b: number, min: number, symbol: SymbolState
 			a -= quotient * b;
 			m01 += quotient * m00;
 			m11 += quotient * m10;
-			symbol?.reduce(0, quotient & 7);
+			symbol?.subtract(A, quotient & 7);
 		} else {
 			const quotient = Math.floor((b - min) / a);
 			if (quotient === 0) break;
 			b -= quotient * a;
 			m00 += quotient * m01;
 			m10 += quotient * m11;
-			symbol?.reduce(1, quotient & 7);
+			symbol?.subtract(B, quotient & 7);
 		}
 	}
 	const matrix = m01 === 0 && m10 === 0 ? IDENTITY : ([BigInt(m00), BigInt(m01), BigInt(m10), BigInt(m11)] as const);
@@ -193,8 +159,9 @@ function halfGcdInDoubles(a: number, b: number, min: number, symbol: SymbolState
 }
 
 /** Returns (a, b) after the steps, by multiplying with the inverse of their matrix. */
-function applySteps([m00, m01, m10, m11]: Matrix, a: bigint, b: bigint): [bigint, bigint] {
-	return [m11 * a - m01 * b, m00 * b - m10 * a];
+function applySteps(matrix: Matrix, a: bigint, b: bigint): Reduced {
+	const [m00, m01, m10, m11] = matrix;
+	return { matrix, a: m11 * a - m01 * b, b: m00 * b - m10 * a };
 }
 
 function multiplyMatrices([a00, a01, a10, a11]: Matrix, [b00, b01, b10, b11]: Matrix): Matrix {
@@ -206,5 +173,6 @@ function bitLength(value: bigint): number {
 	const short = Number(value);
 	if (short < Number.POSITIVE_INFINITY) return short === 0 ? 0 : Math.floor(Math.log2(short)) + 1;
 	const digits = value.toString(16);
-	return digits.length * 4 - (Math.clz32(Number.parseInt(digits[0] ?? "0", 16)) - 28);
+	const bitsOfFirstDigit = 32 - Math.clz32(Number.parseInt(digits[0] ?? "0", 16));
+	return bitsOfFirstDigit + 4 * (digits.length - 1);
 }

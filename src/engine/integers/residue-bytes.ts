@@ -17,14 +17,18 @@ export function isZero(residue: Uint8Array): boolean {
  * Whether the bytes, of which there must be ceil(exponent / 8), are a number below 2^exponent - 1.
  */
 export function isResidue(bytes: Uint8Array, exponent: number): boolean {
-	const last = bytes.length - 1;
-	return (bytes[last] ?? 0) >> (exponent - 8 * last) === 0 && !isAllOnes(bytes, exponent);
+	const excessBits = (bytes.at(-1) ?? 0) >> bitsInLastByte(bytes, exponent);
+	return excessBits === 0 && !isAllOnes(bytes, exponent);
 }
 
 /** Whether these ceil(exponent / 8) bytes are 2^exponent - 1, which is congruent to 0. */
 export function isAllOnes(bytes: Uint8Array, exponent: number): boolean {
-	const last = bytes.length - 1;
-	return bytes[last] === (1 << (exponent - 8 * last)) - 1 && bytes.subarray(0, last).every((byte) => byte === 255);
+	const fullLastByte = (1 << bitsInLastByte(bytes, exponent)) - 1;
+	return bytes.at(-1) === fullLastByte && bytes.subarray(0, -1).every((byte) => byte === 255);
+}
+
+function bitsInLastByte(bytes: Uint8Array, exponent: number): number {
+	return exponent - 8 * (bytes.length - 1);
 }
 
 /**
@@ -37,7 +41,7 @@ export function divideByNine(residue: Uint8Array, exponent: number): Uint8Array 
 	const quotient = new Uint8Array(residue.length);
 	for (let k = 0; ; k++) {
 		let remainder = k;
-		let radix = 2 ** (exponent - 8 * (residue.length - 1));
+		let radix = 2 ** bitsInLastByte(residue, exponent);
 		for (let i = residue.length - 1; i >= 0; i--) {
 			const value = remainder * radix + (residue[i] as number);
 			quotient[i] = value / 9;

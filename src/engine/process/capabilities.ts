@@ -11,7 +11,7 @@ import { type LaneKernelName, lanesOf } from "../kernel/variants.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
 import { PlanFile } from "../squaring/plan.ts";
-import { chosenFirst, TrustedKernels } from "../squaring/self-check.ts";
+import { chosenFirst, TrustedKernels } from "../squaring/trusted-kernels.ts";
 import { LaneSquarer } from "../squaring/transform-squarer.ts";
 import { SquarerSource } from "../squaring/squarer-source.ts";
 import type { ComputeSettings } from "./messages.ts";

@@ -12,7 +12,7 @@ import { runSequence } from "../sequence/sequence-run.ts";
 import { availableKernels, findKernels } from "../squaring/kernels.ts";
 import { largestExponent } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
-import { chosenFirst } from "../squaring/self-check.ts";
+import { chosenFirst } from "../squaring/trusted-kernels.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { TransformSquarer } from "../squaring/transform-squarer.ts";
 import { tune } from "../squaring/tune.ts";

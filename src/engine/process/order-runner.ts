@@ -1,6 +1,9 @@
 // The main loop of a compute process. It runs the queued tasks one after another, except that tests
 // of small exponents are collected and run side by side, one in each SIMD lane. A task ends with
-// one report to the parent: result, aborted or failed.
+// one report to the parent: result, aborted or failed. Its states are:
+//
+//     most tasks:     waiting -> running
+//     a small test:   waiting -> running (search for factors) -> grouping -> running (with its group)
 import { trySetPriority } from "../../platform/priority.ts";
 import { EngineError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";

@@ -2,14 +2,15 @@
 // transforms, this takes 0.75 to 0.9 of the time of separate tests. It is the counterpart of
 // sequence/sequence-run.ts for a group: it squares in short steps, reports progress and saves.
 // Unlike that file, it does not repair errors, but returns the affected tests to the caller.
-import type { History } from "../engine.ts";
+import type { History, ResidueResult, TestKind } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
-import { saveName, saveStoreFor } from "../saves/saves.ts";
+import { saveName, type SaveStore, saveStoreFor } from "../saves/saves.ts";
 import { LaneSequences } from "../sequence/lane-sequences.ts";
-import { residueResult, unshifted, fullTestIterations } from "../sequence/sequence.ts";
-import { PROGRESS_INTERVAL_MS, STEP_MS } from "../sequence/sequence-run.ts";
+import { residueResult, unshifted } from "../sequence/sequence.ts";
+import { fullTestIterations } from "../limits.ts";
+import { nextStepLength, PROGRESS_INTERVAL_MS } from "../sequence/sequence-run.ts";
 import { ROUND_OFF_LIMIT } from "../squaring/squarer.ts";
 import type { LaneSquarer } from "../squaring/transform-squarer.ts";
 import type { TestContext } from "../task/exponent-test.ts";
@@ -34,93 +35,144 @@ export async function testGroup(
 	group: readonly TestTask[],
 	dependencies: GroupDependencies,
 ): Promise<readonly TestTask[]> {
-	const { createSquarer, contextFor, finish } = dependencies;
-	const kind = kindOf(group[0]!);
-	const tests = group.map((task) => {
-		const { exponent } = task.order;
-		const context = contextFor(task);
-		const store = saveStoreFor(context.dataDir, saveName(exponent, kind), context.onWarning);
-		return { task, exponent, context, iterations: fullTestIterations(exponent, kind), store, isAborted: false };
-	});
-	const saveIntervalMs = Math.min(...tests.map(({ context }) => context.saveIntervalMs));
-	const { progressIntervalMs = PROGRESS_INTERVAL_MS } = tests[0]!.context;
-	const squarer = createSquarer(tests.map(({ exponent }) => exponent));
-	const { transformLength } = squarer;
-	const sequences = new LaneSequences(kind, squarer);
-	const started = now();
-	let lastReportAt = started;
-	let lastSaveAt = started;
-	let roundOff = 0;
-	/** Squarings until the longest test ends. Aborted tests do not count. */
-	const squaringsLeft = (): number =>
-		sequences.squaringsTo(Math.max(...tests.map((test) => (test.isAborted ? 0 : test.iterations))));
-
-	/** Each test is charged with its share of the time. */
-	const history = (): History => ({ seconds: (now() - started) / 1000 / tests.length, errors: 0, roundOff });
-
-	const save = async (): Promise<void> => {
-		lastSaveAt = now();
-		const states = sequences.states();
-		for (const [i, { store, iterations, context }] of tests.entries()) {
-			const refusal = await explainIfRefused(store?.write({ iterations, state: states[i]!, history: history() }));
-			if (refusal !== undefined) return context.onWarning(`cannot save tests side by side: ${refusal}`);
-		}
-	};
-
-	/** Finishes the tests that were aborted, and saves and reports progress when that is due. */
-	const betweenSteps = async (msPerSquaring: number): Promise<void> => {
-		const newlyAborted = tests.filter(({ context, isAborted }) => context.signal.aborted && !isAborted);
-		if (newlyAborted.length > 0 || now() - lastSaveAt >= saveIntervalMs) await save();
-		for (const test of newlyAborted) {
-			test.isAborted = true;
-			finish(test.task, { type: "aborted", id: test.task.id });
-		}
-		if (now() - lastReportAt < progressIntervalMs) return;
-		lastReportAt = now();
-		for (const { exponent, iterations, context, isAborted } of tests) {
-			if (isAborted) continue;
-			// A lane keeps squaring after its own test has ended.
-			const iteration = Math.min(sequences.iteration, iterations);
-			const position = { exponent, kind, iteration, iterations, msPerIteration: msPerSquaring / tests.length };
-			context.onProgress({ ...position, roundOff, transformLength, errors: 0, resumedAt: 0 });
-			// The results are reported together, when the longest test has ended.
-			const secondsToGo = (squaringsLeft() * msPerSquaring) / 1_000;
-			context.onOverall?.({ exponent, stage: kind, done: iteration / iterations, secondsToGo });
-		}
-	};
-
-	let isReliable = true;
-	try {
-		for (let count = FIRST_STEP_SQUARINGS; isReliable && squaringsLeft() > 0;) {
-			const before = now();
-			const done = sequences.advance(count);
-			const msPerSquaring = Math.max(1e-6, (now() - before) / done);
-			// The growth is limited because a step during which the machine was suspended may seem to
-			// take no time.
-			count = Math.max(1, Math.min(count * 4, Math.floor(STEP_MS / msPerSquaring)));
-			for (const { context } of tests) context.onSquarings(done);
-			roundOff = Math.max(roundOff, squarer.takeRoundOff());
-			// NaN fails this comparison too.
-			isReliable = roundOff <= ROUND_OFF_LIMIT;
-			await yieldToEventLoop();
-			if (isReliable) await betweenSteps(msPerSquaring);
-		}
-		if (tests.every(({ isAborted }) => isAborted)) return [];
-		isReliable &&= sequences.check();
-	} finally {
-		squarer.close();
-	}
+	const run = new GroupRun(group, dependencies);
+	const isReliable = await run.squareToEnd();
 	const toRepeat: TestTask[] = [];
-	for (const [i, { task, exponent, iterations, store, isAborted }] of tests.entries()) {
-		if (isAborted) continue;
-		const end = isReliable ? sequences.finalPoints[i] : undefined;
-		const result =
-			end && residueResult(unshifted(end, exponent), { kind, exponent, iterations, transformLength, ...history() });
-		if (result === undefined || result.prime) toRepeat.push(task);
-		else {
-			await store?.remove();
-			finish(task, { type: "result", id: task.id, result });
+	for (const test of run.activeTests()) {
+		const result = isReliable ? run.resultOf(test) : undefined;
+		if (result === undefined || result.prime) {
+			toRepeat.push(test.task);
+			continue;
 		}
+		await test.store?.remove();
+		dependencies.finish(test.task, { type: "result", id: test.task.id, result });
 	}
 	return toRepeat;
+}
+
+interface LaneTest {
+	readonly lane: number;
+	readonly task: TestTask;
+	readonly exponent: number;
+	readonly iterations: number;
+	readonly context: ReturnType<GroupDependencies["contextFor"]>;
+	readonly store: SaveStore | undefined;
+	/** The lane of an aborted test keeps squaring, but nobody waits for it. */
+	isAborted: boolean;
+}
+
+class GroupRun {
+	readonly #kind: TestKind;
+	readonly #tests: readonly LaneTest[];
+	readonly #finish: GroupDependencies["finish"];
+	readonly #squarer: LaneSquarer;
+	readonly #sequences: LaneSequences;
+	readonly #startedAt: number;
+	#lastReportAt: number;
+	#lastSaveAt: number;
+	/** The largest rounding error so far, in any lane. */
+	#roundOff = 0;
+
+	constructor(group: readonly TestTask[], { createSquarer, contextFor, finish }: GroupDependencies) {
+		const kind = kindOf(group[0]!);
+		this.#kind = kind;
+		this.#finish = finish;
+		this.#tests = group.map((task, lane) => {
+			const { exponent } = task.order;
+			const context = contextFor(task);
+			const store = saveStoreFor(context.dataDir, saveName(exponent, kind), context.onWarning);
+			return { lane, task, exponent, context, iterations: fullTestIterations(exponent, kind), store, isAborted: false };
+		});
+		this.#squarer = createSquarer(this.#tests.map(({ exponent }) => exponent));
+		this.#sequences = new LaneSequences(kind, this.#squarer);
+		this.#startedAt = now();
+		this.#lastReportAt = this.#startedAt;
+		this.#lastSaveAt = this.#startedAt;
+	}
+
+	/** Returns whether there are results that have passed all checks. */
+	async squareToEnd(): Promise<boolean> {
+		try {
+			let stepLength = FIRST_STEP_SQUARINGS;
+			while (this.#squaringsLeft() > 0) {
+				const msPerSquaring = this.#step(stepLength);
+				stepLength = nextStepLength(stepLength, msPerSquaring);
+				await yieldToEventLoop();
+				if (this.#roundOff > ROUND_OFF_LIMIT || Number.isNaN(this.#roundOff)) return false;
+				await this.#saveAndFinishAborted();
+				this.#reportIfDue(msPerSquaring);
+			}
+			return this.activeTests().length > 0 && this.#sequences.check();
+		} finally {
+			this.#squarer.close();
+		}
+	}
+
+	activeTests(): LaneTest[] {
+		return this.#tests.filter((test) => !test.isAborted);
+	}
+
+	resultOf({ lane, exponent, iterations }: LaneTest): ResidueResult {
+		const { transformLength } = this.#squarer;
+		const final = unshifted(this.#sequences.finalPoints[lane]!, exponent);
+		return residueResult(final, { kind: this.#kind, exponent, iterations, transformLength, ...this.#history() });
+	}
+
+	/** Does up to `count` squarings, and returns the milliseconds that each took. */
+	#step(count: number): number {
+		const before = now();
+		const done = this.#sequences.advance(count);
+		const msPerSquaring = Math.max(1e-6, (now() - before) / done);
+		for (const { context } of this.#tests) context.onSquarings(done);
+		this.#roundOff = Math.max(this.#roundOff, this.#squarer.takeRoundOff());
+		return msPerSquaring;
+	}
+
+	/** The results are reported together, when the longest test has ended. */
+	#squaringsLeft(): number {
+		return this.#sequences.squaringsTo(Math.max(0, ...this.activeTests().map((test) => test.iterations)));
+	}
+
+	/** Each test is charged with its share of the time. */
+	#history(): History {
+		return { seconds: (now() - this.#startedAt) / 1000 / this.#tests.length, errors: 0, roundOff: this.#roundOff };
+	}
+
+	async #saveAndFinishAborted(): Promise<void> {
+		const newlyAborted = this.activeTests().filter(({ context }) => context.signal.aborted);
+		const msSinceSave = now() - this.#lastSaveAt;
+		const isSaveDue = this.#tests.some(({ context }) => msSinceSave >= context.saveIntervalMs);
+		if (newlyAborted.length > 0 || isSaveDue) await this.#save();
+		for (const test of newlyAborted) {
+			test.isAborted = true;
+			this.#finish(test.task, { type: "aborted", id: test.task.id });
+		}
+	}
+
+	async #save(): Promise<void> {
+		this.#lastSaveAt = now();
+		const states = this.#sequences.states();
+		for (const { lane, store, iterations, context } of this.#tests) {
+			const refusal = await explainIfRefused(
+				store?.write({ iterations, state: states[lane]!, history: this.#history() }),
+			);
+			if (refusal !== undefined) return context.onWarning(`cannot save tests side by side: ${refusal}`);
+		}
+	}
+
+	#reportIfDue(msPerSquaring: number): void {
+		const { progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#tests[0]!.context;
+		if (now() - this.#lastReportAt < progressIntervalMs) return;
+		this.#lastReportAt = now();
+		const { transformLength } = this.#squarer;
+		const msPerIteration = msPerSquaring / this.#tests.length;
+		const common = { msPerIteration, roundOff: this.#roundOff, transformLength, errors: 0, resumedAt: 0 };
+		const secondsToGo = (this.#squaringsLeft() * msPerSquaring) / 1_000;
+		for (const { exponent, iterations, context } of this.activeTests()) {
+			// A lane keeps squaring after its own test has ended.
+			const iteration = Math.min(this.#sequences.iteration, iterations);
+			context.onProgress({ exponent, kind: this.#kind, iteration, iterations, ...common });
+			context.onOverall?.({ exponent, stage: this.#kind, done: iteration / iterations, secondsToGo });
+		}
+	}
 }

@@ -41,25 +41,26 @@ export async function* buildProof({
 	const challenge = new Challenge(final);
 	const challenges: bigint[] = [];
 
-	/**
-	 * Computes the next middle, or one bracket of it, from 2^levels residues: (lower half)^challenge
-	 * * (upper half). The middle M(j) uses the residues at the odd multiples of 1 / 2^(j+1), and
-	 * `first` is an index into these.
-	 */
-	const combine = async (first: number, levels: number): Promise<Digits> => {
-		const spacing = 2 ** (power - challenges.length);
-		if (levels === 0) return squarer.digitsOf(await residue(spacing / 2 + first * spacing));
-		const lower = await combine(first, levels - 1);
-		const upper = await combine(first + 2 ** (levels - 1), levels - 1);
-		await loadPower(squarer, lower, challenges.at(-levels), pause);
+	/** One bracket of the formulas above: (lower half of the points)^h * (upper half). */
+	const combine = async (points: readonly number[], [h, ...later]: readonly bigint[]): Promise<Digits> => {
+		if (h === undefined) return squarer.digitsOf(await residue(points[0]!));
+		const lower = await combine(points.slice(0, points.length / 2), later);
+		const upper = await combine(points.slice(points.length / 2), later);
+		await loadPower(squarer, lower, h, pause);
 		squarer.multiply(upper);
 		return squarer.save();
 	};
 
 	for (let level = 0; level < power; level++) {
-		squarer.restore(await combine(0, level));
+		squarer.restore(await combine(pointsOfMiddle(level, power), challenges));
 		const middle = squarer.readBytes();
 		yield middle;
 		challenges.push(challenge.next(middle));
 	}
+}
+
+/** With power 3, M(0) uses the point 4, M(1) uses 2 and 6, and M(2) uses 1, 3, 5 and 7. */
+function pointsOfMiddle(level: number, power: number): number[] {
+	const spacing = 2 ** (power - level);
+	return Array.from({ length: 2 ** level }, (_, i) => spacing / 2 + i * spacing);
 }

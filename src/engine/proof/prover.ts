@@ -79,7 +79,10 @@ export class Prover {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
 		let isWaiting = false;
-		for (let retryMs = FIRST_RETRY_MS; ;) {
+		let retryMs = FIRST_RETRY_MS;
+		// After a failure, the remedies are in this order: free space by lowering the power, wait for
+		// space if the caller allows it, and try again later.
+		for (;;) {
 			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
 				return await this.#proveOnce(residue, isLastTry);
@@ -100,6 +103,7 @@ export class Prover {
 		}
 	}
 
+	/** At the last try, residues that cannot be read are given up, which lowers the power. */
 	async #proveOnce(residue: Uint8Array, isLastTry: boolean): Promise<ProofSummary | undefined> {
 		const store = this.#store;
 		if (store === undefined) throw new Error("a proof needs the residues of its test");
@@ -207,10 +211,10 @@ export class Prover {
 	 * written.
 	 */
 	async #waitForDiskSpace(): Promise<void> {
-		for (let freeBytes = 0; freeBytes < proofFileBytes(this.#exponent, this.#store?.power ?? 0);) {
+		const neededBytes = proofFileBytes(this.#exponent, this.#store?.power ?? 0);
+		do {
 			await this.#sleep(DISK_POLL_INTERVAL_MS);
-			freeBytes = await freeDiskBytes(this.#context.dataDir);
-		}
+		} while ((await freeDiskBytes(this.#context.dataDir)) < neededBytes);
 	}
 
 	#sleep(ms: number): Promise<void> {

@@ -119,7 +119,8 @@ export class ResidueStore {
 	async dropDamaged(isLastTry: boolean): Promise<void> {
 		const read = (point: number) => (isLastTry ? this.read(point).catch(() => undefined) : this.read(point));
 		for (const point of this.#points) {
-			if (!this.#points.includes(point) || (await read(point)) !== undefined) continue;
+			const isStillNeeded = this.#points.includes(point);
+			if (!isStillNeeded || (await read(point)) !== undefined) continue;
 			while (this.#points.includes(point)) this.#setPower(this.#power - 1);
 		}
 	}
@@ -187,17 +188,16 @@ export class ResidueStore {
 }
 
 /**
- * The iterations of the 2^power residues, as GIMPS's format prescribes. The spans are the whole
- * test, its half, its quarter and so on, each rounded up, and point r is the sum of the spans
- * selected by the bits of r. For example, 127 squarings and power 2 give the spans 127, 64 and 32,
- * and the points 32, 64, 96 and 127. If the shortest span has only a few squarings, rounding can
- * make points coincide, fall out of order or lie beyond the end.
+ * The iterations of the 2^power residues, as GIMPS's format prescribes. The test is halved `power`
+ * times, rounding up. For example, 127 squarings and power 2 give the spans 64 and 32, and the points
+ * 32, 64, 96 and 127. If the shortest span has only a few squarings, rounding can make points
+ * coincide, fall out of order or lie beyond the end.
  */
 export function proofPoints(squarings: number, power: number): number[] {
-	const spans = [squarings];
-	for (let i = 0; i < power; i++) spans.push(Math.ceil(spans[i]! / 2));
-	const isSet = (r: number, bit: number): boolean => Math.floor(r / 2 ** bit) % 2 === 1;
-	return Array.from({ length: 2 ** power }, (_, i) =>
-		spans.reduce((sum, span, j) => (isSet(i + 1, power - j) ? sum + span : sum), 0),
-	);
+	let starts = [0];
+	for (let level = 1; level <= power; level++) {
+		const span = Math.ceil(squarings / 2 ** level);
+		starts = starts.flatMap((start) => [start, start + span]);
+	}
+	return [...starts.slice(1), squarings];
 }

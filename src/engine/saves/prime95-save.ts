@@ -10,55 +10,70 @@ import { type GerbiczState, type Point, type Save, InvalidSaveError } from "./sa
 
 const LL_MAGIC = 0x2c7330a8;
 const PRP_MAGIC = 0x87f2a91b;
-/**
- * The header has: magic, version, the number as k (double), b, n, c in k * b^n + c, stage (12
- * bytes), progress (double), checksum of the body.
- */
-const CHECKSUM_OFFSET = 48;
-const BODY_OFFSET = 52;
+/** Offsets in the header. The tested number is k * b^n + c, and the checksum covers the body. */
+const OFFSET = { magic: 0, version: 4, k: 8, b: 16, n: 20, c: 24, checksum: 48, body: 52 } as const;
+/** The counters that are packed into the word `errors`. */
+const ERROR_COUNTERS = {
+	jacobi: { shift: 4, mask: 0xf },
+	roundOff: { shift: 8, mask: 0x3f },
+	gerbicz: { shift: 20, mask: 0xf },
+} as const;
+/** GIMPS's codes for the result of a Fermat test, without and with known factors. */
+const FERMAT_RESIDUE_TYPES = new Set([1, 5]);
 /** Space for the digits of the result, which an unfinished test does not have. */
 const RESULT_BYTES = 512 + 16;
 /**
  * The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none.
  */
 const MIN_PRP_VERSION = 6;
-/**
- * The first fields of a PRP test, in file order; "" is not needed. onlySquares: the test consists
- * of plain squarings. type: GIMPS's code for the kind of result. altShift: the shift of `a` (see
- * below). block: the squarings in a block. lastCheckAt, nextCheckAt: the iterations of the error
- * checks.
- */
+/** The first words of a PRP test, in file order. */
 const PRP_FIELDS = [
 	"base",
 	"shift",
+	// 1 if the test consists of plain squarings.
 	"onlySquares",
-	"type",
-	"",
+	"residueType",
+	"unused",
+	// A key of PRP_STATES.
 	"state",
-	"altShift",
+	"alternateShift",
+	// The number of squarings in a block.
 	"block",
+	// The iterations of the last and the next error check.
 	"lastCheckAt",
-	"",
+	"unused",
 	"nextCheckAt",
 ] as const;
-/**
- * The residues that the file contains in each state of Prime95's PRP test, in file order. x: the
- * current residue. a: that of a second run, or of the check. u: x at the last check. d: the Gerbicz
- * product. State 0 has no error check, and 10 and 11 check by doing everything twice. With the
- * Gerbicz check, 22 follows a check, 23 is the normal work, 24 comes just before x is multiplied
- * into d, and 25 to 27 run the check itself.
- */
-const RESIDUES_BY_STATE: Readonly<Record<number, string>> = {
-	0: "x",
-	10: "xa",
-	11: "xa",
-	22: "xa",
-	23: "xud",
-	24: "xud",
-	25: "xaud",
-	26: "xaud",
-	27: "xad",
+
+/** `alternate` is the residue of a second run or of the check, and `verified` that of the last check. */
+type ResidueName = "current" | "alternate" | "verified" | "product";
+
+interface PrpState {
+	readonly phase: "squaring" | "firstRun" | "secondRun" | "beforeProduct" | "checking";
+	/** The residues that the file contains, in their order. */
+	readonly residues: readonly ResidueName[];
+}
+
+const PRP_STATES: Readonly<Record<number, PrpState>> = {
+	// Without an error check.
+	0: { phase: "squaring", residues: ["current"] },
+	// With the check that does all squarings twice.
+	10: { phase: "firstRun", residues: ["current", "alternate"] },
+	11: { phase: "secondRun", residues: ["current", "alternate"] },
+	// With the Gerbicz check: right after a check, within a block, at its end, and during a check.
+	22: { phase: "squaring", residues: ["current", "alternate"] },
+	23: { phase: "squaring", residues: ["current", "verified", "product"] },
+	24: { phase: "beforeProduct", residues: ["current", "verified", "product"] },
+	25: { phase: "checking", residues: ["current", "alternate", "verified", "product"] },
+	26: { phase: "checking", residues: ["current", "alternate", "verified", "product"] },
+	27: { phase: "checking", residues: ["current", "alternate", "product"] },
 };
+
+/** What a file says about a PRP test. `counter` is Prime95's iteration number. */
+interface PrpRecord extends Readonly<Record<(typeof PRP_FIELDS)[number] | "counter" | "proofPower", number>> {
+	readonly phase: PrpState["phase"];
+	readonly residues: Partial<Record<ResidueName, Uint8Array>>;
+}
 
 export interface Prime95Save extends Save {
 	/**
@@ -74,28 +89,28 @@ export interface Prime95Save extends Save {
  */
 export function exponentOfPrime95(file: Buffer): number | undefined {
 	const isMersenne =
-		file.length >= BODY_OFFSET &&
-		file.readDoubleLE(8) === 1 &&
-		file.readUInt32LE(16) === 2 &&
-		file.readInt32LE(24) === -1;
-	return isMersenne ? file.readUInt32LE(20) : undefined;
+		file.length >= OFFSET.body &&
+		file.readDoubleLE(OFFSET.k) === 1 &&
+		file.readUInt32LE(OFFSET.b) === 2 &&
+		file.readInt32LE(OFFSET.c) === -1;
+	return isMersenne ? file.readUInt32LE(OFFSET.n) : undefined;
 }
 
 /** Throws InvalidSaveError if the file is damaged or cannot be converted. */
 export function decodePrime95Save(file: Buffer): Prime95Save {
 	const exponent = exponentOfPrime95(file);
-	if (exponent === undefined || ![LL_MAGIC, PRP_MAGIC].includes(file.readUInt32LE(0)))
+	if (exponent === undefined || ![LL_MAGIC, PRP_MAGIC].includes(file.readUInt32LE(OFFSET.magic)))
 		throw new InvalidSaveError("it is not an unfinished test of a Mersenne number");
-	const isLucasLehmer = file.readUInt32LE(0) === LL_MAGIC;
+	const isLucasLehmer = file.readUInt32LE(OFFSET.magic) === LL_MAGIC;
 	const body = new BodyReader(file, exponent);
 	const { errors, counter } = body.words("errors", "counter");
 	const test = isLucasLehmer
 		? readLucasLehmer(body, exponent, counter)
-		: readPrp(body, exponent, counter, file.readUInt32LE(4));
+		: convertPrp(readPrp(body, counter, file.readUInt32LE(OFFSET.version)), exponent);
 	body.verifyChecksum();
-	// `errors` packs several counters into one word.
-	const failedChecks = (errors >>> (isLucasLehmer ? 4 : 20)) & 0xf;
-	const roundOffErrors = (errors >>> 8) & 0x3f;
+	const count = ({ shift, mask }: { shift: number; mask: number }): number => (errors >>> shift) & mask;
+	const failedChecks = count(isLucasLehmer ? ERROR_COUNTERS.jacobi : ERROR_COUNTERS.gerbicz);
+	const roundOffErrors = count(ERROR_COUNTERS.roundOff);
 	return { ...test, history: { seconds: 0, errors: failedChecks + roundOffErrors, failedChecks, roundOff: 0 } };
 }
 
@@ -107,42 +122,61 @@ function readLucasLehmer(body: BodyReader, exponent: number, counter: number): O
 	return { state: { kind: "LL", exponent, current, verified: current }, iterations: exponent - 2, proofPower: 0 };
 }
 
-function readPrp(body: BodyReader, exponent: number, counter: number, version: number): Omit<Prime95Save, "history"> {
+function readPrp(body: BodyReader, counter: number, version: number): PrpRecord {
 	if (version < MIN_PRP_VERSION) throw new InvalidSaveError("Prime95 wrote it before version 30.3");
-	const { base, shift, onlySquares, type, state, altShift, block, lastCheckAt, nextCheckAt } = body.words(
-		...PRP_FIELDS,
-	);
-	if (base !== 3 || onlySquares !== 1 || (type !== 1 && type !== 5))
+	const fields = body.words(...PRP_FIELDS);
+	if (fields.base !== 3 || fields.onlySquares !== 1 || !FERMAT_RESIDUE_TYPES.has(fields.residueType)) {
 		throw new InvalidSaveError("it is not a test with base 3 and residue type 1");
-	const { power, hasResult } = body.words("power", "", "", "hasResult");
+	}
+	const { power, hasResult } = body.words("power", "unused", "unused", "hasResult");
 	if (hasResult !== 0) throw new InvalidSaveError("its test has ended");
 	body.skipBytes(RESULT_BYTES);
-	const { proofParts } = body.words("proofParts", "");
+	const { proofParts } = body.words("proofParts", "unused");
 	// Files without this field are for version 1 of proofs, which needs the residues of other
 	// iterations.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
-	const residues = Object.fromEntries(Array.from(RESIDUES_BY_STATE[state] ?? "", (name) => [name, body.residue()]));
-	const { x = new Uint8Array(), a = x, u, d } = residues;
+	const proofPower = proofParts === 1 && proofVersion === 2 ? power : 0;
+	const state = PRP_STATES[fields.state];
+	if (state === undefined) throw new InvalidSaveError("it is damaged: the state of its test is unknown");
+	const residues = Object.fromEntries(state.residues.map((name) => [name, body.residue()]));
+	return { ...fields, counter, proofPower, phase: state.phase, residues };
+}
 
-	const isChecking = state >= 25;
-	// Prime95 decreases its counter by one in state 24, and by a block during the check.
-	const iteration = isChecking ? nextCheckAt : counter + (state === 24 ? 1 : 0);
-	let current: Point = { iteration, shift, residue: x };
-	// In the states that do everything twice, the test resumes from the second run.
-	if (state === 10 || state === 11)
-		current = { iteration: state === 10 ? lastCheckAt : counter, shift: altShift, residue: a };
+function convertPrp(record: PrpRecord, exponent: number): Omit<Prime95Save, "history"> {
+	const { phase, residues, block, lastCheckAt, proofPower } = record;
+	const current = pointToResumeFrom(record);
 	assertOrdered(0, current.iteration, exponent);
 	assertOrdered(0, current.shift, exponent);
 	let verified = current;
 	let gerbicz: GerbiczState | undefined;
-	if (u !== undefined && d !== undefined) {
-		assertOrdered(0, lastCheckAt, iteration);
+	if (residues.verified !== undefined && residues.product !== undefined) {
+		assertOrdered(0, lastCheckAt, current.iteration);
 		assertOrdered(1, block, exponent);
-		verified = { iteration: lastCheckAt, shift: shiftBefore(shift, iteration - lastCheckAt, exponent), residue: u };
-		gerbicz = { block, product: state === 24 ? productOf(d, x, exponent) : d, checkDue: isChecking };
+		const shift = shiftBefore(current.shift, current.iteration - lastCheckAt, exponent);
+		verified = { iteration: lastCheckAt, shift, residue: residues.verified };
+		const product =
+			phase === "beforeProduct" ? productOf(residues.product, current.residue, exponent) : residues.product;
+		gerbicz = { block, product, checkDue: phase === "checking" };
 	}
-	const proofPower = proofParts === 1 && proofVersion === 2 ? power : 0;
 	return { state: { kind: "PRP", exponent, current, verified, gerbicz }, iterations: exponent, proofPower };
+}
+
+function pointToResumeFrom(record: PrpRecord): Point {
+	const { counter, shift, alternateShift, residues } = record;
+	switch (record.phase) {
+		case "squaring":
+			return { iteration: counter, shift, residue: residues.current! };
+		// In these two phases, Prime95 has set its counter back, by one and by a block.
+		case "beforeProduct":
+			return { iteration: counter + 1, shift, residue: residues.current! };
+		case "checking":
+			return { iteration: record.nextCheckAt, shift, residue: residues.current! };
+		// Where all squarings are done twice, the test resumes from the second run.
+		case "firstRun":
+			return { iteration: record.lastCheckAt, shift: alternateShift, residue: residues.alternate! };
+		case "secondRun":
+			return { iteration: counter, shift: alternateShift, residue: residues.alternate! };
+	}
 }
 
 /**
@@ -157,7 +191,7 @@ function assertOrdered(min: number, counter: number, max: number): void {
 class BodyReader {
 	readonly #file: Buffer;
 	readonly #exponent: number;
-	#offset = BODY_OFFSET;
+	#offset = OFFSET.body;
 	#sum = 0;
 
 	constructor(file: Buffer, exponent: number) {
@@ -197,7 +231,7 @@ class BodyReader {
 	}
 
 	verifyChecksum(): void {
-		if (this.#offset !== this.#file.length || this.#sum !== this.#file.readUInt32LE(CHECKSUM_OFFSET))
+		if (this.#offset !== this.#file.length || this.#sum !== this.#file.readUInt32LE(OFFSET.checksum))
 			throw new InvalidSaveError("its checksum is wrong");
 	}
 }

@@ -1,6 +1,11 @@
 // Cleans up the folder of saves (checkpoint files). It removes the saves of finished tests, those
 // of tests whose results are known from elsewhere ("superseded"), and temporary files left by dead
-// processes. The residues that a test stored for its proof are removed with its saves.
+// processes. The residues that a test stored for its proof are removed with its saves. A test
+// has files such as these:
+//
+//     M86243-prp.save, M86243-prp.previous.save   its last two saves
+//     M86243-prp-residues/                        the values from which its proof is built
+//     M86243-prp-confirm1.save                    the second run, if it has found a prime
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { writerPidOf } from "../../platform/atomic-file.ts";

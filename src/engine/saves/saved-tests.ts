@@ -5,6 +5,9 @@ import { join } from "node:path";
 import { open } from "../../platform/retrying-files.ts";
 import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 
+/** Matches M86243-ll.save, M86243-prp.previous.save and, for P-1 factoring, M86243-p-1-5000.save. */
+const SAVE_NAME = /^M(?<exponent>\d+)-(?<work>ll|prp|p-1-\d+)(?:\.previous)?\.save$/;
+
 /**
  * The exponents with a save of a whole test or of P-1, each with the completed share of the test.
  * An exponent occurs once for each save, including the one before the latest.
@@ -12,10 +15,12 @@ import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 export async function savedTests(folder: string): Promise<{ readonly exponent: number; readonly done: number }[]> {
 	const tests = [];
 	for (const name of await namesIn(folder)) {
-		const [, exponent, kind] = /^M(\d+)-(?:(ll|prp)|p-1-\d+)(?:\.previous)?\.save$/.exec(name) ?? [];
+		const { exponent, work } = SAVE_NAME.exec(name)?.groups ?? {};
+		if (exponent === undefined) continue;
 		// The engine reports a save that cannot be read when it tries to continue from it.
-		const summary = exponent === undefined ? undefined : await readSummary(join(folder, name)).catch(() => undefined);
-		if (summary !== undefined) tests.push({ exponent: Number(exponent), done: kind === undefined ? 0 : summary.done });
+		const summary = await readSummary(join(folder, name)).catch(() => undefined);
+		const hasTestBegun = work === "ll" || work === "prp";
+		if (summary !== undefined) tests.push({ exponent: Number(exponent), done: hasTestBegun ? summary.done : 0 });
 	}
 	return tests;
 }

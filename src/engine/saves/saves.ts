@@ -44,11 +44,15 @@ export function hasSave(dataDir: string | null, exponent: number, kind: TestKind
 /** The bounds of a P-1 that has a save, if there is one. B2 is known only in the second stage. */
 export function savedBounds(dataDir: string | null, exponent: number): { b1: number; b2?: number } | undefined {
 	const names = dataDir === null ? [] : attempt(() => readdirSync(testsFolder(dataDir)), []);
-	const find = (pattern: string): number | undefined =>
-		names.flatMap((name) => new RegExp(`^M${exponent}-p-1-${pattern}\\.save$`).exec(name)?.[1] ?? []).map(Number)[0];
-	const b1 = find(String.raw`(\d+)`);
+	// The saves of the two stages have names like M86243-p-1-5000.save and M86243-p-1-5000-150000.save.
+	const numberAfter = (prefix: string): number | undefined => {
+		const pattern = new RegExp(String.raw`^${prefix}(\d+)\.save$`);
+		const match = names.map((name) => pattern.exec(name)).find((each) => each !== null);
+		return match && Number(match[1]);
+	};
+	const b1 = numberAfter(`M${exponent}-p-1-`);
 	if (b1 === undefined) return undefined;
-	const b2 = find(String.raw`${b1}-(\d+)`);
+	const b2 = numberAfter(`M${exponent}-p-1-${b1}-`);
 	return b2 === undefined ? { b1 } : { b1, b2 };
 }
 

@@ -12,7 +12,8 @@ import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits } from "../squaring/squarer.ts";
 import type { LaneSquarer } from "../squaring/transform-squarer.ts";
 import { gerbiczBlockLength, shiftAfter } from "./prp.ts";
-import { fullTestIterations, randomShift } from "./sequence.ts";
+import { fullTestIterations } from "../limits.ts";
+import { randomShift } from "./sequence.ts";
 
 export class LaneSequences {
 	/** Squarings done so far. */

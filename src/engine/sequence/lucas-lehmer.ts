@@ -60,17 +60,18 @@ export class LucasLehmer extends Sequence {
 		// unnoticed.
 		this.squarer.load(point.residue);
 		const modulus = (1n << BigInt(this.exponent)) - 1n;
-		const value = (bytesToBigInt(unshifted(point, this.exponent).residue) + modulus - 2n) % modulus;
+		const sMinusTwo = (bytesToBigInt(unshifted(point, this.exponent).residue) + modulus - 2n) % modulus;
 		const started = now();
 		const isLong = this.#checkMs > MAX_BLOCKING_MS;
 		const symbol = isLong
-			? await runInThread(HALF_GCD_MODULE, jacobi, [value, modulus], pause)
-			: jacobi(value, modulus);
+			? await runInThread(HALF_GCD_MODULE, jacobi, [sMinusTwo, modulus], pause)
+			: jacobi(sMinusTwo, modulus);
 		this.#lastCheckAt = now();
 		this.#checkMs = this.#lastCheckAt - started;
 		// Only an error leads to s = 2, or to s = 0 before the end. (A transform full of NaN is read as
 		// zero.)
-		if (symbol === 1 || value === 0n || (isZero(point.residue) && point.iteration < this.exponent - 2)) return false;
+		const isEarlyZero = isZero(point.residue) && point.iteration < this.exponent - 2;
+		if (symbol === 1 || sMinusTwo === 0n || isEarlyZero) return false;
 		this.verified = point;
 		return true;
 	}

@@ -87,12 +87,8 @@ export class ProbablePrime extends Sequence {
 		let left = count;
 		while (left > 0 && !this.checkDue) {
 			const toBlockEnd = this.#blockLength - ((this.iteration - this.verified.iteration) % this.#blockLength);
-			const nextToStore = Math.min(
-				this.iterations,
-				this.#residues?.nextIteration(this.iteration) ?? Number.POSITIVE_INFINITY,
-			);
-			const toNextToStore = nextToStore > this.iteration ? nextToStore - this.iteration : Number.POSITIVE_INFINITY;
-			const squarings = Math.min(left, toBlockEnd, toNextToStore);
+			const nextToStore = this.#nextIterationToStore();
+			const squarings = Math.min(left, toBlockEnd, nextToStore - this.iteration);
 			this.squarer.square(squarings);
 			this.iteration += squarings;
 			this.shift = shiftAfter(this.shift, squarings, this.exponent);
@@ -112,9 +108,11 @@ export class ProbablePrime extends Sequence {
 		const point = this.point();
 		this.#pointUnderCheck = point;
 		try {
+			// The left side: d(k) = d(k-1) * the current residue.
 			squarer.restore(this.#product);
 			this.#multiplyBy(point.residue);
 			const expected = this.#digest();
+			// The right side: d(k-1)^(2^L) * x(v).
 			squarer.restore(this.#product);
 			const step = Math.max(1, Math.floor(CHECK_STEP_BITS / this.exponent));
 			for (let done = 0; done < this.#blockLength; done += step) {
@@ -157,6 +155,13 @@ export class ProbablePrime extends Sequence {
 	override result(): Unshifted {
 		if (this.#final === undefined) throw new Error("a PRP sequence has no result before its end");
 		return unshifted(this.#final, this.exponent);
+	}
+
+	/** The next iteration whose residue is needed, for the proof or as the result, or infinity. */
+	#nextIterationToStore(): number {
+		if (this.iteration >= this.iterations) return Number.POSITIVE_INFINITY;
+		const nextForProof = this.#residues?.nextIteration(this.iteration) ?? Number.POSITIVE_INFINITY;
+		return Math.min(nextForProof, this.iterations);
 	}
 
 	/**

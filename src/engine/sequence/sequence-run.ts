@@ -78,124 +78,156 @@ interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
  * reason when aborted and saved, and with EngineError after too many errors. In both cases the
  * squarer is closed.
  */
-export async function runSequence(sequence: Sequence, context: RunContext) {
-	const { signal, squarers, onProgress, onSquarings, onWarning, store } = context;
-	const { progressIntervalMs = PROGRESS_INTERVAL_MS } = context;
-	const earlier = context.history ?? { seconds: 0, errors: 0, roundOff: 0 };
-	const { exponent, iterations, kind } = sequence;
-	const saveIntervalMs = saveIntervalFor(exponent, context);
-	const resumedAt = sequence.iteration;
-	const started = now();
-	let lastReportAt = started;
-	let lastSaveAt = started;
-	let currentSaveIntervalMs = saveIntervalMs;
-	let { errors, failedChecks = 0, roundOff } = earlier;
-	let errorsInARow = 0;
-	let msPerIteration = 0;
-
-	const history = (): History => ({
-		seconds: earlier.seconds + (now() - started) / 1000,
-		errors,
-		failedChecks,
-		roundOff,
-	});
-
-	/**
-	 * If a save fails, for example because the disk is full, this is logged and the work continues.
-	 * The next save may succeed.
-	 */
-	const save = async (): Promise<void> => {
-		lastSaveAt = now();
-		const refusal = await explainIfRefused(store?.write({ iterations, state: sequence.state(), history: history() }));
-		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`);
-		if (saveIntervalMs > 0) currentSaveIntervalMs = Math.max(saveIntervalMs, (now() - lastSaveAt) / MAX_SAVE_SHARE);
-	};
-
-	/** Lets the event loop run once, and reports progress and saves when that is due. */
-	const pause = async (): Promise<void> => {
-		await yieldToEventLoop();
-		const time = now();
-		if (signal?.aborted) {
-			await save();
-			throw signal.reason;
-		}
-		// After an error, the speed is unknown until the next step.
-		if (time - lastReportAt >= progressIntervalMs && msPerIteration > 0) {
-			lastReportAt = time;
-			// A PRP test continues after its end to complete the last block of the Gerbicz error check.
-			const iteration = Math.min(sequence.iteration, iterations);
-			const { transformLength } = sequence.squarer;
-			onProgress?.({
-				exponent,
-				kind,
-				iteration,
-				iterations,
-				msPerIteration,
-				roundOff,
-				transformLength,
-				errors,
-				resumedAt,
-			});
-		}
-		if (time - lastSaveAt >= currentSaveIntervalMs) await save();
-	};
-
-	/**
-	 * Does up to `count` squarings. Returns the count for the next step: enough to take STEP_MS, but
-	 * at most four times this one.
-	 */
-	const step = (count: number): number => {
-		const before = now();
-		const done = sequence.advance(count);
-		const tookMs = Math.max(now() - before, 1e-3);
-		onSquarings?.(done);
-		if (done === 0) return count;
-		const ms = tookMs / done;
-		msPerIteration = msPerIteration === 0 ? ms : OLD_WEIGHT * msPerIteration + (1 - OLD_WEIGHT) * ms;
-		return Math.max(1, Math.min(count * 4, Math.floor(STEP_MS / ms)));
-	};
-
-	const recover = (cause: RunError["cause"], description: string): void => {
-		const failedAt = sequence.iteration;
-		errors++;
-		if (cause === "check") failedChecks++;
-		errorsInARow++;
-		if (errors > MAX_ERRORS) throw new EngineError(`M${exponent}: ${errors} errors in one test: ${UNRELIABLE}`);
-		const failed = sequence.squarer;
-		const squarer = squarers.safer(failed, { cause, errorsInARow });
-		if (squarer !== failed) failed.close();
-		sequence.rollBack(squarer);
-		squarer.takeRoundOff();
-		msPerIteration = 0;
-		const retry = `back to ${sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
-		onWarning?.(`M${exponent}: ${description} at iteration ${failedAt}, ${retry}`);
-	};
-
+export async function runSequence(
+	sequence: Sequence,
+	context: RunContext,
+): Promise<{ history: History; save: () => Promise<void> }> {
+	const run = new SequenceRun(sequence, context);
 	try {
-		let count = Math.max(1, Math.floor(FIRST_STEP_BITS / exponent));
 		while (!sequence.finished) {
-			if (sequence.checkDue) {
-				const passed = await sequence.check(pause);
-				// Discards the round-off error of the check's own multiplications.
-				sequence.squarer.takeRoundOff();
-				if (passed) errorsInARow = 0;
-				else recover("check", "check failed");
-			} else {
-				count = step(count);
-				const latest = sequence.squarer.takeRoundOff();
-				// NaN fails this comparison too.
-				if (latest <= ROUND_OFF_LIMIT) roundOff = Math.max(roundOff, latest);
-				else recover("round-off", `round-off ${latest.toFixed(3)}`);
-			}
-			await pause();
+			if (sequence.checkDue) await run.check();
+			else run.step();
+			await run.pause();
 		}
-		return { history: history(), save };
+		return { history: run.history(), save: () => run.save() };
 	} catch (error) {
 		sequence.squarer.close();
 		throw error;
 	}
 }
 
+class SequenceRun {
+	readonly #sequence: Sequence;
+	readonly #context: RunContext;
+	readonly #resumedAt: number;
+	readonly #earlierSeconds: number;
+	/** These include the work of earlier processes. */
+	readonly #totals: { errors: number; failedChecks: number; roundOff: number };
+	#errorsInARow = 0;
+	#squaringsPerStep: number;
+	/** A moving average. It is unknown at the start and after an error. */
+	#msPerIteration: number | undefined;
+	readonly #startedAt = now();
+	#lastReportAt = this.#startedAt;
+	#lastSave = { at: this.#startedAt, tookMs: 0 };
+
+	constructor(sequence: Sequence, context: RunContext) {
+		const { seconds = 0, errors = 0, failedChecks = 0, roundOff = 0 } = context.history ?? {};
+		this.#sequence = sequence;
+		this.#context = context;
+		this.#resumedAt = sequence.iteration;
+		this.#earlierSeconds = seconds;
+		this.#totals = { errors, failedChecks, roundOff };
+		this.#squaringsPerStep = Math.max(1, Math.floor(FIRST_STEP_BITS / sequence.exponent));
+	}
+
+	/** Squares for about STEP_MS, and checks the rounding error. */
+	step(): void {
+		const before = now();
+		const done = this.#sequence.advance(this.#squaringsPerStep);
+		const tookMs = Math.max(now() - before, 1e-3);
+		this.#context.onSquarings?.(done);
+		if (done > 0) {
+			const ms = tookMs / done;
+			this.#msPerIteration = OLD_WEIGHT * (this.#msPerIteration ?? ms) + (1 - OLD_WEIGHT) * ms;
+			this.#squaringsPerStep = nextStepLength(this.#squaringsPerStep, ms);
+		}
+		const roundOff = this.#sequence.squarer.takeRoundOff();
+		// NaN fails this comparison too.
+		if (roundOff <= ROUND_OFF_LIMIT) this.#totals.roundOff = Math.max(this.#totals.roundOff, roundOff);
+		else this.#recover("round-off", `round-off ${roundOff.toFixed(3)}`);
+	}
+
+	/** Runs the sequence's own error check. */
+	async check(): Promise<void> {
+		const passed = await this.#sequence.check(() => this.pause());
+		// Discards the round-off error of the check's own multiplications.
+		this.#sequence.squarer.takeRoundOff();
+		if (passed) this.#errorsInARow = 0;
+		else this.#recover("check", "check failed");
+	}
+
+	/** Lets the event loop run once, and reports progress and saves when that is due. */
+	async pause(): Promise<void> {
+		const { signal, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#context;
+		await yieldToEventLoop();
+		const time = now();
+		if (signal?.aborted) {
+			await this.save();
+			throw signal.reason;
+		}
+		if (time - this.#lastReportAt >= progressIntervalMs && this.#msPerIteration !== undefined) {
+			this.#lastReportAt = time;
+			this.#reportProgress(this.#msPerIteration);
+		}
+		if (time - this.#lastSave.at >= this.#saveIntervalMs()) await this.save();
+	}
+
+	/** A failure, such as a full disk, is only logged. The next save may succeed. */
+	async save(): Promise<void> {
+		const { store, onWarning } = this.#context;
+		const { exponent, iterations } = this.#sequence;
+		const at = now();
+		const writing = store?.write({ iterations, state: this.#sequence.state(), history: this.history() });
+		const refusal = await explainIfRefused(writing);
+		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`);
+		this.#lastSave = { at, tookMs: now() - at };
+	}
+
+	history(): History {
+		return { seconds: this.#earlierSeconds + (now() - this.#startedAt) / 1000, ...this.#totals };
+	}
+
+	#saveIntervalMs(): number {
+		const requestedMs = saveIntervalFor(this.#sequence.exponent, this.#context);
+		return requestedMs === 0 ? 0 : Math.max(requestedMs, this.#lastSave.tookMs / MAX_SAVE_SHARE);
+	}
+
+	#reportProgress(msPerIteration: number): void {
+		const { exponent, kind, iteration, iterations, squarer } = this.#sequence;
+		this.#context.onProgress?.({
+			exponent,
+			kind,
+			// A PRP test continues after its end to complete the last block of the Gerbicz error check.
+			iteration: Math.min(iteration, iterations),
+			iterations,
+			msPerIteration,
+			roundOff: this.#totals.roundOff,
+			transformLength: squarer.transformLength,
+			errors: this.#totals.errors,
+			resumedAt: this.#resumedAt,
+		});
+	}
+
+	/** Counts the error, and returns to the last verified state with a safer squarer. */
+	#recover(cause: RunError["cause"], description: string): void {
+		const { exponent, iteration: failedAt, squarer: failed } = this.#sequence;
+		const totals = this.#totals;
+		totals.errors++;
+		if (cause === "check") totals.failedChecks++;
+		this.#errorsInARow++;
+		if (totals.errors > MAX_ERRORS) {
+			throw new EngineError(`M${exponent}: ${totals.errors} errors in one test: ${UNRELIABLE}`);
+		}
+		const squarer = this.#context.squarers.safer(failed, { cause, errorsInARow: this.#errorsInARow });
+		if (squarer !== failed) failed.close();
+		this.#sequence.rollBack(squarer);
+		squarer.takeRoundOff();
+		this.#msPerIteration = undefined;
+		const retry = `back to ${this.#sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
+		this.#context.onWarning?.(`M${exponent}: ${description} at iteration ${failedAt}, ${retry}`);
+	}
+}
+
+/**
+ * Returns the number of squarings that take STEP_MS, but at most four times the previous number: a
+ * step during which the machine was suspended may seem to take no time.
+ */
+export function nextStepLength(previous: number, msPerSquaring: number): number {
+	return Math.max(1, Math.min(4 * previous, Math.floor(STEP_MS / msPerSquaring)));
+}
+
+/** The time between two saves that keeps within both settings. */
 export function saveIntervalFor(
 	exponent: number,
 	{ saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: Pick<RunContext, "saveBytesPerDay" | "saveIntervalMs">,

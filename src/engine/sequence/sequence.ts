@@ -6,10 +6,11 @@
 // The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a
 // random shift, two runs of a test compute with different numbers, so the same bug is unlikely to
 // give both the same wrong result.
-import type { History, ResidueResult, RunKind, TestKind } from "../engine.ts";
+import type { History, ResidueResult, RunKind } from "../engine.ts";
 import { toHex } from "../host/hexadecimal.ts";
 import type { Pause } from "../host/thread-task.ts";
 import { isZero, divideByNine, rotateBytes, smallResidue } from "../integers/residue-bytes.ts";
+import { fullTestIterations } from "../limits.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 
@@ -136,14 +137,7 @@ export function residueResult(
 	};
 }
 
-export function fullTestIterations(exponent: number, kind: TestKind): number {
-	if (kind === "LL") return exponent - 2;
-	if (kind === "PRP") return exponent;
-	// Every test and every verdict passes through here, so no other kind can end as "not prime".
-	throw new TypeError(`unknown kind of test: ${String(kind satisfies never)}`);
-}
-
-/** Never 0, which in a journal marks a residue from the check of a proof. */
+/** Never 0, because in a node's published results that marks a residue taken from a proof. */
 export function randomShift(exponent: number): number {
 	return 1 + Math.floor(Math.random() * (exponent - 1));
 }

@@ -12,14 +12,60 @@ import { isWide, NARROW_GROUP_BYTES } from "../kernel/kernel.ts";
 import { isNative, type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
 import { isSameShape, type Shape, shapesFor } from "../transform/shape.ts";
 
+/** What was fastest with one family of kernels. Each stage has radix 4, unless it is called odd. */
+interface Preferences {
+	/** Longer transforms do not fit the third-level cache. */
+	readonly maxCachedLength: number;
+	/** Those are fastest with narrow groups of this many columns, and at most this many row stages. */
+	readonly uncachedGroupColumns: number;
+	readonly maxUncachedRowStages: number;
+	/** This many stages are left for the columns, provided that the rows get their minimum. */
+	readonly columnStages: number;
+	readonly minRowStages: { readonly withOddStage: number; readonly without: number };
+	/** Whether the odd factors of this length should have stages of their own, or join the first. */
+	readonly separatesOddStages: (length: number, fitsCache: boolean) => boolean;
+}
+
+/** The size of a column in a row, which is one vector of complex numbers. */
+const COLUMN_BYTES = { avx512: 128, avx2: 64 } as const;
+
+const PREFERENCES: Readonly<Record<"avx512" | "avx2" | "webAssembly", Preferences>> = {
+	avx512: {
+		maxCachedLength: 1.5 * 2 ** 20,
+		uncachedGroupColumns: NARROW_GROUP_BYTES / COLUMN_BYTES.avx512,
+		maxUncachedRowStages: 5,
+		columnStages: 1,
+		minRowStages: { withOddStage: 4, without: 4 },
+		separatesOddStages: (length, fitsCache) => length > 2 ** 17 && fitsCache,
+	},
+	avx2: {
+		maxCachedLength: 2 ** 20,
+		uncachedGroupColumns: NARROW_GROUP_BYTES / COLUMN_BYTES.avx2,
+		maxUncachedRowStages: 6,
+		columnStages: 2,
+		minRowStages: { withOddStage: 5, without: 4 },
+		separatesOddStages: (length) => length > 2 ** 15,
+	},
+	webAssembly: {
+		maxCachedLength: 2 ** 20,
+		// Wider, because WebAssembly cannot prefetch the next group.
+		uncachedGroupColumns: 32,
+		maxUncachedRowStages: 6,
+		columnStages: 2,
+		minRowStages: { withOddStage: 5, without: 4 },
+		// Only to avoid a first stage of radix 7 or 14.
+		separatesOddStages: (length) => length > 2 ** 16 && length % 7 === 0,
+	},
+};
+
+/** Each row stage makes a row four times as long, and two rows should fit the second-level cache. */
+const MAX_ROW_STAGES = 6;
 /** Threads share the work by groups of columns. */
 const GROUPS_PER_THREAD = 4;
-/** Longer transforms do not fit the third-level cache, and are fastest with narrow groups. */
-const MAX_CACHED_LENGTH = { avx512: 1.5 * 2 ** 20, other: 2 ** 20 };
-/** The width of those groups in WebAssembly, which cannot prefetch. */
-const WASM_GROUP_COLUMNS = 32;
-/** In a product of polynomials, up to two rows are much slower than the others. */
+/** In a product of polynomials, up to two rows are much slower than the others, so there must be many. */
 const POLYNOMIAL_ROWS = 40;
+/** The penalty for each deviation from the preferences. The weights only rank the criteria. */
+const PENALTY = { missingRow: 1_000, oddStages: 1_000, rowStage: 100, doublingOfGroup: 1 } as const;
 
 /**
  * Returns a shape that was within about 3 % of the fastest on the machines measured. The kernel may
@@ -31,60 +77,45 @@ export function defaultShape(
 	threads = 1,
 	isForPolynomials = false,
 ): Shape {
-	const { lanes: doublesPerVector, independentLanes: squaresSeveralNumbers } = variantOf(kernel);
-	const isAvx512 = isWide(doublesPerVector);
-	const fitsCache = length <= MAX_CACHED_LENGTH[isAvx512 ? "avx512" : "other"];
-	const narrowGroupColumns = isNative(kernel) ? NARROW_GROUP_BYTES / (16 * doublesPerVector) : WASM_GROUP_COLUMNS;
+	const preferences = preferencesOf(kernel);
+	const fitsCache = length <= preferences.maxCachedLength;
 	const groups = threads === 1 ? 1 : 2 ** Math.ceil(Math.log2(GROUPS_PER_THREAD * threads));
-	const startsSlowly = (shape: Shape): boolean =>
-		hasSeparateOddStages(shape) !== prefersSeparateOddStages(shape, isNative(kernel), isAvx512, fitsCache);
 	const penalty = (shape: Shape): number => {
-		const rowStagesError = Math.abs(shape.rowStages - bestRowStages(shape, isAvx512, fitsCache));
-		const bestGroupColumns = fitsCache ? shape.columns / groups : narrowGroupColumns;
-		const groupError = Math.abs(Math.log2(shape.groupColumns / bestGroupColumns));
 		const missingRows = isForPolynomials ? Math.max(0, POLYNOMIAL_ROWS - shape.rows) : 0;
-		// The weights rank the criteria: first have enough rows and avoid a slow start, then match the
-		// row stages, then the width of the groups.
-		return 1_000 * (missingRows + Number(startsSlowly(shape))) + 100 * rowStagesError + groupError;
+		const hasWrongOddStages = hasSeparateOddStages(shape) !== preferences.separatesOddStages(length, fitsCache);
+		const bestGroupColumns = fitsCache ? shape.columns / groups : preferences.uncachedGroupColumns;
+		return (
+			PENALTY.missingRow * missingRows +
+			PENALTY.oddStages * Number(hasWrongOddStages) +
+			PENALTY.rowStage * Math.abs(shape.rowStages - bestRowStages(shape, preferences, fitsCache)) +
+			PENALTY.doublingOfGroup * Math.abs(Math.log2(shape.groupColumns / bestGroupColumns))
+		);
 	};
-	const [best] = shapesFor(length, doublesPerVector, squaresSeveralNumbers).toSorted((a, b) => penalty(a) - penalty(b));
+	const { lanes, independentLanes } = variantOf(kernel);
+	const [best] = shapesFor(length, lanes, independentLanes).toSorted((a, b) => penalty(a) - penalty(b));
 	if (best === undefined) throw new RangeError(`no transform has ${length} words`);
 	return best;
 }
 
-/**
- * How many of the shape's radix-4 stages should run along the rows. Each makes a row four times as
- * long, and two rows should fit the second-level cache.
- */
-function bestRowStages(shape: Shape, isAvx512: boolean, fitsCache: boolean): number {
-	const { columnStages, rowStages, oddRadix } = shape;
-	const stages = columnStages + rowStages;
-	if (stages <= 4) return stages;
-	const max = isAvx512 && !fitsCache ? 5 : 6;
-	// With AVX-512, at least one stage is left for the columns. Otherwise at least two are, if the
-	// rows still get 4 (5 with a stage of odd radix). Separate odd stages count among these.
-	const all = stages + (hasSeparateOddStages(shape) ? Math.floor(Math.log2(oddRadix) / 2) : 0);
-	const wanted = isAvx512 ? all - 1 : Math.max(all - 2, oddRadix > 1 ? 5 : 4);
-	return Math.min(wanted, stages, max);
+function preferencesOf(kernel: KernelName | LaneKernelName): Preferences {
+	if (!isNative(kernel)) return PREFERENCES.webAssembly;
+	return isWide(lanesOf(kernel)) ? PREFERENCES.avx512 : PREFERENCES.avx2;
+}
+
+/** How many of the shape's radix-4 stages should run along the rows. */
+function bestRowStages(shape: Shape, preferences: Preferences, fitsCache: boolean): number {
+	const stages = shape.columnStages + shape.rowStages;
+	// Separate odd stages run along the columns too. A radix of 25 counts as much as two stages.
+	const oddStages = hasSeparateOddStages(shape) ? Math.floor(Math.log2(shape.oddRadix) / 2) : 0;
+	const wanted = stages + oddStages - preferences.columnStages;
+	const min = shape.oddRadix > 1 ? preferences.minRowStages.withOddStage : preferences.minRowStages.without;
+	const max = fitsCache ? MAX_ROW_STAGES : preferences.maxUncachedRowStages;
+	return Math.min(Math.max(wanted, min), max, stages);
 }
 
 /** Whether the first stage has radix 4 or 8, and leaves the length's odd factors to later ones. */
 function hasSeparateOddStages({ points: firstRadix, oddRadix }: Shape): boolean {
 	return oddRadix > 1 && (firstRadix === 4 || firstRadix === 8);
-}
-
-/**
- * Such shapes are slower in short transforms, and with AVX-512 no faster in those that do not fit
- * the cache. WebAssembly uses them only to avoid a first stage of radix 7 or 14.
- */
-function prefersSeparateOddStages(
-	{ length }: Shape,
-	isMachineCode: boolean,
-	isAvx512: boolean,
-	fitsCache: boolean,
-): boolean {
-	if (isAvx512) return length > 2 ** 17 && fitsCache;
-	return isMachineCode ? length > 2 ** 15 : length > 2 ** 16 && length % 7 === 0;
 }
 
 /**

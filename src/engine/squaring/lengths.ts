@@ -49,9 +49,6 @@ const TABLED_WEIGHTS_BONUS = 0.09;
  * once and has no table of weights.
  */
 export function largestExponent(length: number, kernel: KernelName | LaneKernelName = "wasm-lanes-fma-128"): number {
-	const position = Math.max(0, Math.log2(length) - FIRST_LOG2_LENGTH);
-	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);
-	const [low = 0, high = 0] = BITS_PER_WORD.slice(index);
 	const { fusedMultiplyAdd, lanes, independentLanes } = variantOf(kernel);
 	const isTabled =
 		length <= maxLengthWithWeightTable({ lanes, independentLanes }) && shapesFor(length, lanes).length > 0;
@@ -59,8 +56,14 @@ export function largestExponent(length: number, kernel: KernelName | LaneKernelN
 		(isTabled ? TABLED_WEIGHTS_BONUS : 0) -
 		(fusedMultiplyAdd ? 0 : NO_FMA_PENALTY) -
 		(ODD_PART_PENALTY[oddPart(length)] ?? 0);
-	const bits = low + (high - low) * (position - index) + adjustment;
-	return Math.floor(bits * length);
+	return Math.floor((interpolatedBitsPerWord(length) + adjustment) * length);
+}
+
+function interpolatedBitsPerWord(length: number): number {
+	const position = Math.max(0, Math.log2(length) - FIRST_LOG2_LENGTH);
+	const index = Math.min(Math.floor(position), BITS_PER_WORD.length - 2);
+	const [before = 0, after = 0] = BITS_PER_WORD.slice(index);
+	return before + (after - before) * (position - index);
 }
 
 /** Divides out all factors of 2. */

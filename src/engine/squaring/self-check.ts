@@ -1,21 +1,17 @@
-// Decides which kernels can be trusted. A kernel is one build of the Fourier transform that squares
-// large numbers, and the fast ones rely on experimental features of V8 and Node. So before a
-// compute process uses a kernel and a shape (arrangement of the data) for real work, it runs a
-// small computation with that kernel and a similar shape, and compares every bit of the result with
-// BigInt's.
-import { EngineError } from "../engine.ts";
-import type { KernelChoice } from "../limits.ts";
+// The self-check of a kernel, one build of the Fourier transform that squares large numbers: it runs
+// each of its operations once, and compares every bit of the result with BigInt's.
+//
+// Which parts of a kernel's code run depends on the "shape" of the transform (../transform/shape.ts):
+// the data is a matrix, with some stages of the transform along its columns and some along its rows.
+// BigInt is too slow for the real shape, so the check uses small shapes that run the same code.
 import { maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { COPRIME_STAGES } from "../kernel/points.ts";
-import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
+import type { KernelName, LaneKernelName } from "../kernel/variants.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { type Shape, shapesFor } from "../transform/shape.ts";
-import { defaultShape } from "./default-shape.ts";
-import { ROUND_OFF_LIMIT, type Sum } from "./squarer.ts";
+import { NO_SLOT, ROUND_OFF_LIMIT, type Sum } from "./squarer.ts";
 import { LaneSquarer } from "./transform-squarer.ts";
 
-/** The length of a short transform that every kernel supports. */
-const SHORT_LENGTH = 256;
 /**
  * Two squarings, because they take different code paths: a new squarer's first checks the rounding
  * of all words, and its second only of a part.
@@ -23,158 +19,32 @@ const SHORT_LENGTH = 256;
 const CHECK_SQUARINGS = 2;
 /** The transform splits the test number into words of this size, about as in a real test. */
 const BITS_PER_WORD = 19;
-/**
- * A test product of polynomials has 12 coefficients, so that it needs radix 3 and radix 4.
- * Coefficient 1 is stored in slot 0, and -1 discards the others.
- */
-const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? 0 : -1));
+/** The check stores numbers in two slots, the memory cells of a squarer. */
+const [A, B] = [0, 1];
+const SLOT_COUNT = 2;
+/** A product of polynomials with 12 coefficients needs radix 3 and radix 4. Only one is stored. */
+const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? A : NO_SLOT));
 /** A sum with every kind of term. */
 const CHECK_SUM: Sum = {
-	to: 0,
+	to: A,
 	products: [
-		[0, 0, 0],
-		[0, 0, -1],
+		[A, A, A],
+		[A, A, NO_SLOT],
 	],
-	plus: [0, 0],
-	minus: [0],
+	plus: [A, A],
+	minus: [A],
 };
 
-/**
- * A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check
- * takes a few milliseconds, or up to a second for the longest transforms.
- */
-export class TrustedKernels {
-	readonly #candidates: readonly KernelName[];
-	readonly #reasons: readonly string[];
-	readonly #checked = new Set<string>();
-	readonly #failed = new Set<string>();
-
-	/** reasons: why other kernels cannot be used, for the user. */
-	constructor(candidates: readonly KernelName[], reasons: readonly string[] = []) {
-		this.#candidates = candidates;
-		this.#reasons = reasons;
-	}
-
-	/** The kernel that is probably the fastest, or undefined if only BigInt is left. */
-	get first(): KernelName | undefined {
-		return this.usable[0];
-	}
-
-	/** The kernels that pass the check with a short transform. */
-	all(): readonly KernelName[] {
-		return this.#candidates.filter((kernel) => this.passesCheck(kernel));
-	}
-
-	/** All kernels that have not failed a check so far. */
-	get usable(): readonly KernelName[] {
-		return this.#candidates.filter((kernel) => !this.#failed.has(kernel));
-	}
-
-	/** Why kernels cannot be used, for the user. */
-	get refused(): readonly string[] {
-		const failed = this.#candidates.filter((kernel) => this.#failed.has(kernel));
-		return [...this.#reasons, ...failed.map((kernel) => `${kernel}: its results in the self-test were wrong`)];
-	}
-
-	/**
-	 * Checks the code that a kernel uses for this shape, unless that was done before. A kernel that
-	 * fails one check is not used again for any shape.
-	 */
-	passesCheck(
-		kernel: KernelName | LaneKernelName,
-		shape = defaultShape(SHORT_LENGTH, kernel),
-		multipliesPolynomials = false,
-	): boolean {
-		for (const small of [smallestEquivalent(shape), ...shapesForLongCode(shape)]) {
-			const key = JSON.stringify([kernel, small, multipliesPolynomials]);
-			if (!this.#checked.has(key) && !agreesWithBigInt(kernel, small, multipliesPolynomials)) this.#failed.add(kernel);
-			this.#checked.add(key);
-		}
-		return !this.#failed.has(kernel);
-	}
-}
-
-/**
- * Moves the kernel that the user chose to the front of the list. The others remain as fallbacks.
- * Throws EngineError if it is unusable.
- */
-export function chosenFirst(
-	choice: KernelChoice,
-	{ kernels, refused }: { readonly kernels: readonly KernelName[]; readonly refused: readonly string[] },
-): TrustedKernels {
-	if (choice === "auto") return new TrustedKernels(kernels, refused);
-	const isChosen = (kernel: KernelName) => kernel === choice || (choice === "native" && isNative(kernel));
-	const trusted = new TrustedKernels(
-		[...kernels.filter(isChosen), ...kernels.filter((kernel) => !isChosen(kernel))],
-		refused,
-	);
-	const { first } = trusted;
-	if (first !== undefined && isChosen(first) && trusted.passesCheck(first)) return trusted;
-	const reasons = trusted.refused.filter((line) => line.startsWith(choice));
-	throw new EngineError([`--kernel ${choice} cannot be used here`, ...reasons].join("; "));
-}
-
-/**
- * The smallest shape with the same codePathKey() as this one. Checking that instead is much faster.
- */
-function smallestEquivalent(shape: Shape): Shape {
-	const code = codePathKey(shape);
-	// Starts at the length that has the same first stages and a single stage of radix 4
-	// (transform/shape.ts). Each further one multiplies it by 4.
-	for (let length = 8 * shape.chunks * shape.lanesPerResidue; ; length *= 4) {
-		const equivalent = shapesFor(length, shape.lanes, shape.independentLanes).find(
-			(other) => codePathKey(other) === code,
-		);
-		if (equivalent !== undefined) return equivalent;
-	}
-}
-
-/** A further check must be this many times shorter than the transform, to take little time. */
-const MIN_LENGTH_RATIO = 16;
-
-/**
- * Long rows and long columns have further code (long-rows.ts, column-pass.ts). A shape with both
- * would take too long to check, so this returns one with such rows, and one with such columns.
- */
-function shapesForLongCode({ length, lanes, independentLanes, rowStages, columnStages }: Shape): Shape[] {
-	const shapeWith = (alongColumns: number, alongRows: number): Shape[] =>
-		shapesFor(8 * lanes * 4 ** (alongColumns + alongRows), lanes)
-			.filter((shape) => shape.rowStages === alongRows && MIN_LENGTH_RATIO * shape.length <= length)
-			.slice(0, 1);
-	if (independentLanes) return [];
-	return [
-		...(rowStages > LONG_ROW_STAGES ? shapeWith(0, rowStages) : []),
-		...(columnStages > 1 ? shapeWith(columnStages, 1) : []),
-	];
-}
-
-/** Rows with fewer stages can have separate code (short-rows.ts), and so can those with more. */
-const LONG_ROW_STAGES = 3;
-
-/** Two shapes with the same key run the same code, except for that of shapesForLongCode(). */
-function codePathKey(shape: Shape): string {
-	const { length, points, oddRadix, columnStages, rowStages } = shape;
-	// Shapes with two odd stages always have long rows, and would otherwise take seconds to check.
-	const rows = Math.min(rowStages, COPRIME_STAGES.get(oddRadix)?.length === 2 ? 1 : LONG_ROW_STAGES);
-	return [points, oddRadix, rows, columnStages > 0, length <= maxLengthWithWeightTable(shape), shape.groups === 1].join(
-		" ",
-	);
-}
-
-/**
- * Runs the kernel's operations and BigInt's on the same numbers ("residues") and compares them.
- * Some kernels hold one residue in each SIMD lane.
- */
-function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, multipliesPolynomials: boolean): boolean {
+/** Some kernels hold a separate number in each SIMD lane. Each of these has a reference of its own. */
+export function agreesWithBigInt(
+	kernel: KernelName | LaneKernelName,
+	shape: Shape,
+	multipliesPolynomials: boolean,
+): boolean {
 	const exponent = 2 * Math.floor((BITS_PER_WORD * shape.length) / 2) + 1;
-	const slots = 2;
-	const residueCount = shape.independentLanes ? shape.lanes : 1;
-	const references = Array.from({ length: residueCount }, () => new BigIntSquarer(exponent, slots));
-	// A Lucas-Lehmer step subtracts 2, rotated by a "shift". In lane 0, these shifts put it into an
-	// odd word of the number in the first squaring, and an even one in the second. Both are far from
-	// word 0, whose roots of unity are all 1.
-	const oddWord = 2 * Math.floor(shape.length / 5) + 1;
-	const shifts = references.map((_, lane) => Math.ceil((BITS_PER_WORD * oddWord) / 2) + lane);
+	const numberCount = shape.independentLanes ? shape.lanes : 1;
+	const references = Array.from({ length: numberCount }, () => new BigIntSquarer(exponent, SLOT_COUNT));
+	const shifts = references.map((_, lane) => revealingShift(shape.length) + lane);
 	// The start value is a power of 3 with almost as many bits as fit. Its bits have no pattern.
 	const start = 3n ** BigInt(Math.floor((exponent - shape.lanes) / Math.log2(3)));
 	references.forEach((reference, lane) => reference.load(start << BigInt(lane)));
@@ -182,31 +52,90 @@ function agreesWithBigInt(kernel: KernelName | LaneKernelName, shape: Shape, mul
 		exponents: references.map(() => exponent),
 		shape,
 		kernel,
-		slots,
+		slots: SLOT_COUNT,
 		coefficients: multipliesPolynomials ? RESULT_SLOTS.length : 0,
 	});
 	try {
 		squarer.load(references.map((reference) => reference.readBytes()));
 		squarer.squareMinusTwo(CHECK_SQUARINGS, shifts);
-		references.forEach((reference, lane) => reference.squareMinusTwo(CHECK_SQUARINGS, shifts[lane] ?? 0));
-		for (const tested of [squarer, ...references]) {
-			tested.raise(Uint8Array.of(1, 0));
-			tested.keep(0);
-			if (multipliesPolynomials) {
-				// The kernel does the work only while its result is iterated.
-				void [...tested.multiplyPolynomials([0, 0], [0, 0], RESULT_SLOTS)];
-				tested.sumProducts([CHECK_SUM]);
-			}
-			tested.multiplyByKept(0);
-			tested.keep(1);
-			tested.multiplyByKept(0, 1);
-		}
+		references.forEach((reference, lane) => reference.squareMinusTwo(CHECK_SQUARINGS, shifts[lane]!));
+		for (const each of [squarer, ...references]) runMultiplications(each, multipliesPolynomials);
 		const results = squarer.read();
-		const isSame = references.every(
-			(reference, lane) => Buffer.compare(reference.readBytes(), results[lane] ?? new Uint8Array()) === 0,
-		);
+		const isSame = references.every((reference, lane) => Buffer.compare(reference.readBytes(), results[lane]!) === 0);
 		return isSame && squarer.takeRoundOff() < ROUND_OFF_LIMIT;
 	} finally {
 		squarer.close();
 	}
+}
+
+/** Each operation uses the result of the one before, so that any error shows in the end. */
+function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPolynomials: boolean): void {
+	squarer.raise(Uint8Array.of(1, 0));
+	squarer.keep(A);
+	if (multipliesPolynomials) {
+		// The kernel does the work only while its result is iterated.
+		void [...squarer.multiplyPolynomials([A, A], [A, A], RESULT_SLOTS)];
+		squarer.sumProducts([CHECK_SUM]);
+	}
+	squarer.multiplyByKept(A);
+	squarer.keep(B);
+	squarer.multiplyByKept(A, B);
+}
+
+/**
+ * A Lucas-Lehmer step subtracts 2 at a bit position, the "shift", which doubles with each squaring.
+ * This one falls into an odd word in the first squaring, and into an even one in the second. Both
+ * are far from word 0, whose roots of unity are all 1 and would hide errors.
+ */
+function revealingShift(words: number): number {
+	const oddWord = 2 * Math.floor(words / 5) + 1;
+	return Math.ceil((BITS_PER_WORD * oddWord) / 2);
+}
+
+/** Rows with fewer stages can have code of their own, and so can those with more. */
+const ORDINARY_ROW_STAGES = 3;
+/** A further check must be this many times shorter than the transform, to take little time. */
+const MIN_LENGTH_RATIO = 16;
+
+/** Returns small shapes that together run the code of this one. */
+export function shapesToCheck(shape: Shape): Shape[] {
+	const { length, lanes, rowStages, columnStages } = shape;
+	if (shape.independentLanes) return [smallestEquivalent(shape)];
+	// Long rows and long columns have further code. A shape with both would take too long to check.
+	const withLongRows = rowStages > ORDINARY_ROW_STAGES ? plainShapes(lanes, 0, rowStages) : [];
+	const withLongColumns = columnStages > 1 ? plainShapes(lanes, columnStages, 1) : [];
+	const further = [...withLongRows.slice(0, 1), ...withLongColumns.slice(0, 1)];
+	return [smallestEquivalent(shape), ...further.filter((small) => MIN_LENGTH_RATIO * small.length <= length)];
+}
+
+/** The shapes that have only stages of radix 4: a first one, and these. */
+function plainShapes(lanes: number, columnStages: number, rowStages: number): Shape[] {
+	const wordsPerVector = 2 * lanes;
+	const length = wordsPerVector * 4 ** (1 + columnStages + rowStages);
+	return shapesFor(length, lanes).filter((shape) => shape.rowStages === rowStages);
+}
+
+/** Removes all stages of radix 4 but one, and adds them again until the same code runs. */
+function smallestEquivalent(shape: Shape): Shape {
+	const code = codePathOf(shape);
+	for (let length = shape.length / 4 ** (shape.columnStages + shape.rowStages - 1); ; length *= 4) {
+		const equivalent = shapesFor(length, shape.lanes, shape.independentLanes).find(
+			(other) => codePathOf(other) === code,
+		);
+		if (equivalent !== undefined) return equivalent;
+	}
+}
+
+/** The properties by which a kernel chooses its code, except that for long rows and columns. */
+function codePathOf(shape: Shape): string {
+	// Shapes with two odd stages always have long rows, and would otherwise take seconds to check.
+	const hasTwoOddStages = COPRIME_STAGES.get(shape.oddRadix)?.length === 2;
+	return JSON.stringify({
+		firstRadix: shape.points,
+		oddRadix: shape.oddRadix,
+		rowStages: Math.min(shape.rowStages, hasTwoOddStages ? 1 : ORDINARY_ROW_STAGES),
+		hasColumnStages: shape.columnStages > 0,
+		hasWeightTable: shape.length <= maxLengthWithWeightTable(shape),
+		hasOneGroup: shape.groups === 1,
+	});
 }

@@ -7,20 +7,18 @@
 // shape are the fastest. It falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
-import { type Pause, runInThread } from "../host/thread-task.ts";
+import type { Pause } from "../host/thread-task.ts";
 import { isNative, type KernelName, lanesOf } from "../kernel/variants.ts";
 import { MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import { layOut } from "../transform/layout.ts";
 import { isSameShape, LENGTHS, MAX_LENGTH, shapesFor } from "../transform/shape.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { supportsLength, lengthFor, nextLength } from "./lengths.ts";
-import type { PlanFile } from "./plan.ts";
 import { defaultShape, usefulThreads } from "./default-shape.ts";
-import type { TrustedKernels } from "./self-check.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type Squarer } from "./squarer.ts";
 import { SquaringTimer } from "./squaring-timer.ts";
 import { TransformSquarer } from "./transform-squarer.ts";
-import { tune, TUNE_MODULE } from "./tune.ts";
+import { type TuningOptions, TuningPolicy } from "./tuning-policy.ts";
 
 /** The cause of an error, and the number of errors since the last check that passed. */
 export interface RunError {
@@ -46,20 +44,8 @@ interface IntendedUse {
 /** With BigInt, the exponents are so small that the memory hardly matters. */
 const BIGINT_SLOTS = 500;
 
-/**
- * A measurement costs about TUNING_SQUARINGS, but at least MIN_TUNING_MS. It may take up
- * TUNING_SHARE of the work requested for a length.
- */
-const TUNING_SQUARINGS = 700;
-const MIN_TUNING_MS = 100;
-const TUNING_SHARE = 0.01;
 /** The duration of the quick timing in msPerIteration(), which is used only for estimates. */
 const QUICK_TIMING_MS = 5;
-/** One process measures a length at most this often, even if no two results in a row agree. */
-const MAX_MEASUREMENTS = 4;
-/** The approximate time of a squaring, per word of the transform. */
-const NS_PER_WORD = 2.5;
-const MAX_EXPONENT_TUNED_WITHOUT_THREAD = 100_000;
 /** After this many errors in a row, exponents that are small enough switch to BigInt. */
 const ERRORS_BEFORE_BIGINT = 6;
 const MAX_BIGINT_FALLBACK_EXPONENT = 300_000;
@@ -82,34 +68,22 @@ interface SquarerSpec {
 	readonly kernel?: KernelName | undefined;
 }
 
-interface SquarerSourceOptions {
-	readonly threads: number;
-	readonly kernels: TrustedKernels;
-	/**
-	 * Whether the user chose the first kernel by its name. The others are then measured only for
-	 * lengths that it does not support.
-	 */
-	readonly isNamed?: boolean;
+interface SquarerSourceOptions extends TuningOptions {
 	/** Memory for slots. Default: none. */
 	readonly memoryBytes?: number;
 	/** The share of the slots that fit which may really be used. Default: 1. */
 	readonly slotShare?: number;
-	readonly plans: PlanFile;
 	/** Called with one line for the user if a kernel failed its check. */
 	readonly onRefused?: (line: string) => void;
 }
 
 export class SquarerSource {
 	readonly #options: SquarerSourceOptions;
-	/**
-	 * For each transform length: how often this process has measured it, and how many squarings have
-	 * been requested with it.
-	 */
-	readonly #measurementCounts = new Map<number, number>();
-	readonly #requestedSquarings = new Map<number, number>();
+	readonly #tuning: TuningPolicy;
 
 	constructor(options: SquarerSourceOptions) {
 		this.#options = options;
+		this.#tuning = new TuningPolicy(options);
 	}
 
 	/**
@@ -122,29 +96,8 @@ export class SquarerSource {
 	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const length = this.#lengthFor(exponent, coefficients);
-		this.#requestedSquarings.set(length, (this.#requestedSquarings.get(length) ?? 0) + iterations);
-		await this.#tune(exponent, length, pause);
+		await this.#tuning.prepareFor(iterations, exponent, length, pause);
 		return this.#create(exponent, { length, slots, coefficients });
-	}
-
-	/**
-	 * Measures shapes a few times, until two measurements in a row agree, as long as this takes only
-	 * a small share of the requested squarings.
-	 */
-	async #tune(exponent: number, length: number, pause: Pause): Promise<void> {
-		for (;;) {
-			const known = this.#options.plans.find(length, this.#options.threads);
-			const attemptNumber = (this.#measurementCounts.get(length) ?? 0) + 1;
-			const isWorthIt = (this.#requestedSquarings.get(length) ?? 0) >= attemptNumber * minSquaringsForTuning(length);
-			if (known?.isSettled === true || attemptNumber > MAX_MEASUREMENTS || !isWorthIt) return;
-			const options = { threads: this.#options.threads, kernels: this.#kernelsToMeasure(length), known };
-			const isLong = exponent > MAX_EXPONENT_TUNED_WITHOUT_THREAD;
-			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);
-			// On a busy machine, more measurements are pointless, and the result must not replace an
-			// earlier one.
-			this.#measurementCounts.set(length, entry.wasBusy === true ? MAX_MEASUREMENTS : attemptNumber);
-			if (entry.wasBusy !== true || known === undefined) await this.#options.plans.add(entry);
-		}
 	}
 
 	/**
@@ -236,16 +189,6 @@ export class SquarerSource {
 	}
 
 	/**
-	 * The kernels to measure for this length. If the first kernel supports it and was chosen by name
-	 * or is machine code, it is the only one.
-	 */
-	#kernelsToMeasure(length: number): readonly KernelName[] {
-		const { kernels, isNamed = false } = this.#options;
-		const capable = kernels.usable.filter((kernel) => supportsLength(kernel, length));
-		return capable[0] === kernels.first && (isNamed || isNative(capable[0] ?? "")) ? capable.slice(0, 1) : capable;
-	}
-
-	/**
 	 * Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so
 	 * that their memory is known in advance.
 	 */
@@ -253,8 +196,8 @@ export class SquarerSource {
 		const { kernels, plans } = this.#options;
 		const measured = coefficients > 0 ? undefined : plans.find(length, this.#options.threads);
 		const measuredKernel = kernels.usable.find((kernel) => kernel === measured?.kernel);
-		const kernel =
-			requestedKernel ?? measuredKernel ?? kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
+		const defaultKernel = kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
+		const kernel = requestedKernel ?? measuredKernel ?? defaultKernel;
 		const threads = usefulThreads(length, this.#options.threads);
 		const measuredShape = shapesFor(length, lanesOf(kernel)).find(
 			(shape) => measured?.kernel === kernel && isSameShape(shape, measured),
@@ -286,12 +229,4 @@ export class SquarerSource {
 			);
 		}
 	}
-}
-
-/**
- * The number of squarings from which a measurement pays off. It is large, because the default shape
- * is almost as fast as the best one.
- */
-function minSquaringsForTuning(length: number): number {
-	return Math.max(TUNING_SQUARINGS, (MIN_TUNING_MS * 1e6) / (NS_PER_WORD * length)) / TUNING_SHARE;
 }

@@ -19,10 +19,12 @@ import { firstUntriedK } from "../factoring/factoring.ts";
 import { now } from "../host/machine.ts";
 import { residueFolder, saveBytesBesideProof } from "../proof-power.ts";
 import type { Prover } from "../proof/prover.ts";
+import type { ResidueStore } from "../proof/residue-store.ts";
 import { saveName, type SaveStore, SHORT_TEST_SECONDS, saveStoreFor } from "../saves/saves.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
-import { residueResult, fullTestIterations } from "../sequence/sequence.ts";
+import { residueResult } from "../sequence/sequence.ts";
+import { fullTestIterations } from "../limits.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { rm } from "../../platform/retrying-files.ts";
@@ -85,17 +87,7 @@ export class ExponentTest {
 		this.#context = { ...context, onStep: (step) => this.#onStep(step, context) };
 		this.#kind = order.kind ?? "LL";
 		this.#isFullTest = order.iterations === undefined;
-		const { exponent, factorFirst = true, triedElsewhere } = order;
-		const { factoring, squarers, onOverall } = context;
-		if (onOverall === undefined || !this.#isFullTest || exponent < MIN_EXPONENT_FOR_ESTIMATE) return;
-		const factoringStages = factorFirst
-			? factoring.estimateStages(exponent, squarers.slotsFor(exponent), triedElsewhere)
-			: [];
-		this.#estimate = new ProgressEstimate(
-			exponent,
-			[...factoringStages, [this.#kind, factoring.costs.testSeconds(exponent)]],
-			onOverall,
-		);
+		this.#estimate = this.#isFullTest ? createEstimate(order, this.#kind, context) : undefined;
 	}
 
 	/**
@@ -124,20 +116,18 @@ export class ExponentTest {
 			...this.#context,
 			onProgress: this.#onProgress,
 		});
-		if (factor === undefined) await factoring.recordBounds(exponent, bounds);
-		else await factoring.removeProgress(exponent);
-		return factor === undefined ? undefined : { ...found(factor), transformLength, ...bounds };
+		if (factor === undefined) {
+			await factoring.recordBounds(exponent, bounds);
+			return undefined;
+		}
+		await factoring.removeProgress(exponent);
+		return { ...found(factor), transformLength, ...bounds };
 	}
 
 	/** Runs the primality test itself, including the confirmation of a prime and the proof. */
 	async test(): Promise<ResidueResult> {
-		const {
-			exponent,
-			iterations = fullTestIterations(exponent, this.#kind),
-			confirm = true,
-			factorFirst = true,
-		} = this.#order;
-		const { dataDir, squarers, factoring } = this.#context;
+		const { exponent, iterations = fullTestIterations(exponent, this.#kind), confirm = true } = this.#order;
+		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
 		const createSquarer = () =>
 			squarers.fastest(exponent, { iterations, pause: reportingPause(exponent, "tuning", this.#context) });
@@ -147,14 +137,24 @@ export class ExponentTest {
 		const isUnconfirmed = first.prime && !confirm;
 		// If the first run turned out to be wrong, its residues cannot give a valid proof.
 		const proof = result.res64 === first.res64 ? await this.#prover?.prove(residue) : undefined;
-		// An earlier request may have stored residues for a proof that is no longer wanted.
-		if (this.#prover === undefined && this.#isFullTest && this.#kind === "PRP" && dataDir !== null)
-			await rm(residueFolder(dataDir, exponent), { recursive: true, force: true });
 		// The final save of a long test or an unconfirmed prime stays on disk, so that its result
 		// survives a crash.
-		if (result.seconds < SHORT_TEST_SECONDS && !isUnconfirmed) for (const store of this.#stores) await store.remove();
+		await this.#removeFiles({ keepsSaves: result.seconds >= SHORT_TEST_SECONDS || isUnconfirmed });
+		return { ...result, ...(proof && { proof }), ...(isUnconfirmed && { isUnconfirmed }) };
+	}
+
+	async #removeFiles({ keepsSaves }: { readonly keepsSaves: boolean }): Promise<void> {
+		const { exponent, factorFirst = true } = this.#order;
+		const { dataDir, factoring } = this.#context;
+		// An earlier request may have stored residues for a proof that is no longer wanted.
+		const isPrpWithoutProof = this.#isFullTest && this.#kind === "PRP" && this.#prover === undefined;
+		if (isPrpWithoutProof && dataDir !== null) {
+			await rm(residueFolder(dataDir, exponent), { recursive: true, force: true });
+		}
+		if (!keepsSaves) {
+			for (const store of this.#stores) await store.remove();
+		}
 		if (factorFirst && this.#isFullTest) await factoring.removeProgress(exponent);
-		return { ...result, ...(proof === undefined ? {} : { proof }), ...(isUnconfirmed ? { isUnconfirmed } : {}) };
 	}
 
 	/**
@@ -211,13 +211,7 @@ export class ExponentTest {
 		const { history, save } = await runSequence(sequence, {
 			...this.#context,
 			...(residues && { saveBytesPerDay: this.#saveBytesPerDay(residues.power) }),
-			store: store && {
-				write: async (state) => {
-					// A test that resumes from this save will not compute the proof's earlier residues again.
-					await residues?.flush();
-					await store.write(state);
-				},
-			},
+			store: store && flushingFirst(residues, store),
 			history: saved?.history,
 			onProgress: (progress) => this.#onProgress(isConfirmation === true ? { ...progress, isConfirmation } : progress),
 		});
@@ -272,4 +266,26 @@ export class ExponentTest {
 		context.onStep?.(step);
 		this.#estimate?.updateStep(step);
 	}
+}
+
+/** Returns what reports the progress over all stages, if that is wanted. */
+function createEstimate(order: TestOrder, kind: TestKind, context: TestContext): ProgressEstimate | undefined {
+	const { exponent, factorFirst = true, triedElsewhere } = order;
+	const { factoring, squarers, onOverall } = context;
+	if (onOverall === undefined || exponent < MIN_EXPONENT_FOR_ESTIMATE) return undefined;
+	const before = factorFirst ? factoring.estimateStages(exponent, squarers.slotsFor(exponent), triedElsewhere) : [];
+	return new ProgressEstimate(exponent, [...before, [kind, factoring.costs.testSeconds(exponent)]], onOverall);
+}
+
+/**
+ * A test that resumes from a save does not compute the earlier residues for its proof again. So these
+ * must be on the disk before the save is.
+ */
+function flushingFirst(residues: ResidueStore | undefined, store: SaveStore): Pick<SaveStore, "write"> {
+	return {
+		async write(save) {
+			await residues?.flush();
+			await store.write(save);
+		},
+	};
 }

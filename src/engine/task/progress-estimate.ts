@@ -1,5 +1,7 @@
 // Combines the progress of a test's stages (factoring, the test itself, the run that confirms a
-// prime) into one completed share and one remaining time.
+// prime) into one completed share and one remaining time. If factoring is expected to take 1 hour and
+// the test 9, the middle of the test is reported as 55 %. The remaining time also uses the speed that
+// the current stage really has.
 import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 
@@ -56,11 +58,7 @@ export class ProgressEstimate {
 		const before = sum(stages.slice(0, stages.indexOf(stage)));
 		const expected = this.#expectedSeconds.get(stage)!;
 		const after = sum(stages.slice(stages.indexOf(stage) + 1));
-		const progressSeen = done - this.#baseline.done;
-		const secondsSeen = (now() - this.#baseline.at) / 1_000;
-		const weight = Math.min(1, Math.max(progressSeen / MEASURED_SHARE, secondsSeen / MEASURED_SECONDS));
-		const measured = secondsSeen / progressSeen;
-		const seconds = progressSeen > 0 ? weight * measured + (1 - weight) * expected : expected;
+		const seconds = stageSeconds(expected, done - this.#baseline.done, (now() - this.#baseline.at) / 1_000);
 		this.#latest = {
 			stage,
 			done: (before + done * expected) / (before + expected + after),
@@ -80,4 +78,12 @@ export class ProgressEstimate {
 				: { ...this.#latest, secondsToGo: this.#latest.secondsToGo + secondsToGo };
 		this.#onOverall({ exponent: this.#exponent, stage: this.#latest.stage, step: kind, stageDone: done, ...overall });
 	}
+}
+
+/** Estimates the duration of a whole stage, of which `shareSeen` has taken `secondsSeen`. */
+function stageSeconds(expected: number, shareSeen: number, secondsSeen: number): number {
+	if (!(shareSeen > 0)) return expected;
+	const measured = secondsSeen / shareSeen;
+	const weight = Math.min(1, Math.max(shareSeen / MEASURED_SHARE, secondsSeen / MEASURED_SECONDS));
+	return weight * measured + (1 - weight) * expected;
 }

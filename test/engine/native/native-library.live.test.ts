@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { EngineError } from "../../../src/engine/engine.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
-import { chosenFirst } from "../../../src/engine/squaring/self-check.ts";
+import { chosenFirst } from "../../../src/engine/squaring/trusted-kernels.ts";
 
 const isLinux = process.platform === "linux" && process.arch === "x64";
 const KERNELS = [
@@ -115,7 +115,7 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 		const outcome = runWithChangedKernel(corrupt, [
 			findKernels,
 			`import { PlanFile } from "./src/engine/squaring/plan.ts";`,
-			`import { chosenFirst } from "./src/engine/squaring/self-check.ts";`,
+			`import { chosenFirst } from "./src/engine/squaring/trusted-kernels.ts";`,
 			`import { SquarerSource } from "./src/engine/squaring/squarer-source.ts";`,
 			`const kernels = chosenFirst("auto", findKernels({ native: true }));`,
 			`const log = [];`,

@@ -15,7 +15,7 @@ import { verifyProof } from "../../../src/engine/proof/verify-proof.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { writeAtomically } from "../../../src/platform/atomic-file.ts";
-import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
+import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 
 setFlagsFromString(REVECTORIZE_FLAG);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { verifyProof } from "../../../src/engine/proof/verify-proof.ts";
 import type { ProofVerdict } from "../../../src/engine/engine.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
-import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
+import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 
 export const squarers = new SquarerSource({

@@ -4,7 +4,7 @@ import { availableKernels, laneKernel } from "../../../src/engine/squaring/kerne
 import { lanesOf } from "../../../src/engine/kernel/variants.ts";
 import { lengthFor, supportsLength } from "../../../src/engine/squaring/lengths.ts";
 import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
-import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
+import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
 import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 

@@ -4,7 +4,7 @@
 import { isNative, type KernelName } from "../../../src/engine/kernel/variants.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
-import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
+import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 import { run, type RunOutcome } from "../sequence/run-sequence.ts";
 

@@ -6,7 +6,7 @@ import type { KernelName } from "../../../src/engine/kernel/variants.ts";
 import { lengthFor } from "../../../src/engine/squaring/lengths.ts";
 import { defaultShape, usefulThreads } from "../../../src/engine/squaring/default-shape.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
-import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
+import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 import { PRODUCTS_PER_COEFFICIENT } from "../../../src/engine/squaring/squarer.ts";
 import { layOut } from "../../../src/engine/transform/layout.ts";

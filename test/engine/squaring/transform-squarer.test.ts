@@ -6,7 +6,7 @@ import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { largestExponent, supportedLength, lengthFor, nextLength } from "../../../src/engine/squaring/lengths.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
-import { TrustedKernels } from "../../../src/engine/squaring/self-check.ts";
+import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 import { tune } from "../../../src/engine/squaring/tune.ts";
 import { LENGTHS, shapesFor } from "../../../src/engine/transform/shape.ts";

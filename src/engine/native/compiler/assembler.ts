@@ -11,6 +11,7 @@ export const { R8: r8, R9: r9, R10: r10, R11: r11, R12: r12, R13: r13, R14: r14,
 
 /** The size of an integer register. */
 export const WORD_BYTES = 8;
+const MASK_REGISTERS = ([0, 1, 2, 3, 4, 5, 6, 7] as const).map((mask) => Register[`K${mask}`]);
 /** Mask register 0 cannot select lanes: as the mask of an instruction, it means all lanes. */
 export const ALL_LANES = 0;
 /** The size of the field of an instruction that holds the distance to a label. */
@@ -97,7 +98,7 @@ export class Assembler {
 			return isConstant(operand) ? operand.value : memoryOperand(operand, broadcast);
 		});
 		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...args);
-		if (mask !== ALL_LANES) instruction.opMask = maskRegister(mask);
+		if (mask !== ALL_LANES) instruction.opMask = MASK_REGISTERS[mask]!;
 		const to = operands.find((operand) => typeof operand === "object" && "label" in operand);
 		// The distance to a label is the last field of the instruction, unless a one-byte constant that
 		// selects lanes follows.
@@ -231,7 +232,7 @@ export class Assembler {
 	 */
 	loadMask(mask: number, memory: Memory): void {
 		this.#encoder.preventVEX2 = true;
-		this.emit(Code.VEX_Kmovb_kr_km8, [maskRegister(mask), memory]);
+		this.emit(Code.VEX_Kmovb_kr_km8, [MASK_REGISTERS[mask]!, memory]);
 		this.#encoder.preventVEX2 = false;
 	}
 
@@ -243,10 +244,6 @@ export class Assembler {
 	#register(vector: number): number {
 		return this.vectors.firstRegister + vector;
 	}
-}
-
-function maskRegister(mask: number): Register {
-	return Register.K0 + mask;
 }
 
 export function isRegister(operand: number | object | undefined): operand is number {

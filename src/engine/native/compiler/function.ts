@@ -107,7 +107,7 @@ class FunctionCompiler implements ScalarCode {
 				return this.#asm.jump(this.#returnLabel);
 			}
 			case "continue":
-				return this.#asm.jump(this.#loops.at(-1)!);
+				return this.#asm.jump(this.#loops.at(-1) ?? this.#returnLabel);
 		}
 	}
 

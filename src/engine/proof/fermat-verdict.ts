@@ -1,0 +1,123 @@
+// Derives from the final value of a probable-prime test whether the number is a probable prime.
+// verify-proof.ts has checked that value; this file interprets it.
+//
+// The number is N = k * 2^n + c, and its test ends with final = base^(N - c) modulo N. If N is prime,
+// Fermat's little theorem gives final * base^c = base. For N = 2^p - 1 and base 3, that means
+// final = 9. If factors of N are known, with the product f, the number under test is N' = N / f, and
+// the equation is final * base^c = base^f modulo N'.
+import type { ProofVerdict } from "../engine.ts";
+import type { Pause } from "../host/thread-task.ts";
+import { primesUpTo } from "../integers/primes.ts";
+import { bigIntToBytes } from "../integers/residue-bytes.ts";
+import { res64 } from "../sequence/sequence.ts";
+import type { Squarer } from "../squaring/squarer.ts";
+import { loadPower } from "./powers.ts";
+import type { ProofHeader } from "./proof-file.ts";
+import { InvalidProofError, type ProvedNumber } from "./proved-number.ts";
+
+/** What the final value says about the number, and why the proof is invalid, if it is. */
+export type Outcome = Pick<ProofVerdict, "prime" | "res64" | "residueType" | "refusal">;
+
+/** GIMPS's codes for what a result reports: base^(N - 1), `final` itself, or the first with known factors. */
+export const RESIDUE_TYPE = { fermat: 1, final: 3, cofactor: 5 } as const;
+
+interface VerdictOptions {
+	/** Does the arithmetic modulo N. */
+	readonly squarer: Squarer;
+	readonly pause: Pause;
+	/** A proof that this process has built is not checked for the cheat described at rootsExponent(). */
+	readonly isOwn: boolean;
+}
+
+export async function fermatVerdict(
+	{ number, base }: ProofHeader,
+	final: bigint,
+	{ squarer, pause, isOwn }: VerdictOptions,
+): Promise<Outcome> {
+	const powerOf = async (value: bigint, exponent: bigint): Promise<bigint> => {
+		await loadPower(squarer, squarer.digitsOf(value), exponent, pause);
+		return squarer.read();
+	};
+	// Both sides of the equation are divided by the smaller power of the base, so that no exponent is
+	// negative.
+	const c = BigInt(number.c);
+	const smaller = c < number.factors ? c : number.factors;
+	const right = await powerOf(BigInt(base), number.factors - smaller);
+	await loadPower(squarer, squarer.digitsOf(BigInt(base)), c - smaller, pause);
+	squarer.multiply(squarer.digitsOf(final));
+	const left = squarer.read();
+	const prime = areCongruent(left, right, number);
+	const claim = { prime, ...reportedResidue(number, base, final) };
+	if (prime || isOwn) return { ...claim, refusal: null };
+	const roots = rootsExponent(number);
+	const hidesPrime = areCongruent(await powerOf(left, roots), await powerOf(right, roots), number);
+	return { ...claim, refusal: hidesPrime ? "its residue is that of a prime, hidden by a root of unity" : null };
+}
+
+/** Whether x = y modulo N / f, where f is the product of the known factors. */
+export function areCongruent(
+	x: bigint,
+	y: bigint,
+	{ factors, modulus }: Pick<ProvedNumber, "factors" | "modulus">,
+): boolean {
+	return x === y || (factors > 1n && ((x - y) * factors) % modulus === 0n);
+}
+
+/** The lowest 64 bits of base^(N - 1) if c is 1 or -1, and otherwise of `final`, as GIMPS reports them. */
+function reportedResidue(
+	{ c, factors, modulus }: ProvedNumber,
+	base: number,
+	final: bigint,
+): Pick<Outcome, "res64" | "residueType"> {
+	const residueType = factors === 1n ? RESIDUE_TYPE.fermat : RESIDUE_TYPE.cofactor;
+	const res64Of = (residue: bigint): string => res64(bigIntToBytes(BigInt.asUintN(64, residue), 8));
+	if (c === 1) return { res64: res64Of(final), residueType };
+	if (c !== -1) return { res64: res64Of(final), residueType: RESIDUE_TYPE.final };
+	const divisor = BigInt(base) ** 2n;
+	// Divides by base^2 modulo N, by choosing t so that final + t * N is divisible by it.
+	const t = ((divisor - (final % divisor)) * modularInverse(modulus % divisor, divisor)) % divisor;
+	return { res64: res64Of(((final + t * modulus) / divisor) % modulus), residueType };
+}
+
+/** The x with value * x = 1 modulo `modulus`, by the extended Euclidean algorithm. */
+function modularInverse(value: bigint, modulus: bigint): bigint {
+	if (value === 0n) throw new InvalidProofError("its base has a factor of its number");
+	return value === 1n ? 1n : (1n + modulus * (value - modularInverse(modulus % value, value))) / value;
+}
+
+/**
+ * With a larger prime, the cheat below takes more than this many attempts on average. The limit
+ * must be below 2^26 for smallPowerOfTwo().
+ */
+const MAX_ROOT_PRIME = 2 ** 20;
+const MAX_PRIME_POWER = 2n ** 64n;
+
+/**
+ * A cheater could make a prime look composite by multiplying the final residue by a "root of
+ * unity", a number z with z^r = 1. The proof would still pass with probability 1 / r. If the number
+ * under test N' is prime, the least such r divides N' - 1. This returns the product of the highest
+ * powers of small primes that divide N' - 1, so raising a residue to it removes any z with a small
+ * r.
+ */
+function rootsExponent(number: ProvedNumber): bigint {
+	const { k, n, c, factors } = number;
+	/** d divides N' - 1 exactly if N = f modulo d f. */
+	const dividesOneLess = (d: bigint): boolean => number.modulo(d * factors) === factors;
+	let product = 1n;
+	for (const prime of primesUpTo(MAX_ROOT_PRIME)) {
+		const factor = BigInt(prime);
+		// If the prime divides N' - 1, it also divides N - f, where f = N / N'. That is quick to test,
+		// and excludes most primes.
+		const nMinusF = (k % prime) * smallPowerOfTwo(n, prime) + c - Number(factors % factor);
+		if (nMinusF % prime !== 0) continue;
+		for (let power = factor; power < MAX_PRIME_POWER && dividesOneLess(power); power *= factor) product *= factor;
+	}
+	return product;
+}
+
+/** 2^n modulo a prime below 2^26. */
+function smallPowerOfTwo(n: number, prime: number): number {
+	if (n < 50) return 2 ** n % prime;
+	const root = smallPowerOfTwo(Math.floor(n / 2), prime);
+	return (root * root * (n % 2 === 0 ? 1 : 2)) % prime;
+}

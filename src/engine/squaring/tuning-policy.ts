@@ -1,0 +1,71 @@
+// Decides when it pays to measure which kernel (build of the code) and shape (arrangement of the
+// data) square fastest at one length of the Fourier transform. tune.ts measures, and plan.ts stores
+// the result. The defaults are almost as fast as the best choice, so measurements may take only 1 %
+// of the work. They are repeated until two in a row agree.
+import { type Pause, runInThread } from "../host/thread-task.ts";
+import { isNative, type KernelName } from "../kernel/variants.ts";
+import { supportsLength } from "./lengths.ts";
+import type { PlanFile } from "./plan.ts";
+import type { TrustedKernels } from "./trusted-kernels.ts";
+import { tune, TUNE_MODULE } from "./tune.ts";
+
+const TUNING_SHARE = 0.01;
+/** A measurement costs about TUNING_SQUARINGS, but at least MIN_TUNING_MS. */
+const TUNING_SQUARINGS = 700;
+const MIN_TUNING_MS = 100;
+/** The approximate time of a squaring, per word of the transform. */
+const NS_PER_WORD = 2.5;
+/** One process measures a length at most this often, even if no two results in a row agree. */
+const MAX_MEASUREMENTS = 4;
+const MAX_EXPONENT_WITHOUT_THREAD = 100_000;
+
+export interface TuningOptions {
+	readonly threads: number;
+	readonly kernels: TrustedKernels;
+	/** Whether the user chose the first kernel by its name. */
+	readonly isNamed?: boolean;
+	readonly plans: PlanFile;
+}
+
+export class TuningPolicy {
+	readonly #options: TuningOptions;
+	/** For each length: the squarings that this process was asked for, and its measurements. */
+	readonly #counts = new Map<number, { squarings: number; measurements: number }>();
+
+	constructor(options: TuningOptions) {
+		this.#options = options;
+	}
+
+	/** Notes that more squarings are coming, and makes the measurements that are now worthwhile. */
+	async prepareFor(squarings: number, exponent: number, length: number, pause: Pause): Promise<void> {
+		const { plans, threads } = this.#options;
+		const counts = this.#counts.get(length) ?? { squarings: 0, measurements: 0 };
+		this.#counts.set(length, counts);
+		counts.squarings += squarings;
+		const affordable = Math.floor(counts.squarings / squaringsPerMeasurement(length));
+		while (counts.measurements < Math.min(affordable, MAX_MEASUREMENTS)) {
+			const known = plans.find(length, threads);
+			if (known?.isSettled === true) return;
+			const options = { threads, kernels: this.#kernelsToMeasure(length), known };
+			const isLong = exponent > MAX_EXPONENT_WITHOUT_THREAD;
+			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);
+			// On a busy machine, more measurements are pointless, and the result must not replace an
+			// earlier one.
+			counts.measurements = entry.wasBusy === true ? MAX_MEASUREMENTS : counts.measurements + 1;
+			if (entry.wasBusy !== true || known === undefined) await plans.add(entry);
+		}
+	}
+
+	#kernelsToMeasure(length: number): readonly KernelName[] {
+		const { kernels, isNamed = false } = this.#options;
+		const { first } = kernels;
+		const capable = kernels.usable.filter((kernel) => supportsLength(kernel, length));
+		const isFirstCertain = first !== undefined && capable.includes(first) && (isNamed || isNative(first));
+		return isFirstCertain ? [first] : capable;
+	}
+}
+
+/** The number of squarings that justify one measurement. */
+function squaringsPerMeasurement(length: number): number {
+	return Math.max(TUNING_SQUARINGS, (MIN_TUNING_MS * 1e6) / (NS_PER_WORD * length)) / TUNING_SHARE;
+}
