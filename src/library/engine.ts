@@ -4,6 +4,7 @@ import "./check-node-version.ts";
 import { createEngine as createPool } from "../engine/create-engine.ts";
 import type * as Inner from "../engine/engine.ts";
 import { EngineError } from "../engine/engine.ts";
+import { fullTestIterations } from "../engine/limits.ts";
 import { readEngineOptions, readFactoring, readPath, readTest, readWorkOptions } from "./engine-requests.ts";
 import { KeyedMutex } from "./keyed-mutex.ts";
 import { trivialFactoring, trivialTest } from "./trivial-exponents.ts";
@@ -90,7 +91,7 @@ export async function createEngine(options: EngineOptions = {}): Promise<Engine>
 			request.signal?.throwIfAborted();
 			const givenFile = givenOptions?.proof?.file;
 			const run = async (): Promise<Inner.TestResult> => {
-				if (request.proof === undefined) return pool.test(exponent, request);
+				if (request.proof === undefined) return withoutUnprovenVerdict(await pool.test(exponent, request));
 				const result = await testWithProof(pool, exponent, request, settings.onLog);
 				return "factor" in result ? result : withFileAsGiven(result, request.proof.file, givenFile);
 			};
@@ -111,6 +112,16 @@ export async function createEngine(options: EngineOptions = {}): Promise<Engine>
 		close,
 		[Symbol.asyncDispose]: close,
 	};
+}
+
+/**
+ * JavaScript callers can end a test at any point with the undeclared option `iterations`. Such a
+ * residue does not tell whether the number is prime, so the result has no field `prime`.
+ */
+function withoutUnprovenVerdict(result: Inner.TestResult): Inner.TestResult {
+	if ("factor" in result || result.iterations === fullTestIterations(result.exponent, result.kind)) return result;
+	const { prime: _, ...residueOnly } = result;
+	return residueOnly as Inner.ResidueResult;
 }
 
 /** The pool prefers a result without its proof to none. A caller who has asked for one must be told. */

@@ -142,3 +142,19 @@ it("names its own option if P-1 lacks memory", async () => {
 	await using small = await createEngine({ nice: 0, memoryMib: 0 });
 	await expect(small.factor(20_011, { b1: 100, b2: 10_000 })).rejects.toThrow("give more with memoryMib");
 });
+
+it("gives a verdict only for the number of iterations of a whole test", async () => {
+	const stopAfter = (iterations: number, kind: "LL" | "PRP") => {
+		const withUndeclaredOption = { kind, iterations };
+		return engine.test(127, withUndeclaredOption);
+	};
+	expect(await stopAfter(2, "LL")).toMatchObject({ res64: "00000000000000C2" });
+	for (const [kind, whole] of [
+		["LL", 125],
+		["PRP", 127],
+	] as const) {
+		expect(await stopAfter(whole - 1, kind)).not.toHaveProperty("prime");
+		expect(await stopAfter(whole, kind)).toHaveProperty("prime", true);
+		expect(await stopAfter(whole + 1, kind)).not.toHaveProperty("prime");
+	}
+});
