@@ -39,6 +39,7 @@ test("a member hunts with a mailed invitation to a DHT, and the founder sees who
 
 	const founding = ["join", file, "--port", String(await freePorts()), "--data-dir", dataDir];
 	const founder = await bed.node(founding);
+	await founder.logged("table reached");
 	const memberDir = bed.folder();
 	const alert = join(memberDir, "alert");
 	const onPrime = `--on-prime=echo $GIMPS_EXPONENT >${alert}`;
@@ -66,7 +67,10 @@ test("clones of a member part without a DHT, and one keeps the key", async () =>
 	const key = readPublicKey(folders[0]);
 
 	const founder = await start(port);
-	await Promise.all([start(port + 1), start(port + 2)]);
+	// The founder introduces a newcomer to the members that it knows by then.
+	await start(port + 1);
+	await expect.poll(() => membersOf(founder)).toHaveLength(2);
+	await start(port + 2);
 	await expect.poll(() => folders.filter((folder) => readPublicKey(folder) === key)).toHaveLength(1);
 	await expect.poll(() => membersOf(founder)).toHaveLength(3);
 	expect(founder.log.map(({ msg }) => msg)).not.toContain("own id met");
