@@ -115,10 +115,10 @@ export interface KernelFunctions {
 	convolve(coefficients: number, firstRadix: number, part: number): void;
 	/**
 	 * Turns the result of convolve() at `main` into a normal residue: transforms its rows back, and
-	 * does a column pass, which carries. If `isProduct` is 1, the polynomials have one coefficient,
+	 * does a column pass, which carries. If `multiplies` is 1, the polynomials have one coefficient,
 	 * and this also does the work of convolve().
 	 */
-	settle(isProduct: number): void;
+	settle(multiplies: number): void;
 	/**
 	 * Does a SUM_PHASE for one of as many parts as there are segments. `main` must be the slot that
 	 * gets the first sum.
@@ -188,21 +188,19 @@ export const SUBTRACTION = {
 	bytes: 40,
 } as const;
 
-/**
- * Offsets in the record that describes a product of polynomials with n coefficients. It starts with
- * the doubles 1 and 1 / n. Then come n entries of four i32: the slots that hold this coefficient of
- * the first factor, the second factor and the result (-1 for none), and the index of the entry that
- * has the conjugate root after the FFT over the coefficients.
- */
+/** Offsets in the record that describes a product of polynomials with n coefficients. */
 export const POLYNOMIAL = {
-	one: 0,
+	/** The double 1 / n. */
 	scale: 8,
+	/** An entry for each coefficient follows. The offsets below are those of its four i32. */
 	entries: 16,
+	entryBytes: 16,
+	/** The slots that hold this coefficient of the two factors and of the result, or NO_SLOT. */
 	first: 0,
 	second: 4,
 	result: 8,
+	/** The index of the entry that has the conjugate root after the FFT over the coefficients. */
 	mirror: 12,
-	entryBytes: 16,
 } as const;
 
 /**

@@ -186,7 +186,7 @@ export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Ke
 			runPass: (pass) => void entries.runPass(globalsAddress, pass),
 			prepareMultiplier: () => void entries.prepareMultiplier(globalsAddress),
 			convolve: (count, firstRadix, part) => void entries.convolve(globalsAddress, count, firstRadix, part),
-			settle: (isProduct) => void entries.settle(globalsAddress, isProduct),
+			settle: (multiplies) => void entries.settle(globalsAddress, multiplies),
 			sumPhase: (phase, part) => void entries.sumPhase(globalsAddress, phase, part),
 			loadGroup: (group) => void entries.loadGroup(globalsAddress, group),
 			readGroup: (group) => void entries.readGroup(globalsAddress, group),

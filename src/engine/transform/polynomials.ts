@@ -1,40 +1,57 @@
-// Computes the tables with which a kernel multiplies polynomials whose coefficients are residues
-// modulo 2^p - 1, for stage 2 of P-1 factoring (docs/ARITHMETIC.md, section 10). It does so with an
-// FFT over the coefficients.
+// Computes the tables for the FFT with which a kernel, the SIMD code of the engine, multiplies
+// polynomials in stage 2 of P-1 factoring (../kernel/assembly/polynomial-fft.ts).
+//
+// An FFT of length n evaluates a polynomial at the roots of X^n - 1. It does so in stages. Each
+// replaces every "node", a remainder modulo X^m - z, by its remainders modulo the factors of X^m - z.
+// The number of these factors is the stage's radix. For n = 8:
+//
+//     at first    1 node    X^8 - 1                          angle  0
+//     radix 2     2 nodes   X^4 - 1,  X^4 + 1                angles 0 1
+//     radix 4     8 nodes   X - 1, X + 1, X - i, X + i ...   angles 0 4 2 6 1 5 3 7
+//
+// A node is identified by its "angle": z = exp(2 pi i angle / the number of nodes).
 import { binOrder, POLYNOMIAL_RADICES } from "../kernel/points.ts";
 import { root } from "./roots.ts";
 
-/** A length is a power of 4 times this. */
-export function firstRadixOf(length: number): number {
-	return POLYNOMIAL_RADICES.find((radix) => Number.isInteger(Math.log2(length / radix) / 2) && length >= radix) ?? 1;
-}
-
 export interface PolynomialTables {
-	/** The twiddles w, w^2 ... of each sub-FFT (node), stage by stage, as cosine and sine. */
+	/** The twiddle factors of all nodes, stage by stage, each as its cosine and sine. */
 	readonly roots: Float64Array;
 	/**
-	 * For each output of the FFT, the index of the output with the conjugate root. The kernel
-	 * multiplies such outputs in pairs.
+	 * For each output of the FFT, the index of the one with the opposite angle: above, 0 1 3 2 7 6 5 4.
+	 * The kernel needs both to multiply either.
 	 */
 	readonly mirrors: readonly number[];
 }
 
 export function polynomialTables(length: number): PolynomialTables {
 	const roots: number[] = [];
-	// The nodes of the current stage. Each is a polynomial in y modulo y^(length / nodes) - exp(2 pi
-	// i angle / nodes), and a stage splits it into `radix` new ones.
 	let angles = [0];
-	const firstRadix = firstRadixOf(length);
-	while (angles.length < length) {
+	for (const radix of radicesOf(length)) {
 		const nodes = angles.length;
-		const radix = nodes < firstRadix ? firstRadix : 4;
-		for (const angle of angles)
-			for (let power = 1; power < radix; power++) roots.push(...root(power * angle, nodes * radix));
-		angles = angles.flatMap((angle) => binOrder(radix).map((bin) => angle + bin * nodes));
+		for (const angle of angles) roots.push(...twiddleFactors(angle, nodes, radix));
+		// binOrder() is the order in which the kernel stores the outputs of a stage.
+		angles = angles.flatMap((angle) => binOrder(radix).map((output) => angle + output * nodes));
 	}
 	const indexOfAngle = new Map(angles.map((angle, index) => [angle, index]));
-	return {
-		roots: Float64Array.from(roots),
-		mirrors: angles.map((angle) => indexOfAngle.get((length - angle) % length) ?? 0),
-	};
+	const mirrors = angles.map((angle) => indexOfAngle.get((length - angle) % length)!);
+	return { roots: Float64Array.from(roots), mirrors };
+}
+
+/** Every supported length is this number times a power of 4. For 48 it is 3, and for 64 it is 1. */
+export function firstRadixOf(length: number): number {
+	const isPowerOfFour = (n: number): boolean => n >= 1 && Math.log2(n) % 2 === 0;
+	return POLYNOMIAL_RADICES.find((radix) => isPowerOfFour(length / radix)) ?? 1;
+}
+
+function radicesOf(length: number): number[] {
+	const firstRadix = firstRadixOf(length);
+	const radices = firstRadix === 1 ? [] : [firstRadix];
+	for (let nodes = firstRadix; nodes < length; nodes *= 4) radices.push(4);
+	return radices;
+}
+
+/** w, w^2 ... w^(radix - 1), where w^radix is the node's z. */
+function twiddleFactors(angle: number, nodes: number, radix: number): number[] {
+	const powers = Array.from({ length: radix - 1 }, (_, i) => i + 1);
+	return powers.flatMap((power) => root(power * angle, nodes * radix));
 }

@@ -7,7 +7,10 @@ import { polynomialLength } from "../../../src/engine/kernel/points.ts";
 import { polynomialTables } from "../../../src/engine/transform/polynomials.ts";
 import { shapesFor } from "../../../src/engine/transform/shape.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
+import { multiplyPolynomials } from "../../../src/engine/kernel/reference/polynomials.ts";
 import { isLong } from "../../long.ts";
+import { SEED } from "../../seed.ts";
+import { seeded } from "../reference.ts";
 
 const BITS_PER_WORD = 16;
 /**
@@ -19,6 +22,41 @@ const WORDS = [256, 320, 384, 448, 1152, 1280, ...(isLong ? [2688] : [])];
 const COUNTS = [32, 1, 2, 3, 5, 6, 7, 10, 12, 16];
 
 describe("products of polynomials", () => {
+	it.each(availableKernels())(`agree with the reference in plain TypeScript for %s, seed ${SEED}`, (kernel) => {
+		const random = seeded(SEED);
+		const shapes = [256, 384].flatMap((words) => shapesFor(words, lanesOf(kernel)));
+		for (const [i, count] of COUNTS.entries()) {
+			const shape = shapes[i % shapes.length]!;
+			const exponent = BITS_PER_WORD * shape.length + 77;
+			const randomWords = () =>
+				Array.from({ length: shape.length }, () => Math.floor((random() - 0.5) * 2 ** BITS_PER_WORD));
+			const numbers = Array.from({ length: 2 * count }, randomWords);
+			const expected = multiplyPolynomials(numbers.slice(0, count), numbers.slice(count), exponent);
+
+			const squarer = new TransformSquarer({
+				exponent,
+				shape,
+				kernel,
+				threads: 1,
+				slots: 2 * count,
+				coefficients: count,
+			});
+			for (const [slot, words] of numbers.entries()) {
+				squarer.restore(Int32Array.from(words));
+				squarer.keep(slot);
+			}
+			const slots = [...numbers.keys()];
+			void [...squarer.multiplyPolynomials(slots.slice(0, count), slots.slice(count), slots.slice(0, count))];
+			expect(expected).toHaveLength(count);
+			for (const [slot, words] of expected.entries()) {
+				squarer.load(1n);
+				squarer.multiplyByKept(slot);
+				expect(squarer.readBytes(), `coefficient ${slot} of ${count}`).toEqual(squarer.bytesOf(Int32Array.from(words)));
+			}
+			squarer.close();
+		}
+	});
+
 	it.each(availableKernels())(
 		"agree with BigInt for %s, as do products of slots and their sums, in every shape, with one thread or several",
 		(kernel) => {

@@ -112,7 +112,7 @@ declare function forwardOddStages(data: usize, chunkRows: i32, width: usize, ban
 declare const inverseOddStages: typeof forwardOddStages;
 
 /** Splits each of `nodes` successive nodes into four parts of `partRows` rows. */
-declare function columnForwardStage4(
+export declare function columnForwardStage4(
 	data: usize,
 	nodes: i32,
 	partRows: i32,
@@ -120,10 +120,10 @@ declare function columnForwardStage4(
 	width: usize,
 	twiddles: usize,
 ): void;
-declare const columnInverseStage4: typeof columnForwardStage4;
+export declare const columnInverseStage4: typeof columnForwardStage4;
 
 /** Splits nodes of 16 rows into single rows. */
-declare function columnForwardStage16(
+export declare function columnForwardStage16(
 	data: usize,
 	nodes: i32,
 	pitch: usize,
@@ -133,4 +133,4 @@ declare function columnForwardStage16(
 	prefetch: usize,
 	prefetchStep: usize,
 ): void;
-declare const columnInverseStage16: typeof columnForwardStage16;
+export declare const columnInverseStage16: typeof columnForwardStage16;

@@ -5,8 +5,7 @@
 // * c" and "t2 = a + t1", and returns "t2".
 import { CONSTANTS_NAME } from "../description.ts";
 import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
-import { isWide } from "../kernel.ts";
-import { isNative, type Variant } from "../variants.ts";
+import type { Variant } from "../variants.ts";
 import { type Processor, processorOf } from "./processors.ts";
 
 export type { Vector } from "../description.ts";
@@ -50,15 +49,6 @@ export class Emitter {
 	readonly rowTwiddlesBytes: number;
 	/** Whether each lane holds a separate residue, rather than a part of one. */
 	readonly independentLanes: boolean;
-	/**
-	 * Whether the code is for AVX-512, whose 8 lanes can be permuted freely and selected by masks.
-	 */
-	readonly avx512: boolean;
-	/**
-	 * Whether the description is for machine code, which has more addressing modes, and instructions
-	 * to move lanes and to prefetch.
-	 */
-	readonly native: boolean;
 	readonly fusedMultiplyAdd: boolean;
 	#items: Item[] = [];
 	readonly #constants: number[] = [];
@@ -70,9 +60,8 @@ export class Emitter {
 	#nameCount = 0;
 
 	constructor(variant: Variant) {
-		const { name, lanes, fusedMultiplyAdd, independentLanes } = variant;
+		const { lanes, fusedMultiplyAdd, independentLanes } = variant;
 		this.processor = processorOf(variant);
-		this.native = isNative(name);
 		this.lanes = lanes;
 		this.vectorBytes = lanes * BYTES_PER_DOUBLE;
 		this.complexDoubles = 2 * lanes;
@@ -80,7 +69,6 @@ export class Emitter {
 		this.nodeBytes = 4 * this.complexBytes;
 		this.rowTwiddlesBytes = 3 * this.complexBytes;
 		this.independentLanes = independentLanes;
-		this.avx512 = isWide(lanes);
 		this.fusedMultiplyAdd = fusedMultiplyAdd;
 	}
 

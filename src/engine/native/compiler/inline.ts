@@ -41,6 +41,13 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		return processed.get(name);
 	}
 
+	/** Every call passes through here, so this also checks its number of arguments. */
+	function calleeOf({ name, parts }: Call): FunctionNode | undefined {
+		const expected = functions.find((node) => node.name === name)?.parameters.length ?? parts.length;
+		if (parts.length !== expected) throw new SyntaxError(`${name} takes ${expected} arguments, not ${parts.length}`);
+		return processFunction(name);
+	}
+
 	/** Applies the substitutions to the statements, and inlines the calls in them. */
 	function rewriteBody(statements: Body, substitutions: Substitutions): Body {
 		const rewrite = (value: Expression) => rewriteExpression(value, substitutions);
@@ -61,7 +68,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		if (original.kind === "variable") return substitutions.get(original.name) ?? original;
 		const value = mapParts(original, (part) => rewriteExpression(part, substitutions));
 		if (value.kind !== "call") return value;
-		const callee = processFunction(value.name);
+		const callee = calleeOf(value);
 		const result = callee && onlyResultOf(callee);
 		if (callee !== undefined && result !== undefined && value.parts.every(isStable))
 			return rewriteExpression(result, argumentsByName(callee, value));
@@ -71,7 +78,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 
 	/** Returns the statements that replace a call statement. */
 	function inlineCall(call: Call): Body {
-		const callee = processFunction(call.name);
+		const callee = calleeOf(call);
 		if (callee === undefined || !canBeInlined(callee)) {
 			stillCalled.add(call.name);
 			return [{ kind: "call", parts: [call] }];

@@ -56,20 +56,19 @@ class Parser {
 		for (const node of parseAst(this.#text, { lang: "ts" }).body) {
 			const exported = node.type === "ExportNamedDeclaration";
 			const declared = exported ? node.declaration : node;
-			if (declared?.type === "VariableDeclaration")
+			if (declared?.type === "VariableDeclaration") {
 				globals.push(...declared.declarations.map(({ id }) => this.#nameAt(id)));
-			else if (declared?.type === "FunctionDeclaration") {
-				const parameters = declared.params.map((each) => ({
-					name: this.#nameAt(each),
-					is32Bit: this.#textAt(each).endsWith("i32"),
-				}));
-				functions.push({
-					name: this.#nameAt(declared.id),
-					exported,
-					parameters,
-					body: this.#body(...(declared.body?.body ?? [])),
-				});
-			} else this.#fail(node);
+				continue;
+			}
+			if (declared?.type !== "FunctionDeclaration") this.#fail(node);
+			const name = this.#nameAt(declared.id);
+			// All source files of a kernel share one scope.
+			if (functions.some((other) => other.name === name)) throw new SyntaxError(`${name} is defined twice`);
+			const parameters = declared.params.map((each) => ({
+				name: this.#nameAt(each),
+				is32Bit: this.#textAt(each).endsWith("i32"),
+			}));
+			functions.push({ name, exported, parameters, body: this.#body(...(declared.body?.body ?? [])) });
 		}
 		return { globals, functions };
 	}
