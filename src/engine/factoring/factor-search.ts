@@ -1,6 +1,6 @@
 // Handles a request to search for a factor of 2^p - 1 in a compute process. It fills in the
-// request's defaults and runs one of two methods. Trial factoring ("TF") tries the candidates 2kp +
-// 1 in a range of sizes, given in bits. Pollard's "P-1" finds larger factors, with an effort set by
+// request's defaults and runs one of two methods. Trial factoring ("TF") tries the candidates
+// 2kp + 1 in a range of sizes, given in bits. Pollard's "P-1" finds larger factors, with an effort set by
 // the bounds B1 and B2. A search that was stopped resumes from its save.
 import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";

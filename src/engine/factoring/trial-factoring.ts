@@ -176,9 +176,9 @@ const STEP_BITS = 1 / 16;
 
 /**
  * Returns the first k that is not worth trying before a primality test that takes testSeconds. A
- * factor makes the test unnecessary, and a given k yields one with a probability of about 1 / (k ln
- * q). So k is worthwhile while testSeconds / (k ln q) exceeds the time to try it. The search ends
- * at the square root of 2^p - 1 at the latest.
+ * factor makes the test unnecessary, and a given k yields one with a probability of about
+ * 1 / (k ln q). So k is worthwhile while testSeconds / (k ln q) exceeds the time to try it. The search
+ * ends at the square root of 2^p - 1 at the latest.
  */
 export function worthwhileK(kernel: FactorKernel, exponent: number, testSeconds: number): number {
 	const minBits = bitsForK(1, exponent);
@@ -188,8 +188,8 @@ export function worthwhileK(kernel: FactorKernel, exponent: number, testSeconds:
 		if (savedSeconds * 1e9 <= nsPerK(kernel, exponent, next)) break;
 		bits = next;
 	}
-	// The search as a whole must also repay its start. It finds a factor with probability 1 - minBits
-	// / bits.
-	const saved = testSeconds * (1 - minBits / bits);
+	// The search as a whole must also repay its start.
+	const factorProbability = 1 - minBits / bits;
+	const saved = testSeconds * factorProbability;
 	return saved > START_SECONDS ? Math.floor(kForBits(bits, exponent)) : 1;
 }

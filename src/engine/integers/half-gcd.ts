@@ -81,8 +81,8 @@ interface Reduced {
 
 /**
  * Runs Euclid's algorithm on two numbers of at most n bits until they have about half as many: both
- * stay at least 2^s, with s = floor(n / 2) + 1. The entries of the matrix are then at most 2^(n -
- * s), so the same steps are valid for any longer numbers that begin with a and b.
+ * stay at least 2^s, with s = floor(n / 2) + 1. The entries of the matrix are then at most
+ * 2^(n - s), so the same steps are valid for any longer numbers that begin with a and b.
  */
 function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced {
 	const n = bitLength(a > b ? a : b);

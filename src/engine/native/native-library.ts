@@ -1,6 +1,9 @@
 // Loads the kernels (SIMD code for squaring and factoring) that exist as x86-64 machine code.
 // compiler/ writes them as shared libraries, and node:ffi calls them. A library keeps no state: the
 // first argument of a kernel's functions is the address of an array with its global variables.
+//
+// openNativeLibrary() returns a library's functions, or the reason why this machine cannot run them.
+// nativeKernel() gives one thread its own array, and the same interface as a WebAssembly kernel has.
 import { fileURLToPath } from "node:url";
 import { waitForBuiltFileSync } from "../../platform/built-files.ts";
 import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";

@@ -1,11 +1,13 @@
 // The primality tests of several small numbers 2^p - 1, advanced in lockstep with one test in each
 // SIMD lane. process/side-by-side.ts drives it.
 //
-// A Lucas-Lehmer test (LL) repeats x := x^2 - 2 from 4, and a probable-prime test (PRP) repeats x
-// := x^2 from 3. Each x is held rotated by a random number of bits, its "shift". PRP has the
-// Gerbicz error check, which prp.ts explains: after each block of squarings, x is multiplied into a
-// running product, which must satisfy an equation at the end. LL has no check here, because that
-// would cost too much for small exponents.
+//     Lucas-Lehmer test (LL)       x := x^2 - 2, from 4
+//     probable-prime test (PRP)    x := x^2, from 3
+//
+// Each x is held rotated by a random number of bits, its "shift". PRP has the Gerbicz error check,
+// which prp.ts explains: after each block of squarings, x is multiplied into a running product, which
+// must satisfy an equation at the end. LL has no check here, because that would cost too much for
+// small exponents.
 import type { TestKind } from "../engine.ts";
 import { isZero, rotateBytes, smallResidue } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";

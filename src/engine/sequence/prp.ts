@@ -1,6 +1,6 @@
 // The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N.
-// Starting from 3, the test squares p times modulo N, so its i-th value, or "residue", is x(i) =
-// 3^(2^i). The base class handles rollback and the random bit rotation ("shift").
+// Starting from 3, the test squares p times modulo N, so its i-th value, or "residue", is
+// x(i) = 3^(2^i). The base class handles rollback and the random bit rotation ("shift").
 //
 // Every squaring is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017). Starting at
 // the last verified iteration v, the squarings are divided into blocks of length L, and the residue

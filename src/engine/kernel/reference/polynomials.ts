@@ -52,10 +52,15 @@ function productAt(first: Table, second: Table, line: number, column: number): C
 	return add(even, multiply(I, odd));
 }
 
+/** The element at -index, modulo the length. */
+function opposite<T>(list: readonly T[], index: number): T {
+	return list[(list.length - index) % list.length]!;
+}
+
 /** Words are real, so the "mirror point", with both indices negated, is the conjugate of E - i O. */
 function evenAndOdd(table: Table, line: number, column: number): { even: Complex; odd: Complex } {
 	const point = table[line]![column]!;
-	const mirror = table.at(-line)!.at(-column)!;
+	const mirror = opposite(opposite(table, line), column);
 	return {
 		even: { re: (point.re + mirror.re) / 2, im: (point.im - mirror.im) / 2 },
 		odd: { re: (point.im + mirror.im) / 2, im: (mirror.re - point.re) / 2 },
