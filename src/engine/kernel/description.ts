@@ -49,9 +49,9 @@ type NativeIntegerOperation =
 	 */
 	| ("addLowProduct" | "addHighProduct");
 
-/** These move lanes, and exist only in machine code. Each needs a certain L. */
+/** These move lanes, and exist only in machine code. Each needs a certain L. b defaults to a. */
 type LaneMove =
-	/** L = 8: swap lane l with lane l ^ 4, l ^ 2 or l ^ 1, respectively. */
+	/** L = 8: swap lane l with lane l ^ 4, l ^ 2 or l ^ 1, respectively. The last also for L = 4. */
 	| ("swapHalves" | "swapPairs" | "swapNeighbours")
 	/** L = 8: (b[7], a[0], ..., a[6]) */
 	| "shiftLanes"

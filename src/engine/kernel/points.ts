@@ -86,14 +86,16 @@ export function oddRoot(bin: number, points: number, oddRadix: number): number {
  */
 export function chunkOrder(points: number, oddRadix: number): number[] {
 	const chunks = points * oddRadix;
-	if (hasOddTwiddles(points, oddRadix))
+	if (hasOddTwiddles(points, oddRadix)) {
 		return binOrder(points).flatMap((bin) =>
 			binOrder(oddRadix).map((child) => (oddRoot(bin, points, oddRadix) + points * child) % chunks),
 		);
+	}
 	// Each stage selects the k that have its bin as their remainder.
 	let groups = [Array.from({ length: chunks }, (_, k) => k)];
-	for (const radix of coprimeRadices(points, oddRadix))
+	for (const radix of coprimeRadices(points, oddRadix)) {
 		groups = groups.flatMap((group) => binOrder(radix).map((bin) => group.filter((k) => k % radix === bin)));
+	}
 	return groups.flat();
 }
 
@@ -104,11 +106,13 @@ export function chunkOrder(points: number, oddRadix: number): number[] {
  */
 export function chunkPositions(points: number, oddRadix: number): number[] {
 	const chunks = points * oddRadix;
+	if (hasOddTwiddles(points, oddRadix)) return Array.from({ length: chunks }, (_, i) => i);
 	let positions = [0];
-	for (const radix of hasOddTwiddles(points, oddRadix) ? [chunks] : coprimeRadices(points, oddRadix))
+	for (const radix of coprimeRadices(points, oddRadix)) {
 		positions = positions.flatMap((first) =>
 			Array.from({ length: radix }, (_, i) => (first + (i * chunks) / radix) % chunks),
 		);
+	}
 	return positions;
 }
 

@@ -6,6 +6,9 @@
 // the extra bit if subtracting p mod N makes it negative. Words are balanced: if a word of b bits
 // would be 2^(b - 1) or more, 2^b is subtracted from it and 1 carried into the next. This keeps the
 // FFT's round-off errors small.
+//
+// For example, with p = 13 the four words have 4, 3, 3 and 3 bits. 2147 is 010 000 110 0011 in binary,
+// so its digits are 3, 6, 0, 2 from the lowest up, and its balanced words are 3, -2, 1, 2.
 import { isAllOnes } from "../integers/residue-bytes.ts";
 
 /**

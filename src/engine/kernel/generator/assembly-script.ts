@@ -23,52 +23,79 @@ const BUILT_INS: Readonly<Partial<Record<Operation, string>>> = {
 	subIntegers: "i64x2.sub",
 };
 
-export function printAssemblyScript({ items, constants }: Description, { lanes, fusedMultiplyAdd }: Variant): string {
+export function printAssemblyScript({ items, constants }: Description, variant: Variant): string {
 	const numbers = constants.map((value) => (Number.isInteger(value) ? value.toFixed(1) : String(value)));
-	const halves = Array.from({ length: lanes / LANES_PER_REGISTER }, (_, half) => half);
-	/** Vectors with the same number in all lanes: both halves can use one variable. */
-	const broadcasts = new Set<Vector>();
-	const variables = new Set<Vector>();
-	const register = (vector: Vector, half: number): string =>
-		half === 0 || broadcasts.has(vector) ? vector : `${vector}_${half}`;
-	const print = (statement: VectorStatement): string[] => {
-		switch (statement.kind) {
-			case "load": {
-				const { target, pointer, offset, broadcast } = statement;
-				if (broadcast === "half") break;
-				if (!broadcast)
-					return halves.map(
-						(half) => `const ${register(target, half)} = v128.load(${pointer}, ${offset + REGISTER_BYTES * half});`,
-					);
-				broadcasts.add(target);
-				return [`const ${target} = v128.load64_splat(${pointer}, ${offset});`];
-			}
-			case "store": {
-				const { pointer, offset, operands } = statement;
-				const upperFirst = halves.toReversed();
-				return upperFirst.map(
-					(half) => `v128.store(${pointer}, ${register(operands[0], half)}, ${offset + REGISTER_BYTES * half});`,
-				);
-			}
-			case "operation": {
-				const { target, operation, operands } = statement;
-				const operandList = (half: number): string => operands.map((operand) => register(operand, half)).join(", ");
-				if (operation === "copy") {
-					const isDeclared = variables.has(target);
-					variables.add(target);
-					const leftSide = (half: number): string =>
-						isDeclared ? register(target, half) : `let ${register(target, half)}: v128`;
-					return halves.map((half) => `${leftSide(half)} = ${operandList(half)};`);
-				}
-				const builtIn = operation === "max" && !fusedMultiplyAdd ? "f64x2.pmax" : BUILT_INS[operation];
-				if (builtIn !== undefined)
-					return halves.map((half) => `const ${register(target, half)} = ${builtIn}(${operandList(half)});`);
-				break;
-			}
-			default:
-		}
-		throw new RangeError(`this ${statement.kind} statement cannot be printed as WebAssembly`);
-	};
-	const lines = items.flatMap((item) => (typeof item === "string" ? [item] : print(item)));
+	const printer = new VectorPrinter(variant);
+	const lines = items.flatMap((item) => (typeof item === "string" ? [item] : printer.print(item)));
 	return `const ${CONSTANTS_NAME}: usize = memory.data<f64>([${numbers.join(", ")}], 64);\n${lines.join("\n")}\n`;
+}
+
+type StatementOf<Kind> = Extract<VectorStatement, { kind: Kind }>;
+
+class VectorPrinter {
+	/** [0] for 2 lanes, and [0, 1] for 4. */
+	readonly #halves: readonly number[];
+	readonly #builtIns: typeof BUILT_INS;
+	/** Vectors with the same number in all lanes: both halves can use one variable. */
+	readonly #broadcasts = new Set<Vector>();
+	readonly #declaredVariables = new Set<Vector>();
+
+	constructor({ lanes, fusedMultiplyAdd }: Variant) {
+		this.#halves = Array.from({ length: lanes / LANES_PER_REGISTER }, (_, half) => half);
+		// Kernels without fused multiply-add are for runtimes that have no relaxed SIMD at all.
+		this.#builtIns = fusedMultiplyAdd ? BUILT_INS : { ...BUILT_INS, max: "f64x2.pmax" };
+	}
+
+	print(statement: VectorStatement): string[] {
+		if (statement.kind === "load") return this.#load(statement);
+		if (statement.kind === "store") return this.#store(statement);
+		if (statement.kind !== "operation") return unsupported(statement.kind);
+		return statement.operation === "copy" ? this.#copy(statement) : this.#operation(statement);
+	}
+
+	#load({ target, pointer, offset, broadcast }: StatementOf<"load">): string[] {
+		if (broadcast === "half") return unsupported("load of half a vector");
+		if (broadcast) {
+			this.#broadcasts.add(target);
+			return [`const ${target} = v128.load64_splat(${pointer}, ${offset});`];
+		}
+		return this.#halves.map(
+			(half) => `const ${this.#name(target, half)} = v128.load(${pointer}, ${offset + REGISTER_BYTES * half});`,
+		);
+	}
+
+	#store({ pointer, offset, operands: [value] }: StatementOf<"store">): string[] {
+		const upperFirst = this.#halves.toReversed();
+		return upperFirst.map(
+			(half) => `v128.store(${pointer}, ${this.#name(value, half)}, ${offset + REGISTER_BYTES * half});`,
+		);
+	}
+
+	#copy({ target, operands }: StatementOf<"operation">): string[] {
+		const isDeclared = this.#declaredVariables.has(target);
+		this.#declaredVariables.add(target);
+		return this.#halves.map((half) => {
+			const [variable, value] = [this.#name(target, half), this.#names(operands, half)];
+			return isDeclared ? `${variable} = ${value};` : `let ${variable}: v128 = ${value};`;
+		});
+	}
+
+	#operation({ target, operation, operands }: StatementOf<"operation">): string[] {
+		const builtIn = this.#builtIns[operation] ?? unsupported(operation);
+		return this.#halves.map(
+			(half) => `const ${this.#name(target, half)} = ${builtIn}(${this.#names(operands, half)});`,
+		);
+	}
+
+	#name(vector: Vector, half: number): string {
+		return half === 0 || this.#broadcasts.has(vector) ? vector : `${vector}_${half}`;
+	}
+
+	#names(vectors: readonly Vector[], half: number): string {
+		return vectors.map((vector) => this.#name(vector, half)).join(", ");
+	}
+}
+
+function unsupported(what: string): never {
+	throw new RangeError(`WebAssembly has no ${what}`);
 }

@@ -12,7 +12,8 @@
 //    for a fraction. Carries are stored as M - c, so one fused multiply-add both adds and rounds.
 // 2. A weight is between 1 and 2, but is usually computed as the product of two such numbers. Where
 //    that reaches 2 ("overflows"), it is twice the true weight, so v and c come out halved. Instead
-//    of correcting them, such a word uses M / 2, which rounds to multiples of 1/2.
+//    of correcting them, such a word uses M / 2, which rounds to multiples of 1/2. The results
+//    are the same as with the true weights and sizes, although b then depends only on the column.
 import { CONSTANTS } from "../tables.ts";
 import type { Emitter, Vector } from "./emitter.ts";
 

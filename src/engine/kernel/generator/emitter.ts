@@ -1,12 +1,18 @@
 // The builder with which the files in this folder generate a kernel, the SIMD code that squares or
 // factors, at build time. It collects a description (../description.ts): lines of scalar
 // AssemblyScript, and operations on vectors of L doubles. A vector operation computes nothing: it
-// appends a statement and returns the name of its result. So e.add(a, e.mul(b, c)) appends "t1 = b
-// * c" and "t2 = a + t1", and returns "t2".
+// appends a statement and returns the name of its result. For example:
+//
+//   e.repeat("i", "count", () => {           for (let i: i32 = 0; i < count; i++) {
+//     const x = e.load("p");                   t1 = the vector at p
+//     e.store("p", e.mul(x, x));       ->      t2 = t1 * t1;  store t2 at p
+//     e.advance({ p: e.vectorBytes });         p += 32;
+//   });                                      }
 import { CONSTANTS_NAME } from "../description.ts";
 import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
 import type { Variant } from "../variants.ts";
 import { type Processor, processorOf } from "./processors.ts";
+import { interleaved, spreadEvenly, storesMovedUp } from "./scheduling.ts";
 
 export type { Vector } from "../description.ts";
 
@@ -116,10 +122,8 @@ export class Emitter {
 	}
 
 	/**
-	 * Calls the functions and interleaves the operations that they emit, so that the processor can
-	 * execute more of them at the same time. With a lag of 2, the operations a1, a2 ... of the first
-	 * function and b1, b2 ... of the second come in the order a1 a2 a3 b1 a4 b2 a5 b3. WebAssembly
-	 * is interleaved only if `isForced`, because V8 usually runs out of registers.
+	 * Calls the functions, interleaves the operations that they emit (scheduling.ts), and returns their
+	 * results. WebAssembly is interleaved only if `isForced`, because V8 usually runs out of registers.
 	 */
 	interleave<T>(functions: readonly (() => T)[], lag = DEFAULT_LAG, isForced = false): T[] {
 		const { maxInterleaved } = this.processor;
@@ -129,8 +133,8 @@ export class Emitter {
 
 	#interleaveAll<T>(functions: readonly (() => T)[], lag: number): T[] {
 		const captured = functions.map((emit) => this.#capture(emit));
-		const timed = captured.flatMap(({ items }, k) => items.map((item, i) => ({ item, time: i + k * lag })));
-		this.#appendInOrder(timed);
+		const pieces = captured.map(({ items }) => items);
+		this.#items.push(...interleaved(pieces, lag));
 		return captured.map(({ result }) => result);
 	}
 
@@ -140,17 +144,7 @@ export class Emitter {
 	 */
 	withEarlyStores(emit: () => void): void {
 		const { items } = this.#capture(emit);
-		const indexOf = (name: Vector): number =>
-			items.findIndex((item) => typeof item !== "string" && "target" in item && item.target === name);
-		const timed = items.map((item, i) => ({
-			item,
-			time: typeof item !== "string" && item.kind === "store" ? indexOf(item.operands[0]) + 0.5 : i,
-		}));
-		this.#appendInOrder(timed);
-	}
-
-	#appendInOrder(timed: readonly { item: Item; time: number }[]): void {
-		this.#items.push(...timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item));
+		this.#items.push(...storesMovedUp(items));
 	}
 
 	/** Returns the items that `emit` emits, instead of appending them. */
@@ -185,8 +179,9 @@ export class Emitter {
 			const scale = [8, 4, 2, 1].find((each) => k % each === 0) ?? 1;
 			return { scale, factor: k / scale };
 		});
-		for (const factor of new Set(multiples.map((each) => each.factor)))
+		for (const factor of new Set(multiples.map((each) => each.factor))) {
 			if (factor > 1) this.line(`const ${distance}${factor}: usize = ${factor} * ${distance};`);
+		}
 		return (pointer) =>
 			multiples.map(({ scale, factor }) => {
 				if (factor === 0) return pointer;
@@ -260,8 +255,9 @@ export class Emitter {
 	 */
 	prefetch(pointer: string, offset: number, bytes = CACHE_LINE_BYTES): void {
 		if (!this.processor.hasPrefetch) return;
-		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES)
+		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES) {
 			this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
+		}
 	}
 
 	/**
@@ -278,10 +274,8 @@ export class Emitter {
 	 */
 	withPrefetches(prefetch: (() => void) | undefined, emit: () => void): void {
 		if (prefetch === undefined) return emit();
-		const timed = [prefetch, emit].flatMap((each) =>
-			this.#capture(each).items.map((item, i, { length }) => ({ item, time: (i + 0.5) / length })),
-		);
-		this.#appendInOrder(timed);
+		const pieces = [prefetch, emit].map((each) => this.#capture(each).items);
+		this.#items.push(...spreadEvenly(pieces));
 	}
 
 	loadComplex(pointer: string, offset = 0): Complex {

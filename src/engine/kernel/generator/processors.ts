@@ -31,7 +31,7 @@ export interface Processor {
 	readonly firstRadices: readonly number[];
 	/** Whether the column pass prefetches its data. */
 	readonly prefetchesColumns: boolean;
-	/** Whether the shortest transforms have their whole column pass in one function (turn.ts). */
+	/** Whether the shortest transforms have their whole column pass in one function (short-turn.ts). */
 	readonly hasShortColumnPass: boolean;
 
 	/** Whether short and long rows have code of their own (short-rows.ts, long-rows.ts). */

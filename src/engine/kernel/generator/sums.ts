@@ -3,18 +3,13 @@
 // time goes into reading the slots. So for each vector the code computes all sums in the list at
 // g_sums, and all but the first find their slots in the cache.
 //
-// The list consists of i32. With | for END_OF_LIST, "slot 9 := s1 (s2 + s3) + s4 s5 + s6 - s7" is
-//
-//   9   1 2 3   4 5 NO_SLOT |   6 |   7 |     and one more | after the last sum
-import { END_OF_LIST } from "../kernel.ts";
+// A sum has products a (b + c), slots to add, and slots to subtract. The loops of sum-list.ts go
+// through them, and set the variables a, b, c and `to` (the result) to the offsets of their slots.
 import { add, mul, sub } from "./complex.ts";
 import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { include } from "./include.ts";
 import { mirrorDifference, type PointPair, pointProduct } from "./point-product.ts";
-
-const ENTRY_BYTES = Int32Array.BYTES_PER_ELEMENT;
-/** A condition for the generated code: whether the current product a (b + c) has a c. */
-const HAS_THIRD_SLOT = `load<i32>(entry, ${2 * ENTRY_BYTES}) >= 0`;
+import { forEachSum, forEachTerm, HAS_THIRD_SLOT, prefetcher } from "./sum-list.ts";
 
 export function emitSums(e: Emitter): void {
 	// Kernels with a separate residue in each lane compute no sums, but must have the same exports.
@@ -22,25 +17,6 @@ export function emitSums(e: Emitter): void {
 	emitPieceSums(e);
 	emitSpecialSums(e);
 	include(e, "sums.ts");
-}
-
-/** Emits a loop in which `entry` moves through the list. `to` is the offset of the result's slot. */
-function forEachSum(e: Emitter, emit: () => void): void {
-	e.pointers({ entry: "g_sums" });
-	e.block(`while (load<i32>(entry) != ${END_OF_LIST})`, () => {
-		e.pointers({ to: "load<i32>(entry) * g_slotBytes" });
-		e.advance({ entry: ENTRY_BYTES });
-		emit();
-	});
-}
-
-/** Emits a loop up to the next END_OF_LIST. The named variables get the offsets of a term's slots. */
-function forEachTerm(e: Emitter, slots: readonly string[], emit: () => void): void {
-	e.block(`for (; load<i32>(entry) != ${END_OF_LIST}; entry += ${slots.length * ENTRY_BYTES})`, () => {
-		slots.forEach((slot, i) => e.pointers({ [slot]: `load<i32>(entry, ${i * ENTRY_BYTES}) * g_slotBytes` }));
-		emit();
-	});
-	e.advance({ entry: ENTRY_BYTES });
 }
 
 /**
@@ -156,39 +132,6 @@ function accumulate(e: Emitter, { re, im }: Complex, w: Complex, z: Complex): vo
 	e.assign(im, e.addProduct(im, w.re, z.im));
 	e.assign(re, e.subProduct(re, w.im, z.im));
 	e.assign(im, e.addProduct(im, w.im, z.re));
-}
-
-/**
- * Prefetches the next call's pieces, at `next` and `next + toMirror`, from each slot in the three
- * lists of the first sum. step() emits the code for one vector, and finish() for all that remain.
- */
-function prefetcher(e: Emitter): { step: () => void; finish: () => void } {
-	e.pointers({ nextEntry: `g_sums + ${ENTRY_BYTES}` });
-	e.line("let listsLeft: i32 = 3;");
-	e.pointers({ cursor: "0", pieceEnd: "0" });
-	const prefetchVector = (): void => {
-		e.prefetch("cursor", 0, e.complexBytes);
-		e.prefetch("cursor + toMirror", 0, e.complexBytes);
-		e.advance({ cursor: e.complexBytes });
-	};
-	const goToNextSlot = (): void => {
-		e.line("const slot = load<i32>(nextEntry);");
-		e.advance({ nextEntry: ENTRY_BYTES });
-		e.line("if (slot >= 0) { cursor = next + slot * g_slotBytes; pieceEnd = cursor + bytes; }");
-		e.line(`else if (slot == ${END_OF_LIST}) listsLeft--;`);
-	};
-	return {
-		step() {
-			e.block("if (cursor < pieceEnd)", prefetchVector);
-			e.block("else if (listsLeft > 0)", goToNextSlot);
-		},
-		finish() {
-			e.block("while (listsLeft > 0)", () => {
-				e.block("while (cursor < pieceEnd)", prefetchVector);
-				goToNextSlot();
-			});
-		},
-	};
 }
 
 /**

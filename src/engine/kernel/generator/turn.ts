@@ -10,7 +10,10 @@
 //     for each column:  inverse butterfly, carry, forward butterfly      (turn-column.ts)
 //     store the carries
 //
-// The body is unrolled over the bands, so each number of bands has functions of its own.
+// The body is unrolled over the bands, so each number of bands has functions of its own. There are
+// also "modes" that do only a part of the turn, "checked" functions that measure every word's
+// round-off error, and "tabled" ones for short transforms, whose words have their weights in a table.
+// For example, turnColumnsChecked() calls turn8CheckedTabled() for a short transform with 8 bands.
 import { NARROW_GROUP_BYTES } from "../kernel.ts";
 import {
 	columnWeightDoubles,
@@ -22,7 +25,7 @@ import {
 } from "../tables.ts";
 import { loadCarryConstants } from "./carry.ts";
 import { at, BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
-import { shiftLanes } from "./shuffles.ts";
+import { emitShortTurn } from "./short-turn.ts";
 import { emitColumn, type Mode, MODES, type Turn, type TurnVectors } from "./turn-column.ts";
 
 export function emitTurns(e: Emitter): void {
@@ -150,38 +153,4 @@ function prefetcher(e: Emitter, inEachBand: InEachBand): () => void {
 			}
 		}
 	};
-}
-
-/**
- * Emits the turn of a whole matrix whose bands have one row each, with the carries in registers. In
- * such short transforms, separate calls and loops would take as long as the arithmetic.
- */
-function emitShortTurn(e: Emitter, bands: number): void {
-	e.function(`turnShort${bands}()`, () => {
-		const constants = loadCarryConstants(e);
-		const roundOff = e.variable(e.load("g_roundOff"));
-		const outgoing = range(bands).map(() => e.variable(constants.magic));
-		e.pointers({ pitch: "g_pitch", flagTable: "g_flagTable" });
-		const inEachBand = e.stridedAddresses("pitch", bands);
-		const emitStep = (mode: Mode, carries: readonly Vector[]): void => {
-			const turn = { bands, mode, isChecked: false, hasWeightTable: true };
-			emitColumn(e, turn, { constants, roundOff, carries }, inEachBand("data"));
-		};
-
-		e.pointers({ data: "g_main", flags: "g_flags", wordWeights: "g_wordWeights" });
-		emitStep("suspend", outgoing);
-		e.block("for (let column: i32 = 1; column < g_columns; column++)", () => {
-			e.advance({
-				data: e.complexBytes,
-				flags: bands * FLAG_BYTES,
-				wordWeights: bands * WORD_WEIGHT_VECTORS * e.vectorBytes,
-			});
-			emitStep("turn", outgoing);
-		});
-		// Back in the first column, each carry moves on by one lane, as in wrap-carries.ts.
-		e.line("data = g_main; flags = g_flags; wordWeights = g_wordWeights;");
-		const incoming = outgoing.map((carry, row) => shiftLanes(e, carry, at(outgoing, (row + bands - 1) % bands)));
-		emitStep("resume", incoming);
-		e.store("g_roundOff", roundOff);
-	});
 }
