@@ -21,6 +21,8 @@ function observe(usual: Partial<Observations> = {}) {
 		testing: [{}],
 		distantWork: null,
 		listedTests: [],
+		ofPrograms: [],
+		proofsOverLimit: 0,
 	};
 	const warnings = (changes: Partial<Observations> = {}): string =>
 		warningsOf({ ...healthy, now, ...usual, ...changes }).join("\n");
@@ -31,6 +33,7 @@ it.each([
 	[{ isStorageFailing: true }, /^Results cannot be stored: disk full$/],
 	[{ hasGivenUp: true }, /^The search has stopped.*$/],
 	[{ distantWork: 9_000 }, /^The other nodes search far away, near 9000.*$/],
+	[{ proofsOverLimit: 2 }, /^When the last proof was stored.*--export.*$/],
 	[{ listedTests: [11] }, /^An imported list has a result for M11.*$/],
 	[{ isIsolated: true }, /^No peer is connected: the DHT does not answer.*$/],
 ])("warns of %j only while it lasts", (problem, text) => {

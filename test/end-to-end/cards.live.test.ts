@@ -2,6 +2,8 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
+import { formatInvitation } from "../../src/cli/club/invitation.ts";
+import { formatNetworkKey } from "../../src/net/network-key.ts";
 import { processStat } from "../../src/platform/process-stat.ts";
 import { StandIn } from "../daemon/programs/stand-in.ts";
 import { freePorts } from "./ports.ts";
@@ -11,6 +13,8 @@ import { until } from "./until.ts";
 
 const PRIME = 9_941;
 const RANGE = ["--from", `${PRIME}`, "--to", `${PRIME}`];
+const KEY = formatNetworkKey(Buffer.alloc(32, 1));
+const absentPeer = await freePorts();
 const bed = new TestBed();
 afterEach(() => bed.close());
 
@@ -76,15 +80,29 @@ it("wrong proofs are not published, and the node says why it pauses the program"
 	standIn.setFault("wrong proof");
 	const node = await start();
 	expect((await node.logged("program paused"))["reason"]).toContain("PrMers left a wrong proof");
+	expect((await node.state()).hunt!.warnings).toContainEqual(expect.stringContaining("PrMers is paused"));
 	await node.end("SIGTERM");
 	expect(await command("results")).not.toContain(`${PRIME}`);
 });
 
-it("a failed self-test ends the start with the program's last lines", async () => {
+function joinWith(additions: object, args: readonly string[]) {
+	const file = join(bed.folder(), "club.txt");
+	const club = { network: "club", key: KEY, usesDht: false, peers: [`127.0.0.1:${absentPeer}`], bootstrap: [] };
+	writeFileSync(file, formatInvitation({ ...club, from: PRIME, to: PRIME, facts: [], ...additions }));
+	return bed.run(["join", file, "--data-dir", bed.folder(), ...args]);
+}
+
+it("an invitation cannot name a program", async () => {
+	const standIn = new StandIn("PrMers", bed.folder());
+	await joinWith({ program: standIn.path }, ["--port", `${await freePorts()}`]).listening();
+	expect(standIn.events).toEqual([]);
+});
+
+it("a failed self-test of one of a member's programs ends the start with the program's last lines", async () => {
 	const [good, bad] = [new StandIn("PrMers", bed.folder()), new StandIn("PRPLL", bed.folder())];
 	bad.setFault("no device");
 	const programs = ["--program", good.path, "--program", `${bad.path} -use A,B`];
-	const node = bed.run(["--port", `${await freePorts()}`, "--data-dir", bed.folder(), ...programs]);
+	const node = joinWith({}, ["--port", `${await freePorts()}`, ...programs]);
 	expect((await node.ended).code).toBe(1);
 	expect(node.stderr).toMatch(/^.*failed its self-test.*PRPLL left no proof for M859433.*No device found\n$/);
 });

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { powerWithin, residueFolder } from "../../src/engine/proof-power.ts";
-import { proofSpace } from "../../src/engine/proof-space.ts";
+import { programFolder, proofSpace } from "../../src/engine/proof-space.ts";
 
 const GB = 1e9;
 const EXPONENTS = [160_000_103, 160_000_217, 160_000_391, 160_000_423] as const;
@@ -36,6 +36,15 @@ it("a restart keeps the power of each test, however far it has come", async () =
 	expect(await powerOf(EXPONENTS[0], 4, 48 * GB)).toBe(9);
 	for (const [index, exponent] of EXPONENTS.entries()) storeResidues(exponent, [1, 9, 10, 10][index]! * GB);
 	expect(await Promise.all(EXPONENTS.map((exponent) => powerOf(exponent, 4, 17 * GB)))).toEqual([9, 9, 9, 9]);
+});
+
+it("the residues of another program count as its share", async () => {
+	const folder = join(programFolder(dataDir, EXPONENTS[1]), `${EXPONENTS[1]}`, "proof");
+	mkdirSync(folder, { recursive: true });
+	writeFileSync(join(folder, "1"), "");
+	expect(await powerOf(EXPONENTS[0], 2, 15 * GB)).toBe(8);
+	truncateSync(join(folder, "1"), 10 * GB);
+	expect(await powerOf(EXPONENTS[0], 2, 15 * GB)).toBe(9);
 });
 
 it("a new test does not count on space that other tests hold", async () => {

@@ -30,7 +30,8 @@ export class OwnerControl {
 		this.#pauses = createPauses(config, {
 			dataDir: this.#folder,
 			resumedBy: "gimps-node resume",
-			ownLoad: () => Math.min(gate.runningCount, config.workers) * config.threads,
+			// Beside each program, one process factors and one checks a proof.
+			ownLoad: () => Math.min(gate.runningCount, config.workers + 2 * config.program.length) * config.threads,
 			onPause: async () => {
 				node.recorder.write("paused", { reason: this.pauseReason! });
 				node.feed({ type: "hold", isOnHold: true });

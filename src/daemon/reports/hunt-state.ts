@@ -48,6 +48,8 @@ export function huntState(config: NodeConfig, node: DaemonNode, state: NodeState
 			paused,
 			testing,
 			distantWork: shared !== null && wasApart ? distantWork(shared, config) : null,
+			ofPrograms: node.programs?.warnings() ?? [],
+			proofsOverLimit: node.proofs.overLimit,
 			listedTests: listed.map(({ exponent }) => exponent),
 		}),
 	};

@@ -4,6 +4,7 @@
 import type { HuntState, TestingState } from "../../http/contract.ts";
 import { SAVE_FAILED } from "../control/pauses.ts";
 import type { EventName, NodeEvents } from "../events.ts";
+import { EXPORT_HINT } from "../prune-proofs.ts";
 import type { EventRecorder } from "./event-recorder.ts";
 
 /** A failed test is tried again within this time, so a lasting problem stays visible. */
@@ -33,6 +34,9 @@ export interface Observations {
 	readonly distantWork: number | null;
 	/** The begun first tests for which an imported list has a result. */
 	readonly listedTests: readonly number[];
+	/** The warnings about --program. */
+	readonly ofPrograms: readonly string[];
+	readonly proofsOverLimit: number;
 }
 
 export function warningsOf(observed: Observations): string[] {
@@ -55,7 +59,12 @@ export function warningsOf(observed: Observations): string[] {
 	for (const exponent of observed.listedTests) {
 		warnings.push(`An imported list has a result for M${exponent}: gimps-node drop ${exponent} ends its test.`);
 	}
-	return [...warnings, ...recentFailures(observed)];
+	if (observed.proofsOverLimit > 0) {
+		warnings.push(
+			`When the last proof was stored, unchecked and unexported ones exceeded --proof-disk: ${EXPORT_HINT}.`,
+		);
+	}
+	return [...warnings, ...observed.ofPrograms, ...recentFailures(observed)];
 }
 
 function whyIsolated({ join, recorder }: Observations): string {

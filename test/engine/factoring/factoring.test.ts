@@ -44,6 +44,20 @@ describe("the stored progress of P-1", () => {
 	});
 });
 
+it("plans a few percent of the time that a factor saves on a graphics card", () => {
+	const exponent = 160_000_103;
+	const usual = new Factoring(factoringOptions());
+	const testSeconds = usual.costs.testSeconds(exponent) / 10;
+	const sharesWith = (isTrialOnly: boolean): number[] => {
+		const stages = usual.withDepth({ testSeconds, isTrialOnly }).estimateStages(exponent, 24);
+		return stages.map(([, seconds]) => seconds / testSeconds);
+	};
+	const [trial = 0, stageOne = 0, stageTwo = 0] = sharesWith(false);
+	expect(Math.min(trial, stageOne)).toBeGreaterThan(0.001);
+	expect(trial + stageOne + stageTwo).toBeLessThan(0.05);
+	expect(sharesWith(true).slice(1)).toEqual([0, 0]);
+});
+
 it("chooses lower bounds for P-1 after deeper trial factoring elsewhere, and no second stage without memory", async () => {
 	const exponent = 160_000_103;
 	const factoring = new Factoring(factoringOptions());
