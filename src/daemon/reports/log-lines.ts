@@ -126,7 +126,7 @@ export const LOG_LINES = {
 			tone: "warn",
 			sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}",
 		},
-		"member-named": { isRateLimited: true, tone: "peer", sentence: "knows the key {key} as {member}" },
+		"member-named": { isRateLimited: true, tone: "peer", sentence: "knows the key {key}[ of node {peer}] as {member}" },
 		"key-known": { isRateLimited: true, tone: "peer", sentence: "now trusts the key {key}" },
 		"checking-proof": { sentence: "checks a proof for 2^{exponent} - 1 ({percent} %, {seconds_to_go} to go)" },
 		"proof-verified": {
