@@ -12,12 +12,6 @@ import { type Assembler, isRegister } from "./assembler.ts";
 import { BlockUses, type Load, locationOf, readsOf, type Step } from "./block.ts";
 import { evictOldest, type Location, type Place, type ScalarCode, type Storage } from "./storage.ts";
 
-/**
- * Evicting a value that needs no spill is cheaper, so its next use counts as this many times further
- * away. Without that, code for AVX2 is 2 % longer.
- */
-const NO_SPILL_BONUS = 1.5;
-
 export class Allocator {
 	readonly #storage: Storage;
 	readonly #asm: Assembler;
@@ -165,7 +159,7 @@ export class Allocator {
 		for (const [name, register] of this.#inRegisters) {
 			if (this.#lockedRegisters.has(register)) continue;
 			const steps = this.#uses.nextRead(name, previous) - previous;
-			const distance = this.#needsSpill(name) ? steps : steps * NO_SPILL_BONUS;
+			const distance = this.#needsSpill(name) ? steps : steps * this.#asm.vectors.noSpillBonus;
 			if (furthest === undefined || distance > furthest.distance) furthest = { name, distance };
 		}
 		if (furthest === undefined) throw new RangeError("more operands than registers");

@@ -77,6 +77,7 @@ interface VectorOptions {
 export class Assembler {
 	readonly vectors: VectorSet;
 	length = 0;
+	#vectorStores = 0;
 	readonly #encoder = new Encoder(64);
 	/**
 	 * 32-bit fields that finish() fills with the distance from the end of their instruction to a
@@ -213,7 +214,13 @@ export class Assembler {
 		this.emit(this.vectors.load, [this.#register(target), memory]);
 	}
 
+	/** A rough measure of the time that the code so far takes: its bytes, and more for each store. */
+	get cost(): number {
+		return this.length + this.#vectorStores * this.vectors.storeCost;
+	}
+
 	storeVector(memory: Memory, from: number): void {
+		this.#vectorStores++;
 		this.emit(this.vectors.store, [memory, this.#register(from)]);
 	}
 

@@ -49,7 +49,7 @@ class FunctionCompiler implements ScalarCode {
 	readonly #returnLabel = new Label();
 	/** Where `continue` jumps to in each enclosing loop, the innermost last. */
 	readonly #loops: Label[] = [];
-	/** Bytes of code in basic blocks, weighted by the assumed number of executions. */
+	/** The cost of the basic blocks, weighted by the assumed number of executions. */
 	#cost = 0;
 
 	constructor(asm: Assembler, symbols: Symbols, usage: FunctionUsage, pinned: number) {
@@ -73,9 +73,9 @@ class FunctionCompiler implements ScalarCode {
 		const executions = ASSUMED_ITERATIONS ** this.#loops.length;
 		for (const { steps, end } of basicBlocksOf(statements)) {
 			this.#integers.addresses.forget();
-			const start = this.#asm.length;
+			const before = this.#asm.cost;
 			compileBlock(steps, this.#storage, this.#asm, this);
-			this.#cost += executions * (this.#asm.length - start);
+			this.#cost += executions * (this.#asm.cost - before);
 			if (end !== undefined) this.#compileStatement(end);
 		}
 	}

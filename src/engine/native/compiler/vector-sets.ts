@@ -22,6 +22,12 @@ export interface VectorSet {
 	readonly hasMasks: boolean;
 	/** Whether an instruction's last operand can be one double in memory, used for all lanes. */
 	readonly hasBroadcastOperands: boolean;
+	/**
+	 * How hard the compiler tries to avoid spills. A store counts as this many more bytes of code, and
+	 * the next use of a value that can be evicted without one as this many times further away.
+	 */
+	readonly storeCost: number;
+	readonly noSpillBonus: number;
 	/** The encoding of the instructions. */
 	readonly prefix: "VEX" | "EVEX";
 	readonly firstRegister: number;
@@ -43,6 +49,9 @@ export const AVX2: VectorSet = {
 	registers: 16,
 	hasMasks: false,
 	hasBroadcastOperands: false,
+	// On Zen 3, a store takes the time of two multiply-adds, and cannot run beside them.
+	storeCost: 20,
+	noSpillBonus: 3,
 	prefix: "VEX",
 	firstRegister: Register.YMM0,
 	operands: "ymm_ymm_",
@@ -59,6 +68,8 @@ export const AVX512: VectorSet = {
 	registers: 32,
 	hasMasks: true,
 	hasBroadcastOperands: true,
+	storeCost: 0,
+	noSpillBonus: 1.5,
 	prefix: "EVEX",
 	firstRegister: Register.ZMM0,
 	operands: "zmm_k1z_zmm_",
