@@ -28,6 +28,8 @@ const BITS_PER_WORD = [
 	17.9,
 ];
 const FIRST_LOG2_LENGTH = 7;
+const MARGIN_BITS = 0.09;
+const MIN_LENGTH_WITHOUT_MARGIN = 7 * 2 ** 20;
 
 /**
  * Bits per word to subtract for lengths 9 * 2^n and 15 * 2^n. Their odd-radix stage reuses a few
@@ -81,6 +83,18 @@ export function lengthFor(exponent: number, kernel?: KernelName, products = 1): 
 	);
 	if (length === undefined) throw new RangeError(`2^${exponent} - 1 is too large for any transform here`);
 	return length;
+}
+
+/**
+ * The length for a PRP test. Its Gerbicz check finds any wrong rounding, so a long test does without
+ * the margin. If the round-off grows too large, it goes back to its last check and continues with the
+ * next length. That costs less than 1 % of the test, whereas the next length costs 2 to 9 %.
+ */
+export function lengthForCheckedTest(exponent: number, kernel?: KernelName): number {
+	const withMargin = lengthFor(exponent, kernel);
+	const shorter = LENGTHS.findLast((length) => length < withMargin) ?? withMargin;
+	const fits = exponent <= largestExponent(shorter, kernel) + MARGIN_BITS * shorter;
+	return fits && shorter >= MIN_LENGTH_WITHOUT_MARGIN ? shorter : withMargin;
 }
 
 /** The next longer length, or the same one if it is the longest. */

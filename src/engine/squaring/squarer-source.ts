@@ -13,7 +13,7 @@ import { MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import { layOut } from "../transform/layout.ts";
 import { isSameShape, LENGTHS, MAX_LENGTH, shapesFor } from "../transform/shape.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
-import { supportsLength, lengthFor, nextLength } from "./lengths.ts";
+import { largestExponent, lengthFor, lengthForCheckedTest, nextLength, supportsLength } from "./lengths.ts";
 import { defaultShape, usefulThreads } from "./default-shape.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type Squarer } from "./squarer.ts";
 import { SquaringTimer } from "./squaring-timer.ts";
@@ -28,6 +28,8 @@ export interface RunError {
 
 /** What the caller of fastest() will do with the squarer. */
 interface IntendedUse {
+	/** Whether a Gerbicz check covers every squaring. Default: false. */
+	readonly isChecked?: boolean;
 	/** The number of squarings. Measurements are worthwhile only if it is large. Default: 0. */
 	readonly iterations?: number;
 	/**
@@ -92,11 +94,13 @@ export class SquarerSource {
 	 */
 	async fastest(
 		exponent: number,
-		{ iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse,
+		{ isChecked = false, iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse,
 	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
-		const length = this.#lengthFor(exponent, coefficients);
-		await this.#tuning.prepareFor(iterations, exponent, length, pause);
+		const length = this.#lengthFor(exponent, coefficients, isChecked);
+		// The measurement derives the length from its exponent, with the usual margin.
+		const measuredExponent = Math.min(exponent, largestExponent(length, this.#options.kernels.first));
+		await this.#tuning.prepareFor(iterations, measuredExponent, length, pause);
 		return this.#create(exponent, { length, slots, coefficients });
 	}
 
@@ -179,10 +183,11 @@ export class SquarerSource {
 		return exponent < MIN_TRANSFORM_EXPONENT || this.#options.kernels.first === undefined;
 	}
 
-	#lengthFor(exponent: number, coefficients = 0): number {
+	#lengthFor(exponent: number, coefficients = 0, isChecked = false): number {
+		const kernel = this.#options.kernels.first;
 		const products = Math.max(1, PRODUCTS_PER_COEFFICIENT * coefficients);
 		try {
-			return lengthFor(exponent, this.#options.kernels.first, products);
+			return isChecked ? lengthForCheckedTest(exponent, kernel) : lengthFor(exponent, kernel, products);
 		} catch (error) {
 			throw error instanceof RangeError ? new EngineError(error.message) : error;
 		}

@@ -130,7 +130,11 @@ export class ExponentTest {
 		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
 		const createSquarer = () =>
-			squarers.fastest(exponent, { iterations, pause: reportingPause(exponent, "tuning", this.#context) });
+			squarers.fastest(exponent, {
+				iterations,
+				isChecked: this.#kind === "PRP",
+				pause: reportingPause(exponent, "tuning", this.#context),
+			});
 		const suffix = this.#isFullTest ? "" : `-${iterations}`;
 		const { result: first, residue } = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
 		const result = first.prime && confirm ? await this.#confirmPrime(first) : first;

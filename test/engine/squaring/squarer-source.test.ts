@@ -3,7 +3,8 @@
 import { expect, it } from "vitest";
 import { chooseStageTwo } from "../../../src/engine/factoring/stage-two-plan.ts";
 import type { KernelName } from "../../../src/engine/kernel/variants.ts";
-import { lengthFor } from "../../../src/engine/squaring/lengths.ts";
+import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
+import { largestExponent, lengthFor, lengthForCheckedTest } from "../../../src/engine/squaring/lengths.ts";
 import { defaultShape, usefulThreads } from "../../../src/engine/squaring/default-shape.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
@@ -64,4 +65,26 @@ it("has room for polynomials with the next kernel if the first one fails their c
 it("confirms a result with a transform that is long enough, even if the first run ended with BigInt", () => {
 	const source = sourceOf({ threads: 1, kernels: new TrustedKernels(["wasm-128"]) });
 	expect(source.different(21_701, 0).transformLength).toBeGreaterThan(lengthFor(21_701, "wasm-128"));
+});
+
+it("shortens the transform of a long checked test, with the same residues", { tags: "long" }, async () => {
+	const source = sourceOf({ threads: 1, kernels: new TrustedKernels(availableKernels()) });
+	const exponent = largestExponent(8064 * 1024, availableKernels()[0]) + 740_000;
+	const checked = await source.fastest(exponent, { pause, isChecked: true });
+	const afterError = source.safer(checked, { cause: "round-off", errorsInARow: 1 });
+	expect(checked.transformLength).toBe(8064 * 1024);
+	expect(afterError.transformLength).toBe(lengthFor(exponent, availableKernels()[0]));
+	const [actual, expected] = [checked, afterError].map((squarer) => {
+		squarer.load(3n ** 100_000n);
+		// Tripling measures the round-off of all words.
+		squarer.raise(new Uint8Array(20).fill(1));
+		expect(squarer.takeRoundOff()).toBeLessThan(0.4);
+		return squarer.readBytes();
+	});
+	expect(Buffer.compare(actual!, expected!)).toBe(0);
+});
+
+it("keeps the margin in shorter tests, which would lose too much by an error", () => {
+	const exponent = largestExponent(2 ** 20) + 1;
+	expect(lengthForCheckedTest(exponent)).toBe(lengthFor(exponent));
 });
