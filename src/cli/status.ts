@@ -80,7 +80,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			return nodesReport(root, argv.json, maxWidth).catch(
 				ifNoAnswer((message) => {
 					if (local.length > 0) return localReport(config, argv.json, maxWidth);
-					throw new CommandError(`${message}; ${describeNoNode(config)}`);
+					throw new CommandError(`${describeNoNode(config)}; ${message}`);
 				}),
 			);
 		};
