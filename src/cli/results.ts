@@ -10,6 +10,7 @@ import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { shortKey } from "../daemon/reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
+import { readRunDetails } from "../gimps/run-details.ts";
 import { memberNames } from "../http/member-names.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { dividesMersenne } from "../search/exponents.ts";
@@ -78,6 +79,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 			process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
 		const isVerifiedHere = verifierOf(reader, range, folder);
 		const nameOf = namesIn(reader);
+		const detailsOf = await readRunDetails(folder);
 		let printed = 0;
 		// Batches that the node has added since scan() are not printed.
 		for (const batch of reader.batches(range).take(batches)) {
@@ -87,7 +89,9 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 				const key = repeatedExponents.has(record.exponent) ? shortKey(batch.key) : undefined;
 				// The node that has imported a factor has not found it.
 				const member = record.kind === "factor" && record.isListed === true ? undefined : nameOf(batch.key);
-				const line = { ...result, key, "verified-here": isVerifiedHere(record), member };
+				const programLine = isComputedByOthers(record) ? undefined : detailsOf(record)?.programLine;
+				const program: unknown = programLine ? JSON.parse(programLine).program : result["program"];
+				const line = { ...result, program, key, "verified-here": isVerifiedHere(record), member };
 				printed++;
 				if (!process.stdout.write(`${JSON.stringify(line)}\n`)) await once(process.stdout, "drain");
 			}

@@ -65,6 +65,7 @@ it("a test survives a pause and two kills, and is exported in the program's name
 	await node.logged("second run agrees", { exponent: PRIME });
 	await node.end("SIGTERM");
 
+	expect(await command("results", "--mine")).toContain('"program":{"name":"PrMers"}');
 	const folder = bed.folder();
 	for (let times = 0; times < 2; times++) await command("results", "--export", folder);
 	const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");

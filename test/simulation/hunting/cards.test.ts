@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { DAY_MS } from "../../../src/search/limits.ts";
 import { SEED } from "../../seed.ts";
 import { CardMachine } from "./card-machine.ts";
+import type { Machine } from "./machine.ts";
 import { HOUR_MS, Volunteers } from "./volunteers.ts";
 
 const CORE = { from: 160_000_000, to: 160_020_000, workers: 1, testMs: 30 * DAY_MS };
@@ -10,26 +11,33 @@ const DESKTOP = { ...CORE, workers: 0, cores: 4, speedups: [100] };
 
 it("a card is busy, and five slow members beside it lose no test", { tags: "long" }, async ({ annotate }) => {
 	const world = new Volunteers(SEED);
-	// The card gets through most of this range, so it would meet the members' exponents.
-	const range = { to: CORE.from + 7_000 };
+	// The card gets through much of this range, so it would meet the members' exponents.
+	const range = { to: CORE.from + 5_000 };
 	const members = Array.from({ length: 5 }, () => world.add({ ...CORE, ...range }));
 	for (const member of members) member.start();
-	world.run(HOUR_MS);
+	world.run(28 * DAY_MS);
 	const begun = members.map((member) => [...member.running.keys()][0]!);
-	// One is away for as long as 33 tests take on the card.
+	// One is away for as long as 26 tests take on the card.
 	world.clock.after(DAY_MS, () => members[0]!.stop());
-	world.clock.after(11 * DAY_MS, () => members[0]!.start());
+	world.clock.after(9 * DAY_MS, () => members[0]!.start());
 	const desktop = new CardMachine(world, { ...DESKTOP, ...range, workers: 4 });
 
-	const [busy] = await desktop.run(25 * DAY_MS);
+	const [busy] = await desktop.run(11 * DAY_MS);
 	await annotate(`the card was busy for ${(100 * busy!).toFixed(1)} % of the time`);
 	expect(busy).toBeGreaterThan(0.95);
-	await desktop.run(16 * DAY_MS);
 	expect(desktop.events).toEqual([]);
 	expect(members.map(({ tested }) => tested[0]?.exponent)).toEqual(begun);
-	const tested = world.machines.flatMap((machine) => machine.tested.map(({ exponent }) => exponent));
-	expect(new Set(tested).size).toBe(tested.length);
-	expect(members.flatMap(({ checked }) => checked).length).toBeGreaterThan(80);
+	const keptBy = ({ tested, running }: Machine): number[] => [
+		...tested.map(({ exponent }) => exponent),
+		...running.keys(),
+	];
+	const all = world.machines.flatMap(keptBy);
+	expect(new Set(all).size, "no exponent is tested twice").toBe(all.length);
+	for (const member of members) {
+		const workedOn = [...member.work.keys()].filter((exponent) => member.workOn(exponent) > HOUR_MS);
+		expect(keptBy(member)).toEqual(expect.arrayContaining(workedOn));
+	}
+	expect(members.flatMap(({ checked }) => checked).length).toBeGreaterThan(25);
 });
 
 it("unequal cards are all busy, also during the second run of a prime", async () => {

@@ -298,15 +298,13 @@ export class Machine {
 			if (this.running.get(exponent) !== test) return;
 			this.#interrupt(exponent);
 			this.saves.delete(exponent);
-			this.finish(
-				exponent,
-				this.outcomeOf(exponent) ?? { kind: "PRP", res64: prpResidueOf(exponent), shift: this.#id },
-			);
+			this.finish(exponent, { kind: "PRP", res64: prpResidueOf(exponent), shift: this.#id });
 		});
 	}
 
-	finish(exponent: number, outcome: TestOutcome): void {
+	finish(exponent: number, computed: TestOutcome): void {
 		this.tested.push({ exponent, at: this.#world.clock.now });
+		const outcome = this.outcomeOf(exponent) ?? computed;
 		const proof = outcome.kind === "PRP" && this.options.power !== 0 ? { proof: this.#keepProof(exponent) } : {};
 		this.feed({ type: "tested", exponent, outcome: { ...outcome, ...proof } });
 	}
