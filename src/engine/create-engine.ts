@@ -10,6 +10,7 @@ import {
 	type FactoredResult,
 	type FactorProgress,
 	NoProcessError,
+	NotAProofError,
 	type TestOptions,
 } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
@@ -291,8 +292,10 @@ class Pool {
 				if (worker.jobs.get(report.id)?.signal?.aborted)
 					this.#finishJob(worker, report.id, (job) => job.reject(job.signal?.reason));
 				return;
-			case "failed":
-				return this.#finishJob(worker, report.id, (job) => job.reject(new EngineError(report.reason)));
+			case "failed": {
+				const Failure = report.isNotAProof === true ? NotAProofError : EngineError;
+				return this.#finishJob(worker, report.id, (job) => job.reject(new Failure(report.reason)));
+			}
 		}
 	}
 

@@ -511,5 +511,8 @@ export class EngineError extends Error {
 	override readonly name = "EngineError";
 }
 
+/** A file was read, and its content is not that of a proof. */
+export class NotAProofError extends EngineError {}
+
 /** No compute process can be started, so other requests would fail as well. */
 export class NoProcessError extends EngineError {}

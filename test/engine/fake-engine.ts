@@ -72,6 +72,11 @@ export class FakeEngine implements Engine {
 		return this.#submit(exponent, signal === undefined ? {} : { signal }, 0, () => smallestFactor(exponent, search));
 	}
 
+	async factorBeforeTest(exponent: number): ReturnType<Engine["factorBeforeTest"]> {
+		const { factor, seconds } = await this.factor(exponent, { method: "TF" });
+		return factor === null ? undefined : { exponent, prime: false, factor, seconds };
+	}
+
 	certify(request: CertificateRequest, { signal }: WorkOptions = {}): Promise<Certificate> {
 		return this.#submit(request.exponent, signal === undefined ? {} : { signal }, request.squarings, () =>
 			certificate(request),

@@ -31,6 +31,9 @@ const FAILURES_BEFORE_PAUSE = 3;
 const PAUSE_MS = { min: 3_600_000, max: DAY_MS };
 const BEHIND_HINT = "use fewer --workers, more --threads or a lower --nice";
 
+/** A failure that counts against the program, unlike one of our own engine. */
+export class ProgramError extends EngineError {}
+
 export interface Worker {
 	readonly name: string;
 	readonly secondsPerTest: (exponent: number) => number;
@@ -118,7 +121,7 @@ export class Dispatcher<Program extends Worker> {
 		if (turn === "processor") return steps.runOnProcessor().finally(() => this.#release(turn));
 		if ("factor" in turn) return turn;
 		const onFailure = (error: unknown): never => {
-			if (error instanceof EngineError && !steps.signal.aborted) this.#onFailure(turn, error.message);
+			if (error instanceof ProgramError && !steps.signal.aborted) this.#onFailure(turn, error.message);
 			throw error;
 		};
 		await steps

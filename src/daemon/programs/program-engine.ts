@@ -8,7 +8,7 @@ import { CommandError } from "../../platform/shutdown.ts";
 import { DAY_MS } from "../../search/limits.ts";
 import type { Emit } from "../events.ts";
 import type { SearchEngine, SearchOptions } from "../search-engine.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { Dispatcher, ProgramError } from "./dispatcher.ts";
 import { ProgramWorker } from "./program-worker.ts";
 import type { Program } from "./recognise.ts";
 import { TestFolder } from "./test-folder.ts";
@@ -132,7 +132,11 @@ async function prepare(worker: ProgramWorker, { emit, signal }: Dependencies): P
 		emit("program-self-test", { program: worker.name, exponent: selfTest });
 		await worker.selfTest(signal).catch((error: unknown) => {
 			if (!(error instanceof EngineError)) throw error;
-			throw new CommandError(`${path} failed its self-test, so check its driver and arguments: ${error.message}`);
+			const problem =
+				error instanceof ProgramError
+					? "failed its self-test, so check its driver and arguments"
+					: "left a proof in its self-test that the node could not check";
+			throw new CommandError(`${path} ${problem}: ${error.message}`);
 		});
 	}
 	emit("program-ready", { program: worker.name, path, from: minExponent });

@@ -4,11 +4,12 @@ import { hash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { type Engine, EngineError, type ResidueResult, type WorkOptions } from "../../engine/engine.ts";
+import { type Engine, NotAProofError, type ResidueResult, type WorkOptions } from "../../engine/engine.ts";
 import { defaultPower } from "../../engine/proof-power.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { looksLikeProofOf } from "../proof-header.ts";
+import { ProgramError } from "./dispatcher.ts";
 import type { Program } from "./recognise.ts";
 import { readResultLine, runProgram } from "./run-program.ts";
 import { TestFolder } from "./test-folder.ts";
@@ -119,7 +120,10 @@ export class ProgramWorker {
 		throw this.#failure(what, folder, ending);
 	}
 
-	/** The folder must have a complete proof. If that is wrong, the folder is removed. */
+	/**
+	 * The folder must have a complete proof. If that is wrong, the folder is removed. If our engine
+	 * fails, the proof stays for another check.
+	 */
 	async verify(folder: TestFolder, ending: string, options: WorkOptions): Promise<ResidueResult> {
 		const { exponent } = folder;
 		const discard = async (reason: string): Promise<never> => {
@@ -127,9 +131,9 @@ export class ProgramWorker {
 			throw this.#failure(`a wrong proof (${reason})`, folder, ending);
 		};
 		const verdict = await this.#options.processor
-			.verifyProof(folder.findProof() ?? folder.path, options)
+			.verifyProof(folder.findProof() ?? join(folder.path, "*.proof"), options)
 			.catch((error: unknown) => {
-				if (options.signal?.aborted === true || !(error instanceof EngineError)) throw error;
+				if (!(error instanceof NotAProofError)) throw error;
 				return discard(error.message);
 			});
 		if (verdict.refusal !== null) return discard(verdict.refusal);
@@ -190,8 +194,8 @@ export class ProgramWorker {
 		attempt(() => writeAtomicallySync(this.#file, `${JSON.stringify(this.#speed)}\n`), undefined);
 	}
 
-	#failure(what: string, { exponent }: TestFolder, ending: string): EngineError {
-		return new EngineError(`${this.name} left ${what} for M${exponent}; ${ending}`);
+	#failure(what: string, { exponent }: TestFolder, ending: string): ProgramError {
+		return new ProgramError(`${this.name} left ${what} for M${exponent}; ${ending}`);
 	}
 }
 

@@ -1,9 +1,9 @@
 // The steps of one test with real programs and files, for the dispatcher, and their progress reports.
-import { type Engine, EngineError, type OverallProgress, type TestProgress } from "../../engine/engine.ts";
+import { type Engine, type OverallProgress, type TestProgress } from "../../engine/engine.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import type { Emit } from "../events.ts";
 import type { SearchOptions } from "../search-engine.ts";
-import type { Steps } from "./dispatcher.ts";
+import { ProgramError, type Steps } from "./dispatcher.ts";
 import { hasCompleteProof, type ProgramWorker } from "./program-worker.ts";
 import type { TestFolder } from "./test-folder.ts";
 
@@ -71,7 +71,7 @@ export async function stepsOfTest(
 		await folder.remove();
 		const { power = 0 } = (await planProof(minPower)) ?? {};
 		if (power < minPower) {
-			throw new EngineError(`${name} has no room for a proof of M${exponent}: free some disk, or raise --proof-disk`);
+			throw new ProgramError(`${name} has no room for a proof of M${exponent}: free some disk, or raise --proof-disk`);
 		}
 		folder.write({ saveFormat, power, done: 0, seconds: 0 });
 	}
@@ -85,7 +85,7 @@ export async function stepsOfTest(
 		} catch (error) {
 			if (!signal.aborted) reportWaiting();
 			if (!isSystemError(error)) throw error;
-			throw new EngineError(`${worker.name} cannot test M${exponent}: ${explainFileError(error)}`);
+			throw new ProgramError(`${worker.name} cannot test M${exponent}: ${explainFileError(error)}`);
 		}
 	}
 

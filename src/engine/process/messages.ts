@@ -41,7 +41,7 @@ export type Report =
 	 * The order ended with an EngineError, for example because of a bad file. Any other error is a
 	 * bug and crashes the process.
 	 */
-	| { readonly type: "failed"; readonly id: number; readonly reason: string }
+	| { readonly type: "failed"; readonly id: number; readonly reason: string; readonly isNotAProof?: true }
 	| { readonly type: "log"; readonly line: string };
 
 /** Settings for all work of a compute process: the engine's options, with defaults filled in. */

@@ -5,7 +5,7 @@
 //     most tasks:     waiting -> running
 //     a small test:   waiting -> running (search for factors) -> grouping -> running (with its group)
 import { trySetPriority } from "../../platform/priority.ts";
-import { EngineError } from "../engine.ts";
+import { EngineError, NotAProofError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
 import { hasSave } from "../saves/saves.ts";
 import { lengthFor } from "../squaring/lengths.ts";
@@ -89,7 +89,8 @@ export function createOrderRunner(
 			if (result === undefined) return false;
 			finish(task, { type: "result", id, result });
 		} catch (error) {
-			if (error instanceof EngineError) finish(task, { type: "failed", id, reason: error.message });
+			const cause = error instanceof NotAProofError ? ({ isNotAProof: true } as const) : {};
+			if (error instanceof EngineError) finish(task, { type: "failed", id, reason: error.message, ...cause });
 			else if (abort.signal.aborted && error === abort.signal.reason) finish(task, { type: "aborted", id });
 			else throw error;
 		}

@@ -10,7 +10,7 @@
 // floating-point transform gets a second attempt, with a longer transform if there is one.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { EngineError, type ProofVerdict } from "../engine.ts";
+import { EngineError, NotAProofError, type ProofVerdict } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, pauseUnlessAborted, yieldToEventLoop } from "../host/thread-task.ts";
 import { bytesToBigInt } from "../integers/residue-bytes.ts";
@@ -65,7 +65,7 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 		const cost = { squarings: totalCost(file.header), seconds: (now() - started) / 1000 };
 		return { number: number.text, exponent: number.n, base, proof, multiplicity, ...outcome, ...cost };
 	} catch (error) {
-		throw error instanceof InvalidProofError ? new EngineError(`${path}: ${error.message}`) : error;
+		throw error instanceof InvalidProofError ? new NotAProofError(`${path}: ${error.message}`) : error;
 	}
 }
 

@@ -1,6 +1,6 @@
 // Runs stand-ins for the three programs as real processes. Their lowest exponents are lowered, so that
 // a test takes a fraction of a second.
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { createProgramEngine } from "../../../src/daemon/programs/program-engine.ts";
@@ -91,6 +91,19 @@ it("believes only proofs, and pauses a program after three failures in a row", a
 	const byOwnWorker = await test(PRIME);
 	expect(byOwnWorker).toMatchObject({ prime: true, proof: { power: 5 } });
 	expect(byOwnWorker).not.toHaveProperty("programLine");
+});
+
+it("keeps a proof that our own engine could not read, and checks it again", async () => {
+	const standIn = install("PrMers");
+	const { dataDir, test } = await start([standIn]);
+	const proof = join(programFolder(dataDir, PRIME), "proof", `${PRIME}-5.proof`);
+	const onOverall = ({ step }: OverallProgress): void => {
+		if (step === "proof") renameSync(proof, `${proof}.away`);
+	};
+	await expect(test(PRIME, { onOverall })).rejects.toThrow(/^(?!.*wrong proof)/);
+	renameSync(`${proof}.away`, proof);
+	expect(await test(PRIME)).toMatchObject({ prime: true });
+	expect(standIn.events).toEqual(["began 4253", `began ${PRIME}`]);
 });
 
 it("kills a program that hangs", async () => {

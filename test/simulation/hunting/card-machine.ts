@@ -2,8 +2,14 @@
 // tests, and P-1 has the bounds and the cost that the engine would choose. Only the computing is
 // simulated: all compute processes share the machine's cores equally.
 import { setImmediate as settlePromises } from "node:timers/promises";
-import { Dispatcher, type Steps, type Worker } from "../../../src/daemon/programs/dispatcher.ts";
-import { EngineError, type FactoringDepth, type TestResult } from "../../../src/engine/engine.ts";
+import { Dispatcher, ProgramError, type Steps, type Worker } from "../../../src/daemon/programs/dispatcher.ts";
+import {
+	EngineError,
+	type FactoredResult,
+	type FactoringDepth,
+	type ResidueResult,
+	type TestResult,
+} from "../../../src/engine/engine.ts";
 import { bestBounds, costInSquarings } from "../../../src/engine/factoring/p-minus-1-bound.ts";
 import { Timer } from "../../../src/simulation/clock.ts";
 import { prpResidueOf } from "../residues.ts";
@@ -95,7 +101,8 @@ export class CardMachine implements MachineEngine {
 		running
 			.finally(() => this.#tests.delete(exponent))
 			.then(
-				(result) => this.machine.finish(exponent, "factor" in result ? { ...result, kind: "factor" } : result),
+				(result: FactoredResult | Omit<ResidueResult, "proof">) =>
+					this.machine.finish(exponent, "factor" in result ? { ...result, kind: "factor" } : result),
 				(error: unknown) => {
 					if (error instanceof EngineError) this.machine.feed({ type: "test-failed", exponent });
 					else if (!abort.signal.aborted) throw error;
@@ -144,7 +151,7 @@ export class CardMachine implements MachineEngine {
 				await this.#sleep(START_MS);
 				const msPerPercent = 10 * card.secondsPerTest(exponent);
 				for (let percent = 1; percent <= 100; percent++) {
-					if (card.isBroken) throw new EngineError("no device");
+					if (card.isBroken) throw new ProgramError("no device");
 					signal.throwIfAborted();
 					await this.#sleep(msPerPercent);
 					card.busyMs += msPerPercent;
