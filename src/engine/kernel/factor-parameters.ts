@@ -6,6 +6,9 @@
 //
 // `parameters` is the address of one of the records below, whose values are offsets in bytes.
 // `list` is the address of `count` numbers j, which select the candidates q = first + distance * j.
+//
+// The power begins as `start`. It is then squared `steps` times, and doubled after some of the
+// squarings: 2^5, 2^11, 2^23. Each of the two methods of reducing it modulo q has its own record.
 
 /** The list holds the doubles LIST_OFFSET + j. Read as integers, their lower 52 bits are j. */
 export const LIST_OFFSET = 2 ** 52;
@@ -15,9 +18,9 @@ export const GROUP_SIZE = 64;
 /** Adding 2^i times this number to a much smaller double rounds that to a multiple of 2^i. */
 export const ROUNDING = 1.5 * 2 ** 52;
 
-/** For generator/montgomery-powers.ts. Machine code takes integers, and WebAssembly doubles. */
+/** For Montgomery's reduction. Machine code takes integers, and WebAssembly doubles. */
 export const MONTGOMERY_PARAMETERS = {
-	/** The lower word of the first candidate, and the rest. As an integer, that is in units of 2^52. */
+	/** first = low + 2^52 high in integers, and low + high in doubles. `low` is one word (see below). */
 	low: 0,
 	high: 8,
 	distance: 16,
@@ -27,18 +30,24 @@ export const MONTGOMERY_PARAMETERS = {
 	steps: 32,
 	/** A vector that contains a value near 0 if there is a factor. */
 	result: 64,
-	/** 8 bytes for each squaring, which say whether its result is doubled: a mask or a factor. */
+	/**
+	 * An array that says for each squaring whether its result is doubled. An integer has all bits set
+	 * or none. A double is 2 or 1, divided by the power of 2 that the reduction removes.
+	 */
 	doublings: 128,
 } as const;
 
 /** Bits in a word of a candidate, by the way in which Montgomery's method stores it. */
 export const MONTGOMERY_WORD_BITS = { integers: 52, oneDouble: 51, twoDoubles: 48 } as const;
 
-/** For generator/double-powers.ts. All are doubles, except `steps` and `exponent`. */
+/**
+ * For Barrett's reduction (generator/barrett-steps.ts). All are doubles, except `steps` and `exponent`.
+ * It splits a long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^20.
+ */
 export const DOUBLE_PARAMETERS = {
 	/** A vector that contains 0 if there is a factor. */
 	result: 0,
-	/** The first candidate is low + high, where high is a multiple of W, a power of 2. */
+	/** first = low + high, where high is a multiple of W. */
 	low: 64,
 	high: 72,
 	distance: 80,
@@ -46,7 +55,7 @@ export const DOUBLE_PARAMETERS = {
 	start: 88,
 	steps: 96,
 	exponent: 104,
-	/** ROUNDING * W, and the same minus a few W. */
+	/** ROUNDING * W, and a few W less, which makes a quotient too small and so its remainder positive. */
 	roundToW: 112,
 	roundBelowW: 120,
 	/** The same for V, a power of 2 that takes the place of W when `start` is reduced modulo q. */

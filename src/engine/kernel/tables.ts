@@ -2,7 +2,8 @@
 // squares by FFT, reads. Most of them serve the carry, which must know the size of each word of the
 // number, b bits, and its weight: a factor between 1 and 2 by which the word is multiplied for the
 // FFT. The words lie in a matrix of complex vectors, with an even word in each real part and an odd
-// word in each imaginary part. kernel.ts defines the other terms.
+// word in each imaginary part. The rows form equal ranges, called bands, and the columns form groups.
+// A lane is one of the 2, 4 or 8 doubles in a vector.
 import { isWide } from "./kernel.ts";
 import type { Variant } from "./variants.ts";
 
@@ -76,14 +77,20 @@ export const FLAGS = {
 } as const;
 export const FLAG_BYTES = 4;
 
-/** A flag selects a vector of one of these values, in which each lane whose bit is set is halved. */
+/**
+ * A word that overflows needs half of CONSTANTS.magic, and a big word half of the usual 2^-b. The
+ * kernel does not compute such vectors, but loads them from `flagTable`, with the flag as the index.
+ */
 export const FLAGGED_VALUES = ["magic", "inverseBase"] as const;
 export type FlaggedValue = (typeof FLAGGED_VALUES)[number];
 
 /**
  * Returns a string that contains every pattern of one bit for each lane. `flagTable` has a double for
- * each of its characters, and a flag is the position at which its pattern begins. With 2 lanes, the
- * string is 00 01 10 11, and the flag for "10" is 4.
+ * each of its characters, and a flag is the position at which its pattern begins. With 2 lanes:
+ *
+ *   string      0  0    0  1      1    0    1    1
+ *   flagTable   x  x    x  x/2    x/2  x    x/2  x/2      for each x of FLAGGED_VALUES
+ *   flag        0       2         4         6
  */
 export function flagBits(lanes: number): string {
 	if (!isWide(lanes)) return Array.from({ length: 2 ** lanes }, (_, i) => i.toString(2).padStart(lanes, "0")).join("");

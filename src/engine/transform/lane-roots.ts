@@ -9,7 +9,10 @@ export interface RowLanes {
 	/** The root of each lane is exp(2 pi i angle / circle). */
 	readonly angles: readonly number[];
 	readonly circle: number;
-	/** A mirror row has its lanes in reverse order, so w is the root of the last one. */
+	/**
+	 * The rows of the FFT form pairs with conjugate roots. The second, the mirror row, has its lanes in
+	 * reverse order, so w is the root of the last one.
+	 */
 	readonly isMirrorRow: boolean;
 }
 
@@ -20,7 +23,8 @@ export function laneRoots(row: RowLanes, lane: number): Root[] {
 
 /**
  * With AVX2, unmixing ends with (a b c d) -> (a + c, b - i d, -c + a, i d + b), where lane j is also
- * divided by w^j. These are the powers of i for a lane's own number, and for that of the other half.
+ * divided by w^j. So each lane adds its own number and one from the other half of the vector, each
+ * times a power of i. These are the exponents: lane 1 has b - i d = i^0 b + i^3 d.
  */
 const POWERS_OF_I = { ownHalf: [0, 0, 2, 1], otherHalf: [0, 3, 0, 0] };
 /** A mirror row needs (a + c, i b - d, c - a, -d - i b). */
@@ -51,6 +55,10 @@ function forEightLanes({ angles, circle, isMirrorRow }: RowLanes, lane: number):
 	const factor = (power: number, eighths: number): Root => root(8 * power * angleOfW + eighths * circle, 8 * circle);
 	const k = lane % 4;
 	const l = k + 4;
-	if (lane === k) return [factor(k, 0), factor(l, 0), factor(-k, 0), factor(-k, -k)];
-	return [factor(k, k), factor(l, k + 4), factor(-l, 4 - k), factor(-l, 0)];
+	const isLower = lane === k;
+	// The factors of x[k] and x[l].
+	const mixing = isLower ? [factor(k, 0), factor(l, 0)] : [factor(k, k), factor(l, k + 4)];
+	// The factors of this lane's y and of the other one.
+	const unmixing = isLower ? [factor(-k, 0), factor(-k, -k)] : [factor(-l, 4 - k), factor(-l, 0)];
+	return [...mixing, ...unmixing];
 }

@@ -1,8 +1,9 @@
 // Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the
 // matrices with the residues, the tables, and each thread's work areas. All addresses are in bytes.
-// Each part starts on a new cache line, so that threads do not disturb each other. Most names here
-// are those of the kernel's fields (global variables), which FIELDS in ../kernel/kernel.ts
-// describes.
+// Each part starts on a new cache line, so that threads do not disturb each other.
+//
+// A residue, a number modulo 2^p - 1, is a matrix of complex vectors, whose rows are `pitch` bytes
+// apart. The kernel gets the addresses in its "fields", global variables (../kernel/kernel.ts).
 import {
 	CONSTANTS_END,
 	COUNTERS,
@@ -34,8 +35,8 @@ const SCRATCH_ROWS = 3;
  */
 const ROW_PADDING_BYTES = 128;
 /**
- * From this size, rows get a page and a narrow group more. Otherwise the pages of a column would
- * compete in the same way for the cache of address translations.
+ * From this size, rows get over a page of padding. Otherwise the pages of a column would compete in
+ * the same way for the cache of address translations.
  */
 const LONG_ROW_BYTES = 2 ** 17;
 const LONG_ROW_PADDING_BYTES = ROW_PADDING_BYTES + PAGE_BYTES + NARROW_GROUP_BYTES;
@@ -54,7 +55,10 @@ export const PRODUCT_BYTES = POLYNOMIAL.entries + POLYNOMIAL.entryBytes;
  */
 const SEGMENTS_PER_THREAD = 4;
 
-/** Room for the list of MAX_SUMS sums, each with a few more slots than there are coefficients. */
+/**
+ * The capacity, in i32, of the list of sums of products (records.ts). A sum has up to coefficients / 2
+ * products of three entries each, and a few further entries. Both are rounded up generously.
+ */
 export function sumsLength(coefficients: number): number {
 	return MAX_SUMS * (2 * coefficients + 12);
 }
@@ -84,20 +88,25 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const complexBytes = 2 * vectorBytes;
 	const rowBytes = shape.columns * complexBytes;
 	const pitch = rowBytes + paddingOf(rowBytes, shape.rows);
-	// An odd number of lines, for the same reason as the padding of the rows.
+	// An odd number of cache lines, for the same reason as the padding of the rows.
 	const slotBytes = (Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) | 1) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
 	// The parts are placed in this order.
 	return {
 		pitch,
 		slotBytes,
+		/** The current residue, the one by which it is multiplied, and the stored ones. */
 		main: allocate(slotBytes),
 		multiplier: allocate(slotBytes),
 		slots: allocate(slots * slotBytes),
+		/** The carries out of each segment, and those that wrap around into the first. */
 		carries: allocate((segments + 1) * shape.rows * vectorBytes),
 		segments,
+		/** The threads divide the work and wait for each other with these. */
 		counters: allocate(COUNTERS.bytes),
+		/** For powers of 3: whether each squaring is followed by a multiplication by 3. */
 		raiseBits: allocate(I32_BYTES * MAX_RAISE_BITS),
+		/** For a product of polynomials: the slots of its coefficients, and its twiddle factors. */
 		polynomial: allocate(POLYNOMIAL.entries + coefficients * POLYNOMIAL.entryBytes),
 		polynomialRoots: allocate(2 * coefficients * DOUBLE_BYTES),
 		/** A record for a product of two slots, for each thread. */
@@ -106,7 +115,9 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		tables: mapTables(shape, (size) => allocate(size * DOUBLE_BYTES)),
 		threads: Array.from({ length: threads }, (_, thread) => ({
 			scratch: allocate(SCRATCH_ROWS * rowBytes),
+			/** The largest round-off errors so far. */
 			roundOff: allocate(vectorBytes),
+			/** Where in the matrix a Lucas-Lehmer step subtracts its 2. */
 			subtractions: allocate(shape.lanes * SUBTRACTION.bytes),
 			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(coefficients, pitch, thread) : 0),
 			/**
@@ -126,7 +137,8 @@ function paddingOf(rowBytes: number, rows: number): number {
 
 /** The size of a thread's work area for products of polynomials. */
 function polynomialAreaBytes(coefficients: number, pitch: number, thread: number): number {
-	// Most rows are multiplied in pieces: at least four for each coefficient, and more if they fit the cache.
+	// Most rows are copied here piece by piece: for each coefficient, from two rows of both factors.
+	// The pieces are larger than the minimum if they fit the cache.
 	const forPieces = Math.max(4 * coefficients * POLYNOMIAL_PIECE_BYTES, coefficients > 1 ? POLYNOMIAL_CACHE_BYTES : 0);
 	// One or two rows are multiplied whole, which takes two rows for each coefficient and four spare ones.
 	// Only thread 0 does that for polynomials with more than one coefficient.
@@ -146,6 +158,7 @@ export type ThreadFields = FieldValues & { readonly products: number; readonly o
 export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 	const [area] = layout.threads;
 	if (area === undefined) throw new RangeError("a transform needs a thread");
+	// Rows are squared in pairs, except for one or two "special" ones.
 	const specialRows = specialRowsOf(shape);
 	return {
 		...shape,

@@ -55,8 +55,17 @@ function forwardChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, wi
 		const outer = twiddlesOf(chunk, nodes);
 		const inner = twiddlesOf(chunk, 4 * nodes);
 		const step = prefetchStep(pitch, width);
-		const row: i32 = middleRow() + ((chunk * chunkRows) >> 2);
-		columnForwardStage16(data, nodes, pitch, width, outer, inner, start + row * step + NARROW_GROUP_BYTES, step);
+		const prefetchRow: i32 = middleRow() + ((chunk * chunkRows) >> 2);
+		columnForwardStage16(
+			data,
+			nodes,
+			pitch,
+			width,
+			outer,
+			inner,
+			start + prefetchRow * step + NARROW_GROUP_BYTES,
+			step,
+		);
 	}
 }
 
@@ -70,8 +79,8 @@ function inverseChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, wi
 		const outer = twiddlesOf(chunk, nodes);
 		const inner = twiddlesOf(chunk, 4 * nodes);
 		const step = prefetchStep(pitch, width);
-		const row: i32 = middleRow() + ((chunk * chunkRows + g_rows) >> 2);
-		columnInverseStage16(data, nodes, pitch, width, outer, inner, start + row * step, step);
+		const prefetchRow: i32 = middleRow() + ((chunk * chunkRows + g_rows) >> 2);
+		columnInverseStage16(data, nodes, pitch, width, outer, inner, start + prefetchRow * step, step);
 		nodes = nodes >> 2;
 		partRows = 16;
 	}

@@ -35,7 +35,10 @@ export function runPass(pass: i32): void {
 	else columnPass(prepareCarry(OPERATION.square, 0));
 }
 
-/** The same as iterate() with several threads, all of which must call it. */
+/**
+ * The same as iterate() with several threads, all of which must call it. They take "tickets" 0, 1,
+ * 2 ... from a shared counter, each for one item of work, and wait for each other in endPhase().
+ */
 export function iterateTogether(count: i32, operation: i32): void {
 	const batchSize: i32 = max(1, g_pairCount / (g_threads * BATCHES_PER_THREAD));
 	const batches = roundUpToThreads((g_pairCount + batchSize - 1) / batchSize);

@@ -29,6 +29,7 @@ export function processLongPair(operation: i32, row: i32, mirror: i32, nextRow: 
 	const quarter: usize = g_columns * (COMPLEX_BYTES / 4);
 	const twiddles = rowTwiddlesOf(row) + ROW_TWIDDLES_BYTES;
 	const mirrorTwiddles = rowTwiddlesOf(mirror) + ROW_TWIDDLES_BYTES;
+	// The stage across the lanes of each vector, and the one that yields A to D.
 	mixAndSplit(data, row, PLAIN_ROW, nextRow);
 	mixAndSplit(mirrorData, mirror, MIRROR_ROW, nextMirror);
 	for (let i: i32 = 0; i < 4; i++) {
@@ -53,6 +54,9 @@ export function processLongPair(operation: i32, row: i32, mirror: i32, nextRow: 
 /**
  * Processes a node of 4^stages vectors and its mirror node. Each is given by its address, its index
  * among the nodes of that size, and its row's twiddle factors for the next stage.
+ *
+ * A node of more than BLOCK_COLUMNS vectors gets one stage, and its four children are processed
+ * recursively. Any other is split into nodes of 16 vectors, which processPiece() completes.
  */
 function processNodes(
 	operation: i32,

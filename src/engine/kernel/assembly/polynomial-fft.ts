@@ -8,7 +8,7 @@
 import { columnForwardStage16, columnForwardStage4, columnInverseStage16, columnInverseStage4 } from "./column-fft.ts";
 import { DOUBLE_BYTES, PROCESSOR, TWIDDLES_BYTES } from "./target.ts";
 
-/** The size of one twiddle factor. A node has one less than its radix, so there are count - 1 in all. */
+/** The size of one twiddle factor. A node of radix r has r - 1 of them, and the FFT count - 1. */
 const ROOT_BYTES = 2 * DOUBLE_BYTES;
 /** The stages of radix 16 can prefetch. With this step they stay at one address. */
 const NO_PREFETCH = 0;

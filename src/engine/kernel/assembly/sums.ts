@@ -20,7 +20,15 @@ import { COMPLEX_BYTES, MIRROR_ROW, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./targ
  */
 const PIECE_BYTES = 1024;
 
-/** Does one of the g_segments parts of a SUM_PHASE. Threads can do different parts at the same time. */
+/**
+ * Does one of the g_segments parts of a phase. Threads can do different parts at the same time. The
+ * host runs the phases in this order:
+ *
+ *   add       computes all sums, and the inverse FFT of the first one's rows
+ *   turn      the inverse FFT of its columns, the carry, and their forward FFT (column-pass.ts)
+ *   finish    adds the carries from each part to the next
+ *   prepare   the forward FFT of its rows
+ */
 export function sumPhase(phase: i32, part: i32): void {
 	if (phase == SUM_PHASE.turn) {
 		// As in a plain squaring, the column pass neither subtracts 2 nor multiplies by 3.

@@ -1,4 +1,7 @@
 // Generates x := x^2 mod q in floating point, for the SIMD code of trial factoring (double-powers.ts).
+// That code tests whether a candidate q divides 2^p - 1, by computing 2^p mod q from a smaller power
+// of 2, `start`. The caller gives the candidates as q = first + distance * j, with first = high + low.
+//
 // It uses Barrett's reduction, x := x^2 - n q, where n is x^2 times 1/q, rounded to an integer. An n
 // that is slightly wrong only leaves a larger x. Everything else must be exact, although the products
 // have more than the 53 bits of a double. Two idioms achieve that:
@@ -27,7 +30,7 @@ export interface State {
 
 /** Each method emits the code for one vector of candidates. */
 export interface PowerSteps {
-	/** q := high + low + distance * j, and x := start mod q, with the parameters of these names. */
+	/** Computes q from j, and x := start mod q. */
 	start(state: State, j: Vector): void;
 	/** x := f x^2 mod q, where f is 2 if `isDoubled`, and otherwise 1. */
 	square(state: State, isDoubled: boolean): void;
@@ -61,7 +64,10 @@ export function oneDoubleSteps(e: Emitter): PowerSteps {
 	};
 }
 
-/** The constants R of the rounding idiom. `belowW` is a few W less than `toW`. */
+/**
+ * The constants R of the rounding idiom, for integers and for multiples of W (see below). `belowW` is
+ * `toW` - 5 W, so (y + belowW) - toW rounds y and also subtracts 5 W.
+ */
 type Rounding = Readonly<Record<"toInteger" | "toW" | "belowW", Vector>>;
 
 /**
@@ -85,6 +91,16 @@ export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boole
  * Long multiplication, from the largest terms to the smallest:
  *
  *     f x^2 - n q = (f x1^2 - n1 q1) + (2 f x1 x0 - n1 q0 - n0 q1) + (f x0^2 - n0 q0)
+ *
+ * As in long division, n1 is estimated from the first bracket, and n0 from what then remains. In
+ * decimal, with W = 100, q = 9700 + 13, x = 4200 + 31 and f = 1:
+ *
+ *     n1 = 1800 - 5 W = 1300    s     = 4200^2 - 1300 * 9700          = 5030000
+ *                               u2    = s + 2 * 4200 * 31 - 1300 * 13 = 5273500
+ *     n0 = u2 / 9700 = 544      large = u2 - 544 * 9700               = -3300
+ *                               31^2 - 544 * 13                       = -6100 - 11
+ *
+ * So the new x is -9400 - 11, which is 4231^2 - 1844 q.
  */
 function squareInTwoParts(
 	e: Emitter,
@@ -111,7 +127,8 @@ function squareInTwoParts(
 	const n0 = roundedProduct(e, u2.rounded, state.load("inverse"), rounding.toInteger);
 	const large = e.add(e.subProduct(u2.rounded, n0, state.load("q1")), errors);
 
-	// f x0^2 - n0 q0 is split: a multiple of W is carried into x1, and the rest is the new x0.
+	// f x0^2 - n0 q0 is split: a multiple of W is carried into x1, and the rest is the new x0. Adding
+	// the products to `toW` rounds them to such a multiple.
 	const q0 = state.load("q0");
 	if (isLong) {
 		const first = addWithError(e, rounding.toW, x0, fx0);
@@ -120,14 +137,18 @@ function squareInTwoParts(
 		state.store("x1", e.add(large, carry));
 		state.store("x0", e.add(first.error, both.error));
 	} else {
-		const minusCarry = e.sub(rounding.toW, e.subProduct(e.addProduct(rounding.toW, x0, fx0), n0, q0));
+		const bothRounded = e.subProduct(e.addProduct(rounding.toW, x0, fx0), n0, q0);
+		const minusCarry = e.sub(rounding.toW, bothRounded);
 		const rest = e.addProduct(e.subProduct(minusCarry, n0, q0), x0, fx0);
 		state.store("x1", e.sub(large, minusCarry));
 		state.store("x0", rest);
 	}
 }
 
-/** Reduces the start value like a square, except that n1 is a multiple of a larger power of 2, V. */
+/**
+ * The same steps for start - n q = (start - n1 q1) - (n1 q0 + n0 q1) - n0 q0. This quotient can be
+ * longer, so n1 is rounded to a multiple of V, a power of 2 that is at least W.
+ */
 function startInTwoParts(e: Emitter, state: State, rounding: Rounding, j: Vector): void {
 	const { q1, q0 } = splitCandidate(e, rounding, j);
 	const inverse = e.operation("div", e.constant(1), q1);

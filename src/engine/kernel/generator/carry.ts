@@ -6,18 +6,22 @@
 //   c'       = round(v / 2^b)                 5, the outgoing carry
 //   fraction = v / 2^b - c'                   -46 / 256, the new word divided by 2^b
 //
-// Two tricks save operations:
+// Rounding: adding M = 1.5 * 2^52 ("magic") rounds a double to an integer, because the sum has no
+// bits left for a fraction. A carry is stored as M - c, so one fused multiply-add both adds and
+// rounds: (M - c) - x / weight = M - v.
 //
-// 1. Adding M = 1.5 * 2^52 ("magic") rounds a double to an integer, because the sum has no bits left
-//    for a fraction. Carries are stored as M - c, so one fused multiply-add both adds and rounds.
-// 2. A weight is between 1 and 2, but is usually computed as the product of two such numbers. Where
-//    that reaches 2 ("overflows"), it is twice the true weight, so v and c come out halved. Instead
-//    of correcting them, such a word uses M / 2, which rounds to multiples of 1/2. The results
-//    are the same as with the true weights and sizes, although b then depends only on the column.
+// Overflow: a true weight is between 1 and 2, but is usually computed as the product of two such
+// numbers. If that reaches 2, it is twice the true weight, and v comes out halved. This is not
+// corrected. Instead, the word is taken to begin one bit higher, with one bit after the binary point:
+// 1235 in 8 bits becomes 617.5 in 7 bits, with the same c' and fraction. Such a word has M / 2 as its
+// magic number, which rounds to multiples of 1/2.
+//
+// The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and
+// e.subProduct(s, a, b) is s - a b.
 import { CONSTANTS } from "../tables.ts";
 import type { Emitter, Vector } from "./emitter.ts";
 
-/** See CONSTANTS. */
+/** M, a mask that clears the sign of a double, and a scale that only turn-column.ts uses. */
 export type CarryConstants = Readonly<Record<"magic" | "absoluteMask" | "readScale", Vector>>;
 
 export function loadCarryConstants(e: Emitter): CarryConstants {
@@ -44,6 +48,7 @@ export interface Carried {
 	readonly fraction: Vector;
 	/** nextMagic - c' */
 	readonly carry: Vector;
+	/** The magic number of the next words, so that they need not load it again. */
 	readonly nextMagic: Vector;
 }
 
@@ -60,36 +65,42 @@ export class WordCarry {
 	}
 
 	/**
-	 * The three lines above. The variable `roundOff` collects the largest distance of x / weight from
-	 * an integer. That integer is multiplied by `factor`, if there is one.
+	 * The three lines at the top of the file. The variable `roundOff`, if any, collects the largest
+	 * distance of x / weight from an integer. That integer is multiplied by `factor`, if any.
 	 */
-	carry(x: Vector, carry: Vector, roundOff: Vector | undefined, factor?: Vector): Carried {
+	carry(x: Vector, magicMinusC: Vector, roundOff: Vector | undefined, factor?: Vector): Carried {
 		const e = this.#e;
 		const { magic } = this.#words;
 		const inverseWeight = this.#words.inverseWeight();
+		let magicMinusV: Vector;
 		if (factor === undefined) {
-			const magicMinusV = e.subProduct(carry, x, inverseWeight);
-			if (roundOff !== undefined) this.#measure(roundOff, e.subProduct(e.sub(carry, magicMinusV), x, inverseWeight));
-			return this.#split(e.sub(magicMinusV, magic));
+			magicMinusV = e.subProduct(magicMinusC, x, inverseWeight);
+			if (roundOff !== undefined) {
+				const rounded = e.sub(magicMinusC, magicMinusV);
+				this.#recordError(roundOff, e.subProduct(rounded, x, inverseWeight));
+			}
+		} else {
+			// The number is rounded first, because the factor would also multiply its round-off error.
+			const minusRounded = e.sub(e.subProduct(magic, x, inverseWeight), magic);
+			if (roundOff !== undefined) this.#recordError(roundOff, e.addProduct(minusRounded, x, inverseWeight));
+			magicMinusV = e.addProduct(magicMinusC, minusRounded, factor);
 		}
-		// The number is rounded first, because the factor would also multiply its round-off error.
-		const minusRounded = e.sub(e.subProduct(magic, x, inverseWeight), magic);
-		if (roundOff !== undefined) this.#measure(roundOff, e.addProduct(minusRounded, x, inverseWeight));
-		return this.#split(e.sub(e.addProduct(carry, minusRounded, factor), magic));
+		return this.#split(e.sub(magicMinusV, magic));
 	}
 
-	/** Adds a carry to a fraction. */
-	absorb(fraction: Vector, carry: Vector): Vector {
-		const minusC = this.#e.sub(carry, this.#words.magic);
+	/** Returns fraction + c / 2^b, for a carry that was not yet known when carry() ran. */
+	absorb(fraction: Vector, magicMinusC: Vector): Vector {
+		const minusC = this.#e.sub(magicMinusC, this.#words.magic);
 		return this.#e.subProduct(fraction, minusC, this.#words.inverseBase());
 	}
 
-	/** Carries out of a fraction that may be beyond 1/2. */
+	/** Carries again after absorb(): the fraction 2.75 becomes -0.25, with c' = 3. */
 	normalize(fraction: Vector): Carried {
 		const e = this.#e;
 		const nextMagic = this.#words.nextMagic();
 		const carry = e.sub(nextMagic, fraction);
-		return { fraction: e.add(fraction, e.sub(carry, nextMagic)), carry, nextMagic };
+		const minusOutgoing = e.sub(carry, nextMagic);
+		return { fraction: e.add(fraction, minusOutgoing), carry, nextMagic };
 	}
 
 	/** Returns round(x / true weight). */
@@ -99,15 +110,17 @@ export class WordCarry {
 		return this.#e.sub(this.#e.addProduct(magic, x, trueInverse), magic);
 	}
 
+	/** Splits v / 2^b into c' and the fraction. */
 	#split(minusV: Vector): Carried {
 		const e = this.#e;
 		const inverseBase = this.#words.inverseBase();
 		const nextMagic = this.#words.nextMagic();
 		const carry = e.addProduct(nextMagic, minusV, inverseBase);
-		return { fraction: e.subProduct(e.sub(carry, nextMagic), minusV, inverseBase), carry, nextMagic };
+		const minusOutgoing = e.sub(carry, nextMagic);
+		return { fraction: e.subProduct(minusOutgoing, minusV, inverseBase), carry, nextMagic };
 	}
 
-	#measure(roundOff: Vector, distance: Vector): void {
+	#recordError(roundOff: Vector, distance: Vector): void {
 		const e = this.#e;
 		const error = this.#doubleOverflows(e.operation("and", distance, this.#constants.absoluteMask));
 		e.assign(roundOff, e.operation("max", roundOff, error));
@@ -116,7 +129,8 @@ export class WordCarry {
 	/** Doubles the lanes whose weights overflow. */
 	#doubleOverflows(value: Vector): Vector {
 		const { magic } = this.#words;
-		if (magic === this.#constants.magic) return value;
+		const hasTrueWeights = magic === this.#constants.magic;
+		if (hasTrueWeights) return value;
 		return this.#e.operation("addIntegers", value, exponentSteps(this.#e, this.#constants, magic));
 	}
 }

@@ -35,7 +35,10 @@ export function mul(e: Emitter, w: Complex, z: Complex): Complex {
 	return { re: e.subProduct(e.mul(w.re, z.re), w.im, z.im), im: e.addProduct(e.mul(w.re, z.im), w.im, z.re) };
 }
 
-/** Multiplies the real parts, and the imaginary parts. In a butterfly, this costs nothing. */
+/**
+ * Multiplies the real parts, and the imaginary parts. If butterfly() gets the result, it can use
+ * `butterflyWith`, in which each multiplication is fused with an addition, and so costs nothing.
+ */
 export function mulParts(e: Emitter, x: Complex, y: Complex): Complex {
 	const butterflyWith = (a: Complex): [Complex, Complex] => {
 		const [sumRe, differenceRe] = [e.addProduct(a.re, x.re, y.re), e.subProduct(a.re, x.re, y.re)];

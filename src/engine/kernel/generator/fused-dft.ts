@@ -43,31 +43,42 @@ function fuseByPairs(e: Emitter, bins: readonly Complex[], convert: Convert, sto
 
 /**
  * If T = height * width with coprime factors, the prime-factor algorithm arranges the inputs in a
- * table, and transforms its rows and its columns, in either order. For T = 6:
+ * table, and transforms its rows and its columns, in either order. For T = 10:
  *
- *   inputs  0 2 4      outputs  0 4 2      (output k is in row k mod 2, and column k mod 3)
- *           3 5 1               3 1 5
+ *   inputs  0 2 4 6 8      outputs  0 6 2 8 4      (output k is in row k mod 2, and column k mod 5)
+ *           5 7 9 1 3               5 1 7 3 9
  *
- * The columns of both tables have the same points. So the inverse DFT does the columns last, the
- * forward DFT does them first, and each column goes through all three steps at once. The inverse DFT
- * is computed as a forward one, whose output T - k is point k.
+ * The inverse DFT is computed as a forward one, whose output T - k is point k. So its column 3, with
+ * the outputs 8 and 3, has the points 2 and 7, and these are the next DFT's inputs in column 1. Every
+ * column matches another in this way. If the inverse DFT does the columns last and the forward DFT
+ * does them first, each column can go through all three steps at once.
  */
 function fuseByColumns(e: Emitter, bins: readonly Complex[], height: number, convert: Convert, store: Store): void {
 	const points = bins.length;
 	const width = points / height;
 	const order = binOrder(points);
 	const inputAt = (row: number, column: number): number => (width * row + height * column) % points;
+	const outputWithPoint = (k: number): number => points - k;
 	/** For each column of the forward DFT, the column of the inverse DFT that yields its points. */
-	const sources = range(width).map((column) => (points - inputAt(0, column)) % width);
+	const sources = range(width).map((column) => outputWithPoint(inputAt(0, column)) % width);
+	const binAt = (bin: number): Complex => at(bins, order.indexOf(bin));
 
-	const rows = range(height).map((row) => dftOf(e, width, (column) => at(bins, order.indexOf(inputAt(row, column)))));
+	// The rows of the inverse DFT.
+	const rows = range(height).map((row) => dftOf(e, width, (column) => binAt(inputAt(row, column))));
+
+	// The columns. These are functions, so that e.interleave() can merge the code of several.
 	const steps = range(width).map((source) => () => {
-		const values = dftOf(e, height, (row) => at(at(rows, row), source));
-		const columnPoints = range(height).map((row) => inputAt(row, sources.indexOf(source)));
-		return dft(e, e.interleave(columnPoints.map((k) => () => convert(at(values, (points - k) % height), k))));
+		const outputs = dftOf(e, height, (row) => at(at(rows, row), source));
+		const conversions = range(height).map((row) => () => {
+			const k = inputAt(row, sources.indexOf(source));
+			return convert(at(outputs, outputWithPoint(k) % height), k);
+		});
+		return dft(e, e.interleave(conversions));
 	});
 	const batches = Math.ceil(width / MAX_INTERLEAVED_COLUMNS);
 	const columns = batchesOf(steps, Math.ceil(width / batches)).flatMap((batch) => e.interleave(batch));
+
+	// The rows of the forward DFT.
 	for (const row of range(height)) {
 		const outputs = dftOf(e, width, (column) => at(at(columns, at(sources, column)), row));
 		for (const [index, bin] of order.entries()) {
@@ -78,7 +89,8 @@ function fuseByColumns(e: Emitter, bins: readonly Complex[], height: number, con
 
 /**
  * The same for T = 9, with twiddle factors. The columns have the points 0 3 6, 1 4 7 and 2 5 8. Here
- * the inverse DFT is a forward one with the real and imaginary parts swapped.
+ * the inverse DFT is a forward one with the real and imaginary parts swapped. twistedDft3(e, t, ...)
+ * is a DFT of 3 points whose input k is first multiplied by exp(2 pi i k t / 9).
  */
 function fuseNine(e: Emitter, bins: readonly Complex[], convert: Convert, store: Store): void {
 	const order = binOrder(9);

@@ -1,9 +1,10 @@
 // Generates subtractTwo(), the "- 2" of a Lucas-Lehmer step s := s^2 - 2. The number is stored
 // rotated, so the 2 can be any bit of any word. ../assembly/minus-two.ts has written its place in the
-// FFT's matrix to a SUBTRACTION record.
+// FFT's matrix to a SUBTRACTION record: its group of columns, its band (range of rows), the row in
+// that band, the column, the lane of the vector, and `odd`, which is 1 for an imaginary part.
 //
 // That word is never in memory: it exists only in registers, after the last stage of the inverse FFT
-// (turn.ts). This stage is an inverse DFT of one vector from each band (range of rows). It is linear,
+// (turn.ts). This stage is an inverse DFT of one vector from each band. It is linear,
 // so adding the DFT of the change to its inputs has the same effect:
 //
 //   change = -2^bit * the word's weight
@@ -50,6 +51,10 @@ function pointAtTables(e: Emitter): void {
 	});
 }
 
+/**
+ * A word's weight, the factor with which it enters the FFT, is its row's times its column's. A flag
+ * marks the products that reach 2 ("overflow"), and trueWeight() halves these.
+ */
 function computeChange(e: Emitter): Complex {
 	const weights = trueWeight(e, loadCarryConstants(e), {
 		weight: () => e.mul(e.load("rowWeights"), loadColumnWeight(e, COLUMN_WEIGHTS.weight)),

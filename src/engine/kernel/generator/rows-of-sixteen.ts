@@ -1,6 +1,7 @@
 // Generates the vector code that ../assembly/short-rows.ts needs to square rows of 16 complex
 // vectors, in machine code. The FFT of such a row has two radix-4 stages. The outer one splits it
-// into four "nodes" of four vectors, and the inner one works within each node.
+// into four "nodes" of four vectors, and the inner one works within each node. The emitter `e`
+// appends code; strings are names in that code, and those with g_ are addresses of tables.
 import {
 	type Direction,
 	DIRECTIONS,
@@ -30,9 +31,13 @@ function emitOuterStage(e: Emitter, direction: Direction): void {
 }
 
 /**
- * Emits the inner stage, the squares and the inverse inner stage for row 0. Squaring a point needs
- * its mirror point (point-product.ts), and this row contains its own. Those of vector i are in other
- * lanes of vector 15 - i, except for lane 0, for which the table g_specialMirrors has the offsets.
+ * Emits the inner stage, the squares and the inverse inner stage for row 0. Squaring a point, an
+ * output of the FFT, needs its "mirror point", which has the conjugate root of unity, and a constant,
+ * its "weight" (point-product.ts). Only this row has its mirror points in this order:
+ *
+ *   vector                   0   1   2   3   4 ... 7    8 ... 15
+ *   mirror of lane 0         0   1   3   2   7 ... 4    15 ... 8    from the table g_specialMirrors
+ *   mirror of other lanes    15  14  13  12  11 ... 8   7 ... 0     with the lanes permuted
  */
 function emitFirstRow(e: Emitter): void {
 	const offsetBytesPerVector = e.lanes * Int32Array.BYTES_PER_ELEMENT;
@@ -47,26 +52,32 @@ function emitFirstRow(e: Emitter): void {
 			e.advance({ source: e.nodeBytes, node: e.nodeBytes });
 		});
 
-		// The second reads them from both ends, and squares them.
+		// The second reads them from both ends, and squares them. `node` is now at the end of the row.
 		e.pointers({ mirrorNode: "node", offsets: "g_specialMirrors", weights: "g_specialWeights" });
 		e.line("node = spareRow;");
 		forEachNode(e, (twiddles) => {
 			e.advance({ mirrorNode: -e.nodeBytes });
 			const points = loadNode(e, "node");
 			const mirrors = loadNode(e, "mirrorNode");
-			const squares = points.map((point, i) => () => {
-				const firstLaneMirror = e.loadComplex(e.pointer(`spareRow + load<u32>(offsets, ${i * offsetBytesPerVector})`));
-				const mirror = replaceFirstLane(toMirrorLanes(at(mirrors, 3 - i)), firstLaneMirror);
+			const squarings = points.map((point, i) => () => {
+				const offsetFromTable = `load<u32>(offsets, ${i * offsetBytesPerVector})`;
+				const firstLaneMirror = e.loadComplex(e.pointer(`spareRow + ${offsetFromTable}`));
+				const otherLanesMirror = toMirrorLanes(at(mirrors, 3 - i));
+				const mirror = replaceFirstLane(otherLanesMirror, firstLaneMirror);
 				const weight = e.loadComplex("weights", i * e.complexDoubles);
 				return pointProduct(e, { point, mirror }, undefined, weight).point;
 			});
-			storeNode(e, "data", transformNode(e, "inverse", e.interleave(squares), twiddles));
+			const squares = e.interleave(squarings);
+			storeNode(e, "data", transformNode(e, "inverse", squares, twiddles));
 			e.advance({ node: e.nodeBytes, data: e.nodeBytes, weights: e.nodeBytes, offsets: 4 * offsetBytesPerVector });
 		});
 	});
 }
 
-/** Emits a loop over the four nodes. `emitNode` receives a node's twiddle factors for the inner stage. */
+/**
+ * Emits a loop over the four nodes. `emitNode` receives a node's twiddle factors for the inner stage.
+ * Each is the product of one for the row and one for the node.
+ */
 function forEachNode(e: Emitter, emitNode: (twiddles: Twiddles) => void): void {
 	const innerTwiddles = e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`);
 	const nodeRoots = e.newName();

@@ -5,6 +5,11 @@
 //
 // A sum has products a (b + c), slots to add, and slots to subtract. The loops of sum-list.ts go
 // through them, and set the variables a, b, c and `to` (the result) to the offsets of their slots.
+//
+// The FFT packs two real words into each complex number. So a point Z is multiplied together with its
+// "mirror point" M, which has the conjugate root of unity, and a constant "weight" (point-product.ts):
+//
+//   Z = Z1 Z2 - D,   M = M1 M2 - conj D,   where D = weight (Z1 - conj M1) (Z2 - conj M2)
 import { add, mul, sub } from "./complex.ts";
 import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { include } from "./include.ts";
@@ -20,9 +25,9 @@ export function emitSums(e: Emitter): void {
 }
 
 /**
- * Emits sumPieces(), which works on `bytes` bytes of a row. A product needs each point together with
- * its mirror point, and those come in reverse order. So `data` moves forward and `mirror` backward.
- * Both are addresses in slot 0.
+ * Emits sumPieces(), which works on `bytes` bytes of a row. The mirror points are in another row, in
+ * reverse order, so `data` moves forward and `mirror` backward. Both are addresses in slot 0. The
+ * pieces for the next call, at `next` and `next + toMirror`, are prefetched.
  */
 function emitPieceSums(e: Emitter): void {
 	const { vectorsPerSum, hasPrefetch } = e.processor;
@@ -40,6 +45,7 @@ function emitPieceSums(e: Emitter): void {
 					e.block("else", () => sums.forEach((sum) => sum.addProduct("a", "b")));
 				});
 				for (const sum of sums) sum.finishProducts();
+				// Each loop continues in the list where the last one ended.
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(add, "a")));
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(sub, "a")));
 				for (const sum of sums) sum.store("to");
@@ -55,13 +61,14 @@ function emitPieceSums(e: Emitter): void {
 }
 
 /**
- * The variables that add up one vector of points and its mirror points. The formula in
- * point-product.ts has three products. They are summed separately, so its weight is needed only once.
+ * The variables that add up one vector of points and its mirror points. The three products in the
+ * formula above are summed separately, so that the weight is needed only once.
  */
 class VectorSum {
 	readonly #e: Emitter;
 	readonly #offset: number;
 	readonly #mirrorOffset: number;
+	/** The sums of Z1 Z2, of M1 M2, and of D without its weight. */
 	readonly #points: Complex;
 	readonly #mirrors: Complex;
 	readonly #differences: Complex;
@@ -136,7 +143,7 @@ function accumulate(e: Emitter, { re, im }: Complex, w: Complex, z: Complex): vo
 
 /**
  * Emits sumSpecialRow(), for a row that contains its own mirror points. It works on whole rows, and
- * copies the mirror points with gatherMirror() of special-rows.ts.
+ * gatherMirror() (special-rows.ts) copies each point's mirror point to its place in a spare row.
  */
 function emitSpecialSums(e: Emitter): void {
 	const load = (row: string): Complex => e.loadComplex(e.pointer(`${row} + offset`));

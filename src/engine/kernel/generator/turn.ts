@@ -1,9 +1,10 @@
 // Generates the loops of the "turn", where one squaring ends and the next begins: the last stage of
 // the inverse FFT, the carry, and the first stage of the forward FFT. Doing the three together keeps
-// the data in registers. ../assembly/turn.ts lists the generated functions and their parameters.
+// the data in registers. The emitter `e` appends code, and strings are names in that code.
 //
-// That stage divides the rows of the matrix into bands, and each of its butterflies takes one vector
-// from each band. The words of the number run along the rows. So the loops are:
+// The number is a matrix, whose words run along the rows. That stage divides the rows into equal
+// ranges, "bands", and each of its butterflies takes one vector from each band. With 3 bands of 2
+// rows, it combines the rows 0 2 4, and then 1 3 5. So the loops are:
 //
 //   for each row of a band:
 //     load one vector of carries for each band
@@ -42,12 +43,15 @@ export function emitTurns(e: Emitter): void {
 /** Emits a function such as turnColumns(), and the specialised ones among which it chooses. */
 function emitMode(e: Emitter, mode: Mode, isChecked: boolean): void {
 	const maxTabledWords = MODES[mode].carries ? maxLengthWithWeightTable(e) : 0;
-	for (const hasWeightTable of maxTabledWords > 0 ? [true, false] : [false]) {
+	const emitForAllBands = (hasWeightTable: boolean): void => {
 		for (const bands of e.processor.firstRadices) emitTurn(e, { bands, mode, isChecked, hasWeightTable });
-	}
-	const args = parametersOf(isChecked).replaceAll(/: \w+/g, "");
+	};
+	if (maxTabledWords > 0) emitForAllBands(true);
+	emitForAllBands(false);
+
+	const parameterNames = parametersOf(isChecked).replaceAll(/: \w+/g, "");
 	const dispatch = (hasWeightTable: boolean): void =>
-		switchByBands(e, (bands) => `${nameOf({ bands, mode, isChecked, hasWeightTable })}(${args})`);
+		switchByBands(e, (bands) => `${nameOf({ bands, mode, isChecked, hasWeightTable })}(${parameterNames})`);
 	e.function(`${mode}Columns${isChecked ? "Checked" : ""}(${parametersOf(isChecked)})`, () => {
 		if (maxTabledWords === 0) return dispatch(false);
 		e.block(`if (g_words <= ${maxTabledWords})`, () => dispatch(true));
@@ -66,9 +70,18 @@ function nameOf({ bands, mode, isChecked, hasWeightTable }: Turn): string {
 }
 
 function parametersOf(isChecked: boolean): string {
-	const matrix = "start: usize, columns: i32, pitch: usize, bandBytes: usize";
-	const tables = "carries: usize, firstColumnWeights: usize, rowFlags: usize, flagPitch: usize";
-	return isChecked ? `${matrix}, ${tables}, triples: i32` : `${matrix}, ${tables}`;
+	const parameters = [
+		"start: usize", // the address of the first column in row 0
+		"columns: i32",
+		"pitch: usize", // the bytes from one row to the next
+		"bandBytes: usize", // the bytes from one band to the next
+		"carries: usize", // a vector for each row, which the outgoing carries replace
+		"firstColumnWeights: usize", // a word's weight is its column's times its row's
+		"rowFlags: usize", // the table that says how to round each word
+		"flagPitch: usize", // the bytes from the flags of one row to the next
+	];
+	if (isChecked) parameters.push("triples: i32"); // 1 to multiply the number by 3, otherwise 0
+	return parameters.join(", ");
 }
 
 /** Returns the address in each band that corresponds to a pointer into band 0. */
@@ -80,14 +93,13 @@ function emitTurn(e: Emitter, turn: Turn): void {
 	e.function(`${nameOf(turn)}(${parametersOf(isChecked)})`, () => {
 		const constants = loadCarryConstants(e);
 		const roundOff = MODES[mode].measuresRoundOff ? e.variable(e.load("g_roundOff")) : undefined;
-		const oneOrThree = `g_constants + ${BYTES_PER_DOUBLE} * (${CONSTANTS.oneAndThree} + triples)`;
-		const factor = isChecked ? e.broadcast(e.pointer(oneOrThree)) : undefined;
+		const factor = isChecked ? loadOneOrThree(e) : undefined;
 		e.line("const rows = rowsPerBand();");
 		const inEachBand = e.stridedAddresses("bandBytes", bands);
 		const prefetch = prefetches ? prefetcher(e, inEachBand) : undefined;
 		e.pointers({ flagTable: "g_flagTable", rowCarries: "carries", rowWeights: "g_rowWeights" });
 		const emitRow = (): void => {
-			// A carry of 0 is stored as the number `magic` (carry.ts).
+			// The mode "suspend" begins without carries. `magic` stands for a carry of 0 (carry.ts).
 			const loadCarry = (band: number): Vector =>
 				e.variable(mode === "suspend" ? constants.magic : e.load("rowCarries", band * e.lanes));
 			const carries = MODES[mode].carries ? range(bands).map(loadCarry) : [];
@@ -103,6 +115,10 @@ function emitTurn(e: Emitter, turn: Turn): void {
 		e.withHoistedConstants(() => e.repeat("row", "rows", emitRow));
 		if (roundOff !== undefined) e.store("g_roundOff", roundOff);
 	});
+}
+
+function loadOneOrThree(e: Emitter): Vector {
+	return e.broadcast(e.pointer(`g_constants + ${BYTES_PER_DOUBLE} * (${CONSTANTS.oneAndThree} + triples)`));
 }
 
 /** Besides `data`, this moves the pointers through which word-weights.ts reads its tables. */
@@ -131,15 +147,21 @@ function emitColumnLoop(
 }
 
 /**
- * Returns a function that prefetches the next iteration's vectors from the L2 cache, and the same
- * column of the next group from memory. AVX-512 computes too fast for the memory to deliver all of
- * that group. So if there are stages of radix 16, they take over the second half of the bands
- * (../assembly/column-fft.ts).
+ * Returns a function that emits the prefetches of one iteration. They affect only the speed. A long
+ * transform is turned in "groups" of columns, NARROW_GROUP_BYTES wide, and each band prefetches:
+ *
+ *   1. the same column of the next group, from memory
+ *   2. `next`, the vector of the next iteration, from the L2 cache
+ *
+ * With AVX-512 (hasRadix16), the memory cannot keep up with 1. So the second half of the bands has
+ * only one prefetch, `later`. It is 2 if other stages of the FFT take over 1 (`stagesPrefetch`, see
+ * ../assembly/column-fft.ts), and otherwise 1.
  */
 function prefetcher(e: Emitter, inEachBand: InEachBand): () => void {
 	const { hasRadix16 } = e.processor;
 	const isNarrow = `g_groupColumns * ${e.complexBytes} == ${NARROW_GROUP_BYTES}`;
-	if (hasRadix16) e.line(`const stagesPrefetch: i32 = ${isNarrow} ? g_columnStages >> 1 : 0;`);
+	const hasTwoStagesOrMore = "g_columnStages >> 1";
+	if (hasRadix16) e.line(`const stagesPrefetch: i32 = ${isNarrow} ? ${hasTwoStagesOrMore} : 0;`);
 	return () => {
 		e.pointers({ next: `column + 1 < columns ? data + ${e.complexBytes} : start + pitch` });
 		if (hasRadix16) e.pointers({ later: `stagesPrefetch != 0 ? next : data + ${NARROW_GROUP_BYTES}` });

@@ -3,6 +3,10 @@
 // table with every word's weight. Longer ones multiply a row's weight by a column's, which keeps the
 // tables small. ../tables.ts has the layouts.
 //
+// Such a product "overflows" if it reaches 2. The carry rounds a word by adding a large number, its
+// `magic`, which must then be halved. A "flag" is a byte that tells for which lanes of a vector this
+// is so, or which of them have the larger word size. A word of b bits has the `inverseBase` 2^-b.
+//
 // The surrounding code must keep the pointers `wordWeights`, `rowWeights`, `columnWeights` and `flags`
 // at the entries for its current row and column. It works on one row in each band (range of rows) at
 // a time, so all but `columnWeights` point to one entry for each band.
