@@ -162,37 +162,56 @@ async function measureAll(divisions: readonly Division[], request: Request): Pro
 	return rates;
 }
 
-/** Runs the start of a test in each worker. The window begins when all of them are squaring. */
+interface Speed {
+	/** The squarings per second of all workers together, or 0 if the measurement failed. */
+	readonly rate: number;
+	/** The share of a core that the average thread got. */
+	readonly cpuShare: number;
+}
+
+/** A worker had done `iteration` squarings at the time `at`, in seconds. */
+interface Report {
+	readonly iteration: number;
+	readonly at: number;
+}
+
+/** The state at the start or the end of a measurement. */
+interface Snapshot {
+	readonly at: number;
+	/** The latest report of each worker. */
+	readonly reports: ReadonlyMap<number, Report>;
+	readonly cpuSeconds: number;
+}
+
+/**
+ * Starts a test in each worker, and times them for at least WINDOW_SECONDS. The timing begins once all
+ * have reported progress, so that their start-up does not count. The tests are then aborted.
+ */
 async function measure(
 	{ workers, threads }: Division,
 	{ exponent, kernel = "auto", signal: interruption }: Request,
-): Promise<{ rate: number; cpuShare: number }> {
+): Promise<Speed> {
 	let prime = Math.min(exponent, MAX_TRANSFORM_EXPONENT);
 	while (!isPrime(prime)) prime--;
 	const engine = await createEngine({ workers, threads, kernel, nice: 0 });
 	const stop = new AbortController();
 	const signal = interruption === undefined ? stop.signal : AbortSignal.any([stop.signal, interruption]);
-	const latest = new Map<number, { readonly iteration: number; readonly at: number }>();
-	let start: { readonly reports: typeof latest; readonly at: number; readonly cpuSeconds: number } | undefined;
-	let result = { rate: 0, cpuShare: 0 };
+
+	const latest = new Map<number, Report>();
+	const snapshot = (at: number): Snapshot => ({ at, reports: new Map(latest), cpuSeconds: engine.cpuSeconds() });
+	let start: Snapshot | undefined;
+	let result: Speed = { rate: 0, cpuShare: 0 };
 	const record = (worker: number, iteration: number): void => {
 		const at = performance.now() / 1_000;
-		if (latest.set(worker, { iteration, at }).size < workers || signal.aborted) return;
-		const {
-			reports,
-			cpuSeconds,
-			at: startedAt,
-		} = (start ??= { reports: new Map(latest), at, cpuSeconds: engine.cpuSeconds() });
-		if ([...latest.values()].some((report) => report.at < startedAt + WINDOW_SECONDS)) return;
-		let [rate, seconds] = [0, 0];
-		for (const [each, last] of latest) {
-			const first = reports.get(each)!;
-			rate += (last.iteration - first.iteration) / (last.at - first.at);
-			seconds += threads * (last.at - first.at);
-		}
-		result = { rate, cpuShare: (engine.cpuSeconds() - cpuSeconds) / seconds };
+		latest.set(worker, { iteration, at });
+		if (latest.size < workers || signal.aborted) return;
+		start ??= snapshot(at);
+		const windowEnd = start.at + WINDOW_SECONDS;
+		if ([...latest.values()].some((report) => report.at < windowEnd)) return;
+		result = speedBetween(start, snapshot(at), threads);
 		stop.abort();
 	};
+
 	const options = { kind: "PRP", factorFirst: false, iterations: MAX_SQUARINGS, signal } as const;
 	const run = (worker: number) =>
 		engine.test(prime, { ...options, onProgress: ({ iteration }) => record(worker, iteration) });
@@ -207,4 +226,17 @@ async function measure(
 		await engine.close();
 	}
 	return result;
+}
+
+/** The workers report at different moments, so each is timed between its own two reports. */
+function speedBetween(start: Snapshot, end: Snapshot, threadsPerWorker: number): Speed {
+	let rate = 0;
+	let threadSeconds = 0;
+	for (const [worker, last] of end.reports) {
+		const first = start.reports.get(worker)!;
+		const seconds = last.at - first.at;
+		rate += (last.iteration - first.iteration) / seconds;
+		threadSeconds += threadsPerWorker * seconds;
+	}
+	return { rate, cpuShare: (end.cpuSeconds - start.cpuSeconds) / threadSeconds };
 }
