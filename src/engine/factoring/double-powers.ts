@@ -5,8 +5,14 @@
 // The leading bits of p give a start value, and each other bit takes a squaring, followed by a
 // doubling if the bit is 1. For example, p = 405 = 110010101 in binary could go 2^101, 2^202, 2^405.
 //
-// A q that is too long for one double is split into two: a multiple of W, a power of 2, and the
-// rest. docs/ARITHMETIC.md, "Powers in doubles", shows that the constants below keep all of it exact.
+// That code reduces a number y to y - n q, where n is the quotient y / q, rounded. A q or n that is too
+// long for one double is split into two: an upper part, a multiple of a power of 2, and the rest. The
+// power is W, except for the first quotient, start / q, which can be longer and is split at V. With q
+// of 70 bits, W = 2^20. The start may then be 2^157, which gives a quotient of 88 bits and V = 2^38.
+//
+// The upper part of n is (n + roundBelowW) - roundToW. Both constants are near ROUNDING * W, where
+// successive doubles are W apart, so the addition rounds n to a multiple of W. docs/ARITHMETIC.md,
+// "Powers in doubles", shows that the limits below keep the remainders exact.
 import { DOUBLE_PARAMETERS, ROUNDING } from "../kernel/factor-parameters.ts";
 import type { Candidates, CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { ParameterRecord } from "./parameter-record.ts";
@@ -15,13 +21,13 @@ type DoubleParameters = ParameterRecord<keyof typeof DOUBLE_PARAMETERS>;
 
 /** The upper part of a split number has this many bits. */
 const UPPER_BITS = 50;
-/** The upper part of a quotient is made too small by this many units, to get a positive remainder. */
+/** The upper part of a quotient is made too small by this many W or V, to get a positive remainder. */
 const QUOTIENT_BIAS = 5;
 /** By how many bits the start value may exceed the smallest candidate, with 1 and with 2 doubles. */
 const START_EXTRA_BITS = { 1: 47, 2: 87 } as const;
 
-/** See CreateTester. */
-export function createDoubleTester(test: TestFunction, words: 1 | 2, memory: Float64Array): CandidateTester {
+/** `test` is the SIMD function, which reads its parameters from `memory`. */
+export function createDoubleTester(test: TestFunction, doublesPerNumber: 1 | 2, memory: Float64Array): CandidateTester {
 	const parameters = new ParameterRecord(memory, DOUBLE_PARAMETERS);
 	const result = parameters.vectorOfDoubles("result");
 	let p = 1;
@@ -34,8 +40,7 @@ export function createDoubleTester(test: TestFunction, words: 1 | 2, memory: Flo
 			writeCandidates(parameters, candidates, log2W);
 
 			const firstBits = bitLength(candidates.first);
-			const log2Start = writeStart(parameters, p, firstBits + START_EXTRA_BITS[words]);
-			// start / q can be larger than the later quotients, so it is split at a larger power of 2, V.
+			const log2Start = writeStart(parameters, p, firstBits + START_EXTRA_BITS[doublesPerNumber]);
 			const quotientBits = log2Start - (firstBits - 1);
 			const log2V = Math.max(log2W, quotientBits - UPPER_BITS);
 			parameters.setDouble("roundToV", ROUNDING * 2 ** log2V);
@@ -50,6 +55,7 @@ export function createDoubleTester(test: TestFunction, words: 1 | 2, memory: Flo
 	};
 }
 
+/** The candidates are q = first + distance * j, and `first` is split into high + low. */
 function writeCandidates(parameters: DoubleParameters, { first, distance }: Candidates, log2W: number): void {
 	const low = BigInt.asIntN(log2W, first);
 	parameters.setDouble("low", low);

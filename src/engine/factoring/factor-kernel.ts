@@ -48,7 +48,7 @@ export function candidateFor(k: bigint, exponent: number): bigint {
 }
 
 /**
- * Searches one "segment": the values k = kClass + modulus * (first + j) for 0 <= j < length.
+ * Searches one "segment" of a residue class: k = kClass + modulus * (first + j) for 0 <= j < length.
  * Returns the k of a factor, or undefined.
  */
 export type Finder = (kClass: number, first: number) => bigint | undefined;
@@ -92,8 +92,8 @@ export class FactorKernel {
 	}
 
 	/**
-	 * Returns the fastest test for candidates below 2^bits, if any. Some tests are ruled out if the
-	 * largest candidate may be twice the smallest.
+	 * Returns the fastest test for candidates below 2^bits, if any. A test that has a lower limit,
+	 * `minBits`, also needs the largest candidate of a call to be less than twice the smallest.
 	 */
 	testFor(bits: number, spansFactorOfTwo = false): FactorTest | undefined {
 		// minBits needs no check: the ranges of the tests overlap, so candidates that are too large for

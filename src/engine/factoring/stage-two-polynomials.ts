@@ -23,6 +23,8 @@
 //     A[1] G[20] + A[0] G[21] + A[1] G[22]   for m = 126, with the factors h^125 - 1 and h^127 - 1
 //
 // The next window is G[21] to G[24]. All numbers are stored in "slots", the squarer's memory cells.
+// The product is the squarer's current value, which multiplyByKept() multiplies by a slot. The methods
+// yield the cost of each piece of `Work`, so that the caller can pause them.
 import type { Product, Slot, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
 import { Chirp } from "./chirp.ts";

@@ -20,8 +20,16 @@
 //
 // For example, one baby step gives y[i] = -y[i - 3] - (V[step] + 1)(y[i - 1] + y[i - 2]).
 //
-// The coefficients and the last N values are stored in "slots", the squarer's memory cells. If there
-// are too few, the baby steps are divided among several "sweeps" through the giant steps.
+// The coefficients and the last N values take 3 n + 1 "slots", the squarer's memory cells. If there
+// are too few, the baby steps are divided among several "sweeps" through the giant steps. Step 30 has
+// the baby steps 1, 7, 11 and 13; with room for n = 2, one sweep takes 1 and 7, and another 11 and 13.
+//
+// The code computes with slots, and yields the cost of each operation so that the caller can pause:
+//
+//     sum({ to, plus: [a], minus: [b], products: [[c, d, f]] })   to := a - b + c (d + f); NO_SLOT is 0
+//     lucasAdd(to, V[a], V[b], V[a - b])                          to := V[a + b]
+//     lucasLadder(k, V[u], neighbours)                            neighbours := V[k u], V[(k + 1) u]
+//     lucasNext(V[u], neighbours)                                 returns the neighbours for k + 1
 import type { Sweep } from "../saves/save-file.ts";
 import { NO_SLOT, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
@@ -43,15 +51,17 @@ interface Recurrence {
 }
 
 export class RecurrenceMethod implements StageTwoMethod {
+	/** The product has the factors of all baby steps up to this number. */
 	coveredUpTo: number;
+	/** The current sweep has babySteps.slice(start, end), and has reached the number `upTo`. */
 	sweep: Sweep | undefined;
 	readonly #squarer: Squarer;
 	readonly #arithmetic: SlotArithmetic;
+	/** The end of the range. */
 	readonly #b2: number;
 	readonly #step: number;
 	readonly #babySteps: readonly number[];
-	/** The most baby steps in a sweep. */
-	readonly #maxWidth: number;
+	readonly #maxBabiesPerSweep: number;
 
 	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
 		this.coveredUpTo = range.from;
@@ -61,7 +71,8 @@ export class RecurrenceMethod implements StageTwoMethod {
 		this.#b2 = range.b2;
 		this.#step = plan.step;
 		this.#babySteps = babyStepsOf(plan.step);
-		this.#maxWidth = (plan.length - 1) / 2;
+		// plan.length is the largest N.
+		this.#maxBabiesPerSweep = (plan.length - 1) / 2;
 	}
 
 	prepare(): Work {
@@ -71,13 +82,13 @@ export class RecurrenceMethod implements StageTwoMethod {
 	*multiplyAll(): Work {
 		if (this.sweep !== undefined) {
 			// With less memory than before, some baby steps of a resumed sweep must start again later.
-			const end = Math.min(this.sweep.end, this.sweep.start + this.#maxWidth);
+			const end = Math.min(this.sweep.end, this.sweep.start + this.#maxBabiesPerSweep);
 			yield* this.#runSweep({ ...this.sweep, end });
 		}
 		let start = this.sweep?.end ?? 0;
 		while (start < this.#babySteps.length) {
 			const babyStepsLeft = this.#babySteps.length - start;
-			const sweepsLeft = Math.ceil(babyStepsLeft / this.#maxWidth);
+			const sweepsLeft = Math.ceil(babyStepsLeft / this.#maxBabiesPerSweep);
 			const end = start + Math.ceil(babyStepsLeft / sweepsLeft);
 			yield* this.#runSweep({ step: this.#step, start, end, upTo: this.coveredUpTo });
 			start = end;
@@ -115,27 +126,36 @@ export class RecurrenceMethod implements StageTwoMethod {
 
 /**
  * Returns the sums that replace y[index - N] by y[index]. To read the memory less often, the values
- * are computed in blocks. At the start of a block, all its sums are computed as far as their terms
- * are known. The value at position k then lacks only the k terms from within the block.
+ * are computed in blocks. With n = 2, the first block is y[5] and y[6]:
+ *
+ *     index 5:   y[5] := -y[0] + e[1] (y[1] + y[4]) + e[2] (y[2] + y[3])
+ *                y[6] := -y[1] + e[1]  y[2]         + e[2] (y[3] + y[4])
+ *     index 6:   y[6] += e[1] y[5]
  */
-function sumsForValue({ coefficients, values }: Recurrence, index: number): Sum[] {
+function sumsForValue(recurrence: Recurrence, index: number): Sum[] {
+	const block = blockLength(recurrence.coefficients.length);
+	const position = (index - recurrence.values.length) % block;
+	if (position > 0) return [termsWithinBlock(recurrence, index, position)];
+	return Array.from({ length: block }, (_, k) => termsBeforeBlock(recurrence, index + k, k));
+}
+
+/** Begins y[i], which has this position in its block, with the values from before the block. */
+function termsBeforeBlock({ coefficients, values }: Recurrence, i: number, position: number): Sum {
 	const order = values.length;
-	const y = (i: number): Slot => values[i % order]!;
-	const block = blockLength(coefficients.length);
-	const position = (index - order) % block;
-	// A product [a, b, c] means a (b + c). The coefficient at the array index j is e[j + 1].
-	if (position > 0) {
-		const missing = coefficients.slice(0, position).map((e, j) => [e, y(index - j - 1), NO_SLOT] as const);
-		return [{ to: y(index), plus: [y(index)], products: missing }];
-	}
-	return Array.from({ length: block }, (_, k): Sum => {
-		const i = index + k;
-		const known = coefficients.map((e, j) => {
-			const isWithinBlock = j < k;
-			return [e, y(i - order + j + 1), isWithinBlock ? NO_SLOT : y(i - j - 1)] as const;
-		});
-		return { to: y(i), minus: [y(i - order)], products: known };
+	const y = (index: number): Slot => values[index % order]!;
+	const products = coefficients.map((e, index) => {
+		const j = index + 1;
+		const isWithinBlock = j <= position;
+		return [e, y(i - order + j), isWithinBlock ? NO_SLOT : y(i - j)] as const;
 	});
+	return { to: y(i), minus: [y(i - order)], products };
+}
+
+/** Completes y[i] by adding e[j] y[i - j] for j from 1 to its position in the block. */
+function termsWithinBlock({ coefficients, values }: Recurrence, i: number, position: number): Sum {
+	const y = (index: number): Slot => values[index % values.length]!;
+	const products = coefficients.slice(0, position).map((e, index) => [e, y(i - (index + 1)), NO_SLOT] as const);
+	return { to: y(i), plus: [y(i)], products };
 }
 
 /** Stores -V[d] for each baby step d. */
@@ -192,6 +212,7 @@ function* storeCoefficients(arithmetic: SlotArithmetic, slots: readonly Slot[]):
 			yield* arithmetic.sum({ to: e(1), minus: [SLOT.one, v] });
 		} else {
 			yield* arithmetic.sum({ to: e(2), plus: [old(2)], products: [[v, old(1), NO_SLOT]] });
+			// A separate sum, because the squarer allows no small number in a sum with a product.
 			yield* arithmetic.sum({ to: e(2), plus: [e(2)], minus: [SLOT.one] });
 			yield* arithmetic.sum({ to: e(1), plus: [old(1)], minus: [v] });
 		}

@@ -8,6 +8,9 @@
 // one in short pieces, as a Sequence: a computation that can be saved, resumed, and rolled back to
 // its last check after an error. Only the product and the position are kept for that; the method
 // computes its tables again.
+//
+// The position is `coveredUpTo`: the product contains all primes up to that number. The recurrence may
+// go through the range several times, each time for some of the primes, so it also records its `sweep`.
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import type { Point, Save, SequenceState } from "../saves/save-file.ts";
@@ -58,6 +61,7 @@ export class StageTwo extends PMinusOneStage {
 		this.#pieces = this.#compute();
 	}
 
+	/** Works for about `count` iterations or STEP_MS, whichever ends first. Returns how many it did. */
 	advance(count: number): number {
 		const startIteration = this.iteration;
 		const deadline = now() + STEP_MS;
@@ -71,6 +75,7 @@ export class StageTwo extends PMinusOneStage {
 		return this.iteration - startIteration;
 	}
 
+	/** If the product passes, the base class keeps it as `verified`, and this keeps its position. */
 	override async check(): Promise<boolean> {
 		const passed = await super.check();
 		const { coveredUpTo: from, sweep } = this.#method;
@@ -89,6 +94,7 @@ export class StageTwo extends PMinusOneStage {
 		return { ...super.state(), coveredUpTo: this.#method.coveredUpTo, sweep: this.#method.sweep };
 	}
 
+	/** The product and the iteration, for a check or a save. */
 	protected override point(): Point {
 		return this.#isPreparing ? { ...this.verified, iteration: this.iteration } : super.point();
 	}
@@ -102,6 +108,7 @@ export class StageTwo extends PMinusOneStage {
 		const { squarer } = this;
 		const { base } = this.#options;
 		this.#isPreparing = true;
+		// load() sets the squarer's current value, and keep() copies that to a numbered memory cell.
 		squarer.load(1n);
 		squarer.keep(INPUT_SLOTS.one);
 		squarer.load(base);
@@ -113,15 +120,21 @@ export class StageTwo extends PMinusOneStage {
 	}
 }
 
-/** Returns the number after which a stage continues the product in a save. */
-export function coveredUpTo({ iterations, state }: Save, from: number, b2: number): number {
-	const { current, pairing } = state;
+/** Returns the position of a saved stage with the bounds b1 and b2. */
+export function coveredUpTo({ iterations, state }: Save, b1: number, b2: number): number {
+	const { current, pairing, doneUpTo } = state;
 	if (current.iteration >= iterations) return b2;
-	if (pairing === undefined) return state.coveredUpTo ?? state.doneUpTo ?? from;
-	// Only saves of earlier versions have `pairing`. Their `iteration` counts multiplications, each
-	// of which covered at least one prime. The primes came in ascending order, except that the two of
-	// a pair were up to 2 * reach apart.
-	let primesLeft = current.iteration;
+	// Only saves of earlier versions have `pairing` or `doneUpTo`.
+	if (pairing !== undefined) return coveredByOldPairing(pairing, current.iteration, b2);
+	return state.coveredUpTo ?? doneUpTo ?? b1;
+}
+
+/**
+ * Returns a safe position for a save that only counted its multiplications. Each covered one prime or a
+ * pair. The primes ascended from `pairing.from`, except that those of a pair were up to 2 * reach apart.
+ */
+function coveredByOldPairing(pairing: { from: number; reach: number }, multiplications: number, b2: number): number {
+	let primesLeft = multiplications;
 	for (const prime of primesUpTo(b2)) {
 		if (prime <= pairing.from) continue;
 		if (primesLeft === 0) return Math.max(pairing.from, prime - 2 * pairing.reach);
