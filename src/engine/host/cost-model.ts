@@ -41,6 +41,7 @@ export class CostModel {
 	 * second run. `busyShare` is the part of that time that counts, without the pauses of a throttle.
 	 */
 	recordResult(result: TestResult | Pick<FactorResult, "factor"> | ProofVerdict | Certificate, busyShare = 1): void {
+		// Only the results of tests that have squared have a `kind`.
 		if ("kind" in result && !result.prime)
 			this.#learn(result.exponent, (busyShare * result.seconds * 1000) / result.iterations);
 	}

@@ -1,9 +1,16 @@
 // The radices with which the FFT can begin, and the order in which these stages leave their results.
 // The generated code and the tables of twiddle factors must agree on both.
 //
-// The first stage is a DFT of T points. One or two stages of odd radix may follow, whose product is
-// F. Together they are a DFT of T F points, where each point is a whole range of rows, a "chunk". As
-// in most FFTs that work in place, the chunks are not in their natural order. For T = 4 and F = 3:
+// The first stage has the radix T: it is a DFT of T points. One or two stages of odd radix may follow,
+// whose product is F, or else F = 1. These stages treat the data as T F equal blocks, the "chunks",
+// and are together a DFT of length T F over the chunks. Radix-4 stages then work within each chunk.
+// There are two cases:
+//
+//   F is coprime to T   the prime-factor algorithm: no twiddle factors, but the input is permuted
+//   F divides T         Cooley-Tukey: twiddle factors between the two stages
+//
+// In both, the outputs ("bins") are permuted. For T = 4 and F = 3, chunk 3 begins with part 3 of the
+// number, and ends with bin 6:
 //
 //   chunk in memory              0  1  2   3  4   5    6  7   8   9  10  11
 //   input, chunkPositions()      0  4  8   3  7   11   6  10  2   9  1   5
@@ -39,61 +46,44 @@ export const MAX_ODD_RADIX_OF_LANES = 7;
 /** The values of F that may divide T. They are then a single stage with twiddles. */
 export const TWIDDLED_RADICES: readonly number[] = [3, 5];
 
-export function hasOddTwiddles(points: number, oddRadix: number): boolean {
-	return oddRadix > 1 && points % oddRadix === 0;
+/** Whether this is the Cooley-Tukey case. Here and below, `firstRadix` is T and `oddRadix` is F. */
+export function hasOddTwiddles(firstRadix: number, oddRadix: number): boolean {
+	return oddRadix > 1 && firstRadix % oddRadix === 0;
 }
 
 /**
- * The FFT over the coefficients of polynomials may begin with one of these; the rest is radix 4.
+ * The order in which one stage leaves its bins. For the radices 4 and 8 it is bit-reversed. Otherwise
+ * each bin q is next to its conjugate, radix - q: for 6, the order is 0, 3, 1, 5, 2, 4.
  */
-export const POLYNOMIAL_RADICES: readonly number[] = [3, 5, 7, 2, 6, 10];
-
-/** Returns the shortest length of that FFT for this many coefficients. */
-export function polynomialLength(coefficients: number): number {
-	const lengths = [1, ...POLYNOMIAL_RADICES].map((radix) => {
-		let length = radix;
-		while (length < coefficients) length *= 4;
-		return length;
-	});
-	return Math.min(...lengths);
-}
-
-/**
- * The order of the outputs (bins) of a DFT of T points. For 4 and 8 it is bit-reversed; otherwise
- * 0, T/2 if T is even, and then pairs q, T - q.
- */
-export function binOrder(points: number): number[] {
-	if (points === 4) return [0, 2, 1, 3];
-	if (points === 8) return [0, 4, 2, 6, 1, 5, 3, 7];
-	const order = points % 2 === 0 ? [0, points / 2] : [0];
-	for (let bin = 1; bin < points / 2; bin++) order.push(bin, points - bin);
+export function binOrder(radix: number): number[] {
+	if (radix === 4) return [0, 2, 1, 3];
+	if (radix === 8) return [0, 4, 2, 6, 1, 5, 3, 7];
+	const order = radix % 2 === 0 ? [0, radix / 2] : [0];
+	for (let bin = 1; bin < radix / 2; bin++) order.push(bin, radix - bin);
 	return order;
 }
 
 /**
- * After the first stage, a bin is a polynomial modulo y^n - zeta, with zeta = exp(2 pi i bin / T).
- * If F divides T, the odd stage splits it with the twiddles w, w^2 ..., where w can be any F-th
- * root of zeta. Returns k for the chosen w = exp(2 pi i k / (T F)). This is k = bin, except for
- * zeta = -1, which gets w = -1.
+ * In the Cooley-Tukey case, the odd stage splits a bin of the first stage with the twiddles w, w^2 ...
+ * Returns the k of w = exp(2 pi i k / (T F)). Any k that equals `bin` modulo T would do, and would only
+ * reorder the outputs. It is `bin` itself, except that bin T / 2 gets w = -1: k = 9 for T = 6, F = 3.
  */
-export function oddRoot(bin: number, points: number, oddRadix: number): number {
-	return 2 * bin === points ? (points * oddRadix) / 2 : bin;
+export function oddRoot(bin: number, firstRadix: number, oddRadix: number): number {
+	return 2 * bin === firstRadix ? (firstRadix * oddRadix) / 2 : bin;
 }
 
-/**
- * After these stages the data consists of T F chunks. Chunk i is the input modulo y^n - exp(2 pi i
- * k / (T F)), and this returns each chunk's k.
- */
-export function chunkOrder(points: number, oddRadix: number): number[] {
-	const chunks = points * oddRadix;
-	if (hasOddTwiddles(points, oddRadix)) {
-		return binOrder(points).flatMap((bin) =>
-			binOrder(oddRadix).map((child) => (oddRoot(bin, points, oddRadix) + points * child) % chunks),
+/** Returns which bin of the DFT of length T F each chunk holds after these stages. */
+export function chunkOrder(firstRadix: number, oddRadix: number): number[] {
+	const chunks = firstRadix * oddRadix;
+	if (hasOddTwiddles(firstRadix, oddRadix)) {
+		return binOrder(firstRadix).flatMap((bin) =>
+			binOrder(oddRadix).map((child) => (oddRoot(bin, firstRadix, oddRadix) + firstRadix * child) % chunks),
 		);
 	}
-	// Each stage selects the k that have its bin as their remainder.
+	// Each stage sorts the final bins k by k mod radix. In the example, the first makes the groups
+	// 0 4 8, 2 6 10, 1 5 9 and 3 7 11, and the second sorts each group by k mod 3.
 	let groups = [Array.from({ length: chunks }, (_, k) => k)];
-	for (const radix of coprimeRadices(points, oddRadix)) {
+	for (const radix of coprimeRadices(firstRadix, oddRadix)) {
 		groups = groups.flatMap((group) => binOrder(radix).map((bin) => group.filter((k) => k % radix === bin)));
 	}
 	return groups.flat();
@@ -104,11 +94,12 @@ export function chunkOrder(points: number, oddRadix: number): number[] {
  * For coprime radices this is the order of the prime-factor algorithm (I. J. Good 1958), with which
  * the stages need no twiddles. Any order costs the same, because each row has its own carries.
  */
-export function chunkPositions(points: number, oddRadix: number): number[] {
-	const chunks = points * oddRadix;
-	if (hasOddTwiddles(points, oddRadix)) return Array.from({ length: chunks }, (_, i) => i);
+export function chunkPositions(firstRadix: number, oddRadix: number): number[] {
+	const chunks = firstRadix * oddRadix;
+	if (hasOddTwiddles(firstRadix, oddRadix)) return Array.from({ length: chunks }, (_, i) => i);
+	// In the example, the first stage gives 0 3 6 9, and the second adds 0, 4 and 8 to each, modulo 12.
 	let positions = [0];
-	for (const radix of coprimeRadices(points, oddRadix)) {
+	for (const radix of coprimeRadices(firstRadix, oddRadix)) {
 		positions = positions.flatMap((first) =>
 			Array.from({ length: radix }, (_, i) => (first + (i * chunks) / radix) % chunks),
 		);
@@ -116,6 +107,22 @@ export function chunkPositions(points: number, oddRadix: number): number[] {
 	return positions;
 }
 
-function coprimeRadices(points: number, oddRadix: number): number[] {
-	return [points, ...(COPRIME_STAGES.get(oddRadix) ?? [])];
+function coprimeRadices(firstRadix: number, oddRadix: number): number[] {
+	return [firstRadix, ...(COPRIME_STAGES.get(oddRadix) ?? [])];
+}
+
+/**
+ * P-1 factoring multiplies polynomials by a separate FFT, over their coefficients. That one may begin
+ * with one of these radices; the rest is radix 4.
+ */
+export const POLYNOMIAL_RADICES: readonly number[] = [3, 5, 7, 2, 6, 10];
+
+/** Returns the shortest length of that FFT for this many coefficients: 20 = 5 * 4 for 17. */
+export function polynomialLength(coefficients: number): number {
+	const lengths = [1, ...POLYNOMIAL_RADICES].map((radix) => {
+		let length = radix;
+		while (length < coefficients) length *= 4;
+		return length;
+	});
+	return Math.min(...lengths);
 }

@@ -59,6 +59,7 @@ export class BigIntSquarer implements Squarer {
 		for (let i = 0; i < count; i++) this.#residue = this.#reduce(this.#residue * this.#residue);
 	}
 
+	/** From 1, this computes 3^n, where n has these bits, the highest first. */
 	raise(bits: Uint8Array): void {
 		for (const bit of bits) {
 			this.square(1);

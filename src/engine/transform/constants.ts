@@ -1,6 +1,6 @@
 // Fills the table of constants of a kernel, the SIMD code that squares by FFT. They depend on the
 // shape of the transform, but not on the exponent. CONSTANTS in ../kernel/tables.ts says where each
-// one lies, and what it is for.
+// one lies. A "lane" is one of the 2, 4 or 8 doubles in a vector.
 import { CONSTANTS } from "../kernel/tables.ts";
 import type { Shape } from "./shape.ts";
 
@@ -9,8 +9,9 @@ export const MAGIC: number = 1.5 * 2 ** 52;
 const MAX_WORD_BITS = 24;
 
 /**
- * Up to two rows of the FFT contain both a root of unity and its complex conjugate. For each of 8
- * lanes in such a row, these name the lane with the conjugate roots.
+ * Squaring the FFT's value at a root of unity also needs that at the conjugate root. Usually it is in
+ * another row of the matrix, but up to two rows contain both. For each of 8 lanes in such a row, these
+ * name the lane with the conjugate roots.
  */
 const MIRROR_LANES = [
 	[0, 1, 3, 2, 7, 6, 5, 4],
@@ -19,20 +20,29 @@ const MIRROR_LANES = [
 
 export function fillConstants(table: Float64Array, shape: Shape): void {
 	table[CONSTANTS.magic] = MAGIC;
+	// A bitwise AND with this clears the sign of a double.
 	asIntegers(table)[CONSTANTS.absoluteMask] = (1n << 63n) - 1n;
+	// The FFT of a row and its inverse multiply the data by their length. Reading a result skips them,
+	// and makes up for it with this factor.
 	table[CONSTANTS.readScale] = shape.columns * shape.lanesPerResidue;
+	// To compute a power of 3, each square is multiplied by one of these.
 	table.set([1, 3], CONSTANTS.oneAndThree);
 	fillNegatedBits(table, shape);
+	fillUnitVectors(table, shape.lanes);
 	fillLaneVectors(table, shape.lanes);
 }
 
 /**
- * A Lucas-Lehmer step subtracts one bit from an even word, a real part, or from an odd word, an
- * imaginary part. It does so before the last stage of the inverse FFT, whose radix is `points`. The
- * stages before that one have each multiplied the data by their radix.
+ * For the "- 2" of a Lucas-Lehmer step s := s^2 - 2. The number is stored rotated, so the 2 can be any
+ * bit of any word. Even words are real parts and odd words imaginary parts, so each bit gets two
+ * complex numbers: -2^bit and -2^bit i.
+ *
+ * The kernel adds them before the last stage of the inverse FFT. The earlier stages have each
+ * multiplied the data by their radix, so the constants are scaled likewise.
  */
-function fillNegatedBits(table: Float64Array, { length, points }: Shape): void {
-	const scale = length / 2 / points;
+function fillNegatedBits(table: Float64Array, { length: words, points: lastRadix }: Shape): void {
+	const fftLength = words / 2;
+	const scale = fftLength / lastRadix;
 	for (let bit = 0; bit < MAX_WORD_BITS; bit++) {
 		const value = -scale * 2 ** bit;
 		const realAndImaginary = [value, 0, 0, value];
@@ -40,12 +50,16 @@ function fillNegatedBits(table: Float64Array, { length, points }: Shape): void {
 	}
 }
 
+/** The identity matrix. Multiplying a vector by one of its rows clears all lanes but one. */
+function fillUnitVectors(table: Float64Array, lanes: number): void {
+	for (let lane = 0; lane < lanes; lane++) table[CONSTANTS.unitVectors + lane * lanes + lane] = 1;
+}
+
+/** The factors for the stage of the FFT across the lanes of one vector, and MIRROR_LANES. */
 function fillLaneVectors(table: Float64Array, lanes: number): void {
-	for (let lane = 0; lane < lanes; lane++) {
-		table[CONSTANTS.unitVectors + lane * lanes + lane] = 1;
-		table[CONSTANTS.neighbourSigns + lane] = (-1) ** lane;
-	}
+	for (let lane = 0; lane < lanes; lane++) table[CONSTANTS.neighbourSigns + lane] = (-1) ** lane;
 	if (lanes === 4) {
+		// 1, i, -1, -i: the real parts, then the imaginary parts.
 		table.set([1, 0, -1, 0], CONSTANTS.powersOfI);
 		table.set([0, 1, 0, -1], CONSTANTS.powersOfI + lanes);
 	}

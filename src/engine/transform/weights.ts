@@ -1,11 +1,16 @@
 // Fills the tables from which a kernel, the SIMD code that squares by FFT, takes the size and the
 // weight of each word. ../kernel/tables.ts has their layouts, and word-sizes.ts the formulas.
 //
+// A number of p bits is cut into N words. Word j has the weight 2^(ceil(p j / N) - p j / N), between
+// 1 and 2, by which it is multiplied for the FFT. A word of b bits has the "base" 2^b. The carry yields
+// each word divided by its base, so the tables hold weight * base.
+//
 // The words lie in a matrix of vectors. Each lane of a row holds a run of successive words, two in
 // each column. So the index of a word is the first index of its run, plus an offset for its column.
 // Weights multiply when indices add, so it is enough to store a weight for each run, and one for
 // each offset. The product is twice too large if it reaches 2, and a flag marks this "overflow".
 // For example, with 13 bits in 4 words, word 3 = 2 + 1 gets 2^(2/4) * 2^(3/4), not the true 2^(1/4).
+// A flag is a byte with one bit for each lane, until encodeFlags() turns it into an index.
 import { isWide } from "../kernel/kernel.ts";
 import {
 	COLUMN_WEIGHTS,
@@ -35,16 +40,17 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 	const sizesOf = (lane: number): WordSizes => new WordSizes(exponents[lane % exponents.length] ?? 0, shape.length);
 	const hasWordWeights = views.wordWeights.length > 0;
 	const positions = rowPositions(shape);
+	// The rows are permuted: `position` is a row's place in the number, and so in the chain of carries.
 	for (const [row, position] of positions.entries()) views.carryOrder[position] = rowIndex(shape, row);
 	for (let lane = 0; lane < shape.lanes; lane++) {
 		const sizes = sizesOf(lane);
 		// The lanes of a single residue share the columns' weights.
-		if (lane === 0 || shape.independentLanes) setColumnWeights(views, shape, sizes, lane);
+		if (lane === 0 || shape.independentLanes) setOffsetWeights(views, shape, sizes, lane);
 		const offsetLogs = Array.from({ length: 2 * shape.columns + 1 }, (_, offset) => sizes.logWeight(offset));
 		for (const [row, position] of positions.entries()) {
 			const run = { row, lane, firstWord: firstWordOf(shape, position, lane), sizes };
-			setRowWeight(views, shape, run);
-			// The third flag is for the next column's even word, which only products of weights need.
+			setRunWeight(views, shape, run);
+			// A column has flags for its two words. Products of weights also need that of the word after them.
 			flagOverflows(views, shape, run, offsetLogs, hasWordWeights ? 2 : 3);
 			if (hasWordWeights) setWordWeights(views, shape, run);
 		}
@@ -53,14 +59,14 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 	encodeFlags(views.flags, shape.lanes);
 }
 
-function setRowWeight({ rowWeights }: TableViews, shape: Shape, { row, lane, firstWord, sizes }: Run): void {
+function setRunWeight({ rowWeights }: TableViews, shape: Shape, { row, lane, firstWord, sizes }: Run): void {
 	const entry = rowIndex(shape, row) * WEIGHT_PAIR.length;
 	const weight = sizes.weight(firstWord);
 	rowWeights[(entry + WEIGHT_PAIR.weight) * shape.lanes + lane] = weight;
 	rowWeights[(entry + WEIGHT_PAIR.inverse) * shape.lanes + lane] = 1 / weight;
 }
 
-function setColumnWeights({ columnWeights }: TableViews, shape: Shape, sizes: WordSizes, lane: number): void {
+function setOffsetWeights({ columnWeights }: TableViews, shape: Shape, sizes: WordSizes, lane: number): void {
 	const doublesPerNumber = shape.independentLanes ? shape.lanes : 1;
 	for (let offset = 0; offset < 2 * shape.columns; offset++) {
 		const indexOf = (field: number): number => (offset * COLUMN_WEIGHTS.length + field) * doublesPerNumber + lane;
@@ -72,7 +78,10 @@ function setColumnWeights({ columnWeights }: TableViews, shape: Shape, sizes: Wo
 	}
 }
 
-/** `offsetLogs` has logWeight() for each offset in a run. */
+/**
+ * logWeight() is the integer N log2(weight), so a product of weights reaches 2 if their logs add up to
+ * N, which is shape.length. `offsetLogs` has the log for each offset in a run.
+ */
 function flagOverflows(
 	{ flags }: TableViews,
 	shape: Shape,
@@ -105,7 +114,13 @@ function setWordWeights({ flags, wordWeights }: TableViews, shape: Shape, { row,
 	}
 }
 
-/** With a flag, the kernel looks up a vector in which the flagged lanes have half the usual value. */
+/**
+ * The carry rounds a word by adding MAGIC, and multiplies it by 1 / base. An overflow needs half of the
+ * first constant, and a word with an extra bit half of the second. This table has a ready vector for
+ * each pattern of flagged lanes. With 2 lanes, flagBits() is 00 01 10 11, and a constant x gives
+ *
+ *     x, x,   x, x/2,   x/2, x,   x/2, x/2
+ */
 function fillFlagTable({ flagTable }: TableViews, { lanes }: Shape, sizes: WordSizes): void {
 	const usual = { magic: MAGIC, inverseBase: 2 ** -sizes.smallBits };
 	const bits = flagBits(lanes);
@@ -114,7 +129,10 @@ function fillFlagTable({ flagTable }: TableViews, { lanes }: Shape, sizes: WordS
 	);
 }
 
-/** Replaces each flag's pattern of bits by the position of its vector in that table. */
+/**
+ * Replaces each flag's pattern by the position of its vector in that table: above, 10 becomes 4. Wide
+ * vectors, of 8 lanes, overlap in the table so that each position fits into a byte.
+ */
 function encodeFlags(flags: Uint8Array, lanes: number): void {
 	const bits = flagBits(lanes);
 	const positions = Array.from({ length: 2 ** lanes }, (_, pattern) =>
@@ -134,8 +152,9 @@ function fftScale({ length }: Shape): number {
 }
 
 /**
- * The rows form bands, and the kernel carries one row of every band at a time. So it wants its tables
- * as arrays [row in the band][band]. With 3 bands of 2 rows, their order is 0 2 4 1 3 5.
+ * The rows form equal ranges, or "bands", one for each point of the first DFT. The kernel carries one
+ * row of every band at a time, so it wants its tables as arrays [row in the band][band].
+ * With 3 bands of 2 rows, their order is 0 2 4 1 3 5.
  */
 function rowIndex({ rows, points: bands }: Shape, row: number): number {
 	const bandRows = rows / bands;

@@ -9,6 +9,16 @@
 //
 //   row          | A  | B  | C  | D  |
 //   mirror row   | D' | C' | B' | A' |
+//
+// A row has g_columns = 4^g_rowStages vectors, one in each column. If that is 4096, and BLOCK_COLUMNS is
+// 256, the nodes shrink like this, and each function undoes its own stages before it returns:
+//
+//   processLongPair()   4096 -> 1024
+//   processNodes()      1024 -> 256, and in its recursive calls 256 -> 64 -> 16
+//   processPiece()      16 -> 4 -> 1, and the products
+//
+// A twiddle factor is the product of two parts: one for the node, at nodeRootsOf(), and one for the row
+// and the stage, at `twiddles`. Adding ROW_TWIDDLES_BYTES to that address leads to the next stage.
 import { forwardNode, inverseNode, joinAndUnmix, mixAndSplit } from "./row-fft.ts";
 import { rowProduct } from "./row-products.ts";
 import { nodeRootsOf, rowAddress, rowTwiddlesOf } from "./rows.ts";
@@ -20,6 +30,8 @@ const PIECE_BYTES = 8192;
 const SMALL_NODE_BYTES = 16 * COMPLEX_BYTES;
 
 /**
+ * `operation` says whether to square or to multiply. `row` and `mirror` are indices of rows.
+ *
  * The rows at `nextRow` and `nextMirror` are prefetched at an even pace: a quarter of each during
  * the first stage, half during the squares, and a quarter during the last inverse stage.
  */
@@ -29,11 +41,13 @@ export function processLongPair(operation: i32, row: i32, mirror: i32, nextRow: 
 	const quarter: usize = g_columns * (COMPLEX_BYTES / 4);
 	const twiddles = rowTwiddlesOf(row) + ROW_TWIDDLES_BYTES;
 	const mirrorTwiddles = rowTwiddlesOf(mirror) + ROW_TWIDDLES_BYTES;
-	// The stage across the lanes of each vector, and the one that yields A to D.
+	// Two stages at once: "mix" is the DFT across the lanes of each vector, and "split" yields A to D.
 	mixAndSplit(data, row, PLAIN_ROW, nextRow);
 	mixAndSplit(mirrorData, mirror, MIRROR_ROW, nextMirror);
 	for (let i: i32 = 0; i < 4; i++) {
 		// A and B prefetch the two middle quarters of the next row, C and D those of its mirror row.
+		// The offset is added to the address being squared: for C, data + 2 * quarter leads to
+		// nextMirror + quarter.
 		const prefetchOffset: usize = (i < 2 ? nextRow + quarter : nextMirror - quarter) - data;
 		processNodes(
 			operation,
@@ -102,7 +116,10 @@ function processNodes(
 	inverseNode(data, node, outerStages, columns, twiddles);
 }
 
-/** The last two stages, the products, and two inverse stages, for `count` nodes of 16 vectors. */
+/**
+ * Completes `count` nodes of 16 vectors from `start` on, and their mirror nodes, which end at
+ * `mirrorEnd`. rowProduct() includes the last stage and its inverse.
+ */
 function processPiece(
 	operation: i32,
 	start: usize,
@@ -112,6 +129,7 @@ function processPiece(
 	twiddles: usize,
 	prefetchOffset: usize,
 ): void {
+	// The second factor's matrix has the same layout as the one being transformed, g_main.
 	const toMultiplier: usize = g_multiplier - g_main;
 	const firstChild = 4 * firstNode;
 	forwardPairStage(start, mirrorEnd, count, nodeRootsOf(firstNode), twiddles);

@@ -30,6 +30,7 @@ export function rowProduct(
 
 /** Returns the address of a row of the second factor. A difference is first computed in `spareRow`. */
 export function multiplierRow(row: i32, operation: i32, spareRow: usize): usize {
+	// g_pitch is the number of bytes from one row to the next.
 	const multiplier: usize = g_multiplier + row * g_pitch;
 	if (operation != OPERATION.multiplyDifference) return multiplier;
 	subtractRow(multiplier, g_subtrahend + row * g_pitch, spareRow);

@@ -11,6 +11,9 @@
 //
 // (1 + zeta) / 4 is called the point's weight here. A node is the four vectors, its leaves, that the
 // last radix-4 stage produces. Their zeta are w, -w, i w and -i w, where w is its twiddle factor.
+//
+// The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b,
+// e.subProduct(s, a, b) is s - a b, and e.productMinus(a, b, s) is a b - s.
 import { mul } from "./complex.ts";
 import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 
@@ -84,8 +87,8 @@ export function pointProduct(e: Emitter, first: PointPair, second: PointPair | u
 	const product = second === undefined ? square(e, difference) : mul(e, difference, mirrorDifference(e, second));
 	const d = mul(e, weight, product);
 	return {
-		point: productMinus(e, first.point, second?.point, d, false),
-		mirror: productMinus(e, first.mirror, second?.mirror, d, true),
+		point: complexProductMinus(e, first.point, second?.point, d, false),
+		mirror: complexProductMinus(e, first.mirror, second?.mirror, d, true),
 	};
 }
 
@@ -100,7 +103,13 @@ function square(e: Emitter, z: Complex): Complex {
 }
 
 /** Returns z1 z2 - d, or z1 z2 - conj(d) if `conjugate` is set. Without z2, it squares z1. */
-function productMinus(e: Emitter, z1: Complex, z2: Complex | undefined, d: Complex, conjugate: boolean): Complex {
+function complexProductMinus(
+	e: Emitter,
+	z1: Complex,
+	z2: Complex | undefined,
+	d: Complex,
+	conjugate: boolean,
+): Complex {
 	if (z2 === undefined) {
 		const twice = e.add(z1.re, z1.re);
 		return {

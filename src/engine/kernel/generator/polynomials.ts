@@ -2,13 +2,22 @@
 // coefficients are numbers modulo 2^p - 1. ../reference/polynomials.ts shows the method in plain
 // TypeScript. The methods of the emitter `e` append code; strings are names in that code.
 //
-//   slot     the memory of one coefficient. It holds the number's FFT, a matrix of complex "points".
-//   mirror   the point together with which a point must be multiplied (point-product.ts)
-//   weight   the constant in the formula for that product
-//   node     four successive vectors of points, which the last stage of the FFT has produced
-//   area     a work area with one line for each coefficient: a piece of the slot, followed by the
-//            piece with its mirror points, which are in reverse order
-//   entry    a coefficient's part of the POLYNOMIAL record, in which the host lists the slots
+// Each coefficient is stored in a "slot" as its FFT, a matrix of complex "points". A second FFT, over
+// the coefficients, turns the product of the polynomials into products of single points. Each of these
+// also needs the "mirror point", at the conjugate root of unity, and a constant, the point's "weight"
+// (point-product.ts). To stay in the cache, the caller works on one piece of all slots at a time, in an
+// "area" that has a "line" for each coefficient:
+//
+//     line 0:   | a b c d | d' c' b' a' |      a piece of the slot, then its mirror points
+//     line 1:   | e f g h | h' g' f' e' |
+//
+//     1. loadPoints()               copies the pieces into an area, for each of the two factors
+//     2. forwardPolynomialStage()   does a stage of the second FFT, down the columns of an area
+//     3. multiplyAreas()            multiplies the points, with the weights from computeWeights()
+//     4. inversePolynomialStage()   transforms back
+//     5. storePoints()              copies the pieces into the slots of the result
+//
+// The record at g_polynomial has an "entry" for each line, which names its slots.
 import { NO_SLOT, POLYNOMIAL } from "../kernel.ts";
 import { POLYNOMIAL_RADICES } from "../points.ts";
 import {
@@ -82,6 +91,7 @@ function forEachCoefficient(e: Emitter, emitBody: () => void): void {
 	e.repeat("i", "count", () => {
 		e.line("const slot = load<i32>(entry);");
 		e.pointers({ points: "slotAddress(slot) + piece", mirrors: "slotAddress(slot) + mirrorPiece" });
+		// NO_SLOT is negative, so slot 0 is prefetched in its place.
 		e.line(`const laterSlot = max(0, load<i32>(entry, ${PREFETCHED_ENTRIES * POLYNOMIAL.entryBytes}));`);
 		e.pointers({ laterPoints: "slotAddress(laterSlot) + piece", laterMirrors: "slotAddress(laterSlot) + mirrorPiece" });
 		e.pointers({ secondHalf: "line + pieceBytes" });
@@ -100,7 +110,7 @@ function forEachVector(e: Emitter, emitBody: (addresses: VectorAddresses) => voi
 	});
 }
 
-/** Stores the weights for a row of the matrix, once for all coefficients. */
+/** Stores the weights for a row of the matrix, once for all coefficients. A node is four vectors. */
 function emitComputeWeights(e: Emitter): void {
 	e.function("computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize)", () => {
 		e.repeat("n", "nodes", () => {
@@ -114,7 +124,8 @@ function emitComputeWeights(e: Emitter): void {
 
 /**
  * Multiplies an area by the one `toSecond` bytes further on, after the FFT over their lines. The
- * first half of a line now has its mirror points in the second half of the line that its entry names.
+ * mirror points of frequency k are now at frequency -k. So `a` moves forward through the first half of a
+ * line, and `aMirror` backward through the second half of the line for -k, whose index is in the entry.
  */
 function emitMultiplyAreas(e: Emitter): void {
 	const loadPair = (point: string, mirror: string) => ({ point: e.loadComplex(point), mirror: e.loadComplex(mirror) });

@@ -5,6 +5,15 @@
 // The last stage, whose nodes have four vectors, is merged with the pointwise squares and with its
 // own inverse, so that the data stays in registers. ../assembly/row-fft.ts and row-products.ts call
 // the generated functions.
+//
+// The FFT packs two real words into each complex point, so a point can be squared only together with
+// its "mirror point", the one at the conjugate root of unity. These lie in reverse order in a mirror row:
+//
+//   row          | A  | B  | C  | D  |      `data` moves forward from the start
+//   mirror row   | D' | C' | B' | A' |      `mirror` moves backward from the end
+//
+// The methods of the emitter `e` append code, and strings are names in that code. For example,
+// e.pointers({ a: "b" }) declares a = b, and e.advance({ a: 8 }) appends a += 8.
 import {
 	type Direction,
 	DIRECTIONS,
@@ -20,17 +29,22 @@ import { at, type Complex, type Emitter } from "./emitter.ts";
 import { loadNode, multiplyNodes, storeNode } from "./point-product.ts";
 import { mirrorLanes } from "./shuffles.ts";
 
+/** Selects the permutation of mirrorLanes() that reverses a vector. */
+const REVERSED_LANES = 1;
+
 export function emitRowStages(e: Emitter): void {
+	// Whether this kernel has extra code for very short and very long rows.
+	const { hasTunedRows } = e.processor;
 	for (const direction of DIRECTIONS) {
 		const name = direction === "forward" ? "rowForwardStage" : "rowInverseStage";
 		emitStage(e, name, direction, { prefetches: false });
 		// For nodes that do not fit the L1 cache.
-		if (e.processor.hasTunedRows) emitStage(e, `${name}Large`, direction, { prefetches: true });
+		if (hasTunedRows) emitStage(e, `${name}Large`, direction, { prefetches: true });
 	}
 	emitLastStage(e, "rowSquare", { multiplyBy: "itself" });
 	emitLastStage(e, "rowMultiply", { multiplyBy: "multiplier" });
 	emitLastStage(e, "rowMultiplyDifference", { multiplyBy: "difference" });
-	if (e.processor.hasTunedRows) emitLastStage(e, "rowSquareWithin", { multiplyBy: "itself", isWithinRow: true });
+	if (hasTunedRows) emitLastStage(e, "rowSquareWithin", { multiplyBy: "itself", isWithinRow: true });
 	emitRowSubtraction(e);
 }
 
@@ -56,16 +70,15 @@ function emitStage(e: Emitter, name: string, direction: Direction, { prefetches 
 }
 
 interface LastStage {
-	/** "difference" is the matrix g_multiplier minus the matrix g_subtrahend. */
+	/** The multiplier is the transformed matrix g_multiplier. "difference" subtracts g_subtrahend from it. */
 	readonly multiplyBy: "itself" | "multiplier" | "difference";
-	/** Whether the mirror points are in the same row (special row 1), and so in reversed lanes. */
+	/** For a row whose second half mirrors its first. The lanes of those vectors are reversed, too. */
 	readonly isWithinRow?: boolean;
 }
 
 /**
- * A product needs each point together with its mirror point (point-product.ts), and those come in
- * reverse order. So `data` moves forward through a row, and `mirror` backward from the end of its
- * mirror row. `factor` and `factorMirror` do the same in the multiplier.
+ * The generated function does the last stage, the products and the inverse stage, for `nodes` nodes and
+ * their mirrors. `factor` and `factorMirror` move through the multiplier like `data` and `mirror`.
  */
 function emitLastStage(e: Emitter, name: string, { multiplyBy, isWithinRow = false }: LastStage): void {
 	const isProduct = multiplyBy !== "itself";
@@ -77,7 +90,7 @@ function emitLastStage(e: Emitter, name: string, { multiplyBy, isWithinRow = fal
 	e.function(`${name}(${rows}, nodes: i32, nodeRoots: usize, rowTwiddles: usize, prefetchOffset: usize)`, () => {
 		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
 		const oneQuarter = e.constant(0.25);
-		const matchLanes = isWithinRow ? mirrorLanes(e, 1) : (z: Complex) => z;
+		const matchLanes = isWithinRow ? mirrorLanes(e, REVERSED_LANES) : (z: Complex) => z;
 		if (multiplyBy === "difference") e.pointers({ toSubtrahend: "g_subtrahend - g_multiplier" });
 		const emitNodePair = (): void => {
 			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles);

@@ -17,7 +17,8 @@ export function columnPass(matrix: readonly Complex[][], exponent: number): Comp
 /** Weights the words, writes them in pairs into a matrix, row by row, and transforms its columns. */
 export function toMatrix(words: readonly number[], exponent: number, rows: number): Complex[][] {
 	const weighted = words.map((word, j) => word * weightOf(j, exponent, words.length));
-	const points = cut(weighted, words.length / 2).map(([re = 0, im = 0]) => ({ re, im }));
+	const pairCount = words.length / 2;
+	const points = cut(weighted, pairCount).map(([re = 0, im = 0]) => ({ re, im }));
 	const columns = transpose(cut(points, rows));
 	return transpose(columns.map((column) => fft(column, 0)));
 }

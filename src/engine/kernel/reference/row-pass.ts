@@ -9,6 +9,8 @@ import { fft, inverseFft, transpose } from "./fft.ts";
 
 export function rowPass(matrix: readonly Complex[][]): Complex[][] {
 	const rows = matrix.length;
+	// Row r is a polynomial modulo y^columns - rootAt(r / rows), where rootAt(a) = exp(2 pi i a).
+	// fft() evaluates it at the roots of that modulus, so no separate twiddle factors are needed.
 	const transformed = matrix.map((row, r) => fft(row, r / rows));
 
 	// Read column by column, point k is the polynomial's value at rootAt(k / count). Its mirror point

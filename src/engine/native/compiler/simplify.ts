@@ -31,6 +31,7 @@ function withoutCopyAt(copyAt: number, steps: readonly Step[], shared: ReadonlyS
 	const temporary = copy.operands[0]!;
 	const definedAt = steps.findIndex((step) => targetOf(step) === temporary);
 	const definition = steps[definedAt];
+	// A "where" is an operation on the lanes that a mask selects.
 	const isComputedHere = definition?.kind === "operation" || definition?.kind === "where";
 	if (!isComputedHere || shared.has(temporary)) return undefined;
 
