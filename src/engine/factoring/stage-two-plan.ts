@@ -56,7 +56,10 @@ export function chooseStageTwo(from: number, b2: number, maxSlots: number, sweep
 	return plans.find((plan) => plan.squarings === lowestCost);
 }
 
-/** Returns the number after which the stage begins, if the primes up to `from` are done. */
+/**
+ * Returns the number after which the stage begins, if the primes up to `from` are done. Small primes r
+ * can be skipped, because the term for RELOCATION_FACTOR * r also covers r.
+ */
 export function stageTwoStart(from: number, b2: number): number {
 	return Math.max(from, Math.floor(b2 / RELOCATION_FACTOR));
 }

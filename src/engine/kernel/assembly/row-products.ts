@@ -3,6 +3,7 @@
 // the difference of the matrices g_multiplier and g_subtrahend (../kernel.ts).
 import { OPERATION } from "../kernel.ts";
 
+/** OPERATION lists all kinds of squaring before the multiplications. */
 export function isSquaring(operation: i32): bool {
 	return operation < OPERATION.multiply;
 }

@@ -1,7 +1,13 @@
-// What the three implementations of lane mixing share. Mixing is the stage of the FFT that works
-// across the lanes of a vector, and unmixing is its inverse (lane-mixing.ts).
+// Types and helpers for the generators of "lane mixing" in WebAssembly, AVX2 and AVX-512 (lane-mixing.ts).
+// Mixing is the stage of the FFT that works across the lanes of a SIMD vector, and unmixing is its
+// inverse. With two lanes and the twiddle factor w, it turns (a, b) into (a + b w, a - b w).
+//
+// The data is a matrix of complex vectors, each a vector of real parts followed by one of imaginary
+// parts. Its rows are squared in pairs, and the second, the "mirror row", needs its mixed lanes in
+// reverse order. The emitter `e` appends code, and strings are names in that code.
 import type { Complex, Emitter } from "./emitter.ts";
 
+/** The names of the generated functions that mix and unmix a whole row. */
 export const MIXING_FUNCTIONS = { forward: "mixLanes", inverse: "unmixLanes" } as const;
 
 /**
@@ -17,10 +23,13 @@ export interface RowMixer {
 	readonly unmix: (z: Complex) => Complex;
 }
 
-/** Loads a row's twiddle factors from the pointer `roots`. A mirror row is the second of a pair. */
+/** Loads a row's twiddle factors from the pointer `roots`, and returns a mixer that uses them. */
 export type LaneMixer = (roots: string, isMirrorRow?: boolean) => RowMixer;
 
-/** Emits the variant for mirror rows of a function, where they differ only in their twiddle factors. */
+/**
+ * Emits a function for mirror rows, such as mixLanesMirrored(), that just calls the ordinary one. That
+ * is enough where the row's twiddle factors already reverse the lanes.
+ */
 export function emitMirroredAlias(e: Emitter, name: string): void {
 	e.function(`${name}Mirrored(${MIXING_PARAMETERS})`, () => e.line(`${name}(data, columns, roots, nextRow);`));
 }

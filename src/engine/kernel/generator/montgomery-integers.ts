@@ -1,9 +1,13 @@
-// Generates Montgomery's squaring modulo q for trial factoring, with AVX-512 IFMA. These instructions
-// multiply integers of 52 bits, and add the lower or the upper 52 bits of the product to a sum. So a
-// word has the size W = 2^52, and numbers have one or two words: q = q0 + W q1 and x = x0 + W x1.
+// Generates Montgomery's squaring for trial factoring, which computes a power of 2, x, modulo each
+// candidate factor q: for each bit of an exponent, x is squared and perhaps doubled. If q is a factor,
+// x ends as 1 modulo q. Each lane of a vector has its own candidate.
 //
-// The method subtracts the multiple of q that clears the lowest word of x^2, and then drops that
-// word (montgomery.ts has an example). One word allows q < 2^51, and two allow q < 2^98.
+// The instructions of AVX-512 IFMA multiply integers of 52 bits, and add the lower or the upper 52 bits
+// of the product to a sum. So a word has the size W = 2^52, and numbers have one word (q < 2^51) or two
+// (q < 2^98): q = q0 + W q1 and x = x0 + W x1.
+//
+// The method subtracts the multiple m q that clears the lowest word of x^2, and then drops that word.
+// With W = 100, q = 23 and x = 21: m = 441 / 23 mod 100 = 67, and x becomes (441 - 1541) / 100 = -11.
 // The emitter `e` appends operations on vectors to the code; nothing is computed here.
 import type { Mask, Vector } from "../description.ts";
 import { MONTGOMERY_WORD_BITS } from "../factor-parameters.ts";
@@ -27,13 +31,15 @@ export class IntegerMontgomery implements Montgomery {
 		this.#operations = integerOperations(e);
 	}
 
+	/** Sets up q and x for the j-th of a run of evenly spaced candidates. */
 	start(j: Vector): Power {
 		const e = this.#e;
 		const { zero, one, two, add, sub, low, addLow, addHigh, lowWord, carry } = this.#operations;
-		// q = low + W high + distance * j
+		// q = first + distance * j. The parameters "low" and "high" are the words of the first candidate.
 		const distance = parameter(e, "distance");
 		const lowSum = addLow(parameter(e, "low"), j, distance);
 		const q0 = lowWord(lowSum);
+		// Newton's iteration for 1 / q mod W. Each step doubles the number of correct bits.
 		let inverse = q0;
 		for (let step = 0; step < newtonSteps(WORD_BITS); step++) inverse = low(inverse, sub(two, low(q0, inverse)));
 		const x0 = e.variable(parameter(e, "start"));
@@ -45,10 +51,12 @@ export class IntegerMontgomery implements Montgomery {
 		return { score, square: (doubling) => this.#squareTwoWords({ q0, q1, inverse, x0, x1 }, doubling) };
 	}
 
+	/** The mask has all lanes set if this step doubles its square, and otherwise none. */
 	loadDoubling(pointer: string): Mask {
 		return this.#e.mask(pointer, 0);
 	}
 
+	/** Of two scores, keeps the one that is more likely to belong to a factor. */
 	closerToZero(a: Vector, b: Vector): Vector {
 		return this.#operations.unsignedMin(a, b);
 	}

@@ -42,6 +42,8 @@ function emitPairs(e: Emitter): void {
 				() => transformNode(e, "forward", loadAndMix(e, rowMixer(), "data"), twiddles),
 				() => transformMirrorNode(e, "forward", loadAndMix(e, mirrorMixer(), "mirror"), twiddles),
 			]);
+			// Without a second factor, this squares both arrays in place. Its formula needs (1 + root) / 4
+			// for each point, and derives the roots of unity from the first twiddle factor.
 			multiplyNodes(e, { points, mirrors }, undefined, oneQuarter, twiddles[0]);
 			e.interleave([
 				() => unmixAndStore(e, rowMixer(), "data", transformNode(e, "inverse", points, twiddles)),
@@ -66,7 +68,7 @@ function squareSpecialRow(e: Emitter, special: number, mixer: LaneMixer, replace
 	e.line(`const ${row}: i32 = ${special === 0 ? "0" : "g_secondSpecialRow"};`);
 	const data = e.pointer(`rowAddress(${row})`);
 	const laneRoots = e.pointer(`laneRootsOf(${row})`);
-	// A constant for each point, which pointProduct() needs.
+	// (1 + root) / 4 for each point. pointProduct() needs it, and squares if it gets no second factor.
 	const weights = e.pointer(`g_specialWeights + ${special * e.nodeBytes}`);
 	const toMirrorLanes = mirrorLanes(e, special);
 	const twiddles = loadTwiddles(e, e.pointer(`rowTwiddlesOf(${row})`));

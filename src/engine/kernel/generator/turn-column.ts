@@ -4,8 +4,12 @@
 //   1. An inverse DFT across the bands completes the inverse FFT. Each complex number now holds two
 //      successive words of the square: an even one as its real part, an odd one as its imaginary part.
 //   2. The carry goes through the even word, then through the odd one, and on to the next column. It
-//      removes each word's weight, and leaves the word as a "fraction" of its base (carry.ts).
+//      divides each word by its weight (a factor that it has during the FFT), rounds it, and leaves a
+//      "fraction" of its base: with 8 bits, 1234 becomes the carry 5 and the fraction -46 / 256.
 //   3. The fractions are weighted again, and a forward DFT across the bands begins the next FFT.
+//
+// A word is rounded by adding a large number, its `magic`, and the carry c into it is stored as
+// magic - c (carry.ts). The emitter `e` appends operations to the code; nothing is computed here.
 import { type CarryConstants, trueWeight, WordCarry, type Words } from "./carry.ts";
 import { mulParts } from "./complex.ts";
 import { forward, inverse } from "./dft.ts";
@@ -13,6 +17,10 @@ import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 import { inverseAndForward } from "./fused-dft.ts";
 import { EVEN, factoredWeights, ODD, tabledWeights, type WordsLoader } from "./word-weights.ts";
 
+/**
+ * Which steps a function does. The carries into the first of a range of columns are known only at the
+ * end. So that column is suspended, the others are turned, and then it is resumed.
+ */
 export const MODES = {
 	/** All three steps. */
 	turn: { carries: true, measuresRoundOff: true },
@@ -50,13 +58,14 @@ export interface TurnVectors {
 
 interface Context extends Turn, TurnVectors {
 	readonly e: Emitter;
-	readonly wordsOf: WordsLoader;
+	/** Looks up the weights, sizes and magic numbers of a band's even or odd words. */
+	readonly propertiesOf: WordsLoader;
 }
 
 /** `addresses` has the address of each band's vector. */
 export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, addresses: readonly string[]): void {
-	const wordsOf = turn.hasWeightTable ? tabledWeights(e, vectors.constants) : factoredWeights(e);
-	const context = { e, wordsOf, ...turn, ...vectors };
+	const propertiesOf = turn.hasWeightTable ? tabledWeights(e, vectors.constants) : factoredWeights(e);
+	const context = { e, propertiesOf, ...turn, ...vectors };
 	const convert = (z: Complex, band: number): Complex => CONVERSIONS[turn.mode](context, z, band);
 	const store = (z: Complex, band: number): void => e.storeComplex(at(addresses, band), z);
 	const inputs = addresses.map((address) => e.loadComplex(address));
@@ -82,44 +91,46 @@ const CONVERSIONS = {
 };
 
 function carryWords(context: Context, z: Complex, band: number): Complex {
-	const { e, wordsOf, mode, isChecked, constants, roundOff, factor, carries } = context;
+	const { e, propertiesOf, mode, isChecked, constants, roundOff, factor, carries } = context;
 	const carry = at(carries, band);
-	const evenWords = wordsOf(band, EVEN);
-	// A carry of 0 is stored as the number `magic`.
-	const incoming = mode === "suspend" ? evenWords.magic : carry;
+	const evenProperties = propertiesOf(band, EVEN);
+	const zeroCarry = evenProperties.magic;
+	const incoming = mode === "suspend" ? zeroCarry : carry;
 	const evenRoundOff = isChecked || band === 0 ? roundOff : undefined;
-	const even = new WordCarry(e, constants, evenWords).carry(z.re, incoming, evenRoundOff, factor);
+	const even = new WordCarry(e, constants, evenProperties).carry(z.re, incoming, evenRoundOff, factor);
 
-	const oddWords = wordsOf(band, ODD, even.nextMagic);
+	const oddProperties = propertiesOf(band, ODD, even.nextMagic);
 	const oddRoundOff = isChecked ? roundOff : undefined;
-	const odd = new WordCarry(e, constants, oddWords).carry(z.im, even.carry, oddRoundOff, factor);
+	const odd = new WordCarry(e, constants, oddProperties).carry(z.im, even.carry, oddRoundOff, factor);
 	e.assign(carry, odd.carry);
 
 	const fractions = { re: even.fraction, im: odd.fraction };
-	return mode === "suspend" ? fractions : weighted(e, fractions, evenWords, oddWords);
+	return mode === "suspend" ? fractions : weighted(e, fractions, evenProperties, oddProperties);
 }
 
 /** The carry goes no further than the odd word, which may become a little too large by it. */
-function addLateCarry({ e, wordsOf, constants, carries }: Context, fractions: Complex, band: number): Complex {
-	const evenWords = wordsOf(band, EVEN);
-	const evenCarry = new WordCarry(e, constants, evenWords);
-	const even = evenCarry.normalize(evenCarry.absorb(fractions.re, at(carries, band)));
-	const oddWords = wordsOf(band, ODD, even.nextMagic);
-	const oddFraction = new WordCarry(e, constants, oddWords).absorb(fractions.im, even.carry);
-	return weighted(e, { re: even.fraction, im: oddFraction }, evenWords, oddWords);
+function addLateCarry({ e, propertiesOf, constants, carries }: Context, fractions: Complex, band: number): Complex {
+	const evenProperties = propertiesOf(band, EVEN);
+	const evenCarry = new WordCarry(e, constants, evenProperties);
+	const fractionPlusCarry = evenCarry.absorb(fractions.re, at(carries, band));
+	const even = evenCarry.normalize(fractionPlusCarry);
+	const oddProperties = propertiesOf(band, ODD, even.nextMagic);
+	const oddFraction = new WordCarry(e, constants, oddProperties).absorb(fractions.im, even.carry);
+	return weighted(e, { re: even.fraction, im: oddFraction }, evenProperties, oddProperties);
 }
 
-function weighted(e: Emitter, fractions: Complex, evenWords: Words, oddWords: Words): Complex {
-	return mulParts(e, fractions, { re: evenWords.weight(), im: oddWords.weight() });
+function weighted(e: Emitter, fractions: Complex, evenProperties: Words, oddProperties: Words): Complex {
+	return mulParts(e, fractions, { re: evenProperties.weight(), im: oddProperties.weight() });
 }
 
-function addWeights({ e, wordsOf, constants }: Context, z: Complex, band: number): Complex {
+function addWeights({ e, propertiesOf, constants }: Context, z: Complex, band: number): Complex {
 	const convert = (x: Vector, words: Words): Vector => e.mul(x, trueWeight(e, constants, words));
-	return { re: convert(z.re, wordsOf(band, EVEN)), im: convert(z.im, wordsOf(band, ODD)) };
+	return { re: convert(z.re, propertiesOf(band, EVEN)), im: convert(z.im, propertiesOf(band, ODD)) };
 }
 
-function removeWeights({ e, wordsOf, constants }: Context, z: Complex, band: number): Complex {
+/** The inverse weights also undo the scaling by the FFT of the rows. Here `readScale` stands in for that FFT. */
+function removeWeights({ e, propertiesOf, constants }: Context, z: Complex, band: number): Complex {
 	const convert = (x: Vector, words: Words): Vector =>
 		new WordCarry(e, constants, words).round(e.mul(x, constants.readScale));
-	return { re: convert(z.re, wordsOf(band, EVEN)), im: convert(z.im, wordsOf(band, ODD)) };
+	return { re: convert(z.re, propertiesOf(band, EVEN)), im: convert(z.im, propertiesOf(band, ODD)) };
 }

@@ -153,9 +153,9 @@ function emitColumnLoop(
  *   1. the same column of the next group, from memory
  *   2. `next`, the vector of the next iteration, from the L2 cache
  *
- * With AVX-512 (hasRadix16), the memory cannot keep up with 1. So the second half of the bands has
- * only one prefetch, `later`. It is 2 if other stages of the FFT take over 1 (`stagesPrefetch`, see
- * ../assembly/column-fft.ts), and otherwise 1.
+ * With AVX-512 (hasRadix16), the memory cannot deliver the next group that fast. So the second half of
+ * the bands prefetches only one address, `later`. That is `next` if other stages of the FFT prefetch
+ * the next group (`stagesPrefetch`, see ../assembly/column-fft.ts), and otherwise in the next group.
  */
 function prefetcher(e: Emitter, inEachBand: InEachBand): () => void {
 	const { hasRadix16 } = e.processor;

@@ -1,11 +1,17 @@
-// Generates the table look-ups that give the carry (carry.ts) the weight and the size of each word.
-// The FFT works on words that are multiplied by weights between 1 and 2. Short transforms have a
-// table with every word's weight. Longer ones multiply a row's weight by a column's, which keeps the
-// tables small. ../tables.ts has the layouts.
+// Generates the table look-ups for the carry (carry.ts). The number being squared is a matrix of words,
+// which are multiplied by weights between 1 and 2 for the FFT. For a word of b bits, the carry needs:
 //
-// Such a product "overflows" if it reaches 2. The carry rounds a word by adding a large number, its
-// `magic`, which must then be halved. A "flag" is a byte that tells for which lanes of a vector this
-// is so, or which of them have the larger word size. A word of b bits has the `inverseBase` 2^-b.
+//   inverseWeight      to remove the weight after the inverse FFT
+//   magic, nextMagic   large numbers whose addition rounds this word and the next one
+//   inverseBase        2^-b, to split off the carry. "Big" words have one bit more than the others.
+//   weight             to weight the word for the next FFT
+//
+// Short transforms have a table with every word's weight. Longer ones multiply a row's weight by a
+// column's, which keeps the tables small. Such a product "overflows" if it reaches 2: 1.5 * 1.6 = 2.4
+// stands for the weight 1.2. The word then comes out halved, and so needs half of the usual `magic`.
+//
+// A "flag" is a byte that tells which lanes of a vector overflow, or which are big. ../tables.ts has
+// the layouts of all tables. Most look-ups are functions, so that each is emitted where it is needed.
 //
 // The surrounding code must keep the pointers `wordWeights`, `rowWeights`, `columnWeights` and `flags`
 // at the entries for its current row and column. It works on one row in each band (range of rows) at
@@ -30,7 +36,7 @@ export const ODD = 1;
 /** Describes the EVEN or the ODD words of a band. Passing their `magic` saves loading it again. */
 export type WordsLoader = (band: number, parity: number, magic?: Vector) => Words;
 
-/** With the true weights, all words are rounded alike, and a flag gives their sizes. */
+/** For short transforms. Nothing overflows, so all words are rounded alike, and a flag gives their sizes. */
 export function tabledWeights(e: Emitter, constants: CarryConstants): WordsLoader {
 	return (band, parity) => {
 		const pair = band * WORD_WEIGHT_VECTORS + parity * WEIGHT_PAIR.length;
@@ -44,7 +50,7 @@ export function tabledWeights(e: Emitter, constants: CarryConstants): WordsLoade
 	};
 }
 
-/** With products as weights, the column gives the size, and a flag says how to round. */
+/** For longer transforms. The column gives a word's size, and a flag says whether it overflows. */
 export function factoredWeights(e: Emitter): WordsLoader {
 	const columnEntries = [EVEN, ODD].map((parity) =>
 		range(COLUMN_WEIGHTS.length).map((index) => loadColumnWeight(e, parity * COLUMN_WEIGHTS.length + index)),
@@ -59,13 +65,13 @@ export function factoredWeights(e: Emitter): WordsLoader {
 	};
 	return (band, parity, magic) => {
 		const column = at(columnEntries, parity);
-		const flag = band * FLAG_BYTES + FLAGS.overflows + parity;
+		const overflowFlagOffset = band * FLAG_BYTES + FLAGS.overflows + parity;
 		return {
 			weight: () => e.mul(rowEntry(band, WEIGHT_PAIR.weight), at(column, COLUMN_WEIGHTS.weight)),
 			inverseWeight: () => e.mul(rowEntry(band, WEIGHT_PAIR.inverse), at(column, COLUMN_WEIGHTS.inverseWeight)),
 			inverseBase: () => at(column, COLUMN_WEIGHTS.inverseBase),
-			magic: magic ?? selectByFlag(e, "magic", flag),
-			nextMagic: () => selectByFlag(e, "magic", flag + 1),
+			magic: magic ?? selectByFlag(e, "magic", overflowFlagOffset),
+			nextMagic: () => selectByFlag(e, "magic", overflowFlagOffset + 1),
 		};
 	};
 }
@@ -76,10 +82,13 @@ export function loadColumnWeight(e: Emitter, index: number): Vector {
 }
 
 /**
- * Loads a vector that has the value in some lanes and half of it in the others. The byte at `flags +
- * offset` says which: it is an index into the table at the pointer `flagTable`.
+ * Loads a vector with the usual value x in some lanes and x / 2 in the flagged ones, such as (x, x/2,
+ * x, x). The table at the pointer `flagTable` has a section for each of FLAGGED_VALUES, with all such
+ * patterns. The flag, at `flags + offset`, is the index of the double at which its pattern begins.
  */
 export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): Vector {
-	const entry = e.address(`flagTable + (usize(load<u8>(flags, ${offset})) << ${Math.log2(BYTES_PER_DOUBLE)})`);
-	return e.load(entry, FLAGGED_VALUES.indexOf(value) * flagBits(e.lanes).length);
+	const flag = `usize(load<u8>(flags, ${offset}))`;
+	const pattern = e.address(`flagTable + (${flag} << ${Math.log2(BYTES_PER_DOUBLE)})`);
+	const doublesPerSection = flagBits(e.lanes).length;
+	return e.load(pattern, FLAGGED_VALUES.indexOf(value) * doublesPerSection);
 }
