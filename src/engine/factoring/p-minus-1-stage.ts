@@ -17,6 +17,7 @@ export abstract class PMinusOneStage extends Sequence {
 
 	check(): Promise<boolean> {
 		const point = this.point();
+		// Continues from exactly the bytes that are checked.
 		this.squarer.load(point.residue);
 		// Zero indicates an error, because a transform full of NaN is read as zero. The exception is
 		// the second stage with exact arithmetic (no transform), where it means that all factors were

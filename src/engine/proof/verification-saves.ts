@@ -37,7 +37,8 @@ export class VerificationSaves {
 		const { dataDir = null, onWarning, signal } = this.#context;
 		const { exponent } = squarer;
 		const toBytes = (value: bigint): Uint8Array => bigIntToBytes(value, Math.ceil(exponent / 8));
-		// The runs are numbered, because a second attempt must not inherit an error of the first.
+		// The runs are numbered, because a proof that fails may be verified again, and that attempt
+		// must not inherit an error of the first.
 		const run = [this.#number, iterations, this.#stores.length, hash("sha256", toBytes(start))];
 		const store = saveStoreFor(dataDir, VERIFICATION_PREFIX + hash("sha256", run.join()), onWarning);
 		if (store !== undefined) this.#stores.push(store);
@@ -51,6 +52,7 @@ export class VerificationSaves {
 		let savedAt = now();
 		const onStep = async (iteration: number): Promise<void> => {
 			if (store === undefined || (!signal.aborted && now() - savedAt < intervalMs)) return;
+			// This borrows the format of a probable-prime test (PRP). Only `current` is used to resume.
 			const current = { iteration, shift: 0, residue: toBytes(squarer.read()) };
 			const state = { kind: "PRP", exponent, current, verified: current } as const;
 			const history = { seconds: 0, errors: 0, roundOff: 0 };

@@ -10,23 +10,27 @@ const WARM_UP_MS = 30;
 /** Measures milliseconds per squaring. It overwrites the squarer's value. */
 export class SquaringTimer {
 	readonly #squarer: Squarer;
-	readonly #ms: number;
+	readonly #budgetMs: number;
 	readonly #totals: { wallMs: number; cpuMs: number };
 	readonly #squaringsPerCall: number;
 	#fastestMs = Number.POSITIVE_INFINITY;
 
-	/** RUNS runs take about `ms`, or two squarings each. Their times are added to `totals`. */
-	constructor(squarer: Squarer, ms: number, totals = { wallMs: 0, cpuMs: 0 }) {
+	/** RUNS runs take about `budgetMs`, or two squarings each. Their times are added to `totals`. */
+	constructor(squarer: Squarer, budgetMs: number, totals = { wallMs: 0, cpuMs: 0 }) {
 		this.#squarer = squarer;
-		this.#ms = ms;
+		this.#budgetMs = budgetMs;
 		this.#totals = totals;
 		squarer.load(3n ** 40n);
 		// The first squaring waits for the helper threads, if any, to start, so it is not timed.
 		squarer.square(1);
 		let latestMs = this.#time(1);
 		const warmUpEnd = performance.now() + (isNative(squarer.kernel) ? 0 : WARM_UP_MS);
-		while (performance.now() < warmUpEnd && latestMs < ms) latestMs = this.#time(Math.ceil(1 / latestMs));
-		this.#squaringsPerCall = Math.max(1, Math.floor(ms / (2 * RUNS) / latestMs));
+		while (performance.now() < warmUpEnd && latestMs < budgetMs) {
+			const squaringsPerMs = Math.ceil(1 / latestMs);
+			latestMs = this.#time(squaringsPerMs);
+		}
+		const msPerCall = budgetMs / (2 * RUNS);
+		this.#squaringsPerCall = Math.max(1, Math.floor(msPerCall / latestMs));
 	}
 
 	/**
@@ -43,7 +47,7 @@ export class SquaringTimer {
 	fastest(): number {
 		let runs = 0;
 		do this.run();
-		while (++runs < RUNS && this.#fastestMs * runs < this.#ms);
+		while (++runs < RUNS && this.#fastestMs * runs < this.#budgetMs);
 		return this.#fastestMs;
 	}
 

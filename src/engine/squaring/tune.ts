@@ -77,6 +77,7 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	best.squarer.close();
 	const entry = { length, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
 	if (totals.cpuMs < MIN_CPU_SHARE * best.threads * totals.wallMs) return { ...entry, wasBusy: true };
+	// A choice is settled, and not measured again, once two undisturbed measurements in a row agree.
 	return isKnown(best) && known?.wasBusy !== true ? { ...entry, isSettled: true } : entry;
 }
 

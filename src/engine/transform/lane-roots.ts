@@ -1,12 +1,16 @@
-// Computes the twiddle factors for the stage of the FFT that works across the lanes of a vector
-// ("mixing"), and for its inverse ("unmixing"). Each lane has a root of unity r, and mixing the
+// Computes the twiddle factors for the stage of the FFT that works across the 2, 4 or 8 lanes of a SIMD
+// vector ("mixing"), and for its inverse ("unmixing"). Each lane has a root of unity r, and mixing the
 // vector (a b c ...) gives it a + b r + c r^2 + ... The first lane's root is called w, and the others
-// are w times -1, i, -i and so on. ../kernel/generator/lane-mixing*.ts generate the code that uses
-// the factors.
+// are w times -1, i, -i and so on. w depends on the row of the FFT's matrix. With two lanes:
+//
+//   mixing     (a, b) -> (a + b w, a - b w)     each lane needs its r: w and -w
+//   unmixing   (x, y) -> (x + y, (x - y) / w)   lane j needs 1 / w^j
+//
+// ../kernel/generator/lane-mixing*.ts generate the code that uses the factors.
 import { type Root, root } from "./roots.ts";
 
 export interface RowLanes {
-	/** The root of each lane is exp(2 pi i angle / circle). */
+	/** The root of each lane is exp(2 pi i angle / circle), which is root(angle, circle). */
 	readonly angles: readonly number[];
 	readonly circle: number;
 	/**
@@ -18,7 +22,7 @@ export interface RowLanes {
 
 /** Returns one lane's factors, in the order of ../kernel/tables.ts (TWO_LANE_ROOTS and so on). */
 export function laneRoots(row: RowLanes, lane: number): Root[] {
-	return row.angles.length === 8 ? forEightLanes(row, lane) : forFewLanes(row, lane);
+	return row.angles.length === 8 ? forEightLanes(row, lane) : forTwoOrFourLanes(row, lane);
 }
 
 /**
@@ -30,15 +34,16 @@ const POWERS_OF_I = { ownHalf: [0, 0, 2, 1], otherHalf: [0, 3, 0, 0] };
 /** A mirror row needs (a + c, i b - d, c - a, -d - i b). */
 const MIRRORED_POWERS_OF_I = { ownHalf: [0, 1, 0, 2], otherHalf: [0, 2, 2, 3] };
 
-function forFewLanes({ angles, circle, isMirrorRow }: RowLanes, lane: number): Root[] {
+function forTwoOrFourLanes({ angles, circle, isMirrorRow }: RowLanes, lane: number): Root[] {
 	const angleOfW = isMirrorRow ? angles.at(-1)! : angles[0]!;
-	/** r^exponent */
-	const power = (exponent: number): Root => root(exponent * angles[lane]!, circle);
-	/** i^quarters / w^lane */
-	const inverse = (quarters = 0): Root => root(quarters * circle - 4 * lane * angleOfW, 4 * circle);
-	if (angles.length === 2) return [power(1), inverse()];
+	const powerOfR = (exponent: number): Root => root(exponent * angles[lane]!, circle);
+	/** i^powerOfI / w^lane */
+	const unmixingFactor = (powerOfI = 0): Root => root(powerOfI * circle - 4 * lane * angleOfW, 4 * circle);
+	if (angles.length === 2) return [powerOfR(1), unmixingFactor()];
 	const { ownHalf, otherHalf } = isMirrorRow ? MIRRORED_POWERS_OF_I : POWERS_OF_I;
-	return [power(1), power(2), power(3), inverse(), inverse(ownHalf[lane]), inverse(otherHalf[lane])];
+	const mixing = [powerOfR(1), powerOfR(2), powerOfR(3)];
+	const avx2Unmixing = [unmixingFactor(ownHalf[lane]), unmixingFactor(otherHalf[lane])];
+	return [...mixing, unmixingFactor(), ...avx2Unmixing];
 }
 
 /**
@@ -50,6 +55,7 @@ function forFewLanes({ angles, circle, isMirrorRow }: RowLanes, lane: number): R
  */
 function forEightLanes({ angles, circle, isMirrorRow }: RowLanes, lane: number): Root[] {
 	// A mirror row takes the factors of the other row of its pair, and the kernel conjugates them.
+	// That row's w is the conjugate of the root in this row's lane 0.
 	const angleOfW = isMirrorRow ? -angles[0]! : angles[0]!;
 	/** w^power e^eighths */
 	const factor = (power: number, eighths: number): Root => root(8 * power * angleOfW + eighths * circle, 8 * circle);

@@ -21,12 +21,12 @@ const MAX_SPECIAL_ROWS = 2;
 
 /** The number of elements in each table. */
 function tableSizes(shape: Shape) {
-	const { lanes, points, oddRadix, chunks, columnStages, rowStages, rows, columns, length } = shape;
+	const { lanes, points: firstRadix, oddRadix, chunks, columnStages, rowStages, rows, columns, length } = shape;
 	// The radix-4 stages of a chunk of rows have 1 + 4 + 16 + ... sub-FFTs.
 	const nodesPerChunk = (4 ** columnStages - 1) / 3;
 	return {
 		columnRoots: chunks * nodesPerChunk * TWIDDLES,
-		oddRoots: hasOddTwiddles(points, oddRadix) ? points * (oddRadix - 1) * COMPLEX : 0,
+		oddRoots: hasOddTwiddles(firstRadix, oddRadix) ? firstRadix * (oddRadix - 1) * COMPLEX : 0,
 		rowRoots: (columns / 4) * TWIDDLES,
 		rowTwiddles: rows * rowStages * TWIDDLES * lanes,
 		laneRoots: rows * laneRootVectors(lanes) * COMPLEX * lanes,
@@ -40,7 +40,7 @@ function tableSizes(shape: Shape) {
 		constants: CONSTANTS.length,
 		flags: rows * columns * FLAG_BYTES,
 		flagTable: flagBits(lanes).length * FLAGGED_VALUES.length,
-		pointRoots: points * points * COMPLEX,
+		pointRoots: firstRadix * firstRadix * COMPLEX,
 	};
 }
 

@@ -12,6 +12,9 @@
 // Carries run from left to right. Threads divide the groups into ranges, called segments, and the
 // carries into a segment are unknown until the one before it is done. So the turn of a segment's
 // first column is suspended halfway, and resumed in a second phase.
+//
+// The turn's butterflies take one row from each "band", a range of rows; rows are `pitch` bytes apart.
+// The carry gets the size and the FFT weight of each word from two tables, `weights` and `flags`.
 import { OPERATION } from "../kernel.ts";
 import { columnForward, columnInverse } from "./column-fft.ts";
 import {

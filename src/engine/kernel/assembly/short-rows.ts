@@ -1,6 +1,7 @@
-// The row pass (row-pass.ts) for squarings whose rows have only 4 or 16 vectors, in AssemblyScript
-// that is compiled to machine code. For these, the loops and calls of the general code would cost
-// too much. The host sets the g_ variables (../kernel.ts). A row of 16 goes through these steps:
+// Transforms each row of the FFT's matrix, squares its points and transforms it back, if the rows have
+// only 4 or 16 vectors. For these, the loops and calls of the general code (row-pass.ts) would cost too
+// much. This is AssemblyScript that is compiled to machine code, and the host sets the g_ variables
+// (../kernel.ts). A row of 16 goes through these steps:
 //
 //   mixLanes()            the stage of the FFT that works across the lanes of each vector
 //   forwardOuterStage()   a radix-4 stage, which splits the row into 4 nodes of 4 vectors
@@ -8,7 +9,12 @@
 //   inverseOuterStage(), unmixLanes()
 //
 // The steps are functions, because the code must fit the processor's cache of decoded instructions.
-// Each row is squared together with its mirror row, except for one or two special rows (rows.ts).
+//
+// A point is squared together with the one at the conjugate root of unity. For most rows, those lie in
+// reverse order in a "mirror row", so rows come in pairs. One or two "special" rows contain their own.
+// rowSquare() goes forward from `data` and backward from `mirrorEnd`; the zeros are unused here:
+//
+//   rowSquare(data, mirrorEnd, 0, 0, nodes, twiddles of the nodes, twiddles of the row's inner stage, 0)
 import { mixLanes, mixLanesMirrored, unmixLanes, unmixLanesMirrored } from "./row-fft.ts";
 import { rowSquare, rowSquareWithin } from "./row-products.ts";
 import { laneRootsOf, mirrorOfPair, pairAfter, rowAddress, rowOfPair, rowTwiddlesOf, specialRow } from "./rows.ts";
@@ -38,8 +44,10 @@ function squareRowsOfSixteen(): void {
 		const data = rowAddress(row);
 		const laneRoots = laneRootsOf(row);
 		const twiddles = rowTwiddlesOf(row);
+		// The last argument is an address to prefetch; `data` means none.
 		mixLanes(data, COLUMNS, laneRoots, data);
 		forwardOuterStage(data, twiddles);
+		// Row 0 has an order of its own. In the other special row, the second half mirrors the first.
 		if (special == 0) squareFirstRow(data, g_scratch, twiddles);
 		else rowSquareWithin(data, data + ROW_BYTES, 0, 0, NODES / 2, g_rowRoots, twiddles + ROW_TWIDDLES_BYTES, 0);
 		inverseOuterStage(data, twiddles);

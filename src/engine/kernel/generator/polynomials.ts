@@ -17,7 +17,11 @@
 //     4. inversePolynomialStage()   transforms back
 //     5. storePoints()              copies the pieces into the slots of the result
 //
-// The record at g_polynomial has an "entry" for each line, which names its slots.
+// The record at g_polynomial has an "entry" of four i32 for each line: the slots of that coefficient in
+// the first factor, the second factor and the result, and the index of the line with its mirror points.
+//
+// A "node" is four successive vectors of points. Its twiddle factors w, w^2, w^3 in the last stage of
+// the first FFT are products of the node's part, at `nodeRoots`, and the row's part, at `twiddles`.
 import { NO_SLOT, POLYNOMIAL } from "../kernel.ts";
 import { POLYNOMIAL_RADICES } from "../points.ts";
 import {
@@ -52,7 +56,10 @@ export function emitPolynomials(e: Emitter): void {
 	include(e, "settle.ts");
 }
 
-/** `piece` and `mirrorPiece` are offsets in a slot. `entry` and `line` advance with each coefficient. */
+/**
+ * `entry` points to one of the three slots in the first entry, and so selects the polynomial. It and
+ * `line` advance with each of the `count` coefficients. `piece` and `mirrorPiece` are offsets in a slot.
+ */
 const COPY_PARAMETERS =
 	"entry: usize, piece: usize, mirrorPiece: usize, pieceBytes: usize, line: usize, lineBytes: usize, count: i32";
 /** Copying prefetches the slot of the coefficient that is this many entries ahead. */
@@ -110,12 +117,15 @@ function forEachVector(e: Emitter, emitBody: (addresses: VectorAddresses) => voi
 	});
 }
 
-/** Stores the weights for a row of the matrix, once for all coefficients. A node is four vectors. */
+/**
+ * Stores the weights for a row of the matrix, once for all coefficients. A point with the root of unity
+ * zeta has the weight (1 + zeta) / 4, and the four vectors of a node have zeta = w, -w, i w and -i w.
+ */
 function emitComputeWeights(e: Emitter): void {
 	e.function("computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize)", () => {
 		e.repeat("n", "nodes", () => {
-			const [root] = nodeTwiddles(e, "nodeRoots", loadTwiddles(e, "twiddles"));
-			const weights = leafWeights(e, e.constant(1 / 4), root).map((emitWeight) => emitWeight());
+			const [w] = nodeTwiddles(e, "nodeRoots", loadTwiddles(e, "twiddles"));
+			const weights = leafWeights(e, e.constant(1 / 4), w).map((emitWeight) => emitWeight());
 			storeNode(e, "weights", weights);
 			e.advance({ weights: e.nodeBytes, nodeRoots: TWIDDLES_BYTES });
 		});

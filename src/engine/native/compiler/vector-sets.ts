@@ -22,11 +22,12 @@ export interface VectorSet {
 	readonly hasMasks: boolean;
 	/** Whether an instruction's last operand can be one double in memory, used for all lanes. */
 	readonly hasBroadcastOperands: boolean;
-	/**
-	 * How hard the compiler tries to avoid spills. A store counts as this many more bytes of code, and
-	 * the next use of a value that can be evicted without one as this many times further away.
-	 */
+	/** The compiler estimates the time of code by its bytes, and adds this many for each vector store. */
 	readonly storeCost: number;
+	/**
+	 * To free a register, the compiler evicts the value whose next use is furthest away. That distance
+	 * is multiplied by this for a value that need not be stored (spilled) first.
+	 */
 	readonly noSpillBonus: number;
 	/** The encoding of the instructions. */
 	readonly prefix: "VEX" | "EVEX";
