@@ -4,6 +4,10 @@
 //
 // A residue, a number modulo 2^p - 1, is a matrix of complex vectors, whose rows are `pitch` bytes
 // apart. The kernel gets the addresses in its "fields", global variables (../kernel/kernel.ts).
+//
+// Stage 2 of P-1 factoring also stores many residues, in numbered "slots", and uses them as the
+// coefficients of polynomials. The host tells the kernel which slots to multiply or add by writing
+// their numbers into "records" in this memory (records.ts).
 import {
 	CONSTANTS_END,
 	COUNTERS,
@@ -56,11 +60,14 @@ export const PRODUCT_BYTES = POLYNOMIAL.entries + POLYNOMIAL.entryBytes;
 const SEGMENTS_PER_THREAD = 4;
 
 /**
- * The capacity, in i32, of the list of sums of products (records.ts). A sum has up to coefficients / 2
- * products of three entries each, and a few further entries. Both are rounded up generously.
+ * The capacity, in i32, of the record that asks for sums of slots, such as a (b + c) + d (e + f) - g.
+ * A sum has up to coefficients / 2 such products, each with three slot numbers.
  */
 export function sumsLength(coefficients: number): number {
-	return MAX_SUMS * (2 * coefficients + 12);
+	// Both are rounded up generously.
+	const forProducts = 2 * coefficients;
+	const forOtherSlotsAndEndMarks = 12;
+	return MAX_SUMS * (forProducts + forOtherSlotsAndEndMarks);
 }
 
 export interface LayoutOptions {
@@ -139,7 +146,8 @@ function paddingOf(rowBytes: number, rows: number): number {
 function polynomialAreaBytes(coefficients: number, pitch: number, thread: number): number {
 	// Most rows are copied here piece by piece: for each coefficient, from two rows of both factors.
 	// The pieces are larger than the minimum if they fit the cache.
-	const forPieces = Math.max(4 * coefficients * POLYNOMIAL_PIECE_BYTES, coefficients > 1 ? POLYNOMIAL_CACHE_BYTES : 0);
+	const forSmallestPieces = 4 * coefficients * POLYNOMIAL_PIECE_BYTES;
+	const forPieces = coefficients > 1 ? Math.max(forSmallestPieces, POLYNOMIAL_CACHE_BYTES) : forSmallestPieces;
 	// One or two rows are multiplied whole, which takes two rows for each coefficient and four spare ones.
 	// Only thread 0 does that for polynomials with more than one coefficient.
 	const wholeRows = 2 * (thread === 0 ? coefficients : 1) + 4;
@@ -165,6 +173,7 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 		...layout,
 		...area,
 		...layout.tables,
+		// The ranges of rows into which the first stage of the FFT splits the matrix.
 		bands: shape.points,
 		subtrahend: 0,
 		hasOddTwiddles: Number(hasOddTwiddles(shape.points, shape.oddRadix)),

@@ -1,8 +1,9 @@
-// Says what each row of the FFT's matrix holds (shape.ts). The rows form equal ranges, called chunks,
-// whose order is in ../kernel/points.ts.
+// Says what each row of the FFT's matrix holds (shape.ts). The first stages, of the radices
+// `points` and `oddRadix`, split the rows into equal ranges, called chunks, in an order that
+// ../kernel/points.ts defines. Radix-4 stages follow, and leave each chunk in bit-reversed order.
 //
 // Before the FFT, a row holds successive words of the number. After the FFT along the columns, it
-// belongs to a root of unity, exp(2 pi i angle / rows). It must then be squared together with its
+// holds one frequency, its "angle", with the root exp(2 pi i angle / rows). It is squared with its
 // mirror row, which has the opposite angle. With 3 chunks of 4 rows:
 //
 //   row      0  1  2  3  |  4   5   6  7   |  8  9  10  11
@@ -11,7 +12,10 @@
 import { chunkOrder, chunkPositions } from "../kernel/points.ts";
 import type { Shape } from "./shape.ts";
 
-/** The number is cut into as many parts as there are rows. Returns which of them each row holds. */
+/**
+ * Returns each row's "position" before the FFT: 0 for the row with the lowest words of the number, 1
+ * for the next, and so on. The prime-factor algorithm needs them in another order than 0, 1, 2 ...
+ */
 export function rowPositions({ points, oddRadix, columnStages }: Shape): number[] {
 	const chunkRows = 4 ** columnStages;
 	return chunkPositions(points, oddRadix).flatMap((position) =>
@@ -19,12 +23,22 @@ export function rowPositions({ points, oddRadix, columnStages }: Shape): number[
 	);
 }
 
-/** A row's words fill lane 0, two in each column, then lane 1, and so on. Returns a lane's first. */
+/**
+ * Returns the index of the first word in one SIMD lane of the row with this position. With 4 columns
+ * and 2 lanes, position 1 has the words 16 to 23 in lane 0, and 24 to 31 in lane 1.
+ */
 export function firstWordOf({ lanesPerResidue, columns }: Shape, position: number, lane: number): number {
-	return 2 * columns * (position * lanesPerResidue + (lane % lanesPerResidue));
+	// A complex number holds two words.
+	const wordsPerLane = 2 * columns;
+	// If each lane holds a separate number, lanesPerResidue is 1, and all lanes begin at the same word.
+	const earlierLanes = position * lanesPerResidue + (lane % lanesPerResidue);
+	return wordsPerLane * earlierLanes;
 }
 
-/** Returns each row's angle. With fewer radix-4 `stages`, the same for the ranges of rows that they leave. */
+/**
+ * Returns each row's angle. After only some of the radix-4 `stages`, a whole range of rows shares one
+ * angle: in the example, 0 stages give 0, 1, 2 for the three chunks.
+ */
 export function rowAngles(shape: Shape, stages: number = shape.columnStages): number[] {
 	const chunkRows = 4 ** stages;
 	return chunkOrder(shape.points, shape.oddRadix).flatMap((chunkAngle) =>

@@ -2,8 +2,9 @@
 // tables, for the other files of the kernel (AssemblyScript). The host has filled the tables, and
 // set the g_ variables (../kernel.ts).
 //
-// A group is a few neighbouring columns, and a segment is a range of groups. A band is a range of
-// rows. docs/ARITHMETIC.md has a picture.
+// A group is a few neighbouring columns, and a segment is a range of groups that one thread takes at a
+// time. A first FFT stage of radix g_bands splits the rows into that many ranges, the bands. The matrix
+// begins at g_main, and its rows are g_pitch bytes apart. docs/ARITHMETIC.md has a picture.
 import { FLAG_BYTES } from "../tables.ts";
 import { COLUMN_WEIGHTS_BYTES, COMPLEX_BYTES } from "./target.ts";
 

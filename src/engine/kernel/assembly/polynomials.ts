@@ -5,15 +5,17 @@
 // form are multiplied point by point. So the product falls apart into one small product for each
 // point, of two polynomials with complex coefficients. A second FFT, over the coefficients, does that.
 //
-// A point can be multiplied only together with its mirror point. These lie in the mirror row, in
-// reverse order (rows.ts). So a piece of both rows is copied from each slot into a work area, which
-// fits the cache and has one line for each coefficient:
+// As in any FFT of real data packed into complex numbers, the product at frequency k also needs the
+// point at -k, its "mirror". The mirrors of one row fill another row, in reverse order. So a piece of
+// both rows is copied from each slot into a work area, which fits the cache and has one line for each
+// coefficient:
 //
 //     coefficient 0:   | piece | mirror piece |      |
 //     coefficient 1:   | piece | mirror piece |      |  second FFT
 //     ...                                            v
 //
-// The host sets the g_ variables (../kernel.ts). g_polynomial points to a record with the slots.
+// The host sets the g_ variables (../kernel.ts). g_pitch is the bytes from one row to the next.
+// g_polynomial points to a record with an entry for each coefficient.
 import { CONVOLVE_PARTS, NARROW_GROUP_BYTES, POLYNOMIAL } from "../kernel.ts";
 import { POLYNOMIAL_CACHE_BYTES, POLYNOMIAL_PIECE_BYTES } from "../kernel.ts";
 import { inverseTransformPolynomial, transformPolynomial } from "./polynomial-fft.ts";
@@ -21,10 +23,11 @@ import { mirrorOfPair, rowOfPair, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { gatherMirror, specialMultiply } from "./special-rows.ts";
 import { COMPLEX_BYTES, ROW_TWIDDLES_BYTES } from "./target.ts";
 
-/** Where the record's lists begin: the slots of both factors and the result, and each line's mirror line. */
+/** The offsets, in the record, of the first entry's slots: one for each factor, and one for the result. */
 const FIRST_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.first;
 const SECOND_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.second;
 const RESULT_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.result;
+/** Likewise for the number of the line that has the opposite frequency after the second FFT. */
 const MIRROR_LINES = POLYNOMIAL.entries + POLYNOMIAL.mirror;
 /** A piece and a mirror piece, for each of the two factors. */
 const PIECES_PER_COEFFICIENT = 4;
@@ -146,7 +149,10 @@ declare function loadPoints(
 ): void;
 /** Copies them back, and divides by `count`, which completes the inverse FFT. */
 declare const storePoints: typeof loadPoints;
-/** Stores the constant that the product of each point of a row needs. */
+/**
+ * Stores (1 + r) / 4 for the root of unity r of each point of a row, which the products need. `nodes`
+ * is the row's length in units of four vectors. The roots come from the last two arguments.
+ */
 declare function computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize): void;
 /** Multiplies the area, point by point, by the one that is `toSecond` bytes further on. */
 declare function multiplyAreas(area: usize, toSecond: usize, pieceBytes: usize, count: i32, weights: usize): void;

@@ -153,6 +153,7 @@ function timesOnePlusI(e: Emitter, { re, im }: Complex, tangent: number): Comple
 function lastBinsOfThree(e: Emitter, a: Complex, [sum, difference]: Pair, scale: number): Complex[] {
 	const [, sine] = exactRoot(1, 3);
 	const even = addScaled(e, a, e.constant(-scale / 2), sum);
+	// i (x + i y) = -y + i x: with x and y swapped, bin 1 subtracts in the real part and adds in the other.
 	const [plus, minus] = butterfly(e, even, scaled(e, e.constant(scale * sine), swapParts(difference)));
 	return [
 		{ re: minus.re, im: plus.im },

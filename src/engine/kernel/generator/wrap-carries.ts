@@ -24,6 +24,7 @@ export function emitWrapCarries(e: Emitter): void {
 			if (e.independentLanes) e.store("target", e.load("previous"));
 			else if (e.processor.hasShuffles) e.store("target", shiftLanes(e, e.load("current"), e.load("previous")));
 			else shiftLanesInMemory(e);
+			// Some carries are stored halved (carry.ts). The first column needs them all at full scale.
 			e.store("target", carryForFirstColumn(e, e.load("target")));
 			e.line("previous = current;");
 		});

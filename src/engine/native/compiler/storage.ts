@@ -33,7 +33,10 @@ export interface ScalarCode {
 /** Mask register 0 cannot select lanes. */
 const MASK_REGISTERS = [1, 2, 3, 4, 5, 6, 7];
 
-/** Constant masks and the first `pinned` shared vectors get the highest registers as their homes. */
+/**
+ * Assigns the homes. Of the vectors that several blocks share, the `pinned` most used get the highest
+ * registers, and the others get spill slots. Constant masks always get registers.
+ */
 export function storageFor(usage: FunctionUsage, pinned: number, registerCount: number): Storage {
 	const registers = Array.from({ length: registerCount }, (_, i) => i);
 	const masks = [...MASK_REGISTERS];
