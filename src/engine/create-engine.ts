@@ -120,6 +120,7 @@ class Pool {
 	readonly #queue: Job[] = [];
 	#nextId = 1;
 	#crashCount = 0;
+	/** The share of its memory that P-1 factoring may use. It is halved when the system runs out. */
 	#slotShare = 1;
 	/** Failed starts in a row. Those that fail together count once. */
 	#failedStarts = 0;

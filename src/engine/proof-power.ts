@@ -23,6 +23,10 @@ const PROOF_BYTES_PER_DAY = { own: 1.8e9, max: 4.3e9 };
 const MIN_SHARE_FOR_SAVES = 1 / 20;
 /** Shorter tests have a proof only on request, which the limits per day should not overrule. */
 const MIN_COUNTED_SECONDS = 60;
+/** Other nodes ignore a proof below this power if its check takes them over a minute. */
+const ALWAYS_CHECKED_POWER = 5;
+/** Well below that minute, because they may be slower. */
+const QUICK_CHECK_SECONDS = 20;
 
 /** The default power for this exponent, or 0 if a proof is not worthwhile. */
 export function defaultPower(exponent: number): number {
@@ -62,19 +66,18 @@ export function powerWithin(exponent: number, power: number, diskBytes: number):
 }
 
 /**
- * The default power, or a lower one if tests of this duration would wear the disk too fast. Other
- * nodes ignore a proof below power 5 whose check takes them over a minute, so this stays well
- * clear.
+ * The default power, or a lower one if tests of this duration would wear the disk too fast.
  */
 export function powerForSpeed(exponent: number, testSeconds: number): number {
 	let power = defaultPower(exponent);
-	const lowest = Math.min(5, Math.max(1, Math.ceil(Math.log2(testSeconds / 20))));
+	const powerForQuickCheck = Math.max(1, Math.ceil(Math.log2(testSeconds / QUICK_CHECK_SECONDS)));
+	const lowest = Math.min(ALWAYS_CHECKED_POWER, powerForQuickCheck);
 	while (power > lowest && proofBytesPerDay(exponent, power, testSeconds) > PROOF_BYTES_PER_DAY.max) power--;
 	return power;
 }
 
 /**
- * What is left for the saves of a test with a proof, of the bytes per day that others may write.
+ * The bytes per day for the saves (checkpoints) of a test with a proof. Without one, it has `usual`.
  */
 export function saveBytesBesideProof(usual: number, exponent: number, power: number, testSeconds: number): number {
 	const excess = Math.max(0, proofBytesPerDay(exponent, power, testSeconds) - PROOF_BYTES_PER_DAY.own);

@@ -4,7 +4,9 @@
 //     V[a + b] = V[a] V[b] - V[a - b]
 //
 // They are stored in "slots", numbered memory cells. In this file, the slot `unit` holds V[u] for
-// some u, and the functions compute V at multiples of u.
+// some u, and the functions compute V at multiples of u. They return `Work`, a generator that
+// the caller can pause. arithmetic.sum() computes to := plus - minus + products, where a product
+// [a, b, c] is a (b + c), and NO_SLOT is zero.
 import { NO_SLOT, type Slot } from "../squaring/squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { INPUT_SLOTS } from "./stage-two-method.ts";

@@ -1,9 +1,19 @@
 // The layouts of the tables that the host (../transform/) fills and a kernel, the SIMD code that
-// squares by FFT, reads. Most of them serve the carry, which must know the size of each word of the
-// number, b bits, and its weight: a factor between 1 and 2 by which the word is multiplied for the
-// FFT. The words lie in a matrix of complex vectors, with an even word in each real part and an odd
-// word in each imaginary part. The rows form equal ranges, called bands, and the columns form groups.
-// A lane is one of the 2, 4 or 8 doubles in a vector.
+// squares by FFT, reads.
+//
+// The number is cut into words of two sizes, and each is multiplied by a "weight" between 1 and 2 for
+// the FFT. For example, 13 bits in 4 words:
+//
+//     size b    4 ("big")   3         3         3
+//     weight    1           2^(3/4)   2^(2/4)   2^(1/4)
+//
+// Most tables serve the carry after the inverse FFT, which does this to each word x:
+//
+//     v = round(x / weight) + carry;   carry = round(v 2^-b);   x = (v 2^-b - carry) 2^b weight
+//
+// The words lie in a matrix of complex vectors, the even words in the real parts and the odd ones in
+// the imaginary parts. A "lane" is one of the 2, 4 or 8 doubles in a vector. A "band" is a range of
+// rows, and a "group" a range of columns. The carry takes one row from every band at a time.
 import { isWide } from "./kernel.ts";
 import type { Variant } from "./variants.ts";
 
@@ -68,18 +78,19 @@ export const WORD_WEIGHT_VECTORS: number = 2 * WEIGHT_PAIR.length;
  */
 export const FLAGS = {
 	/**
-	 * Whether the product of the row's and the column's weight reaches 2. There are three such flags:
-	 * for the even words, for the odd words, and for the even words of the next column.
+	 * Whether the product of the row's and the column's weight reaches 2, which makes it twice the true
+	 * weight. Byte 0 is for the even words, 1 for the odd ones, and 2 for the next column's even ones.
 	 */
 	overflows: 0,
-	/** With `wordWeights`, two flags replace the third: whether the words have the larger size. */
+	/** With `wordWeights`, bytes 2 and 3 say instead whether the even and the odd words are big. */
 	big: 2,
 } as const;
 export const FLAG_BYTES = 4;
 
 /**
- * A word that overflows needs half of CONSTANTS.magic, and a big word half of the usual 2^-b. The
- * kernel does not compute such vectors, but loads them from `flagTable`, with the flag as the index.
+ * The constants that are halved in the flagged lanes. After an overflow, v comes out halved, and half
+ * of CONSTANTS.magic rounds it to a multiple of 1/2. A big word has one more bit, which halves 2^-b.
+ * The kernel loads such vectors from `flagTable`, with the flag as the index.
  */
 export const FLAGGED_VALUES = ["magic", "inverseBase"] as const;
 export type FlaggedValue = (typeof FLAGGED_VALUES)[number];
@@ -97,13 +108,17 @@ export function flagBits(lanes: number): string {
 	// A byte can reach all patterns of 8 bits only if they overlap, in a de Bruijn sequence. The greedy
 	// algorithm appends a 1 whenever that gives a new pattern.
 	let bits = "0".repeat(lanes);
-	while (bits.length < 2 ** lanes + lanes - 1) bits += bits.includes(`${bits.slice(1 - lanes)}1`) ? "0" : "1";
+	while (bits.length < 2 ** lanes + lanes - 1) {
+		const patternWithOne = `${bits.slice(1 - lanes)}1`;
+		bits += bits.includes(patternWithOne) ? "0" : "1";
+	}
 	return bits;
 }
 
 /**
  * The complex vectors in an entry of laneRoots[row]: the twiddle factors of the stage across the
- * lanes, and of its inverse. ../transform/lane-roots.ts gives their values.
+ * lanes, and of its inverse. A name with "Half" says from which half of the vector a lane takes the
+ * number to multiply. ../transform/lane-roots.ts gives the values.
  */
 export const TWO_LANE_ROOTS = { root: 0, inverse: 1 } as const;
 export const FOUR_LANE_ROOTS = { root: 0, rootSquared: 1, rootCubed: 2, inverse: 3, ownHalf: 4, otherHalf: 5 } as const;

@@ -67,6 +67,7 @@ export class BigIntSquarer implements Squarer {
 		}
 	}
 
+	/** Lucas-Lehmer steps s := s^2 - 2, where the residue is s * 2^shift. Returns the new shift. */
 	squareMinusTwo(count: number, shift: number): number {
 		for (let i = 0; i < count; i++) {
 			shift = (shift * 2) % this.exponent;

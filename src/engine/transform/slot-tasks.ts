@@ -11,12 +11,18 @@ import { PRODUCT_BYTES } from "./layout.ts";
 import { firstRadixOf } from "./polynomials.ts";
 import { readFirstSumSlot, readResultSlot } from "./records.ts";
 
+/**
+ * `fields` are the global variables of the kernel (the SIMD code), and withFields() changes some for
+ * one call. `main` is the address of the residue to work on.
+ */
 export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number): void {
 	const { fields, functions, memory } = kernel;
 	switch (task.kind) {
 		case "convolve":
+			// The item is one part of a product of polynomials, without its carries.
 			return functions.convolve(task.coefficients, firstRadixOf(task.coefficients), item);
 		case "carry":
+			// The item is one coefficient of that product.
 			return finishProduct(kernel, readResultSlot(memory, fields.polynomial, item), { multipliesFirst: false });
 		case "multiply": {
 			// Each item has its own record, as a product of polynomials with one coefficient.
@@ -31,6 +37,7 @@ export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number
 	}
 }
 
+/** settle() transforms back and carries, and prepareMultiplier() completes the new FFT. */
 function finishProduct(kernel: KernelInstance, slot: Slot, { multipliesFirst }: { multipliesFirst: boolean }): void {
 	if (slot === NO_SLOT) return;
 	const address = kernel.slotAddress(slot);

@@ -14,6 +14,7 @@ const ROOT_BYTES = 2 * DOUBLE_BYTES;
 const NO_PREFETCH = 0;
 
 export function transformPolynomial(area: usize, count: i32, firstRadix: i32, lineBytes: usize, width: usize): void {
+	// After each stage, there are `nodes` nodes of `lines` lines each.
 	let lines: i32 = count / firstRadix;
 	let nodes: i32 = firstRadix;
 	let twiddles: usize = g_polynomialRoots;
@@ -41,6 +42,7 @@ export function inverseTransformPolynomial(
 	lineBytes: usize,
 	width: usize,
 ): void {
+	// The next stage forms `nodes` nodes, each from four of `lines` lines. The twiddles are read backwards.
 	let lines: i32 = 1;
 	let nodes: i32 = count >> 2;
 	let twiddles: usize = g_polynomialRoots + (count - 1) * ROOT_BYTES;

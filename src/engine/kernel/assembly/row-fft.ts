@@ -5,6 +5,9 @@
 // is said to "mix" them. Each further stage splits a range of vectors, a node, into four. So a row
 // of 64 vectors becomes 4 nodes of 16, then 16 nodes of 4, and then 64 single vectors. The nodes of
 // one size are numbered from the left: node n has the children 4 n ... 4 n + 3.
+//
+// Capitals are constants of the build. The branches for PROCESSOR.hasTunedRows and HAS_BLOCK_STAGES
+// only do the same faster. With INDEPENDENT_LANES, each lane has its own FFT, and nothing is mixed.
 import { laneRootsOf, nodeRootsOf, rowTwiddlesOf } from "./rows.ts";
 import {
 	BLOCK_COLUMNS,

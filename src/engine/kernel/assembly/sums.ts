@@ -44,6 +44,7 @@ export function sumPhase(phase: i32, part: i32): void {
 	}
 }
 
+/** The phase `add` or `prepare` for the special rows. */
 function specialRowsPhase(phase: i32): void {
 	for (let special: i32 = 0; special < g_specialRows; special++) {
 		const row = specialRow(special);
@@ -57,6 +58,7 @@ function specialRowsPhase(phase: i32): void {
 	}
 }
 
+/** The same for a pair of rows. The last argument of a row's FFT is only an address to prefetch. */
 function pairPhase(phase: i32, pair: i32): void {
 	const row = rowOfPair(pair);
 	const mirror = mirrorOfPair(pair);
@@ -75,14 +77,19 @@ function pairPhase(phase: i32, pair: i32): void {
 	}
 }
 
-/** Computes all sums for a pair of rows, piece by piece. The addresses are those in slot 0. */
+/**
+ * Computes all sums for a pair of rows, piece by piece: with four pieces, 0 1 2 3 of the row meet
+ * 3 2 1 0 of the mirror row. The addresses are those in slot 0, whose rows are g_pitch bytes apart.
+ */
 function sumRowPair(row: i32, mirror: i32, nextRow: i32, nextMirror: i32): void {
+	// Fills the spare row g_scratch, from the twiddle factors of the last stage of the row's FFT.
 	computeWeights(g_scratch, g_columns >> 2, g_rowRoots, rowTwiddlesOf(row) + (g_rowStages - 1) * ROW_TWIDDLES_BYTES);
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
 	const bytes: usize = min(rowBytes, PIECE_BYTES);
 	for (let offset: usize = 0; offset < rowBytes; offset += bytes) {
 		const piece: usize = g_slots + row * g_pitch + offset;
 		const mirrorEnd: usize = g_slots + mirror * g_pitch + rowBytes - offset;
+		// The pieces to prefetch. After the last ones come the first ones of the next pair.
 		let nextPiece = piece + bytes;
 		let nextMirrorEnd = mirrorEnd - bytes;
 		if (offset + bytes == rowBytes) {
@@ -93,12 +100,18 @@ function sumRowPair(row: i32, mirror: i32, nextRow: i32, nextMirror: i32): void 
 	}
 }
 
-/** Stores the constant that the product of each point of a row needs (../generator/polynomials.ts). */
+/**
+ * From ../generator/polynomials.ts. Stores the "weight" of each point of a row, the constant in the
+ * formula that multiplies it together with its mirror point. `nodes` counts groups of four vectors.
+ */
 declare function computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize): void;
 
 // From ../generator/sums.ts.
 declare function sumSpecialRow(special: i32): void;
-/** Also prefetches the pieces at `next` and at `next + toMirror`. */
+/**
+ * Computes all sums for the `bytes` bytes from `data` on and for those before `mirrorEnd`. It also
+ * prefetches the pieces at `next` and at `next + toMirror`.
+ */
 declare function sumPieces(
 	data: usize,
 	mirrorEnd: usize,

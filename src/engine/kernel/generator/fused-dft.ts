@@ -4,7 +4,11 @@
 //   forward(inverse(bins).map(convert)).forEach(store)          with the functions of dft.ts
 //
 // but in an order that needs fewer registers: a few points at a time go through the conversion and
-// the steps next to it. "Bins" are the outputs of the forward DFT, in the order of binOrder(T).
+// the steps next to it. "Bins" are the outputs of the forward DFT, and "points" its inputs.
+// The bins are stored in a permuted order: index i holds bin binOrder(T)[i].
+//
+// This runs at build time: each operation appends code to the emitter `e`. e.interleave() calls a
+// list of functions and returns their results, but merges their code so that they run overlapped.
 import { binOrder } from "../points.ts";
 import { butterfly, swapParts } from "./complex.ts";
 import { forwardFromPairs, inverse } from "./dft.ts";
@@ -48,10 +52,13 @@ function fuseByPairs(e: Emitter, bins: readonly Complex[], convert: Convert, sto
  *   inputs  0 2 4 6 8      outputs  0 6 2 8 4      (output k is in row k mod 2, and column k mod 5)
  *           5 7 9 1 3               5 1 7 3 9
  *
- * The inverse DFT is computed as a forward one, whose output T - k is point k. So its column 3, with
- * the outputs 8 and 3, has the points 2 and 7, and these are the next DFT's inputs in column 1. Every
- * column matches another in this way. If the inverse DFT does the columns last and the forward DFT
- * does them first, each column can go through all three steps at once.
+ * The inverse DFT is computed as a forward one, whose output T - k is point k. So it yields the
+ *
+ *   points  0 4 8 2 6
+ *           5 9 3 7 1
+ *
+ * Its columns 0 3 1 4 2 are the columns of inputs that the forward DFT needs. So if the inverse DFT
+ * does the columns last and the forward DFT does them first, each goes through all three steps at once.
  */
 function fuseByColumns(e: Emitter, bins: readonly Complex[], height: number, convert: Convert, store: Store): void {
 	const points = bins.length;
@@ -59,28 +66,31 @@ function fuseByColumns(e: Emitter, bins: readonly Complex[], height: number, con
 	const order = binOrder(points);
 	const inputAt = (row: number, column: number): number => (width * row + height * column) % points;
 	const outputWithPoint = (k: number): number => points - k;
-	/** For each column of the forward DFT, the column of the inverse DFT that yields its points. */
+	/** For each column of the forward DFT, the column of the inverse DFT that yields its points: 0 3 1 4 2. */
 	const sources = range(width).map((column) => outputWithPoint(inputAt(0, column)) % width);
 	const binAt = (bin: number): Complex => at(bins, order.indexOf(bin));
 
 	// The rows of the inverse DFT.
 	const rows = range(height).map((row) => dftOf(e, width, (column) => binAt(inputAt(row, column))));
 
-	// The columns. These are functions, so that e.interleave() can merge the code of several.
+	// Each column: inverse DFT, conversion, forward DFT.
 	const steps = range(width).map((source) => () => {
+		const forwardColumn = sources.indexOf(source);
 		const outputs = dftOf(e, height, (row) => at(at(rows, row), source));
 		const conversions = range(height).map((row) => () => {
-			const k = inputAt(row, sources.indexOf(source));
-			return convert(at(outputs, outputWithPoint(k) % height), k);
+			const point = inputAt(row, forwardColumn);
+			const sourceRow = outputWithPoint(point) % height;
+			return convert(at(outputs, sourceRow), point);
 		});
 		return dft(e, e.interleave(conversions));
 	});
 	const batches = Math.ceil(width / MAX_INTERLEAVED_COLUMNS);
-	const columns = batchesOf(steps, Math.ceil(width / batches)).flatMap((batch) => e.interleave(batch));
+	const bySource = batchesOf(steps, Math.ceil(width / batches)).flatMap((batch) => e.interleave(batch));
+	const columns = sources.map((source) => at(bySource, source));
 
 	// The rows of the forward DFT.
 	for (const row of range(height)) {
-		const outputs = dftOf(e, width, (column) => at(at(columns, at(sources, column)), row));
+		const outputs = dftOf(e, width, (column) => at(at(columns, column), row));
 		for (const [index, bin] of order.entries()) {
 			if (bin % height === row) store(at(outputs, bin % width), index);
 		}

@@ -159,6 +159,7 @@ export class Allocator {
 		for (const [name, register] of this.#inRegisters) {
 			if (this.#lockedRegisters.has(register)) continue;
 			const steps = this.#uses.nextRead(name, previous) - previous;
+			// A value that needs no store is cheaper to evict, so it counts as further away.
 			const distance = this.#needsSpill(name) ? steps : steps * this.#asm.vectors.noSpillBonus;
 			if (furthest === undefined || distance > furthest.distance) furthest = { name, distance };
 		}

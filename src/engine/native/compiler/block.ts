@@ -31,6 +31,7 @@ export function basicBlocksOf(statements: Body): readonly BasicBlock[] {
 	const blocks: BasicBlock[] = [];
 	let steps: Step[] = [];
 	for (const statement of statements) {
+		// "set" assigns the expression parts[0] to an integer variable.
 		if (isVector(statement) || (statement.kind === "set" && !hasCall(statement.parts[0]))) {
 			steps.push(statement);
 			continue;
@@ -52,7 +53,8 @@ export interface MemoryLocation {
 }
 
 export function locationOf(step: Extract<VectorNode, { offset: number }>): MemoryLocation {
-	return { pointer: step.parts[0], offset: step.offset, broadcast: step.kind === "load" && step.broadcast };
+	const [pointer] = step.parts;
+	return { pointer, offset: step.offset, broadcast: step.kind === "load" && step.broadcast };
 }
 
 /** The names of the vectors and masks that the step reads. */
