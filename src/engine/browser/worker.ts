@@ -59,6 +59,7 @@ async function test(exponent: number, resume: SequenceState | null, signal: Abor
 		signal,
 		saveIntervalMs: SAVE_INTERVAL_MS,
 		store: { write: (save) => Promise.resolve(postMessage({ type: "state", exponent, state: save.state })) },
+		// After an error, the work is repeated with the same squarer.
 		squarers: { safer: (failed) => failed },
 		onProgress: ({ iteration, msPerIteration }) => {
 			const secondsToGo = ((iterations - iteration) * msPerIteration) / 1_000;

@@ -123,9 +123,11 @@ async function runStageTwo(
 	const { squarers, store } = context;
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
 	const covered = saved === undefined ? b1 : coveredUpTo(saved, b1, b2);
+	// This may skip the smallest primes, because a multiple of each below B2 serves as well.
 	const from = stageTwoStart(covered, b2);
-	const start = saved?.state.current.residue ?? bigIntToBytes(first.hMinusOne, first.h.length);
-	if (from >= b2) return bytesToBigInt(start);
+	const productSoFar = saved?.state.current.residue ?? bigIntToBytes(first.hMinusOne, first.h.length);
+	if (from >= b2) return bytesToBigInt(productSoFar);
+	// One method goes through the range several times. This is its saved progress beyond `covered`.
 	const sweep = saved?.state.sweep;
 	const plan = chooseStageTwo(covered, b2, squarers.slotsFor(exponent), sweep);
 	if (plan === undefined)
@@ -144,7 +146,7 @@ async function runStageTwo(
 		from,
 		b2,
 		sweep,
-		start,
+		start: productSoFar,
 		costSoFar: saved?.state.current.iteration,
 	});
 	const { save } = await runSequence(stage, { ...context, history: saved?.history });

@@ -26,8 +26,9 @@ export type Product = readonly [to: Slot, a: Slot, b: Slot];
 export const ROUND_OFF_LIMIT = 0.4;
 
 /**
- * The most coefficients that P-1 uses with a number of slots. With fewer than 64 it multiplies no
- * polynomials, and a recurrence needs three slots for two coefficients.
+ * The largest `coefficients` that the second stage of P-1 factoring asks of a squarer with this many
+ * slots. To multiply polynomials, it keeps one coefficient in each slot. With fewer than 64 slots it
+ * multiplies none, and its method by recurrence needs three slots for two coefficients.
  */
 export function maxCoefficients(slots: number): number {
 	return slots < 64 ? Math.floor((2 * slots) / 3) : slots;

@@ -7,6 +7,17 @@
 // w, w^2 and w^3, where w = exp(2 pi i angle / 4 n). Its children have the angles
 //
 //   angle,   angle + 2 n,   angle + n,   angle + 3 n          (bit-reversed order)
+//
+// The stages, with the fields of Shape that describe them, and their tables:
+//
+//   first stage     radix `points`                       pointRoots
+//   odd stage       radix `oddRadix`, if above 1         oddRoots
+//   column stages   radix 4, until each node is a row    columnRoots
+//   lane stage      radix `lanesPerResidue`              laneRoots
+//   row stages      radix 4, down to single points       rowTwiddles times rowRoots
+//
+// With `independentLanes`, each lane holds a separate number, and lanesPerResidue is 1.
+// root(k, n) is exp(2 pi i k / n), as [cos, sin].
 import { binOrder, hasOddTwiddles, oddRoot } from "../kernel/points.ts";
 import { laneRoots } from "./lane-roots.ts";
 import { type Root, root } from "./roots.ts";
@@ -18,6 +29,7 @@ export function fillTwiddleTables(views: TableViews, shape: Shape): void {
 	fillFirstStages(views, shape);
 	fillColumnStages(views, shape);
 	fillNodeFactors(views, shape);
+	// Rows with opposite angles are squared together. A "special" row is its own opposite.
 	const pairs = rowPairs(shape);
 	views.pairs.set(pairs.flat());
 	const mirrorRows = new Set(pairs.map(([, mirror]) => mirror));
@@ -39,7 +51,9 @@ function fillFirstStages(views: TableViews, { points, oddRadix }: Shape): void {
 	const matrix = Array.from({ length: points }, (_, input) => bins.map((bin) => root(input * bin, points)));
 	views.pointRoots.set(matrix.flat(2));
 	if (hasOddTwiddles(points, oddRadix)) {
-		views.oddRoots.set(bins.map((bin) => twiddles(oddRadix, oddRoot(bin, points, oddRadix), points)).flat(2));
+		// Each output ("bin") of the first stage is a node, whose angle equals the bin modulo `points`.
+		const angles = bins.map((bin) => oddRoot(bin, points, oddRadix));
+		views.oddRoots.set(angles.map((angle) => twiddles(oddRadix, angle, points)).flat(2));
 	}
 }
 
@@ -58,7 +72,10 @@ function fillNodeFactors(views: TableViews, { columns }: Shape): void {
 	views.rowRoots.set(factors.flat(2));
 }
 
-/** A mirror row, the second of a pair (row-order.ts), has its lanes in reverse order. */
+/**
+ * After the lane stage, each lane is a node. With 12 rows of 4 lanes, those of the row with angle 1 have
+ * the angles 1 25 13 37. A mirror row, the second of a pair, has its lanes in reverse order.
+ */
 function fillRow(views: TableViews, shape: Shape, row: number, rowAngle: number, isMirrorRow: boolean): void {
 	const { lanes, lanesPerResidue, rows, rowStages } = shape;
 	const nodes = rows * lanesPerResidue;
@@ -73,8 +90,9 @@ function fillRow(views: TableViews, shape: Shape, row: number, rowAngle: number,
 }
 
 /**
- * To square the point with the root zeta, the kernel needs (1 + zeta) / 4, and the mirror point with
- * the opposite angle. For the one or two special rows, which contain both points, these are in tables.
+ * The FFT packs two real words into each complex number. So to square the point with the root zeta, the
+ * kernel needs (1 + zeta) / 4, and the mirror point with the opposite angle. A special row contains both
+ * points, and has tables of that factor and of the mirror point's offset in the row.
  */
 function fillSpecialRow(views: TableViews, { lanes, columns }: Shape, special: number): void {
 	const points = columns * lanes;

@@ -10,7 +10,15 @@
 // Weights multiply when indices add, so it is enough to store a weight for each run, and one for
 // each offset. The product is twice too large if it reaches 2, and a flag marks this "overflow".
 // For example, with 13 bits in 4 words, word 3 = 2 + 1 gets 2^(2/4) * 2^(3/4), not the true 2^(1/4).
-// A flag is a byte with one bit for each lane, until encodeFlags() turns it into an index.
+//
+//   rowWeights      the weight of each run
+//   columnWeights   the weight and the base of each offset
+//   wordWeights     only for short transforms: every word's true weight, which saves the product
+//   flags           a byte for each vector of words, which says in which lanes they overflow;
+//                   with wordWeights another, for the "big" words, which have one more bit
+//   flagTable       vectors of constants for the carry, of which a flag selects one
+//
+// A flag first has one bit for each lane. At the end, encodeFlags() makes it an index into flagTable.
 import { isWide } from "../kernel/kernel.ts";
 import {
 	COLUMN_WEIGHTS,
@@ -39,6 +47,9 @@ interface Run {
 export function fillWeightTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
 	const sizesOf = (lane: number): WordSizes => new WordSizes(exponents[lane % exponents.length] ?? 0, shape.length);
 	const hasWordWeights = views.wordWeights.length > 0;
+	// A column has flags for its two words. If weights are products, it also has that of the next word,
+	// because the rounding of a carry depends on whether the word that receives it overflows.
+	const overflowFlagsPerColumn = hasWordWeights ? 2 : 3;
 	const positions = rowPositions(shape);
 	// The rows are permuted: `position` is a row's place in the number, and so in the chain of carries.
 	for (const [row, position] of positions.entries()) views.carryOrder[position] = rowIndex(shape, row);
@@ -50,8 +61,7 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 		for (const [row, position] of positions.entries()) {
 			const run = { row, lane, firstWord: firstWordOf(shape, position, lane), sizes };
 			setRunWeight(views, shape, run);
-			// A column has flags for its two words. Products of weights also need that of the word after them.
-			flagOverflows(views, shape, run, offsetLogs, hasWordWeights ? 2 : 3);
+			flagOverflows(views, shape, run, offsetLogs, overflowFlagsPerColumn);
 			if (hasWordWeights) setWordWeights(views, shape, run);
 		}
 	}
@@ -94,7 +104,8 @@ function flagOverflows(
 	for (let column = 0; column < shape.columns; column++) {
 		const firstFlag = vectorIndex(shape, run.row, column) * FLAG_BYTES + FLAGS.overflows;
 		for (let i = 0; i < flagsPerColumn; i++) {
-			if (runLog + offsetLogs[2 * column + i]! >= shape.length) flags[firstFlag + i]! |= bit;
+			const overflows = runLog + offsetLogs[2 * column + i]! >= shape.length;
+			if (overflows) flags[firstFlag + i]! |= bit;
 		}
 	}
 }

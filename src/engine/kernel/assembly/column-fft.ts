@@ -12,7 +12,7 @@ import { NARROW_GROUP_BYTES } from "../kernel.ts";
 import { rowsPerBand } from "./groups.ts";
 import { COMPLEX_BYTES, PROCESSOR, TWIDDLES_BYTES } from "./target.ts";
 
-/** `start` is the address of the group in row 0. */
+/** `start` is the address of the group in row 0. Rows are g_pitch bytes apart. */
 export function columnForward(start: usize): void {
 	const pitch = g_pitch;
 	const width: usize = g_groupColumns * COMPLEX_BYTES;
@@ -55,6 +55,7 @@ function forwardChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, wi
 		const outer = twiddlesOf(chunk, nodes);
 		const inner = twiddlesOf(chunk, 4 * nodes);
 		const step = prefetchStep(pitch, width);
+		// The stage also prefetches rows of the next group: see middleRow().
 		const prefetchRow: i32 = middleRow() + ((chunk * chunkRows) >> 2);
 		columnForwardStage16(
 			data,
@@ -102,9 +103,13 @@ function twiddlesOf(chunk: i32, nodes: i32): usize {
 }
 
 /**
- * Long transforms have narrow groups, which are prefetched at an even pace. The carry fetches the
- * next group's rows up to this one. The forward stages of radix 16 then fetch the third quarter of
- * the rows, and that group's own inverse stages the last quarter.
+ * Long transforms have narrow groups, whose rows are prefetched at an even pace, in three parts:
+ *
+ *   up to middleRow()   during the carry of the group before it
+ *   the third quarter   during the forward stages of radix 16 of the group before it
+ *   the last quarter    during its own inverse stages of radix 16
+ *
+ * So these stages prefetch one row for every four that they transform.
  */
 function middleRow(): i32 {
 	return ((g_bands + 1) >> 1) * rowsPerBand();

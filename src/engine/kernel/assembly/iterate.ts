@@ -38,6 +38,8 @@ export function runPass(pass: i32): void {
 /**
  * The same as iterate() with several threads, all of which must call it. They take "tickets" 0, 1,
  * 2 ... from a shared counter, each for one item of work, and wait for each other in endPhase().
+ * itemOfTicket() keeps a thread's items together: two threads take 8 in the order 0 4 1 5 2 6 3 7. That
+ * needs a multiple of the number of threads, so the last items may be empty.
  */
 export function iterateTogether(count: i32, operation: i32): void {
 	const batchSize: i32 = max(1, g_pairCount / (g_threads * BATCHES_PER_THREAD));
@@ -70,7 +72,10 @@ function shareRowPass(operation: i32, batches: i32, batchSize: i32): void {
 	endPhase(batches + 1);
 }
 
-/** There are two phases, because finishing a segment needs the carries out of the previous one. */
+/**
+ * turnSegment() does all that is possible without the carries out of the previous segment. Once these
+ * are known, finishSegment() does the rest.
+ */
 function shareColumnPass(carryKind: i32, segments: i32): void {
 	for (let ticket = takeTicket(); ticket < segments; ticket = takeTicket()) {
 		const segment = itemOfTicket(ticket, segments);

@@ -17,7 +17,10 @@ function inBinOrder(bins: readonly Complex[]): Complex[] {
 	return binOrder(bins.length).map((bin) => at(bins, bin));
 }
 
-/** The rest of a DFT that has begun with butterflies(). `unpaired` is point 0 if T is odd. */
+/**
+ * The rest of a DFT that has begun with butterflies(). Each pair is the sum and the difference of the
+ * points k and k + T / 2. If T is odd, they are of k and T - k, and `unpaired` is point 0.
+ */
 export function forwardFromPairs(e: Emitter, pairs: readonly Pair[], unpaired?: Complex): Complex[] {
 	if (unpaired !== undefined) return inBinOrder(oddDft(e, unpaired, pairs));
 	return pairs.length === 2 ? forward4(e, pairs) : forward8(e, pairs);

@@ -21,7 +21,7 @@ const UNROLLED_VECTORS = [4, 16] as const;
 const LAG = 4;
 
 interface Avx512Mixer extends RowMixer {
-	/** Mixes a vector that has been loaded as by loadHalves(). */
+	/** Mixes a vector that is given as two: `lower` has its lanes 0 to 3 twice, and `upper` 4 to 7. */
 	readonly mixHalves: (lower: Complex, upper: Complex) => Complex;
 }
 
@@ -29,6 +29,8 @@ export function avx512Mixer(e: Emitter): (roots: string, isMirrorRow?: boolean) 
 	const butterflies = laneButterflies(e);
 	return (roots, isMirrorRow = false) => {
 		const loadFactor = (index: number): Complex => e.loadComplex(roots, index * e.complexDoubles);
+		// In the round between halves, a lane becomes a weighted sum of two lanes. Mixing has factors for
+		// the lower and the upper one, and unmixing for the lane itself and the other one.
 		const lowerFactor = loadFactor(EIGHT_LANE_ROOTS.lowerHalf);
 		const upperFactor = loadFactor(EIGHT_LANE_ROOTS.upperHalf);
 		const ownFactor = loadFactor(EIGHT_LANE_ROOTS.ownHalf);
@@ -65,7 +67,7 @@ function laneButterflies(e: Emitter): LaneButterflies {
 		const swapped = shuffle(e, swap, z);
 		const result = addScaled(e, swapped, signs[swap], z);
 		if (factor === undefined) return result;
-		// The lanes of the mask are computed again, as i (b - a).
+		// The lanes of the mask hold swapped - z. They are computed again with the factor, as i (b - a).
 		const [a, b] = factor === "i" ? [z, swapped] : [swapped, z];
 		return { re: e.where(mask, result.re, "sub", a.im, b.im), im: e.where(mask, result.im, "sub", b.re, a.re) };
 	};

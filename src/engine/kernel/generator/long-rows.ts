@@ -8,6 +8,13 @@
 //
 // A node is a range of vectors that a stage splits into four. The second row of a pair is called the
 // mirror row. It has the complex conjugate roots of unity, in reverse order.
+//
+// A node's twiddle factors w, w^2, w^3 are products, which nodeTwiddles() computes from two tables:
+//
+//   g_rowRoots    the "node roots", by the node's index in its row; they are 1 for node 0
+//   rowTwiddles   the part that depends on the row and the lane, with one entry for each stage
+//
+// The emitter `e` appends code. Strings such as "data" are expressions in that code.
 import {
 	type Direction,
 	DIRECTIONS,
@@ -42,18 +49,24 @@ function emitFirstStage(e: Emitter, direction: Direction): void {
 	if (hasMirroredMixer) emitFirstStageLoop(e, `${loop}Mirrored`, direction, true);
 
 	const name = direction === "forward" ? "mixAndSplit" : "joinAndUnmix";
-	const args = `data, g_columns * ${e.complexBytes / 4}, laneRootsOf(row), rowTwiddlesOf(row), nextRow`;
+	const quarterRowBytes = `g_columns * ${e.complexBytes / 4}`;
+	const args = `data, ${quarterRowBytes}, laneRootsOf(row), rowTwiddlesOf(row), nextRow`;
 	e.function(`${name}(data: usize, row: i32, isMirror: i32, nextRow: usize)`, () => {
 		if (hasMirroredMixer) e.line(`if (isMirror != 0) ${loop}Mirrored(${args}); else ${loop}(${args});`);
 		else e.line(`${loop}(${args});`);
 	});
 }
 
-/** `quarter` is a quarter of the row's size in bytes, and as much is prefetched at `nextRow`. */
+/**
+ * The whole row is node 0, and each iteration transforms one vector from each of its quarters. These
+ * have `quarter` bytes, and as many are prefetched at `nextRow`. Mixing has its own twiddle factors,
+ * at `laneRoots`.
+ */
 function emitFirstStageLoop(e: Emitter, name: string, direction: Direction, isMirrorRow: boolean): void {
 	e.function(`${name}(data: usize, quarter: usize, laneRoots: usize, rowTwiddles: usize, nextRow: usize)`, () => {
 		const { mix, unmix } = laneMixer(e)("laneRoots", isMirrorRow);
 		const twiddles = loadTwiddles(e, "rowTwiddles");
+		// data, data + quarter, data + 2 * quarter, data + 3 * quarter
 		const addresses = e.stridedAddresses("quarter", 4)("data");
 		const store = (results: Complex[]): void => results.forEach((z, k) => e.storeComplex(at(addresses, k), z));
 		const forward = (): void => {
@@ -77,19 +90,24 @@ function emitFirstStageLoop(e: Emitter, name: string, direction: Direction, isMi
 	});
 }
 
-/** Emits the first two stages of a node of BLOCK_COLUMNS vectors. `node` is its index in the row. */
+/**
+ * Emits the two stages that split a node of BLOCK_COLUMNS vectors and then its four children. `node` is
+ * its index in the row. The first iteration transforms the vectors 0, 16 ... 240, the next 1, 17 ... 241.
+ */
 function emitBlockStages(e: Emitter, direction: Direction): void {
 	const distance = BLOCK_COLUMNS / 16;
 	const rootsOf = (node: string): string => e.pointer(`g_rowRoots + (${node}) * ${TWIDDLES_BYTES}`);
 	e.function(`${direction}BlockStages(data: usize, node: i32, rowTwiddles: usize)`, () => {
-		const outer = nodeTwiddles(e, rootsOf("node"), loadTwiddles(e, "rowTwiddles"));
-		const nextStage = loadTwiddles(e, e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`));
-		const inner = range(4).map((child) => nodeTwiddles(e, rootsOf(`4 * node + ${child}`), nextStage));
+		const ofNode = nodeTwiddles(e, rootsOf("node"), loadTwiddles(e, "rowTwiddles"));
+		const nextRowTwiddles = loadTwiddles(e, e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`));
+		const ofChildren = range(4).map((child) => nodeTwiddles(e, rootsOf(`4 * node + ${child}`), nextRowTwiddles));
 		const addresses = range(16).map((i) => `data + ${i * distance * e.complexBytes}`);
 		// The inverse stages find the node in the cache.
 		const prefetch = direction === "forward" ? () => e.prefetchAhead(addresses, 1) : undefined;
 		e.repeat("column", distance, () => {
-			e.withPrefetches(prefetch, () => transformSixteen(e, direction, addresses, outer, (child) => at(inner, child)));
+			e.withPrefetches(prefetch, () =>
+				transformSixteen(e, direction, addresses, ofNode, (child) => at(ofChildren, child)),
+			);
 			e.advance({ data: e.complexBytes });
 		});
 	});

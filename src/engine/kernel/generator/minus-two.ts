@@ -17,10 +17,15 @@ import { add, mapParts, mul } from "./complex.ts";
 import { BYTES_PER_DOUBLE, type Complex, type Emitter } from "./emitter.ts";
 import { loadColumnWeight, selectByFlag } from "./word-weights.ts";
 
-/** The function is called for each group of columns. `start` is the group's address in row 0. */
+/**
+ * The function is called for each group of columns. `start` is the group's address in row 0. Rows are
+ * `pitch` bytes apart, and bands `bandBytes`.
+ */
 export function emitSubtractTwo(e: Emitter): void {
 	e.function("subtractTwo(group: i32, start: usize, pitch: usize, bandBytes: usize)", () => {
-		e.repeat("residue", e.independentLanes ? e.lanes : 1, () => {
+		// With independent lanes, each lane holds a separate number, which has its own record.
+		const records = e.independentLanes ? e.lanes : 1;
+		e.repeat("residue", records, () => {
 			e.pointers({ record: `g_subtractions + residue * ${SUBTRACTION.bytes}` });
 			e.line(`if (${fromRecord("group")} != group) continue;`);
 			for (const name of ["band", "row", "odd", "column"] as const) e.line(`const ${name} = ${fromRecord(name)};`);
@@ -35,25 +40,36 @@ function fromRecord(name: keyof typeof SUBTRACTION): string {
 	return `load<i32>(record, ${SUBTRACTION[name]})`;
 }
 
-/** Emits pointers to the word's entries in the tables, whose layouts are in ../tables.ts. */
+/**
+ * Declares the pointers through which computeChange() and its helpers read the tables (../tables.ts):
+ *
+ *   rowWeights[row][band]                         the row's part of the weight
+ *   columnWeights[column][odd]                    the column's part
+ *   flags[group][row][columnInGroup][band][odd]   in which lanes their product reaches 2
+ *   flagTable                                     turns such a flag into a vector
+ *   unitVector[lane]                              1 in the word's lane, and 0 in the others
+ *   negatedBit[bit][odd]                          the complex number -2^bit, times i if odd
+ */
 function pointAtTables(e: Emitter): void {
-	const element = (table: string, index: string): string => `${table} + (${index}) * ${BYTES_PER_DOUBLE}`;
+	const addressOfDouble = (table: string, index: string): string => `${table} + (${index}) * ${BYTES_PER_DOUBLE}`;
 	const columnDoubles = columnWeightDoubles(e);
 	e.line("const flagIndex = ((group * rowsPerBand() + row) * g_groupColumns + columnInGroup) * g_bands + band;");
 	e.pointers({
 		flagTable: "g_flagTable",
 		flags: `g_flags + flagIndex * ${FLAG_BYTES} + odd`,
 		rowWeights: `g_rowWeights + (row * g_bands + band) * ${WEIGHT_PAIR.length * e.vectorBytes}`,
-		columnWeights: element("g_columnWeights", `column * ${columnDoubles} + odd * ${columnDoubles / 2}`),
-		unitVector: element("g_constants", `${CONSTANTS.unitVectors} + ${fromRecord("lane")} * ${e.lanes}`),
-		// Each bit has two complex numbers: -2^bit for an even word, and -2^bit i for an odd one.
-		negatedBit: element("g_constants", `${CONSTANTS.negatedBits} + ${fromRecord("bit")} * 4 + odd * 2`),
+		columnWeights: addressOfDouble("g_columnWeights", `column * ${columnDoubles} + odd * ${columnDoubles / 2}`),
+		unitVector: addressOfDouble("g_constants", `${CONSTANTS.unitVectors} + ${fromRecord("lane")} * ${e.lanes}`),
+		negatedBit: addressOfDouble("g_constants", `${CONSTANTS.negatedBits} + ${fromRecord("bit")} * 4 + odd * 2`),
 	});
 }
 
 /**
  * A word's weight, the factor with which it enters the FFT, is its row's times its column's. A flag
  * marks the products that reach 2 ("overflow"), and trueWeight() halves these.
+ *
+ * The tables are made for the carry. For a word of n bits, `weight` includes a factor 2^n, which
+ * `inverseBase` cancels. `magic` is the carry's rounding constant, whose value shows the overflows.
  */
 function computeChange(e: Emitter): Complex {
 	const weights = trueWeight(e, loadCarryConstants(e), {

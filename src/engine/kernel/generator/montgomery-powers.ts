@@ -4,7 +4,7 @@
 //     for each group of candidates:
 //         x := start
 //         for each step:  x := x^2 / R mod q, doubled if the caller has said so; R is a power of 2
-//         add to `result` whether any x is 1 modulo q
+//         keep in `result` the "score" closest to 0; an x of 1 modulo q has a score near 0
 //
 // The caller (../../factoring/montgomery-powers.ts) chooses the start and the doublings so that x
 // ends as 2^-p. ../factor-parameters.ts describes the arguments, and montgomery.ts the arithmetic.

@@ -3,11 +3,17 @@
 //
 // The list consists of i32. With | for END_OF_LIST, "slot 9 := s1 (s2 + s3) + s4 s5 + s6 - s7" is
 //
-//   9   1 2 3   4 5 NO_SLOT |   6 |   7 |     and one more | after the last sum
+//   result   products a (b + c)      added   subtracted
+//   9        1 2 3   4 5 NO_SLOT |   6 |     7 |            and one more | after the last sum
+//
+// Both markers are negative. In the generated code, e.pointers() declares variables, and e.advance()
+// adds to them.
 import { END_OF_LIST } from "../kernel.ts";
 import type { Emitter } from "./emitter.ts";
 
 const ENTRY_BYTES = Int32Array.BYTES_PER_ELEMENT;
+/** The products, the added slots and the subtracted slots. */
+const LISTS_PER_SUM = 3;
 /** A condition for the generated code: whether the current product a (b + c) has a c. */
 export const HAS_THIRD_SLOT: string = `load<i32>(entry, ${2 * ENTRY_BYTES}) >= 0`;
 
@@ -31,13 +37,19 @@ export function forEachTerm(e: Emitter, slots: readonly string[], emit: () => vo
 }
 
 /**
- * Prefetches from each slot in the three lists of the first sum: `bytes` bytes at `next`, and as many
- * at `next + toMirror`. These are variables of the surrounding code, with the addresses in slot 0.
- * step() emits the code for one vector, and finish() for all that remain.
+ * Each call of the generated function reads two pieces of every operand. Meanwhile it prefetches those
+ * of the next call, which its parameters `next`, `toMirror` and `bytes` describe:
+ *
+ *   for each slot that the first sum reads:
+ *       for each vector `cursor` in the `bytes` bytes at next + slot * g_slotBytes:
+ *           prefetch cursor and cursor + toMirror
+ *
+ * To spread these loops over the arithmetic, they are a state machine. The code of step() advances it
+ * by one vector or one entry of the list, and that of finish() runs it to the end.
  */
 export function prefetcher(e: Emitter): { step: () => void; finish: () => void } {
 	e.pointers({ nextEntry: `g_sums + ${ENTRY_BYTES}` });
-	e.line("let listsLeft: i32 = 3;");
+	e.line(`let listsLeft: i32 = ${LISTS_PER_SUM};`);
 	e.pointers({ cursor: "0", pieceEnd: "0" });
 	const prefetchVector = (): void => {
 		e.prefetch("cursor", 0, e.complexBytes);
