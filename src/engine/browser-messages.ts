@@ -28,7 +28,9 @@ export type FromEngine =
 			readonly type: "tested";
 			readonly exponent: number;
 			readonly prime: boolean;
+			/** The low 64 bits of the test's final value, in hex. */
 			readonly res64: string;
+			/** The bits by which that value was rotated, so that a repeated test computes with other numbers. */
 			readonly shift: number;
 			readonly seconds: number;
 	  }

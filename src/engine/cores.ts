@@ -78,10 +78,13 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 	const power = powerWithin(exponent, proof.power ?? defaultPower(exponent), proof.diskGib * 2 ** 30);
 	const byDisk = await testsThatFit(dataDir, exponent, power, freeBytesOf);
 	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk));
-	const widest = divisions[divisions.length - 1]!;
+	const mostTests = divisions[divisions.length - 1]!;
 	if (divisions.length === 1) {
 		const remedy = byDisk < byMemory && power > 0 ? "; a lower --proof-disk makes room for more" : "";
-		return { ...widest, reason: `the ${byDisk < byMemory ? "disk" : "memory"} allows no more tests at once${remedy}` };
+		return {
+			...mostTests,
+			reason: `the ${byDisk < byMemory ? "disk" : "memory"} allows no more tests at once${remedy}`,
+		};
 	}
 
 	const path = join(dataDir, "cores.json");
@@ -90,21 +93,21 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 	const stored: Record<string, Partial<Measured> | null> = { ...attempt(() => JSON.parse(text), {}) };
 	const { workers, threads, maxWorkers = cores } = stored[key] ?? {};
 	const before = divisions.find((division) => division.workers === workers && division.threads === threads);
-	if (before !== undefined && widest.workers <= maxWorkers) {
+	if (before !== undefined && mostTests.workers <= maxWorkers) {
 		return { ...before, reason: `as chosen before; delete ${path} to measure again` };
 	}
 
 	request.onMeasure();
 	const rates = await measureAll(divisions, request);
 	if (rates === undefined) {
-		const usual = divisions.find((division) => division.threads <= DEFAULT_THREADS) ?? widest;
+		const usual = divisions.find((division) => division.threads <= DEFAULT_THREADS) ?? mostTests;
 		return {
 			...usual,
 			reason: "a guess, because the machine is too busy for a measurement; the next start tries again",
 		};
 	}
 	const { division, share } = preferFewerTests(divisions, rates);
-	const measured: Measured = { ...division, maxWorkers: widest.workers };
+	const measured: Measured = { ...division, maxWorkers: mostTests.workers };
 	// If the file cannot be written, the next start measures again.
 	await explainIfRefused(writeAtomically(path, [`${JSON.stringify({ ...stored, [key]: measured }, null, "\t")}\n`]));
 	return { ...division, reason: `measured at ${Math.round(100 * share)} % of the best throughput` };
@@ -155,8 +158,10 @@ async function measureAll(divisions: readonly Division[], request: Request): Pro
 		const { rate, cpuShare } = await measure(division, request);
 		// Threads sleep while they wait for each other, so only the division with the fewest is judged,
 		// and less strictly if it has several.
-		if (rate === 0 || (rates.length === 0 && cpuShare < MIN_CPU_SHARE ** Math.min(2, division.threads)))
-			return undefined;
+		const hasFewestThreads = rates.length === 0;
+		const minCpuShare = division.threads === 1 ? MIN_CPU_SHARE : MIN_CPU_SHARE ** 2;
+		const isMachineBusy = hasFewestThreads && cpuShare < minCpuShare;
+		if (rate === 0 || isMachineBusy) return undefined;
 		rates.unshift(rate);
 	}
 	return rates;

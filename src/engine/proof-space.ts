@@ -1,5 +1,8 @@
 // Divides the disk among the proofs of tests that run at the same time, so that together they never
 // plan with more than there is. It looks only at the disk, so a restart leads to the same plan.
+//
+// A test of 2^p - 1 stores "residues", intermediate values of p bits: a few in the saves from which it
+// can resume, and 2^power for its proof, with which others can verify the result quickly.
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { freeDiskBytes } from "../platform/resources.ts";
@@ -21,25 +24,27 @@ interface ProofSpaceRequest {
 
 /**
  * The bytes that one test may use for its residues and its proof, including the residues that it
- * has stored already.
+ * has stored already. The aim is equal shares, but no test has to give up what it holds. With two
+ * tests that hold 0 and 30 GB, and 10 GB available, the first may use those 10 rather than 20.
  */
 export async function proofSpace(
 	{ dataDir, exponent, workers }: ProofSpaceRequest,
 	freeBytesOf = freeDiskBytes,
 ): Promise<number> {
-	const saves = RESIDUES_IN_SAVES * Math.ceil(exponent / 8);
 	const ownFolder = residueFolder(dataDir, exponent);
 	const own = (await measure(ownFolder)).bytes;
 	// A test that has stored residues has made its saves as well.
-	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - (own === 0 ? workers * saves : 0);
+	const reservedForSaves = own === 0 ? workers * bytesOfSaves(exponent) : 0;
+	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - reservedForSaves;
 	const folders = await residueFolders(dataDir);
 	const others = await Promise.all(folders.filter((folder) => folder !== ownFolder).map(measure));
-	// Older folders belong to tests that wait, and will not become free soon.
+	// The other workers have the folders written last. The rest belong to tests that are not running.
 	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);
-	const equalShare = (free + own + running.reduce((sum, { bytes }) => sum + bytes, 0)) / workers;
-	// A test keeps what it has, even if that is above its share, and never counts on what others
-	// hold.
-	return Math.max(0, own + free / workers, Math.min(equalShare, own + free));
+	const heldByOthers = running.reduce((sum, { bytes }) => sum + bytes, 0);
+	const equalShare = (free + own + heldByOthers) / workers;
+	const atLeast = Math.max(0, own + free / workers);
+	const atMost = own + free;
+	return Math.max(atLeast, Math.min(equalShare, atMost));
 }
 
 /**
@@ -55,10 +60,14 @@ export async function testsThatFit(
 	const stored = await Promise.all([testsFolder(dataDir), ...(await residueFolders(dataDir))].map(measure));
 	const space = stored.reduce((sum, { bytes }) => sum + bytes, await freeBytesOf(dataDir));
 	const proof = power === 0 ? 0 : residueDiskBytes(exponent, power) + proofFileBytes(exponent, power);
-	return Math.floor((MAX_SHARE_OF_SPACE * space) / (proof + RESIDUES_IN_SAVES * Math.ceil(exponent / 8)));
+	return Math.floor((MAX_SHARE_OF_SPACE * space) / (proof + bytesOfSaves(exponent)));
 }
 
-/** The working directory of another program's test, in which that program stores its residues. */
+function bytesOfSaves(exponent: number): number {
+	return RESIDUES_IN_SAVES * Math.ceil(exponent / 8);
+}
+
+/** If an external program runs a test for us, it works and stores its residues in this folder. */
 export function programFolder(dataDir: string, exponent: number): string {
 	return join(testsFolder(dataDir), `M${exponent}-program`);
 }

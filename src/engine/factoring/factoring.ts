@@ -78,8 +78,10 @@ export class Factoring {
 		const bounds = (elsewhere?.b1 ?? 0) >= SUFFICIENT_B1_SHARE * best.b1 ? { b1: 0, b2: 0 } : best;
 		const stageOneCost = costInSquarings(slots, { ...bounds, b2: 0 });
 		const secondsPerSquaring = this.costs.msPerIteration(exponent) / 1_000;
+		const untriedShare = 1 - fromK / toK;
+		const typicalTrialSeconds = toK === fromK ? 0 : secondsToTry(this.#kernel, exponent, toK) * untriedShare;
 		return [
-			["TF", toK === fromK ? 0 : secondsToTry(this.#kernel, exponent, toK) * (1 - fromK / toK) * (this.#slowness ?? 1)],
+			["TF", typicalTrialSeconds * (this.#slowness ?? 1)],
 			["P-1", stageOneCost * secondsPerSquaring],
 			["P-1 stage 2", (costInSquarings(slots, bounds) - stageOneCost) * secondsPerSquaring],
 		];

@@ -1,5 +1,6 @@
 // Arithmetic modulo 2^p - 1 on the "slots" of a Squarer, the numbered cells in which it stores large
-// numbers. The second stage of P-1 factoring uses these wrappers, which add each operation's cost.
+// numbers. The second stage of P-1 factoring uses these wrappers, most of which report their cost.
+// A squarer also has a "current value", which load() sets and keep() copies to a slot.
 import { NO_SLOT, type Product, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
 import { convolutionCost, COST, sumCost } from "./stage-two-costs.ts";
 
@@ -33,7 +34,7 @@ export class SlotArithmetic {
 		}
 	}
 
-	/** Each polynomial is given by the slots of its coefficients, as in Squarer. */
+	/** Each list has the slots of the coefficients. NO_SLOT in `result` discards that coefficient. */
 	*multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Work {
 		const storedCount = result.filter((slot) => slot !== NO_SLOT).length;
 		const cost = convolutionCost(result.length) + COST.carry * storedCount;
@@ -42,12 +43,16 @@ export class SlotArithmetic {
 		}
 	}
 
-	/** Computes sums of products. For the cost, all are assumed to read nearly the same slots. */
+	/** For each sum: to := its `plus` slots - its `minus` slots + a * (b + c) for each of its `products`. */
 	*sum(...sums: readonly Sum[]): Work {
 		this.#squarer.sumProducts(sums);
 		const productsPerSum = sums[0]!.products?.length ?? 0;
+		// The cost assumes the typical calls. The products of a single sum have no c. Several sums have
+		// equally many products, and read nearly the same slots, so those count once.
 		const slotsPerProduct = sums.length > 1 ? 3 : 2;
-		yield sumCost(slotsPerProduct * productsPerSum + sums.length, productsPerSum * sums.length);
+		const slotsRead = slotsPerProduct * productsPerSum + sums.length;
+		const productCount = productsPerSum * sums.length;
+		yield sumCost(slotsRead, productCount);
 	}
 
 	/** to := base^power. This overwrites the squarer's current value. */

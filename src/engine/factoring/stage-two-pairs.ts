@@ -78,7 +78,10 @@ export class PairMethod implements StageTwoMethod {
 	}
 }
 
-/** The stage skips the small primes, and covers each by its product with a power of 13 instead. */
+/**
+ * Whether the number is a prime r above the bound, or 13 r, 13^2 r and so on. The range may start
+ * above r, because h^(13 r) - 1 is a multiple of h^r - 1 and so covers r too.
+ */
 function standsForPrimeAbove(bound: number, number: number): boolean {
 	let rest = number;
 	while (rest > RELOCATION_FACTOR && rest % RELOCATION_FACTOR === 0) rest /= RELOCATION_FACTOR;

@@ -2,8 +2,10 @@
 // each of its operations once, and compares every bit of the result with BigInt's.
 //
 // Which parts of a kernel's code run depends on the "shape" of the transform (../transform/shape.ts):
-// the data is a matrix, with some stages of the transform along its columns and some along its rows.
-// BigInt is too slow for the real shape, so the check uses small shapes that run the same code.
+// the data is a matrix of SIMD vectors. Its columns get a first stage of the radix `points`, up to two
+// odd stages whose radices multiply to `oddRadix`, and `columnStages` stages of radix 4. Its rows get
+// `rowStages` of radix 4. BigInt is too slow for the real shape, so shapesToCheck() finds ones that
+// run the same code with fewer stages of radix 4, and the caller passes each to agreesWithBigInt().
 import { maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { COPRIME_STAGES } from "../kernel/points.ts";
 import type { KernelName, LaneKernelName } from "../kernel/variants.ts";
@@ -22,9 +24,9 @@ const BITS_PER_WORD = 19;
 /** The check stores numbers in two slots, the memory cells of a squarer. */
 const [A, B] = [0, 1];
 const SLOT_COUNT = 2;
-/** A product of polynomials with 12 coefficients needs radix 3 and radix 4. Only one is stored. */
+/** Where a product of polynomials goes: 12 coefficients exercise radix 3 and 4, and one is kept, in A. */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? A : NO_SLOT));
-/** A sum with every kind of term. */
+/** A sum with every kind of term: A := A (A + A) + A A + A + A - A. */
 const CHECK_SUM: Sum = {
 	to: A,
 	products: [
@@ -41,6 +43,7 @@ export function agreesWithBigInt(
 	shape: Shape,
 	multipliesPolynomials: boolean,
 ): boolean {
+	// Odd, so that the words have two different sizes, as with a prime exponent.
 	const exponent = 2 * Math.floor((BITS_PER_WORD * shape.length) / 2) + 1;
 	const numberCount = shape.independentLanes ? shape.lanes : 1;
 	const references = Array.from({ length: numberCount }, () => new BigIntSquarer(exponent, SLOT_COUNT));
@@ -70,6 +73,7 @@ export function agreesWithBigInt(
 
 /** Each operation uses the result of the one before, so that any error shows in the end. */
 function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPolynomials: boolean): void {
+	// The squarer's value x becomes (3 x^2)^2, and keep() copies it to a slot.
 	squarer.raise(Uint8Array.of(1, 0));
 	squarer.keep(A);
 	if (multipliesPolynomials) {
@@ -79,6 +83,7 @@ function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPoly
 	}
 	squarer.multiplyByKept(A);
 	squarer.keep(B);
+	// x := x (A - B)
 	squarer.multiplyByKept(A, B);
 }
 
@@ -92,7 +97,7 @@ function revealingShift(words: number): number {
 	return Math.ceil((BITS_PER_WORD * oddWord) / 2);
 }
 
-/** Rows with fewer stages can have code of their own, and so can those with more. */
+/** Each number of row stages up to this one counts as a code path. Rows with more are "long". */
 const ORDINARY_ROW_STAGES = 3;
 /** A further check must be this many times shorter than the transform, to take little time. */
 const MIN_LENGTH_RATIO = 16;
@@ -102,14 +107,14 @@ export function shapesToCheck(shape: Shape): Shape[] {
 	const { length, lanes, rowStages, columnStages } = shape;
 	if (shape.independentLanes) return [smallestEquivalent(shape)];
 	// Long rows and long columns have further code. A shape with both would take too long to check.
-	const withLongRows = rowStages > ORDINARY_ROW_STAGES ? plainShapes(lanes, 0, rowStages) : [];
-	const withLongColumns = columnStages > 1 ? plainShapes(lanes, columnStages, 1) : [];
+	const withLongRows = rowStages > ORDINARY_ROW_STAGES ? radixFourShapes(lanes, 0, rowStages) : [];
+	const withLongColumns = columnStages > 1 ? radixFourShapes(lanes, columnStages, 1) : [];
 	const further = [...withLongRows.slice(0, 1), ...withLongColumns.slice(0, 1)];
 	return [smallestEquivalent(shape), ...further.filter((small) => MIN_LENGTH_RATIO * small.length <= length)];
 }
 
-/** The shapes that have only stages of radix 4: a first one, and these. */
-function plainShapes(lanes: number, columnStages: number, rowStages: number): Shape[] {
+/** The shapes with these numbers of stages, a first stage of radix 4, and no odd stage. */
+function radixFourShapes(lanes: number, columnStages: number, rowStages: number): Shape[] {
 	const wordsPerVector = 2 * lanes;
 	const length = wordsPerVector * 4 ** (1 + columnStages + rowStages);
 	return shapesFor(length, lanes).filter((shape) => shape.rowStages === rowStages);
@@ -118,7 +123,8 @@ function plainShapes(lanes: number, columnStages: number, rowStages: number): Sh
 /** Removes all stages of radix 4 but one, and adds them again until the same code runs. */
 function smallestEquivalent(shape: Shape): Shape {
 	const code = codePathOf(shape);
-	for (let length = shape.length / 4 ** (shape.columnStages + shape.rowStages - 1); ; length *= 4) {
+	const removableStages = shape.columnStages + shape.rowStages - 1;
+	for (let length = shape.length / 4 ** removableStages; ; length *= 4) {
 		const equivalent = shapesFor(length, shape.lanes, shape.independentLanes).find(
 			(other) => codePathOf(other) === code,
 		);
@@ -126,7 +132,7 @@ function smallestEquivalent(shape: Shape): Shape {
 	}
 }
 
-/** The properties by which a kernel chooses its code, except that for long rows and columns. */
+/** Shapes with the same string run the same code, apart from the code for long rows and columns. */
 function codePathOf(shape: Shape): string {
 	// Shapes with two odd stages always have long rows, and would otherwise take seconds to check.
 	const hasTwoOddStages = COPRIME_STAGES.get(shape.oddRadix)?.length === 2;

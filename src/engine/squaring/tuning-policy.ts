@@ -17,6 +17,7 @@ const MIN_TUNING_MS = 100;
 const NS_PER_WORD = 2.5;
 /** One process measures a length at most this often, even if no two results in a row agree. */
 const MAX_MEASUREMENTS = 4;
+/** Above this, a measurement runs in another thread, so that it does not block the event loop. */
 const MAX_EXPONENT_WITHOUT_THREAD = 100_000;
 
 export interface TuningOptions {
@@ -56,6 +57,7 @@ export class TuningPolicy {
 		}
 	}
 
+	/** The first kernel is the preferred one. If it is machine code or the user chose it, no other is tried. */
 	#kernelsToMeasure(length: number): readonly KernelName[] {
 		const { kernels, isNamed = false } = this.#options;
 		const { first } = kernels;

@@ -1,12 +1,16 @@
-// Converts between the words of a residue and the form in which a kernel squares it: a matrix of
-// complex vectors, weighted, and transformed along its columns. This file copies the words, and the
-// kernel does the arithmetic, for one group of columns at a time, while it is in the cache.
+// Converts between the digits ("words") of a number modulo 2^p - 1 (a "residue") and the form in which
+// the SIMD code (the "kernel") squares it: a matrix of complex vectors, weighted, and with the FFT of
+// its columns already done. This file only copies the words. The kernel's loadGroup() weights and
+// transforms a group of neighbouring columns while it is in the cache, and readGroup() undoes that.
 //
-// The words fill a row lane by lane. With 2 lanes and 2 columns, the first row is, in memory:
+// Two successive words form a complex number. They fill lane 0 of a row's vectors, then lane 1, and so
+// on. With 2 lanes and 2 columns, the words 0 to 7 lie in memory like this:
 //
 //   column 0                  column 1
 //   real     imaginary        real     imaginary
 //   0  4     1  5             2  6     3  7
+//
+// With `independentLanes`, each lane holds a separate residue instead.
 import type { KernelInstance } from "./instance.ts";
 import { firstWordOf, rowPositions } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
@@ -14,16 +18,18 @@ import type { Shape } from "./shape.ts";
 export class MatrixWords {
 	readonly #kernel: KernelInstance;
 	readonly #shape: Shape;
-	readonly #rowPositions: readonly number[];
+	/** A residue is cut into one part for each row, but the rows may hold them in another order. */
+	readonly #partOfRow: readonly number[];
 
 	constructor(kernel: KernelInstance, shape: Shape) {
 		this.#kernel = kernel;
 		this.#shape = shape;
-		this.#rowPositions = rowPositions(shape);
+		this.#partOfRow = rowPositions(shape);
 	}
 
 	/** Fills the matrix at this address with one residue, or with one for each independent lane. */
 	write(matrix: number, residues: readonly Int32Array[]): void {
+		// The kernel works on the matrix at `main`, so that address is replaced for the moment.
 		this.#kernel.withFields({ main: matrix }, () => {
 			for (let group = 0; group < this.#shape.groups; group++) {
 				this.#copyGroup(matrix, group, residues, "toMatrix");
@@ -32,7 +38,7 @@ export class MatrixWords {
 		});
 	}
 
-	/** Fills the arrays from the main matrix. */
+	/** Fills the arrays from the matrix that the kernel is squaring. */
 	read(residues: readonly Int32Array[]): void {
 		const { functions, fields } = this.#kernel;
 		for (let group = 0; group < this.#shape.groups; group++) {
@@ -54,22 +60,22 @@ export class MatrixWords {
 		const doublesPerRow = this.#kernel.fields.pitch / doubles.BYTES_PER_ELEMENT;
 		const doublesPerColumn = 2 * lanes;
 		const firstColumn = group * groupColumns;
-		for (const [row, position] of this.#rowPositions.entries()) {
+		for (const [row, part] of this.#partOfRow.entries()) {
 			for (let lane = 0; lane < lanes; lane++) {
 				const words = residues[independentLanes ? lane : 0];
 				if (words === undefined) continue;
-				let real = row * doublesPerRow + firstColumn * doublesPerColumn + lane;
-				let even = firstWordOf(this.#shape, position, lane) + 2 * firstColumn;
+				let realIndex = row * doublesPerRow + firstColumn * doublesPerColumn + lane;
+				let wordIndex = firstWordOf(this.#shape, part, lane) + 2 * firstColumn;
 				for (let column = 0; column < groupColumns; column++) {
 					if (direction === "toMatrix") {
-						doubles[real] = words[even] ?? 0;
-						doubles[real + lanes] = words[even + 1] ?? 0;
+						doubles[realIndex] = words[wordIndex] ?? 0;
+						doubles[realIndex + lanes] = words[wordIndex + 1] ?? 0;
 					} else {
-						words[even] = doubles[real] ?? 0;
-						words[even + 1] = doubles[real + lanes] ?? 0;
+						words[wordIndex] = doubles[realIndex] ?? 0;
+						words[wordIndex + 1] = doubles[realIndex + lanes] ?? 0;
 					}
-					real += doublesPerColumn;
-					even += 2;
+					realIndex += doublesPerColumn;
+					wordIndex += 2;
 				}
 			}
 		}

@@ -1,6 +1,10 @@
 // Declares the vector code in the middle of the column pass (column-pass.ts), which
 // ../generator/turn.ts generates. The "turn" is where one squaring ends and the next begins. It has
 // three steps: the last stage of the inverse FFT, the carry, and the first stage of the forward FFT.
+//
+// The number's digits, or "words", run along the rows of a matrix of SIMD vectors. So carries pass from
+// column to column, while the two stages combine different rows. The first column of a thread's range
+// gets its carries last, so its turn is "suspended" halfway and "resumed" when they are known.
 
 /** A function that works in place on some neighbouring columns of the matrix, in all rows. */
 declare type ColumnsFunction = (
@@ -9,16 +13,17 @@ declare type ColumnsFunction = (
 	columns: i32,
 	/** The bytes from one row to the next. */
 	pitch: usize,
-	/** The bytes from one input of a butterfly to the next. */
+	/** The rows form equal ranges, "bands", of this size. A butterfly takes one input from each. */
 	bandBytes: usize,
 	/** A vector for each row: the carries into the first column, replaced by those out of the last. */
 	carries: usize,
-	/** The first column's entries in the carry's two tables (../tables.ts). */
+	/** The address of the first column's weights, by which words are multiplied for the FFT. */
 	columnWeights: usize,
+	/** The address of its flags: bits that give each word's exact weight and size (../tables.ts). */
 	flags: usize,
 	/** The bytes from the flags of one row to those of the next. */
 	flagPitch: usize,
-	/** Only for the checked functions: 1 to multiply the number by 3, otherwise 0. */
+	/** Only for the two ...Checked functions: 1 to multiply the number by 3, otherwise 0. */
 	triples?: i32,
 ) => void;
 
@@ -33,7 +38,7 @@ export declare const resumeColumns: ColumnsFunction;
 export declare const turnColumnsChecked: ColumnsFunction;
 export declare const suspendColumnsChecked: ColumnsFunction;
 
-/** Weights plain words, and does the forward stage. It ignores `carries`. */
+/** Before the first squaring: weights the words, and does the forward stage. It ignores `carries`. */
 export declare const loadColumns: ColumnsFunction;
 /** The inverse of loadColumns(). */
 export declare const readColumns: ColumnsFunction;
@@ -41,5 +46,5 @@ export declare const readColumns: ColumnsFunction;
 /** The turn of the whole matrix, for the shortest transforms. */
 export declare function turnShort(): void;
 
-/** Rearranges the carries out of the last column for the first (../generator/wrap-carries.ts). */
+/** Turns the `carries` out of the last column into those into the first, and stores them at `wrapped`. */
 export declare function wrapCarries(carries: usize, wrapped: usize): void;

@@ -24,13 +24,19 @@ export class ExactProducts {
 		this.#e = e;
 	}
 
-	/** Returns sum + a * b exactly, provided that the sum cancels the upper bits of the product. */
+	/**
+	 * Returns sum + a * b exactly, provided that the sum cancels the upper bits of the product.
+	 * In decimal, with two digits of precision: -1200 + 32 * 38 = (-1200 + 1200) + 16.
+	 */
 	addProduct(sum: Vector, a: Vector, b: Vector): Vector {
 		const { rounded, error } = this.#multiply(a, b);
 		return this.#e.add(this.#e.add(sum, rounded), error);
 	}
 
-	/** Returns sum - a * b exactly, provided that the sum cancels the lower bits of the product. */
+	/**
+	 * Returns sum - a * b exactly, provided that the sum cancels the lower bits of the product.
+	 * Likewise: 16 - 32 * 38 = (16 - 16) - 1200.
+	 */
 	subProduct(sum: Vector, a: Vector, b: Vector): Vector {
 		const { rounded, error } = this.#multiply(a, b);
 		return this.#e.sub(this.#e.sub(sum, error), rounded);

@@ -6,6 +6,9 @@
 //
 //   gatherMirror()                        copies each point's mirror point to its place in a spare row
 //   specialSquare(), specialMultiply()    go through both rows side by side
+//
+// The emitter `e` appends code, and strings are names or lines in that code. There, g_ marks a global,
+// `data` is the address of a row of g_columns complex vectors, and `special` is 0 or 1.
 import { transformNode } from "./butterflies.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
 import { loadNode, type PointPair, pointProduct, storeNode } from "./point-product.ts";
@@ -38,7 +41,16 @@ function emitGatheringByTable(e: Emitter): void {
 	});
 }
 
-/** The mirror points of vector i are in the i-th from the end. Only lane 0 of row 0 needs the table. */
+/**
+ * Reads the row backwards and permutes the lanes of each vector. That finds all mirror points except
+ * those of lane 0 in special row 0, which come from the table. With 4 columns of 4 lanes:
+ *
+ *              points         mirrors in special row 0    in special row 1
+ *   lane 0     0  1  2  3     0  1  3  2                  15 14 13 12
+ *   lane 1     4  5  6  7     7  6  5  4                  11 10 9  8
+ *   lane 2     8  9  10 11    15 14 13 12                 7  6  5  4
+ *   lane 3     12 13 14 15    11 10 9  8                  3  2  1  0
+ */
 function emitGatheringByShuffles(e: Emitter): void {
 	for (const special of [0, 1]) {
 		e.function(`gatherMirror${special}(data: usize, target: usize, offsets: usize)`, () => {
@@ -49,7 +61,8 @@ function emitGatheringByShuffles(e: Emitter): void {
 				e.advance({ mirror: -e.complexBytes });
 				let mirror = toMirrorLanes(e.loadComplex("mirror"));
 				if (replaceFirstLane !== undefined) {
-					mirror = replaceFirstLane(mirror, e.loadComplex(e.pointer("data + load<u32>(offsets)")));
+					const fromTable = e.loadComplex(e.pointer("data + load<u32>(offsets)"));
+					mirror = replaceFirstLane(mirror, fromTable);
 				}
 				e.storeComplex("target", mirror);
 				e.advance({ target: e.complexBytes, offsets: e.lanes * OFFSET_BYTES });
@@ -79,7 +92,10 @@ function emitProducts(e: Emitter, name: string, { hasFactor }: { hasFactor: bool
 	});
 }
 
-/** The first four points of row 0 have the roots 1, -1, i and -i. A weight is (1 + root) / 4. */
+/**
+ * The first four points of row 0, its first "node", have the roots 1, -1, i and -i. So two are their
+ * own mirrors, and the other two form a pair. A weight is (1 + root) / 4.
+ */
 const FIRST_POINTS = [
 	{ point: 0, mirror: 0, weight: { re: 0.5, im: 0 } },
 	{ point: 1, mirror: 1, weight: { re: 0, im: 0 } },
@@ -87,9 +103,9 @@ const FIRST_POINTS = [
 ];
 
 /**
- * Kernels with a separate number in each lane need none of the above, because their mirror points
- * are in the same lane. Only those four points need code of their own. It includes the last stage of
- * the FFT and its inverse.
+ * Replaces emitSpecialRows() if each lane holds a separate number. A mirror point is then always in the
+ * same lane, so nothing is gathered, and only FIRST_POINTS need code of their own. It does the last
+ * radix-4 stage of the FFT, the products, and the inverse stage. `factor` is already transformed.
  */
 export function emitFirstNode(e: Emitter): void {
 	for (const operation of ["square", "multiply"]) {
