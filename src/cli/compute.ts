@@ -286,7 +286,10 @@ function parseAid(text: string): string {
 }
 
 const VERIFY_OPTIONS = {
-	...optionGroup("Verify:", { threads: { ...SHARED_OPTIONS.threads, help: "threads to use" } }),
+	...optionGroup("Verify:", {
+		threads: { ...SHARED_OPTIONS.threads, help: "threads to use" },
+		nice: SHARED_OPTIONS.nice,
+	}),
 	"data-dir": SHARED_OPTIONS["data-dir"],
 };
 
@@ -298,9 +301,9 @@ export const verifyCommand = defineCommand(VERIFY_OPTIONS, {
 			"$0 verify gimps-data/proof/M110527-5.proof",
 			"the exit code is 0 if the proof is valid, and 1 if it is not",
 		),
-	handler: async ({ threads, "data-dir": dataDir }, argv) => {
+	handler: async ({ threads, nice, "data-dir": dataDir }, argv) => {
 		const verdict = await runTask(
-			{ json: argv.json, subject: argv.file, threads, dataDir, needsNoLock: true },
+			{ json: argv.json, subject: argv.file, threads, nice, dataDir, needsNoLock: true },
 			(engine, options) => engine.verifyProof(argv.file, options),
 			(result) => [proofSentence(result), gimpsProofVerdict(result)],
 		);
