@@ -92,7 +92,12 @@ export class Classroom {
 	readonly #clusterStarted = Promise.withResolvers<void>();
 	/** null until students are admitted. */
 	#finds: (() => readonly Find[]) | null = null;
-	readonly #planTimer = setInterval(() => this.#planLinks(), PLAN_INTERVAL_MS).unref();
+	/** The finders of the primes when the results were last saved for them. */
+	#savedFinders = "";
+	readonly #planTimer = setInterval(() => {
+		this.#planLinks();
+		this.#saveNewFinds();
+	}, PLAN_INTERVAL_MS).unref();
 	/** The exponent of the largest prime when the links were last planned. */
 	#largestAtLastPlan = FIRST_EXPONENT;
 	/**
@@ -344,6 +349,12 @@ export class Classroom {
 		student.condition = condition;
 		student.since = Date.now() / 1_000;
 		this.#reportChange();
+	}
+
+	#saveNewFinds(): void {
+		const finders = (this.#finds?.() ?? []).map(({ finder }) => finder).join();
+		if (finders !== this.#savedFinders) this.#files.saveSoon();
+		this.#savedFinders = finders;
 	}
 
 	#reportChange(): void {

@@ -1,7 +1,7 @@
 // The teacher's side of a class, with plain sockets as students: their node ids, their results, and
 // what the page shows.
 import { once } from "node:events";
-import { watch } from "node:fs";
+import { existsSync, readFileSync, watch } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
@@ -335,4 +335,16 @@ test("a burst of results is saved a few times, and the last one is kept", async 
 test("a class.json that was damaged in an editor stops the class instead of being overwritten", async () => {
 	await writeFile(join(folder, "class.json"), '{"students": [{"id": 11, "name": "anna"},]}');
 	await expect(openClass()).rejects.toThrow(/class\.json is not a list of students.*repair it/);
+});
+
+test("a prime reaches the table of results while the class is still running", async () => {
+	const { id } = await joinClass("ada", "machine 1");
+	const table = join(folder, "results.csv");
+	await until("the table is written", () => existsSync(table));
+	const before = readFileSync(table, "utf8");
+	classroom.admitStudents(() => [
+		{ exponent: 9689, finder: id, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] },
+	]);
+	await until("the table has changed", () => readFileSync(table, "utf8") !== before);
+	expect(readFileSync(table, "utf8")).toMatch(/^ada,.*9689/m);
 });
