@@ -4,7 +4,8 @@
 //
 //     test(parameters, list, count)
 //
-// `parameters` is the address of one of the records below, whose values are offsets in bytes.
+// `parameters` is the address of one of the records below, whose values are offsets in bytes. A
+// vector takes 64 of them, and starts at a multiple of 64.
 // `list` is the address of `count` numbers j, which select the candidates q = first + distance * j.
 //
 // The power begins as `start`. It is then squared `steps` times, and doubled after some of the
@@ -32,7 +33,7 @@ export const MONTGOMERY_PARAMETERS = {
 	result: 64,
 	/**
 	 * An array that says for each squaring whether its result is doubled. An integer has all bits set
-	 * or none. A double is 2 or 1, divided by the power of 2 that the reduction removes.
+	 * or none. A double is 2 or 1, divided by Montgomery's R: 2^51 for one word, and 2^96 for two.
 	 */
 	doublings: 128,
 } as const;
@@ -55,10 +56,11 @@ export const DOUBLE_PARAMETERS = {
 	start: 88,
 	steps: 96,
 	exponent: 104,
-	/** ROUNDING * W, and a few W less, which makes a quotient too small and so its remainder positive. */
+	/** ROUNDING * W. Adding and subtracting it rounds a quotient to a multiple of W. */
 	roundToW: 112,
+	/** 5 W less. Adding this instead makes the quotient too small, and so its remainder positive. */
 	roundBelowW: 120,
-	/** The same for V, a power of 2 that takes the place of W when `start` is reduced modulo q. */
+	/** The same for the first quotient, start / q. It can be longer, and needs a power of 2, V >= W. */
 	roundToV: 128,
 	roundBelowV: 136,
 	/** The rest is working memory. */

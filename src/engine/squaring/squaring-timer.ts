@@ -15,7 +15,10 @@ export class SquaringTimer {
 	readonly #squaringsPerCall: number;
 	#fastestMs = Number.POSITIVE_INFINITY;
 
-	/** RUNS runs take about `budgetMs`, or two squarings each. Their times are added to `totals`. */
+	/**
+	 * Sizes the runs so that RUNS of them take about `budgetMs`, but a run has at least two squarings.
+	 * All measured time is added to `totals`, from which the caller can tell that the machine was busy.
+	 */
 	constructor(squarer: Squarer, budgetMs: number, totals = { wallMs: 0, cpuMs: 0 }) {
 		this.#squarer = squarer;
 		this.#budgetMs = budgetMs;
@@ -35,7 +38,7 @@ export class SquaringTimer {
 
 	/**
 	 * Returns the faster of two calls. The first may find another squarer's data in the caches, and
-	 * either may get a slow depth of the stack (../transform/stack-tuner.ts).
+	 * either may be a trial of a stack address that turns out slow (../transform/stack-tuner.ts).
 	 */
 	run(): number {
 		const ms = Math.min(this.#time(this.#squaringsPerCall), this.#time(this.#squaringsPerCall));
@@ -45,9 +48,11 @@ export class SquaringTimer {
 
 	/** Returns the best time of the earlier runs and of up to RUNS more. */
 	fastest(): number {
-		let runs = 0;
-		do this.run();
-		while (++runs < RUNS && this.#fastestMs * runs < this.#budgetMs);
+		for (let runs = 1; runs <= RUNS; runs++) {
+			this.run();
+			// With large exponents, even one squaring for each run uses up the budget.
+			if (this.#fastestMs * runs >= this.#budgetMs) break;
+		}
 		return this.#fastestMs;
 	}
 

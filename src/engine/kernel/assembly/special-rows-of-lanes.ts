@@ -21,6 +21,7 @@ import { isSquaring, multiplierRow, rowProduct } from "./row-products.ts";
 import { nodeRootsOf, rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./target.ts";
 
+/** `operation` says what to multiply by: the number itself, a stored one, or the difference of two. */
 export function processSpecialRows(operation: i32): void {
 	const end: usize = g_columns * COMPLEX_BYTES;
 	const earlierStages = g_rowStages - 1;
@@ -29,7 +30,8 @@ export function processSpecialRows(operation: i32): void {
 		const twiddles = rowTwiddlesOf(row) + earlierStages * ROW_TWIDDLES_BYTES;
 		const data = rowAddress(row);
 		const factor = g_multiplier + row * g_pitch;
-		// The last argument is an address to prefetch; `data` means none.
+		// PLAIN_ROW: it is not the mirror of another row. The last argument is an address to prefetch,
+		// and `data` means none. g_rowRoots are the roots from node 0 on.
 		forwardRow(data, row, earlierStages, PLAIN_ROW, data);
 		if (special == 0) processOctaves(operation, data, factor, twiddles);
 		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), g_rowRoots, twiddles, 0);

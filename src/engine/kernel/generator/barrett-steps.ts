@@ -109,7 +109,8 @@ function squareInTwoParts(
 	{ isDoubled, isLong }: { readonly isDoubled: boolean; readonly isLong: boolean },
 ): void {
 	// s := f x1^2 - n1 q1. n1 is a little too small, so that s is larger than the next two products.
-	// Only then are their rounding errors exact.
+	// Only then are their rounding errors exact. In units of q W, s is 5 +- 0.63 and the products are
+	// below 2.04 and 0.26, so the sums stay above 2, and below 8, up to which 53 bits suffice.
 	const x1 = state.load("x1");
 	const twiceX1 = e.add(x1, x1);
 	const fx1 = isDoubled ? twiceX1 : x1;
@@ -137,6 +138,7 @@ function squareInTwoParts(
 		state.store("x1", e.add(large, carry));
 		state.store("x0", e.add(first.error, both.error));
 	} else {
+		// What remains after the first product is below 2 W^2 + W < 2^53 here, so `rest` is exact.
 		const bothRounded = e.subProduct(e.addProduct(rounding.toW, x0, fx0), n0, q0);
 		const minusCarry = e.sub(rounding.toW, bothRounded);
 		const rest = e.addProduct(e.subProduct(minusCarry, n0, q0), x0, fx0);

@@ -5,6 +5,10 @@
 //   between pairs        lanes 0-2  1-3  4-6  5-7     then lanes 3 and 7 are multiplied by i
 //   between neighbours   lanes 0-1  2-3  4-5  6-7
 //
+// Input z[j] has the twiddle Z^j, for the row's root Z. With w = exp(2 pi i / 8), the first round puts
+// Z^k z[k] + Z^(k+4) z[k+4] into lane k < 4, and their difference times w^k into lane k + 4. What
+// remains is a DFT of 4 points in each half. The bins end up in the order 0 4 2 6 1 5 3 7.
+//
 // "Unmixing" undoes the rounds in reverse order. A mirror row, the second row of a pair, needs the
 // complex conjugate transform. That is the same code with the real and imaginary parts swapped.
 import type { Broadcast } from "../description.ts";
