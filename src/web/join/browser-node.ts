@@ -62,6 +62,10 @@ export class BrowserNode {
 			this.#worker.terminate();
 			this.onChange();
 		});
+		// WebKit freezes the workers of a page that it keeps for the Back button. One that is frozen in a
+		// transaction would block the database for the next page.
+		addEventListener("pagehide", () => this.#worker.terminate());
+		addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 		const shuffled = network.nodes.map(({ id }) => ({ id, rank: Math.random() })).toSorted((a, b) => a.rank - b.rank);
 		const peers = shuffled.slice(0, LINK_COUNT).map(({ id }) => id);
 		const url = new URL(".", location.href).href;

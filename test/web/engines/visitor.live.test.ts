@@ -70,6 +70,17 @@ for (const engine of ENGINES)
 			expect(await tab.errors()).toEqual([]);
 		});
 
+		test("a page that is left does not keep the next one from starting, and works again after Back", async () => {
+			const [, tab] = await Promise.all([startNode(4_100, 100_000), room.browser(engine)]);
+			for (const name of ["Ada", "Sofia", "Sophie"]) {
+				await tab.goto(`http://${LAPTOP}:${visitors}/?name=${name}`);
+				await until(`${name} is connected`, async () => (await state()).links.some((link) => link.name === name));
+			}
+			// goto() puts a blank page between the two.
+			await tab.evaluate("void setTimeout(() => history.go(-2), 100)");
+			await until("Sofia is back", async () => (await state()).links.some((link) => link.name === "Sofia"));
+		});
+
 		test("a visitor of release 0928ff9b keeps the key, delivers the old results, and resumes the saved test", async () => {
 			const [, tab] = await Promise.all([startNode(216_103, 216_103), room.browser(engine)]);
 			await tab.goto(`http://${LAPTOP}:${visitors}/`);
