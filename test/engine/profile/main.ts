@@ -18,7 +18,7 @@ import { sharesOfFunctions } from "./functions.ts";
 import { createProbes, OPERATIONS_PER_ROUND } from "./probes.ts";
 
 const MAX_LISTED_FUNCTIONS = 16;
-const ARITHMETIC_ROUNDS = 5_000;
+const ARITHMETIC_ROUNDS = 1_000;
 
 const { exponent, seconds, name } = readArguments();
 const words = supportedLength(lengthFor(exponent, name), name);

@@ -23,7 +23,7 @@ import type { KernelInstance } from "../../../src/engine/transform/instance.ts";
 const CHAINS = 14;
 /** Of those, the additions in the mixed loop. They have a shorter latency, and so need fewer chains. */
 const ADDITION_CHAINS = 6;
-const STEPS = 24;
+const STEPS = 120;
 /** The vector operations in one round of multiplyAdds() or mixed(). */
 export const OPERATIONS_PER_ROUND: number = CHAINS * STEPS;
 const PREFETCH_BYTES = 2048;
