@@ -108,8 +108,9 @@ export function pinnedNodes(name = RUNTIME_PACKAGE) {
 export function fetchNode(report, npmOptions = []) {
 	const candidates = pinnedNodes();
 	const remedy = `install Node ${MIN_NODE_MAJOR} or newer yourself, from https://nodejs.org`;
-	if (candidates.length === 0)
+	if (candidates.length === 0) {
 		throw new SetupError(`this program cannot fetch a Node for ${process.platform} on ${process.arch}: ${remedy}`);
+	}
 	// Several processes may do this at the same time, so each fetches into its own folder, and then
 	// renames the complete result into place.
 	const folder = writableFolder(remedy);
@@ -132,19 +133,21 @@ export function fetchNode(report, npmOptions = []) {
 		}
 		if (failure === undefined) return nodeBinaryIn(folder);
 		report(`Node ${version} does not start here: ${failure}`);
-		if (failure.includes("libatomic"))
+		if (failure.includes("libatomic")) {
 			report(`Node ${version} is the fastest: to use it, install libatomic1, remove ${folder}, and start again`);
+		}
 	}
 	throw new SetupError(`no Node from npm starts here (${failure}): ${remedy}`);
 }
 
 function writableFolder(remedy) {
-	for (const folder of RUNTIME_FOLDERS)
+	for (const folder of RUNTIME_FOLDERS) {
 		try {
 			mkdirSync(folder, { recursive: true });
 			accessSync(folder, constants.W_OK);
 			return folder;
 		} catch {}
+	}
 	throw new SetupError(
 		`this user may not write to ${RUNTIME_FOLDERS.join(" or ")}, where a newer Node would be stored: ${remedy}`,
 	);
@@ -152,8 +155,9 @@ function writableFolder(remedy) {
 
 /** Removes the temporary folders of processes that were killed while fetching. */
 function removeUnfinished(folder) {
-	for (const name of readdirSync(folder))
+	for (const name of readdirSync(folder)) {
 		if (/^\d+$/.test(name) && !isRunning(Number(name))) rmSync(join(folder, name), { recursive: true, force: true });
+	}
 }
 
 function isRunning(pid) {
@@ -207,8 +211,9 @@ function probe(node) {
 
 /** Forwards termination signals to a child process, as well as SIGUSR1 where it exists. */
 export function passSignals(child) {
-	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", IS_WINDOWS ? "SIGBREAK" : "SIGUSR1"])
+	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", IS_WINDOWS ? "SIGBREAK" : "SIGUSR1"]) {
 		process.on(signal, () => passSignal(child, signal));
+	}
 }
 
 /**

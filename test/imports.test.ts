@@ -156,8 +156,9 @@ it("no files import each other in a circle, not even for types", () => {
 	const remaining = new Map(files.map((file) => [file, importsOf(file).map(({ target }) => target)]));
 	for (let size = -1; size !== remaining.size;) {
 		size = remaining.size;
-		for (const [file, targets] of remaining)
+		for (const [file, targets] of remaining) {
 			if (!targets.some((target) => remaining.has(target))) remaining.delete(file);
+		}
 	}
 	expect([...remaining.keys()]).toEqual([]);
 });

@@ -50,8 +50,9 @@ const stubStringWidth = {
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
 };
 
-for (const name of readdirSync("dist"))
+for (const name of readdirSync("dist")) {
 	if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
+}
 const bundles = await Promise.all([...ENTRY_POINTS.map((file) => bundle(file)), bundle(...LIBRARY)]);
 writeFileSync(
 	"dist/LICENSES",

@@ -42,8 +42,9 @@ async function pack() {
 	const { loadPyodide, version } = await import("pyodide");
 	const pyodide = await loadPyodide();
 	pyodide.FS.mkdir("gimps_node");
-	for (const name of readdirSync(SOURCES).filter((file) => file.endsWith(".py")))
+	for (const name of readdirSync(SOURCES).filter((file) => file.endsWith(".py"))) {
 		pyodide.FS.writeFile(`gimps_node/${name}`, readFileSync(`${SOURCES}/${name}`));
+	}
 	pyodide.runPython(REPACK);
 	const library = pyodide.FS.readFile("/library.zip");
 

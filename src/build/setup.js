@@ -79,8 +79,9 @@ function runCommand([command, ...args]) {
 function scriptOf(command) {
 	const { packages } = JSON.parse(readFileSync("node_modules/.package-lock.json", "utf8"));
 	const found = Object.entries(packages).find(([, { bin }]) => bin?.[command] !== undefined);
-	if (found === undefined)
+	if (found === undefined) {
 		die(`there is no command ${command} here: give node, gimps-node, or one of the installed packages`);
+	}
 	const [folder, { bin }] = found;
 	return join(folder, bin[command]);
 }

@@ -7,7 +7,7 @@ import { RUNTIMES_FILE } from "../../bin/runtime.js";
 
 /** For each version of Node: the hashes of its npm packages, by package name. */
 const newest = {};
-for (const { version, integrity } of JSON.parse(readFileSync(RUNTIMES_FILE, "utf8")))
+for (const { version, integrity } of JSON.parse(readFileSync(RUNTIMES_FILE, "utf8"))) {
 	for (const name of Object.keys(integrity)) {
 		const found = newestOf(name, Number.parseInt(version, 10));
 		(newest[found.version] ??= {})[name] = found["dist.integrity"];
@@ -15,6 +15,7 @@ for (const { version, integrity } of JSON.parse(readFileSync(RUNTIMES_FILE, "utf
 			`${name} ${version}${found.version === version ? " is npm's newest" : ` -> ${found.version}`}\n`,
 		);
 	}
+}
 const runtimes = Object.keys(newest)
 	.toSorted((a, b) => compare(b, a))
 	.map((version) => ({ version, integrity: newest[version] }));

@@ -48,10 +48,11 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 			process.stderr.write(
 				[`kernels: ${kernels.join(", ")}`, ...refused.map((line) => `not used: ${line}`), ""].join("\n"),
 			);
-			if (!json)
+			if (!json) {
 				process.stdout.write(
 					tableLine("exponent", "words", "kernel", "ms", "complete test", "factors from 2^65 to 2^66"),
 				);
+			}
 		};
 		await bench({ exponents, threads, kernel }, onRow, onKernels).catch((error: Error) => {
 			throw new CommandError(`bench: ${error.message}`);
@@ -71,8 +72,9 @@ function parseExponents(text: string): number[] {
 	const exponents = text.split(",").map(Number);
 	const isValid = (p: number): boolean =>
 		Number.isInteger(p) && p >= MIN_TRANSFORM_EXPONENT && p <= MAX_TRANSFORM_EXPONENT;
-	if (!exponents.every(isValid))
+	if (!exponents.every(isValid)) {
 		throw new Error(`must be whole numbers from ${MIN_TRANSFORM_EXPONENT} to ${MAX_TRANSFORM_EXPONENT}`);
+	}
 	return exponents;
 }
 

@@ -63,17 +63,20 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		const { nodes, searchers } = parsed;
 		const config = searchers === null ? parsed : { ...parsed, listeners: Math.max(0, nodes - searchers) };
 		checkCluster(config);
-		if (config.visitors !== null && nodeCommand(argv).length > 0)
+		if (config.visitors !== null && nodeCommand(argv).length > 0) {
 			throw new UsageError("--visitors needs this program's own nodes: leave out -- COMMAND, or use gimps-node class");
+		}
 		// The nodes get their options as text, and parse them again.
 		const nodeOptions = new Map<string, string>([["log-level", config["log-level"]]]);
-		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env))
+		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
 			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
+		}
 		// The options from the config file are already included.
 		nodeOptions.delete("config");
 		// With --workers all, the nodes share the cores of this machine.
-		if (nodeOptions.get("workers") === "all")
+		if (nodeOptions.get("workers") === "all") {
 			nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
+		}
 		await runCluster(config, nodeOptions, nodeCommand(argv));
 	},
 });
@@ -198,8 +201,9 @@ async function openOutput(
 	}
 	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
 	process.stderr.write(`dashboard: ${dashboardUrl}\n`);
-	if (config.visitors !== null)
+	if (config.visitors !== null) {
 		process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
+	}
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
 		report: (line) => void process.stderr.write(`${line}\n`),

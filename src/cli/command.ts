@@ -74,8 +74,9 @@ export const NODE_COMMAND_HINT = `give the command that starts your node after -
 export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly string[] {
 	const command = Array.isArray(argv["--"]) ? argv["--"].map(String) : [];
 	// PowerShell turns an unquoted {port} into this option.
-	if (command.includes("-encodedCommand"))
+	if (command.includes("-encodedCommand")) {
 		throw new UsageError(`PowerShell has replaced the braces: write them in quotes, as in -- ${EXAMPLE_COMMAND}`);
+	}
 	return command;
 }
 

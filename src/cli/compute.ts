@@ -96,11 +96,13 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 		/** The iteration at which to stop, if only part of the test is wanted. */
 		const interim = config.iterations ?? undefined;
 		const totalIterations = kind === "LL" ? exponent - 2 : exponent;
-		if (interim !== undefined && interim > totalIterations)
+		if (interim !== undefined && interim > totalIterations) {
 			throw new UsageError(`--iterations: a test of M${exponent} has only ${totalIterations}: give fewer`);
+		}
 		const hasProof = kind === "PRP" && interim === undefined;
-		if (!hasProof && (config["proof-power"] ?? 0) > 0)
+		if (!hasProof && (config["proof-power"] ?? 0) > 0) {
 			throw new UsageError("--proof-power: only a complete test with --type prp can have a proof");
+		}
 		const { proof, description } = hasProof ? await chooseProofFor(exponent, config) : {};
 		if (description !== undefined && !argv.json) process.stderr.write(`M${exponent}: ${description}\n`);
 		const request = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
@@ -127,8 +129,9 @@ function parseExponent(text: string): number {
 	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be 1 to 15 digits, as in 11213, not "${text}"`);
 	const exponent = Number(text);
 	if (exponent === 2) throw new UsageError("2^2 - 1 = 3 is prime; the tests begin at the exponent 3");
-	if (!limits.isPrime(exponent))
+	if (!limits.isPrime(exponent)) {
 		throw new UsageError(`${text} is not prime, so 2^${text} - 1 is not prime either: give a prime exponent`);
+	}
 	return exponent;
 }
 
@@ -227,10 +230,12 @@ function chooseSearch(
 	exponent: number,
 	{ bits, b1, b2 }: Readonly<Record<"bits" | "b1" | "b2", number | null>>,
 ): FactorSearch {
-	if (exponent > limits.MAX_FACTORED_EXPONENT)
+	if (exponent > limits.MAX_FACTORED_EXPONENT) {
 		throw new UsageError(`the exponent can be at most ${limits.MAX_FACTORED_EXPONENT}: give a smaller one`);
-	if (b1 !== null && bits !== null)
+	}
+	if (b1 !== null && bits !== null) {
 		throw new UsageError("--bits and --b1 choose different methods of factoring: give only one of them");
+	}
 	if (b1 === null && b2 !== null) throw new UsageError("--b2 is the bound of the second stage: give --b1 as well");
 	if (b1 !== null) {
 		const refusal = b2 !== null && b2 <= b1 ? "B2 must be above B1" : limits.problemWithBounds({ b1, b2: b2 ?? 0 });
@@ -239,8 +244,9 @@ function chooseSearch(
 	}
 	if (bits === null) return { method: "TF" };
 	const maxBits = Math.floor(limits.MAX_K_BITS + Math.log2(2 * exponent));
-	if (limits.needsLargerK(exponent, bits))
+	if (limits.needsLargerK(exponent, bits)) {
 		throw new UsageError(`--bits: at most ${maxBits} for the exponent ${exponent}; more would take years`);
+	}
 	return { method: "TF", bits };
 }
 
@@ -267,8 +273,9 @@ export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 		),
 	handler: async ({ squarings, start, aid, threads, "data-dir": dataDir }, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
-		if (squarings === null || start === null)
+		if (squarings === null || start === null) {
 			throw new UsageError("give both --squarings and --start: the number of squarings and their start value");
+		}
 		await runTask(
 			{ json: argv.json, subject: `M${exponent}`, threads, dataDir },
 			(engine, options) => engine.certify({ exponent, squarings, file: start }, options),

@@ -64,10 +64,11 @@ const JUDGE_OPTIONS = {
 /** A level with several parts stands for its last part: 5 means 5b. */
 function parseLevel(text: string): Part {
 	const part = PARTS.findLast((candidate) => candidate === text || String(Number.parseInt(candidate)) === text);
-	if (part === undefined)
+	if (part === undefined) {
 		throw new Error(
 			`must be a whole number from 1 to ${MAX_LEVEL}, 5a or 5b (levels 8 to 11 are those of judge --network)`,
 		);
+	}
 	return part;
 }
 
@@ -112,8 +113,9 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		let finished = 0;
 		let isSlow = false;
 		const onSlowStart = (reason: string): void => {
-			if (!argv.json && !isSlow)
+			if (!argv.json && !isSlow) {
 				process.stderr.write(`${reason}. It may take ${config["start-within"]} s (--start-within)\n`);
+			}
 			isSlow = true;
 		};
 		const showsProgress = !argv.json && process.stderr.isTTY;
@@ -211,8 +213,9 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number, isTermina
 function checkReport({ id, sentence, section, outcome }: Verdict["checks"][number]): string {
 	if (outcome.is === "passed") return `  ${paint.green("ok  ")} ${sentence}\n`;
 	const where = paint.dim(`[${id}; read docs/PROTOCOL.md, section ${section}]`);
-	if (outcome.is === "not reached")
+	if (outcome.is === "not reached") {
 		return `  ${paint.dim("--  ")} ${sentence}\n         not reached: ${outcome.reason}   ${where}\n`;
+	}
 	const shown = outcome.conversation.slice(0, MAX_SHOWN_ENTRIES).map((entry) => `         ${formatEntry(entry)}\n`);
 	const hidden = outcome.conversation.length - MAX_SHOWN_ENTRIES;
 	const more = hidden > 0 ? `         ... ${hidden} more\n` : "";
@@ -233,8 +236,9 @@ function abbreviate(text: string): string | null {
 	const read = parseMessage(text);
 	if (read.kind !== "message" || Object.keys(JSON.parse(text) as object).length > BASE_PROTOCOL_FIELDS) return null;
 	const { msg_type: type, msg_id, msg_forwarder: forwarder, msg_originator: originator, ttl } = read.message;
-	if (read.message.msg_type === "PRIME")
+	if (read.message.msg_type === "PRIME") {
 		return `PRIME  data ${read.message.data}, ttl ${ttl}, msg_id ${msg_id}, originator ${originator}, forwarder ${forwarder}`;
+	}
 	return ttl === 0 && (type === "PING" || type === "PONG")
 		? `${type}   msg_id ${msg_id}, forwarder ${forwarder}`
 		: null;

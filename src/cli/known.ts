@@ -66,10 +66,11 @@ async function importList(
 	const count = (counts: Map<string, number>, kind: string): void => void counts.set(kind, (counts.get(kind) ?? 0) + 1);
 	const checkFormat = (): void => {
 		const start = parser.unknownFormat?.slice(0, 80);
-		if (start !== undefined)
+		if (start !== undefined) {
 			throw new CommandError(
 				`${list.name} has an unknown format. It begins with "${start}"; give lists of ${SUPPORTED_LISTS}`,
 			);
+		}
 	};
 	async function* facts(): AsyncGenerator<Fact> {
 		let lines = 0;

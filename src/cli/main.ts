@@ -151,18 +151,21 @@ function normalizeArgument(arg: string): string {
 
 /** Finds errors that yargs does not detect, and reports ignored environment variables. */
 function checkArguments(argv: Parsed["argv"]): void {
-	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0])))
+	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0]))) {
 		throw new UsageError(`unknown argument ${foreignArgs[1]} after --`);
+	}
 	// yargs reads --flag=VALUE as false for every value except "true", even a misspelt one, so these
 	// values are parsed again.
 	for (const arg of args) {
 		const [, name = "", text = ""] = /^--([\w-]+)=(.*)$/s.exec(arg) ?? [];
-		if (typeof argv[toKebabCase(name)] === "boolean")
+		if (typeof argv[toKebabCase(name)] === "boolean") {
 			argv[toKebabCase(name)] = parseOption(flag, { source: `--${name}`, text });
+		}
 	}
 	const ignored = ignoredVariables(process.env, optionNames);
-	if (ignored.length > 0)
+	if (ignored.length > 0) {
 		process.stderr.write(`ignored variables in the environment, which are not options: ${ignored.join(", ")}\n`);
+	}
 }
 
 /**
@@ -173,8 +176,9 @@ function describeUnknownName(): string | undefined {
 	if (!parser.parsed) return undefined;
 	const { argv, aliases } = parser.parsed;
 	const command = argv._[0]?.toString();
-	if (command !== undefined && !ALL_COMMANDS.includes(command))
+	if (command !== undefined && !ALL_COMMANDS.includes(command)) {
 		return `unknown command ${command}${didYouMean(closestMatch(command, ALL_COMMANDS))}`;
+	}
 	if (command === "judge" && argv._.length > 1) return `judge: ${NODE_COMMAND_HINT}`;
 	const known = Object.keys(aliases);
 	const option = Object.keys(argv).find((name) => !["_", "$0", "--", ...known].includes(name));

@@ -33,25 +33,27 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 			"write the file, then open it in a browser or send it to others",
 		),
 	handler: (_, { file }) => {
-		if (!existsSync(PAGE.source))
+		if (!existsSync(PAGE.source)) {
 			throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
+		}
 		const problem = copy(PAGE, file);
 		if (problem !== null) throw new CommandError(`cannot write the page: ${problem}`);
 		process.stderr.write(`open this page in a browser: ${pathToFileURL(resolve(file)).href}\n`);
 		const pythonProblem = existsSync(PYTHON.source)
 			? copy(PYTHON, join(dirname(file), PYTHON_NAME))
 			: "the optional package pyodide is not installed; install it with npm install --include=optional";
-		if (pythonProblem === null)
+		if (pythonProblem === null) {
 			process.stderr.write(`the exercise in Python also needs ${PYTHON_NAME}, in the same folder\n`);
-		else process.stderr.write(`the exercise will have no Python: ${pythonProblem}\n`);
+		} else process.stderr.write(`the exercise will have no Python: ${pythonProblem}\n`);
 	},
 });
 
 /** Returns why the file was not written, or null if it was. */
 function copy({ source, marker }: BuiltFile, target: string): string | null {
 	try {
-		if (existsSync(target) && !readFileSync(target).includes(marker))
+		if (existsSync(target) && !readFileSync(target).includes(marker)) {
 			return `${target} exists already and was not written by this command: give another name or folder`;
+		}
 		writeFileSync(target, readFileSync(source));
 		return null;
 	} catch (error) {

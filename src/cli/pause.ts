@@ -46,9 +46,11 @@ async function commandWork(command: "pause" | "resume", dir: string): Promise<An
 		const { lines, isRefused = false } = await ask(dataDir, { command }, subject);
 		return say(...lines, ...(isRefused ? [`the request to ${command} waits for it`] : []));
 	}
-	if (currentStatus(dir) !== undefined)
+	if (currentStatus(dir) !== undefined) {
 		return say(`${subject} is asked to ${command}; gimps-node status shows whether it has`);
-	if (command === "pause")
+	}
+	if (command === "pause") {
 		return say(`${subject} is not running; gimps-node work would wait there for gimps-node resume`);
+	}
 	return say(`${subject} is not running, and ${hasMarker(dataDir, "paused") ? "is no longer" : "was not"} paused`);
 }

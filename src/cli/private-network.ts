@@ -105,10 +105,11 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 	});
 	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;
 	process.stderr.write(`DHT bootstrap node on the UDP ports ${describePorts(port)}: ${instruction}\n`);
-	if (isDetected && host === LOOPBACK)
+	if (isDetected && host === LOOPBACK) {
 		process.stderr.write(
 			"found no network, so only nodes on this machine can connect: give the address of your network with --host\n",
 		);
+	}
 	return close;
 }
 

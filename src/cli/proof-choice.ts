@@ -38,8 +38,9 @@ interface ProofRequest {
  */
 export async function chooseProof({ exponent, power: requested, diskGib, file, dataDir, workers = 1 }: ProofRequest) {
 	const maxPower = powers.maxPower(exponent);
-	if (requested !== null && requested > maxPower)
+	if (requested !== null && requested > maxPower) {
 		throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
+	}
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
 	makeFolder(dataDir);

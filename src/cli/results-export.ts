@@ -145,8 +145,9 @@ function resultsOfKey(reader: DatabaseReader, key: string, nodeFolder: string, {
 			(record) => record.exponent >= from && record.exponent <= last && !isComputedByOthers(record),
 		);
 		results.push(...records.map((record) => ({ record, time: new Date(1_000 * batch.time) })));
-		for (const { exponent, power, hash } of proofsOf(batch))
+		for (const { exponent, power, hash } of proofsOf(batch)) {
 			proofs.set(exponent, { power, hash, file: join(nodeFolder, "proofs", `${hash}.proof`) });
+		}
 	}
 	return results.map((result) =>
 		result.record.kind === "PRP" ? { ...result, proof: proofs.get(result.record.exponent) } : result,

@@ -57,10 +57,12 @@ export const resultsCommand = defineCommand(
 			checkRange(config);
 			// The port has a default, so `config` does not show whether the user gave one.
 			const isNodeSpecified = "port" in argv || config.id !== null;
-			if (config.export === null && "primenet" in argv)
+			if (config.export === null && "primenet" in argv) {
 				throw new UsageError("--primenet needs --export: give a folder for the results");
-			if (config.export !== null && config.all)
+			}
+			if (config.export !== null && config.all) {
 				throw new UsageError("--export takes only the node's own results: leave out --all");
+			}
 			const folder = findDatabaseFolder(config, isNodeSpecified);
 			await (config.export === null ? print(config, folder) : exportForGimps(folder, config.export, config));
 		},
@@ -75,8 +77,9 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 		const exclusionReason = config.all || config.mine ? () => null : excludeUntrusted(reader, folder);
 		const { batches, repeatedExponents, excluded } = scan(reader, range, exclusionReason);
 		const reasons = [...excluded].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
-		if (reasons.length > 0)
+		if (reasons.length > 0) {
 			process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
+		}
 		const isVerifiedHere = verifierOf(reader, range, folder);
 		const nameOf = namesIn(reader);
 		const detailsOf = await readRunDetails(folder);

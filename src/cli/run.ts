@@ -119,8 +119,9 @@ function remediesFor({ id, port }: NodeConfig) {
 function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): string {
 	const { name, code, syscall, message } = error;
 	const remedies = remediesFor(config);
-	if (error instanceof StorageError && error.code === "in-use")
+	if (error instanceof StorageError && error.code === "in-use") {
 		return `${message}: stop that process first, or ${remedies["data-dir"]}`;
+	}
 	// These messages contain the remedy. Another data folder would not help, since this node's key
 	// and results are in this one.
 	if (error instanceof StorageError || name === "MissingPackageError") return message;
@@ -131,8 +132,9 @@ function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): st
 		const host = option === "http" ? "http-host" : "host";
 		if (code === "EADDRINUSE") return `port ${port} is in use: stop the program that uses it, or ${remedies[option]}`;
 		if (code === "EACCES") return `this user may not use port ${port}: ${remedies[option]}, 1024 or higher`;
-		if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND")
+		if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND") {
 			return `this machine has no address ${config[host]}: ${remedies[host]}`;
+		}
 	}
 	if (syscall === "getaddrinfo") {
 		const host = "hostname" in error ? String(error.hostname) : config.host;

@@ -163,8 +163,9 @@ async function fetchStates(root: string): Promise<{ states: unknown[]; silent: (
 		nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`))),
 	);
 	const states = answers.filter((state) => state !== null);
-	if (states.length === 0)
+	if (states.length === 0) {
 		throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
+	}
 	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
 }
 

@@ -89,8 +89,9 @@ const METADATA_HOSTS: ReadonlySet<string> = new Set([
 function isForbidden(host: string): boolean {
 	if (METADATA_HOSTS.has(host)) return true;
 	const [, first, second] = /^(\d{1,3})\.(\d+)\.\d+\.\d+$/.exec(host) ?? [];
-	if (first !== undefined)
+	if (first !== undefined) {
 		return Number(first) === 0 || Number(first) >= 224 || (Number(first) === 169 && Number(second) === 254);
+	}
 	if (!isIpv6(host)) return false;
 	return (
 		host === "::" || host.startsWith("ff") || isLinkLocal(host) || host.includes("%") || IPV6_EMBEDDING_IPV4.test(host)

@@ -17,8 +17,9 @@ export function checkCores({
 	readonly workers: number;
 	readonly threads: number;
 }): void {
-	if (cores !== null && (workers !== 1 || threads !== 1))
+	if (cores !== null && (workers !== 1 || threads !== 1)) {
 		throw new UsageError(
 			`--cores chooses ${workers === 1 ? "--threads" : "--workers"} itself: give only one of the two`,
 		);
+	}
 }

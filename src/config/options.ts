@@ -286,26 +286,31 @@ export function checkNode(config: NodeConfig): void {
 		throw new UsageError("--program needs tests with proofs: leave out --search alone, --kind ll and --proof-disk 0");
 	}
 	checkSharedOptions(config);
-	if (config.join !== null && config.id !== null)
+	if (config.join !== null && config.id !== null) {
 		throw new UsageError("--id cannot be given with --join, where a node's id comes from its key");
+	}
 	const needsJoin = (["dht-bootstrap", "quiet", "relay"] as const).find((name) => config[name]);
-	if (config.join === null && needsJoin !== undefined)
+	if (config.join === null && needsJoin !== undefined) {
 		throw new UsageError(`--${needsJoin} works only with --join: give that as well`);
-	if (config.http === config.port)
+	}
+	if (config.http === config.port) {
 		throw new UsageError(`--http and --port are both ${config.port}: give one of them another port`);
+	}
 }
 
 export function checkCluster(config: ClusterConfig): void {
 	checkSharedOptions(config);
-	if (config.listeners > config.nodes)
+	if (config.listeners > config.nodes) {
 		throw new UsageError(`--listeners ${config.listeners} is more than all ${config.nodes} nodes: give more --nodes`);
+	}
 	const first = config["base-port"];
 	const last = clusterPort(config, config.nodes - 1);
 	if (last > 65_535) throw new UsageError(`--base-port ${first} leaves too few ports for all nodes: give a lower one`);
-	if (config.http >= first && config.http <= last)
+	if (config.http >= first && config.http <= last) {
 		throw new UsageError(
 			`--http is ${config.http}, but the nodes take the ports ${first} to ${last}: give another --http or --base-port`,
 		);
+	}
 }
 
 /** Returns the port of the node with this index, counted from 0. */
@@ -322,17 +327,22 @@ export function checkRange({ from, to }: Pick<NodeConfig, "from" | "to">): void 
 }
 
 function checkSharedOptions(config: NodeConfig | ClusterConfig): void {
-	if (config.visitors !== null && config["network-key"] !== null)
+	if (config.visitors !== null && config["network-key"] !== null) {
 		throw new UsageError("--visitors cannot be given with --network-key: a browser cannot have the key");
-	if (config.visitors === null && config["public-url"] !== null)
+	}
+	if (config.visitors === null && config["public-url"] !== null) {
 		throw new UsageError("--public-url works only with --visitors: give that as well");
-	if (config["stale-after"] <= config["ping-every"])
+	}
+	if (config["stale-after"] <= config["ping-every"]) {
 		throw new UsageError("--stale-after must be longer than --ping-every, or peers are evicted although they answer");
+	}
 	checkRange(config);
-	if (config["exit-when-done"] && config.to === null)
+	if (config["exit-when-done"] && config.to === null) {
 		throw new UsageError("--exit-when-done needs a highest exponent: give --to as well");
-	if (config["max-queue-kib"] <= config["max-line-kib"])
+	}
+	if (config["max-queue-kib"] <= config["max-line-kib"]) {
 		throw new UsageError("--max-queue-kib must be more than --max-line-kib, or one long line closes its connection");
+	}
 }
 
 function withHelpGroups<Table extends Options>(table: Table): Table {

@@ -15,7 +15,8 @@ export const PAUSE_OPTIONS = {
 /** Parses a range of hours. It may cross midnight, as 22-6 does. */
 function parseHours(text: unknown): Readonly<Record<"from" | "to", number>> {
 	const [from, to] = typeof text === "string" && /^\d{1,2}-\d{1,2}$/.test(text) ? text.split("-").map(Number) : [];
-	if (from === undefined || to === undefined || from > 23 || to > 24 || from === to)
+	if (from === undefined || to === undefined || from > 23 || to > 24 || from === to) {
 		throw new Error("must be two different full hours of the day, as in 22-6");
+	}
 	return { from, to };
 }

@@ -102,8 +102,9 @@ export function readConfig<Table extends Options>(
 		values[name] = text === undefined ? null : parseOption(read, { source, text });
 		// The values of a repeated option are joined with commas. That suits a list, but would silently
 		// change a name or a path.
-		if (Array.isArray(commandLine[name]) && typeof values[name] === "string")
+		if (Array.isArray(commandLine[name]) && typeof values[name] === "string") {
 			throw new UsageError(`--${name} is given more than once: remove all but one`);
+		}
 	}
 	return values as Config<Table>;
 }
@@ -134,8 +135,9 @@ function readConfigFile(table: Options, pathText: string | undefined): Record<st
 	} catch (error) {
 		throw new UsageError(`--config: cannot read the file: ${explainFileError(error, path)}`);
 	}
-	if (typeof value !== "object" || value === null || Array.isArray(value))
+	if (typeof value !== "object" || value === null || Array.isArray(value)) {
 		throw new UsageError(`--config: ${path} must hold one JSON object, such as {"port": 5001}`);
+	}
 	const unknown = Object.keys(value).find((name) => !Object.hasOwn(table, name) || name === "config");
 	if (unknown !== undefined) {
 		const hint = didYouMean(toKebabCase(unknown), Object.keys(table));
@@ -144,10 +146,11 @@ function readConfigFile(table: Options, pathText: string | undefined): Record<st
 	const isNested = (option: unknown): boolean =>
 		[option].flat().some((item) => typeof item === "object" && item !== null);
 	const [nested] = Object.entries(value).find(([, option]) => isNested(option)) ?? [];
-	if (nested !== undefined)
+	if (nested !== undefined) {
 		throw new UsageError(
 			`--config: "${nested}" in ${path} must be a text, a number, true, false, or a plain list of these`,
 		);
+	}
 	// Programs that generate config files often write null for options that are not set.
 	const entries = Object.entries(value).filter(([, option]) => option !== null);
 	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option, table[name]!.separator) ?? ""]));

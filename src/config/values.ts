@@ -90,8 +90,9 @@ export const path = parser("string | URL", (given): string => {
 	const unquoted = withoutQuotes(text);
 	// Earlier releases created a folder literally called ~, and its data must still be found.
 	if (existsSync(unquoted)) return unquoted;
-	if (/^~[^/\\]/.test(unquoted))
+	if (/^~[^/\\]/.test(unquoted)) {
 		throw new Error("must begin with / or ~/, as only a shell knows the home folders of other users");
+	}
 	return unquoted.replace(HOME_PREFIX, () => homedir());
 });
 
@@ -169,8 +170,9 @@ export function httpRoot(text: string): string {
  */
 export const pageUrl = parser("string | URL", (given): string => {
 	const url = given instanceof URL ? given : URL.parse(textOf(given, "a URL"));
-	if (url === null || !/^https?:$/.test(url.protocol))
+	if (url === null || !/^https?:$/.test(url.protocol)) {
 		throw new Error("must be a URL such as http://NAME:8090 or https://NAME");
+	}
 	return `${url.origin}${url.pathname.replace(/\/*$/, "/")}`;
 });
 
@@ -182,8 +184,9 @@ export const httpRoots = parser(list.type, (given) => list(given).map(httpRoot))
  */
 export const networkName = parser("number | string", (given): string => {
 	const text = textOf(given, "the name of a network");
-	if (!/^[\p{L}\p{N}][\p{L}\p{N} ._-]{0,63}$/u.test(text) || /^(true|false|yes|no)$/.test(text))
+	if (!/^[\p{L}\p{N}][\p{L}\p{N} ._-]{0,63}$/u.test(text) || /^(true|false|yes|no)$/.test(text)) {
 		throw new Error("must be the name of a network: up to 64 letters, digits, spaces, dots, _ and -");
+	}
 	return text.normalize();
 });
 

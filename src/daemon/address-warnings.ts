@@ -20,11 +20,15 @@ export async function addressWarnings(
 		["--host", config.host, bound],
 		["--http-host", httpHost, httpBound],
 	] as const)
-		// Debian's /etc/hosts gives a machine's own name the address 127.0.1.1.
-		if (!isLoopback(host) && isLoopback(address))
+	// Debian's /etc/hosts gives a machine's own name the address 127.0.1.1.
+	{
+		if (!isLoopback(host) && isLoopback(address)) {
 			warnings.push(`${host} is ${address} here, which is a loopback address; give ${option} 0.0.0.0`);
+		}
+	}
 	const advertised = parseAddress(config.advertise ?? "")?.host ?? "";
-	if (isIPv4(bound) && isIPv6(advertised))
+	if (isIPv4(bound) && isIPv6(advertised)) {
 		warnings.push(`it advertises the IPv6 address ${advertised}, but listens only on IPv4; give --host ::`);
+	}
 	return warnings;
 }

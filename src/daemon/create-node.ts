@@ -137,13 +137,13 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 				const received = parseMessage(line);
 				// An invalid line is a protocol violation ("fault"). The hint helps people who write their
 				// own node to find their mistake.
-				if (received.kind === "fault")
+				if (received.kind === "fault") {
 					feed({
 						type: "received",
 						link,
 						received: { ...received, fault: { ...received.fault, hint: mistakeIn(line) } },
 					});
-				else if (conditioner.admits(received)) feed({ type: "received", link, received });
+				} else if (conditioner.admits(received)) feed({ type: "received", link, received });
 			},
 			fault: (link, code) => feed({ type: "received", link, received: { kind: "fault", fault: { code } } }),
 			unfinished: ({ address }, rest) => recorder.onMissingNewline(address, mistakeInRest(rest)),
@@ -204,8 +204,9 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		// Logs whether the number that our test ended with (its residue) matches the one in the lists.
 		onResidue: (exponent, outcome) => {
 			const agrees = lists.agreesWith(exponent, outcome);
-			if (agrees !== null)
+			if (agrees !== null) {
 				recorder.write(agrees ? "residue-confirmed" : "residue-contradicted", { exponent, res64: outcome.res64 });
+			}
 		},
 		onResult: (result) => storeRunDetails(nodeFolder(config), result),
 		onFailure: (name, error) => logFailure(name, { err: error }),

@@ -178,10 +178,12 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 			folder: absolute(nodeFolder(config)),
 		});
 		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
-		if (!isLoopback(address.host) && config["network-key"] === null)
+		if (!isLoopback(address.host) && config["network-key"] === null) {
 			recorder.write("open-to-all", { host: address.host, hint });
-		for (const warning of await addressWarnings(config, address.host))
+		}
+		for (const warning of await addressWarnings(config, address.host)) {
 			recorder.write("not-reachable", { hint: warning });
+		}
 		control.restore();
 		await load(config, node, resources);
 		control.listen(() => view.state());
@@ -289,12 +291,14 @@ function maintain(
 ): void {
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
 	// unless they are checks that will continue, and those of tests that ended long ago.
-	for (const engine of engines)
+	for (const engine of engines) {
 		engine
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
-	if (core.unpublishedRecords === 0 && !driver.isStorageFailing)
+	}
+	if (core.unpublishedRecords === 0 && !driver.isStorageFailing) {
 		void proofs.removeNew((exponent) => core.isSuperseded(exponent));
+	}
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
 	database.write({ peers: core.addressesToStore() }, { durable: false }).catch(() => {});
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);

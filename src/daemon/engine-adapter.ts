@@ -175,12 +175,13 @@ export class EngineAdapter {
 			// result.
 			test.result = this.#compute(test, kind, isConfirmation);
 			result = await test.result;
-			if ("proof" in result && result.proof !== undefined)
+			if ("proof" in result && result.proof !== undefined) {
 				proof = await proofs.addOwn(
 					result.proof,
 					result.prime ? exponent : undefined,
 					result.programLine !== undefined,
 				);
+			}
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
 			if (this.#searchTests.get(exponent) !== test) return this.#removeUnusedProof(exponent);
@@ -235,8 +236,9 @@ export class EngineAdapter {
 				...trackProgress(test),
 				...request,
 			});
-		if (isConfirmation)
+		if (isConfirmation) {
 			return run({ kind: kind ?? "PRP", factorFirst: false, ...(searchEngine.programs && { isConfirmation }) });
+		}
 		// An earlier run may have ended before it could delete the last save.
 		if (isCompositeHere(exponent)) this.#answered.add(exponent);
 		if (this.#answered.has(exponent)) await this.forget([exponent]);
@@ -322,8 +324,9 @@ function trackProgress(test: RunningTest): Pick<TestOptions, "onProgress" | "onO
 }
 
 function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
-	if ("factor" in result)
+	if ("factor" in result) {
 		return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
+	}
 	const { kind, res64, shift, isUnconfirmed } = result;
 	return { kind, res64, shift, ...(proof && { proof }), ...(isUnconfirmed && { isUnconfirmed }) };
 }

@@ -172,8 +172,9 @@ export class KnownLists {
 		// received from the first one by then.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
-		if ((await this.#publishBetween(config.from - 1, Infinity)) && (await this.#publishBetween(0, config.from - 1)))
+		if ((await this.#publishBetween(config.from - 1, Infinity)) && (await this.#publishBetween(0, config.from - 1))) {
 			store.markPublished(key, newestList);
+		}
 	}
 
 	/** Returns false if it had to stop early. */

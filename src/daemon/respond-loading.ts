@@ -79,8 +79,9 @@ async function createPython(): Promise<Interpreter> {
 	const { loadPyodide } = await import(name).catch(() => {
 		throw new Error(`Python needs the optional package ${name}: install it with npm install --include=optional`);
 	});
-	if (!(await waitForBuiltFile(PYTHON_LIBRARY)))
+	if (!(await waitForBuiltFile(PYTHON_LIBRARY))) {
 		throw new Error("Python is not built yet: run `npm run build` in the project's folder");
+	}
 	// What the user's code prints goes to stderr, because stdout carries the log.
 	const print = (line: string): void => void process.stderr.write(`${line}\n`);
 	const interpreter = await loadPyodide({

@@ -290,8 +290,9 @@ class Pool {
 			case "aborted":
 				// A process that was stopped from outside also reports its jobs as aborted. Those jobs stay
 				// here, and #onEnd() queues them again.
-				if (worker.jobs.get(report.id)?.signal?.aborted)
+				if (worker.jobs.get(report.id)?.signal?.aborted) {
 					this.#finishJob(worker, report.id, (job) => job.reject(job.signal?.reason));
+				}
 				return;
 			case "failed": {
 				const Failure = report.isNotAProof === true ? NotAProofError : EngineError;

@@ -81,6 +81,7 @@ async function runProcess(
 	// Send errors are ignored: they mean that the child has exited, which is handled below.
 	child.send(order, () => {});
 	const [code, killedBy] = await once(child, "exit").finally(() => signal?.removeEventListener("abort", stop));
-	if (code !== 0 && signal?.aborted !== true)
+	if (code !== 0 && signal?.aborted !== true) {
 		throw new Error(`${description} ended with ${killedBy ?? `exit code ${code}`}`);
+	}
 }

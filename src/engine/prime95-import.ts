@@ -55,8 +55,9 @@ interface UnfinishedTest {
 export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	for (const { name, file } of savesIn(folder)) {
 		const kind = UNSUPPORTED_WORK[name.charAt(0)];
-		if (kind !== undefined && !name.includes("."))
+		if (kind !== undefined && !name.includes(".")) {
 			log(`${name}: Prime95's unfinished ${kind} of M${exponentOfPrime95(file)} cannot be continued here`);
+		}
 	}
 }
 
@@ -77,8 +78,9 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 		if (!name.startsWith("p") || exponentOfPrime95(file) !== exponent) continue;
 		try {
 			const save = decodePrime95Save(file);
-			if (save.state.kind !== kind)
+			if (save.state.kind !== kind) {
 				throw new InvalidSaveError(`it is a ${save.state.kind} test, and the line asks for another`);
+			}
 			if (save.state.current.iteration > (furthest?.save.state.current.iteration ?? 0)) furthest = { name, save };
 		} catch (error) {
 			if (!(error instanceof InvalidSaveError)) throw error;

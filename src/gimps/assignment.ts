@@ -124,10 +124,11 @@ const PARSERS = new Map<string, (parts: LineParts) => Assignment>([
  * so that the user notices it.
  */
 export function parseLine(line: string): Assignment | Refusal | undefined {
-	if (line.length > MAX_LINE_LENGTH)
+	if (line.length > MAX_LINE_LENGTH) {
 		return NOT_A_COMMENT.test(line.slice(0, 100))
 			? new Refusal(`it is longer than ${MAX_LINE_LENGTH} characters`)
 			: undefined;
+	}
 	const text = line.normalize("NFKC").replace(DASHES, "-");
 	if (!NOT_A_COMMENT.test(text)) {
 		const keyword = LINE.exec(text.replace(/^[\s"']+/, ""))?.[2]?.toLowerCase() ?? "";
@@ -203,8 +204,9 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 	refuseKnownFactors(others, "test cofactors");
 	const [bits, saved = "0", base = "3", type = "1"] = atMost(4, others);
 	// 0 means the default. Without known factors, residue type 5 equals type 1.
-	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type)))
+	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type))) {
 		throw new Unsupported(`this program supports only base 3 and residue type 1, not ${base} and ${type}`);
+	}
 	const testsSaved = parseNumber(saved, "tests saved");
 	return {
 		type: "test",
@@ -226,8 +228,9 @@ function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 	const from = Math.floor(parseNumber(low, "bits"));
 	const to = Number(high) === 0 ? undefined : parseBits(high);
 	if (to !== undefined && to <= from) throw new Refusal(`the range from ${from} to ${to} bits is empty`);
-	if (to !== undefined && (to > limits.MAX_FACTOR_BITS || limits.needsLargerK(exponent, to)))
+	if (to !== undefined && (to > limits.MAX_FACTOR_BITS || limits.needsLargerK(exponent, to))) {
 		throw new Refusal(`factors of ${to} bits are too large for this program`);
+	}
 	return { type: "TF", keyword: "Factor", aid, exponent, from, to };
 }
 
@@ -260,8 +263,9 @@ function parsePminus1({ aid, fields }: LineParts): PMinusOneAssignment {
 function parseCert({ aid, fields }: LineParts): CertAssignment {
 	const [p, count] = atMost(2, reduceToExponent(fields));
 	const squarings = parseNumber(count, "squarings");
-	if (!Number.isInteger(squarings) || squarings < 1 || squarings > MAX_SQUARINGS)
+	if (!Number.isInteger(squarings) || squarings < 1 || squarings > MAX_SQUARINGS) {
 		throw new Refusal(`its squarings must be a whole number from 1 to ${MAX_SQUARINGS}`);
+	}
 	return { type: "Cert", keyword: "Cert", aid, exponent: parseExponent(p), squarings };
 }
 

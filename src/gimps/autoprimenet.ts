@@ -75,10 +75,11 @@ export class AutoPrimeNet {
 		const home = attempt(homedir, ".");
 		const folders = [folder, ".", home, join(home, "AutoPrimeNet"), ...(process.env["PATH"] ?? "").split(delimiter)];
 		const found = (file === null ? folders.map((dir) => resolve(dir, "autoprimenet.py")) : [file]).find(existsSync);
-		if (found === undefined)
+		if (found === undefined) {
 			throw new EngineError(
 				`there is no ${file ?? "autoprimenet.py"}: download it from https://github.com/tdulcet/AutoPrimeNet into ${folder}`,
 			);
+		}
 		// Only some versions of AutoPrimeNet need the Python package Requests.
 		const probe = readFileSync(found, "utf8").includes("requests") ? "import requests" : "";
 		return new AutoPrimeNet(options, found, await findPython(probe, join(dataDir, "python"), log));
@@ -142,12 +143,13 @@ export class AutoPrimeNet {
 			env,
 			windowsHide: true,
 		});
-		for (const stream of [child.stdout, child.stderr])
+		for (const stream of [child.stdout, child.stderr]) {
 			readOutputLines(stream, (line) => {
 				if (line.includes("Got assignment")) this.#backoffSeconds = MIN_BACKOFF_SECONDS;
 				this.#needsRetry ||= RETRYABLE_ERROR.test(line);
 				log(line);
 			});
+		}
 		child.stdin.on("error", () => {});
 		this.#child = child;
 		return new Promise((done) => {
@@ -191,8 +193,9 @@ async function findPython(probe: string, environmentDir: string, log: (line: str
 		if (!(await succeeds(python, "--version"))) continue;
 		log(`installing the Python package Requests for AutoPrimeNet, in ${environmentDir}`);
 		const isCreated = await succeeds(python, "-m", "venv", "--clear", environmentDir);
-		if (isCreated && (await succeeds(ownPython, "-m", "pip", "install", "--retries", "1", "requests")))
+		if (isCreated && (await succeeds(ownPython, "-m", "pip", "install", "--retries", "1", "requests"))) {
 			return ownPython;
+		}
 		throw new EngineError(
 			process.platform === "linux"
 				? 'AutoPrimeNet needs the Python package Requests: type "sudo apt install python3-requests" (on Debian and Ubuntu; other systems have a similar package), and start again'

@@ -35,12 +35,13 @@ export function withoutBom(text: ByteString): ByteString {
 export function codecFor(file: Buffer) {
 	const encoding = encodingOf(file);
 	const bom = UTF16_BOMS.find((mark) => file.subarray(0, mark.length).equals(mark)) ?? Buffer.alloc(0);
-	if (encoding === "utf-8")
+	if (encoding === "utf-8") {
 		return {
 			bom,
 			decode: (bytes: Buffer) => bytes.toString("latin1"),
 			encode: (text: ByteString) => Buffer.from(text, "latin1"),
 		};
+	}
 	const swapIfBigEndian = (units: Buffer): Buffer => (encoding === "utf-16be" ? units.swap16() : units);
 	return {
 		bom,

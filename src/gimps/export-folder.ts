@@ -60,8 +60,9 @@ export function exportResults(results: readonly ExportedResult[], { folder, cred
 			present.add(identity);
 			const md5 = proof && (await copyProof(proof, join(folder, "proof", `${record.exponent}-${proof.power}.proof`)));
 			if (md5 !== undefined) proofs++;
-			else if (proof !== undefined)
+			else if (proof !== undefined) {
 				log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
+			}
 			const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
 			const ownLine = gimpsRecordResult(record, { time, ...credit }, { ...details, proof: summary });
 			lines.push(`${programLine ?? JSON.stringify(ownLine)}\n`);

@@ -79,9 +79,11 @@ export function removeTemporaryFiles(folder: string, dataDir: string): void {
 		[join(folder, "proof"), /\.(new|tmp)$/],
 		[dataDir, /\.(new|tmp)$/],
 	] as const;
-	for (const [dir, pattern] of patterns)
-		for (const name of existsSync(dir) ? readdirSync(dir) : [])
+	for (const [dir, pattern] of patterns) {
+		for (const name of existsSync(dir) ? readdirSync(dir) : []) {
 			if (pattern.test(name)) rmSync(join(dir, name), { force: true });
+		}
+	}
 }
 
 /**
@@ -92,10 +94,11 @@ export function checkLink(folder: string): void {
 	const worktodo = join(folder, "worktodo.txt");
 	if (!hasWorktodo(folder) || existsSync(worktodo)) return;
 	const target = resolve(folder, readlinkSync(worktodo));
-	if (!existsSync(dirname(target)))
+	if (!existsSync(dirname(target))) {
 		throw new EngineError(
 			`worktodo.txt is a link to ${target}, which is missing: mount its disk, or delete the link, and start again`,
 		);
+	}
 }
 
 /** Throws the system's error if files are not writable, for example after a run as root. */

@@ -108,8 +108,9 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	const result = await test(job, assignment, { confirm: false });
 	const isUnconfirmed = "isUnconfirmed" in result;
 	await record(job, gimpsResult(result, job.credit), { isUnconfirmed });
-	if (isUnconfirmed)
+	if (isUnconfirmed) {
 		job.log(`M${exponent} is prime according to its first run: the result is written, and a second run confirms it`);
+	}
 }
 
 /**

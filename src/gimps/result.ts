@@ -123,8 +123,9 @@ export function gimpsFactorResult(result: FactorResult, options: GimpsResultOpti
 	const common = { status: factor === null ? "NF" : "F", exponent, worktype: method };
 	const factors = factor === null ? undefined : [factor];
 	// The server computes the credit for P-1 from the transform length.
-	if (method === "P-1")
+	if (method === "P-1") {
 		return { ...common, ...boundFields(result), factors, "fft-length": fftLength(result), ...commonFields(options) };
+	}
 	const searched = { bitlo: Math.floor(result.from), bithi: wholeBits(result.bits), rangecomplete: factor === null };
 	return withChecksum({ ...common, ...searched, factors, ...commonFields(options), os: OPERATING_SYSTEM });
 }
@@ -232,8 +233,9 @@ export function resultSentence(result: GimpsResult): string {
 	if (result["status"] === "F") return `${number} has the factor ${field("factors")}, found by ${field("worktype")}`;
 	if (result["worktype"] === "TF") return `${number} has no factor between 2^${field("bitlo")} and 2^${field("bithi")}`;
 	if (result["worktype"] === "P-1") return `${number}: P-1 with B1 = ${field("b1")} finds no factor`;
-	if (result["worktype"] === "Cert")
+	if (result["worktype"] === "Cert") {
 		return `${number}: the proof of another test was checked, hash ${field("sha3-hash")}`;
+	}
 	return result["status"] === "P"
 		? `${number} is prime${proof}`
 		: `${number} is not prime: residue ${field("res64")}${proof}`;
@@ -253,8 +255,9 @@ export function completes(assignment: Assignment, line: string): boolean {
 		Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= min;
 	if (assignment.type === "test") return worktype === "LL" || String(worktype).startsWith("PRP-");
 	if (worktype !== assignment.type) return false;
-	if (assignment.type === "TF")
+	if (assignment.type === "TF") {
 		return Number(result["bitlo"]) <= assignment.from && isAtLeast("bithi", assignment.to ?? 0);
+	}
 	if (assignment.type === "P-1") return !("b1" in assignment.bound) || isAtLeast("b1", assignment.bound.b1);
 	return Number(result["squarings"]) === assignment.squarings;
 }

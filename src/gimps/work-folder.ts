@@ -230,8 +230,9 @@ export class WorkFolder {
 			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in
 			//    the same order, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
-			if (result !== null)
+			if (result !== null) {
 				await withFileLock(this.#results.path, lockOptions, () => this.#appendResult(result, line && serverId(line)));
+			}
 			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users
 			//    may edit the file while a full disk delays that step.
 			recording.count ??= matches.length;
@@ -240,8 +241,9 @@ export class WorkFolder {
 			this.#worktodo.replace(key, updatedLine(recording, line));
 		});
 		// 3. List a prime for its second run.
-		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0)
+		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0) {
 			this.#saveUnconfirmed(this.#unconfirmed.appended(`${unconfirmed}\n`));
+		}
 		// 4. Delete the files of the finished work. A second line for this exponent is a double check,
 		//    which must not resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);

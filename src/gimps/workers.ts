@@ -123,8 +123,9 @@ export class Workers {
 			if (worktodo !== undefined) this.#lines.update(worktodo);
 			// A waiting certificate preempts a job only if all workers are busy with other kinds of work.
 			const otherJobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
-			if (!isPaused() && otherJobs.length === workers && this.#nextLine()?.type === "Cert")
+			if (!isPaused() && otherJobs.length === workers && this.#nextLine()?.type === "Cert") {
 				otherJobs[0]?.preempt.abort();
+			}
 		}
 	}
 

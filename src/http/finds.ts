@@ -102,8 +102,9 @@ export class Finds {
 			const arrival = { ...message, timestamp: received, received: true, peer: from } as const;
 			this.add(to, { exponent, messages: [news ? arrival : { ...arrival, duplicate: true }] });
 		}
-		for (const [node, time] of Object.entries(agreed))
+		for (const [node, time] of Object.entries(agreed)) {
 			this.add(Number(node), { exponent, finder, agreed: time, tested: tested.includes(Number(node)) });
+		}
 	}
 
 	/** Merges the reports of all nodes. Returns null while there is nothing to show. */

@@ -170,14 +170,16 @@ export class History {
 	async #load(): Promise<void> {
 		if (this.#file === undefined) return;
 		const text = String(await readFile(this.#file).catch(() => ""));
-		for (const line of text.split("\n"))
+		for (const line of text.split("\n")) {
 			attempt(() => {
 				const find = readFind(JSON.parse(line));
 				// A cluster with other ids may have used this folder. Its primes are left out, so that the
 				// page shows when our nodes find them.
-				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed))
+				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) {
 					this.#finds.restore(find);
+				}
 			}, undefined);
+		}
 	}
 
 	async #save(): Promise<void> {

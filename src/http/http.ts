@@ -157,9 +157,9 @@ function writeResponse(response: ServerResponse, { status = 200, headers, body }
 	response.removeHeader("connection");
 	const securityHeaders = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
 	for (const [name, value] of Object.entries({ ...securityHeaders, ...headers })) response.setHeader(name, value);
-	if (headers["etag"] !== undefined && response.req.headers["if-none-match"] === headers["etag"])
+	if (headers["etag"] !== undefined && response.req.headers["if-none-match"] === headers["etag"]) {
 		response.writeHead(304).end();
-	else if (typeof body === "function") body(response);
+	} else if (typeof body === "function") body(response);
 	else response.end(body);
 }
 
@@ -188,10 +188,12 @@ export function refusal(
 	}
 	if (method === "GET" || method === "HEAD") return null;
 	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin ?? "")?.[1]?.toLowerCase();
-	if (origin !== undefined && originHost !== host?.toLowerCase() && origin !== publicUrl?.origin)
+	if (origin !== undefined && originHost !== host?.toLowerCase() && origin !== publicUrl?.origin) {
 		return "refused: a page from another origin may not change this node";
-	if (site !== undefined && site !== "same-origin" && site !== "none")
+	}
+	if (site !== undefined && site !== "same-origin" && site !== "none") {
 		return "refused: a page from another site may not change this node";
+	}
 	return null;
 }
 

@@ -135,7 +135,7 @@ function hopsOf(record: FindRecord, announcement: string): Hop[] {
  */
 function pairSendsWithReceipts({ reports }: FindRecord, announcement: string): Hop[] {
 	const hops = new Map<string, Hop>();
-	for (const [node, { messages }] of reports)
+	for (const [node, { messages }] of reports) {
 		for (const message of messages) {
 			if (announcementKey(message) !== announcement) continue;
 			const { ttl, timestamp } = message;
@@ -143,10 +143,12 @@ function pairSendsWithReceipts({ reports }: FindRecord, announcement: string): H
 			const ends = isReceipt ? { from: message.msg_forwarder, to: node } : { from: node, to: message.peer };
 			const key = `${ends.from}>${ends.to} ${ttl}`;
 			const hop = hops.get(key) ?? { ...ends, ttl, sent: null, received: null, news: false };
-			if (isReceipt && hop.received === null)
+			if (isReceipt && hop.received === null) {
 				hops.set(key, { ...hop, received: timestamp, news: message.duplicate !== true });
+			}
 			if (!isReceipt && hop.sent === null) hops.set(key, { ...hop, sent: timestamp });
 		}
+	}
 	return [...hops.values()];
 }
 

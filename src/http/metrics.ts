@@ -110,12 +110,14 @@ export function createNodeMetrics(view: NodeView) {
 	const registry = Registry.merge([processMetrics]);
 	const { name, id } = view.state();
 	registry.setDefaultLabels({ node: String(id), name });
-	for (const [field, [metric, help, label]] of Object.entries<readonly [string, string, string?]>(COUNTERS))
+	for (const [field, [metric, help, label]] of Object.entries<readonly [string, string, string?]>(COUNTERS)) {
 		registry.registerMetric(
 			new Counter(metricConfig(metric, help, label, () => view.counters()[field as keyof NodeCounters])),
 		);
-	for (const [metric, help, value, label] of GAUGES)
+	}
+	for (const [metric, help, value, label] of GAUGES) {
 		registry.registerMetric(new Gauge(metricConfig(metric, help, label, () => value(view.state()))));
+	}
 	return { contentType: registry.contentType, text: async () => (await registry.metrics()).replaceAll(UNMEASURED, "") };
 }
 
@@ -129,8 +131,9 @@ function metricConfig(metric: string, help: string, label: string | undefined, r
 			this.reset();
 			const value = read();
 			if (typeof value === "number") return this.inc(value);
-			for (const [index, [key, count]] of Object.entries(value).entries())
+			for (const [index, [key, count]] of Object.entries(value).entries()) {
 				this.inc({ [label!]: index < MAX_LABEL_VALUES ? key : "other" }, count);
+			}
 		},
 	};
 }

@@ -121,8 +121,9 @@ export class NodeApi {
 	}
 
 	#startTestBroadcast(hops: string | null): HttpResponse {
-		if (hops !== null && !(/^[0-9]+$/.test(hops) && Number(hops) >= 1 && Number(hops) <= MAX_HOPS))
+		if (hops !== null && !(/^[0-9]+$/.test(hops) && Number(hops) >= 1 && Number(hops) <= MAX_HOPS)) {
 			return json({ error: `hops must be a number from 1 to ${MAX_HOPS}, as in ?hops=3` }, 400);
+		}
 		const msg_id = this.#control.rumour(hops === null ? null : Number(hops));
 		const { id, awake } = this.view.state();
 		if (msg_id !== null) return json({ msg_originator: id, msg_id });

@@ -126,11 +126,12 @@ export class WatchedNodes {
 	 * function that unsubscribes.
 	 */
 	subscribe(subscriber: (event: MergedEvent) => void): () => void {
-		for (const node of this.list)
+		for (const node of this.list) {
 			for (const event of ["reach", "state", "message"] as const) {
 				const value = node.latest[event];
 				if (value !== undefined) subscriber({ node, event, value });
 			}
+		}
 		this.#subscribers.add(subscriber);
 		if (this.#subscribers.size === 1) for (const node of this.list) void this.#follow(node, this.#streams.signal);
 		return () => {
@@ -182,8 +183,9 @@ export class WatchedNodes {
 				const reason = connection.signal.aborted
 					? `it sent nothing for ${MAX_SILENCE_MS / 1_000} s`
 					: describeError(error);
-				if (node.latest.reach?.["reason"] !== reason && !stop.aborted)
+				if (node.latest.reach?.["reason"] !== reason && !stop.aborted) {
 					this.#publish(node, "reach", { reachable: false, reason });
+				}
 			} finally {
 				clearTimeout(silenceTimer);
 				connection.abort();
@@ -252,7 +254,8 @@ export function describeError(error: unknown): string {
  * --http-allow.
  */
 async function describeErrorResponse(answer: IncomingMessage): Promise<string> {
-	for await (const firstChunk of answer as AsyncIterable<Buffer>)
+	for await (const firstChunk of answer as AsyncIterable<Buffer>) {
 		return `it answered ${answer.statusCode} ${firstChunk.toString("utf8", 0, MAX_ERROR_BODY_BYTES)}`.trimEnd();
+	}
 	return `it answered ${answer.statusCode}`;
 }

@@ -113,8 +113,9 @@ function testRows(state: ShownState, now: number | null): OverviewRow[] {
 
 function describeActivity({ awake, hunt, search }: ShownState): string {
 	if (!awake) return "is asleep";
-	if (hunt?.paused != null)
+	if (hunt?.paused != null) {
 		return `is paused (${hunt.paused})${hunt.is_leaving ? ", and leaves after its begun tests" : ""}`;
+	}
 	if (hunt?.is_leaving === true) return "leaves after its begun tests";
 	if (search.workers === 0) return "does not search, but passes on results";
 	if (search.testing.length + search.proof_checks.length > 0) return "is hunting";

@@ -67,10 +67,11 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 	const file = fileURLToPath(new URL(simulation ?? name, BUILT_PAGE));
 	if (simulation !== undefined) await waitForBuiltFile(file);
 	const found = await stat(file).catch(() => undefined);
-	if (found?.isFile() !== true)
+	if (found?.isFile() !== true) {
 		return path === ""
 			? text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503)
 			: null;
+	}
 	// The tag is weak, because it is the same with and without compression.
 	const etag = `W/"${found.size}-${found.mtimeMs}"`;
 	const headers = {

@@ -44,8 +44,9 @@ function parse(example: unknown, raw: unknown, clockOffset: number): unknown {
 	if (typeof example === "boolean") return typeof raw === "boolean" ? raw : example;
 	if (typeof example !== "object" || example === null) return numberOf(raw) ?? example;
 	if (NULLABLE in example) return hasTypeOf(example[NULLABLE], raw) ? parse(example[NULLABLE], raw, clockOffset) : null;
-	if (Array.isArray(example))
+	if (Array.isArray(example)) {
 		return Array.from(listOf(raw).slice(0, MAX_LIST_LENGTH), (item) => parse(example[0], item, clockOffset));
+	}
 	const fields = fieldsOf(raw);
 	return Object.fromEntries(
 		Object.entries(example).map(([name, field]) => [name, parse(field, fields[name], clockOffset)]),

@@ -133,8 +133,9 @@ export class Dashboard {
 		const visitors = this.visitorsPort;
 		const [first = "", second = ""] = path;
 		const localApi = this.nodes.list.find(({ api }) => api !== undefined)?.api;
-		if (path.length === 1 && localApi !== undefined && isNodeEndpoint(first))
+		if (path.length === 1 && localApi !== undefined && isNodeEndpoint(first)) {
 			return wrongMethodResponse(request, first) ?? localApi.answer(request, first);
+		}
 		if (path.length === 2 && /^\d+$/.test(first)) return this.#answerForNode(request, Number(first), second);
 		if (first === "cluster" && cluster !== undefined) return answerForCluster(request, cluster);
 		if (method !== "GET" && method !== "HEAD") return null;
@@ -289,8 +290,9 @@ function answerForCluster({ method, path }: HttpRequest, cluster: ClusterControl
 		return json({ error: `a cluster takes these by POST: ${usage.join(", ")}` }, 404);
 	}
 	const [a = 0, b = 0] = args.map(Number);
-	if (command === "delay" && a > MAX_DELAY_MS)
+	if (command === "delay" && a > MAX_DELAY_MS) {
 		return json({ error: `a message may be delayed by at most ${MAX_DELAY_MS} ms` }, 400);
+	}
 	if (cluster[command](a, b) === false) return json({ error: NO_EFFECT[command]?.(a, b) }, 409);
 	return json(cluster.state(), 200, NO_STORE);
 }

@@ -130,23 +130,27 @@ export async function startVisitors(options: VisitorsOptions) {
 				const client = clientAddress(request);
 				const isProxied =
 					publicUrl?.startsWith(`${headers.origin}/`) === true && new URL(publicUrl).port !== String(port);
-				if (isProxied && isLoopback(client) && headers["x-forwarded-for"] === undefined)
+				if (isProxied && isLoopback(client) && headers["x-forwarded-for"] === undefined) {
 					warnOnce(NO_CLIENT_ADDRESS_HINT);
+				}
 				options.connect(node.id, request, socket, head, client);
 			},
 		},
 		async ({ path, headers }) => {
 			const file = routeOf(path).join("/");
-			if (file === "network")
+			if (file === "network") {
 				return json(
 					{ ...network(), visitors: list(), is_class: attend !== undefined } satisfies NetworkInfo,
 					200,
 					NO_STORE,
 				);
-			if (file === "class/network" && options.classNetwork !== undefined)
+			}
+			if (file === "class/network" && options.classNetwork !== undefined) {
 				return json(options.classNetwork(), 200, NO_STORE);
-			if (file === "kernel.wasm" && (await waitForBuiltFile(KERNEL)))
+			}
+			if (file === "kernel.wasm" && (await waitForBuiltFile(KERNEL))) {
 				return { headers: { "content-type": "application/wasm" }, body: await readFile(KERNEL) };
+			}
 			const name = file === "" ? "join.html" : file;
 			const response = PUBLIC_FILES.test(name)
 				? await readPageFile(name, /\bgzip\b/.test(String(headers["accept-encoding"])))

@@ -83,8 +83,9 @@ export class ConnectionSlots {
 				: evictable(isNetworkFull ? sameNetwork : all, newcomer, isNetworkFull ? "source" : "network", nowMs);
 		const newest = candidates.toReversed().slice(0, MAX_CANDIDATES);
 		const evicted = newest[Math.floor(Math.random() * newest.length)]?.link;
-		if (evicted === undefined)
+		if (evicted === undefined) {
 			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
+		}
 		this.remove(evicted);
 		return { evicted };
 	}

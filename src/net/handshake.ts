@@ -98,9 +98,9 @@ export function secure(socket: Socket, direction: Direction, key: NetworkKey): P
 		const reason = reasonOf(error);
 		reject(new Error(reason));
 		// A peer without a key has sent plain text. Let it know why it is refused.
-		if (direction === "accepted" && reason === PEER_HAS_NO_KEY && !isSecured)
+		if (direction === "accepted" && reason === PEER_HAS_NO_KEY && !isSecured) {
 			socket.end(KEY_REQUIRED_BYTES, () => socket.destroy());
-		else socket.destroy();
+		} else socket.destroy();
 	});
 	socket.on("error", (error) => reject(new Error(reasonOf(error))));
 	socket.on("close", () => reject(new Error(HUNG_UP)));

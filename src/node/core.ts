@@ -195,7 +195,7 @@ export class Core {
 	}
 
 	#toNode(now: number, input: NodeInput): void {
-		for (const output of this.#node.handle(now, input))
+		for (const output of this.#node.handle(now, input)) {
 			switch (output.type) {
 				case "search":
 				case "stop-search":
@@ -210,10 +210,12 @@ export class Core {
 					break;
 				default:
 					// The search needs to know which primes were announced, to work out who found them.
-					if (output.type === "message-received" && output.message.msg_type === "PRIME")
+					if (output.type === "message-received" && output.message.msg_type === "PRIME") {
 						this.#toSearch(now, { type: "prime-claimed", exponent: output.message.data });
+					}
 					this.#outputs.push(output);
 			}
+		}
 	}
 
 	/**

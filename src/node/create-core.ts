@@ -61,11 +61,12 @@ export function createCore(options: CoreOptions, dependencies: CoreDependencies)
 
 export function createParts(options: CoreOptions, dependencies: CoreDependencies): CoreParts {
 	const { search, searchOptions } = options;
-	if (search === "alone")
+	if (search === "alone") {
 		return {
 			node: new Node({ ...options, key: null, searchesUpTo: searchOptions.to }, dependencies),
 			alone: new SoloSearch(searchOptions),
 		};
+	}
 	const shared = new SharedSearch(searchOptions, dependencies);
 	const evidenceFor = (exponent: number, key: string): number => shared.finders.scoreOf(exponent, key);
 	return { node: new Node({ ...options, key: searchOptions.key }, { ...dependencies, evidenceFor }), shared };

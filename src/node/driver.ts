@@ -137,16 +137,19 @@ export class Driver {
 		if (this.#isStopped) return;
 		this.#isStopped = true;
 		const failed = this.#isWaitingForRetry ? this.#currentWrite : null;
-		for (const item of [failed, ...this.#queue.splice(0)])
+		for (const item of [failed, ...this.#queue.splice(0)]) {
 			if (item?.type === "write") this.#dependencies.storage?.write(item.records, item.isDurable, () => {});
+		}
 	}
 
 	#perform(output: Output, now: number): void {
-		if (output.type === "send")
+		if (output.type === "send") {
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
+		}
 		if (output.type === "record") this.#storePrime(output);
-		else if (output.type === "store")
+		else if (output.type === "store") {
 			this.#enqueue({ type: "write", records: output.change, isDurable: output.isDurable });
+		}
 		// A read must see the earlier writes. But a full disk does not keep peers from fetching what is
 		// on it.
 		else if (output.type === "read-batches" && !this.#isFailing) this.#enqueue(output);

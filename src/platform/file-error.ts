@@ -61,10 +61,12 @@ export function obstacleAt(path: string, isFolder = false): string | undefined {
 	const parentObstacle = parent === path ? undefined : obstacleAt(parent, true);
 	if (parentObstacle !== undefined) return parentObstacle;
 	const stats = attempt(() => statSync(path, { throwIfNoEntry: false }), undefined);
-	if (isFolder && stats?.isDirectory() === false)
+	if (isFolder && stats?.isDirectory() === false) {
 		return `${path} is a file where a folder is needed: rename it, or give another folder`;
-	if (!isFolder && stats?.isDirectory() === true)
+	}
+	if (!isFolder && stats?.isDirectory() === true) {
 		return `${path} is a folder where a file is needed: rename the folder`;
+	}
 	const target = stats === undefined ? attempt(() => readlinkSync(path), undefined) : undefined;
 	return target === undefined
 		? undefined

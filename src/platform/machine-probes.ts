@@ -64,8 +64,9 @@ function loadMeter(platform: NodeJS.Platform, processors: typeof cpus): () => nu
 /** False if it cannot be determined. */
 function isOnBattery(platform: NodeJS.Platform, powerSupplies: string): boolean {
 	if (platform === "linux") return isLinuxOnBattery(powerSupplies);
-	if (platform === "win32")
+	if (platform === "win32") {
 		return outputOf("powershell", "-NoProfile", "-Command", POWER_LINE_STATUS).startsWith("Offline");
+	}
 	return outputOf("pmset", "-g", "batt").includes("Battery Power");
 }
 
@@ -82,8 +83,9 @@ function firstRunning(programs: readonly string[]): string | undefined {
 
 /** The names or paths of all programs that are running. */
 function runningPrograms(): string[] {
-	if (process.platform === "win32")
+	if (process.platform === "win32") {
 		return Array.from(outputOf("tasklist", "/fo", "csv", "/nh").matchAll(/^"([^"]*)"/gm), ([, name = ""]) => name);
+	}
 	if (process.platform !== "linux") return outputOf("ps", "-A", "-o", "comm=").split("\n");
 	return readdirSync("/proc").flatMap((pid) => (/^\d+$/.test(pid) ? namesOfProcess(pid) : []));
 }

@@ -99,8 +99,9 @@ function withPathInErrors<Args extends unknown[], Result>(action: (...args: Args
 			return action(...args);
 		} catch (error) {
 			const [path] = args;
-			if (error instanceof Error && "syscall" in error && !("path" in error) && typeof path === "string")
+			if (error instanceof Error && "syscall" in error && !("path" in error) && typeof path === "string") {
 				Object.assign(error, { path });
+			}
 			throw error;
 		}
 	};

@@ -83,8 +83,9 @@ function doesAncestorIgnoreHangUp(): boolean {
 		let current = self;
 		current !== undefined && current.session === self?.session;
 		current = processStat(current.parent)
-	)
+	) {
 		if (current.ignoresHangUp) return true;
+	}
 	return false;
 }
 

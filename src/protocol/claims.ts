@@ -65,8 +65,9 @@ export class Claims {
 		const { data: exponent } = message;
 		const claim = this.#byExponent.get(exponent);
 		if (claim !== undefined) {
-			if (this.#dependencies.takesPrecedence(message, claim.message))
+			if (this.#dependencies.takesPrecedence(message, claim.message)) {
 				this.#byExponent.set(exponent, { ...claim, message });
+			}
 			return false;
 		}
 		const isQueued = this.#needsVerdict(exponent);
@@ -100,8 +101,9 @@ export class Claims {
 		const claim = this.#byExponent.get(exponent);
 		this.#byExponent.delete(exponent);
 		if (verdict !== undefined && exponent === this.#testing) this.#testing = null;
-		if (claim !== undefined && verdict === "unverified")
+		if (claim !== undefined && verdict === "unverified") {
 			this.#byExponent.set(exponent, { ...claim, state: "unverified" });
+		}
 		return claim;
 	}
 
@@ -144,8 +146,9 @@ export class Claims {
 	}
 
 	#dropOldestInactive(): void {
-		for (const [exponent, { state }] of this.#byExponent)
+		for (const [exponent, { state }] of this.#byExponent) {
 			if (state === "unverified" || state === "remembered") return void this.#byExponent.delete(exponent);
+		}
 	}
 }
 

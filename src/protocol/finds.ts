@@ -55,16 +55,18 @@ export class Finds {
 		// nothing from the finder until the two announcements are compared.
 		if (this.#claims.isUnverified(exponent)) this.#claims.decide(exponent);
 		const claim = this.#takeClaim(exponent);
-		if (claim === undefined && !isOutOfOrder)
+		if (claim === undefined && !isOutOfOrder) {
 			return this.#claims.knowsPrimeAbove(exponent)
 				? this.#onOvertaken(now, exponent)
 				: this.#toBase(now, { type: "found", exponent });
-		if (claim === undefined && this.#isBelowOutsidePrime(exponent))
+		}
+		if (claim === undefined && this.#isBelowOutsidePrime(exponent)) {
 			return this.#toBase(now, {
 				type: "verdict",
 				claim: this.#base.createPrime(/* ttl */ 0, exponent),
 				verdict: "prime",
 			});
+		}
 		// The base protocol expects only finds of the next prime that nobody has announced. For any
 		// other find, do what it would do: pause the search, accept the prime, and announce it if it is
 		// new.
@@ -81,8 +83,9 @@ export class Finds {
 	#onOvertaken(now: number, exponent: number): void {
 		const { isSearching, testedUpTo } = this.#base.primes;
 		const isWorthKeeping = this.#hasRange || exponent >= MIN_SHARED_EXPONENT;
-		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping)
+		if (!isSearching || exponent <= testedUpTo || !isWorthKeeping) {
 			return this.#toBase(now, { type: "overtaken", exponent });
+		}
 		this.#toBase(now, { type: "verdict", claim: this.#base.createPrime(/* ttl */ 0, exponent), verdict: "prime" });
 	}
 
@@ -119,12 +122,13 @@ export class Finds {
 		if (claim !== undefined) return this.#toBase(now, { type: "verdict", claim, verdict: "prime" });
 		// The PRIME may never come, but this is now the largest prime. Any real PRIME takes precedence
 		// over the substitute, which is unsigned and has a high id.
-		if (claimant !== undefined && !this.#claims.knowsPrimeAbove(exponent))
+		if (claimant !== undefined && !this.#claims.knowsPrimeAbove(exponent)) {
 			return this.#toBase(now, {
 				type: "verdict",
 				claim: substitutePrime(exponent, idOfKey(claimant)),
 				verdict: "prime",
 			});
+		}
 		this.#base.primes.markVerified(exponent, /* isTested */ true);
 		this.#base.primes.reported.add(exponent);
 		this.#dependencies.emit(event("prime-confirmed", { exponent, finder: null }));
@@ -136,8 +140,9 @@ export class Finds {
 	 */
 	#restorePrime({ exponent, finder, message, isTested }: RestoredNode["primes"][number]): void {
 		// Until the journals are loaded, any signed PRIME with a lower id takes the credit.
-		if (this.#options.key !== null && message?.data === exponent && isSigned(message))
+		if (this.#options.key !== null && message?.data === exponent && isSigned(message)) {
 			this.#dependencies.keys.rememberSigned(message, exponent);
+		}
 		// The outputs are discarded, so nothing is stored or logged again. The time -Infinity marks the
 		// find as long past.
 		this.#base.handle(-Infinity, {

@@ -77,8 +77,9 @@ export class Keys {
 	rememberSigned(message: SignedPrimeMessage, largestExponent: number): void {
 		const key = message.msg_originator_key;
 		dropOldest(this.#valid.add(signedText(message)), MAX_CLAIMS);
-		if (message.data >= Math.max(largestExponent, this.#highestSigned.get(key)?.data ?? 0))
+		if (message.data >= Math.max(largestExponent, this.#highestSigned.get(key)?.data ?? 0)) {
 			this.#highestSigned.set(key, message);
+		}
 		dropOldest(this.#highestSigned, MAX_CLAIMS);
 	}
 
@@ -102,9 +103,9 @@ export class Keys {
 	 */
 	verifyPrime(link: PeerLink, prime: SignedPrimeMessage): void {
 		const { msg_originator_key: key, msg_originator_sig: sig } = prime;
-		if (this.#pending.size < MAX_PENDING_SIGNATURES)
+		if (this.#pending.size < MAX_PENDING_SIGNATURES) {
 			this.verify(link, { key, text: primeText(prime, key), sig }, prime);
-		else this.#emit({ type: "dropped", link: link.opened.link, msg_type: "PRIME" });
+		} else this.#emit({ type: "dropped", link: link.opened.link, msg_type: "PRIME" });
 	}
 
 	verify(link: PeerLink, signature: Signature, prime: SignedPrimeMessage | null = null): void {

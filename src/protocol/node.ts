@@ -102,8 +102,9 @@ export class Node {
 			case "timer":
 				if (!awake) return;
 				this.#toBase(now, input);
-				for (const link of this.links.values())
+				for (const link of this.links.values()) {
 					if (link.peer !== null && now >= link.openedAt + KEY_PROOF_WAIT_MS) this.#releaseHeld(now, link);
+				}
 				return this.links.dialDue(now);
 			case "opened":
 				return this.links.onOpened(now, input.opened);
@@ -185,8 +186,9 @@ export class Node {
 	 */
 	#onInvalidLine(now: number, link: PeerLink, { fault, unread }: Extract<Received, { readonly kind: "fault" }>): void {
 		const isPeerNewer = (link.version ?? 0) > SHARED_VERSION;
-		if (!isPeerNewer || unread?.forwarder !== link.peer || !isSharedType(unread.type))
+		if (!isPeerNewer || unread?.forwarder !== link.peer || !isSharedType(unread.type)) {
 			return this.links.penalise(now, link, fault);
+		}
 		if (this.links.withinRate(now, link, unread.type)) this.#onReceived(now, link, { kind: "unknown", ...unread });
 	}
 
@@ -198,8 +200,9 @@ export class Node {
 		this.#emit({ type: "message-received", message, duplicate: false });
 		if (msg_type === "KEY" || msg_type === "PROOF") return this.links.onIdentityMessage(now, link, message);
 		if (msg_type === "HAVE") link.version ??= versionOf(message.data);
-		if (this.links.withinRate(now, link, msg_type))
+		if (this.links.withinRate(now, link, msg_type)) {
 			this.#emit({ type: "shared-message", from: link.recipient, message });
+		}
 	}
 
 	/**
@@ -223,8 +226,9 @@ export class Node {
 	#awaitsSignedCopy(now: number, link: PeerLink, message: PrimeMessage): boolean {
 		const mayProveKey =
 			this.#options.key !== null && link.provedKey === null && now < link.openedAt + KEY_PROOF_WAIT_MS;
-		if (!mayProveKey || isSigned(message) || message.ttl > 0 || link.heldMessages.length >= MAX_HELD_MESSAGES)
+		if (!mayProveKey || isSigned(message) || message.ttl > 0 || link.heldMessages.length >= MAX_HELD_MESSAGES) {
 			return false;
+		}
 		const credited = this.base.primes.creditedMessage(message.data);
 		return credited !== undefined && this.#keys.rules.takesPrecedence(message, credited);
 	}
@@ -238,14 +242,16 @@ export class Node {
 		// A node may exit right after it has announced a prime.
 		if (request === undefined || (request.prime === null && !request.link.isOpen)) return;
 		const { link, prime } = request;
-		if (prime === null)
+		if (prime === null) {
 			return isValid ? this.#onKeyProved(now, link) : this.links.penalise(now, link, { code: "bad-proof" });
+		}
 		// A peer without a key may forward signatures that it cannot check, so it gets no penalty
 		// points.
-		if (!isValid)
+		if (!isValid) {
 			return this.links.penalise(now, link, {
 				code: link.provedKey === null ? "relayed-bad-signature" : "bad-signature",
 			});
+		}
 		this.#keys.rememberSigned(prime, this.base.primes.largest.exponent);
 		this.#respond(now, link, prime);
 	}
@@ -337,21 +343,24 @@ export class Node {
 				this.#emit(output);
 				// The base protocol ignores duplicates, but one can still change the largest prime or its
 				// finder, for example if only this copy is signed.
-				if (duplicate && message.msg_type === "PRIME" && this.claims.wouldChangeLargest(message))
+				if (duplicate && message.msg_type === "PRIME" && this.claims.wouldChangeLargest(message)) {
 					this.#toBase(now, { type: "claim", claim: message });
+				}
 				return;
 			}
 			case "check": {
 				const { data: exponent, msg_originator: originator, msg_forwarder: forwarder } = output.claim;
-				if (this.claims.add(output.claim, link?.opened.link))
+				if (this.claims.add(output.claim, link?.opened.link)) {
 					this.#emit(event("claim-queued", { exponent, originator, forwarder }));
+				}
 				return;
 			}
 			case "learned":
 				// The originator of a PRIME has become a peer: remember its key, its address, and the
 				// message that will introduce it to others.
-				if (isSigned(output.message))
+				if (isSigned(output.message)) {
 					this.#keys.peerKeys.set(output.message.msg_originator, output.message.msg_originator_key);
+				}
 				this.#outbox.rememberIntroduction(output.message);
 				return this.links.addressBook.addOriginator(now, link!, output.message);
 			case "refuted": {
@@ -361,8 +370,9 @@ export class Node {
 			}
 			case "record":
 				// The credit may pass to another key for now, and return to this node's own PRIME later.
-				if (output.message !== null && isSigned(output.message))
+				if (output.message !== null && isSigned(output.message)) {
 					this.#keys.rememberSigned(output.message, this.base.primes.largest.exponent);
+				}
 				return this.#emit(output);
 			case "suspended":
 				for (const peerLink of this.links.values()) peerLink.extendDeadline(now, output.forMs);
@@ -393,8 +403,9 @@ export class Node {
 	 * its signed announcements are compared again.
 	 */
 	#catchUp(now: number): void {
-		for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent))
+		for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent)) {
 			this.#toBase(now, { type: "verdict", claim, verdict: "known" });
+		}
 		this.#outbox.introduceNewPeers(now);
 	}
 
@@ -411,8 +422,9 @@ export class Node {
 		} else if (output.event === "largest-prime" || output.event === "finder-settled") {
 			// The link that delivered this news is less likely to be closed when there are too many.
 			const forwarder = this.links.linkTo(output.facts.forwarder);
-			if (forwarder !== undefined)
+			if (forwarder !== undefined) {
 				this.#emit({ type: "credit", link: forwarder.opened.link, credit: { kind: "useful" } });
+			}
 		}
 	}
 
@@ -427,12 +439,13 @@ export class Node {
 		if (claim === undefined) return;
 		this.#toBase(now, { type: "verdict", claim: claim.message, verdict });
 		const { msg_originator, msg_forwarder } = claim.first;
-		if (verdict === "composite" && msg_originator === msg_forwarder && claim.link !== undefined)
+		if (verdict === "composite" && msg_originator === msg_forwarder && claim.link !== undefined) {
 			this.links.penalise(now, this.links.get(claim.link), {
 				code: "false-claim",
 				exponent,
 				...hintForFalseClaim(exponent),
 			});
+		}
 	}
 
 	/**

@@ -95,8 +95,9 @@ export class Outbox {
 		);
 		this.#emitSend(current, message);
 		if (legacy === undefined) return;
-		for (const [index, part] of splitForVersion1(message).entries())
+		for (const [index, part] of splitForVersion1(message).entries()) {
 			this.#emitSend(legacy, index === 0 ? part : { ...part, msg_id: base.messageId++ });
+		}
 	}
 
 	/**
@@ -162,9 +163,11 @@ export class Outbox {
 	introduceNewPeers(now: number): void {
 		const { base, links } = this.#dependencies;
 		const newPeers = base.peers.linked().filter((id) => now - (links.linkTo(id)?.openedAt ?? 0) < NEW_PEER_MS);
-		for (const peer of newPeers)
-			for (const message of this.#introductionsFor(peer))
+		for (const peer of newPeers) {
+			for (const message of this.#introductionsFor(peer)) {
 				if (newPeers.includes(message.msg_originator)) this.#replay(links.linkTo(peer)!, message);
+			}
+		}
 	}
 
 	/**

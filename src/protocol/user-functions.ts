@@ -8,8 +8,9 @@ import type { Respond, Routine, State } from "./respond.ts";
  */
 export function functionsOf(module: Readonly<Record<string, unknown>>): UserRespond {
 	const respond = module["default"] ?? module["respond"];
-	if (typeof respond !== "function")
+	if (typeof respond !== "function") {
 		throw new Error('it exports no function: write "export default function respond(state, message)"');
+	}
 	const names = ROUTINE_NAMES.filter((name) => typeof module[name] === "function");
 	const routines = Object.fromEntries(names.map((name) => [name, module[name] as Routine]));
 	const call: Respond = (state, message) => (respond as Respond)(state, message);

@@ -23,8 +23,9 @@ export function wrapCalls(respond: UserRespond, wrapper: CallWrapper): UserRespo
 	const routines: { [Name in RoutineName]?: Routine } = {};
 	for (const name of ROUTINE_NAMES) {
 		const routine = respond.routines?.[name];
-		if (routine !== undefined)
+		if (routine !== undefined) {
 			routines[name] = (state) => wrapper({ name, state, message: null }, () => callRoutine(routine, state));
+		}
 	}
 	const wrapped: Respond = (state, message) =>
 		wrapper({ name: "respond", state, message }, () => callRespond(respond, state, message));
@@ -58,8 +59,9 @@ function fieldsOfActions(actions: unknown): Fields[] {
 	if (!Array.isArray(actions)) throw new Error(`it returns ${formatValue(actions)}, not a list of actions`);
 	// Unlike map(), Array.from() does not skip the holes in a list such as [a, , b].
 	return Array.from(actions, (action: unknown) => {
-		if (typeof action !== "object" || action === null || !("do" in action))
+		if (typeof action !== "object" || action === null || !("do" in action)) {
 			throw new Error(`${formatValue(action)} is not an action`);
+		}
 		return { ...action };
 	});
 }
@@ -69,10 +71,11 @@ function parseAction(action: Fields, message: Message): Action {
 	switch (action["do"]) {
 		case "hear": {
 			const peer = action["peer"];
-			if (peer !== message.msg_forwarder && !(isPrime && peer === message.msg_originator))
+			if (peer !== message.msg_forwarder && !(isPrime && peer === message.msg_originator)) {
 				throw new Error(
 					`${formatValue(action)}: only the forwarder of a message, or the originator of a PRIME, was heard from`,
 				);
+			}
 			return { do: "hear", peer };
 		}
 		case "remember":
@@ -82,8 +85,9 @@ function parseAction(action: Fields, message: Message): Action {
 		case "believe": {
 			const { exponent, sender } = action;
 			if (!isPrime) throw new Error(`${formatValue(action)}: only a PRIME announces a prime`);
-			if (!isCount(exponent) || exponent < 2 || !isCount(sender))
+			if (!isCount(exponent) || exponent < 2 || !isCount(sender)) {
 				throw new Error(`${formatValue(action)}: exponent and sender must be whole numbers, from 2 and from 0 up`);
+			}
 			return { do: "believe", exponent, sender };
 		}
 		case "evict":
@@ -95,8 +99,9 @@ function parseAction(action: Fields, message: Message): Action {
 
 function parseRoutineAction(action: Fields): RoutineAction {
 	if (action["do"] === "send") return parseSend(action);
-	if (action["do"] !== "evict")
+	if (action["do"] !== "evict") {
 		throw new Error(`${formatValue(action)}: the actions of a routine are "send" and "evict"`);
+	}
 	const peer = action["peer"];
 	if (!isCount(peer)) throw new Error(`${formatValue(action)}: "peer" must be a node id, which is a number`);
 	return { do: "evict", peer };
@@ -104,15 +109,17 @@ function parseRoutineAction(action: Fields): RoutineAction {
 
 function parseSend(action: Fields): Action & RoutineAction {
 	const to = action["to"];
-	if (!Array.isArray(to) || !to.every((peer) => Number.isSafeInteger(peer)))
+	if (!Array.isArray(to) || !to.every((peer) => Number.isSafeInteger(peer))) {
 		throw new Error(`${formatValue(action)}: "to" must be a list of node ids`);
+	}
 	return { do: "send", to: [...new Set<number>(to)], message: parseMessageToSend(action["message"]) };
 }
 
 function parseMessageToSend(message: unknown): Message {
 	const parsed = parseMessage(formatValue(message));
-	if (parsed.kind === "fault")
+	if (parsed.kind === "fault") {
 		throw new Error(`${formatValue(message)} is not a valid message: ${Object.values(parsed.fault).join(" ")}`);
+	}
 	if (parsed.kind === "message" && BASE_READERS.has(parsed.message.msg_type)) return parsed.message as Message;
 	throw new Error(`${formatValue(message)} is not a PING, PONG or PRIME`);
 }

@@ -234,12 +234,13 @@ function toSends(
 	for (const [index, [peer, fields]] of sent.entries()) {
 		const last = sends.at(-1);
 		if (last !== undefined && fields === sent[index - 1]![1] && !last.to.includes(peer)) last.to.push(peer);
-		else
+		else {
 			sends.push({
 				do: "send",
 				to: [peer],
 				message: toMessage(JSON.parse(fields) as SentFields, state, received, primes),
 			});
+		}
 	}
 	return sends;
 }

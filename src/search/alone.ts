@@ -88,8 +88,9 @@ export class SoloSearch {
 		if (above >= this.#doneAbove && this.above === null) return;
 		const isMovingUp = this.above !== null && above >= this.above;
 		this.#cancelUpTo(isMovingUp ? above : Number.POSITIVE_INFINITY);
-		if (above < this.#withoutPrime.above || above > this.#withoutPrime.upTo)
+		if (above < this.#withoutPrime.above || above > this.#withoutPrime.upTo) {
 			this.#withoutPrime = { above, upTo: above };
+		}
 		if (this.#tests.size === 0) this.#candidates = candidatesAbove(this.#withoutPrime.upTo);
 		this.above = above;
 		this.passedUpTo = this.#withoutPrime.upTo;

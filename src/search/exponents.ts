@@ -19,8 +19,13 @@ const FIRST_PRIMES = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37] as const;
  */
 export function* candidatesAbove(exponent: number): Generator<number> {
 	if (exponent < 2) yield 2;
-	for (let candidate = exponent < 3 ? 3 : exponent + 1 + (exponent % 2); candidate <= LARGEST_EXPONENT; candidate += 2)
+	for (
+		let candidate = exponent < 3 ? 3 : exponent + 1 + (exponent % 2);
+		candidate <= LARGEST_EXPONENT;
+		candidate += 2
+	) {
 		if (!failsQuickCheck(candidate)) yield candidate;
+	}
 }
 
 /**
@@ -134,8 +139,9 @@ function powerModulo(base: number, exponent: number, modulus: number): number {
 	const inverse = 1 / modulus;
 	let shift = 31 - Math.clz32(exponent);
 	let power = base;
-	while (shift > 0 && power < NO_REDUCTION_BELOW)
+	while (shift > 0 && power < NO_REDUCTION_BELOW) {
 		power = power * power * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
+	}
 	while (shift > 0) {
 		const high = Math.floor(power / SPLIT);
 		const partial = centredRemainder(power * high, modulus, inverse) * SPLIT + power * (power - high * SPLIT);

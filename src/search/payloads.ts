@@ -189,8 +189,9 @@ export function proofToWire({ exponent, power, bytes, hash }: PublishedProof): W
  * or power.
  */
 export function proofIn([exponent, kind, power, bytes, hash]: WireRecord): PublishedProof | undefined {
-	if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_POWER || !isCount(bytes) || !isHash(hash))
+	if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_POWER || !isCount(bytes) || !isHash(hash)) {
 		return undefined;
+	}
 	const residueBytes = (power + 1) * Math.ceil(exponent / 8);
 	return bytes > residueBytes && bytes <= residueBytes + MAX_HEADER_BYTES
 		? { exponent, power, bytes, hash }
@@ -206,8 +207,9 @@ export function readProofPiece(value: unknown): ProofPiece | undefined {
 	const { hash, at, bytes } = fieldsOf(value);
 	if (!isHash(hash) || !isCount(at) || at % limits.PROOF_PIECE_BYTES !== 0 || at > MAX_POSITION) return undefined;
 	if (bytes === undefined) return { hash, at };
-	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes))
+	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes)) {
 		return undefined;
+	}
 	return { hash, at, bytes };
 }
 

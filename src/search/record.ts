@@ -120,13 +120,15 @@ export function isWireRecord(wire: unknown): wire is WireRecord {
 	if (!Array.isArray(wire) || wire.length < 2 || wire.length > MAX_RECORD_FIELDS) return false;
 	const [exponent, kind, first, second] = wire as readonly unknown[];
 	if (!isCount(exponent) || exponent < 3 || exponent > LARGEST_EXPONENT || typeof kind !== "string") return false;
-	if (kind === "L" || kind === "R")
+	if (kind === "L" || kind === "R") {
 		return wire.length === 4 && isResidue(first) && isCount(second) && second < exponent;
+	}
 	if (kind === "V") return wire.length === 3 && isResidue(first);
 	if (kind === "K") return wire.length === 4 && isCount(first) && first >= exponent && typeof second === "string";
 	if (kind !== "F") return true;
-	if (wire.length > 4 || typeof first !== "string" || first.length > MAX_FACTOR_DIGITS || !/^[1-9]\d*$/.test(first))
+	if (wire.length > 4 || typeof first !== "string" || first.length > MAX_FACTOR_DIGITS || !/^[1-9]\d*$/.test(first)) {
 		return false;
+	}
 	return second === undefined || isCount(second);
 }
 

@@ -113,10 +113,12 @@ export class Connections {
 			this.clock.after(afterMs, () => {
 				if (from.isUp && from.incarnation === incarnation) callback();
 			});
-		if (to !== undefined && (this.#isCut(from, to) || this.#isCut(to, from)))
+		if (to !== undefined && (this.#isCut(from, to) || this.#isCut(to, from))) {
 			return notifyDialler(DEFAULT_LIMITS.dialTimeoutMs, () => from.dialFailed(address, "timeout"));
-		if (to === undefined || !to.isUp || to.openLinks >= MAX_LINKS)
+		}
+		if (to === undefined || !to.isUp || to.openLinks >= MAX_LINKS) {
 			return notifyDialler(2 * delayMs, () => from.dialFailed(address, "refused"));
+		}
 		const diallerEnd = this.#createEnd(from, /* isDialler */ true, delayMs);
 		const listenerEnd = this.#createEnd(to, /* isDialler */ false, delayMs);
 		diallerEnd.other = listenerEnd;

@@ -47,8 +47,9 @@ export function lockFolder(folder: string): { readonly release: () => void } {
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
 		if (database?.isOpen) database.close();
-		if (isBusy(error) && !lacksLocks(folder))
+		if (isBusy(error) && !lacksLocks(folder)) {
 			throw new StorageError("in-use", `the data folder ${folder} is in use by process ${describeHolder(pidFile)}`);
+		}
 		const reason = isSqliteError(error) ? explainSqlite(error, join(folder, "lock.sqlite")) : explainFileError(error);
 		throw new StorageError("unusable", `cannot lock the data folder: ${reason}`);
 	}

@@ -60,16 +60,18 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		let reply = success(null);
 		try {
 			// Writing to a deleted file would succeed, but the data could never be read again.
-			if (currentInode() !== openedInode)
+			if (currentInode() !== openedInode) {
 				throw new StorageError("unusable", `${path} was deleted or replaced while the node ran: start it again`);
+			}
 			store.write(changes);
 		} catch (error) {
 			reply = handleError(folder, error);
 		}
 		// "gap": one change has a batch of results whose predecessor is not stored. The others must not
 		// fail with it, so we retry them one by one.
-		if (reply.type === "error" && reply.code === "gap" && changes.length > 1)
+		if (reply.type === "error" && reply.code === "gap" && changes.length > 1) {
 			return changes.forEach((change) => write([change]));
+		}
 		for (const _ of changes) port.postMessage(reply, []);
 		if (store.needsSync) syncTimer ??= setTimeout(sync, SYNC_DELAY_MS);
 	};

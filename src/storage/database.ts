@@ -95,8 +95,9 @@ export function openForReading(path: string): DatabaseSync {
 		const version = versionOf(database);
 		const tooNew = `${path} was made by a later version of this program (${version}, here ${SCHEMA_VERSION}): start that version`;
 		if (version > SCHEMA_VERSION) throw new StorageError("newer", tooNew);
-		if (!hasExpectedTables(database))
+		if (!hasExpectedTables(database)) {
 			throw new StorageError("damaged", `${path} is damaged: its tables are not those of this program`);
+		}
 		return database;
 	} catch (error) {
 		database?.close();
@@ -109,8 +110,9 @@ export function openForReading(path: string): DatabaseSync {
  * as it is.
  */
 function assertHealthy(path: string): void {
-	if (existsSync(`${path}.is-damaged`))
+	if (existsSync(`${path}.is-damaged`)) {
 		throw new StorageError("damaged", readFileSync(`${path}.is-damaged`, "utf8").trim());
+	}
 	using database = openForReading(path);
 	// The file lost its content in a power cut, or was never written. SQLite would silently start a
 	// new database in it.
@@ -142,8 +144,9 @@ function openForWriting(path: string): OpenedDatabase {
 		// Earlier versions wrote no such note. Their losses show as a renamed damaged file beside a
 		// database without batches of our own.
 		const hasOwnJournal = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key).length > 0;
-		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`)))
+		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`))) {
 			database.exec(noteLossSql);
+		}
 		return { database, restored: readState(database) };
 	} catch (error) {
 		database.close();

@@ -37,11 +37,12 @@ interface OpenOptions {
  * cannot be used or is in use.
  */
 export async function openNodeDatabase({ folder, onReport, hasThread = true }: OpenOptions): Promise<NodeDatabase> {
-	if (hasThread && !hasRoomForThread())
+	if (hasThread && !hasRoomForThread()) {
 		throw new StorageError(
 			"unusable",
 			"a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v",
 		);
+	}
 	const lock = lockFolder(folder);
 	// A thread's own port would not do: under `node --watch`, Node sends its messages through that.
 	const { port1: port, port2: servingPort } = new MessageChannel();

@@ -80,12 +80,15 @@ export function toStorageError(error: unknown, path: string): StorageError {
 	if (error instanceof StorageError) return error;
 	const code = codeOf(error);
 	const { message } = error as Error;
-	if (DAMAGED.includes(code) || isIntegerOverflow(error) || (code !== undefined && DAMAGED_SCHEMA.test(message)))
+	if (DAMAGED.includes(code) || isIntegerOverflow(error) || (code !== undefined && DAMAGED_SCHEMA.test(message))) {
 		return new StorageError("damaged", `${path} is damaged: ${message}`);
-	if (isSystemError(error))
+	}
+	if (isSystemError(error)) {
 		return new StorageError("unusable", `cannot use the database: ${explainFileError(error, path)}`);
-	if (REFUSED.includes(code))
+	}
+	if (REFUSED.includes(code)) {
 		return new StorageError("unusable", `cannot use the database: ${explainSqlite(error, path)}`);
+	}
 	throw error;
 }
 
@@ -101,8 +104,9 @@ export function explainSqlite(error: unknown, path: string): string {
 	const folder = dirname(path);
 	const { errcode } = error as { readonly errcode?: unknown };
 	const remedy = "as on some network shares and folders of virtual machines: give a folder on a local disk";
-	if (errcode === LOCK_FAILED || (isBusy(error) && lacksLocks(folder)))
+	if (errcode === LOCK_FAILED || (isBusy(error) && lacksLocks(folder))) {
 		return `the file system of ${folder} has no locks, ${remedy}`;
+	}
 	if (NO_SHARED_MEMORY.includes(errcode)) return `the file system of ${folder} cannot map files into memory, ${remedy}`;
 	try {
 		if (existsSync(path)) accessSync(path, constants.R_OK | constants.W_OK);

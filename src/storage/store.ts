@@ -114,15 +114,17 @@ export class Store {
 		for (const [index, [key, from, count]] of wants.entries()) {
 			const [id = 0, lastSeq = 0] = this.#findJournal(key) ?? [];
 			for (let seq = from; seq < from + count && seq <= lastSeq; seq++) {
-				if (bytes >= FULL_RESULT_BYTES || texts.length >= MAX_BATCHES_PER_MESSAGE)
+				if (bytes >= FULL_RESULT_BYTES || texts.length >= MAX_BATCHES_PER_MESSAGE) {
 					return { texts, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(index + 1)] };
+				}
 				const [row] = this.#query<[string, string, string]>(
 					"SELECT sum, sig, text FROM pages WHERE journal = ? AND seq = ?",
 					id,
 					seq,
 				);
-				if (row === undefined)
+				if (row === undefined) {
 					throw new StorageError("damaged", `the database is damaged: batch ${seq} of ${key} is missing`);
+				}
 				const [sum, sig, text] = row;
 				assertIntact({ key, seq, sum, sig, text });
 				texts.push({ text, sig });
@@ -162,10 +164,12 @@ export class Store {
 			assertIntact({ key: journal.key, seq, sum, sig, text });
 			const batch = toBatch({ text, sig });
 			summaries.push(summarize(batch));
-			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? []))
+			for (const credit of batch.records.flatMap((record) => findersIn(record) ?? [])) {
 				finders.push({ ...credit, key: journal.index });
-			for (const record of batch.records.filter(isNotice))
+			}
+			for (const record of batch.records.filter(isNotice)) {
 				notices.push({ key: journal.index, time: batch.time, record });
+			}
 			for (const record of recordsOf(batch)) {
 				const { kind, high, low, shift } = packRecord(record);
 				rows.set([journal.index, record.exponent, kind, high, low, shift], count * PACKED_NUMBERS);
@@ -184,21 +188,25 @@ export class Store {
 		for (const key of change.dropKeys ?? []) this.#dropJournal(key);
 		for (const batch of change.batches) this.#addBatch(batch);
 		for (const fork of change.forks ?? []) this.#addFork(fork.key, JSON.stringify(fork.batches));
-		if (change.lease !== undefined)
+		if (change.lease !== undefined) {
 			this.#query("INSERT OR REPLACE INTO leases (id, value) VALUES (1, ?)", JSON.stringify(change.lease));
+		}
 		const addPrime = "INSERT OR REPLACE INTO primes (exponent, finder, message) VALUES (?, ?, ?)";
-		for (const { exponent, finder, message, isTested } of change.primes ?? [])
+		for (const { exponent, finder, message, isTested } of change.primes ?? []) {
 			this.#query(addPrime, exponent, finder, JSON.stringify({ message, isTested }));
+		}
 		if (change.peers !== undefined) this.#query("DELETE FROM peers");
-		for (const { address, id } of change.peers ?? [])
+		for (const { address, id } of change.peers ?? []) {
 			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
+		}
 		if (change.standing !== undefined) this.#setNote(NOTES.standing, JSON.stringify(change.standing));
 		if (change.trustsAllKeys !== undefined) this.#setNote(NOTES.trustsAllKeys, String(change.trustsAllKeys));
 		if (change.rejectedKey !== undefined) this.#setNote(REJECTED_PREFIX + change.rejectedKey, "");
 		if (change.agenda !== undefined) this.#setNote(NOTES.agenda, JSON.stringify(change.agenda));
 		if (change.unwritten !== undefined) this.#setNote(NOTES.unwritten, JSON.stringify(change.unwritten));
-		if (change.isJournalRecovered === true)
+		if (change.isJournalRecovered === true) {
 			for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
+		}
 		if (change.givenUpKey !== undefined) this.#setNote(NOTES.givenUpKey, change.givenUpKey);
 	}
 
@@ -209,8 +217,9 @@ export class Store {
 	#addBatch({ key, seq, low, high, hash, sig, text }: BatchRow): void {
 		const [id, lastSeq] = this.#findOrAddJournal(key);
 		if (seq <= lastSeq) return;
-		if (seq > lastSeq + 1)
+		if (seq > lastSeq + 1) {
 			throw new StorageError("gap", `batch ${seq} of ${key} cannot be stored: the last stored one is ${lastSeq}`);
+		}
 		const insert = "INSERT INTO pages (journal, seq, low, high, sum, sig, text) VALUES (?, ?, ?, ?, ?, ?, ?)";
 		this.#query(insert, id, seq, low, high, checksum({ text, sig }), sig, text);
 		this.#query(
@@ -229,8 +238,9 @@ export class Store {
 	#addFork(key: string, text: string): void {
 		const [id] = this.#findOrAddJournal(key);
 		const added = this.#query("INSERT OR IGNORE INTO forks (journal, pages) VALUES (?, ?) RETURNING journal", id, text);
-		if (added.length > 0)
+		if (added.length > 0) {
 			this.#query("UPDATE journals SET bytes = bytes + ? WHERE id = ?", Buffer.byteLength(text), id);
+		}
 	}
 
 	#dropJournal(key: string): void {

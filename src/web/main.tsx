@@ -124,8 +124,9 @@ function Health() {
 /** `alarm` is a problem that needs attention, or ""; `summary` is everything else. */
 function checkHealth(): { readonly alarm: string; readonly nodeId?: number | null; readonly summary: string } {
 	const { nodes, cluster } = network;
-	if (isServerLost())
+	if (isServerLost()) {
 		return { alarm: "the page's server does not answer", summary: "showing its last report, and retrying" };
+	}
 	if (nodes.length === 0) return { alarm: "", summary: "starting" };
 	// Students come and go, which is no alarm. The list of the class shows it.
 	const students = cluster?.lesson.students ?? [];

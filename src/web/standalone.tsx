@@ -52,8 +52,9 @@ function startFromUrl(): void {
 		return Number.isInteger(value) && value >= min && value <= max ? value : null;
 	};
 	const numbers = { ...DEFAULTS, delay: readInteger("delay", ...DELAY_RANGE_MS) ?? DEFAULTS.delay };
-	for (const name of SETTINGS)
+	for (const name of SETTINGS) {
 		numbers[name] = readInteger(name, MENUS[name].values[0], MENUS[name].values.at(-1)!) ?? DEFAULTS[name];
+	}
 	const lastId = FIRST_ID + numbers.nodes - 1;
 	const isLink = (link: string): boolean => {
 		const [a = 0, b = 0, ...rest] = link.split("-").map(Number);

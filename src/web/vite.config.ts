@@ -73,9 +73,9 @@ const licenses = (isStandalone: boolean): Plugin => ({
 	generateBundle(_, bundle) {
 		const source = licensesOf(bundledFiles);
 		const page = Object.values(bundle).find(({ fileName }) => fileName.endsWith(".html"));
-		if (isStandalone && page?.type === "asset")
+		if (isStandalone && page?.type === "asset") {
 			page.source = `${String(page.source)}<!--\n${source.replaceAll("--", "- -")}-->\n`;
-		else this.emitFile({ type: "asset", fileName: "LICENSES.txt", source });
+		} else this.emitFile({ type: "asset", fileName: "LICENSES.txt", source });
 	},
 });
 

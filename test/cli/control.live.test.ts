@@ -120,8 +120,9 @@ it("a member has one name in status, results and the log, even with another's na
 		.poll(async () => (await ada.state()).members!.map(({ tests }) => tests).toSorted((a, b) => a - b), LIMIT)
 		.toEqual([0, 0, 1]);
 	const status = await command(dir, "status");
-	for (const name of names)
+	for (const name of names) {
 		expect([status.includes(`${name}: tcp`), status.includes(`\n  ${name}  `)], status).toEqual([true, true]);
+	}
 	expect(status).not.toContain("8293947881612219");
 	expect(await command(dir, "status --exponent 21701")).toContain(
 		`is prime, according to a trusted result\n  ${names[0]} has published`,

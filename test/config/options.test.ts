@@ -69,8 +69,9 @@ test("the home folder and quotes are recognised in paths that no shell has expan
 		readConfig(NODE_OPTIONS, { config: configFile({ "data-dir": path }) }, {})["data-dir"],
 		readConfig(WORK_OPTIONS, {}, { GIMPS_NODE_DIR: path }).dir,
 	];
-	for (const path of ["~/gimps", '"~/gimps"', "$HOME/gimps", "'${HOME}/gimps'", "%USERPROFILE%/gimps"])
+	for (const path of ["~/gimps", '"~/gimps"', "$HOME/gimps", "'${HOME}/gimps'", "%USERPROFILE%/gimps"]) {
 		expect(read(path)).toEqual(Array(4).fill(`${home}/gimps`));
+	}
 	for (const path of ["/data/~/$HOME", "data~", "it's"]) expect(read(path)).toEqual(Array(4).fill(path));
 	expect(read('"/my data"')).toEqual(Array(4).fill("/my data"));
 	expect(() => read("~anna/gimps")).toThrow(UsageError);
@@ -210,8 +211,9 @@ test("a misspelt variable is refused with a suggestion; one that resembles no op
 	);
 	expect(() => check("GIMPS_NODE_PING")).toThrow("(did you mean GIMPS_NODE_PING_EVERY?)");
 	expect(check("GIMPS_NODE_COLOUR")).toEqual(["GIMPS_NODE_COLOUR"]);
-	for (const name of ["GIMPS_NODE_PORT", "GIMPS_NODE_STALE_AFTER", "GIMPS_SEED", "gimps_node_prot", "PROT"])
+	for (const name of ["GIMPS_NODE_PORT", "GIMPS_NODE_STALE_AFTER", "GIMPS_SEED", "gimps_node_prot", "PROT"]) {
 		expect(check(name)).toEqual([]);
+	}
 });
 
 // Kubernetes sets these variables in every container if the namespace has a service called

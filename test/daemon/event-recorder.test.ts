@@ -55,8 +55,9 @@ test("the summaries of messages keep their released wording", () => {
 		{ msg_type: "WANT", data: [[key, 5, 2]] },
 		{ msg_type: "RESULT", data: [{ key, seq: 5, records: [[11, "F", "23"]] }] },
 	];
-	for (const message of messages)
+	for (const message of messages) {
 		recorder.performed({ type: "message-received", message: message as never, duplicate: false }, 0);
+	}
 	expect(lines.map(({ fields }) => fields)).toMatchObject([
 		{ about: "kkkkkkkk holds 2 cells from 100 for 30 s" },
 		{ about: "2 pages of kkkkkkkk from 5" },
@@ -75,8 +76,9 @@ test("nodes that search together log what happens, without fields that every lin
 	network.runUntilResolved(600_000);
 	network.run(10_000);
 	const lines = logs.flatMap((log) => log.lines);
-	for (const fields of logs.flatMap((log) => log.emitted))
+	for (const fields of logs.flatMap((log) => log.emitted)) {
 		for (const field of ["level", "time", "node", "msg"]) expect(fields).not.toHaveProperty(field);
+	}
 	const expected = [
 		"page taken",
 		"page written",

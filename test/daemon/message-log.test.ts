@@ -60,8 +60,9 @@ test("a later record of the same exponent corrects its finder", () => {
 });
 
 test("digits of Mersenne numbers", () => {
-	for (const exponent of [2, 3, 5, 7, 13, 127, 521, 4_423])
+	for (const exponent of [2, 3, 5, 7, 13, 127, 521, 4_423]) {
 		expect(mersenneDigits(exponent)).toBe(String(2n ** BigInt(exponent) - 1n).length);
+	}
 	expect(mersenneDigits(136_279_841)).toBe(41_024_320);
 });
 

@@ -102,8 +102,9 @@ test.each<[object, Partial<ProofVerdict> | Error]>([
 	[{ type: "failed" }, new EngineError("the machine is tired")],
 ])("a received proof has the result %j", async (verdict, engineResult) => {
 	const files = open(engineResult);
-	for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES)
+	for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES) {
 		files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+	}
 	files.check(EXPONENT, HASH);
 	expect(await nextInput()).toEqual({ type: "proof-checked", exponent: EXPONENT, verdict });
 	expect(failures).toEqual(engineResult instanceof Error ? [engineResult.message] : []);
@@ -112,8 +113,9 @@ test.each<[object, Partial<ProofVerdict> | Error]>([
 test("a valid received proof is sent to others, and stays if a later download with its hash is refused", async () => {
 	for (const refusal of [null, "it does not hold"]) {
 		const files = open({ refusal });
-		for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES)
+		for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES) {
 			files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+		}
 		files.check(EXPONENT, HASH);
 		await nextInput();
 		// A proof that was valid before stays, even if a peer claims its hash for another exponent.
@@ -142,8 +144,9 @@ test.each([
 ])("%s is refused before the expensive check", async (_name, content) => {
 	const files = open(new Error("it was checked"));
 	const hash = createHash("sha256").update(content).digest("base64url");
-	for (let at = 0; at < content.length; at += PROOF_PIECE_BYTES)
+	for (let at = 0; at < content.length; at += PROOF_PIECE_BYTES) {
 		files.storePiece(hash, at, content.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+	}
 	files.check(EXPONENT, hash);
 	expect(await nextInput()).toMatchObject({ verdict: { type: "false" } });
 });
@@ -189,8 +192,9 @@ test("a proof also stays where a continued test looks for it, until that test is
 	const files = open();
 	await writeFile(join(folder, name), CONTENT);
 	// The second time stands for a test that continues after a crash.
-	for (let time = 0; time < 2; time++)
+	for (let time = 0; time < 2; time++) {
 		expect(await files.addOwn({ ...SUMMARY, file: join(folder, name) })).toMatchObject({ hash: HASH });
+	}
 	await files.removeNew((exponent) => exponent !== EXPONENT);
 	expect(CONTENT.equals(await readFile(join(folder, name)))).toBe(true);
 	await files.removeNew((exponent) => exponent === EXPONENT);

@@ -34,8 +34,9 @@ const prime: Message = { msg_type: "PRIME", msg_id: 1, msg_forwarder: 5_002, msg
 it("the function is the file's default export, or the export respond", async () => {
 	const one = await readRespond(write("one.ts", `export default (state: object): unknown => [{ do: "remember" }];`));
 	const other = await readRespond(write("other.mjs", `export function respond() { return [{ do: "remember" }]; }`));
-	for (const respond of [one, other])
+	for (const respond of [one, other]) {
 		expect(guarded(respond, "x", () => {})(state, ping)).toEqual([{ do: "remember" }]);
+	}
 });
 
 const unreadable: readonly [name: string, text: string, expected: RegExp][] = [
@@ -51,8 +52,9 @@ it.each(unreadable)("%s is reported in one line", async (name, text, expected) =
 });
 
 it("a missing file is reported in one line", async () => {
-	for (const file of [join(folder, "none.ts"), folder])
+	for (const file of [join(folder, "none.ts"), folder]) {
 		await expect(readRespond(file)).rejects.toThrow(`--respond: ${file}: there is no such file`);
+	}
 });
 
 it("a function in Python can use the names of the original Python exercise, and its errors name its lines", async () => {

@@ -98,8 +98,9 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 		expect(report.standing.map(({ state }) => state)[0]).toBe("own");
 		const others = report.standing.slice(1);
 		expect(others).toHaveLength(2);
-		for (const { state, confirmed } of others)
+		for (const { state, confirmed } of others) {
 			expect(state === "known" || (state === "stranger" && confirmed! < 5)).toBe(true);
+		}
 		expect(report.keys.known + report.keys.stranger).toBe(2);
 		expect(report.standing.reduce((sum, { records }) => sum + records, 0)).toBe(report.records);
 		for (const gap of report.gaps) expect(gap.below).toBeGreaterThan(gap.from);

@@ -8,8 +8,9 @@ import { labSkipReason } from "./network-lab.ts";
 import { until } from "./until.ts";
 
 const skipReason = labSkipReason();
-if (skipReason !== undefined)
+if (skipReason !== undefined) {
 	process.stderr.write(`skipped: attacks on a network of their own, because ${skipReason}\n`);
+}
 
 const bed = new TestBed();
 let lab: AttackLab | undefined;
@@ -182,11 +183,13 @@ describe.skipIf(skipReason !== undefined)("an attack", () => {
 			lab.program("x", falseClaims("10.77.0.1", 50_000, EXPENSIVE_EXPONENTS)),
 			lab.program("y", falseClaims("10.77.0.2", 51_000, EXPENSIVE_EXPONENTS)),
 		];
-		for (const attacker of attackers)
+		for (const attacker of attackers) {
 			await attacker.until("it has sent many claims", () => Number(attacker.reports.at(-1)?.["sent"]) > 2_000);
+		}
 		const found = lab.program("finder", finder("10.77.0.1", 4_423));
-		for (const host of ["a", "b"])
+		for (const host of ["a", "b"]) {
 			await until("the real prime is accepted", async () => (await lab!.state(host)).biggest_prime === 4_423);
+		}
 		expect(Object.keys((await lab.state("a")).peers)).toEqual(expect.arrayContaining(["5002", "6003"]));
 		expect(Object.keys((await lab.state("b")).peers)).toContain("5001");
 		for (const node of nodes) expect(node.log.filter(({ msg }) => msg === "banned" || msg === "fault")).toEqual([]);

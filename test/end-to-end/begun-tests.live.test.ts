@@ -91,8 +91,9 @@ test("a proof survives a crash that loses the record of its result", async () =>
 		const node = await bed.node([...args, ...STEADY_SEARCH]);
 		await node.logged("prime proved", { exponent });
 		await node.end("SIGKILL");
-		for (const name of readdirSync(join(folder, `node-${port}`)))
+		for (const name of readdirSync(join(folder, `node-${port}`))) {
 			if (/^(ledger|identity)/.test(name)) rmSync(join(folder, `node-${port}`, name));
+		}
 	}
 });
 
@@ -120,8 +121,9 @@ test("a node finds out that a long test had a wrong result, and continues with a
 	const mistake = await faulty.logged("own mistake", { exponent });
 	expect(mistake).toMatchObject({ level: "error", key, hint: expect.stringContaining("torture") });
 	await until("it has a new key", () => faulty.log.some((line) => line.msg === "listening" && line["key"] !== key));
-	for (const node of [faulty, ...others])
+	for (const node of [faulty, ...others]) {
 		expect(node.log.filter((line) => line["fault"] === "false-residue" && line["key"] !== key)).toEqual([]);
+	}
 });
 
 /** The last save of a Lucas-Lehmer test that took 100 s and has a wrong result. */

@@ -27,8 +27,9 @@ test("the script `start` of an archive does its work although nobody reads its o
 	// ask.js works in the folder above its own, so the test runs a copy.
 	const archive = bed.folder();
 	for (const name of ["bin", "work"]) mkdirSync(join(archive, name));
-	for (const file of ["package.json", "bin/ask.js", "bin/runtime.js"])
+	for (const file of ["package.json", "bin/ask.js", "bin/runtime.js"]) {
 		copyFileSync(join(ROOT, file), join(archive, file));
+	}
 	writeFileSync(join(archive, "bin", "gimps-node.js"), `import ${JSON.stringify(pathToFileURL(CLI).href)};`);
 	writeFileSync(join(archive, "work", "worktodo.txt"), "Test=4423\n");
 	const start = bed.run([], {

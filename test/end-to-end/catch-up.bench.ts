@@ -34,8 +34,9 @@ class Pinger {
 			const started = performance.now();
 			const before = this.#peer.received.length;
 			this.#peer.send("PING");
-			while (this.isRunning && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG"))
+			while (this.isRunning && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG")) {
 				await sleep(1);
+			}
 			this.latenciesMs.push(performance.now() - started);
 			await sleep(100);
 		}

@@ -22,8 +22,9 @@ test("nodes in a chain find each other, and agree on the largest prime and its f
 	// prime.
 	const [prime, finder] = await until("all agree", async () => {
 		const states = await Promise.all(nodes.map((node) => node.state()));
-		for (const { id, peers } of states)
+		for (const { id, peers } of states) {
 			expect(Object.keys(peers).map(Number)).toEqual(ports.filter((port) => port !== id));
+		}
 		const [view, ...others] = states.map((state) => [state.biggest_prime, state.biggest_prime_sender] as const);
 		expect(others).toEqual([view, view, view]);
 		return view;

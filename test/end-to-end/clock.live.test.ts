@@ -13,10 +13,11 @@ import { until } from "./until.ts";
 const library = (existsSync("/usr/lib") ? readdirSync("/usr/lib") : [])
 	.map((name) => `/usr/lib/${name}/faketime/libfaketime.so.1`)
 	.find((path) => existsSync(path));
-if (library === undefined)
+if (library === undefined) {
 	process.stderr.write(
 		"skipped: a clock that is set back and forth, because there is no libfaketime here (faketime)\n",
 	);
+}
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -56,7 +57,8 @@ describe.skipIf(library === undefined)("a node", () => {
 		await untilNextBatch("-9000d");
 		expect((await node.logged("listening"))["key"]).toBe(key);
 		const bad = ["peer evicted", "key forked", "page refused", "banned", "fault"];
-		for (const { log } of [witness, node])
+		for (const { log } of [witness, node]) {
 			expect(log.filter(({ level, msg }) => level === "error" || bad.includes(msg))).toEqual([]);
+		}
 	});
 });

@@ -80,8 +80,9 @@ describe("the image", () => {
 
 const skipReason =
 	labSkipReason() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
-if (skipReason !== undefined)
+if (skipReason !== undefined) {
 	process.stderr.write(`skipped: the composed nodes on a network of their own, because ${skipReason}\n`);
+}
 
 describe.skipIf(skipReason !== undefined)("the composed nodes on a network of their own", () => {
 	const bed = new TestBed();
@@ -113,8 +114,9 @@ describe.skipIf(skipReason !== undefined)("the composed nodes on a network of th
 			// A node is evicted after 10 s, checked every second. The rest is for a busy machine.
 			expect(eviction["silent_seconds"]).toBeLessThan(30);
 		}
-		for (const host of others)
+		for (const host of others) {
 			expect(new Set([host.id, ...(await host.peers())])).toEqual(new Set(others.map(({ id }) => id)));
+		}
 		expect(await cutOff.peers()).toEqual([]);
 
 		lab.heal(cutOff.name);
@@ -199,8 +201,9 @@ function untilConverged(hosts: readonly Host[]): Promise<true> {
 	return until("all nodes list each other and agree", async () => {
 		const states = await Promise.all(hosts.map((host) => host.state()));
 		const ids = hosts.map(({ id }) => id);
-		for (const { id, peers } of states)
+		for (const { id, peers } of states) {
 			expect(Object.keys(peers).map(Number)).toEqual(ids.filter((other) => other !== id));
+		}
 		const primes = new Set(
 			states.map(({ biggest_prime, biggest_prime_sender }) => `${biggest_prime} ${biggest_prime_sender}`),
 		);

@@ -41,8 +41,9 @@ function copyProgram(): {
 } {
 	const root = bed.folder();
 	mkdirSync(join(root, "bin"));
-	for (const file of ["bin/runtime.js", "bin/runtimes.json", "package.json"])
+	for (const file of ["bin/runtime.js", "bin/runtimes.json", "package.json"]) {
 		copyFileSync(`${ROOT}${file}`, join(root, file));
+	}
 	writeFileSync(join(root, "npm-cli.js"), NPM);
 	writeFileSync(join(root, "first-start.js"), FIRST_START);
 	const runtimePackage = `node-${process.platform}-${process.arch}`.replace(

@@ -115,8 +115,9 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 			TIMEOUT_MS,
 		);
 		await until("it publishes another batch", async () => (await published()) > received, TIMEOUT_MS);
-		for (const each of [witness, again])
+		for (const each of [witness, again]) {
 			expect(each.log.filter(({ msg }) => msg === "key forked" || msg === "page refused")).toEqual([]);
+		}
 	});
 });
 

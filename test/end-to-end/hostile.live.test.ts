@@ -42,9 +42,11 @@ async function flood(
 ): Promise<number> {
 	const deadline = performance.now() + MAX_ATTACK_MS;
 	let written = 0;
-	while (written < chunks && !socket.destroyed && performance.now() < deadline)
-		if (!socket.write(chunk(written++)))
+	while (written < chunks && !socket.destroyed && performance.now() < deadline) {
+		if (!socket.write(chunk(written++))) {
 			await until("it drains", () => !socket.writableNeedDrain || socket.destroyed || performance.now() > deadline);
+		}
+	}
 	return written;
 }
 

@@ -57,6 +57,7 @@ test("a node that is killed again and again keeps its identity and everything th
 	});
 	await until("the witness has all its batches", () => storedBatches(witnessFolder, key).length >= own.length);
 	expect(storedBatches(witnessFolder, key).slice(0, own.length)).toEqual(own);
-	for (const node of [witness, victim])
+	for (const node of [witness, victim]) {
 		expect(node.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
+	}
 });

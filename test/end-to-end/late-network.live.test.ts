@@ -12,14 +12,16 @@ import { until } from "./until.ts";
 
 const hasDht = existsSync(`${ROOT}node_modules/hyperdht`);
 const skipReason = hasDht ? labSkipReason() : "the optional package hyperdht is not installed";
-if (skipReason !== undefined)
+if (skipReason !== undefined) {
 	process.stderr.write(`skipped: a DHT bootstrap node whose network starts late, because ${skipReason}\n`);
+}
 const withoutNetlink = ["python3", `${ROOT}test/end-to-end/without-netlink.py`, process.execPath, CLI] as const;
 const canHideNetworks = hasDht && spawnSync(withoutNetlink[0], [withoutNetlink[1], "true"]).status === 0;
-if (!canHideNetworks)
+if (!canHideNetworks) {
 	process.stderr.write(
 		"skipped: networks that cannot be listed, because there is no hyperdht, python3 or seccomp here\n",
 	);
+}
 
 const bed = new TestBed();
 let lab: NetworkLab | undefined;

@@ -37,7 +37,7 @@ export async function openNatLab(hostsFile: string, kinds: readonly (keyof typeo
 					chain pass { type filter hook forward priority 0; iifname "eth0" ct state new drop; }
 					chain enter { type filter hook input priority 0; iifname "eth0" ct state new drop; }
 				}'`);
-		for (const [index, host] of hosts.entries())
+		for (const [index, host] of hosts.entries()) {
 			lab.run(`ip netns add ${host}
 				ip -n ${router} link add ${host} type veth peer name eth0 netns ${host}
 				ip -n ${router} link set ${host} master inside up
@@ -45,6 +45,7 @@ export async function openNatLab(hostsFile: string, kinds: readonly (keyof typeo
 				ip -n ${host} link set lo up
 				ip -n ${host} link set eth0 up
 				ip -n ${host} route add default via 192.168.1.1`);
+		}
 	}
 	return lab;
 }

@@ -11,8 +11,9 @@ import { descendants } from "./process-tree.ts";
 export function labSkipReason(): string | undefined {
 	if (process.platform !== "linux") return "network namespaces need Linux";
 	if (process.getuid?.() !== 0) return "only root may create network namespaces";
-	for (const tool of ["ip", "unshare", "nsenter"])
+	for (const tool of ["ip", "unshare", "nsenter"]) {
 		if (spawnSync(tool, ["--version"]).error !== undefined) return `there is no ${tool} here (iproute2, util-linux)`;
+	}
 	const tried = spawnSync("unshare", [
 		"--net",
 		"--mount",
@@ -111,13 +112,14 @@ export class NetworkLab {
 	#build(hostsFile: string): void {
 		this.run(`mount -t tmpfs lab /run && mkdir /run/netns && mount --bind ${hostsFile} /etc/hosts`);
 		this.run("ip link add lab type bridge && ip link set lab up");
-		for (const [index, host] of this.#hosts.entries())
+		for (const [index, host] of this.#hosts.entries()) {
 			this.run(`ip netns add ${host}
 				ip link add port${index} type veth peer name eth0 netns ${host}
 				ip link set port${index} master lab up
 				ip -n ${host} address add 10.77.0.${index + 1}/24 dev eth0
 				ip -n ${host} link set lo up
 				ip -n ${host} link set eth0 up`);
+		}
 	}
 
 	#inside(): [string, ...string[]] {

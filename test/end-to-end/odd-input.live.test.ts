@@ -95,8 +95,9 @@ describe("work", () => {
 		spawnSync("chmod", ["+x", script]);
 		const children = [spawn(script), spawn("cat", { argv0: String.raw`Z:\games\Some Game.exe` })];
 		onTestFinished(() => children.forEach((child) => child.kill()));
-		for (const name of ["a-game-with-a-long-name.sh", "some game"])
+		for (const name of ["a-game-with-a-long-name.sh", "some game"]) {
 			await expect.poll(() => machineProbes().firstRunning([name])).toBe(name);
+		}
 	});
 });
 
@@ -120,8 +121,9 @@ test("a client that offers HTTP/2 gets its answer, and a dashboard has /healthz"
 });
 
 const hasCompiler = process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0;
-if (!hasCompiler)
+if (!hasCompiler) {
 	process.stderr.write("skipped: folders on a network share, because simulating one needs Linux and cc\n");
+}
 
 test.skipIf(!hasCompiler).each([
 	["NO_LOCKS", "has no locks"],
@@ -138,6 +140,7 @@ test.skipIf(!hasCompiler).each([
 		"-ldl",
 	]);
 	const args = ["--port", String(await freePorts()), "--workers", "0", "--data-dir", bed.folder()];
-	for (const _ of [1, 2])
+	for (const _ of [1, 2]) {
 		expect(await run(args, { LD_PRELOAD: library })).toEqual({ code: 1, stderr: oneLine(`${pattern}.*local disk`) });
+	}
 });

@@ -37,8 +37,9 @@ test("a proof that another node has checked counts as a second test, and both no
 	const two = start(folder, port + 1, ["--peers", String(port), "--exit-when-done"]);
 	expect((await two.ended).code).toBe(0);
 	expect((await one.end("SIGTERM")).code).toBe(0);
-	for (const node of [one, two])
+	for (const node of [one, two]) {
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
+	}
 	const { out } = await runGimpsNode(["results", "--data-dir", folder, "--port", String(port)], { dataDir: folder });
 	const results = out
 		.trimEnd()

@@ -9,8 +9,9 @@ import { descendants } from "./process-tree.ts";
 export function diskSkipReason(): string | undefined {
 	if (process.platform !== "linux") return "mount namespaces need Linux";
 	if (process.getuid?.() !== 0) return "only root may mount";
-	for (const tool of ["unshare", "nsenter"])
+	for (const tool of ["unshare", "nsenter"]) {
 		if (spawnSync(tool, ["--version"]).error !== undefined) return `there is no ${tool} (util-linux)`;
+	}
 	const tried = spawnSync("unshare", ["--mount", "mount", "-t", "tmpfs", "none", "/mnt"]);
 	return tried.status === 0 ? undefined : `mounting is not allowed here: ${String(tried.stderr).trim()}`;
 }

@@ -83,7 +83,7 @@ test.skipIf(dht === null)(
 			TIMEOUT_MS,
 		);
 		// They continue to sign batches in the meantime.
-		for (const index of [0, 1, 2])
+		for (const index of [0, 1, 2]) {
 			await until(
 				"it has what the others had written",
 				() => {
@@ -92,6 +92,7 @@ test.skipIf(dht === null)(
 				},
 				TIMEOUT_MS,
 			);
+		}
 		const fields = ["data", "msg_forwarder", "msg_id", "msg_originator", "msg_type", "ttl"];
 		expect(
 			base.received.filter(({ msg_type }) => msg_type !== "PRIME").map((message) => Object.keys(message).sort()),

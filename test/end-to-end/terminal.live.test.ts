@@ -17,8 +17,9 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 const hasScript = /util-linux/.test(spawnSync("script", ["--version"], { encoding: "utf8" }).stdout ?? "");
-if (!hasScript)
+if (!hasScript) {
 	process.stderr.write("skipped: output on a terminal, because there is no `script` of util-linux here\n");
+}
 
 const ENTER_ALTERNATE_SCREEN = "\u001B[?1049h";
 const LEAVE_ALTERNATE_SCREEN = "\u001B[?1049l";

@@ -76,8 +76,9 @@ async function runNodes(count: number, { isApart = false } = {}): Promise<Outcom
 	try {
 		const ends = await Promise.all(nodes.map((node) => node.ended));
 		const seconds = (performance.now() - started) / 1_000;
-		for (const [index, { code }] of ends.entries())
+		for (const [index, { code }] of ends.entries()) {
 			if (code !== 0) throw new Error(`node ${first + index}: ${nodes[index]?.stderr}`);
+		}
 		const times = nodes.flatMap(({ log }) =>
 			log.filter(({ msg }) => msg === "range settled").map(({ time }) => Date.parse(time)),
 		);

@@ -29,8 +29,9 @@ export async function until<T>(
 		}
 		const whyAborted = abortReason();
 		if (whyAborted !== undefined) throw new Error(`stopped waiting until ${what}: ${whyAborted}`);
-		if (performance.now() > deadline)
+		if (performance.now() > deadline) {
 			throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}${reason}`);
+		}
 		await sleep(POLL_INTERVAL_MS);
 	}
 }

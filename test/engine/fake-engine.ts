@@ -144,8 +144,9 @@ export class FakeEngine implements Engine {
 
 	close(): Promise<void> {
 		this.#closed = true;
-		for (const job of [...this.#waiting, ...this.#running.values()])
+		for (const job of [...this.#waiting, ...this.#running.values()]) {
 			this.#end(job, () => job.reject(new EngineError("the engine was closed")));
+		}
 		return Promise.resolve();
 	}
 
@@ -185,8 +186,9 @@ export class FakeEngine implements Engine {
 			const job = this.#waiting.shift();
 			if (job === undefined) return;
 			this.#running.set(job.exponent, job);
-			if (this.#options.automatic)
+			if (this.#options.automatic) {
 				queueMicrotask(() => this.#running.get(job.exponent) === job && this.finish(job.exponent));
+			}
 		}
 	}
 
@@ -225,8 +227,9 @@ function lucasLehmer(exponent: number, options: TestOptions): TestResult {
 function smallestFactor(exponent: number, search: FactorSearch): FactorResult {
 	const bits = Math.min(exponent / 2, search.method === "TF" ? (search.bits ?? 20) : 20);
 	let factor: string | null = null;
-	for (let q = 2 * exponent + 1; factor === null && q < 2 ** bits; q += 2 * exponent)
+	for (let q = 2 * exponent + 1; factor === null && q < 2 ** bits; q += 2 * exponent) {
 		if (((1n << BigInt(exponent)) - 1n) % BigInt(q) === 0n) factor = String(q);
+	}
 	const outcome = { exponent, factor, seconds: 0 };
 	if (search.method === "TF") return { method: "TF", from: search.from ?? Math.log2(2 * exponent), bits, ...outcome };
 	return {

@@ -191,8 +191,9 @@ async function runOurs(work: Work, dataDir: string): Promise<number[]> {
 	} finally {
 		await engine.close();
 		// The next round must not resume this work.
-		for (const name of readdirSync(dataDir))
+		for (const name of readdirSync(dataDir)) {
 			if (name !== "plans.json") rmSync(join(dataDir, name), { recursive: true });
+		}
 	}
 	return watch.finish();
 }
@@ -211,8 +212,9 @@ async function runMprime(path: string, work: Work): Promise<number[]> {
 		createInterface({ input: child.stdout }).on("line", (line) => {
 			const [, worker = "1"] = /^\[Worker #(\d+)/.exec(line) ?? [];
 			const [, percent] = /([\d.]+)%(?: complete|\])/.exec(line) ?? [];
-			if (percent !== undefined && !line.includes("stage 2"))
+			if (percent !== undefined && !line.includes("stage 2")) {
 				watch.record(work.exponents[Number(worker) - 1]!, Number(percent) / 100);
+			}
 			if (/stage 2 GCD complete|No work to do/i.test(line)) child.kill("SIGKILL");
 		});
 		await once(child, "close");
@@ -255,8 +257,9 @@ function mprimeSettings({ exponents, threads = 1, memoryMib = 1_000, search }: W
 }
 
 async function race(path: string, dataDir: string): Promise<void> {
-	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
+	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
 		throw new Error(`${path} is not a file: give the path of the program mprime`);
+	}
 	const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 	print(
 		`${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}${options.avx2 ? ", AVX2 only" : ""}`,
@@ -265,8 +268,9 @@ async function race(path: string, dataDir: string): Promise<void> {
 	print("| work | ours | mprime | ours : mprime |\n|---|---|---|---|");
 	for (const work of options.only.split(",").flatMap(listWork)) {
 		const rounds: (readonly [ours: number[], theirs: number[]])[] = [];
-		while (rounds.length < Number(options.rounds))
+		while (rounds.length < Number(options.rounds)) {
 			rounds.push([await runOurs(work, dataDir), await runMprime(path, work)]);
+		}
 		const stages = work.search?.method === "P-1" ? [", stage 1", ", stage 2"] : [""];
 		for (const [i, stage] of stages.entries()) {
 			const best = (program: 0 | 1): number => Math.min(...rounds.map((round) => round[program][i]!));
@@ -278,8 +282,9 @@ async function race(path: string, dataDir: string): Promise<void> {
 
 const ourFolder = mkdtempSync(join(tmpdir(), "gimps-race-"));
 try {
-	if (positionals.length !== 1)
+	if (positionals.length !== 1) {
 		throw new Error("give the path of mprime, as in: npm run bench:mprime -- ~/mprime/mprime");
+	}
 	// npm runs scripts in the package's folder, and names the user's in INIT_CWD.
 	await race(resolve(process.env["INIT_CWD"] ?? ".", positionals[0]!), ourFolder);
 } catch (error) {

@@ -62,8 +62,9 @@ describe("unfinished work of Prime95 in a folder", () => {
 	});
 
 	it("is logged if it cannot be imported", () => {
-		for (const name of ["m0001279", "m0001279.bu", "e0001279", "notes"])
+		for (const name of ["m0001279", "m0001279.bu", "e0001279", "notes"]) {
 			put(name, prime95File({ magic: 1, version: 7, fields: [0], values: [] }));
+		}
 		logUnsupportedWork(options());
 		expect(logged).toEqual([
 			`e0001279: Prime95's unfinished ECM of M${P} cannot be continued here`,

@@ -4,8 +4,9 @@ import { createEngine } from "../../src/engine/create-engine.ts";
 import type { EngineOptions } from "../../src/engine/engine.ts";
 
 const hasMachineCode = process.arch === "x64" && ["linux", "win32"].includes(process.platform);
-if (!hasMachineCode)
+if (!hasMachineCode) {
 	process.stderr.write("the warning about machine code is not tested: there is none for this platform\n");
+}
 afterEach(() => void vi.unstubAllEnvs());
 
 /**
@@ -14,8 +15,9 @@ afterEach(() => void vi.unstubAllEnvs());
  */
 async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<string[][]> {
 	// A Node that does not know the flag has no node:ffi anyway.
-	if (process.allowedNodeEnvironmentFlags.has("--no-experimental-ffi"))
+	if (process.allowedNodeEnvironmentFlags.has("--no-experimental-ffi")) {
 		vi.stubEnv("NODE_OPTIONS", "--no-experimental-ffi");
+	}
 	const lines: string[] = [];
 	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, onLog: (line) => lines.push(line), ...options });
 	try {

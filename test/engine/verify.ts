@@ -69,13 +69,15 @@ let failures = 0;
 const kernels = availableKernels().filter(
 	(name) => chosen === "auto" || chosen === name || (chosen === "native" && isNative(name)),
 );
-for (const name of ["bigint", ...kernels] as const)
+for (const name of ["bigint", ...kernels] as const) {
 	await group(`faults of a PRP test caught and repaired, ${name}`, faults(name));
+}
 const memoryGroup = "right in spite of a flipped bit anywhere in the memory";
 // Native kernels are left out: there, a corrupted address would crash this process. In production,
 // the pool replaces a crashed process.
-for (const name of kernels.filter((kernel) => !isNative(kernel)))
+for (const name of kernels.filter((kernel) => !isNative(kernel))) {
 	await group(`${memoryGroup}, ${name}`, inOrder(memoryFaults(name)));
+}
 await group("residues of whole Lucas-Lehmer tests", vectors.wholeLucasLehmer.map(wholeRow));
 await group("residues of whole PRP tests", vectors.wholePrp.map(wholeRow));
 await group("neighbours of Mersenne exponents composite, residues right", neighbours().map(neighbour));
@@ -140,8 +142,9 @@ function memoryFaults(kernel: KernelName): (() => Promise<string | undefined>)[]
 function wholeRow({ type, exponent, res64, res2048 }: Row): () => Promise<string | undefined> {
 	return async () => {
 		const result = await engine.test(exponent, { kind: type, factorFirst: false });
-		if ("factor" in result || result.res64 !== res64)
+		if ("factor" in result || result.res64 !== res64) {
 			return `M${exponent} ${type}: ${JSON.stringify(result)}, not ${res64}`;
+		}
 		return res2048 === undefined || result.res2048 === res2048 ? undefined : `M${exponent}: res2048 ${result.res2048}`;
 	};
 }

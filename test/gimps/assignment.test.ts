@@ -102,8 +102,9 @@ describe("a line of a work file", () => {
 			`\uFEFFPRP=${AID},1,2,86243,-1,64,1`,
 			`PRP=${AID},1,2,86243,\u22121,64,1`,
 			`PRP\u00A0=\t${AID},1,2,86243,\u20131,64,1\u00A0`,
-		])
+		]) {
 			expect(read(variant)).toEqual(plain);
+		}
 	});
 
 	it.each([

@@ -63,11 +63,12 @@ describe("a result line", () => {
 				failedChecks,
 				seconds: 1,
 			};
-			if (kind === "PRP")
+			if (kind === "PRP") {
 				expect(gimpsCertificate(certificate, OPTIONS)).toMatchObject({
 					"error-code": code,
 					errors: { gerbicz: failedChecks },
 				});
+			}
 		},
 	);
 

@@ -415,8 +415,9 @@ describe("a folder with work", () => {
 	});
 
 	it("names the lists of other programs if it has none itself, and always the work that PRPLL has started", async () => {
-		for (const name of ["worktodo-0.txt", "worktodo.ini", "worktodo (1).txt", "worktodo.txt.lck", "notes.txt"])
+		for (const name of ["worktodo-0.txt", "worktodo.ini", "worktodo (1).txt", "worktodo.txt.lck", "notes.txt"]) {
 			await put(name, "");
+		}
 		expect(/only (.*): rename/.exec(ignoredListsWarning(folder)!)?.[1]?.split(", ").toSorted()).toEqual([
 			"worktodo (1).txt",
 			"worktodo-0.txt",

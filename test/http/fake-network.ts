@@ -67,9 +67,10 @@ export async function startFakeNetwork(options: {
 	};
 	const find = (exponent: number, finder: number, at = Date.now() / 1_000) =>
 		spread(network, { exponent, finder, at, msg_id: exponent, ttl: 2 });
-	for (const fake of fakes)
+	for (const fake of fakes) {
 		fake.onRumour = (msg_id, hops) =>
 			spread(network, { exponent: 2, finder: fake.current.id, at: Date.now() / 1_000, msg_id, ttl: hops - 1 });
+	}
 	const count = options.finds ?? EXPONENTS.length;
 	for (const [index, exponent] of EXPONENTS.slice(0, count).entries()) {
 		find(exponent, ids[(index * 7 + 1) % ids.length]!, now - 20 - (count - 1 - index) ** 2);
@@ -97,11 +98,12 @@ export async function startFakeNetwork(options: {
 function peersByNode(ids: readonly number[], links: number | null): ReadonlyMap<number, readonly number[]> {
 	if (links === null) return new Map(ids.map((id) => [id, ids.filter((other) => other !== id)]));
 	const peers = new Map(ids.map((id) => [id, [] as number[]]));
-	for (const [index, id] of ids.entries())
+	for (const [index, id] of ids.entries()) {
 		for (const peerIndex of initialPeers(index, ids.length, links)) {
 			peers.get(id)!.push(ids[peerIndex]!);
 			peers.get(ids[peerIndex]!)!.push(id);
 		}
+	}
 	return peers;
 }
 

@@ -80,8 +80,9 @@ export class FakeNode implements NodeView, NodeControl {
 
 	set(fields: Partial<NodeState> & Readonly<Record<string, unknown>>): void {
 		this.current = { ...this.current, ...fields };
-		if (Array.isArray(fields.discoveries))
+		if (Array.isArray(fields.discoveries)) {
 			for (const discovery of fields.discoveries) if (discovery !== null) this.#messageLog.discovered(discovery);
+		}
 		for (const confirmation of fields.confirmations ?? []) this.#messageLog.confirmed(confirmation);
 	}
 

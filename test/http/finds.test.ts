@@ -71,8 +71,9 @@ describe("the records of a node", () => {
 		const { revision } = messageLog.finds(0);
 		expect(revision).toBeGreaterThan(1_000);
 		expect(messageLog.finds(revision).finds).toEqual([]);
-		for (let exponent = 1_000; exponent < 2_000; exponent++)
+		for (let exponent = 1_000; exponent < 2_000; exponent++) {
 			messageLog.add({ ...entry(COPIES[0]!, true), data: exponent });
+		}
 		const { finds } = messageLog.finds(revision);
 		expect(finds.length).toBe(50);
 		expect(messageLog.finds(0).finds[0]).toMatchObject({ exponent: 3, agreed: 1 });
@@ -156,8 +157,9 @@ describe("the merged record of a prime", () => {
 		const finds = new Finds();
 		finds.add(2, { exponent: 9, finder: null, agreed: null, tested: false, messages: [entry(COPIES[0]!, true)] });
 		expect(finds.list()).toEqual([]);
-		for (let exponent = 100; exponent < 200; exponent++)
+		for (let exponent = 100; exponent < 200; exponent++) {
 			finds.add(1, { exponent, finder: 1, agreed: exponent, tested: false, messages: [] });
+		}
 		expect(finds.list().map(({ exponent }) => exponent)).toEqual(Array.from({ length: 50 }, (_, index) => 150 + index));
 	});
 
@@ -184,8 +186,9 @@ describe("a test broadcast", () => {
 	const broadcastEntry = (copy: Copy, isReceived: boolean) => ({ ...entry(copy, isReceived), data: 2 });
 	const dashboard = (nodes: readonly MessageLog[]) => {
 		const finds = new Finds();
-		for (const [index, log] of nodes.entries())
+		for (const [index, log] of nodes.entries()) {
 			for (const seen of log.finds(0).rumours ?? []) finds.add(index + 1, seen);
+		}
 		return finds;
 	};
 	const logs = (all: readonly Copy[], isStarted: boolean) =>

@@ -89,10 +89,11 @@ describe("endpoints of a node", () => {
 			upgrade: (_request, _incoming, socket) => void upgraded.push(socket),
 		});
 		const { host, port } = new URL(withWebSockets.url);
-		for (let count = 0; count < 200; count++)
+		for (let count = 0; count < 200; count++) {
 			connect(Number(port), "127.0.0.1")
 				.on("error", () => {})
 				.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
+		}
 		await until("all are connected", () => upgraded.length === 200);
 		expect((await request(`${withWebSockets.url}/healthz`)).status).toBe(200);
 		for (const socket of upgraded) socket.destroy();
@@ -121,8 +122,9 @@ describe("endpoints of a node", () => {
 		});
 		expect((await request(`${http.url}/5001/rumour?hops=1`, "POST")).status).toBe(200);
 		expect((await request(`${http.url}/rumour`, "POST")).status).toBe(200);
-		for (const hops of ["0", "5", "x", "-1", "1e0"])
+		for (const hops of ["0", "5", "x", "-1", "1e0"]) {
 			expect((await request(`${http.url}/rumour?hops=${hops}`, "POST")).status).toBe(400);
+		}
 		expect(fake.commands).toEqual(["rumour 3", "rumour 1", "rumour null"]);
 		fake.set({ awake: false });
 		expect(await request(`${http.url}/rumour`, "POST")).toMatchObject({
@@ -224,8 +226,9 @@ describe("events of a node", () => {
 		const socket = connect(Number(new URL(http.url).port), "127.0.0.1");
 		let answers = "";
 		socket.setEncoding("utf8").on("data", (text: string) => (answers += text));
-		for (const method of ["GET", "HEAD"])
+		for (const method of ["GET", "HEAD"]) {
 			socket.write(`${method} /events HTTP/1.1\r\nHost: ${new URL(http.url).host}\r\n\r\n`);
+		}
 		await expect.poll(() => answers).toMatch(/event: state/);
 		fake.log(pingEntry(1, 5002, 5001));
 		await expect.poll(() => answers).toMatch(/event: message/);

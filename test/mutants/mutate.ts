@@ -48,8 +48,9 @@ export function mutantsOf(file: string, source: string, constants: ReadonlySet<s
 		conditions.add(node);
 	};
 	const addIfConstant = (node: Span): void => {
-		if (constants.has(textOf(node).replace(/^limits\./, "")) || /^([2-9]|\d[\d_.]+)$/.test(textOf(node)))
+		if (constants.has(textOf(node).replace(/^limits\./, "")) || /^([2-9]|\d[\d_.]+)$/.test(textOf(node))) {
 			add(node, "doubled");
+		}
 	};
 	const scopeTypes = ["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression", "ClassBody"];
 	new Visitor({
@@ -73,8 +74,9 @@ export function mutantsOf(file: string, source: string, constants: ReadonlySet<s
 			for (const argument of given.filter(({ type }) => type !== "SpreadElement")) {
 				if (name === "Math.min") add(argument, "left out of the minimum");
 				if (name === "Math.max") add(argument, "left out of the maximum");
-				if (name.endsWith(".filter") && argument.type === "ArrowFunctionExpression" && argument.expression)
+				if (name.endsWith(".filter") && argument.type === "ArrowFunctionExpression" && argument.expression) {
 					addCondition(argument.body, ["always true"]);
+				}
 				addIfConstant(argument);
 			}
 		},

@@ -134,8 +134,9 @@ describe("inbound links", () => {
 		const listener = await listen();
 		const links = listener.connectAll(unrelatedHosts(LIMIT));
 		listener.transport.credit(links[15]!, { kind: "useful" });
-		for (const [index, afterMs] of [400, 9, 3].entries())
+		for (const [index, afterMs] of [400, 9, 3].entries()) {
 			listener.transport.credit(links[12 + index]!, { kind: "answers", afterMs });
+		}
 		expect(listener.closedFor("203.0.0.1")).toEqual([links[12]]);
 		for (let index = 1; index < 5; index++) {
 			const latest = listener.open.at(-1);
@@ -252,8 +253,9 @@ describe("connections", () => {
 	it("from loopback are never refused, unless that is configured", async () => {
 		const exempting = await listen(limits);
 		exempting.transport.ban("127.0.0.1", 1_000);
-		for (const host of ["127.0.0.1", "127.9.9.9", "::1"])
+		for (const host of ["127.0.0.1", "127.9.9.9", "::1"]) {
 			expect(exempting.connectAll(times(50, host))).toHaveLength(50);
+		}
 		nowMs = 0;
 		const strict = await listen({ ...limits, loopbackExempt: false });
 		strict.transport.ban("127.0.0.1", 1_000);

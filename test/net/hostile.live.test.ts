@@ -59,8 +59,9 @@ describe("a hostile peer", () => {
 		for (const byte of Buffer.from('{"slow":"loris"}\n')) {
 			const received = endpoint.transport.stats().bytesReceived;
 			socket.write(Uint8Array.of(byte));
-			while (endpoint.transport.stats().bytesReceived === received)
+			while (endpoint.transport.stats().bytesReceived === received) {
 				await new Promise((resolve) => setImmediate(resolve));
+			}
 		}
 		expect(endpoint.lines.map(({ line }) => line)).toEqual(['{"slow":"loris"}']);
 		socket.destroy();
@@ -118,8 +119,9 @@ describe("a hostile peer", () => {
 			[1, 8],
 			[2, 12],
 			[3, 1],
-		] as const)
+		] as const) {
 			endpoint.transport.send([link], { filling: "x".repeat(megabytes * 1_000_000) });
+		}
 		expect(endpoint.transport.stats().queuedBytes).toBeGreaterThan(21_000_000);
 		endpoint.transport.send([1], { filling: "x".repeat(7_000_000) });
 		await endpoint.until(() => endpoint.closed.length === 1);

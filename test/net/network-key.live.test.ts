@@ -62,8 +62,9 @@ test("the text of a key file is parsed, and any other text is refused", () => {
 		formatNetworkKey(KEY).slice(1),
 		`${formatNetworkKey(KEY)}\n`,
 		KEY.toString("base64url"),
-	])
+	]) {
 		expect(parseNetworkKey(text), text).toBeUndefined();
+	}
 });
 
 test("two nodes with the same key exchange lines, which a proxy between them cannot read", async () => {

@@ -54,8 +54,9 @@ async function openRelay(): Promise<{ relay: Relay; node: HyperDHT; key: Buffer 
 	await other.fullyBootstrapped();
 	const relay = new Relay(Dht!, () => {}, LIMITS);
 	await relay.announce(other);
-	for await (const { peers } of node.lookup(RELAY_TOPIC))
+	for await (const { peers } of node.lookup(RELAY_TOPIC)) {
 		for (const { publicKey } of peers) return { relay, node, key: publicKey };
+	}
 	throw new Error("no relay was found");
 }
 

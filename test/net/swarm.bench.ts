@@ -55,8 +55,9 @@ class Pinger {
 					this.transport.trust(link);
 					const address = addressOfKey(swarmKey!);
 					const replaced = this.#book.onDhtLinkOpened(performance.now(), address);
-					for (const [other, at] of this.links)
+					for (const [other, at] of this.links) {
 						if (at === replaced) this.transport.hangUp(other, "exchanged for another");
+					}
 					this.links.set(link, address);
 				},
 				dialFailed: (address) => this.#lost(address),
@@ -88,8 +89,9 @@ class Pinger {
 	/** Dials what is due, and sets a timer for the next time. */
 	#dial(): void {
 		const linked = new Set(this.links.values());
-		for (const address of this.#book.takeDueAddresses(performance.now(), (_, peer) => linked.has(peer)))
+		for (const address of this.#book.takeDueAddresses(performance.now(), (_, peer) => linked.has(peer))) {
 			this.transport.dial(address);
+		}
 		clearTimeout(this.#dialling);
 		const waitMs = this.#book.nextDueAt - performance.now();
 		if (waitMs < Number.POSITIVE_INFINITY) this.#dialling = setTimeout(() => this.#dial(), waitMs);

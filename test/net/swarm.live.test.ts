@@ -39,8 +39,9 @@ test.skipIf(Dht === null)(
 		swarm.join();
 		const caller = new Dht!({ host, bootstrap });
 		const key = await until("the swarm is announced in the DHT", async () => {
-			for await (const { peers } of caller.lookup(topicOf("test", networkKey)))
+			for await (const { peers } of caller.lookup(topicOf("test", networkKey))) {
 				for (const { publicKey } of peers) return publicKey;
+			}
 			return undefined;
 		});
 		const call = (): Promise<string> =>

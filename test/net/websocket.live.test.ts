@@ -82,10 +82,11 @@ test("another website cannot connect, and a message that is too long ends the co
 });
 
 test("visitors have no control over the node", async () => {
-	for (const path of ["state", "sleep", `${port}/sleep`, "cluster/kill/1", "../package.json"])
+	for (const path of ["state", "sleep", `${port}/sleep`, "cluster/kill/1", "../package.json"]) {
 		expect(
 			(await fetch(`http://127.0.0.1:${visitorsPort}/${path}`, { method: path === "state" ? "GET" : "POST" })).status,
 		).toBe(404);
+	}
 });
 
 test("a private network has no visitors, since a browser cannot have its key", async () => {

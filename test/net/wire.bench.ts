@@ -84,8 +84,9 @@ class BenchNode {
 				);
 			} else if (output.type === "trust") this.transport.trust(output.link);
 			else if (output.type === "close-link") this.transport.hangUp(output.link, output.reason);
-			else if (output.type === "fault")
+			else if (output.type === "fault") {
 				throw new Error(`the benchmark's own messages violate the protocol: ${output.fault.code}`);
+			}
 		}
 	}
 }

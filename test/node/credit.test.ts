@@ -13,7 +13,7 @@ import { LIE, ll, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "./scripted-
 const [UNLISTED] = openFrom(100_000_000, 1) as [number];
 const PRP_PRIME_RESIDUE = "0000000000000001";
 
-for (const isClaimed of [false, true])
+for (const isClaimed of [false, true]) {
 	it(`the finder keeps the credit although a stranger leased the exponent${isClaimed ? " and claimed it in advance" : ""}`, () => {
 		const node = new ScriptedNode({ from: UNLISTED, to: UNLISTED, secondsPerTest: 100_000 });
 		const peer = node.partner();
@@ -28,8 +28,9 @@ for (const isClaimed of [false, true])
 		expect.soft(node.published.filter(([, kind]) => kind === "C")).toEqual([[UNLISTED, "C", node.key]]);
 		expect(node.core.status().largest).toEqual({ exponent: UNLISTED, finder: 5000 });
 	});
+}
 
-for (const restarts of [false, true])
+for (const restarts of [false, true]) {
 	it(`a witness credits the finder despite a flood of false PRIMEs and a late lease (restart: ${restarts})`, () => {
 		const p = 86_243;
 		const node = new ScriptedNode(NO_WORK);
@@ -56,6 +57,7 @@ for (const restarts of [false, true])
 		node.pass(MINUTE);
 		expect(node.core.status().largest).toEqual({ exponent: p, finder: honest.id });
 	});
+}
 
 it("a node that is reset while it tests a peer's claim does not announce the prime as its own", () => {
 	const p = 86_243;
@@ -69,7 +71,7 @@ it("a node that is reset while it tests a peer's claim does not announce the pri
 	expect(other.got("PRIME").filter(({ data, msg_originator }) => data === p && msg_originator === 5000)).toEqual([]);
 });
 
-for (const then of ["wake-up", "restart", "reset"] as const)
+for (const then of ["wake-up", "restart", "reset"] as const) {
 	it(`a prime whose proof is checked during Sleep is accepted after a ${then}`, () => {
 		const node = new ScriptedNode({ from: UNLISTED, to: UNLISTED, secondsPerTest: 100, searches: false });
 		const bytes = 2 * Math.ceil(UNLISTED / 8) + 100;
@@ -97,6 +99,7 @@ for (const then of ["wake-up", "restart", "reset"] as const)
 		const { largest, unverified } = node.core.status();
 		expect({ largest, unverified }).toEqual({ largest: { exponent: UNLISTED, finder: source.id }, unverified: [] });
 	});
+}
 
 it("a node that is reset twice while it tests a claim starts no other, and does not announce it as its own", () => {
 	const p = 86_243;

@@ -28,7 +28,7 @@ test("a signed PRIME counts although its link closes during the verification", (
 	expect(node.of("record").at(-1)).toMatchObject({ exponent: 756_839, finder: finder.id });
 });
 
-for (const how of ["leaves", "sleep"])
+for (const how of ["leaves", "sleep"]) {
 	test(`a node that recovers its journal signs nothing while it has no peer: ${how}`, () => {
 		const node = new ScriptedNode({ loadsLate: true });
 		const old = node.author("own");
@@ -46,6 +46,7 @@ for (const how of ["leaves", "sleep"])
 		node.pass(2 * SECOND);
 		expect(node.events("page-written")).toEqual([]);
 	});
+}
 
 test("a node that is restarted during the second run of its prime is not done", () => {
 	const node = new ScriptedNode({ from: 216_091, to: 216_091, secondsPerTest: 1_000, generateEveryMs: 10_000 });

@@ -8,7 +8,7 @@ function finishTests(node: ScriptedNode): number[] {
 	return tested;
 }
 
-for (const cause of ["a peer's small prime", "Sleep"])
+for (const cause of ["a peer's small prime", "Sleep"]) {
 	it(`a node that searches alone does not test its finished range again after ${cause}`, () => {
 		const node = new ScriptedNode({ search: "alone", from: 10_000, to: 10_200 });
 		const peer = node.connect();
@@ -25,6 +25,7 @@ for (const cause of ["a peer's small prime", "Sleep"])
 		node.pass(3 * SECOND);
 		expect(finishTests(node)).toEqual([]);
 	});
+}
 
 it.for([false, true])("a larger --to tests the rest of the small exponents (begun test: %s)", (isBegun) => {
 	const node = new ScriptedNode({ secondsPerTest: (exponent) => (exponent < 4_096 ? 0.001 : 30), searches: isBegun });

@@ -181,8 +181,9 @@ export class ScriptedNode {
 			case "record":
 				return void this.#writes.push([{ primes: [output] }, true]);
 			case "store":
-				for (const { batch } of output.change.batches ?? [])
+				for (const { batch } of output.change.batches ?? []) {
 					if (batch.key === this.key) this.published.push(...batch.records);
+				}
 				return void this.#writes.push([output.change, output.isDurable]);
 			case "read-batches":
 				return this.database.readBatches(output.id, output.wants);

@@ -45,8 +45,9 @@ function run(restored?: RestoredCore, records?: PackedRecords) {
 			observer: {
 				performed: (output) => {
 					if (output.type === "test") tests.push(output.exponent);
-					if (output.type === "store")
+					if (output.type === "store") {
 						signed.push(...(output.change.batches ?? []).flatMap(({ batch }) => batch.records));
+					}
 				},
 				write: () => {},
 			},
@@ -55,8 +56,9 @@ function run(restored?: RestoredCore, records?: PackedRecords) {
 		records,
 	);
 	driver.feed({ type: "timer" });
-	for (const exponent of tests)
+	for (const exponent of tests) {
 		driver.feed({ type: "tested", exponent, outcome: { kind: "LL", res64: "A".repeat(16), shift: 1 } });
+	}
 	driver.feed({ type: "stop" });
 	return { tests, signed };
 }

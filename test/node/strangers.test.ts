@@ -47,7 +47,7 @@ test("a configured peer is dialled, whatever one PRIME says about its address", 
 for (const [count, perSecond] of [
 	[8, 5],
 	[16, 0.1],
-] as const)
+] as const) {
 	test(`a trusted journal is fetched while ${count} links announce journals that do not exist`, () => {
 		const node = new ScriptedNode(NO_WORK);
 		const author = node.trusted("honest");
@@ -69,6 +69,7 @@ for (const [count, perSecond] of [
 		}
 		expect(ms).toBeLessThan(5_000);
 	});
+}
 
 test("only requested batches are accepted", () => {
 	const node = new ScriptedNode(NO_WORK);
@@ -110,7 +111,7 @@ test("odd fields in records crash nothing", () => {
 	}
 });
 
-for (const how of ["PRIME", "journal"])
+for (const how of ["PRIME", "journal"]) {
 	test(`the finder keeps the credit although the exponent was claimed in advance in a ${how}`, () => {
 		const [p] = openFrom(100_000_000, 1) as [number];
 		const node = new ScriptedNode({ from: p, to: p, secondsPerTest: 100_000 });
@@ -127,6 +128,7 @@ for (const how of ["PRIME", "journal"])
 		node.pass(MINUTE);
 		expect(largest(node)).toEqual([p, 5000]);
 	});
+}
 
 test("the credit survives a restart during which a thief announces", () => {
 	const [p] = openFrom(100_000_000, 1) as [number];

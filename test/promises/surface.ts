@@ -133,5 +133,6 @@ function metricsIn(text: string): string[] {
 	return [...new Set([...types, ...labels])].toSorted();
 }
 
-if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(process.argv[1]).href)
+if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(process.argv[1]).href) {
 	process.stdout.write(`${JSON.stringify(await surface(), null, "\t")}\n`);
+}

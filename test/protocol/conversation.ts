@@ -163,8 +163,9 @@ function formatOutput(output: NodeOutput, prefix: string): string[] {
 		Object.entries(record)
 			.map(([key, value]) => ` ${key}=${value}`)
 			.join("");
-	if (output.type === "send")
+	if (output.type === "send") {
 		return [`\t${prefix}says on ${output.to.map(({ link }) => link).join(",")} ${toShortForm(output.message)}`];
+	}
 	// These concern only the shared search, which has tests of its own.
 	if (output.type === "linked" || output.type === "unlinked") return [];
 	if (output.type === "shared-message") {
@@ -173,10 +174,11 @@ function formatOutput(output: NodeOutput, prefix: string): string[] {
 	}
 	// This has no effect on the conversation.
 	if (output.type === "credit") return [];
-	if (output.type === "dial")
+	if (output.type === "dial") {
 		return [
 			`\t${prefix}dial address=${output.address}${output.learnedFrom === null ? "" : ` learned-from=${output.learnedFrom}`}`,
 		];
+	}
 	if (output.type === "record") return [`\t${prefix}record exponent=${output.exponent} finder=${output.finder}`];
 	if (output.type === "message-received") return output.duplicate ? [`\t${prefix}duplicate`] : [];
 	if (output.type === "event") {

@@ -74,8 +74,9 @@ describe("a node", () => {
 		const flooded = createNode();
 		open(flooded, 0, 1);
 		let id = 0;
-		for (; id < PRIME_RATE.burst; id++)
+		for (; id < PRIME_RATE.burst; id++) {
 			expect(receive(flooded, 0, 1, prime(id, 5_002, 2)).some((output) => output.type === "dropped")).toBe(false);
+		}
 		for (; id < 10 * PRIME_RATE.burst; id++) {
 			const outputs = receive(flooded, 0, 1, prime(id, 5_002, 2));
 			expect(outputs).toContainEqual({ type: "dropped", link: 1, msg_type: "PRIME" });
@@ -134,9 +135,11 @@ describe("a node", () => {
 			const listener = createNode(evidenceFor);
 			listener.handle(0, { type: "confirmed", exponent: 31 });
 			open(listener, 0, 1);
-			for (const message of messages)
-				for (const output of receive(listener, 1, 1, message))
+			for (const message of messages) {
+				for (const output of receive(listener, 1, 1, message)) {
 					if (output.type === "verify") listener.handle(1, { type: "verified", id: output.id, isValid: true });
+				}
+			}
 			return listener;
 		};
 		let evidence = 1;
@@ -160,14 +163,21 @@ describe("a node", () => {
 		open(forwarder, 0, receiver);
 		receive(forwarder, 0, receiver, prime(0, 6_000, 2, 6_000));
 		let forwarded = 0;
-		for (let id = 1, now = 0; now < 60_000; now += 10)
+		for (let id = 1, now = 0; now < 60_000; now += 10) {
 			for (let link = 1; link <= 10; link++, id++) {
 				if (now === 0) open(forwarder, now, link);
 				const outputs = receive(forwarder, now, link, prime(id, 7_000 + link, 2, 7_000 + link));
-				for (const output of outputs)
-					if (output.type === "send" && output.message.msg_type === "PRIME" && output.message.msg_originator !== 5_001)
+				for (const output of outputs) {
+					if (
+						output.type === "send" &&
+						output.message.msg_type === "PRIME" &&
+						output.message.msg_originator !== 5_001
+					) {
 						forwarded += output.to.filter((to) => to.link === receiver && output.message.ttl > 0).length;
+					}
+				}
 			}
+		}
 		expect(forwarded).toBeGreaterThan(FORWARD_RATE.burst);
 		expect(forwarded).toBeLessThanOrEqual(FORWARD_RATE.burst + 60 * FORWARD_RATE.perSecond);
 		expect(forwarded).toBeLessThan(PRIME_RATE.burst + 60 * PRIME_RATE.perSecond);

@@ -135,8 +135,9 @@ describe("a node of a later version", () => {
 	it("is not penalized for messages that cannot be read", () => {
 		const node = new CurrentNode();
 		expect(node.receive(have)).toContainEqual(expect.objectContaining({ type: "shared-message" }));
-		for (const [id, msg_type] of ["LEASE", "WANT", "RESULT", "PIECE", "HAVE"].entries())
+		for (const [id, msg_type] of ["LEASE", "WANT", "RESULT", "PIECE", "HAVE"].entries()) {
 			expect(penaltiesIn(node.receive({ ...envelope, msg_type, msg_id: 2 + id, data: { new: [1] } }))).toEqual([]);
+		}
 	});
 
 	it("is rate-limited like any other node", () => {

@@ -136,8 +136,9 @@ it.each([
 	expect(() => respond(state, ping)).toThrow(
 		expect.objectContaining({ stack: expect.stringMatching(/node.py:[3-5]$/) }),
 	);
-	for (let count = 0; count < 30; count++)
+	for (let count = 0; count < 30; count++) {
 		expect(() => respond(state, ping)).toThrow(expect.objectContaining({ name: "TimeoutError" }));
+	}
 	python.timeoutMs = 20_000;
 	expect(respond(state, prime)).toContainEqual({ do: "believe", exponent: 13, sender: 5_009 });
 });

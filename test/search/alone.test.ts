@@ -46,7 +46,7 @@ class Driver {
 
 describe("the search of one node", () => {
 	it("finds the next Mersenne exponent, with one test at a time or several", () => {
-		for (const parallel of [1, 3, 16])
+		for (const parallel of [1, 3, 16]) {
 			for (const [above, next] of [
 				[2, 3],
 				[7, 13],
@@ -58,6 +58,7 @@ describe("the search of one node", () => {
 				expect(driver.runToEnd()).toEqual({ type: "found", exponent: next });
 				expect([driver.running.size, driver.search.above]).toEqual([0, null]);
 			}
+		}
 	});
 
 	it("reports a prime only when all smaller exponents are done, and then cancels the other tests", () => {

@@ -41,17 +41,20 @@ describe("isPrime", () => {
 			65_537 ** 2,
 			94_906_249 * 94_906_247,
 			9_007_199_254_740_991,
-		])
+		]) {
 			expect(isPrime(n)).toBe(false);
+		}
 	});
 });
 
 describe("the quick check", () => {
 	it("never refutes an exponent that gives a prime", () => {
-		for (let exponent = 2; exponent < 1_300; exponent++)
+		for (let exponent = 2; exponent < 1_300; exponent++) {
 			if (isMersenne(exponent)) expect(failsQuickCheck(exponent), String(exponent)).toBe(false);
-		for (const exponent of [4_423, 9_941, 44_497, 1_257_787, 43_112_609, 136_279_841])
+		}
+		for (const exponent of [4_423, 9_941, 44_497, 1_257_787, 43_112_609, 136_279_841]) {
 			expect(failsQuickCheck(exponent)).toBe(false);
+		}
 	});
 
 	it.each([0, 1, 4, 9, 11, 23, 29, 83, 131, 2 ** 40, Number.MAX_SAFE_INTEGER])("refutes %d", (exponent) => {
@@ -99,7 +102,8 @@ describe("candidatesAbove", () => {
 
 describe("the known exponents", () => {
 	it("are those that the Lucas-Lehmer test finds", () => {
-		for (let exponent = 0; exponent < 1_300; exponent++)
+		for (let exponent = 0; exponent < 1_300; exponent++) {
 			expect(isKnownMersenne(exponent), String(exponent)).toBe(exponent >= 2 && isMersenne(exponent));
+		}
 	});
 });

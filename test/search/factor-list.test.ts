@@ -39,16 +39,18 @@ describe("a list of factors in one record", () => {
 			"0 1 1e3 1",
 			`0 1 6 ${"9".repeat(200)}`,
 			"0 1  ",
-		])
+		]) {
 			expect(resultsIn([11, "K", 1277, text]), text).toEqual([first]);
+		}
 		expect(resultsIn([11, "K", 1277, ""])).toEqual([]);
 		for (const bad of [
 			[11, "K", 7, "0 1"],
 			[11, "K", 23],
 			[11, "K", 23, 5],
 			[11, "K", "23", "0 1"],
-		])
+		]) {
 			expect(isWireRecord(bad)).toBe(false);
+		}
 	});
 
 	it("is split if it is too long for a batch", () => {

@@ -45,8 +45,9 @@ describe("a piece of a proof file", () => {
 			{ hash: HASH, at: 0 },
 			{ hash: HASH, at: PROOF_PIECE_BYTES, bytes: "" },
 			{ hash: HASH, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) },
-		])
+		]) {
 			expect(readProofPiece(piece)).toEqual(piece);
+		}
 	});
 
 	it.each([
@@ -61,7 +62,8 @@ describe("a piece of a proof file", () => {
 	])("is rejected if it is malformed: %j", (value) => expect(readProofPiece(value)).toBeUndefined());
 
 	it("has the length that base64Length returns", () => {
-		for (let bytes = 0; bytes < 10; bytes++)
+		for (let bytes = 0; bytes < 10; bytes++) {
 			expect(Buffer.alloc(bytes).toString("base64url")).toHaveLength(base64Length(bytes));
+		}
 	});
 });

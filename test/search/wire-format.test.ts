@@ -23,10 +23,12 @@ function describeFields(msg_type: string, fields: readonly Field[]): void {
 	const parse = (data: unknown) =>
 		parseMessage(JSON.stringify({ msg_type, msg_id: 1, msg_forwarder: 2, msg_originator: 2, ttl: 0, data }));
 	it.for(fields)(`${msg_type}: %s`, ([, dataWith, valid, invalid]) => {
-		for (const data of (valid as never[]).map(dataWith))
+		for (const data of (valid as never[]).map(dataWith)) {
 			expect(parse(data)).toEqual({ kind: "message", message: expect.objectContaining({ data }) });
-		for (const data of (invalid as never[]).map(dataWith))
+		}
+		for (const data of (invalid as never[]).map(dataWith)) {
 			expect(parse(data), JSON.stringify(data).slice(0, 200)).toMatchObject({ fault: { field: "data" } });
+		}
 	});
 }
 

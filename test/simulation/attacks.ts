@@ -57,8 +57,9 @@ function outvote(seed: number, isProving: boolean): void {
 	};
 	const network = new SharedNetwork({ ...options, startsTrusted: true, isProving: () => isProving });
 	network.start();
-	for (const { core } of network.daemons)
+	for (const { core } of network.daemons) {
 		assert.equal(core.shared!.evidence.trust.trustedKeys.length, options.nodes - 1);
+	}
 	network.run(30 * MINUTE_MS);
 	const published = network.residues().map(({ exponent }) => exponent);
 	collude(network, isProving ? "R" : "L", published);
@@ -169,15 +170,17 @@ class PrimeSearch {
 			checksInvariants: false,
 		});
 		this.ports = this.network.daemons.map(({ port }) => port);
-		for (const daemon of this.network.daemons)
+		for (const daemon of this.network.daemons) {
 			daemon.onOutput = (output) => {
-				if (output.type === "record" && output.exponent === PRIME && ![0, output.finder].includes(this.finder))
+				if (output.type === "record" && output.exponent === PRIME && ![0, output.finder].includes(this.finder)) {
 					this.#onMisled(daemon);
+				}
 				if (output.type !== "event" || output.event !== "prime-found" || output.facts.exponent !== PRIME) return;
 				this.finder = daemon.port;
 				this.finders.add(daemon.port);
 				this.onFound(daemon.port);
 			};
+		}
 	}
 
 	#onMisled({ core, port }: SimulatedDaemon): void {
@@ -207,12 +210,13 @@ class PrimeSearch {
 	expectCredit(daemons: readonly SimulatedDaemon[] = this.network.daemons): void {
 		this.network.runUntilResolved(20 * MINUTE_MS, daemons);
 		this.network.run(5 * MINUTE_MS);
-		for (const { port, node } of daemons)
+		for (const { port, node } of daemons) {
 			assert.deepEqual(
 				[node.base.primes.largest.exponent, node.base.primes.largest.finder],
 				[PRIME, this.finder],
 				`credited by ${port}`,
 			);
+		}
 	}
 }
 
@@ -249,8 +253,9 @@ function stealAtStart(seed: number, hasJournal: boolean): void {
 	// has received it.
 	let journalPublisher: KeyFlood | undefined;
 	search.onFound = () => {
-		if (hasJournal)
+		if (hasJournal) {
 			journalPublisher ??= new KeyFlood({ port: 6_000, victims: ports, keys: 1, records: () => records }, network);
+		}
 	};
 	const attacker = new CreditThief({ port: 77, victims: ports, key }, network);
 	network.start();
@@ -269,8 +274,9 @@ function stealFromSleepers(seed: number): void {
 	const { network } = search;
 	const sleepers = network.daemons.slice(2);
 	search.onFound = () => {
-		for (const { port } of sleepers)
+		for (const { port } of sleepers) {
 			for (const other of search.ports) network.connections.silent.add(`${other}>${port}`);
+		}
 		network.clock.after(1_000, () => sleepers.forEach((sleeper) => sleeper.feed({ type: "wake-up" })));
 		network.clock.after(6_000, () => network.connections.silent.clear());
 	};
@@ -305,8 +311,9 @@ function misleadNewcomer(seed: number): void {
 	for (const daemon of old) daemon.up();
 	search.expectCredit(old);
 	const attackers = [77, 78, 79, 80].map((port) => new CreditThief({ port, victims: search.ports }, search.network));
-	for (const { port } of old.slice(1))
+	for (const { port } of old.slice(1)) {
 		for (const direction of [`${port}>${newNode.port}`, `${newNode.port}>${port}`]) silent.add(direction);
+	}
 	newNode.up();
 	search.network.run(10 * MINUTE_MS);
 	search.expectCredit([newNode]);

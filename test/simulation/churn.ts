@@ -44,8 +44,9 @@ export class Churn {
 				sample();
 			}
 			if (this.#isCalm) continue;
-			for (const daemon of daemons)
+			for (const daemon of daemons) {
 				if (daemon.isUp && random.happens(1 / (MEAN_UPTIME_MINUTES * stepsPerMinute))) this.#leave(daemon);
+			}
 			connections.breakSome(BROKEN_SHARE_PER_MINUTE / stepsPerMinute);
 		}
 	}

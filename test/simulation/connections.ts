@@ -31,9 +31,11 @@ export class Connections extends PlainConnections {
 
 	/** Breaks each connection with this probability. Sometimes only one end notices. */
 	breakSome(probability: number): void {
-		for (const end of this.ends.values())
-			if (end.isDialler && end.open && end.other.open && this.random.happens(probability))
+		for (const end of this.ends.values()) {
+			if (end.isDialler && end.open && end.other.open && this.random.happens(probability)) {
 				this.#break(end, true, this.random.happens(0.7));
+			}
+		}
 	}
 
 	/** The number of connections between each pair of nodes that are open at both ends. */
@@ -56,11 +58,12 @@ export class Connections extends PlainConnections {
 			if (!side.open) continue;
 			this.shut(side);
 			side.incoming.length = 0;
-			if (isNoticed)
+			if (isNoticed) {
 				this.clock.after(
 					this.random.between(0, this.maxDelayMs),
 					() => side.isAlive && side.host.closed(side.link, "broken"),
 				);
+			}
 		}
 	}
 }

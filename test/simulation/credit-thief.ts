@@ -58,8 +58,9 @@ export class CreditThief extends HostilePeer {
 		for (const link of this.links) {
 			this.send(link, "PING", null);
 			if (blocks.length > 0) this.send(link, "LEASE", [{ ...lease, sig: signature(this.key, leaseText(lease)) }]);
-			if (this.#finds.size > 0)
+			if (this.#finds.size > 0) {
 				this.simulation.clock.after(blocks.length > 0 ? CLAIM_DELAY_MS : 0, () => this.#claim(link, largest));
+			}
 		}
 	}
 

@@ -62,8 +62,9 @@ export class Crowd {
 	constructor(options: CrowdOptions) {
 		this.#options = options;
 		this.random = new SeededRandom(options.seed);
-		for (let node = 0; node < options.nodes; node++)
+		for (let node = 0; node < options.nodes; node++) {
 			this.clock.at(this.random.between(0, ARRIVAL_MS), () => this.#join());
+		}
 	}
 
 	/** The neighbours of each node that is online, as indexes into the returned list. */

@@ -34,8 +34,9 @@ export class EvictionCheck {
 	 * The node was suspended for this time before now, which does not count as silence of its peers.
 	 */
 	onSuspended(now: number, forMs: number): void {
-		if (forMs > 0)
+		if (forMs > 0) {
 			for (const seen of this.#lastSeen.values()) seen.suspendedMs += Math.min(forMs, now - seen.at - seen.suspendedMs);
+		}
 	}
 
 	/**
@@ -48,7 +49,8 @@ export class EvictionCheck {
 			now - at - suspendedMs > this.#staleAfterMs,
 			`evicted ${peer}, which was last seen ${now - at} ms ago; suspended for ${suspendedMs} of them`,
 		);
-		for (const [link, linkedPeer] of this.#peerOfLink)
+		for (const [link, linkedPeer] of this.#peerOfLink) {
 			assert(linkedPeer !== peer || (this.#unread.get(link) ?? 0) === 0, `evicted ${peer} before its message was read`);
+		}
 	}
 }

@@ -36,12 +36,13 @@ const INJECTORS = {
 	partition: ({ connections, daemons, random }) => {
 		const isBothWays = random.happens(0.5);
 		const half = new Set(daemons.filter(() => random.happens(0.5)));
-		for (const one of half)
+		for (const one of half) {
 			for (const other of daemons) {
 				if (half.has(other)) continue;
 				connections.silent.add(`${one.port}>${other.port}`);
 				if (isBothWays) connections.silent.add(`${other.port}>${one.port}`);
 			}
+		}
 	},
 	/** Ends all silences and partitions. */
 	mend: ({ connections }) => connections.silent.clear(),

@@ -63,7 +63,7 @@ it("in a network of twelve nodes with two links each, a test broadcast reaches a
 		const reached = network.daemons.map((sender) => {
 			const { messageId } = sender.node.base;
 			const receivers = new Set<number>();
-			for (const daemon of network.daemons)
+			for (const daemon of network.daemons) {
 				daemon.onOutput = (output) => {
 					const isBroadcast =
 						output.type === "message-received" &&
@@ -71,6 +71,7 @@ it("in a network of twelve nodes with two links each, a test broadcast reaches a
 						output.message.msg_id === messageId;
 					if (isBroadcast && daemon !== sender) receivers.add(daemon.port);
 				};
+			}
 			sender.feed({ type: "rumour", ttl: 2 });
 			network.run(1_000);
 			return receivers.size;

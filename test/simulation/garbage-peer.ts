@@ -52,17 +52,20 @@ export class GarbagePeer extends HostilePeer {
 		super.closed(link);
 		if (this.links.size > 0) return;
 		const { clock, connections } = this.simulation;
-		for (const victim of this.#options.victims)
+		for (const victim of this.#options.victims) {
 			clock.after(RECONNECT_MS, () => connections.dial(this, `127.0.0.1:${victim}`));
+		}
 	}
 
 	received(link: number, received: Received): void {
 		if (received.kind !== "message") return;
 		const { message } = received;
-		if (message.msg_type === "HAVE")
+		if (message.msg_type === "HAVE") {
 			for (const [key] of message.data.heads) if (!this.#keys.includes(key)) this.#keys.push(key);
-		if (KINDS.some((kind) => kind === message.msg_type))
+		}
+		if (KINDS.some((kind) => kind === message.msg_type)) {
 			for (let answer = 0; answer < ANSWERS_PER_MESSAGE; answer++) this.#answer(link);
+		}
 	}
 
 	protected act(): void {

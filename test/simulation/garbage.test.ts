@@ -17,10 +17,11 @@ it.for(seedsOf(1, 6))(
 			checksInvariants: false,
 		});
 		const penalized = new Set<number | null>();
-		for (const daemon of network.daemons)
+		for (const daemon of network.daemons) {
 			daemon.onOutput = (output) => {
 				if (output.type === "fault") penalized.add(output.peer);
 			};
+		}
 		const blocks = [blockOf(20_000).start, blockOf(21_000).start];
 		const attacker = new GarbagePeer(
 			{ port: 5_999, victims: network.daemons.map(({ port }) => port), blocks },

@@ -86,11 +86,12 @@ function antiEntropyMs(
 	const schedule = graph
 		.map((_, node) => ({ node, at: random.next() * everyMs }))
 		.sort((one, other) => one.at - other.at);
-	for (let round = 0; ; round++)
+	for (let round = 0; ; round++) {
 		for (const { node, at } of schedule) {
 			const partner = random.pick(graph[node]!);
 			if (partner === undefined || informed.has(node) === informed.has(partner)) continue;
 			informed.add(node).add(partner);
 			if (informed.size >= targetCount) return round * everyMs + at;
 		}
+	}
 }

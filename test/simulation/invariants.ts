@@ -84,17 +84,23 @@ export class Invariants {
 			this.#announced.clear();
 			this.#largest = 2;
 		}
-		if (input.type === "start")
-			for (const prime of input.restored.node.primes)
+		if (input.type === "start") {
+			for (const prime of input.restored.node.primes) {
 				if (prime.finder === this.#ownId) this.#finds.add(`${prime.exponent} ${prime.message!.msg_id}`);
 				else this.#announced.add(prime.exponent);
-		if (message?.msg_type === "LEASE")
-			for (const { key, seconds } of message.data)
+			}
+		}
+		if (message?.msg_type === "LEASE") {
+			for (const { key, seconds } of message.data) {
 				this.#leasedUntil.set(key, Math.max(this.#leasedUntil.get(key) ?? 0, now + seconds * 1_000 + LEASE_LAG_MS));
+			}
+		}
 		// A lease counts from the check of its signature, which a suspension delays.
-		if (input.type === "leases-verified")
-			for (const { lease } of this.#core.shared!.scheduler.leases.held())
+		if (input.type === "leases-verified") {
+			for (const { lease } of this.#core.shared!.scheduler.leases.held()) {
 				if (now > this.#expectedWake + LEASE_LAG_MS) this.#leasedUntil.set(lease.key, now + lease.seconds * 1_000);
+			}
+		}
 		this.#evictions.onSuspended(now, this.#suspendedTime(now, input));
 		this.#closingLinks.clear();
 		for (const output of outputs) if (output.type === "close-link") this.#closingLinks.add(output.link);
@@ -119,9 +125,9 @@ export class Invariants {
 	#checkOutput(now: number, output: Output, message: AnyMessage | null, link: number | null): void {
 		if (output.type === "message-received") this.#checkReceived(now, output, link);
 		else if (output.type === "send") this.#checkSent(output.to, output.message, message);
-		else if (output.type === "ban")
+		else if (output.type === "ban") {
 			assert(Number(output.host.replace("node", "")) >= FIRST_LIAR, `an honest node is banned: ${output.host}`);
-		else if (output.type === "close-link") this.#checkClosed(output.link, output.reason);
+		} else if (output.type === "close-link") this.#checkClosed(output.link, output.reason);
 		else if (output.type === "event") {
 			if (output.event === "prime-found") this.#checkFound(output.facts.exponent, output.facts.msg_id);
 			// On a new link a peer may count from 0 again, so its earlier messages are forgotten.
@@ -157,12 +163,14 @@ export class Invariants {
 		if (link !== null) this.#peerOfLink.set(link, message.msg_forwarder);
 		if (link !== null) this.#evictions.onBound(link, message.msg_forwarder);
 		// After the loss of its database, a node receives its own finds from others.
-		if (message.msg_type === "PRIME" && message.msg_originator === this.#ownId)
+		if (message.msg_type === "PRIME" && message.msg_originator === this.#ownId) {
 			this.#finds.add(`${message.data} ${message.msg_id}`);
+		}
 		if (duplicate) return;
 		if (message.msg_type === "PRIME") this.#announced.add(message.data);
-		if (this.#node.base.peers.get(message.msg_originator)?.lastSeenAt === now)
+		if (this.#node.base.peers.get(message.msg_originator)?.lastSeenAt === now) {
 			this.#evictions.onSeen(now, message.msg_originator);
+		}
 		// Liars may have used the ids of naive nodes, which count from 0. And an old PRIME with ttl 0
 		// may have been forgotten, but is not forwarded again.
 		if (message.msg_originator >= FIRST_NAIVE || message.ttl === 0) return;
@@ -179,13 +187,16 @@ export class Invariants {
 		assert(this.#node.base.awake, "sent while asleep");
 		assert(sent.msg_forwarder === this.#ownId);
 		const links = to.map(({ link }) => link);
-		for (const link of links)
-			if (sent.msg_type !== "PONG" && this.#node.links.get(link) === undefined && !this.#closingLinks.has(link))
+		for (const link of links) {
+			if (sent.msg_type !== "PONG" && this.#node.links.get(link) === undefined && !this.#closingLinks.has(link)) {
 				assert.fail(`sent on an unknown link: ${sent.msg_type}`);
+			}
+		}
 		if (sent.msg_type === "PING" || sent.msg_type === "PONG") assert(links.length === 1 && sent.ttl === 0);
 		if (sent.msg_type !== "PRIME") return this.#checkNotForwarded(sent);
-		if (sent.msg_originator === this.#ownId && sent.data !== 2 && !this.#finds.has(`${sent.data} ${sent.msg_id}`))
+		if (sent.msg_originator === this.#ownId && sent.data !== 2 && !this.#finds.has(`${sent.data} ${sent.msg_id}`)) {
 			assert.fail(`announced a prime that it did not find: ${sent.data} ${sent.msg_id}`);
+		}
 		const isForwarded =
 			cause?.msg_type === "PRIME" && cause.msg_id === sent.msg_id && cause.msg_originator === sent.msg_originator;
 		if (!isForwarded) {
@@ -242,14 +253,17 @@ export class Invariants {
 		}
 		if (input.type === "timer" && now > this.#expectedWake + 1) this.#suspendedMs += now - this.#expectedWake;
 		const timerAt = this.#node.timerAt();
-		if (input.type === "timer" && this.#node.base.awake && timerAt <= now)
+		if (input.type === "timer" && this.#node.base.awake && timerAt <= now) {
 			assert.fail(`the timer is due at once again: ${timerAt} at ${now}`);
+		}
 		if (input.type === "timer" && this.#node.base.awake && now >= this.#nextEvictionCheckAt) {
 			this.#nextEvictionCheckAt = now + this.#options.timing.evictEveryMs;
 			const maxMs = this.#options.timing.staleAfterMs + this.#options.timing.evictEveryMs + LAG_MS + this.#suspendedMs;
-			for (const { id, lastSeenAt } of this.#node.base.peers.values())
-				if (now - lastSeenAt > maxMs)
+			for (const { id, lastSeenAt } of this.#node.base.peers.values()) {
+				if (now - lastSeenAt > maxMs) {
 					assert.fail(`not evicted: ${id}, last seen ${now - lastSeenAt} ms ago, suspended for ${this.#suspendedMs}`);
+				}
+			}
 		}
 		this.#expectedWake = timerAt;
 	}
@@ -257,12 +271,14 @@ export class Invariants {
 	/** Every link with a known node belongs to a listed peer, and each peer has at most two. */
 	#checkLinks(): void {
 		const links = new Map<number, number>();
-		for (const link of this.#node.links.values())
+		for (const link of this.#node.links.values()) {
 			if (link.peer !== null) links.set(link.peer, (links.get(link.peer) ?? 0) + 1);
+		}
 		for (const [peer, count] of links) {
 			if (count > 2) assert.fail(`${count} links for ${peer}`);
-			if (this.#node.links.linkTo(peer) === undefined || !this.#node.base.peers.has(peer))
+			if (this.#node.links.linkTo(peer) === undefined || !this.#node.base.peers.has(peer)) {
 				assert.fail(`a link without a listed peer: ${peer}`);
+			}
 		}
 		assert(this.#node.links.size <= 2 * MAX_LINKS);
 	}

@@ -75,13 +75,15 @@ describe("a flood of new keys", { timeout: 1_200_000 }, () => {
 		const flood = new KeyFlood({ port: 6_000, victims: [victim!.port], keys: 3_000, records }, network);
 		network.run(60_000);
 		expect(flood.delivered * MAX_BATCH_BYTES, `seed ${seed}`).toBeGreaterThan(MAX_UNTRUSTED_BYTES);
-		for (const daemon of network.daemons)
+		for (const daemon of network.daemons) {
 			expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
+		}
 		victim!.down(true, false);
 		victim!.up();
 		network.run(60_000);
-		for (const daemon of network.daemons)
+		for (const daemon of network.daemons) {
 			expect(untrustedBytes(daemon), `seed ${seed}`).toBeLessThanOrEqual(MAX_UNTRUSTED_BYTES);
+		}
 		const batches = network.daemons.map(({ database }) =>
 			network.daemons.map(({ key }) => database.batchesOf(key).length),
 		);

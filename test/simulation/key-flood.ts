@@ -55,8 +55,9 @@ export class KeyFlood extends HostilePeer {
 	protected act(): void {
 		for (const link of this.links) {
 			this.send(link, "PING", null);
-			for (let at = 0; at < this.#heads.length; at += MAX_HEADS_PER_MESSAGE)
+			for (let at = 0; at < this.#heads.length; at += MAX_HEADS_PER_MESSAGE) {
 				this.send(link, "HAVE", { heads: this.#heads.slice(at, at + MAX_HEADS_PER_MESSAGE), forks: [] });
+			}
 		}
 	}
 }

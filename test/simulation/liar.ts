@@ -63,8 +63,9 @@ export class Liar implements Host {
 	}
 
 	received(_link: number, received: Received): void {
-		if (received.kind === "message" && received.message.msg_type === "PRIME")
+		if (received.kind === "message" && received.message.msg_type === "PRIME") {
 			this.#receivedPrimes.push(received.message);
+		}
 	}
 
 	#act(): void {
@@ -84,7 +85,7 @@ export class Liar implements Host {
 	#flood(rounds: number): void {
 		const { random, clock, connections } = this.#simulation;
 		if (!this.isUp || rounds === 0) return;
-		for (const link of this.#links)
+		for (const link of this.#links) {
 			for (let count = 0; count < FLOOD_MESSAGES; count++) {
 				const envelope = {
 					msg_forwarder: this.port,
@@ -96,6 +97,7 @@ export class Liar implements Host {
 					this.#asReceived({ msg_type: "PRIME", ...envelope, ttl: 3, data: random.pick(MERSENNE_EXPONENTS) }),
 				);
 			}
+		}
 		clock.after(100, () => this.#flood(rounds - 1));
 	}
 

@@ -15,8 +15,9 @@ const FACTORS = primesBetween(RANGE.from, RANGE.to).flatMap((exponent) => {
 	if (factorOf(exponent) !== null) return [];
 	for (let k = MAX_FACTOR_K + 1; k < MAX_K; k++) {
 		const factor = 2 * k * exponent + 1;
-		if ((factor % 8 === 1 || factor % 8 === 7) && dividesMersenne(exponent, String(factor)))
+		if ((factor % 8 === 1 || factor % 8 === 7) && dividesMersenne(exponent, String(factor))) {
 			return { exponent, factor: String(factor) };
+		}
 	}
 	return [];
 });

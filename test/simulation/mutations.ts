@@ -35,8 +35,9 @@ const MUTATIONS = {
 				(handle) =>
 					function (this: BaseNode, ...args) {
 						return handle.apply(this, args).map((output) => {
-							if (output.type !== "send" || output.message.msg_originator === output.message.msg_forwarder)
+							if (output.type !== "send" || output.message.msg_originator === output.message.msg_forwarder) {
 								return output;
+							}
 							return { ...output, message: { ...output.message, ttl: output.message.ttl + 1 } };
 						});
 					},

@@ -56,16 +56,19 @@ export class NaiveNode implements Host {
 
 	#forward(message: PrimeMessage): void {
 		const { msg_forwarder, msg_originator } = message;
-		for (const [link, peer] of this.#links)
-			if (peer !== null && peer !== msg_forwarder && peer !== msg_originator)
+		for (const [link, peer] of this.#links) {
+			if (peer !== null && peer !== msg_forwarder && peer !== msg_originator) {
 				this.#send(link, { ...message, msg_forwarder: this.port, ttl: message.ttl - 1 });
+			}
+		}
 	}
 
 	#ping(): void {
 		const { clock, connections } = this.#simulation;
 		const linked = new Set(this.#links.values());
-		for (const address of this.#peers)
+		for (const address of this.#peers) {
 			if (!linked.has(Number(address.slice(address.lastIndexOf(":") + 1)))) connections.dial(this, address);
+		}
 		for (const [link, peer] of this.#links) if (peer !== null) this.#probe(link, "PING");
 		clock.after(PING_INTERVAL_MS, () => this.#ping());
 	}

@@ -112,8 +112,9 @@ export class Network {
 		while (clock.now < end) {
 			clock.runUntil(Math.min(end, clock.now + random.between(100, 6_000)));
 			const daemon = random.pick(this.daemons);
-			if (faults.length > 0)
+			if (faults.length > 0) {
 				injectFault(random.pick(faults), { clock, random, connections, daemons: this.daemons, daemon });
+			}
 		}
 	}
 
@@ -159,8 +160,9 @@ export class Network {
 					? ["prime"]
 					: ["tested", "double-checked", "factored", "refuted"];
 				assert(correctStates.includes(state), `${port} has the state ${state} for M${exponent}`);
-				for (const { res64 } of evidence.knowledge.records(exponent))
+				for (const { res64 } of evidence.knowledge.records(exponent)) {
 					assert(res64 === null || res64 === residueOf(exponent));
+				}
 			}
 		}
 		const contents = new Set(this.daemons.map(({ database }) => database.contents));
@@ -179,9 +181,11 @@ export class Network {
 		});
 		assert.equal(new Set(views).size, 1, `no agreement: ${views.join(", ")}`);
 		for (const [pair, count] of this.connections.pairs()) assert.equal(count, 1, `${count} links for ${pair}`);
-		for (const { node } of this.daemons)
-			for (const link of node.links.values())
+		for (const { node } of this.daemons) {
+			for (const link of node.links.values()) {
 				assert(link.peer !== null && node.links.linkTo(link.peer) === link, "a link is left over");
+			}
+		}
 		for (const [index, { node, port }] of this.daemons.entries()) {
 			const previous = this.daemons[index - 1];
 			if (previous !== undefined) assert(node.base.peers.has(previous.port), `${port} has lost its configured peer`);

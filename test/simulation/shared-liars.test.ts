@@ -173,10 +173,11 @@ describe("one dishonest node among eight honest ones", () => {
 			const { key } = one;
 			other.key = key;
 			const events: string[] = [];
-			for (const daemon of [one, other])
+			for (const daemon of [one, other]) {
 				daemon.onOutput = (output) => {
 					if (output.type === "event" && output.event === "own-journal-forked") events.push(`${daemon.port}`);
 				};
+			}
 			const honest = network.daemons.slice(0, HONEST);
 			other.up();
 			network.run(15_000);

@@ -136,12 +136,13 @@ export class SharedNetwork {
 				const trustedRecords = knowledge
 					.records(exponent)
 					.filter(({ key, res64 }) => trust.isTrusted(key) && res64 !== null);
-				for (const { key, kind, res64 } of trustedRecords)
+				for (const { key, kind, res64 } of trustedRecords) {
 					assert.equal(
 						res64,
 						kind === "LL" ? residueOf(exponent) : prpResidueOf(exponent),
 						`${port} trusts a false residue of key ${key} for M${exponent}`,
 					);
+				}
 			}
 		}
 	}

@@ -24,16 +24,18 @@ interface ProofEvents {
 /** Runs until the range is finished and no proof is left to check. */
 function runSearch(network: SharedNetwork, honest: readonly SimulatedDaemon[]): ProofEvents {
 	const events: ProofEvents = { verified: [], refused: [] };
-	for (const daemon of honest)
+	for (const daemon of honest) {
 		daemon.onOutput = (output) => {
 			if (output.type !== "event") return;
 			if (output.event === "proof-verified") events.verified.push(output.facts.exponent);
 			if (output.event === "proof-refused") events.refused.push(output.facts.key);
 		};
+	}
 	network.start();
 	network.runUntilResolved(MAX_MS, honest);
-	for (let left = 60; left > 0 && honest.some(({ core }) => core.shared!.proofs.isBusy(network.clock.now)); left--)
+	for (let left = 60; left > 0 && honest.some(({ core }) => core.shared!.proofs.isBusy(network.clock.now)); left--) {
 		network.run(5_000);
+	}
 	network.run(10_000);
 	return events;
 }
@@ -98,11 +100,12 @@ describe("tests with proofs", () => {
 			network.expectCorrectResults(network.daemons);
 			network.expectSameDatabases();
 			expect([seed, verified, refused]).toEqual([seed, [], []]);
-			for (const one of network.daemons)
+			for (const one of network.daemons) {
 				for (const other of network.daemons) {
 					const { evidence, journals } = one.core.shared!;
 					expect([seed, evidence.trust.isTrusted(journals.table.find(other.key)!.number)]).toEqual([seed, true]);
 				}
+			}
 		}
 	});
 });

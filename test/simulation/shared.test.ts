@@ -51,8 +51,9 @@ describe("nodes that search together", () => {
 					network.expectSameDatabases();
 					const { knowledge } = network.daemons[0]!.core.shared!.evidence;
 					expect(knownPrimes(knowledge, range.from, range.to)).toEqual([21_701, 23_209]);
-					for (const { exponent, res64 } of network.residues())
+					for (const { exponent, res64 } of network.residues()) {
 						expect([exponent, res64]).toEqual([exponent, residueOf(exponent)]);
+					}
 				});
 				return time;
 			});
@@ -91,8 +92,9 @@ describe("nodes that search together", () => {
 			network.runUntilResolved(600_000);
 			network.run(70_000);
 			let haveCount = 0;
-			for (const daemon of network.daemons)
+			for (const daemon of network.daemons) {
 				daemon.onSent = ({ msg_type }, copies) => void (haveCount += msg_type === "HAVE" ? copies : 0);
+			}
 			network.run(120_000);
 			expect(haveCount).toBeLessThan(10 * network.daemons.length);
 		});
@@ -117,11 +119,13 @@ describe("nodes that search together", () => {
 		for (const seed of seeds) {
 			simulate({ seed, nodes: 4, from: 20_000, to: 22_000, secondsPerTest: 0.5 }, (network) => {
 				const tests: number[] = [];
-				for (const daemon of network.daemons)
+				for (const daemon of network.daemons) {
 					daemon.onOutput = (output) => {
-						if ((output.type === "test" || output.type === "check") && output.exponent === 21_701)
+						if ((output.type === "test" || output.type === "check") && output.exponent === 21_701) {
 							tests.push(daemon.port);
+						}
 					};
+				}
 				network.start();
 				network.runUntilResolved(600_000);
 				network.run(40_000);
@@ -135,8 +139,9 @@ describe("nodes that search together", () => {
 		for (const seed of seedsOf(4, 40)) {
 			simulate({ seed, nodes: 4, from: 21_500, to: 21_900, secondsPerTest: 1 }, (network) => {
 				const ports = network.daemons.map(({ port }) => port);
-				for (const one of ports)
+				for (const one of ports) {
 					for (const other of ports) if ((one + other) % 2 === 1) network.connections.silent.add(`${one}>${other}`);
+				}
 				network.start();
 				network.runUntilResolved(600_000);
 				const finders = (): number[] => network.daemons.map(({ node }) => node.base.primes.largest.finder);
@@ -181,7 +186,7 @@ describe("nodes that search together", () => {
 
 	it("leave a long test to the node that has done much of it, even if a node with a higher weight joins", () => {
 		const exponent = 1_000_117;
-		for (const seed of seeds)
+		for (const seed of seeds) {
 			simulate({ seed, nodes: 2, from: exponent, to: exponent, secondsPerTest: 1_000 }, (network) => {
 				const [one, other] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 				one.up();
@@ -190,6 +195,7 @@ describe("nodes that search together", () => {
 				network.run(30_000);
 				expect(network.daemons.map(({ core }) => core.shared!.tests.size)).toEqual([1, 0]);
 			});
+		}
 	});
 
 	it("restore a lost database, and never use a batch number twice", () => {

@@ -168,8 +168,11 @@ export class SimulatedDatabase {
 	/** Whether this batch of the key would survive a power cut now. */
 	isBatchDurable(key: string, seq: number): boolean {
 		this.#syncIfDue();
-		if (this.#unsynced.some(({ batches = [] }) => batches.some(({ batch }) => batch.key === key && batch.seq === seq)))
+		if (
+			this.#unsynced.some(({ batches = [] }) => batches.some(({ batch }) => batch.key === key && batch.seq === seq))
+		) {
 			return false;
+		}
 		return query(this.#disk, "SELECT 1 FROM journals WHERE key = ? AND seq >= ?", key, seq).length > 0;
 	}
 

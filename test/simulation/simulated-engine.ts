@@ -152,10 +152,12 @@ export class SimulatedEngine {
 	}
 
 	#verdict(exponent: number): { readonly verdict: Verdict; readonly outcome: TestOutcome | null } {
-		if (this.#dependencies.isFailing())
+		if (this.#dependencies.isFailing()) {
 			return { verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome: null };
-		if (exponent > this.#options.largestTestable)
+		}
+		if (exponent > this.#options.largestTestable) {
 			return { verdict: isKnownMersenne(exponent) ? "prime" : "unverified", outcome: null };
+		}
 		const { random } = this.#dependencies;
 		return {
 			verdict: isKnownMersenne(exponent) ? "prime" : "composite",

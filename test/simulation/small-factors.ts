@@ -15,8 +15,9 @@ export const refutes = memoize(exponents.failsQuickCheck);
 export const factorOf = memoize((exponent: number): string | null => {
 	for (let k = 1; k <= MAX_FACTOR_K && !isKnownMersenne(exponent); k++) {
 		const factor = 2 * k * exponent + 1;
-		if ((factor % 8 === 1 || factor % 8 === 7) && isPrime(factor) && dividesMersenne(exponent, String(factor)))
+		if ((factor % 8 === 1 || factor % 8 === 7) && isPrime(factor) && dividesMersenne(exponent, String(factor))) {
 			return String(factor);
+		}
 	}
 	return null;
 });

@@ -99,8 +99,9 @@ export class WorkStats {
 		const seconds = this.#isCounting ? (now - this.#sampledAt) / 1_000 : 0;
 		this.#sampledAt = now;
 		this.capacity += up.reduce((sum, daemon) => sum + seconds / daemon.secondsPerTest(this.#options.from), 0);
-		while (this.#lowest < this.#highest && (this.#resolvedAt.has(this.#lowest) || refutes(this.#lowest)))
+		while (this.#lowest < this.#highest && (this.#resolvedAt.has(this.#lowest) || refutes(this.#lowest))) {
 			this.#lowest++;
+		}
 		const held = new Set(up.flatMap(({ core }) => core.shared!.scheduler.own.blocks));
 		const unleased = new Map<number, number>();
 		for (let exponent = this.#lowest; exponent < this.#highest; exponent++) {

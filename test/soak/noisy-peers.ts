@@ -41,8 +41,9 @@ export class NoisyPeers {
 	constructor(ports: readonly number[], slowdown: number) {
 		this.#ports = ports;
 		this.#slowdown = slowdown;
-		for (const [index, port] of ports.entries())
+		for (const [index, port] of ports.entries()) {
 			for (const which of [0, 1]) void this.#repeat(() => this.#flood(port, FIRST_ID + 2 * index + which), TICK_MS);
+		}
 		void this.#repeat(() => this.#claimFalsePrime(), CLAIM_INTERVAL_MS);
 		void this.#repeat(() => this.#connectBriefly(), SHORT_CONNECTION_INTERVAL_MS);
 		void this.#repeat(() => this.#sendWithoutReading(), STALL_INTERVAL_MS);
@@ -102,8 +103,9 @@ export class NoisyPeers {
 	#sendWithoutReading(): Promise<void> {
 		return this.#withConnection(this.#nextPort(), FIRST_ID + 60, async (peer) => {
 			peer.socket.pause();
-			for (let turn = 0; turn < 100 && !peer.isClosed && !this.#isClosed; turn++, await this.#pause(TICK_MS))
+			for (let turn = 0; turn < 100 && !peer.isClosed && !this.#isClosed; turn++, await this.#pause(TICK_MS)) {
 				for (let count = 0; count < 200; count++) peer.send("PING");
+			}
 		});
 	}
 

@@ -115,8 +115,9 @@ try {
 	while (performance.now() < end) {
 		await sleep(SAMPLE_INTERVAL_MS * Math.sqrt(Number(values.slowdown)));
 		for (const node of stableNodes) await takeSample(node, (performance.now() - started) / 1_000);
-		if (process.stdout.isTTY)
+		if (process.stdout.isTTY) {
 			process.stdout.write(`\r${Math.round((end - performance.now()) / 1_000)} s to go, ${kills} kills `);
+		}
 	}
 	stop.abort();
 	await Promise.all(churn);
@@ -131,8 +132,9 @@ try {
 async function takeSample(node: SoakNode, at: number): Promise<void> {
 	const sample = await node.sample(at);
 	if (at >= 60 * Number(values.warmup)) samples.get(node)!.push(sample);
-	if (values.samples !== undefined)
+	if (values.samples !== undefined) {
 		appendFileSync(values.samples, `${JSON.stringify({ node: node.port, ...sample })}\n`);
+	}
 }
 
 async function killAndRestart(node: SoakNode): Promise<void> {

@@ -35,8 +35,9 @@ export class Child {
 			const found = this.lines.find((line) => line.startsWith(prefix));
 			if (found !== undefined) return found;
 			const outcome = await Promise.race([once(this.#reader, "line"), this.#ended.then(() => "ended" as const)]);
-			if (outcome === "ended" && !this.lines.some((line) => line.startsWith(prefix)))
+			if (outcome === "ended" && !this.lines.some((line) => line.startsWith(prefix))) {
 				throw new Error(`ended without "${prefix}"`);
+			}
 		}
 	}
 

@@ -261,8 +261,9 @@ describe("a damaged database", () => {
 		for (let round = 0; round < ROUNDS; round++) {
 			for (const name of await readdir(folder)) await rm(join(folder, name));
 			const bytes = Buffer.from(good);
-			for (let change = 0; change <= round % 4; change++)
+			for (let change = 0; change <= round % 4; change++) {
 				bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 256);
+			}
 			await writeFile(path, bytes);
 			outcomes[await read(key, batches, `seed ${seed}, round ${round}`)]++;
 		}

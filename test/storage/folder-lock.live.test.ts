@@ -71,7 +71,7 @@ describe("the lock of a data folder", () => {
 		await writeFile(join(folder, "a file"), "");
 		const unusable = [join(folder, "a file"), join(folder, "a file", "below")];
 		if (process.platform === "linux") unusable.push("/proc/nope", "/proc/nope/below", "/proc");
-		for (const path of unusable)
+		for (const path of unusable) {
 			await expect(
 				openNodeDatabase({ folder: path, onReport: (line) => expect.unreachable(line) }),
 				path,
@@ -80,5 +80,6 @@ describe("the lock of a data folder", () => {
 				code: "unusable",
 				message: expect.stringMatching(/^cannot (use|lock) the data folder: [^\n]+$/),
 			});
+		}
 	});
 });

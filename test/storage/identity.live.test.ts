@@ -123,10 +123,12 @@ describe("a node's identity", () => {
 		const nonCanonicalSig = changeLastCharacter(sig, (code) => code ^ 1);
 		expect(Buffer.from(nonCanonicalKey, "base64url")).toEqual(Buffer.from(publicKey, "base64url"));
 		expect(Buffer.from(nonCanonicalSig, "base64url")).toEqual(Buffer.from(sig, "base64url"));
-		for (const key of [nonCanonicalKey, "", "A", `${publicKey}=`, "A".repeat(43), "_".repeat(42), "not base64!"])
+		for (const key of [nonCanonicalKey, "", "A", `${publicKey}=`, "A".repeat(43), "_".repeat(42), "not base64!"]) {
 			expect(await verifyText(key, "text", sig), key).toBe(false);
-		for (const other of [nonCanonicalSig, "", "A", `${sig}==`, "A".repeat(86), sig.slice(1)])
+		}
+		for (const other of [nonCanonicalSig, "", "A", `${sig}==`, "A".repeat(86), sig.slice(1)]) {
 			expect(await verifyText(publicKey, "text", other), other).toBe(false);
+		}
 	});
 });
 

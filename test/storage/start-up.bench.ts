@@ -18,8 +18,9 @@ const onReport = (line: string): void => console.log(line);
 
 async function fill(folder: string, { journals, batches, recordsEach }: (typeof SHAPES)[number]): Promise<void> {
 	const database = await openNodeDatabase({ folder, onReport });
-	for (let made = 0; made < journals; made++)
+	for (let made = 0; made < journals; made++) {
 		await database.write({ batches: new JournalMaker().batches(batches / journals, recordsEach) }, { durable: false });
+	}
 	await database.close();
 }
 
@@ -46,7 +47,7 @@ async function measure(folder: string): Promise<void> {
 
 const [, self = "", folderToMeasure] = process.argv;
 if (folderToMeasure !== undefined) await measure(folderToMeasure);
-else
+else {
 	for (const shape of SHAPES) {
 		const folder = mkdtempSync(join(tmpdir(), "database-"));
 		await fill(folder, shape);
@@ -57,3 +58,4 @@ else
 		for (let run = 0; run < 3; run++) spawnSync(process.execPath, [self, folder], { stdio: "inherit" });
 		rmSync(folder, { recursive: true });
 	}
+}

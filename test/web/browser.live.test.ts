@@ -96,8 +96,13 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 			const messages = reported.find((one) => one.exponent === exponent)?.messages ?? [];
 			expect(messages).toEqual(expect.arrayContaining(logged));
 			for (const { msg_id, msg_originator, msg_forwarder, peer, ttl, received, duplicate, timestamp } of messages) {
-				if (msg_id !== find.msg_id || msg_originator !== finder || (ttl === 0 && received !== true && peer === finder))
+				if (
+					msg_id !== find.msg_id ||
+					msg_originator !== finder ||
+					(ttl === 0 && received !== true && peer === finder)
+				) {
 					continue;
+				}
 				const key = received === true ? `${msg_forwarder}>${node} ${ttl}` : `${node}>${peer} ${ttl}`;
 				hops.set(key, {
 					...hops.get(key),
@@ -105,8 +110,9 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 				});
 			}
 		}
-		for (const { from, to, ttl, sent, received, news } of find.hops)
+		for (const { from, to, ttl, sent, received, news } of find.hops) {
 			expect(hops.get(`${from}>${to} ${ttl}`)).toEqual({ sent, received, news });
+		}
 
 		const { name } = await state(finder);
 		const heading = page.getByRole("heading", {

@@ -67,8 +67,9 @@ export async function openPage(
  * given, only those are checked.
  */
 export async function accessibilityViolations(page: Page, rules?: readonly string[]): Promise<string[]> {
-	if (!(await page.evaluate(() => "axe" in globalThis)))
+	if (!(await page.evaluate(() => "axe" in globalThis))) {
 		await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
+	}
 	const found = await page.evaluate(async (runOnly) => {
 		const { axe } = globalThis as unknown as {
 			axe: {

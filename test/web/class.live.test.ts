@@ -112,11 +112,12 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 			await teacher.end("SIGTERM");
 			expect(await readFile(join(folder, "results.csv"), "utf8")).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));
 			teacher = new DaemonProcess(["class", ...options]);
-			for (const [name, id] of Object.entries(ids))
+			for (const [name, id] of Object.entries(ids)) {
 				await until(`${name} is back with the same number`, async () => {
 					const back = await student(name);
 					return back?.id === id && back.condition === "judged";
 				});
+			}
 			expect([...anna.problems, ...ben.problems]).toEqual([]);
 		},
 	);

@@ -84,8 +84,9 @@ describe("a log", () => {
 
 	test("stores protocol violations separately, and is bounded", () => {
 		const record = new NodeRecord(0, "url", 5001);
-		for (let index = 0; index < 5_000; index++)
+		for (let index = 0; index < 5_000; index++) {
 			record.addEntries("a", index + 1, [index % 2 === 0 ? { error: "x" } : { msg_type: `T${index}` }]);
+		}
 		expect(record.messages.length).toBe(400);
 		expect(record.violations.length).toBe(50);
 		expect(record.violationCount).toBe(2_500);
@@ -119,8 +120,9 @@ describe("the network", () => {
 			[3, 10],
 			[5, 20],
 			[7, 30],
-		])
+		]) {
 			network.apply("find", { ...find, exponent, found });
+		}
 		expect(network.finds.map(({ exponent }) => exponent)).toEqual([3, 5, 7]);
 		const samples = [1, 2, 3].map((at) => ({ at, squarings: [1, null, "x"] }));
 		for (const some of [samples.slice(0, 2), samples]) network.apply("pace", some);
@@ -270,8 +272,9 @@ describe("the strip chart of the search range", () => {
 test("a summary of the log combines routine messages, and keeps every PRIME", () => {
 	const record = new NodeRecord(0, "url", 5001);
 	record.addEntries("a", 1, [{ msg_type: "PRIME", msg_id: 1 }]);
-	for (let index = 2; index <= 1_000; index++)
+	for (let index = 2; index <= 1_000; index++) {
 		record.addEntries("a", index, [{ msg_type: index % 2 === 0 ? "HAVE" : "PING", msg_id: index }]);
+	}
 	const lines = summarise(record, 13);
 	expect(lines.map((line) => (line.kind === "summary" ? [...line.counts] : [line.type, line.msg_id]))).toEqual([
 		["HAVE", 1_000],

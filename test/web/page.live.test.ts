@@ -303,8 +303,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			{ error: "bad-field ttl", count: 3, last: 1 },
 			{ error: "not-json", count: 1, last: 2 },
 		];
-		for (const fake of network.fakes.slice(0, 2))
+		for (const fake of network.fakes.slice(0, 2)) {
 			fake.set({ links: [linkTo(5999)], acquaintances: [acquaintance(5999, { faults })] });
+		}
 		await show("nodes");
 		await open(5999);
 		const foreign = page.locator("#foreign-5999");
@@ -322,8 +323,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.locator(".aside", { hasText: /5999 .* cannot control/ }).waitFor();
 		await show("nodes");
 		await open(5999);
-		for (const fake of network.fakes.slice(0, 2))
+		for (const fake of network.fakes.slice(0, 2)) {
 			fake.set({ links: [], acquaintances: [acquaintance(5999, { evicted: 1 })] });
+		}
 		await foreign.getByText("gone", { exact: true }).waitFor();
 		await foreign.getByText("nobody; evicted by Cole and Robinson").waitFor();
 		for (const fake of network.fakes) fake.set({ acquaintances: [] });
@@ -350,8 +352,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const openLog = async () => {
 			const fake = network.fakes[3];
 			if (findLatestPrime()) {
-				for (let id = 2; id <= 150; id++)
+				for (let id = 2; id <= 150; id++) {
 					fake?.log({ ...pingEntry(id, 5002, 5004), msg_type: "HAVE", about: `${id} journals` });
+				}
 				fake?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
 			}
 			await show("nodes");
@@ -488,8 +491,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			biggest_prime: "7",
 			name: 5,
 		} as never);
-		for (const entry of [null, 5, [], { msg_type: 7 }, { msg_type: "PRIME", data: "x", ttl: -1e99 }])
+		for (const entry of [null, 5, [], { msg_type: 7 }, { msg_type: "PRIME", data: "x", ttl: -1e99 }]) {
 			two?.log(entry as never);
+		}
 		await show("nodes");
 		await card(0).getByRole("heading", { name: HOSTILE }).waitFor();
 		await card(0)
@@ -530,8 +534,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		finder?.set({ discoveries: [...finder.current.discoveries, { exponent: 3, finder: 5004, timestamp: now - 20 }] });
 		const copy = { msg_type: "PRIME", msg_id: 3, msg_originator: 5004, data: 3, ttl: 0, timestamp: now - 19.9 };
 		for (const other of others) other.log({ ...pingEntry(0, 5004, 5004, true), ...copy });
-		for (const fake of small.fakes)
+		for (const fake of small.fakes) {
 			fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
+		}
 		await page.goto(small.dashboard.url);
 		await show("gossip");
 		await page.getByRole("heading", { name: /power of 3,/ }).waitFor();

@@ -19,8 +19,8 @@ it("a million exponents near 160 million get round labels", () => {
 });
 
 it("labels are different from each other, and within the strip", () => {
-	for (const from of [2, 20_000, 1_000_003, 160_000_000])
-		for (const span of [150, 4_000, 90_000, 1e6, 3e7])
+	for (const from of [2, 20_000, 1_000_003, 160_000_000]) {
+		for (const span of [150, 4_000, 90_000, 1e6, 3e7]) {
 			for (const width of [340, 1_100]) {
 				const shown = labels(from, from + span, width);
 				const context = `${span} from ${from}, ${width} wide`;
@@ -30,4 +30,6 @@ it("labels are different from each other, and within the strip", () => {
 					context,
 				).toEqual([]);
 			}
+		}
+	}
 });

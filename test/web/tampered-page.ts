@@ -37,8 +37,9 @@ export async function serveTampered(visitors: number, code: string) {
 			const lines = rawHeaders.flatMap((name, index) => (index % 2 === 0 ? `${name}: ${rawHeaders[index + 1]}` : []));
 			socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join("\r\n")}\r\n\r\n`);
 			upgraded.pipe(socket).pipe(upgraded);
-			for (const end of [socket, upgraded])
+			for (const end of [socket, upgraded]) {
 				end.on("error", () => {}).on("close", () => (socket.destroy(), upgraded.destroy()));
+			}
 		});
 		forwarded.on("error", () => socket.destroy()).end();
 	});

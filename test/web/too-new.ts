@@ -53,8 +53,9 @@ export function tooNewInScript(script: string, isEmbedded = false): string[] {
 		if (isTooNew(memberOf(INTERFACES, name) ?? memberOf(api["Window"], name))) found.add(name);
 		// The interface of navigator is Navigator.
 		const owner = memberOf(INTERFACES, name[0]!.toUpperCase() + name.slice(1));
-		if (member !== undefined && isTooNew(memberOf(owner, `${member}_static`) ?? memberOf(owner, member)))
+		if (member !== undefined && isTooNew(memberOf(owner, `${member}_static`) ?? memberOf(owner, member))) {
 			found.add(`${name}.${member}`);
+		}
 	};
 	const onText = (text: unknown): void => {
 		if (typeof text !== "string" || text.length < MIN_EMBEDDED_SCRIPT_LENGTH) return;
@@ -99,8 +100,9 @@ export function tooNewInSources(tsconfig: string): string[] {
 			const found = new Set<string>();
 			const libraries = file.includes("/web/") ? /\/lib\.(es|dom)/ : /\/lib\.es/;
 			const visit = (node: Node): void => {
-				if (isPropertyAccessExpression(node) && suspects.has(node.name.text))
+				if (isPropertyAccessExpression(node) && suspects.has(node.name.text)) {
 					for (const feature of featureOf(node, libraries)) found.add(`${relative(ROOT, file)}: ${feature}`);
+				}
 				node.forEachChild(visit);
 			};
 			visit(program.getSourceFile(file)!);

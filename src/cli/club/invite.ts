@@ -36,8 +36,9 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 		checkRange({ from, to });
 		const bootstrap = config["dht-bootstrap"] ?? [];
 		const addresses = [...peers, ...bootstrap];
-		if (addresses.length > MAX_ADDRESSES)
+		if (addresses.length > MAX_ADDRESSES) {
 			throw new UsageError(`give at most ${MAX_ADDRESSES} addresses: one is enough`);
+		}
 		if (existsSync(file)) throw new CommandError(`${file} exists already: give another name`);
 		const store = KnownStore.existsIn(dataDir) ? new KnownStore(dataDir) : undefined;
 		const facts = store?.facts(from, to ?? LARGEST_EXPONENT, MAX_FACTS + 1) ?? [];

@@ -178,19 +178,21 @@ function describeProblem(member: Member, { members, staleAfterSeconds }: Cluster
 	const silence = silentSeconds(member.id, members, now);
 	const untilEviction = Math.ceil(staleAfterSeconds - silence);
 	const problems = [describeAbsence(member, now)];
-	if (silence >= SILENCE_WARNING_SHARE * staleAfterSeconds)
+	if (silence >= SILENCE_WARNING_SHARE * staleAfterSeconds) {
 		problems.push(
 			`silent for ${Math.floor(silence)} s`,
 			untilEviction > 0 ? `will be evicted in ${untilEviction} s` : "",
 		);
+	}
 	return problems.filter(Boolean).join(", ");
 }
 
 /** Says why a node is not taking part, or returns "" if it is. */
 function describeAbsence({ pid, starts_at, ended_at, state, isReachable }: Member, now: number): string {
 	if (pid === null && starts_at === null) return ended_at === null ? "starts soon" : "ended";
-	if (pid === null)
+	if (pid === null) {
 		return `ended, starts again in ${Math.max(0, Math.ceil(Math.round(1_000 * starts_at! - now) / 1_000))} s`;
+	}
 	if (state === null) return "starting";
 	if (!isReachable) return "does not answer";
 	return state.awake ? "" : "asleep";

@@ -95,8 +95,9 @@ export function openLiveView({
 			clearTimeout(drawTimer);
 			for (const unsubscribe of subscriptions) unsubscribe();
 			screen.close();
-			if (lastSentence !== undefined)
+			if (lastSentence !== undefined) {
 				process.stderr.write(`${summary(view(), startedAt, Date.now())}; ${lastSentence}\n`);
+			}
 		},
 	};
 }

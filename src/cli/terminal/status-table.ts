@@ -64,8 +64,9 @@ export function statusTable(reports: readonly unknown[], maxWidth: number): stri
 function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
 	let shown = COLUMNS.map((_, column) => column);
 	const width = (): number => shown.reduce((sum, column) => sum + widths[column]! + GAP.length, -GAP.length);
-	for (const name of OPTIONAL_COLUMNS)
+	for (const name of OPTIONAL_COLUMNS) {
 		if (width() > maxWidth) shown = shown.filter((column) => COLUMNS[column] !== name);
+	}
 	return shown;
 }
 

@@ -134,8 +134,9 @@ function totalSeconds(assignment: Assignment, testSeconds: number): number {
  * is still to come.
  */
 function secondsLeft(assignment: Assignment, progress: Progress | undefined, testSeconds: number): number {
-	if (progress?.exponent !== assignment.exponent || progress.kind === "tuning")
+	if (progress?.exponent !== assignment.exponent || progress.kind === "tuning") {
 		return totalSeconds(assignment, testSeconds);
+	}
 	const isBeforeTest = assignment.type === "test" && ["TF", "P-1", "P-1 stage 2", "gcd"].includes(progress.kind);
 	return remainingSeconds(progress) + (isBeforeTest ? testSeconds : 0);
 }

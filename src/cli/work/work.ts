@@ -48,8 +48,9 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 			.example("$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"),
 	handler: (given, argv) => {
 		checkFolder(given.dir);
-		if (given.primenet && given.user === null)
+		if (given.primenet && given.user === null) {
 			throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
+		}
 		if (argv.service && given["give-back"] !== null) {
 			throw new UsageError("--give-back is done only once: leave out --service");
 		}
@@ -85,10 +86,11 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	);
 	progress.clearAll();
 	if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
-	else if (!isAllDone)
+	else if (!isAllDone) {
 		throw new CommandError(
 			"some lines could not be done; they are still in worktodo.txt, and the reason for each is given above",
 		);
+	}
 }
 
 /**
@@ -262,7 +264,8 @@ async function giveBack(exponent: number, folder: WorkFolder, client: AutoPrimeN
 	const isListed = async (): Promise<boolean> => (await folder.read()).mentions(exponent);
 	if (!(await isListed())) throw new CommandError(`--give-back: worktodo.txt has no line for M${exponent}`);
 	await client.run(0, "--unreserve", String(exponent));
-	if (await isListed())
+	if (await isListed()) {
 		throw new CommandError(`the server did not take M${exponent} back; its line is still in worktodo.txt`);
+	}
 	return true;
 }

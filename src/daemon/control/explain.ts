@@ -27,21 +27,25 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 	});
 	const hasResidue = state === "tested" || state === "double-checked" || state === "prime";
 	// A node tests the smallest exponents itself, and publishes no results for them.
-	if (hasResidue && status.results.length > 0 && !status.isVerifiedHere)
+	if (hasResidue && status.results.length > 0 && !status.isVerifiedHere) {
 		reasons.push("this node has not verified that");
+	}
 	if (!status.isInRange) reasons.push("it is outside this node's range");
 	if (isListed) reasons.push("an imported list calls it composite");
 	if (status.isLeftToOthers) reasons.push("this node has left its test to another node, and keeps its save");
-	else if (begunFor !== undefined)
+	else if (begunFor !== undefined) {
 		reasons.push(`this node has begun to ${begunFor === "own-block" ? "test" : "check"} it`);
+	}
 	if (status.isDropped) reasons.push(`you have dropped it; gimps-node drop ${exponent} --undo takes that back`);
-	for (const { key, done } of reservations)
+	for (const { key, done } of reservations) {
 		reasons.push(`reserved by ${nameOf(key)}, who last reported ${formatShare(done)}`);
+	}
 	if (isOpen && reservations.length === 0) {
 		for (const key of status.leasedBy) reasons.push(`${nameOf(key)} has leased its block`);
 	}
-	if (isOpen && status.isPostponed && begunFor === undefined)
+	if (isOpen && status.isPostponed && begunFor === undefined) {
 		reasons.push("its test is postponed, since the published result may yet be confirmed");
+	}
 	if (status.isProofOffered && !status.isVerifiedHere && state !== "factored") {
 		reasons.push(
 			status.isProofMissing

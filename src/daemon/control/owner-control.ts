@@ -113,8 +113,9 @@ export class OwnerControl {
 		feed({ type: "leave", isLeaving });
 		if (!isLeaving) return say("the node stays");
 		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
-		if (begun.length === 0)
+		if (begun.length === 0) {
 			return say("the node takes no new tests, has none to finish, and exits after offering its results to its peers");
+		}
 		return say(
 			`the node takes no new tests, and exits after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
 			...(this.pauseReason === null ? [] : [`it is paused now: ${this.pauseReason}`]),
@@ -132,12 +133,14 @@ export class OwnerControl {
 			return say(`the node may test M${exponent} again; a restart continues it from its save, if it has one`);
 		}
 		if (status.isDropped) return say(`the node had dropped M${exponent} already`);
-		if (status.begunFor === "confirmation")
+		if (status.begunFor === "confirmation") {
 			return refuse(`M${exponent} is a probable prime, whose second run cannot be dropped`);
+		}
 		if (status.begunFor === undefined) {
 			const isProof = proofs.running().some((check) => check.exponent === exponent);
-			if (isProof)
+			if (isProof) {
 				return refuse(`the node only checks a proof for M${exponent}, which reserves nothing and cannot be dropped`);
+			}
 			return refuse(`the node has not begun M${exponent}: gimps-node status lists its tests`);
 		}
 		feed({ type: "drop-test", exponent, isDropped });

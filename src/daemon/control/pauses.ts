@@ -71,8 +71,9 @@ export function createPauses(
 			if (!isWithin) return `until ${from}:00; this machine's clock says ${time}`;
 		}
 		const ourLoad = reason === undefined ? ownLoad() : 0;
-		if (busyLoad !== null && machine.load() - ourLoad > busyLoad)
+		if (busyLoad !== null && machine.load() - ourLoad > busyLoad) {
 			return `other programs cause a load above ${busyLoad}`;
+		}
 		const program = machine.firstRunning(programs);
 		if (program !== undefined) return `${program} is running`;
 		return onBattery && machine.isOnBattery() ? "the machine runs on its battery" : undefined;

@@ -63,8 +63,9 @@ interface Output {
 function openOutput(onLost: () => void, onRecovered: () => void): Output {
 	const stats = fstatSync(STDOUT);
 	// On a Windows terminal only process.stdout prints non-ASCII characters correctly.
-	if (stats.isFIFO() || stats.isSocket() || (isatty(STDOUT) && process.platform === "win32"))
+	if (stats.isFIFO() || stats.isSocket() || (isatty(STDOUT) && process.platform === "win32")) {
 		return openPipe(onLost, onRecovered);
+	}
 	if (isatty(STDOUT)) return openTerminal(onLost, onRecovered);
 	return { write: lineWriter(STDOUT, { onLost, onRecovered }), end: () => Promise.resolve() };
 }

@@ -66,8 +66,9 @@ export class MessageLog {
 		}
 		if (isPrimeMessage(entry)) this.#addToFinds(entry);
 		const displaced = pushBounded(this.#latest, entry, MAX_ENTRIES);
-		if (displaced !== undefined && isPrimeMessage(displaced))
+		if (displaced !== undefined && isPrimeMessage(displaced)) {
 			pushBounded(this.#olderPrimes, displaced, MAX_OLDER_PRIMES);
+		}
 		this.#sequence++;
 		for (const listener of this.#listeners) listener(entry);
 	}
@@ -77,8 +78,9 @@ export class MessageLog {
 	 * that of the start.
 	 */
 	restore(primes: readonly Omit<Discovery, "timestamp">[], timestamp: number): void {
-		for (const { exponent, finder } of primes)
+		for (const { exponent, finder } of primes) {
 			pushBounded(this.acceptedPrimes, { exponent, finder, timestamp }, MAX_LISTED_PRIMES);
+		}
 	}
 
 	/** The node has accepted a prime. A second call for the same exponent corrects its finder. */

@@ -53,8 +53,9 @@ export function stripState(
 	leases: readonly (readonly number[])[],
 ): StripState {
 	const leasesByColumn = columns.map(() => new Set<number>());
-	for (const [leaseIndex, blocks] of leases.entries())
+	for (const [leaseIndex, blocks] of leases.entries()) {
 		for (const block of blocks) leasesByColumn[columnOf(bounds, block)]?.add(leaseIndex);
+	}
 	return {
 		scale,
 		bounds,

@@ -54,8 +54,9 @@ export function warningsOf(observed: Observations): string[] {
 	if (isStalled(observed)) {
 		warnings.push("Nothing was computed for over half an hour: if other programs use all cores, lower --nice.");
 	}
-	if (distantWork !== null)
+	if (distantWork !== null) {
 		warnings.push(`The other nodes search far away, near ${distantWork}: check --from and --to.`);
+	}
 	for (const exponent of observed.listedTests) {
 		warnings.push(`An imported list has a result for M${exponent}: gimps-node drop ${exponent} ends its test.`);
 	}

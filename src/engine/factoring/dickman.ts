@@ -27,7 +27,8 @@ function dickmanTable(): Float64Array {
 	const rho = new Float64Array(MAX_U * STEPS_PER_UNIT + 1).fill(1);
 	// The decrease of rho over one step, at u = i / STEPS_PER_UNIT.
 	const decrease = (i: number): number => (rho[i - STEPS_PER_UNIT] ?? 1) / i;
-	for (let i = STEPS_PER_UNIT + 1; i < rho.length; i++)
+	for (let i = STEPS_PER_UNIT + 1; i < rho.length; i++) {
 		rho[i] = Math.max(0, (rho[i - 1] ?? 0) - (decrease(i - 1) + decrease(i)) / 2);
+	}
 	return rho;
 }

@@ -77,8 +77,9 @@ export class FactorKernel {
 			tester: createTester(this.#testFunction(test.name), test.words, parameters),
 		}));
 		this.#wasm.makePrimes();
-		if (!this.tests.every((test) => this.#passesSelfTest(test)))
+		if (!this.tests.every((test) => this.#passesSelfTest(test))) {
 			throw new EngineError(`${name}: its results in the self-test were wrong`);
+		}
 	}
 
 	#testFunction(test: FactorTest["name"]): TestFunction {

@@ -130,10 +130,11 @@ async function runStageTwo(
 	// One method goes through the range several times. This is its saved progress beyond `covered`.
 	const sweep = saved?.state.sweep;
 	const plan = chooseStageTwo(covered, b2, squarers.slotsFor(exponent), sweep);
-	if (plan === undefined)
+	if (plan === undefined) {
 		throw new EngineError(
 			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
 		);
+	}
 	const base = plan.method === "recurrence" ? await addInverse(first.hMinusOne + 1n, exponent, context) : first.h;
 	context.onStageTwo?.();
 	const pause = reportingPause(exponent, "tuning", context);

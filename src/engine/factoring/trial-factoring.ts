@@ -54,8 +54,9 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 	let lastPauseAt = now();
 	let finder: { readonly test: FactorTest; readonly length: number; readonly find: Finder } | undefined;
 	for (const { first, length, test } of segmentsOf(search, modulus)) {
-		if (finder?.test !== test || finder.length !== length)
+		if (finder?.test !== test || finder.length !== length) {
 			finder = { test, length, find: kernel.createFinder({ exponent, modulus, length }, test) };
+		}
 		for (const kClass of classes) {
 			const k = finder.find(kClass, first);
 			if (k !== undefined) return candidateFor(k, exponent);

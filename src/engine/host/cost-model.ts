@@ -32,8 +32,9 @@ export class CostModel {
 	 * not squarings.
 	 */
 	recordProgress(progress: FactorProgress): void {
-		if (progress.kind !== "TF" && progress.kind !== "P-1 stage 2")
+		if (progress.kind !== "TF" && progress.kind !== "P-1 stage 2") {
 			this.#learn(progress.exponent, progress.msPerIteration);
+		}
 	}
 
 	/**
@@ -42,8 +43,9 @@ export class CostModel {
 	 */
 	recordResult(result: TestResult | Pick<FactorResult, "factor"> | ProofVerdict | Certificate, busyShare = 1): void {
 		// Only the results of tests that have squared have a `kind`.
-		if ("kind" in result && !result.prime)
+		if ("kind" in result && !result.prime) {
 			this.#learn(result.exponent, (busyShare * result.seconds * 1000) / result.iterations);
+		}
 	}
 
 	/**

@@ -93,18 +93,21 @@ export function openNativeLibrary<Name extends NativeName>(kernel: Name): Native
 
 function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 	const { platform, arch } = process;
-	if ((platform !== "linux" && platform !== "win32") || arch !== "x64")
+	if ((platform !== "linux" && platform !== "win32") || arch !== "x64") {
 		return { reason: `not for ${platform} on ${arch}` };
+	}
 	const ffi = loadFfi();
-	if (ffi === undefined)
+	if (ffi === undefined) {
 		return {
 			reason: `Node ${process.versions.node} has no node:ffi`,
 			remedy: "use Node 26 or newer, from https://nodejs.org",
 		};
+	}
 	const { extension, entryPrefix, threadsLibrary } = SYSTEMS[platform];
 	const file = fileURLToPath(new URL(`${kernel}.${extension}`, KERNELS_FOLDER));
-	if (!waitForBuiltFileSync(file))
+	if (!waitForBuiltFileSync(file)) {
 		return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
+	}
 	try {
 		const library = new ffi.DynamicLibrary(file);
 		const check = library.getFunction(PROCESSOR_CHECK, { return: "i32", arguments: [] });

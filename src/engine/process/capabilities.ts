@@ -62,7 +62,8 @@ function laneSupport(kernel: LaneKernelName, kernels: TrustedKernels) {
  * ignored.
  */
 function trustedKernels({ kernel: choice, crashCount }: ComputeSettings): TrustedKernels {
-	if (crashCount >= CRASH_LIMITS.fusedMultiplyAdd)
+	if (crashCount >= CRASH_LIMITS.fusedMultiplyAdd) {
 		return new TrustedKernels(crashCount >= CRASH_LIMITS.transform ? [] : ["wasm-128"]);
+	}
 	return chosenFirst(crashCount > 0 ? "auto" : choice, findKernels({ native: crashCount < CRASH_LIMITS.machineCode }));
 }

@@ -24,8 +24,10 @@ process.once("disconnect", () => process.exit());
 
 async function answer(order: BenchOrder | TortureOrder): Promise<void> {
 	for await (const row of "exponents" in order ? bench(order) : torture(order))
-		// If the send fails, the parent has ended and the remaining rows are not needed.
+	// If the send fails, the parent has ended and the remaining rows are not needed.
+	{
 		process.send?.(row, undefined, undefined, (error) => error !== null && process.exit());
+	}
 	// The parent disconnects when it has read this null. Disconnecting here would discard unread
 	// messages on Windows.
 	process.send?.(null, undefined, undefined, () => {});

@@ -54,17 +54,20 @@ async function readStart(path: string, exponent: number): Promise<Buffer> {
 	try {
 		await using file = await open(path, "r");
 		const { size } = await file.stat();
-		if (size !== length && size !== MD5_DIGITS + length)
+		if (size !== length && size !== MD5_DIGITS + length) {
 			throw new EngineError(
 				`${path}: it has ${size} bytes, and a start value for M${exponent} has ${length}, or ${MD5_DIGITS + length} with its MD5 in front`,
 			);
+		}
 		const bytes = await file.readFile();
 		const residue = bytes.subarray(size - length);
 		const md5 = bytes.toString("latin1", 0, size - length).toLowerCase();
-		if (md5 !== "" && md5 !== hash("md5", residue))
+		if (md5 !== "" && md5 !== hash("md5", residue)) {
 			throw new EngineError(`${path}: it does not match the MD5 in front of it: fetch it again`);
-		if (isZero(residue) || !isResidue(residue, exponent))
+		}
+		if (isZero(residue) || !isResidue(residue, exponent)) {
 			throw new EngineError(`${path}: it does not contain a residue of M${exponent}`);
+		}
 		return residue;
 	} catch (error) {
 		throw isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;

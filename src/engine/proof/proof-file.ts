@@ -48,8 +48,9 @@ function decodeHeader(beginning: Buffer): { readonly header: ProofHeader; readon
 		number: new ProvedNumber(number),
 	};
 	if (header.hashSize % 8 !== 0) throw new InvalidProofError("its HASHSIZE is not a whole number of bytes");
-	if (header.number.n < header.multiplicity * 2 ** header.power)
+	if (header.number.n < header.multiplicity * 2 ** header.power) {
 		throw new InvalidProofError("its power is too large for its exponent");
+	}
 	return { header, bytes: whole.length };
 }
 
@@ -80,8 +81,9 @@ export async function openProof(path: string) {
 		const { power, multiplicity, number } = header;
 		const bytes = number.residueBytes;
 		const expected = start + multiplicity * (power + 1) * bytes;
-		if (stats.size !== expected)
+		if (stats.size !== expected) {
 			throw new InvalidProofError(`it has ${stats.size} bytes, not the ${expected} of its header`);
+		}
 		/**
 		 * Returns a residue of one of the proofs in the file: B at index 0, then the middle residues.
 		 */
@@ -90,8 +92,9 @@ export async function openProof(path: string) {
 			if (content.length !== bytes) throw new InvalidProofError("it was truncated while it was being read");
 			const value = bytesToBigInt(content);
 			// A residue of zero would satisfy every equation.
-			if (value === 0n || value >= number.modulus)
+			if (value === 0n || value >= number.modulus) {
 				throw new InvalidProofError("it contains a value that is not a residue of its number");
+			}
 			return content;
 		};
 		return { header, residue, [Symbol.asyncDispose]: () => file.close() };

@@ -187,8 +187,9 @@ export class Prover {
 	async #findEarlierProof(residue: Uint8Array): Promise<ProofSummary | undefined> {
 		const files = Array.from({ length: MAX_PROOF_POWER }, (_, i) => this.#pathFor(MAX_PROOF_POWER - i));
 		const existing = files.find((path) => existsSync(path));
-		if (existing === undefined)
+		if (existing === undefined) {
 			return this.#isLossLogged ? undefined : this.#log("too few residues are left: no proof");
+		}
 		const verdict = await verifyProof(existing, this.#context);
 		const isValid = verdict.number === `M${this.#exponent}` && verdict.base === 3 && verdict.refusal === null;
 		// The test ends with 3^(2^p), and the verdict reports a ninth of that.

@@ -142,11 +142,14 @@ export class ResidueStore {
 		this.#power = power;
 		this.#points = power === 0 ? [] : proofPoints(exponent, power).toSorted((a, b) => a - b);
 		const needed = new Set(this.#points);
-		for (const collection of [this.#pending, this.#unsynced])
+		for (const collection of [this.#pending, this.#unsynced]) {
 			for (const iteration of collection.keys()) if (!needed.has(iteration)) collection.delete(iteration);
-		for (const name of attempt(() => readdirSync(folder), []))
-			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10)))
+		}
+		for (const name of attempt(() => readdirSync(folder), [])) {
+			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10))) {
 				attempt(() => rmSync(join(folder, name)), undefined);
+			}
+		}
 	}
 
 	/**
@@ -154,8 +157,9 @@ export class ResidueStore {
 	 */
 	#renameOldFiles(): void {
 		const { folder } = this.#options;
-		for (const name of readdirSync(folder))
+		for (const name of readdirSync(folder)) {
 			if (name.endsWith(".unverified")) renameSync(join(folder, name), this.#path(Number.parseInt(name, 10)));
+		}
 	}
 
 	#writePending(): void {

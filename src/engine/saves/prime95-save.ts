@@ -99,8 +99,9 @@ export function exponentOfPrime95(file: Buffer): number | undefined {
 /** Throws InvalidSaveError if the file is damaged or cannot be converted. */
 export function decodePrime95Save(file: Buffer): Prime95Save {
 	const exponent = exponentOfPrime95(file);
-	if (exponent === undefined || ![LL_MAGIC, PRP_MAGIC].includes(file.readUInt32LE(OFFSET.magic)))
+	if (exponent === undefined || ![LL_MAGIC, PRP_MAGIC].includes(file.readUInt32LE(OFFSET.magic))) {
 		throw new InvalidSaveError("it is not an unfinished test of a Mersenne number");
+	}
 	const isLucasLehmer = file.readUInt32LE(OFFSET.magic) === LL_MAGIC;
 	const body = new BodyReader(file, exponent);
 	const { errors, counter } = body.words("errors", "counter");
@@ -225,14 +226,16 @@ class BodyReader {
 		const stored = this.#file.subarray(start, this.#offset);
 		const residue = new Uint8Array(Math.ceil(this.#exponent / 8));
 		residue.set(stored.subarray(0, residue.length));
-		if (!isZero(stored.subarray(residue.length)) || !isResidue(residue, this.#exponent))
+		if (!isZero(stored.subarray(residue.length)) || !isResidue(residue, this.#exponent)) {
 			throw new InvalidSaveError("it contains a value that is not a residue of its exponent");
+		}
 		return residue;
 	}
 
 	verifyChecksum(): void {
-		if (this.#offset !== this.#file.length || this.#sum !== this.#file.readUInt32LE(OFFSET.checksum))
+		if (this.#offset !== this.#file.length || this.#sum !== this.#file.readUInt32LE(OFFSET.checksum)) {
 			throw new InvalidSaveError("its checksum is wrong");
+		}
 	}
 }
 

@@ -30,8 +30,9 @@ export async function removeOldFiles(folder: string): Promise<void> {
 	for (const name of await namesIn(folder)) {
 		const path = join(folder, name);
 		const writer = writerPidOf(name);
-		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS))
+		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS)) {
 			await rm(path, { force: true });
+		}
 	}
 	await removeExpiredSaves(folder);
 }
@@ -50,8 +51,9 @@ export async function removeExpiredSaves(folder: string): Promise<void> {
 		if (name.startsWith(VERIFICATION_PREFIX) && (await ageMs(path)) >= MAX_RETENTION_MS) {
 			await rm(path, { force: true });
 		}
-		if (name.endsWith(".save") && !stillNeeded.has(name.split(".")[0]) && (await ageMs(path)) >= MAX_RETENTION_MS)
+		if (name.endsWith(".save") && !stillNeeded.has(name.split(".")[0]) && (await ageMs(path)) >= MAX_RETENTION_MS) {
 			await removeIfFinished(path);
+		}
 	}
 }
 
@@ -117,6 +119,7 @@ async function removeIfFinished(path: string): Promise<void> {
 
 /** Removes a save, the one before it, and the residues for its proof. */
 async function removeSaveFiles(path: string): Promise<void> {
-	for (const suffix of [".save", ".previous.save", "-residues"])
+	for (const suffix of [".save", ".previous.save", "-residues"]) {
 		await rm(path.replace(/\.save$/, suffix), { force: true, recursive: true });
+	}
 }

@@ -139,8 +139,9 @@ export function decodeSave(file: Uint8Array): Save {
 		// A copy, so that one residue does not keep the whole file in memory.
 		const residue = Uint8Array.from(body.subarray(offset, offset + bytes));
 		offset += bytes;
-		if (offset > body.length || !isResidue(residue, exponent))
+		if (offset > body.length || !isResidue(residue, exponent)) {
 			throw new InvalidSaveError("it contains a value that is not a residue of its exponent");
+		}
 		return residue;
 	};
 	const nextPoint = ([iteration, shift]: PointHeader): Point => ({ iteration, shift, residue: nextResidue() });

@@ -86,8 +86,9 @@ export class TransformSquarer extends Transform implements Squarer {
 	}
 
 	#bigIntToBytes(residue: bigint): Uint8Array {
-		if (residue < 0n || residue >> BigInt(this.exponent) !== 0n)
+		if (residue < 0n || residue >> BigInt(this.exponent) !== 0n) {
 			throw new RangeError(`not a residue modulo 2^${this.exponent} - 1`);
+		}
 		const bytes = new Uint8Array(Math.ceil(this.exponent / 8));
 		for (let start = 0, rest = residue; rest > 0n; start += PIECE_BYTES, rest >>= BigInt(8 * PIECE_BYTES)) {
 			const piece = BigInt.asUintN(8 * PIECE_BYTES, rest);

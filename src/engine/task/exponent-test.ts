@@ -255,8 +255,9 @@ export class ExponentTest {
 		this.#context.onProgress(progress);
 		const { exponent, kind, iteration, iterations, msPerIteration, isConfirmation } = progress;
 		const done = iteration / iterations;
-		if (kind !== "verify" && kind !== "cert")
+		if (kind !== "verify" && kind !== "cert") {
 			return this.#estimate?.update(isConfirmation ? "confirmation" : kind, done);
+		}
 		// The new proof is being verified.
 		this.#estimate?.updateStep({
 			exponent,

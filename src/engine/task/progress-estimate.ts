@@ -49,8 +49,9 @@ export class ProgressEstimate {
 	update(stage: Stage, done: number): void {
 		// The confirmation of a prime is not planned in advance. It is expected to take as long as the
 		// test before it.
-		if (!this.#expectedSeconds.has(stage))
+		if (!this.#expectedSeconds.has(stage)) {
 			this.#expectedSeconds.set(stage, [...this.#expectedSeconds.values()].at(-1) ?? 0);
+		}
 		if (this.#baseline?.stage !== stage) this.#baseline = { stage, done, at: now() };
 		const stages = [...this.#expectedSeconds.keys()];
 		const sum = (names: readonly Stage[]): number =>

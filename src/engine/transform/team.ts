@@ -74,8 +74,9 @@ export class Team {
 		this.begin(task);
 		runItem(first);
 		takeItems(state, runItem);
-		for (let busy = Atomics.load(state, STATE.busy); busy > 0; busy = Atomics.load(state, STATE.busy))
+		for (let busy = Atomics.load(state, STATE.busy); busy > 0; busy = Atomics.load(state, STATE.busy)) {
 			Atomics.wait(state, STATE.busy, busy);
+		}
 	}
 
 	close(): void {
@@ -90,8 +91,9 @@ export class Team {
 			ready < this.#workers.length;
 			ready = Atomics.load(this.#state, STATE.ready)
 		) {
-			if (Atomics.wait(this.#state, STATE.ready, ready, START_TIMEOUT_MS) === "timed-out")
+			if (Atomics.wait(this.#state, STATE.ready, ready, START_TIMEOUT_MS) === "timed-out") {
 				throw new Error("a helper thread did not start");
+			}
 		}
 	}
 

@@ -68,8 +68,9 @@ export function bytesToWords(residue: Uint8Array, exponent: number, length: numb
  */
 function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
 	const length = Math.ceil(exponent / 8) + SPARE_BYTES;
-	if (residue.length === length - SPARE_BYTES && residue.byteOffset + length <= residue.buffer.byteLength)
+	if (residue.length === length - SPARE_BYTES && residue.byteOffset + length <= residue.buffer.byteLength) {
 		return new Uint8Array(residue.buffer, residue.byteOffset, length);
+	}
 	const bytes = new Uint8Array(length);
 	bytes.set(residue);
 	return bytes;

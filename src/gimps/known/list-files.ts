@@ -88,11 +88,12 @@ async function* zipEntries(path: string, archiveName: string): AsyncGenerator<Li
 	const { openPromise } = await import("yauzl");
 	const archive = await openPromise(path);
 	for await (const entry of archive.eachEntry()) {
-		if (SPREADSHEET_ENTRY.test(entry.fileName))
+		if (SPREADSHEET_ENTRY.test(entry.fileName)) {
 			throw new StorageError(
 				"unusable",
 				`${archiveName} is a spreadsheet: open it, save it as CSV, and import that file`,
 			);
+		}
 		if (IGNORED_ENTRY.test(entry.fileName)) continue;
 		const name = `${archiveName}: ${excerpt(entry.fileName)}`;
 		yield { name, lines: linesOf(name, await archive.openReadStreamPromise(entry)) };
@@ -128,11 +129,12 @@ async function* linesOf(name: string, chunks: AsyncIterable<Uint8Array>): AsyncG
 			decoder ??= new TextDecoder(encodingOf(bytes));
 			// A chunk may end between CR and LF, so a CR at its end stays in the rest.
 			const lines = (rest + decoder.decode(bytes, { stream: true })).split(/\r\n|\n|\r(?!\n|$)/);
-			if (lines.some((line) => line.length > MAX_LINE_LENGTH))
+			if (lines.some((line) => line.length > MAX_LINE_LENGTH)) {
 				throw new StorageError(
 					"unusable",
 					`${name} has a line of over ${MAX_LINE_LENGTH} characters: give a list with one row in each line`,
 				);
+			}
 			rest = lines.pop()!;
 			yield* lines;
 		}

@@ -69,8 +69,9 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		this.#config = config;
 		this.#dependencies = dependencies;
 		this.#checks = createSharedChecks(config.nice);
-		for (let index = 0; index < config.nodes; index++)
+		for (let index = 0; index < config.nodes; index++) {
 			this.#createMember(initialPeers(index, config.nodes, config.links).map((peer) => this.members[peer]!.port));
+		}
 	}
 
 	#createMember(peers: readonly number[]): Member {
@@ -191,8 +192,9 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		const { port } = member;
 		if (!this.#isRunning) return;
 		if (exit.hasLeftClass === true) return this.#output.report(`node ${port} left the class`);
-		if (member.isKilled)
+		if (member.isKilled) {
 			return this.#output.report(`node ${port} was killed from the page; it stays down until it is started there`);
+		}
 		const isFinished = this.#config["exit-when-done"] && exit.isSuccess;
 		if (!isFinished) return this.#scheduleRestart(member, `node ${port} ${exit.description}`, exit.stderrTail);
 		this.#output.report(`node ${port}: done`);

@@ -39,8 +39,9 @@ const INVARIANTS: Readonly<Record<InvariantId, (sent: readonly Entry[], nodeId: 
 		for (const entry of sent) assert(entry.parsed?.kind !== "fault", explainInvalid(entry), entry);
 	},
 	"own-id": (sent, id) => {
-		for (const entry of sent)
+		for (const entry of sent) {
 			assert((messageOf(entry)?.msg_forwarder ?? id) === id, `msg_forwarder is not ${id}, its port`, entry);
+		}
 	},
 	// Only PINGs and PONGs are compared, since a forwarded PRIME keeps its old msg_id. Their order is
 	// known only within one link.
@@ -144,9 +145,9 @@ async function runTrial(scenario: Scenario, options: JudgeOptions & TrialOptions
 		signal.throwIfAborted();
 		if (timeout.aborted) reason = `the trial took more than ${timeoutMs / 1_000} s`;
 		else if (error instanceof NotReached) reason = error.message;
-		else if (error instanceof Error && "syscall" in error)
+		else if (error instanceof Error && "syscall" in error) {
 			reason = `the node ${trial.process.ending ?? `is unreachable: ${error.message}`}`;
-		else if (!done.aborted) throw error;
+		} else if (!done.aborted) throw error;
 	} finally {
 		await trial.stop();
 	}
@@ -156,8 +157,9 @@ async function runTrial(scenario: Scenario, options: JudgeOptions & TrialOptions
 function checkInvariant(id: InvariantId, trials: readonly Trial[]): Outcome {
 	const sentIn = (trial: Trial): Entry[] =>
 		trial.conversation.entries.filter(({ by, what }) => by === "node" && what === "says");
-	if (trials.every((trial) => sentIn(trial).length === 0))
+	if (trials.every((trial) => sentIn(trial).length === 0)) {
 		return { is: "not reached", reason: "the node never sent anything" };
+	}
 	try {
 		for (const trial of trials) INVARIANTS[id](sentIn(trial), trial.id);
 		return { is: "passed" };

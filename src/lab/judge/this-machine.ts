@@ -53,10 +53,11 @@ class ChildUnderTest implements NodeUnderTest {
 
 	constructor(command: readonly string[], settings: ProgramSettings) {
 		this.#child = startProgram(command, settings);
-		for (const stream of ["stdout", "stderr"] as const)
+		for (const stream of ["stdout", "stderr"] as const) {
 			this.#child[stream]!.setEncoding("utf8").on("data", (text: string) => {
 				this[stream] = (this[stream] + text).slice(-OUTPUT_TAIL_CHARACTERS);
 			});
+		}
 		this.#exited = new Promise((resolve) => {
 			const onExit = (ending: string): void => {
 				this.ending ??= ending;

@@ -186,8 +186,9 @@ export class Trial {
 		// A killed process may accept connections for another moment, and must not be mistaken for the
 		// new one.
 		const releaseDeadline = now() + PORT_RELEASE_MS;
-		while (this.processes.length > 0 && now() < releaseDeadline && (await canConnect(this.id)))
+		while (this.processes.length > 0 && now() < releaseDeadline && (await canConnect(this.id))) {
 			await this.wait(QUIET_MS);
+		}
 		this.processes.push(this.#dependencies.start(this.id, peers));
 		let isListening = await this.poll(() => canConnect(this.id), Math.min(startWithinMs, SLOW_START_MS));
 		if (!isListening && this.process.ending === null && startWithinMs > SLOW_START_MS) {
@@ -236,8 +237,9 @@ export class Trial {
 			const evidence = error instanceof CheckFailure ? error.evidence : [];
 			const conversation =
 				evidence.length > 0 ? this.#withHangUps(evidence) : this.conversation.entries.slice(firstEntry);
-			if (this.process.ending !== null)
+			if (this.process.ending !== null) {
 				return { is: "failed", reason: `the node ${this.process.ending}`, conversation };
+			}
 			if (!(error instanceof CheckFailure)) throw error;
 			// A beginner's mistake on any link, such as a missing newline, is the likely cause.
 			const [mistake] = this.peers.flatMap(({ links }) => links).flatMap((link) => link.mistake ?? []);

@@ -179,10 +179,11 @@ export class AddressTranslator {
 			this.#register(connection, ends);
 			return this.#options.sendToRelay({ type: "dials", ...ends });
 		}
-		if (!this.#reportedWrongPorts.has(port))
+		if (!this.#reportedWrongPorts.has(port)) {
 			this.#options.warn(
 				`a program calls itself ${port}, which is not the {port} that it was given: its messages are ignored`,
 			);
+		}
 		this.#reportedWrongPorts.add(port);
 		connection.socket.destroy();
 	}

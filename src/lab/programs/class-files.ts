@@ -46,8 +46,9 @@ export class ClassFiles {
 		// trim() also removes the byte-order mark that an editor may have added.
 		const text = (await readIfPresent(file))?.toString().trim() ?? "";
 		const { students } = fieldsOf(attempt<unknown>(() => JSON.parse(text), {}));
-		if (text !== "" && !Array.isArray(students))
+		if (text !== "" && !Array.isArray(students)) {
 			throw new CommandError(`${file} is not a list of students in JSON: repair it, or remove it to start a new class`);
+		}
 		return listOf(students)
 			.map(parseRecord)
 			.filter(({ id }) => id > 0);
@@ -72,7 +73,8 @@ export class ClassFiles {
 
 	async #write(data: ClassData): Promise<void> {
 		await writeAtomically(join(this.#folder, "class.json"), [JSON.stringify({ students: data.records }, null, "\t")]);
-		for (const [name, separator] of this.#tables)
+		for (const [name, separator] of this.#tables) {
 			await writeAtomically(join(this.#folder, name), [formatResults(data, separator)]);
+		}
 	}
 }

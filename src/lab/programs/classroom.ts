@@ -149,8 +149,9 @@ export class Classroom {
 		this.#finds = finds;
 		// After a restart of the class, the programs find the same primes again. The original finders
 		// must keep the credit.
-		for (const { exponent, finder, found } of finds())
+		for (const { exponent, finder, found } of finds()) {
 			this.#options.relay.creditFinder(exponent, finder, found * 1_000);
+		}
 		this.#clusterStarted.resolve();
 	}
 
@@ -241,8 +242,9 @@ export class Classroom {
 	/** Two students called ben are shown as "ben" and "ben 2". */
 	#uniqueName(name: string): string {
 		let unique = name;
-		for (let count = 2; this.#students.some(({ record }) => record.name === unique); count++)
+		for (let count = 2; this.#students.some(({ record }) => record.name === unique); count++) {
 			unique = `${name} ${count}`;
+		}
 		return unique;
 	}
 
@@ -303,8 +305,9 @@ export class Classroom {
 				.slice(0, MAX_RULES)
 				.map((holds) => holds === true);
 			record.best = betterOf(record.best, record.rules);
-			if (student.node !== null && !student.isManaged)
+			if (student.node !== null && !student.isManaged) {
 				student.node.acceptsBy = mayAccept(record) ? "receiving" : "sending";
+			}
 			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
 			this.#setCondition(student, "judged");
 			this.#reportChange();

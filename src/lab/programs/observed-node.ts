@@ -85,8 +85,9 @@ export class ObservedNode implements NodeView {
 			this.acceptsBy
 		];
 		// The credit for a prime that the node has accepted may have moved.
-		if (isShown || this.log.acceptedPrimes.some((prime) => prime.exponent === exponent))
+		if (isShown || this.log.acceptedPrimes.some((prime) => prime.exponent === exponent)) {
 			this.accept(exponent, timestamp);
+		}
 	}
 
 	/** Ignores a prime that has not come to this node. */
@@ -108,8 +109,9 @@ export class ObservedNode implements NodeView {
 		// A correct node lists as peers the nodes from which it has recently received a message.
 		// `heard` is the time of the last message.
 		const peers = new Map<number, number>();
-		for (const { peer, heard } of acquaintances)
+		for (const { peer, heard } of acquaintances) {
 			if (peer !== null && heard !== null && now - heard <= STALE_AFTER_MS / 1_000) peers.set(peer, heard);
+		}
 		const { largest } = this;
 		return {
 			name: this.name,

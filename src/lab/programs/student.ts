@@ -239,8 +239,9 @@ class Student {
 	}
 
 	#send(message: StudentMessage): void {
-		if (this.#socket?.writable === true && this.#socket.writableLength < MAX_UNSENT_BYTES)
+		if (this.#socket?.writable === true && this.#socket.writableLength < MAX_UNSENT_BYTES) {
 			sendMessage(this.#socket, message);
+		}
 	}
 }
 

@@ -26,10 +26,11 @@ export async function loadDht(): Promise<DhtPackage> {
 		return Dht;
 	} catch (error) {
 		const { code = "", message } = error as NodeJS.ErrnoException;
-		if (/MODULE_NOT_FOUND/.test(code))
+		if (/MODULE_NOT_FOUND/.test(code)) {
 			throw new MissingPackageError(
 				"the swarm needs the optional package hyperdht: install it with npm install --include=optional",
 			);
+		}
 		throw new MissingPackageError(
 			`the swarm's package hyperdht does not run on this machine: ${message.split("\n", 1)[0]}`,
 		);

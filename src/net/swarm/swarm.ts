@@ -151,8 +151,9 @@ export class Swarm {
 		this.#isOffline = !didAnswer;
 		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such
 		// a link is not alone.
-		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING)
+		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) {
 			this.#options.onNobodyFound();
+		}
 	}
 
 	#scheduleSearch(ms: number): void {
@@ -178,8 +179,9 @@ export class Swarm {
 			dropOldest(this.#unpunchable, MAX_UNPUNCHABLE_KEYS);
 		};
 		const stream = this.#rendezvous.connect(key, isRelayed, rememberUnpunchable);
-		if (stream === undefined)
+		if (stream === undefined) {
 			return process.nextTick(() => this.#dependencies.dialFailed(address, "the DHT is being joined"));
+		}
 		let reason = "closed";
 		const timer = setTimeout(() => {
 			reason = "timeout";

@@ -78,15 +78,17 @@ export function readLine<Parsed>(line: string, readers: ReadonlyMap<string, Read
 	} catch {
 		return { kind: "fault", fault: { code: "not-json" } };
 	}
-	if (typeof wire !== "object" || wire === null || Array.isArray(wire))
+	if (typeof wire !== "object" || wire === null || Array.isArray(wire)) {
 		return { kind: "fault", fault: { code: "not-an-object" } };
+	}
 	const { msg_type: type, msg_forwarder: forwarder } = wire;
 	if (typeof type !== "string") return badField("msg_type");
 	const read = readers.get(type);
-	if (read === undefined)
+	if (read === undefined) {
 		return isCount(forwarder)
 			? { kind: "unknown", type: type.slice(0, MAX_LOGGED_TYPE_LENGTH), forwarder }
 			: badField("msg_forwarder");
+	}
 	const badName = findBadEnvelopeField(wire);
 	if (badName !== undefined) return badField(badName);
 	const result = read(wire);
@@ -115,8 +117,9 @@ export function readPrime({
 	if (!isCount(data) || data < 2) return "data";
 	// The fields are listed rather than spread, which is faster on this hot path.
 	if (msg_originator_addr === undefined) return { msg_type: "PRIME", msg_id, msg_forwarder, msg_originator, ttl, data };
-	if (typeof msg_originator_addr !== "string" || msg_originator_addr.length > MAX_ADDRESS_LENGTH)
+	if (typeof msg_originator_addr !== "string" || msg_originator_addr.length > MAX_ADDRESS_LENGTH) {
 		return "msg_originator_addr";
+	}
 	return { msg_type: "PRIME", msg_id, msg_forwarder, msg_originator, ttl, data, msg_originator_addr };
 }
 

@@ -152,8 +152,9 @@ export class BaseNode {
 	 */
 	noteLargest(message: Message): void {
 		const peer = this.peers.get(message.msg_forwarder);
-		if (peer !== undefined && message.msg_type === "PRIME" && message.data >= this.primes.largest.exponent)
+		if (peer !== undefined && message.msg_type === "PRIME" && message.data >= this.primes.largest.exponent) {
 			peer.largestSent = message;
+		}
 	}
 
 	/**

@@ -136,8 +136,9 @@ export class Primes {
 		this.reported.add(exponent);
 		const credited = this.creditedMessage(exponent)!;
 		// The prime was stored when it was only looked up, so a restart would test it again.
-		if (!isCredited)
+		if (!isCredited) {
 			this.#emit({ type: "record", exponent, finder: credited.msg_originator, message: credited, isTested });
+		}
 		this.#emit(event("prime-confirmed", { exponent, finder: credited.msg_originator }));
 	}
 
@@ -149,8 +150,9 @@ export class Primes {
 			this.reported.add(exponent);
 			this.#emit(event("prime-found", { exponent, msg_id, ttl }));
 		} else if (isLarger) this.#emit(event("largest-prime", facts));
-		else if (previous !== undefined && previous.message.msg_originator !== originator)
+		else if (previous !== undefined && previous.message.msg_originator !== originator) {
 			this.#emit(event("finder-settled", facts));
+		}
 	}
 
 	/**

@@ -46,8 +46,9 @@ export class Routines {
 	 * once.
 	 */
 	start(now: number): void {
-		for (const [routine, intervalMs] of Object.entries(this.#intervalMs) as [Routine, number][])
+		for (const [routine, intervalMs] of Object.entries(this.#intervalMs) as [Routine, number][]) {
 			this.#dueAt.set(routine, now + this.#random() * Math.min(START_JITTER_MS, intervalMs));
+		}
 		this.nextAt = Math.min(...this.#dueAt.values());
 	}
 

@@ -74,8 +74,9 @@ export class AddressBook {
 	addOriginator(now: number, link: PeerLink, { msg_originator: id, msg_originator_addr: advertised }: Prime): void {
 		// A DHT peer counts as being on the internet, wherever its packets come from.
 		const learnedFrom = link.path === "tcp" ? reachOf(link.opened.host) : "public";
-		if (advertised === undefined)
+		if (advertised === undefined) {
 			return learnedFrom === "loopback" ? this.#addGuesses(now, link, { id, wasLinked: false }) : undefined;
+		}
 		const parsed = parseAddress(advertised);
 		if (parsed === undefined || !isAllowedFrom(learnedFrom, parsed.host)) return;
 		const address = formatAddress(parsed);
@@ -90,8 +91,9 @@ export class AddressBook {
 	 */
 	onIdentified(now: number, link: PeerLink, id: number): string | null {
 		const address = link.redialAddress;
-		if (address !== null)
+		if (address !== null) {
 			return link.path === "tcp" ? this.tcp.onAnswered(address, id) : this.onDhtLinkOpened(now, address);
+		}
 		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if
 		// it restarts without its data.
 		this.#addGuesses(now, link, { id, wasLinked: true });
@@ -108,8 +110,9 @@ export class AddressBook {
 		{ id, wasLinked }: { id: number; wasLinked: boolean },
 	): void {
 		if (id < 1 || id > 65_535) return;
-		for (const guess of loopback && host !== LOOPBACK ? [host, LOOPBACK] : [host])
+		for (const guess of loopback && host !== LOOPBACK ? [host, LOOPBACK] : [host]) {
 			this.tcp.addLearned(now, formatAddress({ host: guess, port: id }), { id, wasLinked, learnedFrom: reachOf(host) });
+		}
 	}
 
 	/**

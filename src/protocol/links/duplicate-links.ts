@@ -92,9 +92,9 @@ export class DuplicateLinks {
 			if (standby === null || now - Math.max(active.openedAt, standby.openedAt) < CONTENDER_TIMEOUT_MS) continue;
 			const { isContender } = standby;
 			standby.isContender = false;
-			if (standby.provedKey !== active.provedKey)
+			if (standby.provedKey !== active.provedKey) {
 				this.#close(now, active.provedKey === null ? active : standby, "its id is taken");
-			else if (isContender) this.#close(now, active, "gave way");
+			} else if (isContender) this.#close(now, active, "gave way");
 		}
 	}
 

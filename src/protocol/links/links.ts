@@ -93,8 +93,9 @@ export class Links extends Map<number, PeerLink> {
 		const { tcp } = this.addressBook;
 		this.#emit(event("started", { peers: peers.join(" ") }));
 		this.#placeholderIds = new Set(peersAssumedAlive(this.#options));
-		for (const address of peers.flatMap((text) => parseAddress(text) ?? []))
+		for (const address of peers.flatMap((text) => parseAddress(text) ?? [])) {
 			tcp.addConfigured(now, formatAddress(address));
+		}
 		for (const { address, id } of restoredPeers) tcp.addRestored(now, address, id);
 		this.dialDue(now);
 	}
@@ -108,8 +109,9 @@ export class Links extends Map<number, PeerLink> {
 	// 1. Opening
 
 	dialDue(now: number): void {
-		for (const address of this.addressBook.takeDueAddresses(now, this.#isLinked.bind(this)))
+		for (const address of this.addressBook.takeDueAddresses(now, this.#isLinked.bind(this))) {
 			this.#emit({ type: "dial", address, learnedFrom: this.addressBook.learnedFrom(address) });
+		}
 	}
 
 	/**
@@ -152,8 +154,9 @@ export class Links extends Map<number, PeerLink> {
 		if (message?.msg_type === "HAVE") this.#sendIdentity(link, link.keyProof.request());
 		// When there are too many links, the network layer prefers to keep those with a short round
 		// trip.
-		if (message?.msg_type === "PONG" && link.onPong(now))
+		if (message?.msg_type === "PONG" && link.onPong(now)) {
 			this.#emit({ type: "credit", link: link.opened.link, credit: { kind: "answers", afterMs: link.roundTripMs } });
+		}
 		return true;
 	}
 
@@ -244,11 +247,12 @@ export class Links extends Map<number, PeerLink> {
 	 */
 	onIdentityMessage(now: number, link: PeerLink, message: IdentityMessage): void {
 		if (!this.withinRate(now, link, message.msg_type)) return;
-		if (message.msg_type === "KEY")
+		if (message.msg_type === "KEY") {
 			return this.#sendIdentity(
 				link,
 				link.keyProof.onKey(message, this.#duplicates.isIdTaken(message.msg_forwarder, link)),
 			);
+		}
 		const signature = link.keyProof.signatureToVerify(message);
 		if (signature !== null) this.#keys.verify(link, signature);
 	}
@@ -287,8 +291,9 @@ export class Links extends Map<number, PeerLink> {
 		this.#emit({ type: "fault", link: link.opened.link, peer: link.peer, fault });
 		// This node dialled something that is not a node, such as a web server. The host is not
 		// penalised for that.
-		if (link.peer === null && direction === "dialled" && link.path === "tcp")
+		if (link.peer === null && direction === "dialled" && link.path === "tcp") {
 			return this.close(now, link, fault.hint === undefined ? "no node there" : `no node there: ${fault.hint}`);
+		}
 		if (link.faults++ === 0) this.#emit(event("first-fault", { peer: link.peer, address, ...fault }));
 		const offender = this.#offenderFor(link);
 		const hasTooManyPoints = this.#penalties.add(now, offender, fault.code);
@@ -319,9 +324,11 @@ export class Links extends Map<number, PeerLink> {
 	 */
 	evict(now: number, isExempt: (link: PeerLink) => boolean): void {
 		this.#duplicates.closeExpired(now);
-		for (const link of this.values())
-			if (link.isSilent(now, this.#options.timing.staleAfterMs) && !isExempt(link))
+		for (const link of this.values()) {
+			if (link.isSilent(now, this.#options.timing.staleAfterMs) && !isExempt(link)) {
 				this.close(now, link, link.peer === null ? "silent" : "stale");
+			}
+		}
 	}
 
 	/** Closes a link. Messages that still arrive on it are not read. */
@@ -341,8 +348,9 @@ export class Links extends Map<number, PeerLink> {
 			// A configured peer that accepts the connection but sends no valid message is reported like
 			// one that cannot be reached, unless it has another link.
 			const isLinked = this.#isLinked(this.addressBook.tcp.entries.get(address)?.id ?? null, address);
-			if (isFirstFailure && !isLinked && !LOCAL_CLOSE_REASONS.has(reason))
+			if (isFirstFailure && !isLinked && !LOCAL_CLOSE_REASONS.has(reason)) {
 				this.#emit(event("peer-missed", { address, reason }));
+			}
 			return;
 		}
 		this.#emit({ type: "unlinked", link: linkNumber });
@@ -373,8 +381,9 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	#sendIdentity(link: PeerLink, payloads: readonly IdentityPayload[]): void {
-		for (const { msg_type, data } of payloads)
+		for (const { msg_type, data } of payloads) {
 			this.#send(link, this.#base.createMessage(msg_type, data) as IdentityMessage);
+		}
 	}
 
 	#ping(now: number, link: PeerLink): void {

@@ -145,9 +145,11 @@ export class TcpAddresses {
 	 * address-book.ts) are dropped if they are idle and never answered.
 	 */
 	dropGuesses(id: number, advertised: string): void {
-		for (const entry of this.#where((other) => other.id === id && !other.isConfigured))
-			if (entry.address !== advertised && !entry.hasAnswered && entry.state === "idle")
+		for (const entry of this.#where((other) => other.id === id && !other.isConfigured)) {
+			if (entry.address !== advertised && !entry.hasAnswered && entry.state === "idle") {
 				this.entries.delete(entry.address);
+			}
+		}
 		this.#updateNextDue();
 	}
 
@@ -165,8 +167,9 @@ export class TcpAddresses {
 	 * one by now, as when two machines have swapped their addresses.
 	 */
 	#setId(entry: Entry, id: number): void {
-		for (const other of this.#where((each) => each.id === id && each.isConfigured && each.state !== "open"))
+		for (const other of this.#where((each) => each.id === id && each.isConfigured && each.state !== "open")) {
 			other.hasAnswered = false;
+		}
 		entry.id = id;
 	}
 
@@ -186,8 +189,9 @@ export class TcpAddresses {
 	 * those dials are still to come.
 	 */
 	clear(): void {
-		for (const { address, isConfigured, state } of this.entries.values())
+		for (const { address, isConfigured, state } of this.entries.values()) {
 			if (!isConfigured || state !== "dialling") this.entries.delete(address);
+		}
 		this.#rotation = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS };
 		this.#updateNextDue();
 	}
@@ -207,8 +211,9 @@ export class TcpAddresses {
 		this.#wantedLinks = wantedLinks;
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
 		// What others say about the node at a configured address may be false, so it expires.
-		for (const entry of due)
+		for (const entry of due) {
 			if (entry.isConfigured && !entry.hasAnswered && now - entry.dialledAt >= GIVE_UP_MS) entry.id = null;
+		}
 		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) =>
 			isLinked(id, address) ? "linked" : "unlinked",
 		);
@@ -329,8 +334,9 @@ export class TcpAddresses {
 
 	#updateNextDue(): void {
 		this.nextDueAt = Infinity;
-		for (const { state, dueAt } of this.entries.values())
+		for (const { state, dueAt } of this.entries.values()) {
 			if (state === "idle") this.nextDueAt = Math.min(this.nextDueAt, dueAt);
+		}
 	}
 }
 

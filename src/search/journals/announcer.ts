@@ -79,8 +79,9 @@ export class Announcer {
 		const changed = [...this.#changed];
 		this.#changed.clear();
 		const forkedKeys = changed.map(({ key }) => key).filter((key) => forks.has(key));
-		if (forkedKeys.length > 0)
+		if (forkedKeys.length > 0) {
 			this.#send(partners.active(), { heads: [], forks: forkedKeys.slice(-MAX_HEADS_PER_MESSAGE) });
+		}
 		for (const partner of partners.pickRandom(ANNOUNCE_FANOUT, random)) {
 			const missing = changed.filter(({ key, seq }) => !forks.has(key) && partner.heads.get(key) < seq);
 			this.#sendHeads(partner, missing);
@@ -105,8 +106,9 @@ export class Announcer {
 	 */
 	onRangeResolved(now: number): void {
 		const { partners, table } = this.#dependencies;
-		if (partners.active().some(({ sentChecksum }) => sentChecksum !== table.checksum))
+		if (partners.active().some(({ sentChecksum }) => sentChecksum !== table.checksum)) {
 			this.#finalChecksums.request(now);
+		}
 	}
 
 	/**

@@ -131,8 +131,9 @@ export class Fetcher {
 		if (request !== undefined) {
 			request.isMoreAnnounced = true;
 			// Switch from an unresponsive partner to one that has just shown that it is alive.
-			if (link !== undefined && this.#unresponsive.has(request.link) && !this.#unresponsive.has(link))
+			if (link !== undefined && this.#unresponsive.has(request.link) && !this.#unresponsive.has(link)) {
 				this.#requeue(request);
+			}
 			return;
 		}
 		this.#queueFor(key).add(key);
@@ -218,8 +219,9 @@ export class Fetcher {
 	#keysOfRound(): ReadonlySet<string> {
 		const { isRecovering, partners, table } = this.#dependencies;
 		const { key, seq } = table.own;
-		if (isRecovering() && partners.withBatch(key, seq + 1).length > 0)
+		if (isRecovering() && partners.withBatch(key, seq + 1).length > 0) {
 			return new Set(this.#requests.has(key) ? [] : [key]);
+		}
 		return new Set([this.#trustedQueue, this.#queue].flatMap((queue) => [...queue].slice(0, MAX_JOURNALS_PER_ROUND)));
 	}
 
@@ -278,8 +280,9 @@ export class Fetcher {
 		}
 		const toVerify = expected.map(({ batch }) => batch);
 		this.#dependencies.verify(toVerify, (later, answers) => {
-			for (const [index, { batch, request }] of expected.entries())
+			for (const [index, { batch, request }] of expected.entries()) {
 				request.checked.set(batch.seq, { batch, verified: answers[index]! });
+			}
 			this.#onVerified(later, from, answered);
 		});
 	}
@@ -316,8 +319,9 @@ export class Fetcher {
 			checked.delete(seq);
 			if (verified === null) return this.#reject(now, request, seq, { isSignatureValid: false });
 			const journal = table.admit(now, key);
-			if (journal === undefined || batch.prev !== journal.hash)
+			if (journal === undefined || batch.prev !== journal.hash) {
 				return this.#reject(now, request, seq, { isSignatureValid: true });
+			}
 			if (journal.trust !== "trusted" && !table.hasRoom(now, key)) return this.forget(key);
 			table.advance(now, journal, seq, verified.hash, verified.bytes);
 			yield { journal, batch, hash: verified.hash };

@@ -84,11 +84,13 @@ export class ForkDetector {
 	 * it.
 	 */
 	#verifyFork(a: Batch, b: Batch): void {
-		if (a.key !== b.key || a.seq !== b.seq || this.#dependencies.forks.has(a.key) || batchText(a) === batchText(b))
+		if (a.key !== b.key || a.seq !== b.seq || this.#dependencies.forks.has(a.key) || batchText(a) === batchText(b)) {
 			return;
+		}
 		this.#dependencies.verify([a, b], (now, answers) => {
-			if (!answers.includes(null) && !this.#dependencies.forks.has(a.key))
+			if (!answers.includes(null) && !this.#dependencies.forks.has(a.key)) {
 				this.#addFork(now, { key: a.key, batches: [a, b] });
+			}
 		});
 	}
 

@@ -140,8 +140,9 @@ export class JournalTable {
 		const isLarge = entry.bytes >= UNTHROTTLED_BYTES_PER_KEY || this.#trustedBytes >= UNTHROTTLED_BYTES;
 		// This node's journal is never throttled: if it was lost, all of it must be fetched before the
 		// node can write again.
-		if (isLarge && entry !== this.own)
+		if (isLarge && entry !== this.own) {
 			entry.throttledUntil = Math.max(now, entry.throttledUntil) + (1_000 * bytes) / THROTTLED_BYTES_PER_SECOND;
+		}
 		this.#deleted.delete(entry.key);
 	}
 

@@ -203,8 +203,9 @@ export class Journals {
 
 	onUnlinked(now: number, link: number): void {
 		const partner = this.partners.get(link);
-		if (partner?.isActive === true)
+		if (partner?.isActive === true) {
 			this.#lastPartner = { leftAt: now, seq: this.#hasOwnJournal(partner) ? this.table.own.seq : null };
+		}
 		this.partners.remove(link);
 		this.server.onUnlinked(link);
 		this.fetcher.onUnlinked(now, link);
@@ -243,8 +244,9 @@ export class Journals {
 			// A trusted journal that is throttled waits in the queue.
 			const isWanted = journal?.trust === "trusted" || table.wantsBatch(now, key, seq);
 			if (seq > (journal?.seq ?? 0) && isWanted) fetcher.enqueue(key, from.link);
-			if (seq === journal?.seq && !journal.hash.startsWith(hashPrefix))
+			if (seq === journal?.seq && !journal.hash.startsWith(hashPrefix)) {
 				forkDetector.investigate(now, partner, key, seq);
+			}
 		}
 		// Batch number 0 stands for the proof of a fork.
 		for (const key of have.forks) if (table.wantsForkProof(key)) forkDetector.investigate(now, partner, key, 0);

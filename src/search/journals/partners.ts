@@ -131,8 +131,9 @@ class Heads {
 			this.#byUnknownKey.delete(key);
 			this.#byJournal.set(journal, seq);
 		} else if (!this.#table.isNew(key, seq)) this.#byUnknownKey.delete(key);
-		else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < this.#maxUnknownKeys)
+		else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < this.#maxUnknownKeys) {
 			this.#byUnknownKey.set(key, seq);
+		}
 	}
 
 	/**

@@ -68,8 +68,9 @@ export class Recovery {
 
 	#noteAnnouncements(): void {
 		const { table, partners } = this.#dependencies;
-		for (const { heads } of partners.active())
+		for (const { heads } of partners.active()) {
 			this.#announcedSeq = Math.max(this.#announcedSeq, heads.get(table.own.key));
+		}
 	}
 
 	onTimer(now: number): void {

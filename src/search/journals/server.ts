@@ -67,8 +67,9 @@ export class Server {
 	 */
 	onPieceRequest(now: number, from: Partner, piece: ProofPiece): void {
 		const requests = this.#requestsOf(from);
-		if (requests.pieces.length < MAX_CONCURRENT_PROOFS)
+		if (requests.pieces.length < MAX_CONCURRENT_PROOFS) {
 			this.#enqueue({ ...requests, pieces: [...requests.pieces, piece] });
+		}
 		this.serve(now);
 	}
 
@@ -144,8 +145,9 @@ export class Server {
 
 	#onPieceRead(now: number, to: Partner, piece: Required<ProofPiece>): void {
 		this.#isReading = false;
-		if (this.#dependencies.partners.get(to.link) !== undefined)
+		if (this.#dependencies.partners.get(to.link) !== undefined) {
 			this.#send(now, to, { msg_type: "PIECE", data: piece }, piece.bytes.length);
+		}
 		this.serve(now);
 	}
 

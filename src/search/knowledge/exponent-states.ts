@@ -85,8 +85,9 @@ export class Chunk {
 		const count = this.counts[UNCHECKED]!;
 		if (count === 0) return 0;
 		let index = this.states.indexOf(UNCHECKED, Math.max(0, this.index(start)));
-		for (; index >= 0 && index < this.index(end); index = this.states.indexOf(UNCHECKED, index + 1))
+		for (; index >= 0 && index < this.index(end); index = this.states.indexOf(UNCHECKED, index + 1)) {
 			this.set(index, hasSmallFactor(this.exponent(index)) ? SMALL_FACTOR : OPEN);
+		}
 		return count - this.counts[UNCHECKED]!;
 	}
 

@@ -184,8 +184,9 @@ export class Knowledge {
 	 */
 	reject(key: number): void {
 		this.#rejected.add(key);
-		for (const exponent of this.table.exponentsOf(key))
+		for (const exponent of this.table.exponentsOf(key)) {
 			if (this.states.state(exponent) === FACTORED) this.update(exponent);
+		}
 	}
 
 	/**
@@ -355,8 +356,9 @@ export class Knowledge {
 			const blockEnd = Math.min(endIndex, chunk.index(block.end));
 			if (!skipBlock(block.start)) {
 				const open: number[] = [];
-				for (let i = index; i < blockEnd; i++)
+				for (let i = index; i < blockEnd; i++) {
 					if (states[i]! >= OPEN && !skipExponent(chunk.exponent(i))) open.push(chunk.exponent(i));
+				}
 				if (open.length > 0) yield { ...block, open };
 			}
 			index = blockEnd - 1;

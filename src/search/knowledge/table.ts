@@ -103,8 +103,9 @@ export class RecordTable {
 
 	/** The exponents of the key's records. An exponent may occur more than once. */
 	*exponentsOf(key: number): Generator<number> {
-		for (let row = this.#headByKey.get(key) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_KEY]!)
+		for (let row = this.#headByKey.get(key) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_KEY]!) {
 			yield this.#rows[row + EXPONENT]!;
+		}
 	}
 
 	/** Deletes all records of these keys, and rebuilds the lists of their exponents without them. */
@@ -131,8 +132,9 @@ export class RecordTable {
 
 	#rowsOf(exponent: number): number[] {
 		const rows: number[] = [];
-		for (let row = this.#headByExponent.get(exponent) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_EXPONENT]!)
+		for (let row = this.#headByExponent.get(exponent) ?? 0; row > 0; row = this.#rows[row + NEXT_OF_EXPONENT]!) {
 			rows.push(row);
+		}
 		return rows;
 	}
 

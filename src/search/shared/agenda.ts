@@ -40,8 +40,9 @@ export class Agenda {
 		begun.lostShare = stored.lostShare;
 		// A node without workers keeps the waiting double checks for a later run.
 		const dropsDoubleChecks = options.doubleCheck === 0 && options.workers > 0;
-		for (const { exponent, reason } of stored.checks)
+		for (const { exponent, reason } of stored.checks) {
 			if (reason !== "double-check" || !dropsDoubleChecks) evidence.checks.add(exponent, reason);
+		}
 		for (const exponent of stored.failedProofs ?? []) proofs.failedBefore.add(exponent);
 		evidence.checks.doubleChecks.inARow = stored.doubleChecksInARow ?? 0;
 		evidence.checks.doubleChecks.coveredResidues = stored.coveredResidues ?? 0;

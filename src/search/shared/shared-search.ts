@@ -319,8 +319,9 @@ export class SharedSearch {
 			case "test-failed":
 				this.#feedSmallSearch(input);
 				if (tests.has(input.exponent)) scheduler.begun.onFailed(now, input.exponent);
-				if (tests.onEnded(input.exponent, { hasResult: false }) !== undefined)
+				if (tests.onEnded(input.exponent, { hasResult: false }) !== undefined) {
 					scheduler.own.onFailed(now, input.exponent);
+				}
 				return;
 			case "prime-claimed":
 				return this.finders.onPrimeClaimed(now, input.exponent);
@@ -429,8 +430,9 @@ export class SharedSearch {
 
 	#startTests(now: number): void {
 		if (this.small.isDone) this.#startSharedTests(now);
-		else if (this.isSearching && this.small.above === null)
+		else if (this.isSearching && this.small.above === null) {
 			this.#feedSmallSearch({ type: "search", above: this.#smallDoneUpTo });
+		}
 	}
 
 	/**
@@ -487,8 +489,9 @@ export class SharedSearch {
 		this.scheduler.reservations.deleteIfEnded(now, OWN, exponent);
 		this.#apply(now, consequences);
 		if (outcome.kind === "factor" || this.mistakes.isFound) return;
-		if (outcome.proof !== undefined && consequences.newResults > 0)
+		if (outcome.proof !== undefined && consequences.newResults > 0) {
 			this.proofs.own.add(now, { ...outcome.proof, exponent });
+		}
 		if (outcome.isUnconfirmed !== true) return;
 		this.#emit(event("prime-proved", { exponent }));
 		this.journals.writer.write(now);
@@ -514,8 +517,9 @@ export class SharedSearch {
 		if (!isUsed) return;
 		// The engine may have taken an equal result from the last save of the earlier test.
 		const result = { ...outcome, exponent };
-		if (!this.evidence.isTestedHere(exponent) || this.evidence.isContradictedHere(result))
+		if (!this.evidence.isTestedHere(exponent) || this.evidence.isContradictedHere(result)) {
 			this.#apply(now, this.evidence.onTested(now, result, "claim"));
+		}
 	}
 
 	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */
@@ -605,8 +609,9 @@ export class SharedSearch {
 	#adoptFactors(now: number, batch: Batch): void {
 		for (const record of recordsOf(batch)) {
 			const { exponent } = record;
-			if (record.kind !== "factor" || !this.scheduler.begun.has(exponent) || this.evidence.isTestedHere(exponent))
+			if (record.kind !== "factor" || !this.scheduler.begun.has(exponent) || this.evidence.isTestedHere(exponent)) {
 				continue;
+			}
 			// A shorter test ends before anybody can interfere.
 			if (this.#secondsPerTest(exponent) >= 1) this.#addListedFactors(now, [record]);
 		}

@@ -99,8 +99,9 @@ export class StartUp {
 			emit({ type: "store", change: { trustsAllKeys }, isDurable: false });
 		}
 		const retired = mistakes.all.map(({ key }) => key).filter((key) => key !== options.key);
-		for (const key of retired)
+		for (const key of retired) {
 			if (!restored.wrong.includes(key)) emit({ type: "store", change: { rejectedKey: key }, isDurable: false });
+		}
 		evidence.review.restoreTrust(
 			numbersOf(trusted),
 			numbersOf([...restored.wrong, ...retired, ...journals.forks.keys()]),

@@ -90,19 +90,20 @@ export function simulateNetwork(program: Program): Trace {
 			const before = base.primes.largest;
 			for (const output of base.handle(clock.now, input)) perform(output);
 			const { exponent, finder } = base.primes.largest;
-			if (exponent !== before.exponent || finder !== before.finder)
+			if (exponent !== before.exponent || finder !== before.finder) {
 				largestPrimes.push({ at: clock.now, node, exponent, finder: finder - FIRST_ID });
+			}
 			timer.set(base.timerAt(), () => feed({ type: "timer" }));
 		};
 		const perform = (output: Output): void => {
 			if (output.type === "send") for (const to of output.to) send(to, output.message);
-			else if (output.type === "check")
+			else if (output.type === "check") {
 				feed({
 					type: "verdict",
 					claim: output.claim,
 					verdict: isKnownMersenne(output.claim.data) ? "prime" : "composite",
 				});
-			else if (output.type === "runs") runCustomRoutine(respond, output.routine, dependencies());
+			} else if (output.type === "runs") runCustomRoutine(respond, output.routine, dependencies());
 			else if (output.type === "search") search(output.above);
 			else if (output.type === "stop-search") currentSearchId++;
 			else if (output.type === "event" && output.event === "peer-joined") addPeer(output.facts.peer);

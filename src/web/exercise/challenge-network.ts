@@ -74,8 +74,9 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	/** Returns the number of messages. */
 	const sendAll = (node: number, actions: readonly (Action | RoutineAction)[]): number => {
 		const before = trace.messages.length;
-		for (const action of actions)
+		for (const action of actions) {
 			if (action.do === "send") for (const to of action.to) send(node, to - FIRST_ID, action.message);
+		}
 		return trace.messages.length - before;
 	};
 	const noteLargest = (node: number): void => {
@@ -159,12 +160,13 @@ function randomLinks(random: SeededRandom): Map<number, Link>[] {
 		delayMs: random.between(...DELAY_RANGE_MS),
 		losses: new SeededRandom(random.integer(0, 2 ** 32 - 1)),
 	});
-	for (const a of links.keys())
+	for (const a of links.keys()) {
 		for (let b = 0; b < a; b++) {
 			if (!random.happens(CHALLENGE.peers / (CHALLENGE.nodes - 1))) continue;
 			links[a]!.set(b, newLink());
 			links[b]!.set(a, newLink());
 		}
+	}
 	return links;
 }
 

@@ -75,18 +75,22 @@ export function nextStep(score: Score): string {
 	if (fanOut > CHALLENGE.peers / 2) {
 		return "Most messages tell a node what it knows already. What if it told only a few peers? The last function of the file picks some.";
 	}
-	if (fanOut < 1.5 && !reachesAll(score))
+	if (fanOut < 1.5 && !reachesAll(score)) {
 		return `${peers} The news dies out too early: tell two or three, chosen at random.`;
-	if (fanOut > 0 && !score.isRandom)
+	}
+	if (fanOut > 0 && !score.isRandom) {
 		return "A node always tells the same peers, so some are rarely told. Choose them at random.";
+	}
 	if (score.repeatsKnown) return "A node sends messages when it gets the prime that it has already. It need not.";
 	if (busyTicks === 0) {
 		return `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and nobody tells them later. In tick, a node could tell one random peer its largest prime.`;
 	}
-	if (score.tickFanOut > 1.5)
+	if (score.tickFanOut > 1.5) {
 		return `Each message in tick costs up to ${TICKS_PER_PRIME} per prime. Send only one there.`;
-	if (!score.isTickRandom)
+	}
+	if (!score.isTickRandom) {
 		return "In tick, choose the peer at random, so that two nodes that are behind do not wait for each other.";
+	}
 	if (!score.answersOutdated) {
 		return "A node that is behind must wait until somebody happens to pick it. In respond, answer a smaller prime with your larger one.";
 	}
@@ -106,14 +110,16 @@ export function nextStep(score: Score): string {
 export function techniquesOf(score: Score): string[] {
 	const [reachesMost, isComplete, isFrugal] = TARGETS.map(({ isMet }) => isMet(score));
 	const techniques: string[] = [];
-	if (reachesMost === true && score.fanOut > 0 && score.fanOut < CHALLENGE.peers / 2)
+	if (reachesMost === true && score.fanOut > 0 && score.fanOut < CHALLENGE.peers / 2) {
 		techniques.push(
 			score.isRandom
 				? "Telling a few random peers is called gossip with a random fan-out."
 				: "Telling only a few peers is called limiting the fan-out. Gossip protocols pick them at random.",
 		);
-	if (isComplete === true && score.busyTicks > 0)
+	}
+	if (isComplete === true && score.busyTicks > 0) {
 		techniques.push("Repairing gaps by a periodic exchange is called anti-entropy.");
+	}
 	if (isFrugal === true && score.busyTicks > 0) {
 		techniques.push(
 			"Leaving out periodic messages that would bring no news is called suppression, as in the Trickle algorithm.",

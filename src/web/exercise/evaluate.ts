@@ -66,9 +66,9 @@ export async function evaluate({ task, load, observer, ...source }: Evaluation):
 	const printedAtLoad = loaded.takePrinted();
 	const program = new Program(loaded, observer);
 	let result: Result | ChallengeResult;
-	if (task === "challenge")
+	if (task === "challenge") {
 		result = { type: "score", ...runChallenge(program), failed: program.firstFailed, printedAtLoad };
-	else {
+	} else {
 		const verdict = checkRules(program, source.language);
 		const trace = simulateNetwork(program);
 		const loadCopy = async (code: string): Promise<Program> => new Program(await load(code), observer);

@@ -99,8 +99,9 @@ function* checkOwnMessages(
 		PING: "A node that sends no PINGs is never heard from, so each peer gets exactly one.",
 		PONG: "A message whose msg_type is PING gets exactly one PONG, which goes to its msg_forwarder.",
 	}[type];
-	if (!recipients.every((peer) => sent.some(({ to, msg_type }) => to === peer && msg_type === type)))
+	if (!recipients.every((peer) => sent.some(({ to, msg_type }) => to === peer && msg_type === type))) {
 		yield broken(rule, should, reminder);
+	}
 	if (sent.length > recipients.length) yield broken(rule, `${should}, and nothing else`, reminder);
 	for (const message of sent) {
 		if (message.ttl !== 0) yield broken(rule, `give the ${type} ttl 0`, `A ${type} is never forwarded.`);

@@ -55,8 +55,9 @@ export type Offer =
 const SAMPLE_LINES = 5;
 
 export function feedbackOn(outcome: Outcome, source: Code): Feedback {
-	if (outcome.type === "page-error")
+	if (outcome.type === "page-error") {
 		return { tone: "error", title: describeFailure(outcome), offer: { type: "retry" } };
+	}
 	if (outcome.type === "load-error") return onLoadError(outcome, source);
 	if (outcome.type === "hang") {
 		const { call, line, printed } = outcome;
@@ -233,16 +234,18 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 	const missing = [
 		...new Set(HARD_RULES.flatMap(({ id, routine }) => (result.statuses[id] === "absent" ? routine! : []))),
 	];
-	if (missing.length === 0)
+	if (missing.length === 0) {
 		return { tone: "done", title: "All rules hold, those of hard mode too.", offer: { type: "challenge" } };
+	}
 	const unexported =
 		language === "js" ? missing.find((name) => new RegExp(`^(function|const) ${name}\\b`, "m").test(code)) : undefined;
-	if (unexported !== undefined)
+	if (unexported !== undefined) {
 		return {
 			tone: "open",
 			title: `Hard mode: ${unexported} does not run.`,
 			advice: 'Write "export" at the start of its first line.',
 		};
+	}
 	const advice = `So far the page has done the rest of a node's work. In hard mode you write ${listOf(missing)} yourself.`;
 	return { tone: "done", title: "All rules for respond hold.", advice, offer: { type: "hard mode" } };
 }

@@ -31,14 +31,16 @@ const NEWCOMER = nameOf(FIRST_ID + CHURN.newcomer);
 /** `outcome` is null until the first run has ended. */
 export function headlineOf(outcome: Outcome | null, task: Task): Headline {
 	const { nodes, peers, lossRate, offlineNodes, offlineMs } = CHALLENGE;
-	if (task === "challenge")
+	if (task === "challenge") {
 		return [
 			`Tell ${nodes} nodes, in few messages.`,
 			`Each has about ${peers} peers. Whenever one finds a prime, ${offlineNodes} are offline for ${offlineMs / 1_000} s. One message in ${1 / lossRate} is lost.`,
 		];
+	}
 	if (outcome?.type === "result") return describeNetwork(outcome);
-	if (outcome?.type === "load-error" || outcome?.type === "hang")
+	if (outcome?.type === "load-error" || outcome?.type === "hang") {
 		return ["Your code does not run.", "The picture is not of this version."];
+	}
 	return ["Twelve nodes, one function", ""];
 }
 
@@ -67,11 +69,12 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	if (meetsOriginal(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 	const others = NODE_COUNT - 1;
 	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
-	if (reached < others - 1)
+	if (reached < others - 1) {
 		return [
 			"They stay in touch, but news does not travel.",
 			`A new prime reaches ${reached} of ${others} other nodes.`,
 		];
+	}
 	return ["They gossip, but not by all rules.", cost];
 }
 
@@ -83,8 +86,9 @@ function describeHarm(trace: Trace): Headline | null {
 	const outdated = peerLists.filter((peers) => peers.some(isDead)).length;
 	const lost = trace.messages.filter(({ isLost }) => isLost).length;
 	const harms: string[] = [];
-	if (outdated > 0)
+	if (outdated > 0) {
 		harms.push(`${DEAD} died, but stay on ${plural(outdated, "peer list")}: ${plural(lost, "message")} went nowhere.`);
+	}
 	if (!peerLists.flat().includes(CHURN.newcomer)) harms.push(`${NEWCOMER} joined, but nobody has it as a peer.`);
 	if (harms.length === 0) return null;
 	return [outdated > 0 ? "They keep talking to dead nodes." : "A new node is left out.", harms.join(" ")];

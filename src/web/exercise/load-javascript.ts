@@ -9,8 +9,9 @@ import { importText } from "./import-text.ts";
 import { JAVASCRIPT_FILE, print, takePrinted } from "./loaded-function.ts";
 
 export async function loadJavaScript(code: string): Promise<UserRespond> {
-	for (const method of ["log", "info", "debug", "warn", "error", "dir", "table"])
+	for (const method of ["log", "info", "debug", "warn", "error", "dir", "table"]) {
 		Object.assign(console, { [method]: (...values: unknown[]) => print(values.map(formatPrinted).join(" ")) });
+	}
 	const runFile = await compile(code);
 	const names = Object.keys(runFile().routines ?? {}) as RoutineName[];
 	const copies = new WeakMap<State["memory"], UserRespond>();

@@ -48,8 +48,9 @@ export function drawNetwork(element: HTMLCanvasElement, trace: Trace, time: numb
 	drawMessages(canvas, trace, time, layout);
 	drawNodes(canvas, trace, time, layout);
 	if (isRing) drawNames(canvas, layout);
-	if (trace.floodedAt !== null && time >= trace.floodedAt)
+	if (trace.floodedAt !== null && time >= trace.floodedAt) {
 		canvas.text("flooded", { x: canvas.width / 2, y: canvas.height / 2 }, "bad", "700 22px");
+	}
 }
 
 /**
@@ -81,9 +82,9 @@ function drawMessages(canvas: Canvas, { messages }: Trace, time: number, { point
 		if (progress < 0 || progress > (isLost ? 0.5 : 1)) continue;
 		const point = interpolate(points[from]!, points[to]!, progress);
 		if (isLost) canvas.disc(point, 2.2, "bad");
-		else if (message.msg_type === "PRIME")
+		else if (message.msg_type === "PRIME") {
 			canvas.disc(point, radius / 3.3, colourOf(message.msg_originator - FIRST_ID), "ground", 1);
-		else canvas.disc(point, 2.2, "muted");
+		} else canvas.disc(point, 2.2, "muted");
 	}
 }
 

@@ -55,8 +55,9 @@ export class Program {
 		return this.#wrap((record, { state }) => {
 			const event = { at: state.now * 1_000, node: state.id - FIRST_ID };
 			if (printed.length < MAX_PRINTED_LINES) for (const text of record.printed) printed.push({ ...event, text });
-			for (const action of record.actions)
+			for (const action of record.actions) {
 				if (action.do === "hear") contacts.push({ ...event, peer: action.peer - FIRST_ID });
+			}
 		});
 	}
 

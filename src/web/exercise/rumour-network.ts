@@ -147,8 +147,9 @@ export class RumourNetwork {
 		this.#dependencies.report([["rumour", find]]);
 		const informed = new Set([id, ...(find?.hops ?? []).flatMap(({ to, received }) => (received === null ? [] : to))]);
 		const hasCuts = this.#simulation.connections.silent.size > 0;
-		if (hasCuts && informed.size < nodes)
+		if (hasCuts && informed.size < nodes) {
 			this.#reconnectTimer = setTimeout(() => this.#reconnect(informed, RECONNECT_TIMEOUT_MS), RECONNECT_DELAY_MS);
+		}
 	}
 
 	/**

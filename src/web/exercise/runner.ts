@@ -68,8 +68,9 @@ export class Runner {
 		this.#waiting = null;
 		try {
 			const python = await loadInterpreter(attempt.language);
-			if (this.#current === run)
+			if (this.#current === run) {
 				this.#worker.send({ type: "try", task: attempt.task, source: { code: attempt.code, python }, traceFrom });
+			}
 		} catch (error) {
 			this.#finish({ type: "page-error", reason: (error as Error).message });
 		}
@@ -82,11 +83,11 @@ export class Runner {
 		else if (report.type === "calling") run.openCall = report;
 		else if (report.type === "returned") run.openCall = null;
 		// Python stops a long call itself. That too may be due to a busy device.
-		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null)
+		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) {
 			void this.#start(run.attempt, run.calls);
-		else if (report.type === "load-error" && report.line === null && run.attempt.language === "js")
+		} else if (report.type === "load-error" && report.line === null && run.attempt.language === "js") {
 			this.#finish({ ...report, line: await findSyntaxErrorLine(run.attempt.code) });
-		else {
+		} else {
 			// The next run gets a new worker, in case this one is damaged.
 			if (report.type === "page-error") this.#worker.terminate();
 			this.#finish(report);

@@ -88,8 +88,9 @@ export class SimulatedCluster {
 	}
 
 	#handleReport(report: Report): void {
-		if (report.type === "load-error" || report.type === "hang" || report.type === "page-error")
+		if (report.type === "load-error" || report.type === "hang" || report.type === "page-error") {
 			this.#fail(describeFailure(report));
+		}
 		if (report.type !== "events") return;
 		clearTimeout(this.#clearViewTimer);
 		const { failed } = report;

@@ -127,11 +127,13 @@ export function viewOfNode(trace: Trace, node: number, time: number): NodeView {
 	const own = <Event extends NodeEvent>(events: readonly Event[]) =>
 		events.filter((event) => event.node === node && event.at <= time);
 	const lastHeard = new Map<number, number>();
-	for (const { peer, at, isAdded } of own(trace.peerChanges))
+	for (const { peer, at, isAdded } of own(trace.peerChanges)) {
 		if (isAdded) lastHeard.set(peer, at);
 		else lastHeard.delete(peer);
-	for (const { peer, at } of own(trace.contacts))
+	}
+	for (const { peer, at } of own(trace.contacts)) {
 		if (lastHeard.has(peer)) lastHeard.set(peer, Math.max(at, lastHeard.get(peer)!));
+	}
 
 	const seen = new Set<string>();
 	const arrived = trace.messages.filter(({ to, arrivesAt, isLost }) => to === node && arrivesAt <= time && !isLost);

@@ -107,8 +107,9 @@ function sendHeartbeatIfDue(): void {
 function startRumourNetwork(loaded: LoadedFunction | null, settings: Settings, observer: CallObserver): void {
 	const onCall = (call: CallInput | null): void => {
 		observer.onCall(call);
-		if (calls > MAX_CALLS_PER_LINK * settings.nodes * settings.links)
+		if (calls > MAX_CALLS_PER_LINK * settings.nodes * settings.links) {
 			throw new Error("it sends too many copies: does it ignore duplicates?");
+		}
 	};
 	const program = loaded && new Program(loaded, { ...observer, onCall });
 	rumourNetwork = new RumourNetwork(settings, {

@@ -52,11 +52,12 @@ export function captionOf(props: CaptionProps): Caption {
 	if (position < 1) return { headline, ...explainDuringReplay(context, nodes) };
 	const inTransit = broadcast.transmissions.filter(({ outcome }) => outcome === "in transit").length;
 	if (inTransit > 0) return { headline, emphasis: `${plural(inTransit, "message")} still in transit.` };
-	if (broadcast.transmissions.length === 0)
+	if (broadcast.transmissions.length === 0) {
 		return {
 			headline: `${network.nameOf(broadcast.find.finder)} has nobody to tell`,
 			detail: "It has no connections.",
 		};
+	}
 	return missed.length > 0
 		? { headline, ...explainMiss(broadcast, context.links, missed) }
 		: describeSuccess(broadcast, props);
@@ -83,8 +84,9 @@ function describeStart(nodes: readonly ShownNode[]): Caption {
 			"It searches alone. Start another node with --peers and the port of this one, and they share their work and results.";
 		return { headline: "One node, and nobody to tell", detail };
 	}
-	if (running < 2)
+	if (running < 2) {
 		return { headline: `${running === 0 ? "No" : "Only one"} node is running`, detail: "Click a node to start it." };
+	}
 	return {
 		headline: network.cluster === null ? "Click a node to start a rumour" : "A rumour is starting",
 		detail: HOW_GOSSIP_WORKS,
@@ -101,8 +103,9 @@ function explainDuringReplay({ kind, link, links }: RumourContext, nodes: readon
 	}
 	if (kind === "new link") return { emphasis: describeNewLink(link) };
 	const ends = network.namesOf([link.a, link.b]);
-	if (kind === "cut")
+	if (kind === "cut") {
 		return { emphasis: `You cut the link between ${ends}.`, detail: "Does the rumour still reach every node?" };
+	}
 	return { emphasis: `${ends} are connected again.` };
 }
 
@@ -115,21 +118,24 @@ function describeNewLink({ a, b, dialler }: ShownLink): string {
 function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionProps): Caption {
 	const { firstCopies } = broadcast;
 	const reachedAll = `reached all ${formatInt(firstCopies.size)} nodes`;
-	if (context.kind === "new link")
+	if (context.kind === "new link") {
 		return {
 			headline: `It ${reachedAll} again`,
 			emphasis: describeNewLink(context.link),
 			detail: "No server told it to.",
 		};
-	if (context.kind === "cut" && context.previous !== null)
+	}
+	if (context.kind === "cut" && context.previous !== null) {
 		return {
 			headline: `It still ${reachedAll}`,
 			...explainCut(broadcast, firstCopyOver(context.previous, context.link), fallback),
 		};
+	}
 	const cost = describeCost(broadcast);
 	const emphasis = `This test message ${reachedAll} in ${timeToSpread(broadcast)}.`;
-	if (network.cluster === null || network.isClass)
+	if (network.cluster === null || network.isClass) {
 		return { headline: `The rumour ${reachedAll}`, emphasis, detail: cost };
+	}
 	const cuts = network.cluster.cut.length;
 	const challenge = cuts === 0 ? " Click a link to cut it." : ` ${plural(cuts, "link")} cut: try another.`;
 	return { headline: "Can you stop the rumour?", emphasis, detail: [cost, challenge] };
@@ -159,11 +165,12 @@ function explainCut(
 	fallback: Transmission | null,
 ): ExplanationProps {
 	const replacement = overCutLink && firstCopies.get(overCutLink.to);
-	if (replacement == null)
+	if (replacement == null) {
 		return {
 			emphasis: "The network did not need that link.",
 			detail: "It carried only duplicates. The thick links deliver the rumour.",
 		};
+	}
 	const emphasis = `This time ${network.nameOf(replacement.to)} got it from ${network.nameOf(replacement.from)}.`;
 	if (fallback === null) return { emphasis, detail: "A rumour takes every available path." };
 	return {
@@ -180,8 +187,9 @@ function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: 
 	const intactLinks = links.filter(({ isCut }) => !isCut);
 	const reachable = reachableNodes(intactLinks, broadcast.find.finder);
 	const cuts = links.length - intactLinks.length;
-	if (cuts > 0 && missed.every((id) => !reachable.has(id)))
+	if (cuts > 0 && missed.every((id) => !reachable.has(id))) {
 		return describePartition(links, cuts, [...firstCopies.keys()], missed);
+	}
 
 	const emphasis = `${network.namesOf(missed, 4)} missed it:`;
 	const them = missed.length === 1 ? "it" : "them";
@@ -193,11 +201,12 @@ function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: 
 	const hasMissedNeighbour = (id: number): boolean =>
 		intactLinks.some(({ a, b }) => (a === id && missed.includes(b)) || (b === id && missed.includes(a)));
 	const hasExpired = [...firstCopies].some(([id, copy]) => copy?.canBeForwarded === false && hasMissedNeighbour(id));
-	if (hasExpired)
+	if (hasExpired) {
 		return {
 			emphasis,
 			detail: [`after ${plural(maxHops, "hop")} the rumour's `, <dfn>TTL</dfn>, " (time to live) ran out."],
 		};
+	}
 	return { emphasis, detail: `no node passed it on to ${them}.` };
 }
 
@@ -265,8 +274,9 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
 		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
-	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger))
+	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger)) {
 		detail += " The others already knew a larger prime, and skipped this one.";
+	}
 	// A user's program reports nothing, not even a key, and its tests cannot be seen from outside.
 	if (network.states.some(({ key }) => key === "")) detail = `By now ${count} have received it.`;
 	return {
@@ -293,10 +303,13 @@ function silenceNotice(): ComponentChild {
 	const timeout = network.states[0]?.stale_after ?? 0;
 	/** For each peer, the seconds since any node last received a message from it. */
 	const ages = new Map<number, number>();
-	for (const { peers, awake } of network.states)
-		if (awake)
-			for (const [peer, lastSeen] of peers)
+	for (const { peers, awake } of network.states) {
+		if (awake) {
+			for (const [peer, lastSeen] of peers) {
 				ages.set(peer, Math.min(ages.get(peer) ?? Infinity, nowSeconds() - lastSeen));
+			}
+		}
+	}
 	const silent = [...ages.keys()].filter((peer) => ages.get(peer)! >= timeout * SILENCE_THRESHOLD);
 	if (silent.length === 0) return null;
 	const [is, them] = silent.length === 1 ? ["is", "it"] : ["are", "them"];

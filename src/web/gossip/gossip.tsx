@@ -57,15 +57,17 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 
 	const actionOf = ({ id, name, absence }: ShownNode): NodeAction => {
 		const command = (label: string, path: string): NodeAction => ({ label, run: () => void send(path) });
-		if (network.foreignNodes.some((foreign) => foreign.id === id))
+		if (network.foreignNodes.some((foreign) => foreign.id === id)) {
 			return {
 				label: "not controlled by this page",
 				run: () => setError(`${name} is someone else's node: this page cannot control it.`),
 			};
+		}
 		if (absence === "stopped") return command("start it again", `cluster/start/${id}`);
 		if (absence === "asleep") return command("wake it up", `${id}/wake_up`);
-		if (isStopMode)
+		if (isStopMode) {
 			return cluster === null ? command("put it to sleep", `${id}/sleep`) : command("stop it", `cluster/kill/${id}`);
+		}
 		const run = () =>
 			absence === "starting" ? setError("This node has not joined yet.") : void game.startRumour(id, CLICK);
 		return { label: "start a rumour here", run };
@@ -183,8 +185,9 @@ function useRumourGame(
 		const { a, b, isCut } = link;
 		network.hasUserCut ||= !isCut;
 		const response = await send(`cluster/${isCut ? "mend" : "cut"}/${a}/${b}`);
-		if (response !== null)
+		if (response !== null) {
 			setTimeout(() => repeatRumour({ kind: isCut ? "restored link" : "cut", link }), CUT_DELAY_MS);
+		}
 	};
 	useWhenTrue(network.cluster !== null && !network.isClass && broadcast === null && isConnected, () =>
 		repeatRumour(CLICK),

@@ -7,11 +7,12 @@ type Edge = Pick<ShownLink, "a" | "b">;
 /** Breadth-first search. The loop also visits the nodes that it adds to the set. */
 export function reachableNodes(links: readonly Edge[], start: number): ReadonlySet<number> {
 	const found = new Set([start]);
-	for (const node of found)
+	for (const node of found) {
 		for (const { a, b } of links) {
 			if (a === node) found.add(b);
 			if (b === node) found.add(a);
 		}
+	}
 	return found;
 }
 
@@ -25,8 +26,9 @@ export function countCuts(links: readonly Edge[], cuts: number) {
 	const counts = { all: 0, partitioning: 0 };
 	const tryCuts = (remaining: readonly Edge[], minIndex: number, cutsLeft: number): void => {
 		if (cutsLeft > 0) {
-			for (let index = minIndex; index < remaining.length; index++)
+			for (let index = minIndex; index < remaining.length; index++) {
 				tryCuts(remaining.toSpliced(index, 1), index, cutsLeft - 1);
+			}
 			return;
 		}
 		counts.all++;

@@ -37,8 +37,9 @@ export function useReplay(broadcast: Broadcast | null) {
 	if (broadcast !== null) {
 		if (previous === null || findKey(previous.find) !== findKey(broadcast.find)) playFrom(0);
 		// More copies were reported after the replay had ended: play the new part.
-		else if (position === 1 && broadcast.transmissions.length > previous.transmissions.length)
+		else if (position === 1 && broadcast.transmissions.length > previous.transmissions.length) {
 			playFrom(broadcast.transmissions.findLast(({ arrivedMs }) => arrivedMs <= previous.durationMs)?.end ?? 0);
+		}
 	}
 
 	const isReady = broadcast !== null && (broadcast.isComplete || network.pausedUntil === Infinity);

@@ -155,9 +155,9 @@ function classifyLinks(
 ): ReadonlyMap<string, string> {
 	const linkClasses = new Map<string, string>();
 	for (const copy of transmissions.filter(({ end }) => end <= position)) {
-		if (copy.outcome === "first copy")
+		if (copy.outcome === "first copy") {
 			linkClasses.set(copy.link, classes("delivered", copy === fallback && "fallback"));
-		else if (copy.outcome === "duplicate" && !linkClasses.has(copy.link)) linkClasses.set(copy.link, "duplicate");
+		} else if (copy.outcome === "duplicate" && !linkClasses.has(copy.link)) linkClasses.set(copy.link, "duplicate");
 	}
 	return linkClasses;
 }

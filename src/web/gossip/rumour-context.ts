@@ -65,8 +65,9 @@ export function useNewLinks(links: readonly ShownLink[], isConnected: boolean): 
 	const initial = useRef<{ readonly keys: ReadonlySet<string>; readonly nodes: ReadonlySet<number | null> } | null>(
 		null,
 	);
-	if (isConnected && network.rumours.length > 0)
+	if (isConnected && network.rumours.length > 0) {
 		initial.current ??= { keys: new Set(links.map(({ key }) => key)), nodes: network.watchedIds };
+	}
 	if (initial.current === null) return [];
 	const { keys, nodes } = initial.current;
 	return links.filter(({ key, a, b, isCut }) => !isCut && !keys.has(key) && nodes.has(a) && nodes.has(b));

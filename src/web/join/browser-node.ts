@@ -94,8 +94,9 @@ export class BrowserNode {
 		if (id === this.status.id) return "you";
 		const known = [...this.#network.nodes, ...this.#network.visitors].find((host) => host.id === id);
 		if (known !== undefined) return known.name;
-		if (Date.now() - this.#namesRequestedAt > REQUEST_INTERVAL_MS)
+		if (Date.now() - this.#namesRequestedAt > REQUEST_INTERVAL_MS) {
 			void this.#refreshNetwork().then(() => this.onChange());
+		}
 		return "somebody";
 	}
 

@@ -111,23 +111,25 @@ async function join({ url, name, network, peers, kernel, benchmarkExponent }: Jo
 	 * counts as a result of this node.
 	 */
 	const check = async (exponent: number): Promise<void> => {
-		if (exponent < MIN_ENGINE_EXPONENT)
+		if (exponent < MIN_ENGINE_EXPONENT) {
 			return feedLater({
 				type: "verdict",
 				exponent,
 				verdict: passesLucasLehmer(exponent) ? "prime" : "composite",
 				outcome: null,
 			});
+		}
 		const outcome = isCheckable(exponent) ? await tester.test(exponent, "claim") : null;
-		if (outcome === null)
+		if (outcome === null) {
 			feedLater({ type: "verdict", exponent, verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome });
-		else
+		} else {
 			feedLater({
 				type: "verdict",
 				exponent,
 				verdict: outcome.res64 === PRIME_RESIDUE ? "prime" : "composite",
 				outcome,
 			});
+		}
 	};
 	const core = startBrowserNode(
 		{
@@ -238,8 +240,9 @@ function createConnections(url: string, name: string, ownId: number): Handlers<C
 		"close-link": ({ link }) => sockets.get(link)?.close(),
 		dial: ({ address }) => {
 			const peer = /^node-(\d+):1$/.exec(address)?.[1];
-			if (peer === undefined)
+			if (peer === undefined) {
 				return feedLater({ type: "dial-failed", address, reason: "a browser cannot open such a connection" });
+			}
 			const link = ++lastLink;
 			const socket = new WebSocket(
 				`${url.replace(/^http/, "ws")}connect/${peer}?name=${encodeURIComponent(name)}&id=${ownId}`,

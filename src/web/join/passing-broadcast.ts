@@ -41,9 +41,9 @@ export class BroadcastTracker {
 	onSent(message: AnyMessage, peer: number, ownId: number | null): void {
 		if (message.msg_type !== "PRIME") return;
 		const broadcast = toBroadcast(message, null);
-		if (this.latest?.key === broadcast.key)
+		if (this.latest?.key === broadcast.key) {
 			this.latest = { ...this.latest, sentTo: [...new Set([...this.latest.sentTo, peer])] };
-		else if (message.msg_originator === ownId && message.ttl > 0) this.latest = { ...broadcast, sentTo: [peer] };
+		} else if (message.msg_originator === ownId && message.ttl > 0) this.latest = { ...broadcast, sentTo: [peer] };
 	}
 
 	onReceived(message: AnyMessage, isDuplicate: boolean, acceptedExponents: readonly number[], nowMs: number): void {

@@ -24,18 +24,20 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	const url = new URL(".", location.href).href;
 	const isFlashing = useIsRecent(broadcast?.key, FLASH_MS);
 	const isRecent = useIsRecent(broadcast?.key, HEADLINE_MS);
-	if (node.status.hasMoved)
+	if (node.status.hasMoved) {
 		return (
 			<Stopped title="Your node has moved to another tab" button="Continue here">
 				It can run in only one tab of this browser at a time.
 			</Stopped>
 		);
-	if (node.crash !== null)
+	}
+	if (node.crash !== null) {
 		return (
 			<Stopped title="Your node has stopped" button="Reload">
 				{`This is a fault of the page or the browser, not yours. The error was: ${node.crash}`}
 			</Stopped>
 		);
+	}
 	const colourClass = broadcast?.exponent === TEST_BROADCAST_EXPONENT ? "rumour" : "prime";
 	const [title, caption] =
 		broadcast !== null && isRecent && peers.length > 0 ? headlineOf(broadcast, node) : greetingOf(node);
@@ -101,18 +103,21 @@ function useIsRecent(key: string | undefined, durationMs: number): boolean {
 
 function greetingOf(node: BrowserNode): readonly [title: string, caption: string] {
 	const { peers, isStorageFailing } = node.status;
-	if (peers.length === 0 && node.isolation === "server gone")
+	if (peers.length === 0 && node.isolation === "server gone") {
 		return [
 			"The server is gone",
 			"It has stopped, or this device has left its network. Your node rejoins as soon as it can.",
 		];
-	if (peers.length === 0 && node.isolation === "refused")
+	}
+	if (peers.length === 0 && node.isolation === "refused") {
 		return ["The server does not let you in", "It may have no room for another device. Your node keeps trying."];
-	if (isStorageFailing)
+	}
+	if (isStorageFailing) {
 		return [
 			"Your results cannot be saved",
 			"Reload this page. If that does not help, free some storage on this device.",
 		];
+	}
 	const neighbours = joinNames(peers.map((id) => node.nameOf(id)));
 	const caption = `This device is a node of a peer-to-peer network. Its neighbours: ${neighbours}.`;
 	return [`Hello, ${node.name}`, peers.length === 0 ? "Your node is looking for its neighbours." : caption];
@@ -123,11 +128,13 @@ function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [t
 	const receivers = joinNames(sentTo.map((id) => node.nameOf(id)));
 	const passedOn =
 		sentTo.length === 0 ? "You had nobody left to tell." : `You told ${receivers}, and they tell their neighbours.`;
-	if (exponent === TEST_BROADCAST_EXPONENT)
+	if (exponent === TEST_BROADCAST_EXPONENT) {
 		return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
+	}
 	const prime = <Mersenne exponent={exponent} />;
-	if (from === null)
+	if (from === null) {
 		return ["You found a prime", [prime, " is prime. The others do not take your word for it: each one checks it."]];
+	}
 	return [`${node.nameOf(originator)} found a prime`, [prime, `. ${node.nameOf(from)} told you. ${passedOn}`]];
 }
 
@@ -164,8 +171,9 @@ function Work({ node }: { readonly node: BrowserNode }) {
 	const { testing, testCount, testError, primes } = node.status;
 	const found = primes.filter(wasFoundDuringVisit).length;
 	const totals = testCount === 0 ? "" : ` ${formatInt(testCount)} tested${found === 0 ? "" : `, ${found} found`}.`;
-	if (node.pauseReason !== "")
+	if (node.pauseReason !== "") {
 		return <p class="work">{`Tests are paused because ${node.pauseReason}. Messages are still forwarded.${totals}`}</p>;
+	}
 	if (testError !== null) return <p class="work bad">{`This browser could not run a test: ${testError}.${totals}`}</p>;
 	if (testing === null) return <p class="work">{`Your node is waiting for its next test.${totals}`}</p>;
 	const timeLeft = testing.secondsToGo >= 1 ? `, ${formatDuration(testing.secondsToGo)} to go` : "";

@@ -116,17 +116,20 @@ export class BrowserStorage {
 		const rows: number[] = [];
 		const finders: PackedRecords["finders"][number][] = [];
 		const notices: Notice[] = [];
-		for (const [journalIndex, batches] of [...this.#journals.values()].entries())
+		for (const [journalIndex, batches] of [...this.#journals.values()].entries()) {
 			for (const { batch } of batches) {
-				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? []))
+				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? [])) {
 					finders.push({ ...finder, key: journalIndex });
-				for (const record of batch.records.filter(isNotice))
+				}
+				for (const record of batch.records.filter(isNotice)) {
 					notices.push({ key: journalIndex, time: batch.time, record });
+				}
 				for (const record of recordsOf(batch)) {
 					const { kind, high: residueHigh, low: residueLow, shift: testShift } = packRecord(record);
 					rows.push(journalIndex, record.exponent, kind, residueHigh, residueLow, testShift);
 				}
 			}
+		}
 		return { rows: Uint32Array.from(rows), finders, notices };
 	}
 
@@ -138,8 +141,9 @@ export class BrowserStorage {
 		const added = this.#applied.get(change) ?? this.#applyInMemory(change);
 		const notes = encodeNotes(this.#notes);
 		await this.#database?.write(isDurable, ({ pages, values }) => {
-			for (const key of change.dropKeys ?? [])
+			for (const key of change.dropKeys ?? []) {
 				pages.delete(IDBKeyRange.bound([key, 0], [key, Number.MAX_SAFE_INTEGER]));
+			}
 			putBatches(pages, added);
 			values.put(notes, "notes");
 		});
@@ -152,7 +156,7 @@ export class BrowserStorage {
 	readBatches(wants: readonly Want[]): BatchesRead {
 		const batches: Batch[] = [];
 		let bytes = 0;
-		for (const [index, [key, from, count]] of wants.entries())
+		for (const [index, [key, from, count]] of wants.entries()) {
 			for (let seq = from; seq < from + count; seq++) {
 				const batch = this.#journals.get(key)?.[seq - 1]?.batch;
 				if (batch === undefined) break;
@@ -161,6 +165,7 @@ export class BrowserStorage {
 				batches.push(batch);
 				bytes += byteLength(batchText(batch));
 			}
+		}
 		return { batches, bytes, remaining: [] };
 	}
 

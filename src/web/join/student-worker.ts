@@ -81,8 +81,9 @@ async function handle(data: ToStudentNode): Promise<void> {
 	else if (data.type === "peers") followPlan(data.peers);
 	else if (data.type === "dials") onLinkOpened(data.link, data.from, "accepted");
 	else if (data.type === "hangs up") onLinkClosed(data.link);
-	else if (openLinks.has(data.link))
+	else if (openLinks.has(data.link)) {
 		feedLater({ type: "received", link: data.link, received: parseMessage(data.text) });
+	}
 }
 
 /**
@@ -163,9 +164,9 @@ function start({ id, caller, kernel }: Start): void {
 	);
 	engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => {
 		const { exponent } = data;
-		if (data.type === "tested")
+		if (data.type === "tested") {
 			feed({ type: "tested", exponent, outcome: { kind: "LL", res64: data.res64, shift: data.shift } });
-		else if (data.type === "failed") feed({ type: "test-failed", exponent });
+		} else if (data.type === "failed") feed({ type: "test-failed", exponent });
 	});
 	setInterval(() => isLoading || sendHeartbeat(), HEARTBEAT_INTERVAL_MS);
 }
@@ -180,16 +181,17 @@ function createConnections(id: number, caller: number): Handlers<ConnectionOutpu
 			const text = JSON.stringify(
 				wireForm(message.msg_originator === caller ? { ...message, msg_originator: id } : message),
 			);
-			for (const { link } of to)
+			for (const { link } of to) {
 				if (openLinks.has(link)) sendToPage({ type: "says", link, from: id, to: openLinks.get(link)!, text });
+			}
 		},
 		"close-link": ({ link }) => hangUp(link),
 		dial: ({ address }) => {
 			const peer = Number(address.split(":").at(-1));
 			// More links would multiply the copies of a function that does not notice duplicates.
-			if (peer === caller || peer === id || !abilities.relays)
+			if (peer === caller || peer === id || !abilities.relays) {
 				feedLater({ type: "dial-failed", address, reason: "refused" });
-			else dial(peer);
+			} else dial(peer);
 		},
 	};
 }

@@ -39,8 +39,9 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 function Status({ name, node }: { readonly name: string; readonly node: StudentNode }) {
 	let problem = node.error === "" ? "" : `But ${node.error}.`;
 	// Drafts are stored for one address only.
-	if (node.id !== null && !node.isConnected)
+	if (node.id !== null && !node.isConnected) {
 		problem = "Reconnecting to the class ... If the teacher shows a new address, copy your code and open that.";
+	}
 	return (
 		<p class="student-status soft">
 			<span role="status">

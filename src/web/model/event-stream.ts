@@ -25,8 +25,9 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
 			onUpdate({ isLost: true });
 			if (source.readyState === EventSource.CLOSED) timer = setTimeout(open, RETRY_DELAY_MS);
 		});
-		for (const event of EVENTS)
+		for (const event of EVENTS) {
 			source.addEventListener(event, ({ data }: MessageEvent<string>) => onUpdate({ event, data }));
+		}
 	};
 	open();
 	return () => {

@@ -184,8 +184,9 @@ export class Network {
 			dialler ??= links.get(key)?.dialler ?? null;
 			links.set(key, { key, a: Math.min(a, b), b: Math.max(a, b), dialler, isCut: this.isCut(a, b) });
 		};
-		for (const { id, linked, ways: linkInfo, awake } of this.states)
+		for (const { id, linked, ways: linkInfo, awake } of this.states) {
 			if (awake) for (const peer of linked) add(id, peer, linkInfo.get(peer)?.isDialled === true ? id : null);
+		}
 		for (const [a = 0, b = 0] of this.cluster?.cut ?? []) add(a, b, null);
 		return [...links.values()];
 	}
@@ -196,8 +197,9 @@ export class Network {
 	 */
 	#setNodes(list: readonly unknown[]): void {
 		const urls = list.map((item) => String(fieldsOf(item)["url"]));
-		if (this.nodes.some((node, index) => node.url !== urls[index]))
+		if (this.nodes.some((node, index) => node.url !== urls[index])) {
 			Object.assign(this, { nodes: [], finds: [], rumours: [], speeds: [] });
+		}
 		this.nodes = list.map((item, index) => {
 			const { id, name } = fieldsOf(item);
 			return this.nodes[index] ?? new NodeRecord(index, urls[index]!, numberOf(id), textOf(name, 1_000));

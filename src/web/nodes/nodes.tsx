@@ -141,8 +141,9 @@ function explainAbsence(node: NodeRecord): string {
 	const { reason } = node;
 	const process = network.processOf(node);
 	// The internal address of the node is of no use to the reader.
-	if (process === undefined)
+	if (process === undefined) {
 		return `Not responding${reason === "" ? "" : `: ${reason.replaceAll(/ ?\b127\.0\.0\.1:\d+/g, "")}`}.`;
+	}
 	// node.pid is the process that responded last.
 	if (process.pid !== null) return process.pid === node.pid ? `Hanging: ${reason}.` : "Starting.";
 	if (process.ended_at === null) return "Not started yet.";

@@ -36,8 +36,9 @@ export function timeAxis(start: number, to: number, width: number) {
 		return interval >= DAY || isMidnight ? DATE_FORMAT.format(at * 1_000) : formatMinute(at);
 	};
 	const ticks: { at: number; text: string }[] = [];
-	for (let at = Math.ceil((from - offset) / interval) * interval + offset; at <= to; at += interval)
+	for (let at = Math.ceil((from - offset) / interval) * interval + offset; at <= to; at += interval) {
 		ticks.push({ at, text: labelOf(at) });
+	}
 	return { from, to, ticks };
 }
 
@@ -122,7 +123,8 @@ export function stripLabels(strip: StripState, width: number): { readonly x: num
 	const isInMillions = end > 1e6 && stepFor(LABEL_DISTANCE.short) >= 1e4;
 	const step = stepFor(isInMillions || end <= 1e6 ? LABEL_DISTANCE.short : LABEL_DISTANCE.long);
 	const labels: { x: number; text: string }[] = [];
-	for (let at = Math.ceil(from / step) * step; at <= end; at += step)
+	for (let at = Math.ceil(from / step) * step; at <= end; at += step) {
 		labels.push({ x: stripPosition(strip, at, width) ?? width, text: isInMillions ? `${at / 1e6}M` : formatInt(at) });
+	}
 	return labels;
 }

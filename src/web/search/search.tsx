@@ -77,8 +77,9 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 		const summarised = read(SUMMARISED_VISIT_KEY);
 		// Written at each rendering. A hidden page is not rendered, so the stored time is when the user
 		// last saw it.
-		if (resolvedCount !== null)
+		if (resolvedCount !== null) {
 			localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount }));
+		}
 		if (summarised.at > 0) visit.current = summarised;
 		else if (latest.at > 0 && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
 			visit.current = latest;
@@ -153,12 +154,13 @@ function largestPrime(): number {
 function describeLatestPrime() {
 	const latest = network.finds.at(-1);
 	if (latest === undefined && largestPrime() === 2) return "No prime found yet.";
-	if (latest === undefined)
+	if (latest === undefined) {
 		return [
 			"No prime found since the start. The largest prime so far is ",
 			<Mersenne exponent={largestPrime()} />,
 			".",
 		];
+	}
 	const age = Math.max(1, nowSeconds() - latest.found);
 	if (age > RECENT_PRIME_SECONDS) return `No prime found since ${formatDate(latest.found)}.`;
 	return [

@@ -8,8 +8,9 @@ type Line = [second: number, node: number, msg: string, fields: Readonly<Record<
 
 function logOf(...lines: readonly Line[]): EventLog {
 	const log = new EventLog();
-	for (const [second, node, msg, fields] of lines)
+	for (const [second, node, msg, fields] of lines) {
 		log.addRecord({ level: "info", time: new Date(START + second * 1_000).toISOString(), node, msg, ...fields });
+	}
 	return log;
 }
 

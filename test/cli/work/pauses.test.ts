@@ -149,8 +149,9 @@ describe("the power supplies of a machine", () => {
 	])("%s", async (_, supplies, expected) => {
 		for (const [name, attributes] of Object.entries(supplies)) {
 			await mkdir(join(folder, name));
-			for (const [attribute, text] of Object.entries(attributes))
+			for (const [attribute, text] of Object.entries(attributes)) {
 				await writeFile(join(folder, name, attribute), `${text}\n`);
+			}
 		}
 		expect(isOnBattery(folder)).toBe(expected);
 	});

@@ -17,8 +17,9 @@ import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../
 const REAL_CLIENTS = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
 if (!hasPython) process.stderr.write("skipped: work --primenet, as there is no python3\n");
-if (REAL_CLIENTS.length === 0)
+if (REAL_CLIENTS.length === 0) {
 	process.stderr.write("skipped: work --primenet with AutoPrimeNet itself, as AUTOPRIMENET names no autoprimenet.py\n");
+}
 
 /**
  * Returns a script that runs an unchanged AutoPrimeNet. All its requests go to the fake server, and
@@ -108,8 +109,9 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 				env: { ...process.env, ...environment },
 			},
 		);
-		for (const stream of [started.stdout, started.stderr])
+		for (const stream of [started.stdout, started.stderr]) {
 			stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+		}
 		child = started;
 		return new Promise((resolve) => void started.on("close", resolve));
 	}
@@ -121,8 +123,9 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		await until("the line is done", () => output.includes('"exponent":61'));
 		expect(output).toMatch(/AutoPrimeNet: Got assignment .*--cert-work.*--username me -H lab7 --num-cache 1.* True\n/);
 		const settings = readFileSync(join(folder, "prime.ini"), "utf8");
-		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", `program = gimps-node ${VERSION}`])
+		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", `program = gimps-node ${VERSION}`]) {
 			expect(settings).toContain(setting);
+		}
 		await until("it has a lock", () => existsSync(join(folder, "other.lck")));
 		child?.kill("SIGINT");
 		expect(await ended).toBe(130);

@@ -62,8 +62,9 @@ export class WindowsMachine {
 		const others = kept.flatMap((name) => ["!", "-name", name]);
 		mkdirSync(machine.path(), { recursive: true });
 		spawnSync("find", [machine.path(), "-mindepth", "1", "-maxdepth", "1", ...others, "-exec", "rm", "-rf", "{}", "+"]);
-		for (const name of ["launch.cjs", "close-window.mjs", "scanner.mjs"])
+		for (const name of ["launch.cjs", "close-window.mjs", "scanner.mjs"]) {
 			copyFileSync(fileURLToPath(new URL(name, import.meta.url)), join(drive, name));
+		}
 		writeFileSync(join(drive, "note.cjs"), PID_WRITER_SOURCE);
 		return machine;
 	}

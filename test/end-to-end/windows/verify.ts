@@ -86,8 +86,9 @@ function check(condition: boolean, what: string): void {
 async function build(): Promise<void> {
 	const clone = machine.path(CLONE);
 	mkdirSync(clone, { recursive: true });
-	for (const name of readdirSync(clone))
+	for (const name of readdirSync(clone)) {
 		if (name !== "node_modules" && name !== "dist") rmSync(join(clone, name), { recursive: true });
+	}
 	const files = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
 		cwd: ROOT,
 		encoding: "utf8",

@@ -92,8 +92,9 @@ function smallFactors(exponent: number): bigint[] {
  */
 function smallestB1(q: bigint, exponent: number): number {
 	let order = q - 1n;
-	for (const [prime] of primePowers(q - 1n))
+	for (const [prime] of primePowers(q - 1n)) {
 		while (order % prime === 0n && power3(order / prime, q) === 1n) order /= prime;
+	}
 	return Math.max(
 		1,
 		...primePowers(order / gcd(order, 2n * BigInt(exponent))).map(([prime, times]) => Number(prime) ** times),
@@ -139,8 +140,9 @@ describe("stage 1 of P-1", () => {
 	});
 
 	it("finds nothing if there is no factor, and a proper factor if the bound covers all at once", async () => {
-		for (const exponent of [3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521])
+		for (const exponent of [3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521]) {
 			expect(await find(exponent, 400), `M${exponent}`).toBeUndefined();
+		}
 		// This bound covers both factors of M11 (23 and 89), and all three of M29.
 		expect(await find(11, 100)).toBe(23n);
 		expect([233n, 1103n, 2089n, 233n * 1103n, 233n * 2089n, 1103n * 2089n]).toContain(await find(29, 100));
@@ -334,8 +336,9 @@ describe("both stages of P-1", () => {
 			// Each stage stops as soon as it has made progress, and a new one resumes from its state.
 			while (covered < b2) {
 				const stage = new StageTwo({ squarer: new BigIntSquarer(exponent), base, plan, b1, from: covered, b2, start });
-				while (!stage.finished && stage.state().coveredUpTo === covered)
+				while (!stage.finished && stage.state().coveredUpTo === covered) {
 					await (stage.checkDue ? stage.check() : stage.advance(1));
+				}
 				const state = stage.state();
 				[covered, start] = [state.coveredUpTo ?? 0, state.current.residue];
 				stages++;
@@ -519,8 +522,9 @@ function referencePMinusOne(exponent: number, { b1, b2 }: Bounds): bigint {
 	};
 	const first = power(3n, 2n * BigInt(exponent) * leastCommonMultiple(b1));
 	let product = first - 1n;
-	for (let prime = b1 + 1; prime <= b2; prime++)
+	for (let prime = b1 + 1; prime <= b2; prime++) {
 		if (isPrime(prime)) product = (product * (power(first, BigInt(prime)) - 1n + modulus)) % modulus;
+	}
 	return gcd(product, modulus);
 }
 

@@ -18,8 +18,9 @@ describe("the choice of bounds for P-1", () => {
 			[3, 4.860_838_8e-2],
 			[4, 4.910_925_6e-3],
 			[5, 3.547_247e-4],
-		] as const)
+		] as const) {
 			expect(Math.abs(dickman(u) / rho - 1), `u = ${u}`).toBeLessThan(1e-3);
+		}
 		expect(dickman(40)).toBe(0);
 	});
 
@@ -35,8 +36,9 @@ describe("the choice of bounds for P-1", () => {
 				![1, 7].includes(q % 8) ||
 				[3, 5, 7, 11, 13, 17, 19, 23].some((prime) => q % prime === 0) ||
 				power2(q - 1, q) !== 1n
-			)
+			) {
 				continue;
+			}
 			all++;
 			if (primePowers(BigInt(k)).every(([prime]) => prime <= 300n)) smooth++;
 		}
@@ -67,8 +69,9 @@ describe("the choice of bounds for P-1", () => {
 	});
 
 	it("is 0 for small exponents, and after deep trial factoring", () => {
-		for (const exponent of [3, 31, 1009, 20_011, 45_007, 100_003])
+		for (const exponent of [3, 31, 1009, 20_011, 45_007, 100_003]) {
 			expect(bestBounds({ exponent, factoredBits: Math.min(exponent / 2, 45), slots })).toEqual(none);
+		}
 		expect(bestBounds({ exponent: 1_000_003, factoredBits: 75, slots })).toEqual(none);
 		expect(bestBounds({ exponent: 10_000_019, factoredBits: 65, testsSaved: 0, slots })).toEqual(none);
 	});

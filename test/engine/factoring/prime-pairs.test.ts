@@ -15,8 +15,9 @@ it("covers all primes in the end, and after each giant step those that it report
 			const missing = new Set([...primesUpTo(to)].filter((prime) => prime > from));
 			let m = step * Math.round(from / step);
 			for (const { terms, coveredUpTo } of pairUp({ step, babySteps, from, to, isWanted: isPrime })) {
-				for (const d of terms.map((index) => babySteps[index]!))
+				for (const d of terms.map((index) => babySteps[index]!)) {
 					expect([missing.delete(m - d), missing.delete(m + d)], "a term for no prime").toContain(true);
+				}
 				const [smallest = Number.POSITIVE_INFINITY] = missing;
 				expect(smallest).toBeGreaterThan(coveredUpTo);
 				m += step;

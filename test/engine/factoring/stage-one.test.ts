@@ -11,8 +11,9 @@ describe("the exponent of stage 1", () => {
 			[23, 40],
 			[31, 1],
 			[86_243, 300],
-		] as const)
+		] as const) {
 			expect(BigInt(`0b${stageOneExponent(exponent, b1)}`)).toBe(2n * BigInt(exponent) * leastCommonMultiple(b1));
+		}
 	});
 
 	it("is resumed at the right bit from every save of earlier versions, which used sliding windows", () => {

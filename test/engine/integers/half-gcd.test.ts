@@ -18,16 +18,18 @@ describe("jacobi", () => {
 			const common = randomBits(random, 60) | 1n;
 			const modulus = common * (randomBits(random, 300) | 1n);
 			const values = [common * randomBits(random, 200), modulus - 1n - BigInt(i), modulus / 2n, 1n, 0n, BigInt(i)];
-			for (const value of values)
+			for (const value of values) {
 				expect(jacobi(value, modulus), `(${value} | ${modulus})`).toBe(binaryJacobi(value, modulus));
+			}
 		}
 	});
 
 	it("is -1 for s - 2 all along a Lucas-Lehmer test", () => {
 		for (const exponent of [31, 107, 521, 1279, 1283]) {
 			const modulus = (1n << BigInt(exponent)) - 1n;
-			for (let i = 1; i < Math.min(exponent - 2, 40); i++)
+			for (let i = 1; i < Math.min(exponent - 2, 40); i++) {
 				expect(jacobi(lucasLehmerResidue(exponent, i) - 2n, modulus)).toBe(-1);
+			}
 		}
 	});
 });

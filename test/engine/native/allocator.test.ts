@@ -24,8 +24,9 @@ const SETS = [
 	{ name: "AVX2", vectors: AVX2, lanes: 4, library: openNativeLibrary("native-256") },
 	{ name: "AVX-512", vectors: AVX512, lanes: 8, library: openNativeLibrary("native-512") },
 ] as const;
-for (const { name, library } of SETS)
+for (const { name, library } of SETS) {
 	if ("reason" in library) process.stderr.write(`random code for ${name} is not run: ${library.reason}\n`);
+}
 
 describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 	const seed = SEED;

@@ -67,8 +67,9 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 		const root = mkdtempSync(join(tmpdir(), "gimps-node-"));
 		try {
 			const repository = fileURLToPath(new URL("../../../", import.meta.url));
-			for (const folder of ["src", "dist/kernels"])
+			for (const folder of ["src", "dist/kernels"]) {
 				cpSync(join(repository, folder), join(root, folder), { recursive: true });
+			}
 			writeFileSync(join(root, "package.json"), JSON.stringify({ type: "module" }));
 			for (const other of KERNELS) if (other.kernel !== kernel) rmSync(join(root, `dist/kernels/${other.kernel}.so`));
 			const file = join(root, `dist/kernels/${kernel}.so`);

@@ -154,8 +154,9 @@ export function randomCode(random: () => number, length: number, lanes: 4 | 8): 
 	for (let i = below(14); i > 0; i--) pick([load, broadcast, operation, operation])();
 	const prelude = statements.length;
 	mask();
-	for (let i = 0; i < length; i++)
+	for (let i = 0; i < length; i++) {
 		pick([load, broadcast, mask, operation, operation, operation, operation, operation, store])();
+	}
 	// Stores more values, so that the test also checks those that no other statement used.
 	for (let index = 0; index < 16; index++) store();
 	return { statements, prelude, inputs, table, flags, outputs };

@@ -29,8 +29,9 @@ const SETS = [
 	{ name: "AVX2", vectors: AVX2, library: openNativeLibrary("native-256") },
 	{ name: "AVX-512", vectors: AVX512, library: openNativeLibrary("native-512") },
 ] as const;
-for (const { name, library } of SETS)
+for (const { name, library } of SETS) {
 	if ("reason" in library) process.stderr.write(`Windows entries for ${name} are not called: ${library.reason}\n`);
+}
 const hasDisassembler = spawnSync("objdump", ["--version"]).status === 0;
 if (!hasDisassembler) process.stderr.write("libraries for Windows are not read: binutils (objdump) is missing\n");
 

@@ -95,8 +95,9 @@ describe("the pool", () => {
 			expect(results.filter((result) => result.prime).map(({ exponent }) => exponent)).toEqual(
 				MERSENNE_EXPONENTS.filter((n) => n >= 3 && n <= 1300),
 			);
-			for (const result of results)
+			for (const result of results) {
 				expect(residueOf(result)).toBe(hex64(lucasLehmerResidue(result.exponent, result.exponent - 2)));
+			}
 		});
 
 		it("gives the same verdicts by PRP and after factoring, and proper factors", async () => {
@@ -114,8 +115,9 @@ describe("the pool", () => {
 		});
 
 		it("proves the Mersenne primes up to 2^21701 - 1", async () => {
-			for (const exponent of [4253, 4423, 9689, 9941, 11213, 19937, 21701])
+			for (const exponent of [4253, 4423, 9689, 9941, 11213, 19937, 21701]) {
 				expect(await pool.test(exponent), `M${exponent}`).toMatchObject({ prime: true, errors: 0 });
+			}
 		});
 
 		it("gives interim residues", async () => {

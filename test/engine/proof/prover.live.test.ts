@@ -253,10 +253,11 @@ describe("the stored residues", () => {
 			store.add(point, bigIntToBytes(powerResidue(127, point), 16));
 			expect(await readdir(folder)).toHaveLength(point === points[0] ? 0 : 2);
 		}
-		for (const point of points.slice(0, 2))
+		for (const point of points.slice(0, 2)) {
 			expect(await store.read(point)).toEqual(
 				encodeProof({ header: "", residues: [powerResidue(127, point)], bytes: 16 }),
 			);
+		}
 		expect(lines).toEqual(["M127: the disk is full: residues for the proof wait in memory"]);
 	});
 
@@ -272,8 +273,9 @@ describe("the stored residues", () => {
 			onWarning: (line) => lines.push(line),
 		});
 		const addUpTo = (last: number, from: number): void => {
-			for (let at = store.nextIteration(from); at <= last; at = store.nextIteration(at))
+			for (let at = store.nextIteration(from); at <= last; at = store.nextIteration(at)) {
 				store.add(at, new Uint8Array(160).fill(at));
+			}
 		};
 		addUpTo(320, 0);
 		await store.flush();
@@ -304,7 +306,8 @@ describe("the stored residues", () => {
 	it("are at the same iterations as in other GIMPS programs", () => {
 		expect(proofPoints(216_091, 3)).toEqual([27_012, 54_023, 81_035, 108_046, 135_058, 162_069, 189_081, 216_091]);
 		// Those of a lower power are among them.
-		for (const exponent of [127, 11_213, 110_503])
+		for (const exponent of [127, 11_213, 110_503]) {
 			expect(proofPoints(exponent, 5)).toEqual(expect.arrayContaining(proofPoints(exponent, 4)));
+		}
 	});
 });

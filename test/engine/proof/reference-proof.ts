@@ -66,8 +66,9 @@ export function referenceAccepts(file: Uint8Array, { number, modulus, squarings,
 	const header = `PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=${power}\nNUMBER=${number}\n`;
 	const bytes = Math.ceil(squarings / 8);
 	const content = Buffer.from(file);
-	if (!content.toString("latin1").startsWith(header) || content.length !== header.length + (power + 1) * bytes)
+	if (!content.toString("latin1").startsWith(header) || content.length !== header.length + (power + 1) * bytes) {
 		return false;
+	}
 	const piece = (i: number) => content.subarray(header.length + i * bytes, header.length + (i + 1) * bytes);
 	let [a, b] = [3n, toNumber(piece(0))];
 	let hash = sha3(piece(0));

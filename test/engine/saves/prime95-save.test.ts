@@ -90,7 +90,8 @@ describe("an unfinished test of Prime95", () => {
 			damaged[at]! ^= 1;
 			expect(() => decodePrime95Save(damaged), `byte ${at}`).toThrow(InvalidSaveError);
 		}
-		for (const length of [0, 51, 60, file.length - 4])
+		for (const length of [0, 51, 60, file.length - 4]) {
 			expect(() => decodePrime95Save(file.subarray(0, length))).toThrow(InvalidSaveError);
+		}
 	});
 });

@@ -40,8 +40,9 @@ describe("the save format", () => {
 
 	it("refuses every truncation, and a flipped bit in any byte", () => {
 		const file = Buffer.concat([...encodeSave(save(100))]);
-		for (let length = 0; length < file.length; length++)
+		for (let length = 0; length < file.length; length++) {
 			expect(() => decodeSave(file.subarray(0, length))).toThrow(InvalidSaveError);
+		}
 		for (let at = 0; at < file.length; at++) {
 			const flipped = Uint8Array.from(file);
 			flipped[at] = (flipped[at] ?? 0) ^ (1 << (at % 8));
@@ -250,8 +251,9 @@ it("finds the bounds of a P-1 that has begun, in either stage", async () => {
 	try {
 		expect(savedBounds(dataDir, 521)).toBeUndefined();
 		await mkdir(join(dataDir, "tests"));
-		for (const name of ["M521-p-1-100.save", "M521-p-1-50-7000.save", "M5210-p-1-100-9000.save"])
+		for (const name of ["M521-p-1-100.save", "M521-p-1-50-7000.save", "M5210-p-1-100-9000.save"]) {
 			await writeFile(join(dataDir, "tests", name), "");
+		}
 		expect(savedBounds(dataDir, 521)).toEqual({ b1: 100 });
 		await writeFile(join(dataDir, "tests", "M521-p-1-100-3000.save"), "");
 		expect(savedBounds(dataDir, 521)).toEqual({ b1: 100, b2: 3_000 });

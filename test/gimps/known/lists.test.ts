@@ -97,11 +97,12 @@ describe("a report of tests", () => {
 				.map((row) => row.join(delimiter))
 				.join("\r\n");
 		};
-		for (const delimiter of [",", ";", "\t"])
+		for (const delimiter of [",", ";", "\t"]) {
 			for (const quote of ["", '"']) {
 				expect(read(saved("1 Bad LL test results", delimiter, quote)).facts).toEqual([]);
 				expect(read(saved("1 Verified LL test results", delimiter, quote)).facts).toHaveLength(1);
 			}
+		}
 		expect(read(saved("1,234 Bad LL test results", ",", "")).facts).toEqual([]);
 	});
 
@@ -172,8 +173,9 @@ describe("a file", () => {
 			utf16,
 			Buffer.from(utf16).swap16(),
 			gzipSync(text),
-		])
+		]) {
 			expect(await linesOf(content)).toEqual([["list", lines]]);
+		}
 	});
 
 	it("is read if compressed with xz, as those of mersenne.ca are", async () => {
@@ -199,8 +201,9 @@ describe("a file", () => {
 
 	it("in zip format is read without what macOS adds, and with printable names", async () => {
 		const zip = new ZipFile();
-		for (const name of ["\u00e9\u001b[2J.csv", "__MACOSX/._a.csv", "lists/.DS_Store"])
+		for (const name of ["\u00e9\u001b[2J.csv", "__MACOSX/._a.csv", "lists/.DS_Store"]) {
 			zip.addBuffer(Buffer.from("11,1"), name);
+		}
 		zip.end();
 		expect(await linesOf(await buffer(zip.outputStream))).toEqual([["list: \u00e9?[2J.csv", ["11,1"]]]);
 	});

@@ -75,8 +75,9 @@ inPython.each(MISTAKES)("the judge finds the mistake %s", async (name, level, br
 		["--level", String(level)],
 	);
 	expect(new Set(Object.keys(failures(report)))).toEqual(new Set(breaks));
-	for (const { outcome, conversation } of report.checks)
+	for (const { outcome, conversation } of report.checks) {
 		if (outcome === "failed") expect(conversation?.length).toBeGreaterThan(0);
+	}
 	expect(report).toMatchObject({ passed: false, code: 1 });
 	if (name !== "dies-on-bad-line") return;
 	expect(report.crashes.map(({ ending }) => ending)).toEqual(breaks.map(() => "ended with exit code 1"));

@@ -18,8 +18,9 @@ async function failures(respond: Respond | undefined): Promise<Record<"failed" |
 	const ids = (Object.keys(TRIAL_RUNS) as (keyof typeof TRIAL_RUNS)[]).flatMap(
 		(name) => Object.keys(TRIALS[name]) as CheckId[],
 	);
-	for (const { outcome } of outcomes.values())
+	for (const { outcome } of outcomes.values()) {
 		if (outcome.is === "failed") expect(outcome.conversation.length).toBeGreaterThan(0);
+	}
 	const withOutcome = (is: string): CheckId[] =>
 		ids.filter((id) => (outcomes.get(id)?.outcome.is ?? "not reached") === is).toSorted();
 	return { failed: withOutcome("failed"), "not reached": withOutcome("not reached") };

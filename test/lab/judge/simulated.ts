@@ -167,8 +167,9 @@ function createFakeHost(
 		opened: ({ link }) => onOpen(connectionOf(link)),
 		dialFailed: (_address, reason) => onRefused?.(reason),
 		received: (link, parsed) => {
-			if (parsed.kind === "message")
+			if (parsed.kind === "message") {
 				readers.get(link)?.onBytes(new TextEncoder().encode(`${JSON.stringify(parsed.message)}\n`));
+			}
 		},
 		closed: (link) => readers.get(link)?.onEnd(),
 	};

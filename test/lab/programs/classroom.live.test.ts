@@ -322,8 +322,9 @@ test("a burst of results is saved a few times, and the last one is kept", async 
 	const renamed: string[] = [];
 	const watcher = watch(folder, (event, name) => event === "rename" && renamed.push(String(name)));
 	const { sendToClass } = await joinClass("anna", "machine 1");
-	for (let count = 1; count <= 1_000; count++)
+	for (let count = 1; count <= 1_000; count++) {
 		sendToClass({ type: "passes", level: 1, next: `rule ${count}`, rules: [true, false] });
+	}
 	await until("all have arrived", () => classroom.students[0]?.next === "rule 1000");
 	await classroom.close();
 	watcher.close();

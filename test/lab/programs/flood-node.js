@@ -30,23 +30,25 @@ function open(socket) {
 		if (msg_type === "PING") send(socket, probe("PONG"));
 		if (msg_type !== "PRIME") return;
 		known.add(originator);
-		for (const [other, link] of links)
+		for (const [other, link] of links) {
 			if (ttl > 0 && other !== from && other !== originator) {
 				process.stdout.write(`sent ${name} to ${other}\n`);
 				send(link, { ...message, msg_forwarder: me, ttl: ttl - 1 });
 			}
+		}
 	});
 }
 
 createServer(open).listen(me, "127.0.0.1");
 setInterval(() => {
-	for (const port of known)
+	for (const port of known) {
 		if (port !== me && !links.has(port)) {
 			const socket = connect(port, "127.0.0.1", () => send(socket, probe("PING")));
 			links.set(port, socket);
 			socket.on("close", () => links.get(port) === socket && links.delete(port));
 			open(socket);
 		}
+	}
 }, 300);
 setInterval(() => {
 	for (const socket of links.values()) send(socket, probe("PING"));

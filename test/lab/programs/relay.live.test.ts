@@ -79,8 +79,9 @@ test("a node that floods the network with primes is reported; the others receive
 	const ends = { link: 9, from: 2, to: 3 };
 	relay.handleEvent({ type: "dials", ...ends });
 	// A node sends its latest primes again on each new link.
-	for (let link = 0; link < 200; link++)
+	for (let link = 0; link < 200; link++) {
 		expect(relay.handleEvent({ type: "says", ...ends, text: prime(2, { msg_id: 5_000 + (link % 2) }) })).toBe(true);
+	}
 	received.length = 0;
 	const announced = Array.from({ length: 1_000 }, (_, msg_id) =>
 		relay.handleEvent({ type: "says", ...ends, text: prime(2, { msg_id, data: 2 }) }),

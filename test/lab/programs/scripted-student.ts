@@ -82,8 +82,9 @@ export class ScriptedStudent {
 		else if (message.type === "welcome") [this.id, this.peers] = [message.id, message.peers];
 		else if (message.type === "dials") this.#links.set(message.link, message.from);
 		else if (message.type === "hangs up") this.#links.delete(message.link);
-		else if (message.type === "says" && message.text.includes("msg_type"))
+		else if (message.type === "says" && message.text.includes("msg_type")) {
 			this.#respond(message.link, JSON.parse(message.text));
+		}
 	}
 
 	#respond(link: number, { msg_type, msg_id, msg_forwarder, msg_originator, ttl, data }: Message): void {
@@ -91,7 +92,8 @@ export class ScriptedStudent {
 		const name = `${msg_originator} ${msg_id}`;
 		if (msg_type !== "PRIME" || ttl === 0 || msg_originator === this.id || this.#seenPrimes.has(name)) return;
 		this.#seenPrimes.add(name);
-		for (const [other, peer] of this.#links)
+		for (const [other, peer] of this.#links) {
 			if (other !== link) this.say(other, peer, { msg_type, msg_id, msg_originator, ttl: ttl - 1, data });
+		}
 	}
 }

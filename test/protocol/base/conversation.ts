@@ -28,9 +28,9 @@ export function runConversation(text: string): string {
 		if (head === "node") node = createNode(Number(verb));
 		else if (head === "state") lines.push(`\t${formatState(node)}`);
 		else if (verb === "passes") while (node.timerAt() <= Number(head)) feed(node.timerAt(), { type: "timer" });
-		else if (verb === "verdict")
+		else if (verb === "verdict") {
 			feed(Number(head), { type: "verdict", claim: pendingClaims.get(Number(rest[0]))!, verdict: rest[1] as Verdict });
-		else feed(Number(head), parseInput(verb, rest));
+		} else feed(Number(head), parseInput(verb, rest));
 	}
 	return lines.join("\n");
 }

@@ -17,14 +17,16 @@ export function isMersennePrime(exponent: number): boolean {
  */
 export function hasSmallFactor(exponent: number): boolean {
 	if (exponent > 2 && !isPrime(exponent)) return true;
-	for (let factor = 2 * exponent + 1, k = 1; k <= 40 && factor < 2 ** exponent - 1; k++, factor += 2 * exponent)
+	for (let factor = 2 * exponent + 1, k = 1; k <= 40 && factor < 2 ** exponent - 1; k++, factor += 2 * exponent) {
 		if (powerOfTwo(exponent, BigInt(factor)) === 1n) return true;
+	}
 	return false;
 }
 
 function isPrime(number: number): boolean {
-	for (let divisor = 2; divisor * divisor <= number && divisor < 100_000; divisor++)
+	for (let divisor = 2; divisor * divisor <= number && divisor < 100_000; divisor++) {
 		if (number % divisor === 0) return false;
+	}
 	return number > 1;
 }
 

@@ -46,8 +46,9 @@ describe("the peer list", () => {
 
 	it("has room for directly connected peers, even after a flood of indirect ones", () => {
 		const peers = new Peers();
-		for (let id = 0; id < MAX_PEERS + 5; id++)
+		for (let id = 0; id < MAX_PEERS + 5; id++) {
 			expect(peers.markSeen(0, id, false) === undefined).toBe(id >= MAX_INDIRECT_PEERS);
+		}
 		for (let id = MAX_PEERS; id < 2 * MAX_PEERS; id++) peers.markSeen(0, id, true);
 		expect(peers.size).toBe(MAX_PEERS);
 		expect(peers.markSeen(1, 0, false)?.lastSeenAt).toBe(1);

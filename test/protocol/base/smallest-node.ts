@@ -90,8 +90,9 @@ function receive(link: Link, line: string): void {
 	else feed({ type: "message", message: received.message }, link);
 	if (isFirst) feed({ type: "linked", peer }, link);
 	const surplus = linksTo(peer).filter((other) => other !== activeLinkTo(peer));
-	if (surplus.length > 1 || (id < peer && link === activeLinkTo(peer)))
+	if (surplus.length > 1 || (id < peer && link === activeLinkTo(peer))) {
 		for (const other of surplus) transport.hangUp(other.link, "one is enough");
+	}
 }
 
 /**
@@ -106,12 +107,14 @@ function perform(output: Output, sourceLink?: Link): void {
 	if (output.type === "send") {
 		const to = output.to.map((peer) => (peer === sourceLink?.peer ? sourceLink : activeLinkTo(peer))?.link ?? -1);
 		transport.send(to, output.message);
-	} else if (output.type === "learned")
+	} else if (output.type === "learned") {
 		addresses.add(output.message.msg_originator_addr ?? `127.0.0.1:${output.message.msg_originator}`);
-	else if (output.type === "runs" && output.routine === "evict") {
-		for (const { link, peer, lastSeenAt } of links.values())
-			if (performance.now() - lastSeenAt > (peer === null ? 10_000 : timing.staleAfterMs))
+	} else if (output.type === "runs" && output.routine === "evict") {
+		for (const { link, peer, lastSeenAt } of links.values()) {
+			if (performance.now() - lastSeenAt > (peer === null ? 10_000 : timing.staleAfterMs)) {
 				transport.hangUp(link, "silent");
+			}
+		}
 	} else if (output.type === "check") {
 		const { claim } = output;
 		const test = (): Verdict =>
@@ -131,6 +134,7 @@ await transport.listen();
 feed({ type: "start" });
 setInterval(() => feed({ type: "timer" }), 50);
 setInterval(() => {
-	for (const address of addresses)
+	for (const address of addresses) {
 		if (![...links.values()].some(({ dialled }) => dialled === address)) transport.dial(address);
+	}
 }, 1_000);

@@ -51,8 +51,9 @@ describe("the address book", () => {
 		book.tcp.addConfigured(5, "a:1");
 		const dials = failUntil(book, "a:1", 0, 7_200_000);
 		expect(dials.length).toBeGreaterThan(230);
-		for (const [index, at] of dials.entries())
+		for (const [index, at] of dials.entries()) {
 			if (index > 0) expect(at - dials[index - 1]!).toBeLessThanOrEqual(REDIAL_CAP.maxMs + 2);
+		}
 	});
 
 	it("rotates its learned links at growing intervals, but never replaces a configured one", () => {
@@ -60,8 +61,9 @@ describe("the address book", () => {
 		const linked = new Set<string>();
 		const rotations: number[] = [];
 		book.tcp.addConfigured(0, "node:0");
-		for (let id = 1; id < 8; id++)
+		for (let id = 1; id < 8; id++) {
 			book.tcp.addLearned(0, `node:${id}`, { id, wasLinked: false, learnedFrom: "private" });
+		}
 		for (let now = 0; now < 600_000; now = Math.max(now + 1, book.nextDueAt)) {
 			for (const address of book.takeDueAddresses(now, (id) => linked.has(`node:${id}`))) {
 				book.tcp.onOpened(now, address);
@@ -93,8 +95,9 @@ describe("the address book", () => {
 		book.onLost(now, "a:1");
 		for (let failure = 1; failure < MAX_FAILURES; failure++) book.onLost(now, "a:1");
 		// Learning the address a hundred times has the same effect as learning it once.
-		for (let repeat = 0; repeat < 100; repeat++)
+		for (let repeat = 0; repeat < 100; repeat++) {
 			book.tcp.addLearned(now + repeat, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
+		}
 		expect(book.nextDueAt).toBe(now + REDIAL_CAP.maxMs);
 	});
 
@@ -156,15 +159,17 @@ describe("the address book", () => {
 
 	it("limits how many unknown addresses it dials per minute, and always dials configured ones first", () => {
 		const crowded = createBook();
-		for (let port = 1; port <= 100; port++)
+		for (let port = 1; port <= 100; port++) {
 			crowded.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		}
 		for (let port = 1; port <= 40; port++) crowded.tcp.addConfigured(0, `b:${port}`);
 		const dialled = crowded.takeDueAddresses(0, noneLinked);
 		expect(dialled.slice(0, 40)).toEqual(Array.from({ length: 40 }, (_, index) => `b:${index + 1}`));
 		expect(dialled).toHaveLength(40);
 		const unknown = createBook();
-		for (let port = 1; port <= 100; port++)
+		for (let port = 1; port <= 100; port++) {
 			unknown.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		}
 		let pending = unknown.takeDueAddresses(0, noneLinked);
 		expect(pending).toHaveLength(DIALLED_LINKS);
 		let dials = pending.length;
@@ -180,8 +185,9 @@ describe("the address book", () => {
 
 	it("keeps the requested number of links to learned addresses", () => {
 		const book = createBook(0.999, 2);
-		for (let port = 1; port <= 5; port++)
+		for (let port = 1; port <= 5; port++) {
 			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		}
 		const dialled = book.takeDueAddresses(0, noneLinked);
 		expect(dialled).toHaveLength(2);
 		expect(book.takeDueAddresses(5_000, noneLinked)).toEqual([]);
@@ -202,8 +208,9 @@ describe("the address book", () => {
 
 	it("dials a learned address even with a target of 0 links, if the node has no link at all", () => {
 		const book = createBook(0.999, 0);
-		for (let port = 1; port <= 5; port++)
+		for (let port = 1; port <= 5; port++) {
 			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		}
 		expect(book.takeDueAddresses(0, (id) => id === 3)).toEqual([]);
 		expect(book.takeDueAddresses(1_000, noneLinked)).toHaveLength(1);
 	});
@@ -215,8 +222,9 @@ describe("the address book", () => {
 		book.tcp.onOpened(0, "good:1");
 		book.tcp.onAnswered("good:1", 1);
 		book.onLost(1, "good:1");
-		for (let port = 1; port <= MAX_LEARNED_ADDRESSES + 50; port++)
+		for (let port = 1; port <= MAX_LEARNED_ADDRESSES + 50; port++) {
 			book.tcp.addLearned(2, `bad:${port}`, { id: 1_000 + port, wasLinked: false, learnedFrom: "public" });
+		}
 		expect(book.tcp.entries.size).toBe(MAX_LEARNED_ADDRESSES);
 		book.tcp.onAnswered("good:1", 2);
 		expect(book.takeDueAddresses(100_000, (id) => id !== 2)).toEqual(["good:1"]);
@@ -272,9 +280,9 @@ describe("the address book", () => {
 				for (const { port, kind, elapsedMs } of steps) {
 					now += elapsedMs;
 					const address = `a:${port}`;
-					if (kind === "learn")
+					if (kind === "learn") {
 						book.tcp.addLearned(now, address, { id: port, wasLinked: false, learnedFrom: "public" });
-					else if (kind === "opened") book.tcp.onOpened(now, address);
+					} else if (kind === "opened") book.tcp.onOpened(now, address);
 					else if (kind === "answered") book.tcp.onAnswered(address, port);
 					else if (kind === "lost") book.onLost(now, elapsedMs % 2 === 0 ? address : dhtAddress(port));
 					else if (kind === "found") book.addDhtNodes(now, [dhtAddress(port)], elapsedMs % 2 === 0);
@@ -304,7 +312,7 @@ function dhtAddresses(count: number): string[] {
  */
 function linkUntil(book: AddressBook, end: number): { readonly links: Set<string>; readonly closedAt: number[] } {
 	const [links, closedAt] = [new Set<string>(), [] as number[]];
-	for (let now = 0; now < end; now = book.nextDueAt)
+	for (let now = 0; now < end; now = book.nextDueAt) {
 		for (const address of book.takeDueAddresses(now, noneLinked)) {
 			const replacedAddress = book.onDhtLinkOpened(now, address);
 			links.add(address);
@@ -313,14 +321,16 @@ function linkUntil(book: AddressBook, end: number): { readonly links: Set<string
 			links.delete(replacedAddress);
 			closedAt.push(now);
 		}
+	}
 	return { links, closedAt };
 }
 
 describe("the address book of a node on the DHT", () => {
 	it("dials a few nodes at a time until there are enough links, besides those over TCP", () => {
 		const book = createBook(0.5, 2);
-		for (let port = 1; port <= 5; port++)
+		for (let port = 1; port <= 5; port++) {
 			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
+		}
 		book.addDhtNodes(0, dhtAddresses(30), true);
 		const first = book.takeDueAddresses(0, noneLinked);
 		expect(first).toHaveLength(2 + MAX_PARALLEL_DHT_DIALS);
@@ -361,11 +371,12 @@ describe("the address book of a node on the DHT", () => {
 		let now = 0;
 		const dialsUntil = (end: number): number => {
 			let dials = 0;
-			for (; book.nextDueAt < end; now = Math.max(now, book.nextDueAt))
+			for (; book.nextDueAt < end; now = Math.max(now, book.nextDueAt)) {
 				for (const address of book.takeDueAddresses(now, noneLinked)) {
 					book.onLost(now, address);
 					dials++;
 				}
+			}
 			return dials;
 		};
 		const first = dialsUntil(MINUTE_MS);
@@ -387,11 +398,12 @@ describe("the address book of a node on the DHT", () => {
 		const [linked] = links;
 		book.onLost(lostAt, linked!);
 		const dialled: string[] = [];
-		for (let now = lostAt; now < lostAt + MINUTE_MS; now = book.nextDueAt)
+		for (let now = lostAt; now < lostAt + MINUTE_MS; now = book.nextDueAt) {
 			for (const address of book.takeDueAddresses(now, noneLinked)) {
 				dialled.push(address);
 				book.onLost(now, address);
 			}
+		}
 		expect(dialled.filter((address) => address === unused).length).toBeGreaterThan(1);
 	});
 

@@ -50,11 +50,12 @@ describe("a node guesses", () => {
 		node.random = () => 0;
 		tell(informer(node, { host: "::1", loopback: true }), 7000);
 		const tried: string[] = [];
-		for (let round = 0; round < 12; round++, node.pass(SECOND))
+		for (let round = 0; round < 12; round++, node.pass(SECOND)) {
 			for (const address of dials(node)) {
 				tried.push(address);
 				node.feed({ type: "dial-failed", address, reason: "refused" });
 			}
+		}
 		expect(tried.toSorted()).toEqual([...times(4, () => "127.0.0.1:7000"), ...times(4, () => "[::1]:7000")]);
 	});
 
@@ -138,8 +139,9 @@ it("a node dials as soon as it wakes up, and a reset forgets all learned address
 	node.feed({ type: "addresses-found", addresses: [addressOfKey(keyOf("ann"))], isBack: false });
 	expect(dials(node)).toHaveLength(3);
 	node.feed({ type: "reset" });
-	for (const address of ["198.51.100.1:1", addressOfKey(keyOf("ann"))])
+	for (const address of ["198.51.100.1:1", addressOfKey(keyOf("ann"))]) {
 		node.feed({ type: "dial-failed", address, reason: "" });
+	}
 	node.jump(MINUTE);
 	expect(dials(node)).toEqual([]);
 });
@@ -452,12 +454,14 @@ it("a node has no more than its 8 dialled links after an outage of its network",
 	for (let second = 0; second < 60 && pending.flat().length <= 16; second++) {
 		pending.push(dialledSoFar(node));
 		node.clear();
-		if (pending.length > 5)
+		if (pending.length > 5) {
 			for (const address of pending.shift()!) node.feed({ type: "dial-failed", address, reason: "timeout" });
+		}
 		node.pass(SECOND);
 	}
-	for (const { address, id } of restoredPeers)
+	for (const { address, id } of restoredPeers) {
 		if (pending.flat().includes(address)) node.connect({ direction: "dialled", address, id });
+	}
 	node.pass(MINUTE);
 	expect(node.core.status().links.length).toBeLessThanOrEqual(8);
 });

@@ -59,8 +59,9 @@ class Party {
 
 	feed(input: NodeInput): void {
 		for (const output of this.#node.handle(0, input)) {
-			if (output.type === "verify")
+			if (output.type === "verify") {
 				this.feed({ type: "verified", id: output.id, isValid: signature(output.key, output.text) === output.sig });
+			}
 			if (output.type === "send") for (const { link } of output.to) this.#onSend(link, output.message);
 		}
 	}

@@ -17,8 +17,9 @@ describe("penalty points", () => {
 		expect(scores.points(PENALTY_HALF_LIFE_MS, "a")).toBe(25);
 		expect(scores.points(2 * PENALTY_HALF_LIFE_MS, "a")).toBe(12.5);
 		// One small violation per minute never reaches the limit.
-		for (let minute = 1; minute < 1_000; minute++)
+		for (let minute = 1; minute < 1_000; minute++) {
 			expect(scores.add(minute * 60_000, "c", "relayed-false-claim")).toBe(false);
+		}
 	});
 
 	it("are remembered for a limited number of hosts, the latest ones", () => {

@@ -8,8 +8,9 @@ describe("message kinds", () => {
 		const lineOf = (type: string): string =>
 			`{"msg_type":"${type}","msg_id":1,"msg_forwarder":5,"msg_originator":5,"ttl":0,"data":null}`;
 		for (const type of Object.keys(KINDS)) expect(parseMessage(lineOf(type)).kind).not.toBe("unknown");
-		for (const type of ["", "ping", "toString", "constructor", "__proto__", "hasOwnProperty"])
+		for (const type of ["", "ping", "toString", "constructor", "__proto__", "hasOwnProperty"]) {
 			expect(parseMessage(lineOf(type))).toEqual({ kind: "unknown", type, forwarder: 5 });
+		}
 	});
 
 	it("wait for earlier records to be stored, except those that do not depend on any", () => {

@@ -70,8 +70,9 @@ describe("a line", () => {
 				const received = parseMessage(line);
 				// JSON does not distinguish -0 from 0.
 				if (received.kind === "message") expect(received.message).toEqual(JSON.parse(line));
-				else if (field !== "msg_type")
+				else if (field !== "msg_type") {
 					expect(received).toMatchObject({ kind: "fault", fault: { code: "bad-field", field } });
+				}
 			}),
 			{ numRuns: 1_000 },
 		);

@@ -65,7 +65,7 @@ it("a node that recovers its journal signs nothing if its only peer leaves in mi
 	expect([node.events("page-taken").length, node.events("page-written")]).toEqual([8, []]);
 });
 
-for (const how of ["is started again later", "has finished its range"])
+for (const how of ["is started again later", "has finished its range"]) {
 	it(`two batches of unwritten records with a prime are stored in order if the node ${how}`, () => {
 		const to = how === "has finished its range" ? 11_500 : null;
 		const node = new ScriptedNode({ from: 4_096, to, secondsPerTest: 0.02, loadsLate: true });
@@ -86,6 +86,7 @@ for (const how of ["is started again later", "has finished its range"])
 		expect.soft(stored).toEqual([1, 2]);
 		expect(() => node.database).not.toThrow();
 	});
+}
 
 it("a large trusted journal is caught up at about a record a second", () => {
 	const node = new ScriptedNode(NO_WORK);

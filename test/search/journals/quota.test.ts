@@ -68,9 +68,11 @@ test("the journals of many trusted keys stay within a shared limit, and each of 
 test("to make room for new keys, journals of rejected keys are deleted first, then unconfirmed ones, and never those of trusted keys", () => {
 	const node = new FloodedNode();
 	const levels = ["rejected", "untrusted", "confirmed", "trusted"] as const;
-	for (const level of levels)
-		for (let index = 0; index < MAX_JOURNALS / 5; index++)
+	for (const level of levels) {
+		for (let index = 0; index < MAX_JOURNALS / 5; index++) {
 			node.trust(`${level} ${index}`, level === "confirmed" ? "untrusted" : level);
+		}
+	}
 	const isStored = (key: string): boolean => node.journals.table.find(key) !== undefined;
 	const remaining = (): number[] =>
 		levels.map(

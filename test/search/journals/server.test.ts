@@ -71,10 +71,12 @@ class ServerUnderTest {
 	}
 
 	#perform(output: JournalsOutput): void {
-		for (const { to, data } of messagesIn([output], "RESULT"))
+		for (const { to, data } of messagesIn([output], "RESULT")) {
 			this.sent.set(to[0]!.link, this.sentTo(to[0]!.link) + data.length);
-		if (output.type === "await-drain" && this.#readingLinks.has(output.link))
+		}
+		if (output.type === "await-drain" && this.#readingLinks.has(output.link)) {
 			this.clock.after(READ_MS, () => this.#journals.server.onDrained(this.clock.now, output.link));
+		}
 	}
 }
 

@@ -12,8 +12,9 @@ it("a slow partner that delivers a batch every 2 s has none of them thrown away"
 	const queue: Batch[] = [];
 	partner.listen = (message) => {
 		if (message.msg_type !== "WANT") return;
-		for (const [key, from, count] of message.data)
+		for (const [key, from, count] of message.data) {
 			queue.push(...node.authors.get(key)!.batches.slice(from - 1, from - 1 + count));
+		}
 	};
 	partner.have({ heads: authors.map(({ head }) => head) });
 	let sent = 0;

@@ -282,8 +282,9 @@ describe("a node answers", () => {
 		const isAnsweredWith = (bytes: number): boolean => {
 			node.clear();
 			ann.send("WANT", [want(1)]);
-			for (const { id } of node.of("read-batches"))
+			for (const { id } of node.of("read-batches")) {
 				node.feed({ type: "batches-read", id, batches: [batch], bytes, remaining: [] });
+			}
 			return seqsAt(ann).length > 0;
 		};
 		expect([64e6, 4.5e6, 1].map(isAnsweredWith)).toEqual([true, true, false]);

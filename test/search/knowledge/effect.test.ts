@@ -160,8 +160,9 @@ describe("a new record", () => {
 		const knowledge = new Knowledge({});
 		knowledge.setTrusted(1, true);
 		knowledge.setSmallResult(13, true);
-		for (const exponent of [9_687, 11, 13])
+		for (const exponent of [9_687, 11, 13]) {
 			expect(knowledge.add(1, { kind: "LL", exponent, res64: ZERO, shift: 0 }).type).toBe("irrelevant");
+		}
 		expect(knowledge.state(9_687)).toBe("none");
 	});
 

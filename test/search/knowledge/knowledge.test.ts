@@ -106,8 +106,9 @@ class Pair {
 		this.oracle = new Oracle(bounds.from, bounds.to ?? Infinity);
 		this.knowledge.setTrusted(KEYS, true);
 		this.oracle.trusted.add(KEYS);
-		for (const exponent of numbersIn({ start: Math.max(3, start), end: start + resolvedWidth }))
+		for (const exponent of numbersIn({ start: Math.max(3, start), end: start + resolvedWidth })) {
 			if (!failsQuickCheck(exponent)) this.add(KEYS, { kind: "factor", exponent, factor: "7" });
+		}
 	}
 
 	add(keyId: number, record: ResultRecord): void {
@@ -140,8 +141,9 @@ class Pair {
 	compare(): void {
 		const { knowledge, oracle } = this;
 		const [start, end] = [this.#start, this.#start + 2 * WIDTH];
-		for (const exponent of numbersIn({ start, end }))
+		for (const exponent of numbersIn({ start, end })) {
 			expect(knowledge.state(exponent), String(exponent)).toBe(oracle.state(exponent));
+		}
 		expect(knowledge.frontier).toBe(oracle.frontier(end));
 		const blocks = oracle.openBlocks(end);
 		expect(knowledge.openBlocks(blocks.length, () => false)).toEqual(blocks);
@@ -210,8 +212,9 @@ describe("Knowledge", () => {
 	it("finds the lowest open exponent above many results", () => {
 		const knowledge = new Knowledge({ from: 3 });
 		knowledge.setTrusted(1, true);
-		for (const exponent of primesBetween(3, 50_000))
+		for (const exponent of primesBetween(3, 50_000)) {
 			knowledge.add(1, { kind: "LL", exponent, res64: RESIDUES[4], shift: 0 });
+		}
 		expect(knowledge.frontier).toBe(
 			numbersIn({ start: 50_000, end: 51_000 }).find((exponent) => !failsQuickCheck(exponent)),
 		);
@@ -220,8 +223,9 @@ describe("Knowledge", () => {
 	it("reopens the exponents of a key that loses its trust, and closes them again if it is trusted again", () => {
 		const knowledge = new Knowledge({ from: 3 });
 		knowledge.setTrusted(1, true);
-		for (const exponent of primesBetween(3, 20_000))
+		for (const exponent of primesBetween(3, 20_000)) {
 			knowledge.add(1, { kind: "PRP", exponent, res64: RESIDUES[4], shift: 0 });
+		}
 		const high = knowledge.frontier!;
 		knowledge.setTrusted(1, false);
 		expect(knowledge.frontier).toBe(3);
@@ -232,8 +236,9 @@ describe("Knowledge", () => {
 	it("reports a bounded range as resolved only when all of it was checked", () => {
 		const knowledge = new Knowledge({ from: 100_000, to: 200_000 });
 		expect(knowledge.frontier).not.toBeNull();
-		for (const exponent of primesBetween(100_000, 200_001))
+		for (const exponent of primesBetween(100_000, 200_001)) {
 			if (!failsQuickCheck(exponent)) knowledge.setSmallResult(exponent, false);
+		}
 		expect(knowledge.frontier).toBeNull();
 		expect(knowledge.openBlocks(10, () => false)).toEqual([]);
 	});

@@ -43,8 +43,9 @@ timed(
 );
 const open = blocks.flatMap((block) => block.open);
 timed("add a batch of 400 records near the frontier", () => {
-	for (let row = 0; row < 400; row++)
+	for (let row = 0; row < 400; row++) {
 		knowledge.add(0, { kind: "LL", exponent: open[row * 7]!, res64: "0123456789ABCDEF", shift: 0 });
+	}
 });
 timed("frontier", () => knowledge.frontier, 1_000);
 

@@ -56,10 +56,12 @@ export class Oracle {
 		const votes = new Map<string, Entry[]>();
 		for (const key of new Set(trusted.map((entry) => entry.key))) {
 			const own = new Map<string, Entry>();
-			for (const entry of trusted)
+			for (const entry of trusted) {
 				if (entry.key === key && entry.record.kind === kind) own.set(entry.record.res64, entry);
-			for (const res64 of [...own.keys()].sort().slice(0, 2))
+			}
+			for (const res64 of [...own.keys()].sort().slice(0, 2)) {
 				votes.set(res64, [...(votes.get(res64) ?? []), own.get(res64)!]);
+			}
 		}
 		return votes;
 	}
@@ -70,8 +72,9 @@ export class Oracle {
 
 	/** The lowest exponent that needs a test; null if there is none below the end. */
 	frontier(end: number): number | null {
-		for (let exponent = this.from; exponent <= Math.min(this.to, end); exponent++)
+		for (let exponent = this.from; exponent <= Math.min(this.to, end); exponent++) {
 			if (this.#needsTest(exponent)) return exponent;
+		}
 		return null;
 	}
 

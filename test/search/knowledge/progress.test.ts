@@ -18,9 +18,11 @@ function give(knowledge: Knowledge, state: keyof typeof RESIDUES | "factored", .
 	for (const key of [1, 2]) knowledge.setTrusted(key, true);
 	for (const exponent of exponents) {
 		if (state === "factored") knowledge.add(1, { kind: "factor", exponent, factor: "7" });
-		else
-			for (const [index, residue] of RESIDUES[state].entries())
+		else {
+			for (const [index, residue] of RESIDUES[state].entries()) {
 				knowledge.add(index + 1, { kind: "LL", exponent, res64: String(residue).padStart(16, "0"), shift: 0 });
+			}
+		}
 	}
 }
 

@@ -7,9 +7,11 @@ import { primesBetween } from "../primes.ts";
 /** The lowest exponents that pass the quick check. */
 export function candidates(count: number): Uint32Array {
 	const found = new Uint32Array(count);
-	for (let start = 0, size = 0; size < count; start += 65_536)
-		for (const prime of primesBetween(Math.max(3, start), start + 65_536))
+	for (let start = 0, size = 0; size < count; start += 65_536) {
+		for (const prime of primesBetween(Math.max(3, start), start + 65_536)) {
 			if (size < count && !hasSmallFactor(prime)) found[size++] = prime;
+		}
+	}
 	return found;
 }
 

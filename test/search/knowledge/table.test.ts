@@ -19,8 +19,9 @@ function orders(entries: readonly Entry[]): Entry[][] {
 
 it("the two smallest residues of a key are kept, in whatever order they arrive", () => {
 	const entries = [entry(1, LL, 10, 90), entry(1, LL, 20, 30), entry(1, LL, 20, 50), entry(1, LL, 30, 0)];
-	for (const order of orders(entries))
+	for (const order of orders(entries)) {
 		expect(unpacked(tableOf(order).of(P)).map(({ res64 }) => res64)).toEqual(["0000000A0000005A", "000000140000001E"]);
+	}
 });
 
 it("a residue stays marked as proved if its key also publishes it as a test", () => {
@@ -30,12 +31,13 @@ it("a residue stays marked as proved if its key also publishes it as a test", ()
 });
 
 it("results are listed by key, kind and residue, and a factor has no residue", () => {
-	for (const order of orders([entry(1, LL, 5), entry(1, PRP, 1), entry(2, FACTOR)]))
+	for (const order of orders([entry(1, LL, 5), entry(1, PRP, 1), entry(2, FACTOR)])) {
 		expect(unpacked(tableOf(order).of(P))).toEqual([
 			{ key: 1, kind: "LL", res64: "0000000500000000" },
 			{ key: 1, kind: "PRP", res64: "0000000100000000" },
 			{ key: 2, kind: "factor", res64: null },
 		]);
+	}
 });
 
 it("a forgotten key leaves nothing to the next key with its number, and the results of others stay", () => {

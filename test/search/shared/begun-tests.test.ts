@@ -88,8 +88,9 @@ describe("a begun test", () => {
 			[A, 0.2],
 			[B, 0.3],
 			[C, 0.1],
-		] as const)
+		] as const) {
 			node.progress.set(exponent, done);
+		}
 		const after = (options: Options): number[] => {
 			node.restart({ afterMs: HOUR, ...options });
 			node.pass(0);

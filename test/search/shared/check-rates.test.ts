@@ -420,8 +420,9 @@ it("checks that wait in the engine beyond the next round cause no pause", () => 
 	node.random = () => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647 / 2;
 	node.pass(SECOND);
 	const newcomers = times(6, (index) => node.author(`new ${index}`));
-	for (const [index, author] of newcomers.entries())
+	for (const [index, author] of newcomers.entries()) {
 		author.publish(...openFrom(500_000 + 1_000 * index, 3).map((exponent) => ll(exponent)));
+	}
 	for (let tests = 0; tests < 60; tests++) {
 		node.pass(5 * SECOND);
 		node.finish();

@@ -84,8 +84,9 @@ describe("a round of checks", () => {
 
 	it("has one check for a confirmed key that waits for room among the trusted ones", () => {
 		const trust = new Trust();
-		for (const key of [...times(16, (index) => index + 1), EVE])
+		for (const key of [...times(16, (index) => index + 1), EVE]) {
 			for (const exponent of [1_000, 1_001, 1_002]) trust.addAgreement(key, OWN, exponent);
+		}
 		const checks = newChecks({}, trust);
 		sample(checks, EVE, 1_000);
 		expect(due(checks, HOUR)).toEqual([1_000]);

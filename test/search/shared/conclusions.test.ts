@@ -260,13 +260,14 @@ describe("stored results", () => {
 	/** Loads each record as a portion of its own. The journal of the key "gone" has been deleted. */
 	function load(parts: Parts, stored: Results, unwritten: readonly WireRecord[] = []) {
 		const results = new RestoredResults(parts.evidence);
-		for (const [name, records] of Object.entries(stored))
+		for (const [name, records] of Object.entries(stored)) {
 			for (const record of recordsOf({ records })) {
 				const { kind, high, low, shift } = packRecord(record);
 				const rows = Uint32Array.of(0, record.exponent, kind, high, low, shift);
 				const key = name === "gone" ? NOBODY : parts.journal(name).number;
 				results.add(parts.now, { rows, finders: [] }, Uint32Array.of(key));
 			}
+		}
 		return results.finish(parts.now, recordsOf({ records: unwritten }));
 	}
 

@@ -178,8 +178,9 @@ it("pieces of strangers' files do not displace a larger interrupted download", (
 it("a restart does not load the false factors that were ignored when they arrived", () => {
 	const node = new ScriptedNode(NO_WORK);
 	const list = `0 1${" 1 1".repeat(7_900)}`;
-	for (let index = 0; index < 10; index++)
+	for (let index = 0; index < 10; index++) {
 		node.author(`new ${index}`).publish([1_000_001 + 16_000 * index, "K", 280_000_000, list]);
+	}
 	const count = (): number =>
 		times(10, (index) => node.author(`new ${index}`).status?.records ?? 0).reduce((a, b) => a + b);
 	const before = count();
@@ -258,8 +259,9 @@ it("a node finishes a range although new keys publish a true factor and are then
 it("a node keeps three quarters of a worker although new keys end their checks with a factor", () => {
 	const node = new ScriptedNode({ from: 900_000, secondsPerTest: 50 });
 	const baits = openFrom(800_000, 1_000).filter((exponent) => factorOf(exponent) !== null);
-	for (let index = 0; index < 45; index += 3)
+	for (let index = 0; index < 45; index += 3) {
 		node.author(`key ${index}`).publish(...baits.slice(index, index + 3).map((bait) => ll(bait, WRONG)));
+	}
 	let ownTests = 0;
 	for (let turn = 0; turn < 40; turn++) {
 		node.pass(SECOND);
@@ -288,8 +290,9 @@ it("a node accepts the lease of a trusted key that a partner forwards among thos
 it("false copies leave the search three quarters of its speed although their keys give up during the check", () => {
 	const node = new ScriptedNode({ from: 400_000, secondsPerTest: (exponent) => (exponent < 10_000 ? 0.01 : 50) });
 	node.trusted("ann").publish(...OPEN.map((exponent) => ll(exponent)));
-	for (let index = 0; index < 40; index++)
+	for (let index = 0; index < 40; index++) {
 		node.author(`new ${index}`).publish(ll(OPEN[index]!, WRONG), ll(5_009), ll(5_023));
+	}
 	let own = 0;
 	for (let turn = 0; turn < 40; turn++) {
 		node.pass(50 * SECOND);
@@ -330,8 +333,9 @@ it("a key without results does not stay new by leasing a low block too", () => {
 
 it("new keys with true residues below the range leave the search three quarters of its speed", () => {
 	const node = new ScriptedNode({ from: 400_000, secondsPerTest: 20 });
-	for (let index = 0; index < 60; index += 3)
+	for (let index = 0; index < 60; index += 3) {
 		node.author(`new ${index}`).publish(...OPEN.slice(index, index + 3).map((p) => ll(p)));
+	}
 	let own = 0;
 	for (let turn = 0; turn < 60; turn++) {
 		node.pass(20 * SECOND);

@@ -311,8 +311,9 @@ it("the repetition of an own long test ends when the untrusted key that disputed
 it("disputes between untrusted keys do not make a restart lose a double check", () => {
 	const node = new ScriptedNode({ from: A, doubleCheck: 1 });
 	node.pass(0);
-	for (const [name, res64] of Object.entries({ eve: WRONG, mal: "00000000BAADF00D" }))
+	for (const [name, res64] of Object.entries({ eve: WRONG, mal: "00000000BAADF00D" })) {
 		node.author(name).publish(...openFrom(20_000, 300).map((exponent) => ll(exponent, res64)));
+	}
 	node.trusted("ann").publish(ll(OPEN[300]!));
 	node.pass(3 * MINUTE);
 	expect(node.database.state.agenda!.checks).toContainEqual({ exponent: OPEN[300], reason: "double-check" });

@@ -21,8 +21,9 @@ let now: number;
 
 function feed(input: SharedInput): void {
 	for (const output of search.handle(now, input)) {
-		if (output.type === "verify-leases")
+		if (output.type === "verify-leases") {
 			feed({ type: "leases-verified", id: output.id, answers: output.leases.map(() => true) });
+		}
 	}
 }
 

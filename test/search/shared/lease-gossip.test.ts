@@ -131,17 +131,19 @@ describe("signature checks", () => {
 		const lease = { key, number: 1, cells: [], seconds: 60, sig: "s".repeat(86) };
 		node.clear();
 		node.delayed.add("verify-leases");
-		for (let left = count; left > 0; left -= 64)
+		for (let left = count; left > 0; left -= 64) {
 			peer.send(
 				"LEASE",
 				times(Math.min(64, left), () => lease),
 			);
+		}
 		return verified(node);
 	}
 
 	function answer(node: ScriptedNode): void {
-		for (const { id, leases } of node.of("verify-leases"))
+		for (const { id, leases } of node.of("verify-leases")) {
 			node.feed({ type: "leases-verified", id, answers: leases.map(() => true) });
+		}
 	}
 
 	it("are limited to 1,000 at a time, and on one link to a burst of 1,024 and 30 a second", () => {

@@ -37,8 +37,9 @@ function serve(node: ScriptedNode, exponents: readonly number[], maxPieces = Inf
 }
 
 function offerAll(author: Author, exponents: readonly number[]): void {
-	for (let start = 0; start < exponents.length; start += 250)
+	for (let start = 0; start < exponents.length; start += 250) {
 		author.sign(exponents.slice(start, start + 250).flatMap((exponent) => offer(exponent, WRONG)));
+	}
 	author.deliver();
 }
 
@@ -150,8 +151,9 @@ it("a key whose files never arrive in full cannot make the node sign a batch eve
 	offerAll(node.author("eve"), OPEN.slice(0, 100));
 	for (let second = 0; second < 600; second++) {
 		node.pass(SECOND);
-		if (second % 2 === 0)
+		if (second % 2 === 0) {
 			for (const hash of asked.splice(0)) source.send("PIECE", { hash, at: PROOF_PIECE_BYTES, bytes: "" });
+		}
 	}
 	expect(node.events("page-written").length).toBeLessThan(20);
 });
@@ -163,8 +165,9 @@ it.for([false, true])(
 		const source = node.partner();
 		let hasFile = false;
 		source.listen = ({ msg_type, data }) => {
-			if (msg_type === "PIECE")
+			if (msg_type === "PIECE") {
 				source.sendPiece(data, hasFile && data.hash === proofHash(PRIME) ? proofBytes(PRIME) : 0);
+			}
 		};
 		node.trusted("bob").publish(prp(PRIME, WRONG), [PRIME, "P", 5, proofBytes(PRIME), proofHash(0)]);
 		node.author("ann").publish(prp(PRIME), proof(PRIME));

@@ -393,8 +393,9 @@ describe("downloads", () => {
 		node.serves = "none";
 		node.offer(node.trusted("ann"));
 		node.jump(5 * SECOND);
-		for (let failures = 1; failures < 13; failures++)
+		for (let failures = 1; failures < 13; failures++) {
 			node.expectFrom(node.now + Math.min(15 * SECOND * 2 ** failures, 6 * HOUR), () => node.downloads > failures);
+		}
 		node.serves = "all";
 		node.connectSource();
 		node.expectFrom(node.now + 5 * SECOND, () => node.checks.length > 0);
@@ -782,8 +783,9 @@ it("the oldest offer of a key gives way to its 1,025th", () => {
 	const node = new Checker(QUICK);
 	const ann = node.author("ann");
 	const exponents = openFrom(300_000, 1_025);
-	for (let index = 0; index < 1_025; index += 205)
+	for (let index = 0; index < 1_025; index += 205) {
 		ann.sign(exponents.slice(index, index + 205).flatMap((exponent) => node.proof(ann, exponent)));
+	}
 	ann.deliver();
 	node.jump(5 * SECOND);
 	expect(node.checks).toEqual([exponents[1]]);

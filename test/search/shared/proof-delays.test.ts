@@ -17,8 +17,9 @@ function source(node: ScriptedNode, upTo = BYTES): Peer {
 	const peer = node.partner();
 	peer.listen = ({ msg_type, data }) => {
 		if (msg_type === "PIECE" && data.hash !== HASH) peer.send("PIECE", { ...data, bytes: "" });
-		else if (msg_type === "PIECE" && data.at < upTo)
+		else if (msg_type === "PIECE" && data.at < upTo) {
 			peer.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(24_576, BYTES - data.at))) });
+		}
 	};
 	return peer;
 }

@@ -38,8 +38,9 @@ function runFetcher(
 	const clock = new Clock();
 	const outcomes = new Map<number, readonly [string, number]>();
 	const journals = { partners: new Partners(new JournalTable("own")) };
-	for (const link of partners.keys())
+	for (const link of partners.keys()) {
 		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
+	}
 	const emit = (output: SharedOutput): void => {
 		if (output.type === "check-proof") outcomes.set(output.exponent, ["fetched", clock.now]);
 		if (output.type !== "send" || output.payload.msg_type !== "PIECE") return;
@@ -80,16 +81,18 @@ it("a partner that is too slow is replaced by another one that has the file", ()
 	for (const partners of [
 		[late, quick],
 		[quick, late],
-	])
+	]) {
 		expect(runFetcher(partners, [proof(3)], 60_000).get(3)?.[0]).toBe("fetched");
+	}
 });
 
 /** A fetcher whose partners are answered by hand. */
 function manualFetcher(partnerCount: number) {
 	const outputs: SharedOutput[] = [];
 	const journals = { partners: new Partners(new JournalTable("own")) };
-	for (let link = 0; link < partnerCount; link++)
+	for (let link = 0; link < partnerCount; link++) {
 		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
+	}
 	const fetcher = new ProofFetcher(
 		{ emit: (output) => void outputs.push(output), journals, random: () => 0 },
 		() => {},

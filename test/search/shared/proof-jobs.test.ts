@@ -289,8 +289,9 @@ describe("the turn of a node", () => {
 		const parts = newParts(SLOW);
 		const turns = new ProofTurns(parts.dependencies);
 		const announced = [0, 59, 61].map((seconds) => {
-			for (const exponent of EXPONENTS.slice(0, 20))
+			for (const exponent of EXPONENTS.slice(0, 20)) {
 				turns.announce(parts.now + seconds * SECOND, offerOf(parts, prover, { exponent }), 1);
+			}
 			return parts.journals.writer.pendingCount;
 		});
 		expect(announced).toEqual(counts);
@@ -347,9 +348,11 @@ describe("an offer", () => {
 	it("that needs a check is kept in a restart, and of the others the latest, up to 1,024 in all", () => {
 		const parts = newParts();
 		const key = parts.journal("eve").number;
-		for (const exponent of EXPONENTS)
-			for (const each of exponent === A ? [key] : [key, OWN])
+		for (const exponent of EXPONENTS) {
+			for (const each of exponent === A ? [key] : [key, OWN]) {
 				parts.evidence.knowledge.add(each, { kind: "PRP", exponent, res64: RIGHT, shift: 1 });
+			}
+		}
 		const notices = EXPONENTS.map((exponent, time) => ({
 			key,
 			time,

@@ -49,8 +49,9 @@ function isProofRequested(exponent: number, power: number, trustedKeys: readonly
 	search.handle(0, fromPartner({ msg_type: "HAVE", data: { heads: [["other", 1, "hash01"]], forks: [] } }));
 	let isRequested = false;
 	for (let now = 1_000; now < 60_000; now += 1_000) {
-		if (now === 3_000)
+		if (now === 3_000) {
 			search.handle(now, fromPartner({ msg_type: "HAVE", data: { heads: [["next", 1, "hash01"]], forks: [] } }));
+		}
 		for (const output of search.handle(now, { type: "timer" })) {
 			if (output.type !== "send") continue;
 			if (output.payload.msg_type === "PIECE") isRequested = true;
@@ -64,9 +65,11 @@ function isProofRequested(exponent: number, power: number, trustedKeys: readonly
 				records: key === "other" ? records : [[exponent + 2, "R", "A".repeat(16), 1] as const],
 				sig: "",
 			};
-			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] })))
-				if (question.type === "verify-batches")
+			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] }))) {
+				if (question.type === "verify-batches") {
 					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash01", bytes: 200 }] });
+				}
+			}
 		}
 	}
 	return isRequested;
@@ -103,7 +106,7 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 	search.handle(2, { type: "linked", partner });
 	search.handle(3, fromPartner({ msg_type: "HAVE", data: { heads: [["other", 2, "hash02"]], forks: [] } }));
 	const dropped: string[] = [];
-	for (let now = 1_000; now < 10_000; now += 1_000)
+	for (let now = 1_000; now < 10_000; now += 1_000) {
 		for (const output of search.handle(now, { type: "timer" })) {
 			if (output.type === "drop-proof") dropped.push(output.hash);
 			if (output.type !== "send" || output.payload.msg_type !== "WANT") continue;
@@ -115,10 +118,13 @@ it("the proof of a number is deleted when a factor becomes known", () => {
 				records: [[exponent, "F", "7"]] as WireRecord[],
 				sig: "",
 			};
-			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] })))
-				if (question.type === "verify-batches")
+			for (const question of search.handle(now, fromPartner({ msg_type: "RESULT", data: [batch] }))) {
+				if (question.type === "verify-batches") {
 					search.handle(now, { type: "batches-verified", id: question.id, answers: [{ hash: "hash02", bytes: 200 }] });
+				}
+			}
 		}
+	}
 	expect(dropped).toEqual([proof.hash]);
 });
 

@@ -152,8 +152,9 @@ it.for([false, true])("a newcomer's result is left alone for a while (it has pub
 	node.partner().serveProofs([A], 7);
 	const ann = node.author("ann");
 	const factors: WireRecord[] = [];
-	for (let exponent = 400_003; factors.length < (hasFactors ? 1_100 : 0); exponent += 4)
+	for (let exponent = 400_003; factors.length < (hasFactors ? 1_100 : 0); exponent += 4) {
 		if (isPrime(exponent) && isPrime(2 * exponent + 1)) factors.push([exponent, "F", `${2 * exponent + 1}`]);
+	}
 	for (let at = 0; at < factors.length; at += 100) ann.publish(...factors.slice(at, at + 100));
 	ann.publish(...withProof(A, 7));
 	expect(ann.trust).toBe("untrusted");

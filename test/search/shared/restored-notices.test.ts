@@ -8,8 +8,9 @@ test("at over 131,072 notices the longest lists share half of the room, with 128
 		for (let time = 1; time <= count; time++) restored.add(key, { key: 1, time, record: [129, "T"] });
 	};
 	const lengths = (): number[] => [...restored.byKey.values()].map(({ length }) => length);
-	for (let exponent = 1; exponent <= 129; exponent++)
+	for (let exponent = 1; exponent <= 129; exponent++) {
 		restored.add("flooding", { key: 1, time: 0, record: [exponent, "A", 0] });
+	}
 	add("honest", 100);
 	add("trusted", 40_000);
 	add("flooding", 90_843);

@@ -46,8 +46,9 @@ class Searcher {
 	feed(input: SharedInput): void {
 		for (const output of this.#search.handle(this.now, input)) {
 			this.outputs.push(output);
-			if (output.type === "verify-leases")
+			if (output.type === "verify-leases") {
 				this.feed({ type: "leases-verified", id: output.id, answers: output.leases.map(() => true) });
+			}
 		}
 	}
 
@@ -66,8 +67,9 @@ class Searcher {
 	/** Completes all requested tests. */
 	finishTests(): void {
 		const tests = this.outputs.splice(0).flatMap((output) => (output.type === "test" ? [output.exponent] : []));
-		for (const exponent of tests)
+		for (const exponent of tests) {
 			this.feed({ type: "tested", exponent, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
+		}
 	}
 
 	connect(link: number): Partner {

@@ -88,10 +88,11 @@ it("of over 4,096 claimed primes, 256 are forgotten: first those without a holde
 
 it("the pauses of the latest 1,024 tests that fail at their start are remembered", () => {
 	const { begun } = newSearch().scheduler;
-	for (let exponent = 0; exponent <= 1_024; exponent++)
+	for (let exponent = 0; exponent <= 1_024; exponent++) {
 		for (const now of [0, SECOND]) {
 			begun.onStarted(now, { exponent, reason: "own-block" });
 			begun.onFailed(now, exponent);
 		}
+	}
 	expect([0, 1].map((exponent) => begun.isPaused(SECOND, exponent))).toEqual([false, true]);
 });

@@ -85,8 +85,9 @@ test("a long double check is dropped if a factor arrives before it starts", () =
 test("scattered residues of an untrusted key take no memory for the exponents between them", () => {
 	const knowledge = new Knowledge({});
 	const before = knowledge.states.bytes;
-	for (const exponent of times(50, (index) => 8_192 * (100 + index) + 1))
+	for (const exponent of times(50, (index) => 8_192 * (100 + index) + 1)) {
 		for (const kind of ["LL", "PRP"] as const) knowledge.add(1, { kind, exponent, res64: WRONG, shift: 0 });
+	}
 	expect(knowledge.states.bytes).toBe(before);
 });
 
@@ -103,8 +104,9 @@ function work(node: ScriptedNode, ms: number): number[] {
 test("false results of 10 new keys do not save a trusted key its double checks", () => {
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 / 20 });
 	const ann = node.trusted("ann");
-	for (let key = 0; key < 10; key++)
+	for (let key = 0; key < 10; key++) {
 		node.author(`new ${key}`).publish(...OPEN.slice(3 * key, 3 * key + 3).map((exponent) => ll(exponent, WRONG)));
+	}
 	work(node, HOUR);
 	// One in 20 is drawn.
 	let draws = 0;

@@ -317,8 +317,9 @@ describe("a result that many keys share", () => {
 			[OWN, [1], A],
 			[OWN, [], B],
 			[2, [1], C],
-		] as const)
+		] as const) {
 			trust.addAgreements(later, earlier, exponent);
+		}
 		expect([A, B, C].map((exponent) => trust.hasChecked(exponent))).toEqual([true, false, false]);
 	});
 });

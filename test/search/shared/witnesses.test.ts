@@ -28,8 +28,9 @@ function stayOnline(node: ScriptedNode, ms: number): ScriptedNode {
  * These keys announce the prime, with ascending ids. Returns the name of the one that is credited.
  */
 function winner(node: ScriptedNode, ...names: string[]): string | undefined {
-	for (const [index, name] of names.entries())
+	for (const [index, name] of names.entries()) {
 		node.carrier.sendSigned(PRIME, keyOf(name), { msg_originator: 7000 + index });
+	}
 	return names[node.core.status().largest.finder - 7000];
 }
 

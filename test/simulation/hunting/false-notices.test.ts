@@ -63,8 +63,9 @@ it("a node finishes a test although it is outdone in each, and has short checks 
 		const reservations = [...honest.running.keys()].map((exponent) => reservationToWire(exponent, 0.99));
 		publish(world, liar, reservations);
 		world.run(MINUTE_MS);
-		if (honest.running.delete(check))
+		if (honest.running.delete(check)) {
 			honest.feed({ type: "tested", exponent: check, outcome: { kind: "LL", res64: "A".repeat(16), shift: 1 } });
+		}
 	}
 	expect(honest.tested.length).toBeGreaterThan(0);
 });

@@ -355,8 +355,9 @@ describe("a node that has computed a wrong residue", () => {
 	it("also learns of it from the journal that an earlier release has written", () => {
 		const world = new Volunteers(1);
 		const faulty = start(world, WIDE);
-		for (const res64 of ["A".repeat(16), prpResidueOf(ONLY)])
+		for (const res64 of ["A".repeat(16), prpResidueOf(ONLY)]) {
 			faulty.search.journals.writer.add(0, [ONLY, "R", res64, 1]);
+		}
 		restart(world, faulty, 1_000);
 		expect([faulty.search.needsNewKey, runningOn(faulty)]).toEqual([true, []]);
 		restart(world, faulty, 1_000);

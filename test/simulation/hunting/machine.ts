@@ -175,8 +175,9 @@ export class Machine {
 		for (const peer of machines) {
 			if (peer === this || !peer.isOn || peer.isOffline || this.isOffline || this.#links.has(peer.#id)) continue;
 			const ends = [[this, peer] as const, [peer, this] as const];
-			for (const [one, other] of ends)
+			for (const [one, other] of ends) {
 				one.#links.set(other.#id, { peer: other, pieces: new TokenBucket(clock.now, PIECE_RATE) });
+			}
 			for (const [one, other] of ends) one.feed({ type: "linked", partner: { link: other.#id, peer: other.#id } });
 		}
 	}
@@ -268,8 +269,9 @@ export class Machine {
 		const { clock } = this.#world;
 		const peer = this.#links.get(linkNumber)?.peer;
 		const link = peer && peer.#links.get(this.#id);
-		if (peer === undefined || link === undefined || (message.msg_type === "LEASE" && peer.#knowsAll(message.data)))
+		if (peer === undefined || link === undefined || (message.msg_type === "LEASE" && peer.#knowsAll(message.data))) {
 			return;
+		}
 		clock.after(LATENCY_MS, () => {
 			if (peer.#links.get(this.#id) !== link || (message.msg_type === "PIECE" && !link.pieces.take(clock.now))) return;
 			peer.feed({ type: "shared-message", from: { link: this.#id, peer: this.#id }, message });

@@ -148,11 +148,12 @@ export class Checker {
 			isKeyChanged &&
 			guiltyKeys.has(this.#announced.key) &&
 			whyRetired(database.state, this.#announced.key) !== "mistaken"
-		)
+		) {
 			guiltyKeys.add(key);
-		if (database.losses !== this.#announced.losses)
+		}
+		if (database.losses !== this.#announced.losses) {
 			this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };
-		else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
+		} else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
 		this.#hasHadLink = false;
 		this.#core = core;
 		this.#unwritten = [];
@@ -172,8 +173,9 @@ export class Checker {
 			this.#everTested,
 			this.#found,
 			this.#credits,
-		])
+		]) {
 			collection.clear();
+		}
 	}
 
 	/**
@@ -208,8 +210,9 @@ export class Checker {
 		// first.
 		const machines = this.#facts.testedBy.get(exponent) ?? new Set();
 		this.#facts.testedBy.set(exponent, machines.add(this));
-		if (shared?.evidence.knowledge.records(exponent).some(({ key }) => key !== OWN) === true)
+		if (shared?.evidence.knowledge.records(exponent).some(({ key }) => key !== OWN) === true) {
 			this.#checked.add(exponent);
+		}
 		for (const machine of machines.size > 1 ? machines : []) machine.#checked.add(exponent);
 		const isCheck = input.type !== "tested" || shared?.tests.isCheck(exponent) === true;
 		return !isCheck || shared?.evidence.claimantOf(exponent) === undefined;
@@ -223,33 +226,38 @@ export class Checker {
 		if (input.type === "start") this.#startedAt = now;
 		// A node that searches alone starts again at its last prime whenever it was interrupted, and so
 		// does the search of the small exponents.
-		if (input.type === "sleep" || input.type === "reset" || input.type === "test-failed")
-			for (const exponent of this.#timesTested.keys())
+		if (input.type === "sleep" || input.type === "reset" || input.type === "test-failed") {
+			for (const exponent of this.#timesTested.keys()) {
 				if (this.#core.shared === null || exponent < MIN_SHARED_EXPONENT) this.#timesTested.delete(exponent);
+			}
+		}
 		for (const output of outputs) {
 			if (output.type === "test") this.#onTestStarted(output.exponent, input);
 			else if (output.type === "cancel") this.#onCancelled(output.exponent, input);
 			else if (output.type === "check") this.#claimTests.add(output.exponent);
 			else if (output.type === "record") this.#onCredit(now, output);
-			else if (output.type === "credit" && output.credit.kind === "answers")
+			else if (output.type === "credit" && output.credit.kind === "answers") {
 				assert(output.credit.afterMs <= now - this.#startedAt, "a round trip is too long");
-			else if (output.type === "store") this.#unwritten.push(output.change);
+			} else if (output.type === "store") this.#unwritten.push(output.change);
 			else if (output.type === "event") this.#onEvent(output, mayFind);
 		}
 		const { shared } = this.#core;
 		assert(++this.#facts.steps < MAX_STEPS, "the nodes spin");
-		if (input.type === "sleep" || input.type === "stop")
+		if (input.type === "sleep" || input.type === "stop") {
 			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
-		if (input.type === "test-failed" && shared !== null && input.exponent >= MIN_SHARED_EXPONENT)
+		}
+		if (input.type === "test-failed" && shared !== null && input.exponent >= MIN_SHARED_EXPONENT) {
 			assert(!outputs.some(({ type }) => type === "cancel"), "the failure of one test ends another");
+		}
 		if (shared !== null) {
 			for (const exponent of shared.evidence.checks.doubleChecks.drawn) this.drawnChecks.add(exponent);
 			if (input.type !== "files-found") checkOwed(shared, this.#owedChecks);
 			this.#owedChecks = [...shared.evidence.checks.doubleChecks.drawn];
 		}
 		if (input.type === "loaded") this.#checkRestart();
-		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records")
+		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records") {
 			checkKeys(shared);
+		}
 		if (shared === null || input.type !== "timer") return;
 		let running = this.#claimTests.size;
 		for (const exponent of this.#tests.keys()) if (exponent >= MIN_SHARED_EXPONENT) running++;
@@ -306,8 +314,9 @@ export class Checker {
 		this.#everTested.add(exponent);
 		// Tests that ran ahead of a prime are thrown away by a search in order.
 		const isInOrder = this.#core.shared === null || exponent < MIN_SHARED_EXPONENT;
-		if (isInOrder && isKnownMersenne(exponent))
+		if (isInOrder && isKnownMersenne(exponent)) {
 			for (const other of this.#timesTested.keys()) if (other > exponent) this.#timesTested.delete(other);
+		}
 		const times = (this.#timesTested.get(exponent) ?? 0) + 1;
 		this.#timesTested.set(exponent, times);
 		assert(times <= MAX_TESTS_PER_EXPONENT, `${exponent} was tested ${times} times`);
@@ -355,8 +364,9 @@ export class Checker {
 	#checkRestart(): void {
 		const { node, shared } = this.#core;
 		const { seq, primes } = this.#announced;
-		for (const exponent of primes)
+		for (const exponent of primes) {
 			assert(node.base.primes.creditedMessage(exponent) !== undefined, `the announced prime ${exponent} is lost`);
+		}
 		if (shared !== null) assert(shared.journals.table.own.seq >= seq, `the announced batch ${seq} is lost`);
 		const { from, to } = this.options.searchOptions;
 		// A test of a moment that the engine held up is not continued outside a new range.
@@ -364,16 +374,18 @@ export class Checker {
 			(exponent >= from && exponent <= (to ?? exponent)) ||
 			1_000 * this.daemon.secondsPerTest(exponent) >= MIN_BEGUN_MS;
 		const isIntact = this.daemon.database.losses === this.#begun.losses && shared !== null;
-		for (const exponent of isIntact ? this.#begun.exponents.filter(isWanted) : [])
+		for (const exponent of isIntact ? this.#begun.exponents.filter(isWanted) : []) {
 			assert(
 				shared!.scheduler.begun.has(exponent) ||
 					(this.#isLong(exponent) ? isVerified(shared!, exponent) : shared!.evidence.isResolved(exponent)),
 				`the begun test of ${exponent} is forgotten`,
 			);
+		}
 		this.#begun = { ...this.#begun, exponents: [] };
 		const [before, after] = [this.#memory, this.#remember()];
-		if (before?.setting === after.setting)
+		if (before?.setting === after.setting) {
 			assert.deepEqual(after.knowledge, { ...after.knowledge, ...before.knowledge });
+		}
 		this.#memory = null;
 		this.checkTruth();
 	}
@@ -406,8 +418,9 @@ export class Checker {
 			.map((each) => `${each} ${knowledge.state(each)}`);
 		// At the limit of trusted keys, a test that two nodes ran at the same time may count as a check
 		// only after a restart. Likewise, the place of a rejected key may be filled only then.
-		if (trust.trustedKeys.length + trust.rejectedKeys.length >= TRUSTED_KEYS.free)
+		if (trust.trustedKeys.length + trust.rejectedKeys.length >= TRUSTED_KEYS.free) {
 			return { setting, knowledge: { exponent, finder, journals, forks } };
+		}
 		return {
 			setting,
 			knowledge: {
@@ -504,8 +517,9 @@ export class Checker {
 		for (const exponent of this.#facts.exponents) {
 			checkConclusions(shared, exponent);
 			const state = shared.evidence.knowledge.state(exponent);
-			if (state === "factored")
+			if (state === "factored") {
 				assert(factorOf(exponent) !== null || refutes(exponent), `a false factor of M${exponent} counts`);
+			}
 			if (state === "open" || state === "disputed" || state === "factored" || isMisled(shared, exponent)) continue;
 			assert.equal(state === "prime", isKnownMersenne(exponent), `M${exponent} has the state ${state}`);
 			const hasTrustedResult = shared.evidence.knowledge
@@ -524,8 +538,9 @@ export class Checker {
  */
 function checkConclusions({ evidence: { disputes, knowledge, trust } }: SharedSearch, exponent: number): void {
 	assert.equal(disputes.kindOf(exponent) ?? null, knowledge.dispute(exponent), `the dispute about ${exponent}`);
-	for (const key of knowledge.wrongKeys(exponent))
+	for (const key of knowledge.wrongKeys(exponent)) {
 		assert(key === OWN || trust.isRejected(key), `a key that is wrong about ${exponent} is not rejected`);
+	}
 }
 
 /**
@@ -533,8 +548,9 @@ function checkConclusions({ evidence: { disputes, knowledge, trust } }: SharedSe
  * count.
  */
 function checkKeys({ evidence: { trust }, journals, scheduler: { leases } }: SharedSearch): void {
-	for (const { number, trust: level } of journals.table.all())
+	for (const { number, trust: level } of journals.table.all()) {
 		assert(level === trust.levelOf(number), "a journal has the wrong quota");
+	}
 	for (const { key, lease } of leases.held()) {
 		assert(!trust.isRejected(key), "a rejected key holds a lease");
 		assert(signature(lease.key, leaseText(lease)) === lease.sig, "a forged lease counts");

@@ -53,11 +53,13 @@ export function missingWork(
 			shared.evidence.isTestedHere(exponent) ||
 			node.base.primes.isVerified(exponent) ||
 			checker.hasChangedKey;
-		if (isShort && exponent >= MIN_SHARED_EXPONENT && !isVerified)
+		if (isShort && exponent >= MIN_SHARED_EXPONENT && !isVerified) {
 			return `it has not tested the prime ${exponent} itself`;
+		}
 		if (isShort && largest.exponent < exponent) return `it does not show the prime ${exponent}`;
-		if (largest.exponent === exponent && exponent > 2 && !facts.claimedPrimes.has(exponent))
+		if (largest.exponent === exponent && exponent > 2 && !facts.claimedPrimes.has(exponent)) {
 			return `nobody announced the prime ${exponent}`;
+		}
 	}
 	if (shared === null || !daemon.isUp) return null;
 	const { known } = daemon.database.standing;
@@ -81,12 +83,14 @@ export function disagreement(
 	// Nodes with keys also weigh signatures and leases, of which they may know different ones.
 	const isCreditDisputed = own.exponent === theirs.exponent && own.exponent > 2 && own.finder !== theirs.finder;
 	const hasSignature = [own.message, theirs.message].some((message) => message !== null && isSigned(message));
-	if (isSettled && isCreditDisputed && !hasSignature && a.shared === null && b.shared === null)
+	if (isSettled && isCreditDisputed && !hasSignature && a.shared === null && b.shared === null) {
 		return `it credits another node with ${own.exponent}`;
+	}
 	if (a.shared === null || b.shared === null) return null;
 	if (link.provedKey !== other.daemon.key) return "it has no proof of the key of its peer";
-	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true)
+	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true) {
 		return "it leaves its peer out of the search";
+	}
 	const { table } = a.shared.journals;
 	const isBehind = b.shared.journals.table.all().some(({ key, seq, trust }) => {
 		const journal = table.find(key);

@@ -32,8 +32,9 @@ export class ExerciseModel {
 		if (input.type === "reset") this.#seen.clear();
 		if (input.type === "timer" && now >= this.#generateAt) this.#hasGenerated = true;
 		if (input.type === "reset") this.#largest = 2;
-		if (input.type === "start")
+		if (input.type === "start") {
 			this.#largest = Math.max(2, ...input.restored.node.primes.map(({ exponent }) => exponent));
+		}
 		const sends = outputs.filter((output) => output.type === "send");
 		for (const output of outputs) {
 			if (output.type === "message-received") this.#respond(output.message, output.duplicate, sends);
@@ -68,10 +69,12 @@ export class ExerciseModel {
 		const { id, primeTtl, search, timing } = this.#options;
 		const announcements = sends.filter(({ message }) => message.msg_originator === id && message.msg_id === msg_id);
 		const isInOrder = search === "alone" || exponent < MIN_SHARED_EXPONENT;
-		if (isInOrder && exponent < this.#largest)
+		if (isInOrder && exponent < this.#largest) {
 			return assert.equal(announcements.length, 0, `announced ${exponent} below the largest`);
-		if (announcements.length > 0 || (!isInOrder && exponent >= this.#largest))
+		}
+		if (announcements.length > 0 || (!isInOrder && exponent >= this.#largest)) {
 			assert.deepEqual(recipientsOf(announcements), this.#connectedPeers(), "a find must go to all peers");
+		}
 		for (const { message } of announcements) assert.equal(message.ttl, primeTtl);
 		if (!isInOrder || announcements.length === 0) return;
 		assert(this.#hasGenerated || timing.generateEveryMs === 0, `no pause after a find: ${exponent}`);
@@ -83,8 +86,9 @@ export class ExerciseModel {
 		const pinged = recipientsOf(sends.filter(({ message }) => message.msg_type === "PING"));
 		const nextAt = this.#node.base.routines.at("ping");
 		const isRound = now >= this.#pingAt;
-		if (isRound || pinged.length > 0)
+		if (isRound || pinged.length > 0) {
 			assert.deepEqual(pinged, isRound ? this.#connectedPeers() : [], "PINGs go to all peers, once a period");
+		}
 		assert(
 			nextAt > now && nextAt <= now + this.#options.timing.pingEveryMs + 1,
 			"the next PING is not due within its period",

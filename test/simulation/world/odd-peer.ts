@@ -90,8 +90,9 @@ export class OddPeer implements Host {
 		if (random.happens(0.5)) this.#send(link, "PRIME", 2, { msg_originator_addr: random.pick(this.#visit.addresses) });
 		const heads = [...this.batches.values()].map((batch) => headOf(batch.key, 1, hashOf(batchText(batch))));
 		if (random.happens(0.5)) this.#forge(link, heads);
-		while (heads.length > 0)
+		while (heads.length > 0) {
 			this.#send(link, "HAVE", { heads: heads.splice(0, MAX_HEADS_PER_MESSAGE), forks: [], version: SHARED_VERSION });
+		}
 	}
 
 	received(link: number, received: Received): void {

@@ -23,12 +23,14 @@ export function runWorlds(firstSeed: number, count: number): void {
 
 function watchedWorld(seed: number): World {
 	const world = new World(seed, console.log);
-	for (const { daemon } of world.machines)
+	for (const { daemon } of world.machines) {
 		daemon.onOutput = (output) => {
 			const prefix = `${(world.clock.now / 1_000).toFixed(3)}     ${daemon.port}`;
 			if (output.type === "event") console.log(prefix, output.event, JSON.stringify(output.facts));
-			else if (output.type === "test" || output.type === "cancel" || output.type === "check")
+			else if (output.type === "test" || output.type === "cancel" || output.type === "check") {
 				console.log(prefix, output.type, output.exponent);
+			}
 		};
+	}
 	return world;
 }

@@ -94,8 +94,9 @@ export class World {
 	/** Throws if the checker finds a broken promise. */
 	run(): void {
 		const { random, clock } = this;
-		for (const machine of this.machines)
+		for (const machine of this.machines) {
 			if (random.happens(0.8)) clock.after(random.between(0, 2_000), () => machine.daemon.up());
+		}
 		// Each world has only some kinds of event, so that each kind is frequent in some worlds (swarm
 		// testing: Groce et al., 2012).
 		const events = Object.entries(this.#events).filter(() => random.happens(0.4));
@@ -211,8 +212,9 @@ export class World {
 
 	#makeFallible(daemon: SimulatedDaemon): void {
 		daemon.lie = (exponent, random) => {
-			if (exponent < MIN_SHARED_EXPONENT || daemon.core.shared === null || !this.#aboutToErr.delete(daemon))
+			if (exponent < MIN_SHARED_EXPONENT || daemon.core.shared === null || !this.#aboutToErr.delete(daemon)) {
 				return null;
+			}
 			this.#facts.guiltyKeys.add(daemon.key);
 			this.#facts.miscomputed.add(exponent);
 			this.#log(`${daemon.port}: a wrong residue for ${exponent}, with the key ${daemon.key}`);
@@ -428,7 +430,7 @@ export class World {
 		this.#runFor(3_000);
 		for (const {
 			daemon: { core, isUp, port },
-		} of this.machines)
+		} of this.machines) {
 			for (const link of isUp && core.shared !== null ? core.node.links.values() : []) {
 				const isSettled =
 					link.provedKey !== null &&
@@ -437,16 +439,18 @@ export class World {
 				const isPartner = core.shared!.journals.partners.get(link.opened.link)?.isActive === true;
 				assert(!isSettled || isPartner, `${port} leaves ${link.peer} out of the search`);
 			}
+		}
 	}
 }
 
 /** The candidates of all ranges, and of a range without an end the first few. */
 function exponentsOf({ ranges }: Hunt): number[] {
 	const exponents = new Set<number>();
-	for (const { from = "3", to = String(Number(from) + 200) } of ranges)
+	for (const { from = "3", to = String(Number(from) + 200) } of ranges) {
 		for (const exponent of candidatesAbove(Number(from) - 1)) {
 			if (exponent > Number(to)) break;
 			exponents.add(exponent);
 		}
+	}
 	return [...exponents];
 }

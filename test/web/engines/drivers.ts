@@ -104,8 +104,9 @@ async function firefox(place: Place): Promise<Driver> {
 			params.type === "javascript" &&
 			params.level === "error" &&
 			!LOST_WEBSOCKET.test(params.text)
-		)
+		) {
 			errors.push(params.text);
+		}
 		if (error === undefined) calls[id]?.resolve(result);
 		else calls[id]?.reject(new Error(`${error}: ${message}`));
 	});
@@ -214,12 +215,13 @@ function start(
 			until("the browser has started", attempt, TIMEOUT_MS, () => (hasEnded() ? `it has ended: ${stderr}` : undefined)),
 		kill: async (): Promise<void> => {
 			if (hasEnded()) return;
-			for (const pid of descendants(child.pid!))
+			for (const pid of descendants(child.pid!)) {
 				try {
 					process.kill(pid, "SIGKILL");
 				} catch {
 					// It has ended with its parent.
 				}
+			}
 			await ended;
 		},
 	};

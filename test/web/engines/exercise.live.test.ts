@@ -24,7 +24,7 @@ const MISTAKES = {
 	},
 };
 
-for (const engine of ENGINES)
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -67,3 +67,4 @@ for (const engine of ENGINES)
 			expect(await tab.errors()).toEqual([]);
 		});
 	});
+}

@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { cannotRun, ENGINES, Room } from "./room.ts";
 
-for (const engine of ENGINES)
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -24,3 +24,4 @@ for (const engine of ENGINES)
 			expect(await tab.errors()).toEqual([]);
 		});
 	});
+}

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../end-to-end/until.ts";
 import { cannotRun, ENGINES, Room } from "./room.ts";
 
-for (const engine of ENGINES)
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -26,3 +26,4 @@ for (const engine of ENGINES)
 			expect(await tab.errors()).toEqual([]);
 		});
 	});
+}

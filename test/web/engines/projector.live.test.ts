@@ -11,7 +11,7 @@ const NAMES = "Ada,Maximilian,Zo\u00eb,Priyanka,Li,Oluwaseun,Jos\u00e9,Wilhelmin
 const RULES_PASSED = [4, 9, 2, 4, 7, 0, 4, 5, 8];
 const screenshots = process.env["SCREENSHOTS"];
 
-for (const engine of ENGINES)
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -48,16 +48,19 @@ for (const engine of ENGINES)
 					students[2]!.socket.destroy();
 					await tab.waitFor(".health", "58 of 60 students here");
 					await tab.waitFor(".caption", "Ada found");
-					for (const [index, student] of students.slice(3, 9).entries())
+					for (const [index, student] of students.slice(3, 9).entries()) {
 						student.send({ type: "scores", messages: 600 + index });
+					}
 					await tab.waitFor(".ranking", "604");
 				}
 				if (screenshots !== undefined) await tab.screenshot(join(screenshots, `projector-${engine}-${size}.png`));
-				for (const part of [".ring", ".join .qr", ".join code", ".stuck", ".students"])
+				for (const part of [".ring", ".join .qr", ".join code", ".stuck", ".students"]) {
 					expect(await tab.isOnFirstScreen(part), part).toBe(true);
+				}
 				expect(await tab.evaluate('document.querySelectorAll(".students li").length')).toBe(size);
 			}
 			await tab.waitFor(".join .address", `${LAPTOP}:8090`);
 			expect(await tab.errors()).toEqual([]);
 		});
 	});
+}

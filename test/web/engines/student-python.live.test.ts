@@ -13,7 +13,7 @@ const ROUTINE = `def send_pings_to_everyone():
         send_message_to(peer, {"msg_type": PONG, "ttl": 3, "data": None}, False)
 `;
 
-for (const engine of ENGINES)
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -33,8 +33,9 @@ for (const engine of ENGINES)
 			const ttlsOfPongs = new Set<number>();
 			const hasSentBoth = async (): Promise<boolean> => {
 				const { id } = (await get<ClusterState>("cluster")).lesson!.students[0]!;
-				for (const { msg_type, msg_originator, ttl } of await get<Message[]>(`${id}/message_log`))
+				for (const { msg_type, msg_originator, ttl } of await get<Message[]>(`${id}/message_log`)) {
 					if (msg_type === "PONG" && msg_originator === id) ttlsOfPongs.add(ttl);
+				}
 				return ttlsOfPongs.has(0) && ttlsOfPongs.has(3);
 			};
 			// The exercise and the node each start an interpreter, one after the other.
@@ -42,3 +43,4 @@ for (const engine of ENGINES)
 			expect(await tab.errors()).toEqual([]);
 		});
 	});
+}

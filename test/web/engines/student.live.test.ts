@@ -10,7 +10,7 @@ import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 
 const screenshots = process.env["SCREENSHOTS"];
 
-for (const engine of ENGINES)
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -39,8 +39,9 @@ for (const engine of ENGINES)
 			expect(await tab.evaluate(`${checklist}.map((box) => box.checked)`)).toEqual(rules);
 			expect(await tab.evaluate(`${checklist}.find((box) => !box.checked).parentElement.textContent`)).toContain(next);
 			expect(await tab.evaluate('document.querySelector("select").textContent')).not.toContain("correct");
-			for (const button of ["JavaScript", "Python", "See the class"])
+			for (const button of ["JavaScript", "Python", "See the class"]) {
 				expect(await tab.isOnFirstScreen("button, a", button), button).toBe(true);
+			}
 			await save("student-phone");
 
 			await tab.fill("textarea", solutionOf("js"));
@@ -60,3 +61,4 @@ for (const engine of ENGINES)
 			expect((await tab.errors()).filter((error) => !error.includes("ws://"))).toEqual([]);
 		});
 	});
+}

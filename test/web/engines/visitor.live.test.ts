@@ -5,7 +5,7 @@ import { until } from "../../end-to-end/until.ts";
 import { IMPORT_SCRIPT, VISITOR_ID } from "../../old-data/browser-profile.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 
-for (const engine of ENGINES)
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		let [visitors, http, folder] = [0, 0, ""];
@@ -54,8 +54,9 @@ for (const engine of ENGINES)
 			});
 			await tab.waitFor("main", "Your device:");
 			expect(await tab.waitFor("main", "Keep the screen on")).not.toContain("battery");
-			for (const button of ["Start a rumour", "Invite others"])
+			for (const button of ["Start a rumour", "Invite others"]) {
 				expect(await tab.isOnFirstScreen("button", button)).toBe(true);
+			}
 			await tab.click("button", "Start a rumour");
 			await tab.waitFor("h1", "You started a rumour");
 
@@ -104,3 +105,4 @@ for (const engine of ENGINES)
 			});
 		});
 	});
+}

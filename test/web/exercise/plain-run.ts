@@ -51,8 +51,9 @@ def run(code, messages):
 run`;
 
 export async function runPlainly({ code, language }: Code): Promise<Effects[]> {
-	if (language === "py")
+	if (language === "py") {
 		return JSON.parse((await interpreter()).runPython(PYTHON_DRIVER)(code, JSON.stringify(MESSAGES)));
+	}
 	const respond = runInThisContext(`(() => {${code.replace("export default", "return")}})()`) as Respond;
 	const seen = new Set<string>();
 	const hasSeen = (message: Message): boolean => message.msg_originator === ID || seen.has(keyOf(message));

@@ -171,8 +171,9 @@ function applyPatterns(length: i32): void {
 		for (let done: usize = 0; done < bytes; done += CHUNK_BYTES) {
 			const pattern = patternAt(i, done);
 			const flags = FLAGS + done;
-			for (let at: usize = 0; at < CHUNK_BYTES; at += 16)
+			for (let at: usize = 0; at < CHUNK_BYTES; at += 16) {
 				v128.store(flags + at, v128.and(v128.load(flags + at), v128.load(pattern + at)));
+			}
 		}
 	}
 }

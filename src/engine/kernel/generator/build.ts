@@ -31,8 +31,9 @@ const OLD_SUFFIX = ".old";
 
 const names = process.argv.slice(2).filter((argument) => !argument.startsWith("--"));
 const isWanted = ({ name }: Variant): boolean => names.length === 0 || names.includes(name);
-for (const variant of [...VARIANTS, ...LANE_VARIANTS].filter(isWanted))
+for (const variant of [...VARIANTS, ...LANE_VARIANTS].filter(isWanted)) {
 	await build(variant, describeKernel(variant), transformOptions(variant));
+}
 const sieve = await readFile(new URL("../assembly/factor-sieve.ts", import.meta.url), "utf8");
 for (const variant of FACTOR_VARIANTS.filter(isWanted)) {
 	const describe = variant.name.includes("-fma-") ? describeDoublePowers : describeMontgomeryPowers;

@@ -72,8 +72,9 @@ export function transformSixteen(
 	});
 	for (const i of range(4)) {
 		const values = between.map((results) => at(results, i));
-		for (const [k, z] of transformNode(e, direction, values, second.twiddlesOf(i)).entries())
+		for (const [k, z] of transformNode(e, direction, values, second.twiddlesOf(i)).entries()) {
 			e.storeComplex(at(addresses, second.indexOf(i, k)), z);
+		}
 	}
 }
 

@@ -113,8 +113,9 @@ export class Assembler {
 	#append(instruction: Instruction, to?: LabelAddress, bytesAfter = 0): void {
 		this.length += this.#encoder.encode(instruction, 0n);
 		instruction.free();
-		if (to !== undefined)
+		if (to !== undefined) {
 			this.#fixups.push({ offset: this.length - bytesAfter - DISTANCE_BYTES, to, end: this.length });
+		}
 	}
 
 	data(bytes: Iterable<number>): void {

@@ -70,8 +70,9 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		if (value.kind !== "call") return value;
 		const callee = calleeOf(value);
 		const result = callee && onlyResultOf(callee);
-		if (callee !== undefined && result !== undefined && value.parts.every(isStable))
+		if (callee !== undefined && result !== undefined && value.parts.every(isStable)) {
 			return rewriteExpression(result, argumentsByName(callee, value));
+		}
 		stillCalled.add(value.name);
 		return value;
 	}

@@ -200,8 +200,9 @@ class Parser {
 		const [first = number(0), second] = parts;
 		if (CONVERSIONS.has(name)) return first;
 		// On x86-64 aligned loads are atomic.
-		if (name === "load" || name === "atomic.load")
+		if (name === "load" || name === "atomic.load") {
 			return { kind: "load", bytes: this.#bytesOf(node), offset: constant(second), parts: [first] };
+		}
 		if (second === undefined || (name !== "min" && name !== "max")) return { kind: "call", name, parts };
 		return { kind: "choice", parts: [operation(name === "min" ? "<" : ">", first, second), first, second] };
 	}
@@ -244,8 +245,9 @@ function operation(operator: string, left: Expression, right: Expression): Expre
 	if (right.kind === "number") {
 		const bits = Math.log2(right.value);
 		if (operator === "-") return operation("+", left, number(-right.value));
-		if ((operator === "*" || operator === "/") && Number.isInteger(bits))
+		if ((operator === "*" || operator === "/") && Number.isInteger(bits)) {
 			return operation(operator === "*" ? "<<" : ">>", left, number(bits));
+		}
 		if (right.value === 0 && (operator === "+" || operator === "<<" || operator === ">>")) return left;
 	}
 	return { kind: "operation", operator: operator as Operator, parts: [left, right] };

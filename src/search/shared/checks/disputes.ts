@@ -47,8 +47,9 @@ export class Disputes {
 		const previous = this.#byExponent.get(exponent);
 		const isNew = previous === undefined || (previous.kind === "untrusted" && kind !== "untrusted");
 		this.#byExponent.set(exponent, { kind, since: isNew ? now : previous.since });
-		if (this.#byExponent.size > MAX_DISPUTES)
+		if (this.#byExponent.size > MAX_DISPUTES) {
 			for (const evicted of this.all.slice(-MAX_DISPUTES * EVICTION_FRACTION)) this.end(evicted.exponent);
+		}
 		return isNew && this.#byExponent.has(exponent);
 	}
 
@@ -158,8 +159,9 @@ export class Disputes {
 		const { keyHashOf, knowledge, trust } = this.#dependencies;
 		const records = knowledge.records(exponent);
 		const own = records.find(({ key }) => key === OWN);
-		if (own !== undefined)
+		if (own !== undefined) {
 			return records.some(({ key, res64 }) => key !== OWN && res64 === own.res64 && trust.isTrusted(key));
+		}
 		const involved = new Set(records.map(({ key }) => key));
 		const others = [...workingKeys].filter((key) => !involved.has(key) && trust.isTrusted(key));
 		return others.every((key) => weight(keyHashOf(key), exponent) < weight(keyHashOf(OWN), exponent));

@@ -176,8 +176,9 @@ export class Evidence {
 			const isConfirmed = this.trust.hasChecked(exponent) && !hasConflict(this.knowledge.table.of(exponent));
 			this.checks.onUntrustedChecked(now, exponent, { isConfirmed });
 		}
-		if (claimsPrime(result))
+		if (claimsPrime(result)) {
 			this.review.consequences.primes.push({ exponent, isFound: isFound && !isRepeated, claimant });
+		}
 		return this.review.takeConsequences();
 	}
 
@@ -201,8 +202,9 @@ export class Evidence {
 		if (this.addOwnResult(now, record)) this.#dependencies.journals.writer.add(now, toWire(record));
 		else this.#onRepeated(now, record);
 		const claimant = this.claimantOf(exponent) ?? (proved === claimed ? journal.key : undefined);
-		if (claimsPrime(record))
+		if (claimsPrime(record)) {
 			this.review.consequences.primes.push({ exponent, isFound: claimant === undefined, claimant });
+		}
 		return this.review.takeConsequences();
 	}
 
@@ -275,8 +277,9 @@ export class Evidence {
 		if (result.kind === "factor") return;
 		const known = this.knowledge.table.of(exponent).filter(({ key }) => !this.trust.isRejected(key));
 		if (agreeing({ key: OWN, ...packRecord(result) }, known).length === 0) return;
-		if (hasConflict(known) || isLongTest(exponent, this.#dependencies.secondsPerTest(exponent)))
+		if (hasConflict(known) || isLongTest(exponent, this.#dependencies.secondsPerTest(exponent))) {
 			this.repeated.add(result);
+		}
 	}
 
 	/** This node has obtained its result again, from a second test or from a proof. */

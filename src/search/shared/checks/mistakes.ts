@@ -43,8 +43,9 @@ export class Mistakes {
 		this.isFound = true;
 		this.hasGivenUp = at - (this.all.at(-TOO_MANY.count)?.at ?? Number.NEGATIVE_INFINITY) < periodMs;
 		emit(event("own-mistake", { exponent, key, hint: HINT }));
-		if (this.hasGivenUp)
+		if (this.hasGivenUp) {
 			emit(event("search-abandoned", { mistakes: TOO_MANY.count, hint: `${HINT}; then start the node again` }));
+		}
 		// The new key will publish the results that are still waiting, but not a doubtful one.
 		journals.writer.retire(now, (record) => record[0] !== exponent || this.#isConfirmed(record));
 	}

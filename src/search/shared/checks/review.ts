@@ -126,8 +126,9 @@ export class Review {
 
 	/** Call this when the trust in the key has changed, which may have resolved its exponents. */
 	#reportResolved(key: number): void {
-		for (const exponent of this.#evidence.knowledge.table.exponentsOf(key))
+		for (const exponent of this.#evidence.knowledge.table.exponentsOf(key)) {
 			if (this.#evidence.isResolved(exponent)) this.onResolved(exponent);
+		}
 	}
 
 	/**

@@ -122,8 +122,9 @@ export class Finders {
 		const firstPlacePoints = isTrusted ? 2 * MAX_FINDERS : MAX_FINDERS;
 		const namesItself = number !== undefined && this.#keysNamedBy(number, exponent)[0] === key;
 		let score = namesItself ? SELF_CLAIM_POINTS[isTrusted ? "trusted" : "untrusted"] : 0;
-		for (const keys of this.#testimonies(exponent, number))
+		for (const keys of this.#testimonies(exponent, number)) {
 			if (keys.includes(key)) score += firstPlacePoints - keys.indexOf(key);
+		}
 		return score;
 	}
 
@@ -147,8 +148,9 @@ export class Finders {
 	/** Reads the claims of primes and the statements about finders in a batch of a journal. */
 	onBatch(now: number, journal: Journal, batch: Batch): void {
 		for (const { exponent } of recordsOf(batch).filter(claimsPrime)) this.#onClaimInJournal(now, exponent, journal.key);
-		for (const statement of batch.records.map(findersIn))
+		for (const statement of batch.records.map(findersIn)) {
 			if (statement !== null) this.addStatement(journal.number, statement);
+		}
 	}
 
 	/**
@@ -156,8 +158,9 @@ export class Finders {
 	 * key numbers. Who held the leases at those claims is known only from `witnessed`.
 	 */
 	restore({ rows, finders }: PackedRecords, keyNumbers: Uint32Array): void {
-		for (const { key, ...statement } of finders)
+		for (const { key, ...statement } of finders) {
 			if (keyNumbers[key] !== NOBODY) this.addStatement(keyNumbers[key]!, statement);
+		}
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const exponent = rows[row + 1]!;
 			const isClaim = isPrimeEntry({ kind: rows[row + 2]!, high: rows[row + 3]!, low: rows[row + 4]! });
@@ -182,8 +185,9 @@ export class Finders {
 		const holders = this.#observations.get(exponent)?.keys ?? [];
 		// Nobody has tested the claim of a long test, so anybody could have made it in advance.
 		const isLong = 1_000 * this.#dependencies.secondsPerTest(exponent) > MAX_TRUST_CHECK_MS;
-		if (isFoundHere && !holders.some((key) => !isLong || this.#isTrusted(key)))
+		if (isFoundHere && !holders.some((key) => !isLong || this.#isTrusted(key))) {
 			this.#addObservation(exponent, { keys: [ownKey], isReliable: true });
+		}
 		const seen = this.#observations.get(exponent);
 		if (seen === undefined || !seen.isReliable || seen.keys.length === 0) return null;
 		const statement = { exponent, keys: seen.keys };

@@ -137,8 +137,9 @@ export class ProofFetcher {
 	onPiece(now: number, from: Partner, { hash, at, bytes = "" }: ProofPiece): void {
 		for (const download of this.#downloads.values()) {
 			const { proof, source } = download;
-			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes)
+			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes) {
 				continue;
+			}
 			const expectedBytes = Math.min(PROOF_PIECE_BYTES, proof.bytes - at);
 			if (bytes.length !== base64Length(expectedBytes)) return this.#tryNextPartner(now, download);
 			this.#dependencies.emit({ type: "store-piece", hash, at, bytes });

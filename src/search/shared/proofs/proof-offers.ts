@@ -68,8 +68,9 @@ export class ProofOffers {
 	delete(offer: Offer): void {
 		const others = this.#offersOf(offer.exponent).filter((other) => other !== offer);
 		this.#all.delete(offer);
-		if (offer.journal.trust === "trusted")
+		if (offer.journal.trust === "trusted") {
 			dropOldest(this.#deleted.add(`${offer.journal.key} ${offer.exponent}`), MAX_OFFERS);
+		}
 		if (others.length > 0) this.#byExponent.set(offer.exponent, others);
 		else this.#byExponent.delete(offer.exponent);
 	}

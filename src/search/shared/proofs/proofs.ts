@@ -111,8 +111,9 @@ export class Proofs {
 		for (const offer of this.#offers.toKeep(open)) this.#add(offer);
 		// The latest of the others may still decide a dispute.
 		checked.sort((a, b) => b.offeredAt - a.offeredAt);
-		for (const offer of checked.slice(0, MAX_OFFERS - this.#offers.all.size).toReversed())
+		for (const offer of checked.slice(0, MAX_OFFERS - this.#offers.all.size).toReversed()) {
 			this.#add({ ...offer, turnAt: "never" });
+		}
 		const { checks, disputes } = this.#dependencies.evidence;
 		const isOwed = (exponent: number): boolean => disputes.has(exponent) || checks.doubleChecks.drawn.has(exponent);
 		const wanted = [...this.#offers.all].filter(({ exponent, turnAt }) => turnAt !== "never" || isOwed(exponent));
@@ -145,9 +146,11 @@ export class Proofs {
 
 	/** The new partner may have the files that nobody could deliver so far. */
 	onNewPartner(now: number): void {
-		for (const offer of this.#offers.all)
-			if (offer.failedDownloads > 0 && typeof offer.turnAt === "number")
+		for (const offer of this.#offers.all) {
+			if (offer.failedDownloads > 0 && typeof offer.turnAt === "number") {
 				offer.turnAt = Math.min(offer.turnAt, now + this.#turns.waitMs(offer));
+			}
+		}
 	}
 
 	/**
@@ -161,8 +164,9 @@ export class Proofs {
 			if (keys.includes(journal.number)) this.#noteFailure(exponent);
 			if (turnAt === "unscheduled" || !this.#offers.needsCheck(offer)) continue;
 			if (turnAt === "never") offer.turnAt = now + this.#turns.waitMs(offer);
-			else if (table.of(exponent).some(({ key }) => keys.includes(key)))
+			else if (table.of(exponent).some(({ key }) => keys.includes(key))) {
 				offer.turnAt = Math.min(turnAt, now + this.#turns.waitMs(offer));
+			}
 		}
 	}
 
@@ -251,9 +255,10 @@ export class Proofs {
 		// invalid.
 		const proved = verdict.type === "holds" ? verdict.res64 : null;
 		if (proved !== null) this.fetcher.finish(exponent);
-		if (proved === null && !this.#dependencies.evidence.trust.isTrusted(offer.journal.number))
+		if (proved === null && !this.#dependencies.evidence.trust.isTrusted(offer.journal.number)) {
 			this.#untrustedPausedUntil =
 				Math.max(now, this.#untrustedPausedUntil) + PAUSE_FACTOR * Math.min(checkMs, this.#turns.checkMs(offer));
+		}
 		if (proved === offer.res64) this.#endJob(exponent);
 		else this.#drop(offer);
 		return this.#dependencies.evidence.onProofChecked(now, offer.journal, exponent, offer.res64, proved);
@@ -265,8 +270,9 @@ export class Proofs {
 
 	#add(offer: Offer): void {
 		if (this.#offers.isRepeated(offer)) return;
-		if (this.#offers.all.size >= MAX_OFFERS)
+		if (this.#offers.all.size >= MAX_OFFERS) {
 			this.#drop(this.#offers.toEvict((each) => this.#jobs.get(each.exponent)?.started === each));
+		}
 		this.#offers.add(offer);
 	}
 
@@ -389,8 +395,9 @@ export class Proofs {
 		const reachable = new Set(
 			offers.filter(({ exponent }) => this.fetcher.hasSource(exponent)).map(({ journal }) => journal),
 		);
-		for (const [index, offer] of offers.filter(({ journal }) => reachable.has(journal)).entries())
+		for (const [index, offer] of offers.filter(({ journal }) => reachable.has(journal)).entries()) {
 			this.#turns.announce(now, offer, index + 1);
+		}
 	}
 
 	#onDownloadFailed(now: number, exponent: number, receivedBytes = 0): void {

@@ -88,8 +88,9 @@ export class BegunTests {
 	}
 
 	restore(tests: readonly BegunTest[]): void {
-		for (const test of tests)
+		for (const test of tests) {
 			this.#entries.set(test.exponent, { ...test, startedAt: Number.NEGATIVE_INFINITY, isRunning: false });
+		}
 	}
 
 	/**
@@ -98,9 +99,11 @@ export class BegunTests {
 	 * an imported list has its result. The saves decide how far each test is.
 	 */
 	addSaves(saves: readonly SavedTest[]): void {
-		for (const { exponent } of saves)
-			if (!this.has(exponent) && !this.dropped.has(exponent) && exponent >= MIN_SHARED_EXPONENT)
+		for (const { exponent } of saves) {
+			if (!this.has(exponent) && !this.dropped.has(exponent) && exponent >= MIN_SHARED_EXPONENT) {
 				this.restore([{ exponent, reason: "own-block", done: 0, isLeft: true }]);
+			}
+		}
 		for (const entry of this.#entries.values()) {
 			const { exponent, reason, done } = entry;
 			const saved = saves.filter((save) => save.exponent === exponent).map((save) => save.done);
@@ -252,8 +255,9 @@ export class BegunTests {
 		if (entry.reason === "own-block" && this.#countedShare(entry) === 0) return this.#onFailedStart(now, exponent);
 		entry.isRunning = false;
 		const first = entry.firstFailure;
-		if (first === undefined || entry.done > first.done || entry.done < first.done / 2 || now < first.at)
+		if (first === undefined || entry.done > first.done || entry.done < first.done / 2 || now < first.at) {
 			entry.firstFailure = { at: now, done: entry.done };
+		}
 		const failingMs = now - entry.firstFailure!.at;
 		const workMs = 1_000 * this.#countedShare(entry) * this.#dependencies.secondsPerTest(exponent);
 		entry.retryAt = failingMs < Math.min(workMs, DAY_MS) ? now : now + Math.min(MAX_PAUSE_MS, failingMs);
@@ -291,15 +295,17 @@ export class BegunTests {
 			if (entry.isLeft === true && this.#isFree(now, entry)) entry.isLeft = undefined;
 			if (entry.isLeft === true || !reservations.isReservable(OWN, exponent)) continue;
 			if (entry.reason === "own-block" && this.#isOutdone(now, entry)) this.#giveWay(now, entry);
-			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry))
+			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry)) {
 				this.#reserve(now, entry);
+			}
 		}
 		// While the journal is fetched back, the result of a test may be in its next batch.
 		for (const { exponent } of journals.recovery.isNeeded ? [] : reservations.own) {
 			const entry = this.#entries.get(exponent);
 			// Other nodes need not trust the key whose result has ended the test.
-			if ((entry === undefined || entry.isLeft === true) && !evidence.isTestedHere(exponent))
+			if ((entry === undefined || entry.isLeft === true) && !evidence.isTestedHere(exponent)) {
 				this.#write(now, exponent, null);
+			}
 		}
 		if (journals.writer.pendingCount > pendingBefore) journals.writer.write(now);
 	}
@@ -315,8 +321,9 @@ export class BegunTests {
 		for (const entry of this.#entries.values()) {
 			const { exponent, isRunning } = entry;
 			if (isRunning ? !tests.has(exponent) : !this.#isNeeded(entry)) {
-				if (entry.reason === "dispute")
+				if (entry.reason === "dispute") {
 					evidence.checks.gate.refund(now, "dispute", exponent, entry.done * secondsPerTest(exponent));
+				}
 				this.#reportIfWaiting(entry, "settled");
 				this.#entries.delete(exponent);
 			} else if (isRunning) entry.done = this.shareDone(exponent);
@@ -365,8 +372,9 @@ export class BegunTests {
 		if (this.isPaused(now, exponent)) return false;
 		if (reason === "confirmation") return true;
 		const isFarAbove = exponent > MAX_CHECK_FRONTIER_RATIO * (options.to ?? exponent);
-		if (isFarAbove && isLongTest(exponent, secondsPerTest(exponent)) && evidence.knowledge.frontier !== null)
+		if (isFarAbove && isLongTest(exponent, secondsPerTest(exponent)) && evidence.knowledge.frontier !== null) {
 			return false;
+		}
 		return !isLeft || this.#isFree(now, entry);
 	}
 
@@ -443,8 +451,9 @@ export class BegunTests {
 	 */
 	#reserve(now: number, entry: Entry): void {
 		const { reservations } = this.#dependencies;
-		if (reservations.of(OWN, entry.exponent) === undefined && reservations.own.length >= MAX_RESERVATIONS_PER_KEY)
+		if (reservations.of(OWN, entry.exponent) === undefined && reservations.own.length >= MAX_RESERVATIONS_PER_KEY) {
 			return;
+		}
 		this.#write(now, entry.exponent, this.#countedShare(entry));
 	}
 

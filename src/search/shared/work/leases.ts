@@ -98,8 +98,9 @@ export class Leases {
 	/** The key has published this many results that were new to this node. */
 	onResults(now: number, key: number, count: number): void {
 		const holder = this.#byKey.get(key);
-		if (holder !== undefined)
+		if (holder !== undefined) {
 			holder.resultTimes = [...holder.resultTimes, ...Array<number>(count).fill(now)].slice(-MAX_COUNTED_RESULTS);
+		}
 	}
 
 	/**
@@ -186,8 +187,9 @@ export class Leases {
 			if (others.length > 0) this.#keysByBlock.set(block, others);
 			else this.#keysByBlock.delete(block);
 		}
-		for (const block of blocks)
+		for (const block of blocks) {
 			if (!holder.blocks.includes(block)) this.#keysByBlock.set(block, [...this.holders(block), key]);
+		}
 		holder.blocks = blocks;
 		if (blocks.length > 0) this.active.add(key);
 		else this.active.delete(key);

@@ -147,8 +147,9 @@ export class OwnBlocks {
 
 	/** The unfinished blocks, and as many recently finished ones as fit into a lease; ascending. */
 	blocksToLease(now: number): number[] {
-		for (const [block, time] of this.#finishedAt)
+		for (const [block, time] of this.#finishedAt) {
 			if (now - time >= RESULT_PROPAGATION_MS || this.has(block)) this.#finishedAt.delete(block);
+		}
 		const latestFinishedFirst = [...this.#finishedAt.keys()].toReversed();
 		return [...this.blocks, ...latestFinishedFirst].slice(0, MAX_BLOCKS_PER_LEASE).sort((a, b) => a - b);
 	}

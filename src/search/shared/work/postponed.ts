@@ -44,8 +44,9 @@ export class Postponed {
 
 	add(now: number, exponent: number, key: number): void {
 		const count = this.#countByKey.get(key) ?? 0;
-		if (this.#byExponent.size >= MAX_POSTPONED || count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent))
+		if (this.#byExponent.size >= MAX_POSTPONED || count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent)) {
 			return;
+		}
 		this.#countByKey.set(key, count + 1);
 		const seconds = this.#secondsPerTest(exponent);
 		const endsAt = now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds;

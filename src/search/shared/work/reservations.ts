@@ -218,8 +218,9 @@ export class Reservations {
 	onTick(now: number): void {
 		if (now < this.#pruneAt) return;
 		this.#pruneAt = now + PRUNE_INTERVAL_MS;
-		for (const [key, reservations] of this.#byKey)
+		for (const [key, reservations] of this.#byKey) {
 			for (const exponent of reservations.keys()) this.deleteIfEnded(now, key, exponent);
+		}
 		for (const exponent of this.#firstReservedAt.keys()) if (this.#isDecided(exponent)) this.#forgetFirst(exponent);
 	}
 
@@ -240,11 +241,14 @@ export class Reservations {
 	#evictTimeouts(): void {
 		const { states } = this.#dependencies.evidence.knowledge;
 		const kept = MAX_REMEMBERED_EXPONENTS * (1 - EVICTION_FRACTION);
-		for (const exponent of this.#firstReservedAt.keys())
-			if ((states.state(exponent) ?? UNCHECKED) < UNCHECKED || !this.#isOfConcern(exponent))
+		for (const exponent of this.#firstReservedAt.keys()) {
+			if ((states.state(exponent) ?? UNCHECKED) < UNCHECKED || !this.#isOfConcern(exponent)) {
 				this.#forgetFirst(exponent);
-		for (const exponent of [...this.#firstReservedAt.keys()].sort((a, b) => a - b).slice(kept))
+			}
+		}
+		for (const exponent of [...this.#firstReservedAt.keys()].sort((a, b) => a - b).slice(kept)) {
 			this.#forgetFirst(exponent);
+		}
 	}
 
 	#forgetFirst(exponent: number): void {

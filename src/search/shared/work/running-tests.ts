@@ -93,8 +93,9 @@ export class RunningTests {
 		const { emit, secondsPerTest, shareDone } = this.#dependencies;
 		const done = shareDone(exponent);
 		const lostSeconds = done * secondsPerTest(exponent);
-		if (lostSeconds >= MIN_LOGGED_LOSS_SECONDS)
+		if (lostSeconds >= MIN_LOGGED_LOSS_SECONDS) {
 			emit(event("test-given-up", { exponent, done: Number(done.toFixed(3)), why }));
+		}
 		this.remove(exponent);
 	}
 

@@ -208,8 +208,9 @@ function ping() {
 
 function evict() {
 	const now = Date.now();
-	for (const link of links)
+	for (const link of links) {
 		if (now - link.lastSeen > (link.peer === null ? FIRST_MESSAGE_TIMEOUT : STALE_AFTER)) close(link);
+	}
 	for (const [peer, lastSeen] of peers) if (now - lastSeen > STALE_AFTER) peers.delete(peer);
 }
 
@@ -220,9 +221,11 @@ function prime(link, message) {
 	if (!verified.has(p) && isRefuted(p)) return;
 	peers.set(originator, Date.now());
 	addAddress(address.slice(0, address.lastIndexOf(":")), Number(address.slice(address.lastIndexOf(":") + 1)), false);
-	if (message.ttl > 0)
-		for (const [peer, other] of chosen)
+	if (message.ttl > 0) {
+		for (const [peer, other] of chosen) {
 			if (peer !== link.peer && peer !== originator) write(other, copy(message, message.ttl - 1));
+		}
+	}
 	void consider(message);
 }
 
@@ -238,8 +241,9 @@ async function consider(message) {
 }
 
 function sendLargest(link) {
-	if (largest.message !== null && link.announced !== `${largest.p} ${largest.finder}`)
+	if (largest.message !== null && link.announced !== `${largest.p} ${largest.finder}`) {
 		write(link, copy(largest.message, 0));
+	}
 }
 
 function catchUp() {
@@ -318,7 +322,7 @@ for (const [every, routine] of [
 	[EVICT_EVERY, evict],
 	[GENERATE_EVERY, generate],
 	[CATCH_UP_EVERY, catchUp],
-])
+]) {
 	setTimeout(
 		() => {
 			void routine();
@@ -328,3 +332,4 @@ for (const [every, routine] of [
 		// time.
 		Math.random() * (routine === generate ? every : Math.min(JITTER, every)),
 	);
+}
