@@ -155,7 +155,7 @@ function describeContact(
 	if (state === "own") return "this node";
 	if (is_connected && now !== null) return "connected";
 	if (last_contact === null) return "unknown";
-	// Of the time before its start, the node knows only when the member last published something.
+	// Contacts are not stored, so after a restart the node knows only when the member last published.
 	return `${formatTime(last_contact)}${last_contact < startedAt ? " or later" : ""}`;
 }
 

@@ -56,7 +56,7 @@ export class IntegerMontgomery implements Montgomery {
 		return this.#e.mask(pointer, 0);
 	}
 
-	/** Of two scores, keeps the one that is more likely to belong to a factor. */
+	/** Returns the score that is more likely to belong to a factor. */
 	closerToZero(a: Vector, b: Vector): Vector {
 		return this.#operations.unsignedMin(a, b);
 	}

@@ -21,7 +21,7 @@ export interface Montgomery {
 	start(entries: Vector): Power;
 	/** Loads an element of MONTGOMERY_PARAMETERS.doublings. */
 	loadDoubling(pointer: string): Doubling;
-	/** Of two scores, selects in each lane the one that is closer to 0. */
+	/** Returns, in each lane, the score that is closer to 0. */
 	closerToZero(a: Vector, b: Vector): Vector;
 }
 
