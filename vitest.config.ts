@@ -12,7 +12,7 @@ const LIVE = ["test/**/*.live.test.ts"];
 /** The live tests of `npm test`. They need no root, browser or system package. */
 const SMOKE = ["test/end-to-end/{readme,proofs,kills}.live.test.ts", "test/net/{lines,transport}.live.test.ts"];
 /** The judge checks deadlines in these files, so they do not run beside tests that compute. */
-const JUDGED = ["test/lab/judge/{own-daemon,endings,foreign-nodes,network,smallest-node}.live.test.ts"];
+const JUDGED = ["test/teaching/judge/{own-daemon,endings,foreign-nodes,network,smallest-node}.live.test.ts"];
 /** These files start Chromium, Firefox and WebKit, each of which keeps a processor busy. */
 const BROWSERS = ["test/web/engines/*.live.test.ts"];
 /** This file is so sensitive to load that it runs alone. */

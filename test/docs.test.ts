@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
-import { LOG_LINES } from "../src/daemon/reports/log-lines.ts";
+import { LOG_LINES } from "../src/reports/log-lines.ts";
 import { fnv1a, weight } from "../src/search/blocks.ts";
 import { surface } from "./promises/surface.ts";
 

@@ -13,7 +13,10 @@ const src = fileURLToPath(new URL("../src/", import.meta.url));
 const files = typeScriptFiles(src);
 
 const read = (file: string): string => readFileSync(join(src, file), "utf8");
-const folderOf = (file: string): string => file.split("/")[0]!;
+/** The daemon loads these two parts of `teaching`, and the rest of `teaching` runs daemons. */
+const SUBFOLDERS = ["teaching/python", "teaching/respond"];
+const folderOf = (file: string): string =>
+	SUBFOLDERS.find((folder) => file.startsWith(`${folder}/`)) ?? file.split("/")[0]!;
 
 /** The target is another file below src, "node:" or "package". */
 function importsOf(file: string): Import[] {
@@ -36,7 +39,8 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	search: ["common"],
 	protocol: ["common", "search"],
 	node: ["common", "protocol", "search"],
-	python: ["common", "protocol"],
+	peer: ["node", "node:"],
+	"teaching/python": ["common", "protocol"],
 	simulation: ["common", "protocol", "search", "node"],
 	net: ["common", "platform", "node:", "package"],
 	engine: ["common", "platform", "node:", "package"],
@@ -44,19 +48,40 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	gimps: ["common", "platform", "engine", "search", "storage", "node:", "package"],
 	http: ["common", "platform", "node:", "package"],
 	config: ["common", "platform", "engine", "net", "search", "node:"],
-	daemon: [
+	control: ["common", "platform", "config", "http", "storage", "node:"],
+	reports: ["common", "platform", "engine", "http", "net", "node", "peer", "protocol", "node:", "package"],
+	"teaching/respond": ["common", "platform", "protocol", "reports", "teaching/python", "node:", "package"],
+	hunting: [
 		"common",
 		"platform",
 		"config",
 		"engine",
 		"gimps",
 		"http",
-		"net",
 		"node",
 		"protocol",
-		"python",
+		"reports",
 		"search",
 		"storage",
+		"node:",
+	],
+	daemon: [
+		"common",
+		"platform",
+		"config",
+		"control",
+		"engine",
+		"gimps",
+		"http",
+		"hunting",
+		"net",
+		"node",
+		"peer",
+		"protocol",
+		"reports",
+		"search",
+		"storage",
+		"teaching/respond",
 		"node:",
 		"package",
 	],
@@ -69,31 +94,62 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"http",
 		"node",
 		"protocol",
+		"reports",
 		"search",
 		"simulation",
 		"node:",
 		"package",
 	],
-	lab: ["common", "platform", "config", "daemon", "engine", "http", "net", "protocol", "search", "storage", "node:"],
-	web: ["common", "engine", "http", "lab", "node", "protocol", "python", "search", "simulation", "node:", "package"],
-	cli: [
+	teaching: [
 		"common",
 		"platform",
 		"config",
 		"daemon",
 		"engine",
-		"gimps",
 		"http",
-		"lab",
+		"hunting",
 		"net",
 		"protocol",
+		"reports",
+		"search",
+		"simulation",
+		"storage",
+		"node:",
+	],
+	web: [
+		"common",
+		"engine",
+		"http",
+		"node",
+		"protocol",
+		"search",
+		"simulation",
+		"teaching",
+		"teaching/python",
+		"node:",
+		"package",
+	],
+	cli: [
+		"common",
+		"platform",
+		"config",
+		"control",
+		"daemon",
+		"engine",
+		"gimps",
+		"http",
+		"hunting",
+		"net",
+		"protocol",
+		"reports",
 		"search",
 		"storage",
+		"teaching",
 		"node:",
 		"package",
 	],
 };
-const PURE = ["common", "search", "protocol", "node", "python", "simulation"];
+const PURE = ["common", "search", "protocol", "node", "teaching/python", "simulation"];
 
 /** Any folder may import a limits.ts, because options take their defaults from these constants. */
 const importsLimits = ({ target }: Import): boolean => target.endsWith("/limits.ts");

@@ -10,7 +10,7 @@ import { licensesOf } from "../web/licenses.ts";
 /** The entry points of processes and threads, and files that are loaded by their URL. */
 const ENTRY_POINTS = [
 	"cli/main.ts",
-	"daemon/programs/supervisor-main.ts",
+	"hunting/cards/supervisor-main.ts",
 	"engine/host/thread-main.ts",
 	"engine/integers/half-gcd.ts",
 	"engine/process/compute-main.ts",

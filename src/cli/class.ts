@@ -6,9 +6,9 @@ import { attempt } from "../common/attempt.ts";
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../config/options.ts";
 import { type Config, environmentName, optionGroup, readConfig } from "../config/reading.ts";
 import * as parse from "../config/values.ts";
-import type { Cluster } from "../lab/cluster/cluster.ts";
-import { Classroom } from "../lab/programs/classroom.ts";
-import { PORT_OFFSET, programNodeId, type Programs } from "../lab/programs/programs.ts";
+import type { Cluster } from "../teaching/cluster/cluster.ts";
+import { Classroom } from "../teaching/classroom/classroom.ts";
+import { PORT_OFFSET, programNodeId, type Programs } from "../teaching/classroom/programs.ts";
 import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { builtInNodeCommand, runCluster } from "./cluster.ts";
@@ -90,7 +90,7 @@ async function attend(
 	teacher: string,
 	command: readonly string[],
 ): Promise<void> {
-	const { attendClass } = await import("../lab/programs/student.ts");
+	const { attendClass } = await import("../teaching/classroom/student.ts");
 	await attendClass({
 		teacher: parseAddress(teacher)!,
 		name: name ?? defaultStudentName(),

@@ -1,6 +1,6 @@
 // The command cluster: runs several nodes as child processes, with a dashboard in the browser and a
 // live view on the terminal. The nodes run either gimps-node itself or a program of the user's.
-// This file only connects the parts; lab/cluster/cluster.ts starts and supervises the processes.
+// This file only connects the parts; teaching/cluster/cluster.ts starts and supervises the processes.
 import { join } from "node:path";
 import {
 	checkCluster,
@@ -14,11 +14,11 @@ import { gatherOptions, UsageError } from "../config/reading.ts";
 import type { WatchedNodes } from "../http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../http/serve.ts";
 import type { Host, VisitorsOptions } from "../http/visitors.ts";
-import { Cluster, type ClusterOutput, type Slot } from "../lab/cluster/cluster.ts";
-import { type Member, type NodeEvents, type NodeProcess, startOwnNode } from "../lab/cluster/node-process.ts";
-import type { Classroom } from "../lab/programs/classroom.ts";
-import { MAX_CLASS_LINE_BYTES } from "../lab/programs/messages.ts";
-import { asNodeProcess, PORT_OFFSET, Programs } from "../lab/programs/programs.ts";
+import { Cluster, type ClusterOutput, type Slot } from "../teaching/cluster/cluster.ts";
+import { type Member, type NodeEvents, type NodeProcess, startOwnNode } from "../teaching/cluster/node-process.ts";
+import type { Classroom } from "../teaching/classroom/classroom.ts";
+import { MAX_CLASS_LINE_BYTES } from "../teaching/classroom/messages.ts";
+import { asNodeProcess, PORT_OFFSET, Programs } from "../teaching/classroom/programs.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { createPortAllocator } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";

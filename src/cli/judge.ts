@@ -1,4 +1,4 @@
-// The command judge: runs a conformance test (lab/judge/) on a node that a user has written, and
+// The command judge: runs a conformance test (teaching/judge/) on a node that a user has written, and
 // prints the report on stdout. The checks are grouped into levels of increasing difficulty. The
 // exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started.
 import { sanitize } from "../common/printable-name.ts";
@@ -15,10 +15,10 @@ import {
 	type Part,
 	PARTS,
 	PART_TITLES,
-} from "../lab/judge/checks.ts";
-import { judge, type Verdict } from "../lab/judge/judge.ts";
-import type { Entry } from "../lab/judge/conversation.ts";
-import type { Outcome } from "../lab/judge/trial.ts";
+} from "../teaching/judge/checks.ts";
+import { judge, type Verdict } from "../teaching/judge/judge.ts";
+import type { Entry } from "../teaching/judge/conversation.ts";
+import type { Outcome } from "../teaching/judge/trial.ts";
 import { untilInterrupted } from "../platform/shutdown.ts";
 import { GENERATE_INTERVAL_MS } from "../protocol/base/limits.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
@@ -142,7 +142,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
  * Measures a network of the user's nodes, and compares it with gimps-node and with plain flooding.
  */
 async function judgeAsNetwork(command: readonly string[], startWithinMs: number, isJson: boolean): Promise<void> {
-	const { judgeNetwork } = await import("../lab/judge/network.ts");
+	const { judgeNetwork } = await import("../teaching/judge/network.ts");
 	const report = (text: string): void => void process.stderr.write(`${text}\n`);
 	const verdict = await untilInterrupted((signal) => judgeNetwork({ command, startWithinMs, signal, report }));
 	if (verdict === undefined) return;

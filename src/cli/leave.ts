@@ -1,7 +1,7 @@
 // The commands leave and drop, with which the owner of a running node gives up work.
 import { parseOption } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
-import type { Request } from "../daemon/control/channel.ts";
+import type { Request } from "../control/channel.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { defineCommand, switchOption } from "./command.ts";

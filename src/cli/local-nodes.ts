@@ -1,9 +1,9 @@
-// Finds the nodes that run in a data folder, and sends commands to them (daemon/control/channel.ts).
+// Finds the nodes that run in a data folder, and sends commands to them (control/channel.ts).
 import { accessSync, constants } from "node:fs";
 import { basename, resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { integer, path } from "../config/values.ts";
-import { type Answer, askNode, hasChannel, refuse, type Request } from "../daemon/control/channel.ts";
+import { type Answer, askNode, hasChannel, refuse, type Request } from "../control/channel.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";

@@ -1,8 +1,8 @@
 // The commands pause and resume, for nodes and for `gimps-node work`. Whatever runs in the folder is
 // asked, and answers. For `work` they also take effect if it is started later.
 import { join } from "node:path";
-import { type Answer, hasChannel, say } from "../daemon/control/channel.ts";
-import { hasMarker, setMarker } from "../daemon/control/markers.ts";
+import { type Answer, hasChannel, say } from "../control/channel.ts";
+import { hasMarker, setMarker } from "../control/markers.ts";
 import { isInUse } from "../storage/idle-folders.ts";
 import { type Command, defineCommand } from "./command.ts";
 import { ask, askNodes, describeNoNode, LOCAL_NODE_OPTIONS, runningNodes, textOfAnswers } from "./local-nodes.ts";

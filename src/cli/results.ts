@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
-import { shortKey } from "../daemon/reports/log-lines.ts";
+import { shortKey } from "../reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
 import { readRunDetails } from "../gimps/run-details.ts";
 import { memberNames } from "../http/member-names.ts";

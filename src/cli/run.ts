@@ -3,8 +3,8 @@
 // starts each with this command, and exchanges messages with it over an IPC channel.
 import { setFlagsFromString } from "node:v8";
 import { checkNode, IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
-import { EventBus } from "../daemon/events.ts";
-import type { CheckAnswer, CheckRequest } from "../daemon/shared-checks.ts";
+import { EventBus } from "../reports/events.ts";
+import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../daemon/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { CommandError, exitOnOutputError, onStopSignal } from "../platform/shutdown.ts";
@@ -45,7 +45,7 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 	// too, and would be delayed by them.
 	const [{ runNode }, { openLog }] = await Promise.all([
 		import("../daemon/running-node.ts"),
-		import("../daemon/reports/log.ts"),
+		import("../reports/log.ts"),
 	]);
 	// A node keeps running if nobody reads its log.
 	process.stdout.off("error", exitOnOutputError);

@@ -7,7 +7,7 @@ import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { optionGroup, UsageError } from "../config/reading.ts";
 import { httpRoot, integer } from "../config/values.ts";
-import { hasChannel } from "../daemon/control/channel.ts";
+import { hasChannel } from "../control/channel.ts";
 import { fieldsOf, textOf } from "../http/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";

@@ -30,17 +30,17 @@ import type { Identity } from "../storage/identity.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
 import { hashText } from "../storage/signatures.ts";
 import { StorageError } from "../storage/types.ts";
-import { EngineAdapter, secondsPerCheck } from "./engine-adapter.ts";
-import type { Emit } from "./events.ts";
-import { KnownLists } from "./known-lists.ts";
+import { EngineAdapter, secondsPerCheck } from "../hunting/engine-adapter.ts";
+import type { Emit } from "../reports/events.ts";
+import { KnownLists } from "../hunting/known-lists.ts";
 import { LinkConditioner } from "./link-conditioner.ts";
-import { ProofFiles } from "./proof-files.ts";
-import { EventRecorder } from "./reports/event-recorder.ts";
-import { OwnResults } from "./reports/own-results.ts";
-import { guarded, withReloading } from "./respond-file.ts";
-import type { SearchEngine } from "./search-engine.ts";
-import { SharedChecks } from "./shared-checks.ts";
-import { clockLagMs, SystemClock, unixSeconds } from "./system-clock.ts";
+import { ProofFiles } from "../hunting/proofs/proof-files.ts";
+import { EventRecorder } from "../reports/event-recorder.ts";
+import { OwnResults } from "./status/own-results.ts";
+import { guarded, withReloading } from "../teaching/respond/respond-file.ts";
+import type { SearchEngine } from "../hunting/search-engine.ts";
+import { SharedChecks } from "../hunting/shared-checks.ts";
+import { clockLagMs, SystemClock, unixSeconds } from "../peer/system-clock.ts";
 import { createVerifier } from "./verifier.ts";
 
 /**

@@ -25,17 +25,17 @@ import { addressesOf, type NodeAddresses } from "./addresses.ts";
 import { OwnerControl } from "./control/owner-control.ts";
 import { PauseGate } from "./control/pause-gate.ts";
 import { createNode, type DaemonNode, nodeFolder, type Resources } from "./create-node.ts";
-import { createSearchEngine } from "./create-search-engine.ts";
-import type { EventBus } from "./events.ts";
+import { createSearchEngine } from "../hunting/create-search-engine.ts";
+import type { EventBus } from "../reports/events.ts";
 import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
-import type { LogLosses } from "./reports/event-log.ts";
-import { Members, MEMBERS_INTERVAL_MS } from "./reports/members.ts";
-import { createControl, createView } from "./reports/node-state.ts";
-import { createProgressLog } from "./reports/progress-log.ts";
-import { SAMPLE_INTERVAL_MS } from "./reports/search-rate.ts";
+import type { LogLosses } from "../reports/event-log.ts";
+import { Members, MEMBERS_INTERVAL_MS } from "./status/members.ts";
+import { createControl, createView } from "./status/node-state.ts";
+import { createProgressLog } from "../reports/progress-log.ts";
+import { SAMPLE_INTERVAL_MS } from "../reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
-import type { CheckAnswer, CheckRequest } from "./shared-checks.ts";
+import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
 
 /**
  * How often running tests are saved, and so how much work a power cut costs. The engine saves large

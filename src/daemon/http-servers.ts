@@ -11,7 +11,7 @@ import type { Host } from "../http/visitors.ts";
 import type { Transport } from "../net/transport.ts";
 import type { Upgrade } from "../net/websocket.ts";
 import { type DaemonNode, nodeFolder } from "./create-node.ts";
-import { increment } from "./reports/message-log.ts";
+import { increment } from "../reports/message-log.ts";
 
 export class HttpServers {
 	readonly #config: NodeConfig;

@@ -5,8 +5,8 @@ import type { NodeConfig } from "../config/options.ts";
 import type { NodeState } from "../http/contract.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
-import { alertOnPrimes } from "./prime-alert.ts";
-import { readRespond } from "./respond-file.ts";
+import { alertOnPrimes } from "../hunting/prime-alert.ts";
+import { readRespond } from "../teaching/respond/respond-file.ts";
 
 /**
  * Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after

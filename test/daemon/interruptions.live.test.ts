@@ -2,9 +2,9 @@
 import { renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
-import { EngineAdapter } from "../../src/daemon/engine-adapter.ts";
-import { ProofFiles } from "../../src/daemon/proof-files.ts";
-import { EventRecorder } from "../../src/daemon/reports/event-recorder.ts";
+import { EngineAdapter } from "../../src/hunting/engine-adapter.ts";
+import { ProofFiles } from "../../src/hunting/proofs/proof-files.ts";
+import { EventRecorder } from "../../src/reports/event-recorder.ts";
 import { createEngine } from "../../src/engine/create-engine.ts";
 import type { Input } from "../../src/node/events.ts";
 import { event } from "../../src/search/shared/events.ts";

@@ -17,7 +17,7 @@ if (skipReason !== undefined) process.stderr.write(`skipped: a class on several 
 const STUDENTS = ["anna", "ben", "clara"];
 /** Longer than the restart of the teacher's program takes. */
 const WAIT_SECONDS = "20";
-const PROGRAM = `${process.execPath} ${fileURLToPath(new URL("../lab/programs/flood-node.js", import.meta.url))} {port} {peers}`;
+const PROGRAM = `${process.execPath} ${fileURLToPath(new URL("../teaching/classroom/flood-node.js", import.meta.url))} {port} {peers}`;
 
 let folder: string;
 let lab: NetworkLab;

@@ -14,7 +14,7 @@ import { until } from "./until.ts";
 const NODES = 6;
 const PROGRAM = [
 	process.execPath,
-	fileURLToPath(new URL("../lab/programs/flood-node.js", import.meta.url)),
+	fileURLToPath(new URL("../teaching/classroom/flood-node.js", import.meta.url)),
 	"{port}",
 	"{peers}",
 ];

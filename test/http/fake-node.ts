@@ -13,7 +13,7 @@ import {
 	type SeenFinds,
 } from "../../src/http/contract.ts";
 import { parseLike } from "../../src/http/schema.ts";
-import { MessageLog } from "../../src/daemon/reports/message-log.ts";
+import { MessageLog } from "../../src/reports/message-log.ts";
 
 const MAX_LOG_ENTRIES = 200;
 

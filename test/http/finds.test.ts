@@ -1,6 +1,6 @@
 // How a dashboard merges what each node saw of a prime.
 import { describe, expect, test } from "vitest";
-import { MessageLog } from "../../src/daemon/reports/message-log.ts";
+import { MessageLog } from "../../src/reports/message-log.ts";
 import type { MessageEntry } from "../../src/http/contract.ts";
 import { Finds, readFind, readSeenFind } from "../../src/http/finds.ts";
 import type { Find } from "../../src/http/merge-finds.ts";

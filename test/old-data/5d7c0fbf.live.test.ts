@@ -4,12 +4,12 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import type { ClusterState } from "../../src/http/contract.ts";
-import { PORT_OFFSET } from "../../src/lab/programs/programs.ts";
+import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
 import { preloadArgs } from "../cli/gimps-node.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { until } from "../end-to-end/until.ts";
-import { ScriptedStudent } from "../lab/programs/scripted-student.ts";
+import { ScriptedStudent } from "../teaching/classroom/scripted-student.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

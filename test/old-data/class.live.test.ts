@@ -3,11 +3,11 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { ClusterState } from "../../src/http/contract.ts";
-import { PORT_OFFSET } from "../../src/lab/programs/programs.ts";
+import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { until } from "../end-to-end/until.ts";
-import { ScriptedStudent } from "../lab/programs/scripted-student.ts";
+import { ScriptedStudent } from "../teaching/classroom/scripted-student.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
 import type { Options } from "../../src/config/reading.ts";
-import { LOG_LINES } from "../../src/daemon/reports/log-lines.ts";
+import { LOG_LINES } from "../../src/reports/log-lines.ts";
 import { CLUSTER_COMMANDS, NODE_ENDPOINTS } from "../../src/http/contract.ts";
 import { createNodeMetrics } from "../../src/http/metrics.ts";
 import { IDLE, FakeNode } from "../http/fake-node.ts";

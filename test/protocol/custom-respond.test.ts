@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { isReplaced, type UserRespond } from "../../src/protocol/custom-respond.ts";
 import type { Message, Respond, Routine, State } from "../../src/protocol/respond.ts";
 import { replaceable } from "../../src/protocol/user-functions.ts";
-import respond from "../lab/judge/solutions/respond.ts";
+import respond from "../teaching/judge/solutions/respond.ts";
 import { runConversation } from "./conversation.ts";
 import { NO_WORK, ScriptedNode } from "../node/scripted-node.ts";
 

@@ -15,7 +15,7 @@ const LIVE_SOURCES = [
 	"src/engine/create-engine.ts",
 	"src/engine/measure.ts",
 	"src/http/serve.ts",
-	"src/lab/judge/this-machine.ts",
+	"src/teaching/judge/this-machine.ts",
 	"src/library/engine.ts",
 	"src/library/node.ts",
 ];

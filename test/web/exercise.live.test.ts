@@ -13,7 +13,7 @@ import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
 const file = join(folder, "gossip.html");
 const bed = new TestBed();
-const SOLUTION = readFileSync(new URL("../lab/judge/solutions/respond.ts", import.meta.url), "utf8")
+const SOLUTION = readFileSync(new URL("../teaching/judge/solutions/respond.ts", import.meta.url), "utf8")
 	.replace(/^import type.*\n/m, "")
 	.replaceAll(/: (State|Message|Action\[\])/g, "");
 const lineOf = (text: string) => SOLUTION.split("\n").findIndex((line) => line.includes(text)) + 1;
@@ -223,7 +223,7 @@ def respond(
 	ttl: int,
 	data: Union[type(None), int]):
 	'''What each node does with a message'''
-${readFileSync(new URL("../lab/judge/solutions/respond.py", import.meta.url), "utf8")
+${readFileSync(new URL("../teaching/judge/solutions/respond.py", import.meta.url), "utf8")
 	.replace(/^def.*\n/, "")
 	.replaceAll("    ", "\t")}
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { solutionOf } from "../../src/web/exercise/functions.ts";
+import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 

@@ -4,9 +4,9 @@
 // resumes it.
 import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
-import { refuse, say, serveChannel } from "../../daemon/control/channel.ts";
-import { createPauses, SAVE_FAILED } from "../../daemon/control/pauses.ts";
-import { runOnPrime } from "../../daemon/prime-alert.ts";
+import { refuse, say, serveChannel } from "../../control/channel.ts";
+import { createPauses, SAVE_FAILED } from "../../control/pauses.ts";
+import { runOnPrime } from "../../hunting/prime-alert.ts";
 import type { Engine, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";

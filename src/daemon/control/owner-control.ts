@@ -4,11 +4,11 @@ import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../http/contract.ts";
 import { memberNames } from "../../http/member-names.ts";
 import { type DaemonNode, nodeFolder } from "../create-node.ts";
-import { type Answer, refuse, type Request, say, serveChannel } from "./channel.ts";
+import { type Answer, refuse, type Request, say, serveChannel } from "../../control/channel.ts";
 import { explainExponent } from "./explain.ts";
-import { hasMarker, setMarker } from "./markers.ts";
+import { hasMarker, setMarker } from "../../control/markers.ts";
 import type { PauseGate } from "./pause-gate.ts";
-import { createPauses, type Pauses, SAVE_FAILED } from "./pauses.ts";
+import { createPauses, type Pauses, SAVE_FAILED } from "../../control/pauses.ts";
 
 const NOT_SHARED = refuse(
 	"this node has --search alone, and so no reservations: stop it with Ctrl-C, which saves its tests",

@@ -1,8 +1,8 @@
 // The code that the visitor has written, one draft for each task and language. It is saved in
 // localStorage for the next visit. Nothing that the page offers destroys a draft: an example is
 // only shown in its place, and if the visitor edits the example, the draft is set aside.
-import { examplesOf, startOf, type Task } from "./functions.ts";
-import type { Language } from "./languages.ts";
+import { examplesOf, startOf, type Task } from "../../teaching/exercise/functions.ts";
+import type { Language } from "../../teaching/exercise/languages.ts";
 
 /** The names "js" and "py" are those of the first release. */
 type Slot = Language | `challenge ${Language}`;

@@ -1,6 +1,6 @@
 // What the editor's keys do to the text: Enter, Tab, Backspace and Ctrl+/. Each function returns an
 // edit, which editor.tsx carries out.
-import { COMMENT, type Language } from "./languages.ts";
+import { COMMENT, type Language } from "../../teaching/exercise/languages.ts";
 
 export interface Selection {
 	readonly text: string;

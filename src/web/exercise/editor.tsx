@@ -2,7 +2,7 @@
 // highlighted code and the line numbers. An editor library would double the size of the page. All
 // changes go through applyEdit(), so that the browser's undo works for them.
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import { BLANK, openBlanks } from "./blanks.ts";
+import { BLANK, openBlanks } from "../../teaching/exercise/blanks.ts";
 import {
 	backspace,
 	difference,
@@ -13,7 +13,7 @@ import {
 	type Selection,
 	toggleComment,
 } from "./editing.ts";
-import { type Language, lineAt } from "./languages.ts";
+import { type Language, lineAt } from "../../teaching/exercise/languages.ts";
 
 /**
  * What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword.

@@ -2,21 +2,21 @@
 // of an open blank, or else the error, or else the first rule that fails, or else what to do next.
 // Unasked, it says only what the page has observed; hints (hints.ts) come on request.
 import { formatInt } from "../common/format.ts";
-import { BLANK } from "./blanks.ts";
-import { situationOf } from "./cases.ts";
+import { BLANK } from "../../teaching/exercise/blanks.ts";
+import { situationOf } from "../../teaching/exercise/cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
-import type { Evidence } from "./check-rules.ts";
+import type { Evidence } from "../../teaching/exercise/check-rules.ts";
 import { uncomment } from "./editing.ts";
-import { explainError, splitError } from "./errors.ts";
+import { explainError, splitError } from "../../teaching/exercise/errors.ts";
 import type { ChallengeResult, Failure, Outcome, Result } from "./evaluate.ts";
-import { commentedLines, stepFor } from "./functions.ts";
-import { hintsFor } from "./hints.ts";
-import { type Code, COMMENT, type Language, LANGUAGES } from "./languages.ts";
-import type { CallInput, CallRecord, CodeError } from "./program.ts";
-import { type Answer, type Question, questionOn, withCondition } from "./questions.ts";
-import { ALL_RULES, HARD_RULES, type RuleId, RULES } from "./rules.ts";
-import { FIRST_ID } from "./trace.ts";
-import { describeActions, describeInput, fieldsOf, listOf, nameOf } from "./words.ts";
+import { commentedLines, stepFor } from "../../teaching/exercise/functions.ts";
+import { hintsFor } from "../../teaching/exercise/hints.ts";
+import { type Code, COMMENT, type Language, LANGUAGES } from "../../teaching/exercise/languages.ts";
+import type { CallInput, CallRecord, CodeError } from "../../teaching/exercise/program.ts";
+import { type Answer, type Question, questionOn, withCondition } from "../../teaching/exercise/questions.ts";
+import { ALL_RULES, HARD_RULES, type RuleId, RULES } from "../../teaching/exercise/rules.ts";
+import { FIRST_ID } from "../../teaching/exercise/trace.ts";
+import { describeActions, describeInput, fieldsOf, listOf, nameOf } from "../../teaching/exercise/words.ts";
 
 export interface Feedback {
 	readonly tone: "error" | "open" | "done";

@@ -1,10 +1,10 @@
 // The headline of the exercise: what the student's code did to the network.
 import { formatInt, plural, sum } from "../common/format.ts";
-import { CHURN } from "./base-network.ts";
+import { CHURN } from "../../teaching/exercise/base-network.ts";
 import { CHALLENGE } from "./challenge.ts";
 import type { Outcome, Result } from "./evaluate.ts";
-import type { Task } from "./functions.ts";
-import { meetsOriginal } from "./rules.ts";
+import type { Task } from "../../teaching/exercise/functions.ts";
+import { meetsOriginal } from "../../teaching/exercise/rules.ts";
 import {
 	connectedCount,
 	FIRST_ID,
@@ -14,8 +14,8 @@ import {
 	spreadOfPrimes,
 	type Trace,
 	viewOfNode,
-} from "./trace.ts";
-import { nameOf, namesOf } from "./words.ts";
+} from "../../teaching/exercise/trace.ts";
+import { nameOf, namesOf } from "../../teaching/exercise/words.ts";
 
 type Headline = readonly [title: string, caption: string];
 

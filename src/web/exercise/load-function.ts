@@ -1,10 +1,10 @@
 // Turns the code that a visitor wrote, in JavaScript or Python, into callable functions. Runs in a
 // worker. In both languages the code's clock and randomness are those of the node that calls it, so
 // that a simulation is reproducible, and what it prints is collected for the page.
-import { Python } from "../../python/python-respond.ts";
-import { loadWithBlanks } from "./blanks.ts";
-import { loadJavaScript } from "./load-javascript.ts";
-import { type LoadedFunction, print, PYTHON_FILE, takePrinted } from "./loaded-function.ts";
+import { Python } from "../../teaching/python/python-respond.ts";
+import { loadWithBlanks } from "../../teaching/exercise/blanks.ts";
+import { loadJavaScript } from "../../teaching/exercise/load-javascript.ts";
+import { type LoadedFunction, print, PYTHON_FILE, takePrinted } from "../../teaching/exercise/loaded-function.ts";
 import { InterpreterError, type PythonFiles } from "./python-files.ts";
 import { startPyodide } from "./start-pyodide.ts";
 

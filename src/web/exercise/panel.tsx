@@ -2,8 +2,8 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
 import type { Feedback, Offer, Row } from "./feedback.ts";
-import { LANGUAGES } from "./languages.ts";
-import type { Answer } from "./questions.ts";
+import { LANGUAGES } from "../../teaching/exercise/languages.ts";
+import type { Answer } from "../../teaching/exercise/questions.ts";
 
 const OFFERS = {
 	step: "Do this step for me",

@@ -1,8 +1,8 @@
 // Draws a Trace at one moment of virtual time: the exercise's nodes as a ring with their names and
 // links, and the many nodes of the challenge as a grid.
 import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
-import { FIRST_ID, isOffline, NODE_COUNT, type Trace } from "./trace.ts";
-import { nameOf } from "./words.ts";
+import { FIRST_ID, isOffline, NODE_COUNT, type Trace } from "../../teaching/exercise/trace.ts";
+import { nameOf } from "../../teaching/exercise/words.ts";
 
 /** After an eviction the line to the peer turns red, and fades out over this time. */
 const EVICTION_FADE_MS = 2_500;

@@ -2,8 +2,8 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Mersenne, prefersReducedMotion, useAnimationFrames, useDrawingSize } from "../common/ui.tsx";
 import { drawNetwork, layoutOf } from "./picture.ts";
-import { FIRST_ID, type LogEntry, NODE_COUNT, type Trace, viewOfNode } from "./trace.ts";
-import { nameOf } from "./words.ts";
+import { FIRST_ID, type LogEntry, NODE_COUNT, type Trace, viewOfNode } from "../../teaching/exercise/trace.ts";
+import { nameOf } from "../../teaching/exercise/words.ts";
 
 /** Virtual time passes this many times faster than real time. */
 const PLAYBACK_SPEED = 4;

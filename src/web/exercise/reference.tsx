@@ -1,5 +1,5 @@
 // The exercise's short reference: what the student's function receives, and what it can do.
-import type { Language } from "./languages.ts";
+import type { Language } from "../../teaching/exercise/languages.ts";
 
 type Definition = readonly [name: string, meaning: string];
 const MESSAGE_FIELDS: readonly Definition[] = [

@@ -5,11 +5,11 @@
 // off look for new neighbours.
 import { defaultName } from "../../common/node-names.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
-import { initialPeers } from "../../lab/programs/topology.ts";
+import { initialPeers } from "../../teaching/classroom/topology.ts";
 import type { Respond } from "../../protocol/respond.ts";
 import { Simulation } from "../../simulation/network.ts";
 import { SeededRandom } from "../../simulation/random.ts";
-import { FIRST_ID } from "./trace.ts";
+import { FIRST_ID } from "../../teaching/exercise/trace.ts";
 
 export interface Settings {
 	readonly nodes: number;

@@ -6,8 +6,8 @@
 // from its last heartbeat on. Only if it falls silent again, within a call, does that call hang.
 import type { Outcome } from "./evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
-import type { Task } from "./functions.ts";
-import type { Language } from "./languages.ts";
+import type { Task } from "../../teaching/exercise/functions.ts";
+import type { Language } from "../../teaching/exercise/languages.ts";
 import { loadInterpreter } from "./python-files.ts";
 import type { Progress, Report } from "./worker.ts";
 

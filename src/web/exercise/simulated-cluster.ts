@@ -9,7 +9,7 @@ import { FunctionWorker } from "./function-worker.ts";
 import { describeFailure } from "./feedback.ts";
 import { loadInterpreter } from "./python-files.ts";
 import type { Settings } from "./rumour-network.ts";
-import { describeInput } from "./words.ts";
+import { describeInput } from "../../teaching/exercise/words.ts";
 import type { Report } from "./worker.ts";
 
 export interface ClusterSettings extends Settings {

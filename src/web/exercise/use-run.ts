@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Outcome } from "./evaluate.ts";
 import { type Attempt, Runner } from "./runner.ts";
-import type { Trace } from "./trace.ts";
+import type { Trace } from "../../teaching/exercise/trace.ts";
 
 /** The code is run this long after the last keystroke. */
 const DEBOUNCE_MS = 150;

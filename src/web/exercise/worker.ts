@@ -2,10 +2,10 @@
 // hangs (function-worker.ts). It has two jobs: it evaluates the code for the exercise ("try"), and
 // it simulates the network in which the visitor tries to stop a rumour (the other commands).
 import { evaluate, loadFailureOf, type Outcome } from "./evaluate.ts";
-import type { Task } from "./functions.ts";
+import type { Task } from "../../teaching/exercise/functions.ts";
 import { loadFunction, type Source } from "./load-function.ts";
-import type { LoadedFunction } from "./loaded-function.ts";
-import { type CallInput, type CallObserver, type CallRecord, Program } from "./program.ts";
+import type { LoadedFunction } from "../../teaching/exercise/loaded-function.ts";
+import { type CallInput, type CallObserver, type CallRecord, Program } from "../../teaching/exercise/program.ts";
 import { type ClusterEvent, RumourNetwork, type Settings } from "./rumour-network.ts";
 
 export type Command =

@@ -1,7 +1,7 @@
 // The page's side of a student's node in a class. It starts the node's worker (student-worker.ts)
 // once the class has admitted the student and there is a function to run. It relays the node's link
 // events over one WebSocket to the teacher's program, and reports the student's progress there (see
-// src/lab/programs/messages.ts). After an interruption it reconnects, and asks for the same node id
+// src/teaching/classroom/messages.ts). After an interruption it reconnects, and asks for the same node id
 // again.
 import {
 	CLASS_VERSION,
@@ -11,7 +11,7 @@ import {
 	type StudentMessage,
 	TEACHER_SILENCE_MS,
 	type TeacherMessage,
-} from "../../lab/programs/messages.ts";
+} from "../../teaching/classroom/messages.ts";
 import type { Source } from "../exercise/load-function.ts";
 import { Watchdog } from "../exercise/watchdog.ts";
 import type { FromStudentNode, ToStudentNode } from "./student-worker.ts";

@@ -1,14 +1,14 @@
 // The node of a student in a class: a complete node that handles messages with the student's
 // function `respond`. It runs in a Web Worker, so that the page (student-node.ts) can terminate it
 // if the function hangs. It has no sockets: what happens on its links travels as LinkEvents through
-// the page to the teacher's relay (src/lab/programs/relay.ts), and back.
+// the page to the teacher's relay (src/teaching/classroom/relay.ts), and back.
 //
 // What a node does by itself, searching and greeting new peers with its largest prime, must not
 // hide that the function does nothing yet. Each waits until the function follows its rules.
 import { attempt } from "../../common/attempt.ts";
 import type { FromEngine } from "../../engine/browser-messages.ts";
-import { abilitiesOf } from "../../lab/programs/abilities.ts";
-import type { LinkEvent, Progress } from "../../lab/programs/messages.ts";
+import { abilitiesOf } from "../../teaching/classroom/abilities.ts";
+import type { LinkEvent, Progress } from "../../teaching/classroom/messages.ts";
 import type { Handlers } from "../../node/driver.ts";
 import type { ConnectionOutput } from "../../node/events.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
@@ -47,7 +47,7 @@ export type FromStudentNode =
 
 /** A node's address is HOST:ID here. No socket is ever opened to it. */
 const HOST = "127.0.0.1";
-/** Enough to cross the links of a usual class (lab/programs/class-links.ts). */
+/** Enough to cross the links of a usual class (teaching/classroom/class-links.ts). */
 const PRIME_TTL = 5;
 const HEARTBEAT_INTERVAL_MS = 1_000;
 /**

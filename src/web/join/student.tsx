@@ -3,7 +3,7 @@
 import { useMemo, useState } from "preact/hooks";
 import { useRedraw } from "../common/ui.tsx";
 import { Exercise } from "../exercise/exercise.tsx";
-import type { Task } from "../exercise/functions.ts";
+import type { Task } from "../../teaching/exercise/functions.ts";
 import { loadInterpreter } from "../exercise/python-files.ts";
 import { StudentNetwork } from "./student-network.tsx";
 import { StudentNode } from "./student-node.ts";

@@ -2,7 +2,7 @@
 // tests, and P-1 has the bounds and the cost that the engine would choose. Only the computing is
 // simulated: all compute processes share the machine's cores equally.
 import { setImmediate as settlePromises } from "node:timers/promises";
-import { Dispatcher, ProgramError, type Steps, type Worker } from "../../../src/daemon/programs/dispatcher.ts";
+import { Dispatcher, ProgramError, type Steps, type Worker } from "../../../src/hunting/cards/dispatcher.ts";
 import {
 	EngineError,
 	type FactoredResult,

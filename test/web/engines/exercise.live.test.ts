@@ -3,8 +3,8 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { solutionOf } from "../../../src/web/exercise/functions.ts";
-import { LANGUAGES } from "../../../src/web/exercise/languages.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { LANGUAGES } from "../../../src/teaching/exercise/languages.ts";
 import { cannotRun, ENGINES, Room } from "./room.ts";
 
 const SCREENSHOTS = process.env["SCREENSHOTS"];

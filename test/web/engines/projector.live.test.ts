@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../end-to-end/until.ts";
-import { ScriptedStudent } from "../../lab/programs/scripted-student.ts";
+import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 
 const NAMES = "Ada,Maximilian,Zo\u00eb,Priyanka,Li,Oluwaseun,Jos\u00e9,Wilhelmina-Charlotte,Noor,Tom".split(",");

@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ClusterState } from "../../../src/http/contract.ts";
-import { solutionOf } from "../../../src/web/exercise/functions.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { until } from "../../end-to-end/until.ts";
-import { ScriptedStudent } from "../../lab/programs/scripted-student.ts";
+import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 
 const screenshots = process.env["SCREENSHOTS"];

@@ -6,9 +6,9 @@ import { expect, test } from "vitest";
 import { runChallenge } from "../../../src/web/exercise/challenge-network.ts";
 import { TARGETS } from "../../../src/web/exercise/challenge.ts";
 import type { ChallengeResult } from "../../../src/web/exercise/evaluate.ts";
-import { startOf } from "../../../src/web/exercise/functions.ts";
-import type { Language } from "../../../src/web/exercise/languages.ts";
-import { Program } from "../../../src/web/exercise/program.ts";
+import { startOf } from "../../../src/teaching/exercise/functions.ts";
+import type { Language } from "../../../src/teaching/exercise/languages.ts";
+import { Program } from "../../../src/teaching/exercise/program.ts";
 import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
 
 type Solution = Readonly<Record<Language, string>>;

@@ -1,7 +1,7 @@
 // A student's drafts survive examples, reloads, a second tab, and new versions of the page.
 import { expect, test } from "vitest";
 import { Drafts } from "../../../src/web/exercise/drafts.ts";
-import { solutionOf, startOf } from "../../../src/web/exercise/functions.ts";
+import { solutionOf, startOf } from "../../../src/teaching/exercise/functions.ts";
 
 /** Returns a function that opens the page, always with the same storage. */
 function browser(stored: string | null = null): () => Drafts {

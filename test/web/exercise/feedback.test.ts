@@ -2,15 +2,15 @@
 // What the exercise's panel tells a student: its hints lead to a working network, and it names the
 // usual mistakes, in both languages.
 import { describe, expect, test } from "vitest";
-import { examplesOf, solutionOf, startOf, withRoutines } from "../../../src/web/exercise/functions.ts";
+import { examplesOf, solutionOf, startOf, withRoutines } from "../../../src/teaching/exercise/functions.ts";
 import { headlineOf } from "../../../src/web/exercise/headline.ts";
-import { BLANK } from "../../../src/web/exercise/blanks.ts";
-import type { Language } from "../../../src/web/exercise/languages.ts";
-import { viewOfNode } from "../../../src/web/exercise/trace.ts";
+import { BLANK } from "../../../src/teaching/exercise/blanks.ts";
+import type { Language } from "../../../src/teaching/exercise/languages.ts";
+import { viewOfNode } from "../../../src/teaching/exercise/trace.ts";
 import type { Result } from "../../../src/web/exercise/evaluate.ts";
-import { checkRules } from "../../../src/web/exercise/check-rules.ts";
-import { Program } from "../../../src/web/exercise/program.ts";
-import { STYLES } from "../../python/styles.ts";
+import { checkRules } from "../../../src/teaching/exercise/check-rules.ts";
+import { Program } from "../../../src/teaching/exercise/program.ts";
+import { STYLES } from "../../teaching/python/styles.ts";
 import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
 
 type Change = readonly [from: string, to: string];

@@ -2,10 +2,10 @@
 // The checker tells the truth about mutants of the correct solution, as a plain run confirms.
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import { checkRules } from "../../../src/web/exercise/check-rules.ts";
-import { solutionOf } from "../../../src/web/exercise/functions.ts";
-import { Program } from "../../../src/web/exercise/program.ts";
-import { findRepair } from "../../../src/web/exercise/repair.ts";
+import { checkRules } from "../../../src/teaching/exercise/check-rules.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { Program } from "../../../src/teaching/exercise/program.ts";
+import { findRepair } from "../../../src/teaching/exercise/repair.ts";
 import { mutantsOf } from "./mutants.ts";
 import { brokenRules, runPlainly } from "./plain-run.ts";
 import { load, NO_OBSERVER } from "./try-code.ts";

@@ -1,6 +1,6 @@
 // Makes wrong solutions from a correct one: other operators, fields and arguments, lines in another
 // order, and missing lines.
-import { type Code, type Language, withoutComments } from "../../../src/web/exercise/languages.ts";
+import { type Code, type Language, withoutComments } from "../../../src/teaching/exercise/languages.ts";
 
 /** Each text is replaced by every other one of its group. */
 const GROUPS: Readonly<Record<Language, readonly (readonly string[])[]>> = {

@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from "node:util";
 import { runInThisContext } from "node:vm";
 import type { Action, Message, Respond, State } from "../../../src/protocol/respond.ts";
 import { SeededRandom } from "../../../src/simulation/random.ts";
-import type { Code } from "../../../src/web/exercise/languages.ts";
-import type { RuleId } from "../../../src/web/exercise/rules.ts";
+import type { Code } from "../../../src/teaching/exercise/languages.ts";
+import type { RuleId } from "../../../src/teaching/exercise/rules.ts";
 import { interpreter } from "./try-code.ts";
 
 /** null for a call that throws. */

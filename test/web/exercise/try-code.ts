@@ -1,14 +1,19 @@
 // Evaluates a student's code as the page's worker does, without a browser.
 import { fileURLToPath } from "node:url";
 import { loadPyodide } from "pyodide";
-import { PYODIDE_OPTIONS, Python } from "../../../src/python/python-respond.ts";
-import { loadWithBlanks } from "../../../src/web/exercise/blanks.ts";
+import { PYODIDE_OPTIONS, Python } from "../../../src/teaching/python/python-respond.ts";
+import { loadWithBlanks } from "../../../src/teaching/exercise/blanks.ts";
 import { evaluate, type Outcome } from "../../../src/web/exercise/evaluate.ts";
 import { type Feedback, feedbackOn } from "../../../src/web/exercise/feedback.ts";
-import type { Task } from "../../../src/web/exercise/functions.ts";
-import type { Language } from "../../../src/web/exercise/languages.ts";
-import { loadJavaScript } from "../../../src/web/exercise/load-javascript.ts";
-import { type LoadedFunction, print, PYTHON_FILE, takePrinted } from "../../../src/web/exercise/loaded-function.ts";
+import type { Task } from "../../../src/teaching/exercise/functions.ts";
+import type { Language } from "../../../src/teaching/exercise/languages.ts";
+import { loadJavaScript } from "../../../src/teaching/exercise/load-javascript.ts";
+import {
+	type LoadedFunction,
+	print,
+	PYTHON_FILE,
+	takePrinted,
+} from "../../../src/teaching/exercise/loaded-function.ts";
 import { isLong } from "../../long.ts";
 
 /** Python takes many times as long. */

@@ -1,0 +1,139 @@
+// Decides when `run` or `work` pauses: outside its hours, under load from other programs, while
+// named programs run, on battery, and on request.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Config } from "../config/reading.ts";
+import type { PAUSE_OPTIONS } from "../config/pauses.ts";
+import { hasMarker, setMarker } from "./markers.ts";
+import { type MachineProbes, machineProbes } from "../platform/machine-probes.ts";
+
+/** How soon a pause by the user takes effect. */
+const CHECK_INTERVAL_MS = 1_000;
+/**
+ * The other reasons for a pause are more expensive to check, so they are checked at every tenth
+ * tick, and when the user pauses or resumes.
+ */
+const TICKS_PER_FULL_CHECK = 10;
+/** How long the answer to the command pause waits for the work to be saved. */
+const SAVE_WAIT_MS = 5_000;
+
+/** Matches the line with which the engine reports a failed save. */
+export const SAVE_FAILED = /\bcannot save\b/;
+
+interface PauseDependencies {
+	readonly dataDir: string;
+	/**
+	 * The number of our own computing threads, which are part of the system's load while the work is
+	 * not paused.
+	 */
+	readonly ownLoad: () => number;
+	/** Called when a pause begins. Resolves with whether the work was saved, which can take minutes. */
+	readonly onPause: () => Promise<boolean>;
+	readonly onResume?: () => void;
+	/** What ends a pause by the user. */
+	readonly resumedBy?: string;
+	readonly log: (line: string) => void;
+	readonly machine?: MachineProbes;
+}
+
+export type Pauses = ReturnType<typeof createPauses>;
+
+export function createPauses(
+	config: Omit<Config<typeof PAUSE_OPTIONS>, "given">,
+	{
+		dataDir,
+		ownLoad,
+		onPause,
+		onResume,
+		resumedBy = "gimps-node resume, or SIGUSR1",
+		log,
+		machine = machineProbes(),
+	}: PauseDependencies,
+) {
+	const { hours, "pause-when-busy": busyLoad, "pause-on-battery": onBattery, "pause-while": programs } = config;
+	/** Why the work is paused; undefined while it is not. */
+	let reason: string | undefined;
+	let timer: NodeJS.Timeout | undefined;
+	/** Whether the user's pause was in effect at the last check(). */
+	let isUserPause = false;
+	let pauseCount = 0;
+	/** Resolves with whether the latest pause has saved the work. */
+	let saving = Promise.resolve(true);
+	let ticks = 0;
+
+	const findReason = (): string | undefined => {
+		if (isUserPause) return `until ${resumedBy}`;
+		if (hours !== null) {
+			const { from, to } = hours;
+			const time = machine.time();
+			const hour = Number.parseInt(time, 10);
+			// A range such as 22-6 crosses midnight.
+			const isWithin = from < to ? hour >= from && hour < to : hour >= from || hour < to;
+			if (!isWithin) return `until ${from}:00; this machine's clock says ${time}`;
+		}
+		const ourLoad = reason === undefined ? ownLoad() : 0;
+		if (busyLoad !== null && machine.load() - ourLoad > busyLoad) {
+			return `other programs cause a load above ${busyLoad}`;
+		}
+		const program = machine.firstRunning(programs);
+		if (program !== undefined) return `${program} is running`;
+		return onBattery && machine.isOnBattery() ? "the machine runs on its battery" : undefined;
+	};
+	const save = async (): Promise<void> => {
+		const pause = ++pauseCount;
+		saving = onPause();
+		const isSaved = await saving;
+		// In the meantime this pause may have ended, and another one begun.
+		if (reason !== undefined && pause === pauseCount) {
+			log(isSaved ? "paused and saved" : "paused, but the work since the last save is lost, for the reason above");
+		}
+	};
+	const check = (): void => {
+		isUserPause = hasMarker(dataDir, "paused");
+		const previous = reason;
+		reason = findReason();
+		if (reason !== undefined && previous === undefined) {
+			log(`pausing: ${reason}`);
+			void save();
+		}
+		if (reason === undefined && previous !== undefined) {
+			log("continuing");
+			onResume?.();
+		}
+	};
+	return {
+		get reason() {
+			return reason;
+		},
+		check,
+		start: (): void => {
+			check();
+			timer = setInterval(() => {
+				ticks = (ticks + 1) % TICKS_PER_FULL_CHECK;
+				if (ticks === 0 || hasMarker(dataDir, "paused") !== isUserPause) check();
+			}, CHECK_INTERVAL_MS);
+		},
+		stop: (): void => clearInterval(timer),
+		/** Carries out a command of the user. Returns the outcome, as a sentence without its subject. */
+		obey: async (command: "pause" | "resume"): Promise<string> => {
+			const wasPaused = reason !== undefined;
+			setMarker(dataDir, "paused", command === "pause");
+			check();
+			if (reason === undefined) return wasPaused ? "continues" : "was not paused";
+			if (command === "resume") return `stays paused by one of its options: ${reason}`;
+			const outcome = await Promise.race([
+				saving.then((isSaved) => (isSaved ? "has paused" : "has paused, but could not save (see its log)")),
+				sleep(SAVE_WAIT_MS, "pauses once its tests are saved", { ref: false }),
+			]);
+			return `${outcome}; it stays paused, also after a restart, until gimps-node resume`;
+		},
+		/** Starts or ends the user's pause. */
+		toggle: (): void => {
+			try {
+				setMarker(dataDir, "paused", !hasMarker(dataDir, "paused"));
+			} catch (error) {
+				log(`cannot save whether to pause: ${error instanceof Error ? error.message : String(error)}`);
+			}
+			check();
+		},
+	};
+}

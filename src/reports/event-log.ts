@@ -1,0 +1,51 @@
+// Subscribes a logger to the events of a node: one line for each event, with the level and the text
+// from log-lines.ts. Lines that peers can cause at will are rate-limited, so that no peer can fill
+// the disk. Other subscribers still get every event.
+import type { BaseLogger } from "pino";
+import type { EventBus, EventName } from "./events.ts";
+import { LOG_LINES } from "./log-lines.ts";
+import { LogNames } from "./log-names.ts";
+
+/** For each kind of line that is marked isRateLimited. Further lines are only counted. */
+const MAX_LINES_PER_MINUTE = 100;
+
+export type Logger = Pick<BaseLogger, "debug" | "info" | "warn" | "error">;
+
+/** For /metrics: the lines that the rate limit has withheld, and those that could not be written. */
+export interface LogLosses {
+	readonly linesWithheld: () => number;
+	readonly linesLost: () => number;
+}
+
+export function logEvents(
+	events: EventBus,
+	logger: Logger,
+	now: () => number = () => performance.now(),
+): Pick<LogLosses, "linesWithheld"> {
+	/** For each kind of line: when its current minute began, and how many have occurred since. */
+	const windows = new Map<EventName, { readonly startedAt: number; lines: number }>();
+	const names = new LogNames();
+	let linesWithheld = 0;
+
+	const closeExpiredWindows = (): void => {
+		for (const [name, { startedAt, lines }] of windows) {
+			if (now() - startedAt < 60_000) continue;
+			windows.delete(name);
+			const excess = lines - MAX_LINES_PER_MINUTE;
+			if (excess > 0) events.emit("log-withheld", { of: LOG_LINES[name].text, lines: excess });
+		}
+	};
+	const countLine = (name: EventName): number => {
+		const window = windows.get(name) ?? { startedAt: now(), lines: 0 };
+		windows.set(name, window);
+		return ++window.lines;
+	};
+	events.subscribe((name, fields) => {
+		closeExpiredWindows();
+		const { level, text, isRateLimited } = LOG_LINES[name];
+		const nameFields = names.fieldsFor(name, fields);
+		if (isRateLimited && countLine(name) > MAX_LINES_PER_MINUTE) linesWithheld++;
+		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields }, text);
+	});
+	return { linesWithheld: () => linesWithheld };
+}

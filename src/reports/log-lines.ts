@@ -1,0 +1,265 @@
+// The table of all log lines, by the name of the event. Each has a fixed text for the JSON log, on
+// which programs rely, and a sentence for the terminal. The fixed texts use some older words: page
+// (a signed batch of results), ledger (the database), fault (a protocol violation), rumour (a test
+// broadcast), settled (resolved), keep (store), table (the DHT), known (trusted).
+import type { EventName } from "./events.ts";
+import type { PlainCounter } from "./message-log.ts";
+
+/** Selects the colour of a sentence on the terminal. */
+export type Tone = "find" | "news" | "peer" | "gone" | "warn" | "error" | "quiet";
+
+interface LogLine {
+	readonly level: "debug" | "info" | "warn" | "error";
+	/**
+	 * The field `msg`: stable, and documented in docs/LOGS.md. By default it is the event's name with
+	 * spaces for hyphens.
+	 */
+	readonly text: string;
+	/**
+	 * The sentence for the terminal, which follows the node's name: "evicted 5003: silent for 10 s".
+	 * {peer} is replaced by the field of that name; a part in [brackets] is left out if its field is
+	 * missing. A function builds such a template, and can read the line's fields with `fact`.
+	 */
+	readonly sentence: string | ((fact: (field: string) => string) => string);
+	/** By default the colour follows from the level. */
+	readonly tone?: Tone;
+	/** Peers can cause this line at any rate, so event-log.ts limits it. */
+	readonly isRateLimited?: true;
+	/** The counter of /metrics that this event increments. */
+	readonly counter?: PlainCounter;
+}
+
+type Rows = Readonly<Record<string, Omit<LogLine, "level" | "text"> & Partial<Pick<LogLine, "text">>>>;
+
+function withLevel<Lines extends Rows>(level: LogLine["level"], lines: Lines): Readonly<Record<keyof Lines, LogLine>> {
+	const all = Object.entries(lines).map(([name, line]) => [name, { text: name.replaceAll("-", " "), ...line, level }]);
+	return Object.fromEntries(all) as Readonly<Record<keyof Lines, LogLine>>;
+}
+
+export const LOG_LINES = {
+	// Details, such as single messages
+	...withLevel("debug", {
+		"message-received": {
+			sentence: (fact) =>
+				`received {msg_type}[ {about}][ {data}] from {peer}${fact("duplicate") === "true" ? " again" : ""}`,
+		},
+		"message-sent": { sentence: "sent {msg_type}[ {about}][ {data}] to {peer}" },
+		"dial-failed": { sentence: "could not connect to {address}: {reason}" },
+		"connection-refused": { sentence: "refused a connection from {host}: {reason}" },
+		kernels: { sentence: "uses the kernels {kernels}" },
+		"claim-queued": { sentence: "will check whether 2^{exponent} - 1 is prime, as {originator} claims" },
+		// No longer written. It stays because earlier releases documented it.
+		"claim-dropped": { sentence: "has too many claims to check, and ignored 2^{exponent} - 1 of {originator}" },
+		"unknown-type": {
+			text: "unknown message type",
+			sentence: "ignored a message of unknown type from {peer}: {msg_type}",
+		},
+		"key-proved": { sentence: "verified that {peer} has the key {key}" },
+		"run-taken": { sentence: "reserved {exponents} exponents from {from} to {to}" },
+		"page-written": { counter: "pages_written", sentence: "signed batch {seq} of its journal, with {records} results" },
+		"page-taken": { counter: "pages_taken", sentence: "stored batch {seq} of key {key}, with {records} results" },
+	}),
+	// The node's state changed
+	...withLevel("info", {
+		listening: {
+			tone: "news",
+			sentence:
+				'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"][, with its data in {folder}]',
+		},
+		"measuring-cores": { sentence: "measures how to use the cores best; this takes up to a minute or two" },
+		"cores-divided": { sentence: "computes with --workers {workers} --threads {threads}: {reason}" },
+		"rumour-started": { sentence: "started a test broadcast" },
+		searching: {
+			sentence:
+				"searches above 2^{above}[, now 2^{exponent} - 1][ with {program}][ ({stage} {percent} %, {seconds_to_go} to go)]: {tests_done} tests done[, but has computed nothing for {seconds_idle}]",
+		},
+		"test-progress": {
+			sentence: "also works on 2^{exponent} - 1[ with {program}] ({stage} {percent} %, {seconds_to_go} to go)",
+		},
+		"program-self-test": { sentence: "tries {program} on the known prime 2^{exponent} - 1" },
+		"program-ready": { tone: "news", sentence: "uses {program} ({path}) for exponents from {from}" },
+		"program-started": { sentence: "started {program} on 2^{exponent} - 1, in {folder}" },
+		"program-verified": { sentence: "verified the proof of {program} for 2^{exponent} - 1" },
+		"proof-planned": {
+			sentence: (fact) =>
+				`plans ${fact("power") === "0" ? "no proof" : "a proof of power {power}"} for 2^{exponent} - 1, with {disk_mb} MB on disk${fact("power") === fact("wanted") ? "" : ": power {wanted} needs more free space or a higher --proof-disk"}`,
+		},
+		started: { text: "node started", sentence: "started[ with the peers {peers}]" },
+		stopped: { text: "node stopped", tone: "gone", sentence: "ended" },
+		paused: { text: "node paused", tone: "gone", sentence: "pauses: {reason}" },
+		resumed: { text: "node resumed", tone: "peer", sentence: "continues after its pause" },
+		"test-dropped": { sentence: "dropped its test of 2^{exponent} - 1 on request" },
+		left: { text: "node left", tone: "gone", sentence: "has no begun test left, and leaves" },
+		asleep: { text: "node asleep", tone: "gone", sentence: "fell asleep" },
+		awake: { text: "node awake", tone: "peer", sentence: "woke up" },
+		"routines-chosen": {
+			sentence:
+				"pings with the {send_pings_to_everyone}'s routine, and evicts with the {evict_stale_peers}'s[: {reason}]",
+		},
+		"respond-reloaded": { sentence: "loaded the new version of its respond function" },
+		reset: { text: "node reset", tone: "gone", sentence: "was reset, but keeps its key and its results" },
+		"link-opened": { isRateLimited: true, sentence: "connected to {peer}[ over the internet ({way})]" },
+		"link-closed": {
+			isRateLimited: true,
+			sentence: (fact) =>
+				fact("still_linked") === "true"
+					? "closed one of two connections to {peer}: {reason}"
+					: "lost its connection to {peer}: {reason}",
+		},
+		"peer-joined": { isRateLimited: true, tone: "peer", sentence: "met {peer}" },
+		"peer-evicted": {
+			isRateLimited: true,
+			counter: "evictions",
+			tone: "gone",
+			sentence: (fact) => `evicted {peer}: silent for ${Math.round(Number(fact("silent_seconds")))} s`,
+		},
+		"peer-missed": { text: "dial failed", sentence: "could not connect to {address}: {reason}" },
+		"prime-found": { counter: "primes_found", tone: "find", sentence: "found 2^{exponent} - 1" },
+		"prime-confirmed": {
+			counter: "primes_confirmed",
+			sentence: "confirmed that 2^{exponent} - 1 is prime[, as {finder} found]",
+		},
+		"largest-prime": { tone: "news", sentence: "learned of 2^{exponent} - 1, found by {originator}" },
+		"finder-settled": { isRateLimited: true, tone: "news", sentence: "credited {originator} with 2^{exponent} - 1" },
+		"claim-unverified": {
+			isRateLimited: true,
+			tone: "warn",
+			sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}",
+		},
+		"member-named": { isRateLimited: true, tone: "peer", sentence: "knows the key {key}[ of node {peer}] as {member}" },
+		"key-known": { isRateLimited: true, tone: "peer", sentence: "now trusts the key {key}" },
+		"checking-proof": { sentence: "checks a proof for 2^{exponent} - 1 ({percent} %, {seconds_to_go} to go)" },
+		"proof-verified": {
+			isRateLimited: true,
+			tone: "peer",
+			sentence: "verified the proof of key {key} for 2^{exponent} - 1",
+		},
+		"test-given-up": {
+			isRateLimited: true,
+			tone: "news",
+			sentence: (fact) =>
+				`ended its test of 2^{exponent} - 1 at ${Math.round(100 * Number(fact("done")))} %: ${fact("why") === "settled" ? "the exponent has a result already" : "another node continues it"}`,
+		},
+		"test-continued": {
+			sentence: (fact) => `continues its test of 2^{exponent} - 1 at ${(100 * Number(fact("done"))).toFixed(2)} %`,
+		},
+		"prime-proved": {
+			tone: "find",
+			sentence: "has a proof that 2^{exponent} - 1 is a probable prime, and confirms it by a second run",
+		},
+		"second-run-agrees": { tone: "find", sentence: "confirmed by a Lucas-Lehmer test that 2^{exponent} - 1 is prime" },
+		"range-settled": { tone: "find", sentence: "has results for all exponents from {from} to {to}" },
+		"residue-confirmed": {
+			text: "residue as others have it",
+			tone: "news",
+			sentence: "confirmed the result for 2^{exponent} - 1",
+		},
+		"journal-recovered": { tone: "news", sentence: "recovered its journal up to batch {seq} from its peers" },
+		"results-republished": {
+			isRateLimited: true,
+			sentence: "published {results} results of its former key {key} again",
+		},
+		"keeping-recovered": { text: "keeping again", tone: "news", sentence: "can write to its database again" },
+		"table-reached": { tone: "peer", sentence: "searches for nodes of the network {join}" },
+		relaying: { tone: "peer", sentence: "relays messages between nodes that cannot connect to each other: {hint}" },
+	}),
+	// A peer violated the protocol, or the operator should act
+	...withLevel("warn", {
+		"first-fault": {
+			text: "fault",
+			isRateLimited: true,
+			sentence: (fact) =>
+				`received something invalid from ${fact("peer") === "" ? "{address}" : "{peer}"}: {code}[ ({hint})]`,
+		},
+		banned: { isRateLimited: true, sentence: "banned {host} for {minutes} min" },
+		"claim-refuted": {
+			isRateLimited: true,
+			counter: "claims_refuted",
+			sentence: "refuted {originator}: 2^{exponent} - 1 is not prime",
+		},
+		"outsider-refused": {
+			text: "not of this network",
+			isRateLimited: true,
+			sentence: "refused {host} of another network: {reason}",
+		},
+		"visitor-refused": { isRateLimited: true, sentence: "refused a visitor from {host}: {reason}[ ({hint})]" },
+		"open-to-all": { sentence: "accepts connections from everybody on {host}: {hint}" },
+		"not-reachable": { sentence: "cannot be reached from other machines: {hint}" },
+		"proxy-misconfigured": { sentence: "has a problem with its page for visitors: {hint}" },
+		"table-missed": {
+			text: "table unreachable",
+			sentence: "finds no other nodes, because no DHT bootstrap node answers",
+		},
+		"tests-left-behind": { sentence: "is a new node, and no node is running the tests in {folder}: {hint}" },
+		"range-apart": { sentence: "searches from {from}, far from all other nodes, which work near {others}: {hint}" },
+		"new-prime": {
+			tone: "find",
+			sentence:
+				"*** NEW PRIME *** 2^{exponent} - 1 has passed its test, and is not in the list of known primes: {hint}",
+		},
+		"on-prime-failed": { sentence: "ran the command of --on-prime for 2^{exponent} - 1, which failed: {reason}" },
+		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
+		"own-id-met": {
+			isRateLimited: true,
+			sentence: "found its own id at {address}: itself, or a node that needs another --id",
+		},
+		"residue-contradicted": {
+			text: "residue others have is different",
+			sentence: "disagrees with others about 2^{exponent} - 1",
+		},
+		disputed: {
+			isRateLimited: true,
+			counter: "disputes",
+			sentence: "found different results for 2^{exponent} - 1, to be tested again",
+		},
+		"page-refused": {
+			isRateLimited: true,
+			counter: "pages_refused",
+			sentence: "refused batch {seq} of key {key}, sent by {peer}",
+		},
+		"factor-refused": { isRateLimited: true, sentence: "refused a false factor of 2^{exponent} - 1 from key {key}" },
+		"proof-refused": { isRateLimited: true, sentence: "refused a false proof for 2^{exponent} - 1 from key {key}" },
+		"key-wrong": { isRateLimited: true, sentence: "no longer trusts the key {key}: {fault}[ for 2^{exponent} - 1]" },
+		"key-forked": {
+			isRateLimited: true,
+			sentence: "no longer trusts the key {key}: it signed two versions of its journal",
+		},
+		ledger: { sentence: "reports about its database: {ledger}" },
+		"program-paused": {
+			sentence: "pauses {program} for {seconds_paused} after {failures} failures in a row: {reason}",
+		},
+		"processor-behind": { sentence: "has a processor that cannot keep up with {program}: {reason}; {hint}" },
+		"proof-deleted": {
+			sentence: (fact) =>
+				`deleted its ${fact("checked") === "true" ? "" : "unchecked and "}unexported proof for 2^{exponent} - 1 to make room: {hint}`,
+		},
+		"proofs-over-limit": {
+			sentence: "exceeds --proof-disk by {proofs} proofs that nobody has checked or exported: {hint}",
+		},
+		"proof-failed": { sentence: "could not store or check a proof: {reason}" },
+		engine: { sentence: "reports about its computations: {engine}" },
+		"log-lost": {
+			text: "lines lost",
+			sentence: "lost {lines} log lines, because the disk was full or nobody read them",
+		},
+		"log-withheld": { text: "lines withheld", sentence: 'left out {lines} more lines "{of}"' },
+	}),
+	// Something failed here
+	...withLevel("error", {
+		"search-failed": { sentence: "had an error in its search: {err}" },
+		"check-failed": { sentence: "had an error in a check: {err}" },
+		"respond-failed": { isRateLimited: true, sentence: "had an error in its respond function: {reason} ({at})" },
+		"own-journal-forked": {
+			sentence:
+				"stopped using its key, which has signed two versions of its journal: its folder was copied, or restored from a backup",
+		},
+		"own-mistake": { sentence: "computed a wrong residue for 2^{exponent} - 1, and gives up its key: {hint}" },
+		"search-abandoned": { sentence: "stopped searching after {mistakes} wrong results: {hint}" },
+		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },
+	}),
+} satisfies Readonly<Record<EventName, LogLine>>;
+
+/** Eight characters are enough for users to tell keys apart. */
+export function shortKey(key: string): string {
+	return key.slice(0, 8);
+}

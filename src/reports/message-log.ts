@@ -1,0 +1,163 @@
+// A node's short-term memory for the HTTP API, all of bounded size: its latest messages (GET
+// /message_log and /events), the primes that it accepted and the nodes that it met (GET /state),
+// the messages that announced each prime (GET /finds), and its counters (GET /metrics).
+// event-recorder.ts fills it.
+import type { Confirmation, Discovery, LogEntry, MessageEntry, NodeCounters, SeenFinds } from "../http/contract.ts";
+import { countersAtStart } from "../http/contract.ts";
+import { Finds, TEST_BROADCAST_EXPONENT } from "../http/finds.ts";
+import { PeerHistory } from "./peer-history.ts";
+
+const MAX_ENTRIES = 200;
+/**
+ * PRIME messages are rare and interesting, so this many stay in the log after newer entries have
+ * displaced them.
+ */
+const MAX_OLDER_PRIMES = 50;
+const MAX_LISTED_PRIMES = 64;
+/** A test broadcast needs to be remembered only until its copies are sent. */
+const MAX_OWN_BROADCASTS = 8;
+/** `Finds` stores reports by node id. Here it has only those of this node, so any id will do. */
+const SELF = 0;
+
+/** The names of the counters that have no label. */
+export type PlainCounter = {
+	[Name in keyof NodeCounters]: NodeCounters[Name] extends number ? Name : never;
+}[keyof NodeCounters];
+
+export class MessageLog {
+	/** Oldest first. */
+	readonly #latest: LogEntry[] = [];
+	/** PRIME messages that have dropped out of #latest. */
+	readonly #olderPrimes: LogEntry[] = [];
+	/**
+	 * The two parts of lastEntryId: a text that differs with each start of the node, and the number
+	 * of entries since then.
+	 */
+	readonly #boot = Date.now().toString(36);
+	#sequence = 0;
+	readonly #listeners = new Set<(entry: LogEntry) => void>();
+	/** When the node was last reset, in Unix seconds. */
+	resetAt: number | null = null;
+	readonly peers = new PeerHistory();
+	readonly acceptedPrimes: Discovery[] = [];
+	/** Those primes of other nodes that a test of this node confirmed. */
+	readonly confirmedPrimes: Confirmation[] = [];
+	/**
+	 * For GET /finds. Its revisions start at the current time, so that they are higher than those of
+	 * earlier runs.
+	 */
+	readonly #finds = new Finds(Date.now());
+	/**
+	 * The msg_ids of this node's latest test broadcasts ("rumours"): PRIME messages that a user has
+	 * started to watch them spread.
+	 */
+	readonly #ownBroadcastIds: number[] = [];
+	/**
+	 * Some things are counted by other components, such as bytes by the transport. Those stay 0 here,
+	 * and node-state.ts fills them in.
+	 */
+	readonly counts = countersAtStart();
+
+	add(entry: LogEntry): void {
+		this.peers.add(entry);
+		if ("msg_type" in entry) {
+			increment(entry.received === true ? this.counts.messages_received : this.counts.messages_sent, entry.msg_type);
+			if (entry.duplicate === true) this.counts.duplicates++;
+		}
+		if (isPrimeMessage(entry)) this.#addToFinds(entry);
+		const displaced = pushBounded(this.#latest, entry, MAX_ENTRIES);
+		if (displaced !== undefined && isPrimeMessage(displaced)) {
+			pushBounded(this.#olderPrimes, displaced, MAX_OLDER_PRIMES);
+		}
+		this.#sequence++;
+		for (const listener of this.#listeners) listener(entry);
+	}
+
+	/**
+	 * Lists the primes that were accepted before a restart. Their times are not stored, so they get
+	 * that of the start.
+	 */
+	restore(primes: readonly Omit<Discovery, "timestamp">[], timestamp: number): void {
+		for (const { exponent, finder } of primes) {
+			pushBounded(this.acceptedPrimes, { exponent, finder, timestamp }, MAX_LISTED_PRIMES);
+		}
+	}
+
+	/** The node has accepted a prime. A second call for the same exponent corrects its finder. */
+	discovered(discovery: Discovery): void {
+		const { exponent, finder, timestamp } = discovery;
+		this.#finds.add(SELF, { exponent, finder, agreed: timestamp });
+		const index = this.acceptedPrimes.findIndex((known) => known.exponent === exponent);
+		if (index < 0) pushBounded(this.acceptedPrimes, discovery, MAX_LISTED_PRIMES);
+		else this.acceptedPrimes[index] = { ...discovery, timestamp: this.acceptedPrimes[index]!.timestamp };
+	}
+
+	confirmed(confirmation: Confirmation): void {
+		const { exponent, finder, timestamp } = confirmation;
+		this.#finds.add(SELF, { exponent, finder, agreed: timestamp, tested: true });
+		pushBounded(this.confirmedPrimes, confirmation, MAX_LISTED_PRIMES);
+	}
+
+	startedRumour(msg_id: number): void {
+		pushBounded(this.#ownBroadcastIds, msg_id, MAX_OWN_BROADCASTS);
+	}
+
+	/**
+	 * For POST /reset: forgets messages, primes and evictions. The counters and the data for GET
+	 * /finds stay.
+	 */
+	clear(timestamp: number): void {
+		this.resetAt = timestamp;
+		this.peers.forgetEvictions();
+		this.#latest.length = 0;
+		this.#olderPrimes.length = 0;
+		this.acceptedPrimes.length = 0;
+		this.confirmedPrimes.length = 0;
+	}
+
+	get entries(): readonly LogEntry[] {
+		return [...this.#olderPrimes, ...this.#latest];
+	}
+
+	get lastEntryId(): string {
+		return `${this.#boot}-${this.#sequence}`;
+	}
+
+	finds(after: number): SeenFinds {
+		const changed = this.#finds.reportsOf(SELF, after);
+		return {
+			revision: this.#finds.revision,
+			finds: changed.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT),
+			rumours: changed.filter(({ exponent }) => exponent === TEST_BROADCAST_EXPONENT),
+		};
+	}
+
+	#addToFinds(entry: MessageEntry): void {
+		const { data: exponent, msg_id, received, timestamp } = entry;
+		// Faulty nodes may announce 0 or 1. TEST_BROADCAST_EXPONENT is 2, the lowest valid exponent,
+		// which test broadcasts use.
+		if (exponent === null || exponent < TEST_BROADCAST_EXPONENT) return;
+		// For a test broadcast that this node started, `agreed` is the time of its start.
+		const isStart = exponent === TEST_BROADCAST_EXPONENT && received !== true && this.#ownBroadcastIds.includes(msg_id);
+		this.#finds.add(SELF, { exponent, agreed: isStart ? timestamp : null, messages: [entry] });
+	}
+
+	onEntry(listener: (entry: LogEntry) => void): () => void {
+		this.#listeners.add(listener);
+		return () => this.#listeners.delete(listener);
+	}
+}
+
+function isPrimeMessage(entry: LogEntry): entry is MessageEntry {
+	return "msg_type" in entry && entry.msg_type === "PRIME";
+}
+
+/** Adds an item to a list of limited length. Returns the oldest item if it was removed for that. */
+function pushBounded<Item>(list: Item[], item: Item, maxLength: number): Item | undefined {
+	list.push(item);
+	return list.length > maxLength ? list.shift() : undefined;
+}
+
+export function increment(record: Record<string, number>, key: string): void {
+	record[key] = (record[key] ?? 0) + 1;
+}

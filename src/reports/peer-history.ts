@@ -1,0 +1,62 @@
+// Statistics for up to 64 nodes that this node has talked to. For each: messages exchanged, when it
+// was last seen, and its protocol violations ("faults"). message-log.ts passes each log entry here,
+// and GET /state reports the result as "acquaintances".
+import type { Acquaintance, LogEntry } from "../http/contract.ts";
+
+const MAX_PEERS = 64;
+const MAX_VIOLATION_KINDS = 16;
+
+type Violation = Acquaintance["faults"][number];
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
+type PeerRecord = Mutable<Acquaintance> & { readonly faults: Violation[] };
+
+export class PeerHistory {
+	/**
+	 * By peer id. The key null collects the violations on connections whose node was not identified.
+	 */
+	readonly #peers = new Map<number | null, PeerRecord>();
+
+	add(entry: LogEntry): void {
+		const record = this.#recordOf(entry.peer ?? null);
+		if ("error" in entry) addViolation(record.faults, entry.error, entry.timestamp);
+		else if (entry.received === true) {
+			record.messages_received++;
+			record.heard = entry.timestamp;
+		} else record.messages_sent++;
+	}
+
+	/** `at` is null if the peer has returned. Ignored for nodes of which there is no record. */
+	setEvicted(peer: number, at: number | null): void {
+		const record = this.#peers.get(peer);
+		if (record !== undefined) record.evicted = at;
+	}
+
+	forgetEvictions(): void {
+		for (const record of this.#peers.values()) record.evicted = null;
+	}
+
+	get list(): readonly Acquaintance[] {
+		return [...this.#peers.values()].map((record) => ({ ...record, faults: [...record.faults] }));
+	}
+
+	#recordOf(peer: number | null): PeerRecord {
+		const record = this.#peers.get(peer);
+		if (record !== undefined) return record;
+		const added = { peer, heard: null, evicted: null, messages_received: 0, messages_sent: 0, faults: [] };
+		this.#peers.set(peer, added);
+		if (this.#peers.size <= MAX_PEERS) return added;
+		// Forgets the peer that has been silent the longest, so that many short visits do not displace
+		// the active ones.
+		const others = [...this.#peers.values()].slice(0, -1);
+		this.#peers.delete(others.reduce((a, b) => ((b.heard ?? 0) < (a.heard ?? 0) ? b : a)).peer);
+		return added;
+	}
+}
+
+/** The list has one item for each of the latest error texts, with the most recent one last. */
+function addViolation(violations: Violation[], error: string, timestamp: number): void {
+	const index = violations.findIndex((violation) => violation.error === error);
+	const earlierCount = index < 0 ? 0 : violations.splice(index, 1)[0]!.count;
+	violations.push({ error, count: earlierCount + 1, last: timestamp });
+	if (violations.length > MAX_VIOLATION_KINDS) violations.shift();
+}

@@ -1,0 +1,58 @@
+// Writes the progress of a node's search to the log, because finds are rare and a test may take
+// months. Two lines look the same only if the node is stuck, and then they say for how long.
+import type { TestingState } from "../http/contract.ts";
+import type { EventRecorder } from "./event-recorder.ts";
+
+/**
+ * Each line names one test. The others get lines of their own this often, if they last that long.
+ */
+const OTHER_TESTS_INTERVAL_MS = 600_000;
+
+interface SearchProgress {
+	/** In milliseconds. */
+	readonly now: number;
+	/** See searchedAbove() in node-state.ts. */
+	readonly above: number | null;
+	readonly testing: readonly TestingState[];
+	readonly testsDone: number;
+	readonly squarings: number;
+	/** The processor time of the compute processes, which also grows while they factor. */
+	readonly cpuSeconds: number;
+}
+
+/** Returns a function to call about once a minute. */
+export function createProgressLog(
+	recorder: Pick<EventRecorder, "write">,
+	startedAt: number,
+): (progress: SearchProgress) => void {
+	let lastWork = { at: startedAt, testsDone: 0, cpuSeconds: 0 };
+	let otherTestsAt = Number.NEGATIVE_INFINITY;
+	return ({ now, above, testing, testsDone, squarings, cpuSeconds }) => {
+		// Another program may report only every few minutes, and is stopped if it hangs.
+		const isWatched = above !== null && testing.every(({ program }) => program === undefined);
+		const isIdle = isWatched && testsDone === lastWork.testsDone && cpuSeconds === lastWork.cpuSeconds;
+		if (!isIdle) lastWork = { at: now, testsDone, cpuSeconds };
+		const tests = testing.filter(({ purpose }) => purpose !== "claim");
+		if (above !== null) {
+			const counts = { tests_running: tests.length, tests_done: testsDone, squarings };
+			const first = tests.shift();
+			const idle = isIdle ? { seconds_idle: Math.round((now - lastWork.at) / 1_000) } : {};
+			recorder.write("searching", { above, exponent: null, ...(first && describe(first)), ...counts, ...idle });
+		}
+		const longTests = tests.filter((test) => 1_000 * test.to_go >= OTHER_TESTS_INTERVAL_MS);
+		if (longTests.length === 0 || now - otherTestsAt < OTHER_TESTS_INTERVAL_MS) return;
+		otherTestsAt = now;
+		for (const test of longTests) recorder.write("test-progress", describe(test));
+	};
+}
+
+/** A test of three months advances by about 0.001 % a minute. */
+function describe({ exponent, stage, step, done, stage_done = done, to_go, program }: TestingState) {
+	return {
+		exponent,
+		stage: step ?? stage,
+		percent: Number((100 * stage_done).toFixed(4)),
+		seconds_to_go: Math.round(to_go),
+		...(program !== undefined && { program }),
+	};
+}

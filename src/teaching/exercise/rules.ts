@@ -1,0 +1,139 @@
+// The rules that the student's file has to follow, as the page lists them. cases.ts checks them.
+// All but one come from the text of the original exercise; the last three are its hard mode.
+import type { CheckId } from "../judge/checks.ts";
+
+/** The routines of hard mode, by their names in the original exercise. */
+export type Routine = "send_pings_to_everyone" | "evict_stale_peers";
+
+export interface Rule {
+	readonly id: RuleId;
+	readonly text: string;
+	/** The checks by which `gimps-node judge` tests the same in a whole program. */
+	readonly checks: readonly CheckId[];
+	/** The judge's level to which the rule belongs. */
+	readonly level: number;
+	/** The rules that have to hold before this one can be checked. */
+	readonly needs?: readonly RuleId[];
+	/** The rule goes beyond the original exercise. */
+	readonly isOurs?: true;
+	/** The rule applies only if the file has this routine. */
+	readonly routine?: Routine;
+}
+
+const ORIGINAL_IDS = ["alive", "pong", "accept", "learn", "forward", "ttl", "copy", "duplicate"] as const;
+export type RuleId = (typeof ORIGINAL_IDS)[number] | "not-back" | "ping" | "evict" | "keep";
+
+/** The rules for `respond`. */
+export const RULES: readonly Rule[] = [
+	{ id: "alive", text: "The sender of any message is marked as alive.", level: 3, checks: ["not-too-soon"] },
+	{ id: "pong", text: "A PING is answered with a PONG.", level: 1, checks: ["pong", "pong-fields", "pong-each"] },
+	{
+		id: "accept",
+		text: "A larger prime is accepted, and its finder is credited.",
+		level: 4,
+		checks: ["hands-over", "credit"],
+	},
+	{ id: "learn", text: "The finder of a prime becomes a peer.", level: 5, checks: ["learns"] },
+	{
+		id: "forward",
+		text: "A PRIME is forwarded to the other peers.",
+		level: 4,
+		checks: ["forwards", "forward-smaller"],
+	},
+	{
+		id: "ttl",
+		text: "The copy has ttl \u2212 1. With ttl 0 there is no copy.",
+		level: 4,
+		checks: ["forward-ttl", "ttl-one", "ttl-zero"],
+		needs: ["forward"],
+	},
+	{
+		id: "copy",
+		text: "In the copy only ttl and msg_forwarder change.",
+		level: 4,
+		checks: ["forward-id", "forward-originator", "forward-forwarder"],
+		needs: ["forward"],
+	},
+	{
+		id: "duplicate",
+		text: "A duplicate only shows that its sender is alive.",
+		level: 4,
+		checks: ["duplicate-counts", "once", "once-from-others", "ping-once", "same-id"],
+		needs: ["alive", "pong", "forward"],
+	},
+	{
+		id: "not-back",
+		text: "No copy goes back to its sender or finder; a finder ignores one that does.",
+		level: 4,
+		checks: ["not-back", "not-to-originator", "own-back"],
+		needs: ORIGINAL_IDS,
+		isOurs: true,
+	},
+];
+
+export const HARD_RULES: readonly Rule[] = [
+	{
+		id: "ping",
+		text: "Each peer gets a PING.",
+		level: 3,
+		checks: ["pings-in-time"],
+		routine: "send_pings_to_everyone",
+	},
+	{
+		id: "evict",
+		text: "A peer that is silent for over 10 s is evicted.",
+		level: 3,
+		checks: ["evicts"],
+		routine: "evict_stale_peers",
+	},
+	{
+		id: "keep",
+		text: "All other peers stay.",
+		level: 3,
+		checks: ["not-too-soon"],
+		needs: ["evict"],
+		routine: "evict_stale_peers",
+	},
+];
+
+export const ALL_RULES = [...RULES, ...HARD_RULES];
+
+/** "waits": a rule that it needs does not hold. "absent": the file does not have its routine. */
+export type Status = "holds" | "fails" | "waits" | "absent";
+export type Statuses = Readonly<Record<RuleId, Status>>;
+
+/**
+ * The rule to work on next. Ours comes last, so that it never stands in the way of the original's.
+ */
+export function firstFailing(statuses: Statuses): Rule | undefined {
+	const failing = ALL_RULES.filter(({ id }) => statuses[id] === "fails");
+	return failing.find(({ isOurs }) => isOurs !== true) ?? failing[0];
+}
+
+/** Whether all rules of the original exercise hold, as far as they apply. */
+export function meetsOriginal(statuses: Statuses): boolean {
+	return ALL_RULES.every(({ id, isOurs }) => isOurs === true || statuses[id] === "holds" || statuses[id] === "absent");
+}
+
+/** How far a student has come, as a class shows it. */
+export interface Grade {
+	/** The level of `gimps-node judge` below the lowest one with a rule that does not hold. */
+	readonly level: number;
+	/** For each rule that applies, in order, whether it holds. */
+	readonly rules: readonly boolean[];
+	/** The text of the rule to work on next; "" if all hold. */
+	readonly next: string;
+}
+
+/** The real node around a correct function passes all of the judge's levels. */
+const TOP_LEVEL = 7;
+
+export function gradeOf(statuses: Statuses): Grade {
+	const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent");
+	const unmet = rules.filter(({ id }) => statuses[id] === "fails");
+	return {
+		level: Math.min(TOP_LEVEL, ...unmet.map(({ level }) => level - 1)),
+		rules: rules.map(({ id }) => statuses[id] === "holds"),
+		next: firstFailing(statuses)?.text ?? "",
+	};
+}

@@ -1,0 +1,322 @@
+// `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node
+// as a network, and measures how well they gossip. It injects test broadcasts (harmless PRIMEs, see
+// ../programs/relay.ts), and records for each which nodes receive it, how soon, and how many
+// messages that takes. The first phase is undisturbed. In the second, links are cut and nodes are
+// killed and restarted (churn).
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { LogEntry, MessageEntry } from "../../http/contract.ts";
+import { createPortAllocator } from "../../platform/free-ports.ts";
+import { CommandError } from "../../platform/shutdown.ts";
+import { nodesCutOffFrom } from "../cluster/conditions.ts";
+import { type Program, Programs } from "../classroom/programs.ts";
+import { initialPeers } from "../classroom/topology.ts";
+import { JITTER_MS, PORT_RANGE, PORTS_PER_TRIAL } from "./trial.ts";
+
+const NODE_COUNT = 25;
+const INITIAL_LINKS = 3;
+const LINK_DELAY_MS = 100;
+/** The ttl of test broadcasts: high enough to reach every node. */
+const BROADCAST_HOPS = 12;
+/**
+ * Each phase sends one broadcast from each of these nodes, which are spread around the network. The
+ * numbers are indices, from 0.
+ */
+const ORIGINS = [3, 10, 17, 24, 6];
+/** With churn: the node that is down during each of those broadcasts. */
+const VICTIMS = [1, 6, 11, 16, 21];
+/**
+ * Before the measurements, each node in turn sends a broadcast, this far apart. Nodes thus learn of
+ * each other, as in a network that has run for a day.
+ */
+const WARM_UP_INTERVAL_MS = 150;
+/** How long the nodes then get to connect to the peers that they have learned of. */
+const CONNECT_MS = 6_000;
+/**
+ * How long a broadcast may take. With churn, nodes that missed it get enough time to recover it
+ * after a later PING.
+ */
+const TIMEOUT_MS = { undisturbed: 3_000, churn: 12_000 } as const;
+/** A broadcast that has reached all nodes is over when it has caused no message for this long. */
+const QUIET_MS = 500;
+const POLL_INTERVAL_MS = 20;
+/**
+ * If this many nodes find the same prime within JITTER_MS, their searches have probably started at
+ * the same time.
+ */
+const MIN_LOCKSTEP_NODES = 10;
+/**
+ * The report names up to this many nodes that missed a broadcast, and otherwise only counts them.
+ */
+const MAX_NAMED_NODES = 5;
+
+/** How one test broadcast spread. */
+interface Measurement {
+	readonly origin: number;
+	/** The running nodes that did not receive it. */
+	readonly missing: Set<number>;
+	/** The last node that received it, and how long that took. */
+	lastNode: number;
+	latencyMs: number;
+	/** All messages that were sent meanwhile, except PINGs, PONGs and unrelated PRIMEs. */
+	messages: number;
+	/**
+	 * Other PRIMEs that were sent meanwhile. They are not part of the cost, but may have delayed the
+	 * broadcast.
+	 */
+	unrelatedPrimes: number;
+}
+
+/** The result for one level. The field names are public, as part of the output of --json. */
+interface LevelResult {
+	readonly level: number;
+	readonly sentence: string;
+	readonly passed: boolean;
+	/** The figure that the user's node reached. */
+	readonly yours: string;
+	/**
+	 * For comparison: the figures of gimps-node (--search alone), and of a plain flood over a full
+	 * mesh (test/teaching/judge/solutions/node.py).
+	 */
+	readonly ours: string;
+	readonly flood: string;
+}
+
+const LEVELS = {
+	8: { sentence: "All nodes receive a message.", ours: "all", flood: "all" },
+	9: { sentence: "The last node receives it within 500 ms, with 100 ms per link.", ours: "280 ms", flood: "110 ms" },
+	10: { sentence: "It takes at most 15 messages per node.", ours: "12.7", flood: "23.0" },
+	11: {
+		sentence: "All nodes receive it while a tenth of the links are cut, and nodes come and go.",
+		ours: "all, 0.3 s, 11.4 messages",
+		flood: "all, 0.3 s, 18.2 messages",
+	},
+};
+
+interface NetworkOptions {
+	/** Starts one node. May contain {port}, {peers} and {folder}. */
+	readonly command: readonly string[];
+	readonly startWithinMs: number;
+	readonly signal: AbortSignal;
+	/** Receives progress messages and warnings for the user. */
+	readonly report: (line: string) => void;
+}
+
+/**
+ * Returns the result of each level, and in `saw` one line for each broadcast, followed by any
+ * advice. Always kills the nodes that it started.
+ */
+export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
+	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
+	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 reserves its
+	// ports in the same way, so both can run at the same time.
+	const ports = createPortAllocator(PORTS_PER_TRIAL, PORT_RANGE);
+	const network = new TestNetwork(options, await ports.row(), folder);
+	options.report(
+		`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`,
+	);
+	try {
+		await network.start();
+		const undisturbed: Measurement[] = [];
+		for (const origin of ORIGINS) undisturbed.push(await network.measure(origin, TIMEOUT_MS.undisturbed));
+		options.report("now a tenth of the links are cut, and nodes come and go");
+		network.cutEveryTenthLink();
+		const withChurn: Measurement[] = [];
+		for (const [round, origin] of ORIGINS.entries()) {
+			await network.churn(round);
+			withChurn.push(await network.measure(origin, TIMEOUT_MS.churn));
+		}
+		const saw = [
+			...undisturbed.map((m) => `levels 8 to 10, ${describe(m)}`),
+			...withChurn.map((m) => `level 11, ${describe(m)}`),
+		];
+		return { levels: grade(undisturbed, withChurn), saw: [...saw, ...network.lockstepAdvice()] };
+	} finally {
+		network.stop();
+		ports.close();
+		rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+	}
+}
+
+function grade(undisturbed: readonly Measurement[], withChurn: readonly Measurement[]): LevelResult[] {
+	const { reached, medianMs, messagesPerNode } = summarise(undisturbed);
+	const churn = summarise(withChurn);
+	const churnFigures = `${churn.reached}, ${(churn.medianMs / 1_000).toFixed(1)} s, ${churn.messagesPerNode.toFixed(1)} messages`;
+	return [
+		{ level: 8, ...LEVELS[8], passed: reached === "all", yours: reached },
+		{ level: 9, ...LEVELS[9], passed: reached === "all" && medianMs <= 500, yours: `${medianMs.toFixed()} ms` },
+		{ level: 10, ...LEVELS[10], passed: reached === "all" && messagesPerNode <= 15, yours: messagesPerNode.toFixed(1) },
+		{ level: 11, ...LEVELS[11], passed: churn.reached === "all", yours: churnFigures },
+	];
+}
+
+/** Returns the worst coverage, the median latency and the mean cost of the broadcasts. */
+function summarise(measurements: readonly Measurement[]) {
+	const maxMissing = Math.max(...measurements.map(({ missing }) => missing.size));
+	const latencies = measurements.map(({ latencyMs }) => latencyMs).toSorted((a, b) => a - b);
+	return {
+		reached: maxMissing === 0 ? "all" : `${maxMissing} missed it`,
+		medianMs: latencies[Math.floor(latencies.length / 2)]!,
+		messagesPerNode: measurements.reduce((sum, { messages }) => sum + messages, 0) / measurements.length / NODE_COUNT,
+	};
+}
+
+function describe({ origin, missing, lastNode, latencyMs, messages, unrelatedPrimes }: Measurement): string {
+	const who = missing.size > MAX_NAMED_NODES ? `${missing.size} nodes` : [...missing].join(", ");
+	const coverage =
+		missing.size > 0 ? `${who} did not receive it` : `${lastNode} received it last, after ${latencyMs.toFixed()} ms`;
+	const meanwhile = unrelatedPrimes > 0 ? `; meanwhile ${unrelatedPrimes} messages about other primes` : "";
+	return `from node ${origin}: ${coverage}; ${(messages / NODE_COUNT).toFixed(1)} messages per node${meanwhile}`;
+}
+
+class TestNetwork {
+	readonly #options: NetworkOptions;
+	readonly #programs: Programs;
+	/** The nodes have consecutive ids from this one on. */
+	readonly #firstId: number;
+	readonly #ids: readonly number[];
+	readonly #running = new Map<number, Program>();
+	#cutLinks: (readonly [number, number])[] = [];
+	/** For each exponent: the nodes that announced it as their own find, and when they first did. */
+	readonly #findTimes = new Map<number, Map<number, number>>();
+	/** Set by measure(). Receives every message that a node sends or receives. */
+	#onMessage: (id: number, entry: MessageEntry) => void = () => {};
+
+	constructor(options: NetworkOptions, basePort: number, folder: string) {
+		this.#options = options;
+		this.#programs = new Programs({ basePort, folder, warn: options.report });
+		this.#firstId = basePort;
+		this.#ids = Array.from({ length: NODE_COUNT }, (_, index) => basePort + index);
+	}
+
+	async start(): Promise<void> {
+		await this.#programs.open(this.#ids);
+		await Promise.all(this.#ids.map((id) => this.#startNode(id)));
+		for (const id of this.#ids) {
+			this.#programs.relay.startBroadcast(id, BROADCAST_HOPS);
+			await this.#wait(WARM_UP_INTERVAL_MS);
+		}
+		await this.#wait(CONNECT_MS);
+	}
+
+	async #startNode(id: number): Promise<void> {
+		const peers = initialPeers(id - this.#firstId, NODE_COUNT, INITIAL_LINKS).map((index) => this.#firstId + index);
+		const isReachable = (peer: number): boolean => !nodesCutOffFrom(id, this.#cutLinks).includes(peer);
+		// A restarted node needs at least one peer whose link is not cut.
+		if (!peers.some(isReachable)) peers.push(...[...this.#running.keys()].filter(isReachable).slice(0, 1));
+		const program = this.#programs.start(this.#options.command, id, peers, {});
+		this.#running.set(id, program);
+		program.node.onEntry((entry) => this.#onLogEntry(id, entry));
+		void this.#reportCrash(id, program);
+		this.#applyConditions();
+		const falseAtTimeout = sleep(this.#options.startWithinMs, false, { ref: false });
+		if (await Promise.race([program.listening, falseAtTimeout])) return;
+		program.kill();
+		const { stderrTail } = await program.ended;
+		throw new CommandError(`a node did not begin to listen on its {port}. ${stderrTail}`.trim());
+	}
+
+	async #reportCrash(id: number, program: Program): Promise<void> {
+		const { description, stderrTail } = await program.ended;
+		// Nodes that the judge has killed are no longer in the map.
+		if (this.#running.get(id) === program) this.#options.report(`a node ${description}\n${stderrTail.trim()}`);
+	}
+
+	#onLogEntry(id: number, entry: LogEntry): void {
+		if ("error" in entry) return;
+		this.#onMessage(id, entry);
+		// A PRIME for the exponent 2 is an introduction or a test broadcast, not a find.
+		if (entry.received === true || entry.msg_originator !== id || entry.data === null || entry.data === 2) return;
+		const times = this.#findTimes.get(entry.data) ?? new Map<number, number>();
+		if (!times.has(id)) times.set(id, performance.now());
+		this.#findTimes.set(entry.data, times);
+	}
+
+	/** Starts a test broadcast, and observes the network until the broadcast is over. */
+	async measure(originIndex: number, timeoutMs: number): Promise<Measurement> {
+		const origin = this.#firstId + originIndex;
+		const missing = new Set([...this.#running.keys()].filter((id) => id !== origin));
+		const result: Measurement = { origin, missing, lastNode: origin, latencyMs: 0, messages: 0, unrelatedPrimes: 0 };
+		const startedAt = performance.now();
+		let lastActivityAt = startedAt;
+		const messageId = this.#programs.relay.startBroadcast(origin, BROADCAST_HOPS);
+		this.#onMessage = (id, { msg_type, msg_originator, msg_id, received = false }) => {
+			if (msg_type === "PING" || msg_type === "PONG") return;
+			const isBroadcast = msg_type === "PRIME" && msg_originator === origin && msg_id === messageId;
+			if (msg_type === "PRIME" && !isBroadcast) {
+				if (!received) result.unrelatedPrimes++;
+				return;
+			}
+			// What remains is the broadcast itself, and messages of the user's own types, which may help
+			// to spread it.
+			lastActivityAt = performance.now();
+			if (!received) result.messages++;
+			else if (isBroadcast && missing.delete(id)) {
+				result.lastNode = id;
+				result.latencyMs = lastActivityAt - startedAt;
+			}
+		};
+		const isOver = (now: number): boolean =>
+			now - startedAt > timeoutMs || (missing.size === 0 && now - lastActivityAt > QUIET_MS);
+		while (!isOver(performance.now())) await this.#wait(POLL_INTERVAL_MS);
+		this.#onMessage = () => {};
+		return result;
+	}
+
+	/**
+	 * Returns a line of advice if many nodes found the same prime at the same time, since they then
+	 * all flood the network with it.
+	 */
+	lockstepAdvice(): string[] {
+		for (const [exponent, timesByNode] of this.#findTimes) {
+			const times = [...timesByNode.values()];
+			const count = Math.max(
+				...times.map((start) => times.filter((time) => time >= start && time <= start + JITTER_MS).length),
+			);
+			if (count < MIN_LOCKSTEP_NODES) continue;
+			const observation = `${count} nodes found 2^${exponent} - 1 within ${JITTER_MS / 1_000} s, and each announced it`;
+			return [`${observation}: let each node start its search after a random part of its 10 s`];
+		}
+		return [];
+	}
+
+	cutEveryTenthLink(): void {
+		const links = this.#ids.flatMap((id) => {
+			const linksOfNode = this.#running.get(id)?.node.state().links ?? [];
+			return linksOfNode.filter(({ peer }) => peer > id).map(({ peer }) => [id, peer] as const);
+		});
+		this.#cutLinks = links.filter((_, index) => index % 10 === 0);
+		this.#applyConditions();
+	}
+
+	/** Restarts the node that was killed in the previous round, and kills the next of the VICTIMS. */
+	async churn(round: number): Promise<void> {
+		if (round > 0) {
+			await this.#startNode(this.#firstId + VICTIMS[round - 1]!);
+			await this.#wait(CONNECT_MS / 2);
+		}
+		const victim = this.#firstId + VICTIMS[round]!;
+		this.#running.get(victim)!.kill();
+		this.#running.delete(victim);
+	}
+
+	stop(): void {
+		for (const program of this.#running.values()) program.kill();
+		this.#running.clear();
+	}
+
+	#applyConditions(): void {
+		for (const id of this.#ids) {
+			const conditions = { delayMs: LINK_DELAY_MS, isPaused: false, cut: nodesCutOffFrom(id, this.#cutLinks) };
+			this.#programs.relay.control(id, { type: "conditions", conditions });
+		}
+	}
+
+	/** On Ctrl-C this rejects with the signal's own reason, which the caller recognises. */
+	async #wait(ms: number): Promise<void> {
+		const { signal } = this.#options;
+		await sleep(ms, undefined, { signal }).catch(() => signal.throwIfAborted());
+	}
+}

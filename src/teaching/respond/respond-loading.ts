@@ -1,0 +1,94 @@
+// Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish
+// loading is given up after LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
+import { readFileSync } from "node:fs";
+import { basename, dirname, extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { createContext, runInContext, type Context } from "node:vm";
+import { waitForBuiltFile } from "../../platform/built-files.ts";
+import type { UserRespond } from "../../protocol/custom-respond.ts";
+import { functionsOf } from "../../protocol/user-functions.ts";
+import { LOAD_TIMEOUT_MS, PYODIDE_OPTIONS, Python } from "../python/python-respond.ts";
+import { importAfresh } from "./respond-import.ts";
+import { Mounts } from "./respond-mounts.ts";
+import type { SourceFiles } from "./respond-sources.ts";
+
+/** `emptyFunctions` names the functions of a Python file that are not written yet. */
+export type LoadedRespond = UserRespond & { readonly emptyFunctions?: readonly string[] };
+type Interpreter = Python & { readonly mounts: Mounts };
+
+/** The path works from both src/daemon and dist/cli. */
+const PYTHON_LIBRARY = new URL("../../../dist/python/python_stdlib.zip", import.meta.url);
+/**
+ * Python stops its own code in time, and tells the line. Only a loop in C needs to be terminated,
+ * this much later.
+ */
+const PYTHON_GRACE_MS = 5_000;
+
+let starting: Promise<Interpreter> | undefined;
+let python: Interpreter | undefined;
+let context: Context | undefined;
+
+/** `path` is absolute. Adds the files that it imports to `sources`. Throws whatever they throw. */
+export async function loadRespond(path: string, sources: SourceFiles): Promise<LoadedRespond> {
+	if (!isPython(path)) {
+		const exported = await importAfresh(path, sources);
+		const main = exported["default"];
+		// `module.exports = { respond }` makes an object the default export.
+		return functionsOf(typeof main === "object" ? { ...exported, default: undefined, ...main } : exported);
+	}
+	const interpreter = await startPython();
+	const folder = {
+		path: interpreter.mounts.pathInPython(dirname(path)),
+		onImport: (module: string) => sources.add(join(dirname(path), module)),
+	};
+	const load = () => interpreter.load(readFileSync(path, "utf8"), basename(path), folder);
+	return terminateAfter(LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
+}
+
+/** Calls one of the file's functions, and throws if that takes too long. */
+export function callWithin<Result>(timeoutMs: number, file: string, call: () => Result): Result {
+	if (python === undefined || !isPython(file)) return terminateAfter(timeoutMs, call);
+	python.timeoutMs = timeoutMs;
+	return terminateAfter(timeoutMs + PYTHON_GRACE_MS, call);
+}
+
+function isPython(file: string): boolean {
+	return extname(file).toLowerCase() === ".py";
+}
+
+/**
+ * Node can put a timeout on a script but not on a function call, so the function is called from a
+ * one-line script.
+ */
+function terminateAfter<Result>(timeout: number, call: () => Result): Result {
+	context ??= createContext({});
+	context["call"] = call;
+	return runInContext("call()", context, { timeout, displayErrors: false }) as Result;
+}
+
+async function startPython(): Promise<Interpreter> {
+	if (python?.isBroken === true) python = starting = undefined;
+	starting ??= createPython();
+	python = await starting;
+	return python;
+}
+
+async function createPython(): Promise<Interpreter> {
+	// With the name in a variable, the program can be compiled without this optional package.
+	const name: string = "pyodide";
+	const { loadPyodide } = await import(name).catch(() => {
+		throw new Error(`Python needs the optional package ${name}: install it with npm install --include=optional`);
+	});
+	if (!(await waitForBuiltFile(PYTHON_LIBRARY))) {
+		throw new Error("Python is not built yet: run `npm run build` in the project's folder");
+	}
+	// What the user's code prints goes to stderr, because stdout carries the log.
+	const print = (line: string): void => void process.stderr.write(`${line}\n`);
+	const interpreter = await loadPyodide({
+		...PYODIDE_OPTIONS,
+		stdLibURL: fileURLToPath(PYTHON_LIBRARY),
+		stdout: print,
+		stderr: print,
+	});
+	return Object.assign(new Python(interpreter, { now: Date.now, print }), { mounts: new Mounts(interpreter.FS) });
+}

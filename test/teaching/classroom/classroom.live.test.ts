@@ -1,0 +1,351 @@
+// The teacher's side of a class, with plain sockets as students: their node ids, their results, and
+// what the page shows.
+import { once } from "node:events";
+import { existsSync, readFileSync, watch } from "node:fs";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { connect, createServer as createTcpServer, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { duplexPair } from "node:stream";
+import { setImmediate } from "node:timers/promises";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { Classroom } from "../../../src/teaching/classroom/classroom.ts";
+import { sendMessage } from "../../../src/teaching/classroom/lines.ts";
+import type { StudentMessage } from "../../../src/teaching/classroom/messages.ts";
+import type { Program } from "../../../src/teaching/classroom/programs.ts";
+import { Relay } from "../../../src/teaching/classroom/relay.ts";
+import { DaemonProcess } from "../../end-to-end/daemon-process.ts";
+import { freePorts } from "../../end-to-end/ports.ts";
+import { until } from "../../end-to-end/until.ts";
+import { ScriptedStudent } from "./scripted-student.ts";
+
+let folder: string;
+let port: number;
+let classroom: Classroom;
+const sockets: Socket[] = [];
+
+/**
+ * Opens a class that gives new students the ids after `before`. `whileStarting` is called before it
+ * admits students.
+ */
+async function openClass(before = 10, whileStarting?: (opened: Classroom) => Promise<void>): Promise<Classroom> {
+	port = await freePorts();
+	let last = before;
+	const opened: Classroom = new Classroom({
+		relay: new Relay(99),
+		folder,
+		nodes: () => Array.from({ length: last - before }, (_, index) => before + 1 + index),
+		addNode: () => ++last,
+		startNode: (id) => void opened.start(id, [], {}),
+		onChange: () => {},
+	});
+	last = Math.max(last, ...(await opened.restore()));
+	await opened.open(port);
+	await whileStarting?.(opened);
+	opened.admitStudents(() => []);
+	return opened;
+}
+
+/** Joins the class as a student. `key` identifies the student's machine. */
+async function joinClass(
+	name: string,
+	key: string,
+	previousId?: number,
+): Promise<{
+	readonly id: number;
+	readonly sendToClass: (message: StudentMessage) => void;
+	readonly leave: () => Promise<unknown>;
+}> {
+	const socket = connect(port, "127.0.0.1");
+	sockets.push(socket);
+	sendMessage(socket, { type: "joins", name, key, ...(previousId && { id: previousId }) });
+	const [line] = (await once(socket, "data")) as [Buffer];
+	const { id } = JSON.parse(line.toString().split("\n")[0]!) as { readonly id: number };
+	const leave = async (): Promise<unknown> => {
+		socket.destroy();
+		return until(
+			`${name} has left`,
+			() => classroom.students.find((student) => student.id === id)?.condition === "away",
+		);
+	};
+	return { id, sendToClass: (message) => sendMessage(socket, message), leave };
+}
+
+beforeEach(async () => {
+	folder = await mkdtemp(join(tmpdir(), "gimps-classroom-"));
+	classroom = await openClass();
+});
+
+afterEach(async () => {
+	for (const socket of sockets.splice(0)) socket.destroy();
+	await classroom.close();
+	await rm(folder, { recursive: true, force: true });
+});
+
+test("two students with the same name keep their ids when they return in another order, even after the teacher's program restarts", async () => {
+	const [one, other] = [await joinClass("ben", "machine 1"), await joinClass("ben", "machine 2")];
+	expect([one.id, other.id]).toEqual([11, 12]);
+	expect(classroom.students.map(({ name }) => name)).toEqual(["ben", "ben 2"]);
+	await Promise.all([one.leave(), other.leave()]);
+	expect((await joinClass("ben", "machine 2")).id).toBe(12);
+	expect((await joinClass("ben", "machine 1")).id).toBe(11);
+	await classroom.close();
+	classroom = await openClass();
+	expect((await joinClass("ben", "machine 2")).id).toBe(12);
+	expect((await joinClass("anna", "machine 3")).id).toBe(13);
+});
+
+test("two programs of one student get their own ids back after a disconnection", async () => {
+	const [one, other] = [await joinClass("ben", "machine 1"), await joinClass("ben", "machine 1")];
+	await Promise.all([one.leave(), other.leave()]);
+	expect((await joinClass("ben", "machine 1", other.id)).id).toBe(other.id);
+	expect((await joinClass("ben", "machine 1", one.id)).id).toBe(one.id);
+});
+
+test("two programs of one student who wait for the teacher's program get different ids", async () => {
+	await joinClass("ben", "machine 1");
+	await classroom.close();
+	const programs = [duplexPair(), duplexPair()];
+	classroom = await openClass(10, async (opened) => {
+		for (const [own, other] of programs) {
+			opened.accept(other);
+			sendMessage(own, { type: "joins", name: "ben", key: "machine 1" });
+		}
+		// Waits until the class has read both messages.
+		await setImmediate();
+	});
+	const answers = await Promise.all(
+		programs.map(async ([own]) => JSON.parse(String(await once(own, "data")).split("\n")[0]!)),
+	);
+	expect(answers).toMatchObject([
+		{ type: "welcome", id: 11 },
+		{ type: "welcome", id: 12 },
+	]);
+	for (const [own] of programs) own.destroy();
+});
+
+test("a class with other ports gives the students of an earlier one new ids, and keeps their levels", async () => {
+	const { sendToClass } = await joinClass("anna", "machine 1");
+	sendToClass({ type: "passes", level: 3 });
+	await until("she was judged", () => classroom.students[0]?.level === 3);
+	await classroom.close();
+	classroom = await openClass(50);
+	expect((await joinClass("anna", "machine 1")).id).toBe(51);
+	expect(classroom.students).toMatchObject([{ id: 51, name: "anna", level: 3 }]);
+});
+
+test("the page shows why a student has no level yet", async () => {
+	const { id, sendToClass } = await joinClass("anna", "machine 1");
+	const shown = () => classroom.students.find((student) => student.id === id);
+	expect(shown()).toMatchObject({ level: 0, condition: "starting", since: expect.any(Number) });
+	sendToClass({ type: "listens", isJudged: true });
+	await until("she is being judged", () => shown()?.condition === "judging");
+	sendToClass({ type: "passes", level: 1, next: "It forwards a PRIME." });
+	await until("she was judged", () => shown()?.condition === "judged");
+	expect(shown()).toMatchObject({ level: 1, next: "It forwards a PRIME." });
+	sendToClass({ type: "ends", words: "exit code 1\nNameError: ttl" });
+	await until("her program ended", () => shown()?.condition === "ended");
+	expect(shown()!.last_words).toContain("NameError: ttl");
+	await classroom.close();
+	classroom = await openClass();
+	expect(shown()).toMatchObject({
+		level: 1,
+		condition: "ended",
+		last_words: expect.stringContaining("NameError: ttl"),
+	});
+});
+
+test("the page shows the error of a program even after a lot of other output", async () => {
+	const program =
+		'for (let i = 0; i < 100; i++) console.error("debug line " + i + " of my node, all is well"); throw new Error("my table is broken")';
+	const student = new DaemonProcess([
+		"class",
+		"--join",
+		`127.0.0.1:${port}`,
+		"--wait",
+		"0",
+		"--data-dir",
+		folder,
+		"--",
+		process.execPath,
+		"--eval",
+		program,
+	]);
+	const reason = await until("her program ended", () => classroom.students[0]?.last_words || undefined);
+	expect(reason).toMatch(/^your node ended with exit code 1\n/);
+	expect(reason).toContain("my table is broken");
+	await student.ended;
+});
+
+test.each([
+	["a web page", () => createServer()],
+	[
+		"a program that disconnects without an answer",
+		() => createTcpServer((socket) => socket.once("data", () => socket.end())),
+	],
+])("a student who gives the port of %s instead of the class's gets a one-line error", async (_name, serve) => {
+	const otherPort = await freePorts();
+	const other = serve().listen(otherPort, "127.0.0.1");
+	await once(other, "listening");
+	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${otherPort}`, "--data-dir", folder]);
+	const { code } = await student.ended;
+	other.close();
+	expect(student.stderr).toMatch(
+		/^gimps-node: another program answers at 127\.0\.0\.1:\d+, not a class: check the command.*\n$/,
+	);
+	expect(code).toBe(1);
+});
+
+test("a student who has corrected the function is no longer shown as crashed, even after a restart", async () => {
+	const { sendToClass } = await joinClass("anna", "machine 1");
+	sendToClass({ type: "ends", words: "the function never ends" });
+	sendToClass({ type: "listens", isJudged: true });
+	sendToClass({ type: "passes", level: 7, next: "" });
+	await until("she was judged", () => classroom.students[0]?.level === 7);
+	await classroom.close();
+	classroom = await openClass();
+	expect(classroom.students).toMatchObject([{ level: 7, condition: "away", last_words: "" }]);
+});
+
+test("the table of results has a student's primes without test broadcasts, and a name in it cannot become a formula", async () => {
+	const { sendToClass } = await joinClass('=1+1, "x"', "machine 1");
+	sendToClass({ type: "passes", level: 2, next: "" });
+	await until("she was judged", () => classroom.students[0]?.level === 2);
+	const find = { finder: 11, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] };
+	classroom.admitStudents(() => [
+		{ ...find, exponent: 2 },
+		{ ...find, exponent: 31 },
+	]);
+	await classroom.close();
+	const [, row] = (await readFile(classroom.resultFiles[0]!, "utf8")).split("\r\n");
+	expect(row).toMatch(/^"'=1\+1, ""x""",11,2,\S+ \S+,,2\^31 - 1,level 2,$/);
+});
+
+test("the table keeps a student's best result and primes, also if the class is stopped while it restarts", async () => {
+	const { sendToClass } = await joinClass("anna", "machine 1");
+	sendToClass({ type: "passes", level: 7, rules: [true, true] });
+	for (const messages of [640, 900, -1]) sendToClass({ type: "scores", messages });
+	sendToClass({ type: "passes", level: 0, next: "typo", rules: [false, false] });
+	await until("all has arrived", () => classroom.students[0]?.next === "typo");
+	classroom.admitStudents(() => [{ exponent: 31, finder: 11, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] }]);
+	await classroom.close();
+	classroom = await openClass(10, (starting) => starting.close());
+	expect(await readFile(classroom.resultFiles[0]!, "utf8")).toContain(",typo,2^31 - 1,0 of 2,2 of 2,640");
+});
+
+test("a prime that comes to a program that the judge has failed does not count as accepted", async () => {
+	const [anna, ben] = [
+		await ScriptedStudent.join(port, { name: "anna" }),
+		await ScriptedStudent.join(port, { name: "ben" }),
+	];
+	ben.send({ type: "passes", level: 1, next: "A rule of level 2." });
+	await until("he was judged", () => classroom.students[1]?.level === 1);
+	anna.say(anna.dial(ben.id), ben.id, { msg_type: "PRIME", data: 31 });
+	await until("it has arrived", () =>
+		ben.received.some((message) => message.type === "says" && message.text.includes("PRIME")),
+	);
+	expect(classroom.network.nodes.map(({ largest }) => largest)).toEqual([31, 2]);
+});
+
+test("if many connections never ask to join, the oldest are closed, and students can still join", async () => {
+	const { id } = await joinClass("anna", "machine 1");
+	let closed = 0;
+	for (let count = 0; count < 300; count++) sockets.push(connect(port, "127.0.0.1").on("close", () => closed++));
+	await until("the oldest ones are closed", () => closed === 300 - 256);
+	expect((await joinClass("ben", "machine 2")).id).toBe(id + 1);
+	expect(classroom.students.map(({ condition }) => condition)).toEqual(["starting", "starting"]);
+});
+
+test("the teacher's program cannot start the node of a student who has left", async () => {
+	const { id, leave } = await joinClass("anna", "machine 1");
+	await leave();
+	const program: Program = classroom.start(id, [], {})!;
+	expect(await program.listening).toBe(false);
+	expect((await program.ended).hasLeftClass).toBe(true);
+});
+
+test("a reported level above the judge's highest counts as the highest", async () => {
+	const { sendToClass } = await joinClass("ben", "machine 1");
+	sendToClass({ type: "passes", level: 1_000 });
+	await until("the result has arrived", () => classroom.students[0]?.condition === "judged");
+	expect(classroom.students[0]?.level).toBe(11);
+});
+
+test("a name or a level of the wrong type does not end the class", async () => {
+	// String() and Number() throw for this object.
+	const invalid = { toString: 0 } as never;
+	const { sendToClass } = await joinClass(invalid, "machine 1");
+	sendToClass({ type: "passes", level: invalid });
+	await until("the result has arrived", () => classroom.students[0]?.condition === "judged");
+	expect(classroom.students[0]?.level).toBe(0);
+	expect((await joinClass("ben", "machine 2")).id).toBe(12);
+});
+
+test("a student whose old connection is dead takes its place, but a second program does not take that of the first", async () => {
+	const request = { name: "ben", key: "laptop" };
+	const first = await ScriptedStudent.join(port, request);
+	expect((await ScriptedStudent.join(port, { ...request, id: first.id })).id).toBe(first.id + 1);
+	first.isReachable = false;
+	expect((await ScriptedStudent.join(port, request)).id).toBe(first.id);
+});
+
+test("the longest line of a program reaches its peer, however much it grows when it is quoted", async () => {
+	const [anna, ben] = [
+		await ScriptedStudent.join(port, { name: "anna" }),
+		await ScriptedStudent.join(port, { name: "ben" }),
+	];
+	const link = anna.dial(ben.id);
+	for (const text of [JSON.stringify({ note: '"'.repeat(32_000) }), "\u0001".repeat(65_536)]) {
+		anna.send({ type: "says", link, from: anna.id, to: ben.id, text });
+		await until("the line has arrived", () =>
+			ben.received.some((message) => message.type === "says" && message.text === text),
+		);
+	}
+	expect(classroom.network).toMatchObject({ nodes: [{ name: "anna" }, { name: "ben" }], links: [[anna.id, ben.id]] });
+});
+
+test("a student of an earlier release gets neither heartbeats nor lines that are too long for it", async () => {
+	const [anna, ben] = [
+		await ScriptedStudent.join(port, { name: "anna" }),
+		await ScriptedStudent.join(port, { name: "ben", version: 1 }),
+	];
+	const link = anna.dial(ben.id);
+	for (const text of ['"'.repeat(48_000), "last"]) anna.send({ type: "says", link, from: anna.id, to: ben.id, text });
+	await until("the last line has arrived", () =>
+		ben.received.some((message) => message.type === "says" && message.text === "last"),
+	);
+	expect(ben.received.map(({ type }) => type)).toEqual(["welcome", "dials", "says", "says"]);
+});
+
+test("a burst of results is saved a few times, and the last one is kept", async () => {
+	const renamed: string[] = [];
+	const watcher = watch(folder, (event, name) => event === "rename" && renamed.push(String(name)));
+	const { sendToClass } = await joinClass("anna", "machine 1");
+	for (let count = 1; count <= 1_000; count++) {
+		sendToClass({ type: "passes", level: 1, next: `rule ${count}`, rules: [true, false] });
+	}
+	await until("all have arrived", () => classroom.students[0]?.next === "rule 1000");
+	await classroom.close();
+	watcher.close();
+	expect(renamed.length).toBeLessThan(100);
+	classroom = await openClass();
+	expect(classroom.students).toMatchObject([{ next: "rule 1000", rules: [true, false] }]);
+});
+
+test("a class.json that was damaged in an editor stops the class instead of being overwritten", async () => {
+	await writeFile(join(folder, "class.json"), '{"students": [{"id": 11, "name": "anna"},]}');
+	await expect(openClass()).rejects.toThrow(/class\.json is not a list of students.*repair it/);
+});
+
+test("a prime reaches the table of results while the class is still running", async () => {
+	const { id } = await joinClass("ada", "machine 1");
+	const table = join(folder, "results.csv");
+	await until("the table is written", () => existsSync(table));
+	const before = readFileSync(table, "utf8");
+	classroom.admitStudents(() => [
+		{ exponent: 9689, finder: id, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] },
+	]);
+	await until("the table has changed", () => readFileSync(table, "utf8") !== before);
+	expect(readFileSync(table, "utf8")).toMatch(/^ada,.*9689/m);
+});

@@ -1,0 +1,37 @@
+// The teacher's table of results, as spreadsheets read it.
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { newRecord } from "../../../src/teaching/classroom/student-record.ts";
+import { formatResults } from "../../../src/teaching/classroom/results-table.ts";
+
+test("a table with accents begins with a byte-order mark, and counts the rules of students in a browser", () => {
+	const records = [
+		{
+			...newRecord("Zo\u00eb; B"),
+			id: 7,
+			next: "ttl \u2212 1",
+			rules: [true, false, true],
+			best: [true, true, true],
+			score: 640,
+		},
+		newRecord("ben"),
+	];
+	expect(formatResults({ records, finds: [] }, ";").split("\r\n")).toEqual([
+		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed;best result;challenge score",
+		'"Zo\u00eb; B";7;0;;ttl \u2212 1;;2 of 3;3 of 3;640',
+		"ben;0;0;;;;;level 0;",
+		"",
+	]);
+});
+
+test("no text of a student starts a formula, whichever separator the spreadsheet expects", async () => {
+	const text = fc.string({ unit: fc.constantFrom(...Array.from('=+-@;,"\t\n a1')) });
+	await fc.assert(
+		fc.property(text, text, fc.constantFrom(",", ";"), (name, next, separator) => {
+			const cells = formatResults({ records: [{ ...newRecord(name), next }], finds: [] }, separator).split(
+				/[,;\t\r\n]/,
+			);
+			expect(cells.filter((cell) => /^[ "]*[=+\-@]/.test(cell))).toEqual([]);
+		}),
+	);
+});

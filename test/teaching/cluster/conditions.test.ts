@@ -1,0 +1,19 @@
+// Cutting and reconnecting the links of a cluster, without any processes.
+import { expect, test } from "vitest";
+import { Cluster } from "../../../src/teaching/cluster/cluster.ts";
+import { CLUSTER_OPTIONS } from "../../../src/config/options.ts";
+import { readConfig } from "../../../src/config/reading.ts";
+
+test("reconnecting a node with itself leaves its cut links alone", () => {
+	const cluster = new Cluster(readConfig(CLUSTER_OPTIONS, { nodes: 3, "base-port": 5001 }, {}), {
+		slots: Array.from({ length: 64 }, (_, index) => ({ port: 5001 + index, http: 10_000 + index })),
+		start: () => expect.unreachable(),
+		onNodeAdded: () => {},
+		onAllDone: () => {},
+	});
+	cluster.cut(5001, 5002);
+	expect(cluster.mend(5001, 5001)).toBe(false);
+	expect(cluster.state().cut).toEqual([[5001, 5002]]);
+	expect(cluster.mend(5002, 5001)).toBe(true);
+	expect(cluster.state().cut).toEqual([]);
+});

@@ -1,0 +1,85 @@
+// Nodes in other languages: the judge passes the course's solutions, and reports each deliberate
+// mistake in nodes/ at the checks that cover it.
+import { spawnSync } from "node:child_process";
+import { afterAll, expect, test } from "vitest";
+import type { CheckId } from "../../../src/teaching/judge/checks.ts";
+import { TestBed } from "../../end-to-end/test-bed.ts";
+import { failures, localPath, QUICK_PERIODS, runJudge } from "./run-judge.ts";
+
+const hasPython = spawnSync("python3", ["--version"]).status === 0;
+if (!hasPython) process.stderr.write("skipped: nodes in Python, because python3 is not installed\n");
+
+const inPython = hasPython ? test.concurrent : test.skip;
+
+const bed = new TestBed();
+afterAll(() => bed.close());
+
+test.concurrent("the solution in JavaScript passes all levels", async () => {
+	const report = await runJudge(
+		bed,
+		[process.execPath, localPath("solutions/node.js"), "{port}", "{peers}"],
+		["--level", "7"],
+	);
+	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
+});
+
+inPython("the solution in Python passes all levels", async () => {
+	const report = await runJudge(
+		bed,
+		["python3", localPath("solutions/node.py"), "{port}", "{peers}"],
+		["--level", "7"],
+	);
+	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
+});
+
+inPython("a prime that was announced before the second peer joined is not a mistake", async () => {
+	const report = await runJudge(bed, ["python3", localPath("nodes/finds-early.py"), "{port}", "{peers}"]);
+	expect(failures(report)).toEqual({});
+});
+
+inPython("a copy to a new peer whose PING was read before the PRIME is not a mistake", async () => {
+	const report = await runJudge(
+		bed,
+		["python3", localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"],
+		["--level", "4"],
+	);
+	expect(failures(report)).toEqual({});
+});
+
+inPython("what a node prints is shown, although Python buffers its output", async () => {
+	const program = "import runpy; print('my', 'node'); runpy.run_module('same-ttl', run_name='__main__')";
+	const judge = bed.run(["judge", "--check", "forward-ttl", "--", "python3", "-c", program, "{port}", "{peers}"], {
+		env: { ...QUICK_PERIODS, PYTHONUNBUFFERED: "", PYTHONPATH: localPath("nodes") },
+	});
+	await judge.ended;
+	expect(judge.stdout).toContain("my node");
+});
+
+/**
+ * Mistakes with the level to test, and all checks that must fail. functions.test.ts has the
+ * mistakes that a respond function can make.
+ */
+const MISTAKES: readonly (readonly [name: string, level: number, breaks: readonly CheckId[]])[] = [
+	["dies-on-bad-line", 2, ["not-json", "too-deep", "invalid-utf8"]],
+	["never-evicts", 3, ["closes-mute", "closes-silent", "evicts"]],
+	["same-ttl", 4, ["forward-ttl", "ttl-one"]],
+	["never-redials", 5, ["heals", "redials"]],
+	["credits-first", 6, ["lowest-credited"]],
+	["tests-all", 7, ["long-claim"]],
+];
+
+inPython.each(MISTAKES)("the judge finds the mistake %s", async (name, level, breaks) => {
+	const report = await runJudge(
+		bed,
+		["python3", localPath(`nodes/${name}.py`), "{port}", "{peers}"],
+		["--level", String(level)],
+	);
+	expect(new Set(Object.keys(failures(report)))).toEqual(new Set(breaks));
+	for (const { outcome, conversation } of report.checks) {
+		if (outcome === "failed") expect(conversation?.length).toBeGreaterThan(0);
+	}
+	expect(report).toMatchObject({ passed: false, code: 1 });
+	if (name !== "dies-on-bad-line") return;
+	expect(report.crashes.map(({ ending }) => ending)).toEqual(breaks.map(() => "ended with exit code 1"));
+	expect(report.crashes.map(({ stderr }) => stderr).join()).toContain("JSONDecodeError");
+});

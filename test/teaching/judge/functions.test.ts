@@ -1,0 +1,106 @@
+// The judge's checks in virtual time, against simulated nodes: a correct node passes every trial
+// that needs no search, and each mutation of it fails exactly the checks that cover the mistake,
+// with the messages that prove it.
+import { expect, test } from "vitest";
+import { type CheckId, TRIALS } from "../../../src/teaching/judge/checks.ts";
+import { answering } from "../../../src/teaching/judge/levels/messages.ts";
+import * as peers from "../../../src/teaching/judge/levels/peers.ts";
+import { catchingUp, gossiping, handingOver } from "../../../src/teaching/judge/levels/primes.ts";
+import { judgeFunction } from "./simulated.ts";
+import type { Action, Message, Respond, State } from "../../../src/protocol/respond.ts";
+import solution from "./solutions/respond.ts";
+
+const TRIAL_RUNS = { answering, ...peers, gossiping, handingOver, catchingUp };
+
+/** Returns the checks that did not pass, by their outcome. */
+async function failures(respond: Respond | undefined): Promise<Record<"failed" | "not reached", CheckId[]>> {
+	const outcomes = await judgeFunction(respond, Object.values(TRIAL_RUNS));
+	const ids = (Object.keys(TRIAL_RUNS) as (keyof typeof TRIAL_RUNS)[]).flatMap(
+		(name) => Object.keys(TRIALS[name]) as CheckId[],
+	);
+	for (const { outcome } of outcomes.values()) {
+		if (outcome.is === "failed") expect(outcome.conversation.length).toBeGreaterThan(0);
+	}
+	const withOutcome = (is: string): CheckId[] =>
+		ids.filter((id) => (outcomes.get(id)?.outcome.is ?? "not reached") === is).toSorted();
+	return { failed: withOutcome("failed"), "not reached": withOutcome("not reached") };
+}
+
+test.each([
+	["the built-in respond function", undefined],
+	["a correct function", solution],
+])("%s passes", async (_, respond) => {
+	expect(await failures(respond)).toEqual({ failed: [], "not reached": [] });
+});
+
+/** Returns the correct function with some of its actions replaced. */
+function mutate(change: (action: Action, state: State, message: Message) => readonly Action[]): Respond {
+	return (state, message) => solution(state, message).flatMap((action) => change(action, state, message));
+}
+
+/** Returns the correct function with a change to each PRIME that it forwards. */
+const mutateForwarded = (change: (message: Message, state: State) => Message): Respond =>
+	mutate((action, state, { msg_type }) =>
+		action.do === "send" && msg_type === "PRIME" ? [{ ...action, message: change(action.message, state) }] : [action],
+	);
+
+/** Recognises duplicates by their msg_id alone. */
+function forgetsOriginator(): Respond {
+	const seen = new Set<string>();
+	return (state, message) => {
+		const name = `${state.id} ${message.msg_id}`;
+		const hasSeen = (): boolean => message.msg_originator === state.id || seen.has(name);
+		const actions = solution({ ...state, hasSeen }, message);
+		seen.add(name);
+		return actions;
+	};
+}
+
+const MISTAKES: readonly (readonly [name: string, respond: Respond, breaks: readonly CheckId[]])[] = [
+	[
+		"it answers no PING",
+		mutate((action) => (action.do === "send" && action.message.msg_type === "PONG" ? [] : [action])),
+		["closed-link", "evicted-returns", "itself-configured", "pong", "pong-each", "restart-pong"],
+	],
+	[
+		"it does not record who is alive",
+		mutate((action) => (action.do === "hear" ? [] : [action])),
+		["catch-up", "duplicate-counts", "learns", "learns-address", "not-too-soon"],
+	],
+	[
+		"it gives copies a new msg_id",
+		mutateForwarded((message, { msg_id }) => ({ ...message, msg_id })),
+		["forward-id", "forward-large-id"],
+	],
+	[
+		"it does not lower the ttl",
+		mutateForwarded((message) => ({ ...message, ttl: message.ttl + 1 })),
+		["forward-ttl", "ttl-one"],
+	],
+	[
+		"it sends copies back",
+		mutate((action, { peers: all }, { msg_type }) =>
+			action.do === "send" && msg_type === "PRIME" ? [{ ...action, to: all }] : [action],
+		),
+		["not-back", "not-to-originator"],
+	],
+	[
+		"it credits the forwarder",
+		mutate((action, _, { msg_forwarder: sender }) => (action.do === "believe" ? [{ ...action, sender }] : [action])),
+		["credit", "hand-over-known"],
+	],
+	[
+		"it does not recognise duplicates",
+		(state, message) => solution({ ...state, hasSeen: () => false }, message),
+		["once", "once-from-others", "own-back", "ping-once"],
+	],
+	[
+		"it identifies messages by their msg_id alone",
+		forgetsOriginator(),
+		["learns-address", "restart-gossip", "restart-pong", "same-id"],
+	],
+];
+
+test.each(MISTAKES)("%s", async (_, respond, breaks) => {
+	expect((await failures(respond)).failed).toEqual(breaks);
+});

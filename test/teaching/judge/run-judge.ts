@@ -1,0 +1,53 @@
+// Runs the judge as a process, with shorter periods than the default ones, and returns its report.
+import { fileURLToPath } from "node:url";
+import type { CheckId } from "../../../src/teaching/judge/checks.ts";
+import type { TestBed } from "../../end-to-end/test-bed.ts";
+
+/**
+ * The node's periods in seconds. The judge and the nodes that it starts read them from the
+ * environment.
+ */
+export const QUICK_PERIODS = {
+	GIMPS_NODE_PING_EVERY: "1",
+	GIMPS_NODE_EVICT_EVERY: "0.5",
+	GIMPS_NODE_STALE_AFTER: "3",
+} as const;
+
+export interface CheckResult {
+	readonly id: CheckId;
+	readonly level: number;
+	readonly section: number;
+	readonly outcome: "passed" | "failed" | "not reached";
+	readonly reason?: string;
+	readonly conversation?: readonly { readonly by: "node" | "judge"; readonly text: string }[];
+}
+
+export interface Report {
+	readonly code: number | null;
+	readonly passed: boolean;
+	readonly checks: readonly CheckResult[];
+	readonly crashes: readonly { readonly ending: string; readonly stderr: string }[];
+	readonly stderr: string;
+}
+
+export function localPath(name: string): string {
+	return fileURLToPath(new URL(name, import.meta.url));
+}
+
+export async function runJudge(
+	bed: TestBed,
+	command: readonly string[],
+	options: readonly string[] = [],
+): Promise<Report> {
+	const judge = bed.run(["judge", "--json", ...options, "--", ...command], { env: QUICK_PERIODS });
+	const { code } = await judge.ended;
+	if (judge.stdout === "") throw new Error(`the judge printed nothing: ${judge.stderr}`);
+	return { ...(JSON.parse(judge.stdout) as Omit<Report, "code" | "stderr">), code, stderr: judge.stderr };
+}
+
+/** Returns the reasons of all checks with this outcome, by the checks' ids. */
+export function failures({ checks }: Report, outcome: CheckResult["outcome"] = "failed"): Record<string, string> {
+	return Object.fromEntries(
+		checks.filter((check) => check.outcome === outcome).map(({ id, reason = "" }) => [id, reason]),
+	);
+}
