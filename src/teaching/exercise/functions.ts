@@ -133,10 +133,11 @@ function splitIntoPassages(template: string): readonly (readonly Version[])[] {
 	for (const line of template.match(/.*\n/g)!) {
 		const rule = /^\d?/.exec(line)![0];
 		const text = line.slice(rule.length);
-		const lastVersion = passages.at(-1)?.at(-1);
+		const passage = passages.at(-1);
+		const lastVersion = passage?.at(-1);
 		if (lastVersion?.rule === rule) lastVersion.text += text;
 		else if (rule === "" || rule === "0") passages.push([{ rule, text }]);
-		else passages.at(-1)!.push({ rule, text });
+		else passage!.push({ rule, text });
 	}
 	return passages;
 }
