@@ -136,8 +136,8 @@ function splitIntoPassages(template: string): readonly (readonly Version[])[] {
 		const passage = passages.at(-1);
 		const lastVersion = passage?.at(-1);
 		if (lastVersion?.rule === rule) lastVersion.text += text;
-		else if (rule === "" || rule === "0") passages.push([{ rule, text }]);
-		else passage!.push({ rule, text });
+		else if (passage === undefined || rule === "" || rule === "0") passages.push([{ rule, text }]);
+		else passage.push({ rule, text });
 	}
 	return passages;
 }
