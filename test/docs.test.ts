@@ -97,10 +97,13 @@ it("the pages for users name options that exist", async () => {
 	const documented = [
 		"README.md",
 		"docs/COMMANDS.md",
+		"docs/CONTROL.md",
 		"docs/GIMPS.md",
+		"docs/LAB.md",
 		"docs/LOGS.md",
 		"docs/RUNNING.md",
 		"docs/SEARCH.md",
+		"docs/TEACHING.md",
 	].flatMap((page) => {
 		// In a sentence the code starts with the option; in a block the option follows the name of the
 		// program.
