@@ -16,9 +16,6 @@ const TICKS_PER_FULL_CHECK = 10;
 /** How long the answer to the command pause waits for the work to be saved. */
 const SAVE_WAIT_MS = 5_000;
 
-/** Matches the line with which the engine reports a failed save. */
-export const SAVE_FAILED = /\bcannot save\b/;
-
 interface PauseDependencies {
 	readonly dataDir: string;
 	/**
@@ -26,8 +23,8 @@ interface PauseDependencies {
 	 * not paused.
 	 */
 	readonly ownLoad: () => number;
-	/** Called when a pause begins. Resolves with whether the work was saved, which can take minutes. */
-	readonly onPause: () => Promise<boolean>;
+	/** Called when a pause begins. Saves the work, which can take minutes, and resolves with why that failed. */
+	readonly onPause: () => Promise<string | undefined>;
 	readonly onResume?: () => void;
 	/** What ends a pause by the user. */
 	readonly resumedBy?: string;
@@ -56,8 +53,8 @@ export function createPauses(
 	/** Whether the user's pause was in effect at the last check(). */
 	let isUserPause = false;
 	let pauseCount = 0;
-	/** Resolves with whether the latest pause has saved the work. */
-	let saving = Promise.resolve(true);
+	/** Resolves with the reason if the latest pause could not save the work. */
+	let saving = Promise.resolve<string | undefined>(undefined);
 	let ticks = 0;
 
 	const findReason = (): string | undefined => {
@@ -81,7 +78,7 @@ export function createPauses(
 	const save = async (): Promise<void> => {
 		const pause = ++pauseCount;
 		saving = onPause();
-		const isSaved = await saving;
+		const isSaved = (await saving) === undefined;
 		// In the meantime this pause may have ended, and another one begun.
 		if (reason !== undefined && pause === pauseCount) {
 			log(isSaved ? "paused and saved" : "paused, but the work since the last save is lost, for the reason above");
@@ -121,7 +118,7 @@ export function createPauses(
 			if (reason === undefined) return wasPaused ? "continues" : "was not paused";
 			if (command === "resume") return `stays paused by one of its options: ${reason}`;
 			const outcome = await Promise.race([
-				saving.then((isSaved) => (isSaved ? "has paused" : "has paused, but could not save (see its log)")),
+				saving.then((failure) => `has paused${failure === undefined ? "" : `, but could not save (${failure})`}`),
 				sleep(SAVE_WAIT_MS, "pauses once its tests are saved", { ref: false }),
 			]);
 			return `${outcome}; it stays paused, also after a restart, until gimps-node resume`;

@@ -8,7 +8,7 @@ import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "../config/options.ts";
 import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
-import type { KernelReport } from "../engine/engine.ts";
+import type { KernelReport, OnWarning } from "../engine/engine.ts";
 import { loadDht } from "../net/swarm/dht.ts";
 import type { Driver } from "../node/driver.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
@@ -33,6 +33,7 @@ import type { LogLosses } from "../reports/event-log.ts";
 import { Members, MEMBERS_INTERVAL_MS } from "./status/members.ts";
 import { createControl, createView } from "./status/node-state.ts";
 import { createProgressLog } from "../reports/progress-log.ts";
+import type { RecentEvents } from "../reports/recent-events.ts";
 import { SAMPLE_INTERVAL_MS } from "../reports/search-rate.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
@@ -54,6 +55,7 @@ const POLL_INTERVAL_MS = 100;
 
 export interface Dependencies {
 	readonly events: EventBus;
+	readonly recent: RecentEvents;
 	readonly logLosses: LogLosses;
 	readonly respond?: Respond | undefined;
 	/** Replaces the port as the id of a node without --id and --join. */
@@ -84,7 +86,7 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 	const { emit } = events;
 	const dht = given.join === null ? null : await loadDht();
 	const folder = nodeFolder(given);
-	const onLog = (line: string): void => emit("engine", { engine: line });
+	const onLog: OnWarning = (line, kind) => emit("engine", { engine: line, ...(kind && { kind }) });
 	const onReport = (line: string): void => emit("ledger", { ledger: line });
 	// A node with --throttle shares its machine with other work, so it saves the memory of a database
 	// thread.
@@ -143,7 +145,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const gate = new PauseGate();
 	const pausable = { searchEngine: gate.guard(resources.searchEngine), proofEngine: gate.guard(resources.proofEngine) };
 	const node = createNode(config, id, { ...resources, ...pausable }, () => stopping !== null);
-	const control = new OwnerControl(config, node, gate);
+	const control = new OwnerControl(config, node, gate, dependencies.recent);
 	const { core, driver, transport, recorder } = node;
 	const httpServers = new HttpServers(config, node);
 	const timers: NodeJS.Timeout[] = [];
@@ -158,7 +160,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const members = new Members(node, config, name);
 	const view = createView(
 		config,
-		{ ...node, members },
+		{ ...node, members, recent: dependencies.recent },
 		{ name, id, port: config.port, key, version: VERSION },
 		dependencies.logLosses,
 		() => control.pauseReason,

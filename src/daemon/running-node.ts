@@ -6,6 +6,7 @@ import type { NodeState } from "../http/contract.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
 import { alertOnPrimes } from "../hunting/prime-alert.ts";
+import { RecentEvents } from "../reports/recent-events.ts";
 import { readRespond } from "../teaching/respond/respond-file.ts";
 
 /**
@@ -32,15 +33,16 @@ export interface RunningNode {
 }
 
 /** The config must have passed checkNode(). */
-export function runNode(config: NodeConfig, dependencies: Omit<Dependencies, "signal">): RunningNode {
+export function runNode(config: NodeConfig, dependencies: Omit<Dependencies, "recent" | "signal">): RunningNode {
 	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
 	const respond = config.respond === null ? dependencies.respond : readRespond(config.respond);
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);
+	const recent = new RecentEvents(dependencies.events);
 	let daemon: Daemon;
 	const start = async (): Promise<Daemon> =>
-		(daemon = await startDaemon(config, { ...dependencies, respond: await respond, signal: stopping.signal }));
+		(daemon = await startDaemon(config, { ...dependencies, recent, respond: await respond, signal: stopping.signal }));
 	let starting = start();
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {

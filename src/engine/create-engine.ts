@@ -257,7 +257,7 @@ class Pool {
 				this.#whySlow ??= report.whySlow;
 				return this.#options.onReady?.(report);
 			case "log":
-				return this.#options.onLog?.(report.line);
+				return this.#options.onLog?.(report.line, report.kind);
 			case "spent":
 				this.usage.squarings += report.squarings;
 				this.usage.cpuSeconds += report.cpuSeconds;
@@ -384,7 +384,7 @@ class Pool {
 		const remedy = isOutOfMemory
 			? ", probably for lack of memory: P-1 continues with half as much; set a lower limit with --memory"
 			: "";
-		this.#options.onLog?.(`a compute process died (${reason})${activity}${remedy}`);
+		this.#options.onLog?.(`a compute process died (${reason})${activity}${remedy}`, "process-died");
 	}
 
 	/**

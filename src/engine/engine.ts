@@ -127,8 +127,17 @@ export interface EngineOptions {
 	 * Called with one line for the operator, for example when an error was repaired or a compute
 	 * process died.
 	 */
-	readonly onLog?: (line: string) => void;
+	readonly onLog?: OnWarning;
 }
+
+/**
+ * What a line of the engine reports, if a caller has to act on it: code never looks at the text.
+ * "save-failed": work could not be written to disk. "process-died": a compute process ended without
+ * saving.
+ */
+export type WarningKind = "save-failed" | "process-died";
+
+export type OnWarning = (line: string, kind?: WarningKind) => void;
 
 export interface KernelReport {
 	/**

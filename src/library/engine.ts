@@ -24,8 +24,11 @@ export type {
  * saved.
  */
 export type EngineOptions = Partial<
-	Pick<Inner.EngineOptions, "workers" | "threads" | "dataDir" | "memoryMib" | "nice" | "onLog">
->;
+	Pick<Inner.EngineOptions, "workers" | "threads" | "dataDir" | "memoryMib" | "nice">
+> & {
+	/** Called with one line for the operator, for example when an error was repaired. */
+	readonly onLog?: (line: string) => void;
+};
 
 export type TestOptions = Pick<Inner.TestOptions, "kind" | "factorFirst" | "proof" | "signal" | "onProgress">;
 
@@ -65,7 +68,7 @@ const exponentFiles = new KeyedMutex();
 /** Rejects with RangeError if an option is wrong. */
 export async function createEngine(options: EngineOptions = {}): Promise<Engine> {
 	const settings = readEngineOptions(options);
-	const pool = await createPool(settings);
+	const pool = await createPool({ ...settings, onLog: (line) => settings.onLog?.(line) });
 	const closing = new AbortController();
 
 	const accept = <Request>(read: () => Request): Request => {

@@ -8,7 +8,7 @@ import type { MessageEntry } from "../http/contract.ts";
 import { KEY_REASONS } from "../net/handshake.ts";
 import type { Output } from "../node/events.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
-import type { Emit, EventName, NodeEvents } from "./events.ts";
+import type { Emit } from "./events.ts";
 import { clockLagMs, unixSeconds } from "../peer/system-clock.ts";
 import { LOG_LINES, shortKey } from "./log-lines.ts";
 import { increment, MessageLog } from "./message-log.ts";
@@ -21,14 +21,7 @@ import { SearchRate } from "./search-rate.ts";
 const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
 const MAX_WRONG_KEY_HOSTS = 1_024;
 
-interface PastEvent<Name extends EventName> {
-	readonly name: Name;
-	readonly fields: NodeEvents[Name];
-	readonly at: number;
-}
-
 export class EventRecorder {
-	readonly #latest = new Map<EventName, PastEvent<EventName>>();
 	readonly messageLog = new MessageLog();
 	readonly searchRate = new SearchRate();
 	/** Emits an event. */
@@ -38,17 +31,8 @@ export class EventRecorder {
 	readonly #wrongKeyWarnings = new Map<string, number>();
 
 	constructor(emit: Emit, now: () => number) {
-		this.write = (name, fields) => {
-			this.#latest.set(name, { name, fields, at: now() });
-			emit(name, fields);
-		};
+		this.write = emit;
 		this.#now = now;
-	}
-
-	/** The most recent event with one of these names. */
-	latest<Name extends EventName>(...names: readonly Name[]): PastEvent<Name> | undefined {
-		const events = names.flatMap((name) => (this.#latest.get(name) as PastEvent<Name> | undefined) ?? []);
-		return events.toSorted((a, b) => b.at - a.at)[0];
 	}
 
 	/** `at` is a time on the daemon's clock from shortly before the output was performed. */

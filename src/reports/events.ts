@@ -1,7 +1,7 @@
 // The events of a running node, with their fields, and the bus that delivers them. The log
 // (reports/event-log.ts) and the listeners of the library are subscribers alike. The events of the
 // protocol and the search are declared there; this file adds those of the daemon around them.
-import type { KernelReport } from "../engine/engine.ts";
+import type { KernelReport, WarningKind } from "../engine/engine.ts";
 import type { MessageEntry } from "../http/contract.ts";
 import type { Output } from "../node/events.ts";
 
@@ -95,7 +95,8 @@ interface DaemonEvents {
 	readonly "residue-contradicted": Residue;
 	readonly "search-failed": { readonly err: Error };
 	readonly "check-failed": { readonly err: Error };
-	readonly engine: { readonly engine: string };
+	/** `kind` is set where a program may want to act. */
+	readonly engine: { readonly engine: string; readonly kind?: WarningKind };
 	readonly ledger: { readonly ledger: string };
 	readonly "keeping-failed": { readonly reason: string };
 	readonly "keeping-recovered": { readonly lost: number };

@@ -5,9 +5,9 @@
 import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
 import { refuse, say, serveChannel } from "../../control/channel.ts";
-import { createPauses, SAVE_FAILED } from "../../control/pauses.ts";
+import { createPauses } from "../../control/pauses.ts";
 import { runOnPrime } from "../../hunting/prime-alert.ts";
-import type { Engine, ProofOptions } from "../../engine/engine.ts";
+import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
 import { resultSentence } from "../../gimps/result.ts";
@@ -34,6 +34,8 @@ import { workProgress, type WorkProgress } from "./work-progress.ts";
 const MIN_ACCEPTED_POWER = 5;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
+/** The engine's latest line about work that was not saved. */
+type Saves = { failure: string | undefined };
 type Log = (line: string) => void;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
@@ -68,9 +70,9 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	const credit = creditFor(config, progress.log);
 	const { workers, threads, nice, memory } = config;
 	const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
-	const saves = { failures: 0 };
-	const onLog = (line: string): void => {
-		if (SAVE_FAILED.test(line)) saves.failures++;
+	const saves: Saves = { failure: undefined };
+	const onLog: OnWarning = (line, kind) => {
+		if (kind === "save-failed" || kind === "process-died") saves.failure = line;
 		progress.log(line);
 	};
 	/** Undefined if the user interrupted the work. */
@@ -102,7 +104,7 @@ async function work(
 	credit: Credit,
 	progress: WorkProgress,
 	engine: Engine,
-	saves: { readonly failures: number },
+	saves: Saves,
 	signal: AbortSignal,
 	onState: OnState,
 ): Promise<boolean> {
@@ -156,10 +158,10 @@ async function work(
 
 	// 3. Start watching for reasons to pause, and writing the status file.
 	const ownLoad = (): number => workers.queue.running.size * threads;
-	const onPause = async (): Promise<boolean> => {
-		const failuresBefore = saves.failures;
+	const onPause = async (): Promise<string | undefined> => {
+		saves.failure = undefined;
 		await workers.pause();
-		return saves.failures === failuresBefore;
+		return saves.failure;
 	};
 	const pauses = createPauses(config, { dataDir, ownLoad, onPause, log });
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);

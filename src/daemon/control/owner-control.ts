@@ -5,10 +5,11 @@ import type { NodeState } from "../../http/contract.ts";
 import { memberNames } from "../../http/member-names.ts";
 import { type DaemonNode, nodeFolder } from "../create-node.ts";
 import { type Answer, refuse, type Request, say, serveChannel } from "../../control/channel.ts";
+import type { RecentEvents } from "../../reports/recent-events.ts";
 import { explainExponent } from "./explain.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
 import type { PauseGate } from "./pause-gate.ts";
-import { createPauses, type Pauses, SAVE_FAILED } from "../../control/pauses.ts";
+import { createPauses, type Pauses } from "../../control/pauses.ts";
 
 const NOT_SHARED = refuse(
 	"this node has --search alone, and so no reservations: stop it with Ctrl-C, which saves its tests",
@@ -23,7 +24,7 @@ export class OwnerControl {
 	readonly #loaded = Promise.withResolvers<() => NodeState>();
 	#closeChannel: (() => void) | undefined;
 
-	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate) {
+	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate, recent: RecentEvents) {
 		this.#node = node;
 		this.#folder = nodeFolder(config);
 		this.#isShared = config.search === "shared";
@@ -35,10 +36,10 @@ export class OwnerControl {
 			onPause: async () => {
 				node.recorder.write("paused", { reason: this.pauseReason! });
 				node.feed({ type: "hold", isOnHold: true });
-				const earlier = node.recorder.latest("engine");
+				const pausedAt = performance.now();
 				await gate.pause();
-				const report = node.recorder.latest("engine");
-				return report === earlier || !SAVE_FAILED.test(report!.fields.engine);
+				const failures = [recent.engineWarning("save-failed"), recent.engineWarning("process-died")];
+				return failures.find((event) => event !== undefined && event.at >= pausedAt)?.fields.engine;
 			},
 			onResume: () => {
 				node.recorder.write("resumed", {});

@@ -2,13 +2,19 @@
 import type { NodeConfig } from "../../config/options.ts";
 import type { HuntState, NodeState } from "../../http/contract.ts";
 import type { DaemonNode } from "../create-node.ts";
+import type { RecentEvents } from "../../reports/recent-events.ts";
 import { distantWork } from "./members.ts";
 import { warningsOf } from "./warnings.ts";
 
 const LONG_TEST_SECONDS = 600;
 
-export function huntState(config: NodeConfig, node: DaemonNode, state: NodeState, paused: string | null): HuntState {
-	const { clock, core, driver, lists, ownResults, recorder } = node;
+export function huntState(
+	config: NodeConfig,
+	node: DaemonNode & { readonly recent: RecentEvents },
+	state: NodeState,
+	paused: string | null,
+): HuntState {
+	const { clock, core, driver, lists, ownResults, recent } = node;
 	const { frontier, from, mode, standing, testing } = state.search;
 	const candidates = [...state.discoveries, ...state.confirmations, ...ownResults.latest].map(
 		({ exponent }) => exponent,
@@ -20,7 +26,7 @@ export function huntState(config: NodeConfig, node: DaemonNode, state: NodeState
 	const isLong = (exponent: number): boolean => node.secondsPerTest(exponent) > LONG_TEST_SECONDS;
 	// A node finishes its begun tests even if its range has changed.
 	const hasLongTests = mode === "shared" && [frontier ?? from, ...testing.map(({ exponent }) => exponent)].some(isLong);
-	const wasApart = recorder.latest("range-apart") !== undefined;
+	const wasApart = recent.latest("range-apart") !== undefined;
 	const shared = hasLongTests || wasApart ? core.sharedStatus(clock.now()) : null;
 	const begun = shared?.begun.filter(({ exponent }) => isLong(exponent)) ?? [];
 	const listed = begun.filter(({ exponent, reason }) => reason === "own-block" && lists.isListedComposite(exponent));
@@ -39,8 +45,8 @@ export function huntState(config: NodeConfig, node: DaemonNode, state: NodeState
 		results: ownResults.latest,
 		primes: [...new Set(candidates)].filter(isVerifiedPrime),
 		warnings: warningsOf({
-			now: clock.now(),
-			recorder,
+			now: performance.now(),
+			recent,
 			isIsolated: expectsPeers && state.awake && state.links.length === 0,
 			join,
 			isStorageFailing: driver.isStorageFailing,

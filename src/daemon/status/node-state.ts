@@ -7,6 +7,7 @@ import type { CoreStatus, LinkStatus } from "../../node/status.ts";
 import type { DaemonNode } from "../create-node.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
 import type { LogLosses } from "../../reports/event-log.ts";
+import type { RecentEvents } from "../../reports/recent-events.ts";
 import { huntState } from "./hunt-state.ts";
 import type { Members } from "./members.ts";
 import { createSearchReport, toThreeDigits } from "./search-state.ts";
@@ -15,7 +16,7 @@ type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
 
 export function createView(
 	config: NodeConfig,
-	daemon: DaemonNode & { readonly members: Members },
+	daemon: DaemonNode & { readonly members: Members; readonly recent: RecentEvents },
 	identity: Identity,
 	{ linesLost, linesWithheld }: LogLosses,
 	pauseReason: () => string | null,

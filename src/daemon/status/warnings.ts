@@ -2,10 +2,8 @@
 // warning follows from that state and disappears with it, and events only supply the cause. Other
 // failures are shown for an hour.
 import type { HuntState, TestingState } from "../../http/contract.ts";
-import { SAVE_FAILED } from "../../control/pauses.ts";
-import type { EventName, NodeEvents } from "../../reports/events.ts";
 import { EXPORT_HINT } from "../../hunting/proofs/prune-proofs.ts";
-import type { EventRecorder } from "../../reports/event-recorder.ts";
+import type { RecentEvents } from "../../reports/recent-events.ts";
 
 /** A failed test is tried again within this time, so a lasting problem stays visible. */
 const FAILURE_SHOWN_MS = 3_600_000;
@@ -20,9 +18,9 @@ const DIAL_ERRORS: ReadonlyMap<string, string> = new Map([
 ]);
 
 export interface Observations {
-	/** On the recorder's clock. */
+	/** A time of performance.now(). */
 	readonly now: number;
-	readonly recorder: Pick<EventRecorder, "latest">;
+	readonly recent: RecentEvents;
 	/** Whether the node should have peers, and has none. */
 	readonly isIsolated: boolean;
 	readonly join: string | null;
@@ -40,13 +38,13 @@ export interface Observations {
 }
 
 export function warningsOf(observed: Observations): string[] {
-	const { recorder, distantWork } = observed;
+	const { recent, distantWork } = observed;
 	const warnings: string[] = [];
 	if (observed.isIsolated) {
 		warnings.push(`No peer is connected: ${whyIsolated(observed)}. New results stay on this machine meanwhile.`);
 	}
 	if (observed.isStorageFailing) {
-		warnings.push(`Results cannot be stored: ${recorder.latest("keeping-failed")?.fields.reason ?? "see the log"}`);
+		warnings.push(`Results cannot be stored: ${recent.latest("keeping-failed")?.fields.reason ?? "see the log"}`);
 	}
 	if (observed.hasGivenUp) {
 		warnings.push("The search has stopped after several wrong results: check this machine with gimps-node torture.");
@@ -68,36 +66,34 @@ export function warningsOf(observed: Observations): string[] {
 	return [...warnings, ...observed.ofPrograms, ...recentFailures(observed)];
 }
 
-function whyIsolated({ join, recorder }: Observations): string {
-	if (recorder.latest("table-missed", "table-reached")?.name === "table-missed") {
+function whyIsolated({ join, recent }: Observations): string {
+	if (recent.latest("table-missed", "table-reached")?.name === "table-missed") {
 		return "the DHT does not answer; check the internet connection";
 	}
 	// A failure from before the last connection is not the cause.
-	const fields = recorder.latest("peer-missed", "dial-failed", "outsider-refused", "link-closed")?.fields;
-	if (fields === undefined) return join === null ? "waiting for one" : `looking for others in the network "${join}"`;
-	if ("peer" in fields) return `the last connection ended (${fields.reason})`;
-	if ("host" in fields) return `refused ${fields.host} (${fields.reason})`;
-	return `could not reach ${fields.address} (${DIAL_ERRORS.get(fields.reason) ?? fields.reason})`;
+	const event = recent.latest("peer-missed", "dial-failed", "outsider-refused", "link-closed");
+	if (event === undefined) return join === null ? "waiting for one" : `looking for others in the network "${join}"`;
+	const { reason } = event.fields;
+	if (event.name === "link-closed") return `the last connection ended (${reason})`;
+	if (event.name === "outsider-refused") return `refused ${event.fields.host} (${reason})`;
+	return `could not reach ${event.fields.address} (${DIAL_ERRORS.get(reason) ?? reason})`;
 }
 
-function isStalled({ now, paused, recorder, testing }: Observations): boolean {
+function isStalled({ now, paused, recent, testing }: Observations): boolean {
 	// The processor time of an outside program is not measured.
 	if (paused !== null || testing.length === 0 || testing.some(({ program }) => program !== undefined)) return false;
-	const { seconds_idle: idleSeconds = 0, tests_running: running = 0 } = recorder.latest("searching")?.fields ?? {};
-	const resumedAt = recorder.latest("resumed")?.at ?? Number.NEGATIVE_INFINITY;
+	const { seconds_idle: idleSeconds = 0, tests_running: running = 0 } = recent.latest("searching")?.fields ?? {};
+	const resumedAt = recent.latest("resumed")?.at ?? Number.NEGATIVE_INFINITY;
 	return running > 0 && Math.min(idleSeconds, (now - resumedAt) / 1_000) > STALLED_AFTER_SECONDS;
 }
 
-function recentFailures({ now, recorder }: Observations): string[] {
-	const recent = <Name extends EventName>(name: Name): NodeEvents[Name] | undefined => {
-		const event = recorder.latest(name);
-		return event !== undefined && now - event.at < FAILURE_SHOWN_MS ? event.fields : undefined;
-	};
-	const engineReport = recent("engine")?.engine ?? "";
+function recentFailures({ now, recent }: Observations): string[] {
+	const ifRecent = <Fields>(event: { readonly at: number; readonly fields: Fields } | undefined): Fields | undefined =>
+		event !== undefined && now - event.at < FAILURE_SHOWN_MS ? event.fields : undefined;
 	const causes = {
-		"A test failed": recent("search-failed")?.err.message,
-		"A save failed": SAVE_FAILED.test(engineReport) ? engineReport : undefined,
-		"A proof could not be stored or checked": recent("proof-failed")?.reason,
+		"A test failed": ifRecent(recent.latest("search-failed"))?.err.message,
+		"A save failed": ifRecent(recent.engineWarning("save-failed"))?.engine,
+		"A proof could not be stored or checked": ifRecent(recent.latest("proof-failed"))?.reason,
 	};
 	return Object.entries(causes).flatMap(([what, cause]) =>
 		cause === undefined ? [] : `${what} within the last hour: ${cause}`,

@@ -41,7 +41,7 @@ export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFi
 		async write(progress: FactoringProgress): Promise<void> {
 			if (path === undefined) return;
 			const refusal = await explainIfRefused(writeAtomically(path, [encode({ exponent, ...progress })]));
-			if (refusal !== undefined) onWarning(`M${exponent}: cannot save: ${refusal}`);
+			if (refusal !== undefined) onWarning(`M${exponent}: cannot save: ${refusal}`, "save-failed");
 		},
 		async remove(): Promise<void> {
 			if (path !== undefined) await rm(path, { force: true });

@@ -1,7 +1,7 @@
 // Sets up what a compute process needs for its work on this machine: the kernels (implementations
 // of squaring) that it may use, the stored speed measurements, and the objects that square, factor
 // and estimate times. The more processes have crashed before, the fewer features it uses.
-import type { KernelReport } from "../engine.ts";
+import type { KernelReport, OnWarning } from "../engine.ts";
 import { Factoring } from "../factoring/factoring.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { CostModel } from "../host/cost-model.ts";
@@ -19,7 +19,7 @@ import type { ComputeSettings } from "./messages.ts";
 export type Capabilities = Awaited<ReturnType<typeof findCapabilities>>;
 
 /** Rejects with EngineError if the user chose a kernel that cannot be used here. */
-export async function findCapabilities(settings: ComputeSettings, onLog: (line: string) => void) {
+export async function findCapabilities(settings: ComputeSettings, onLog: OnWarning) {
 	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes, slotShare } = settings;
 	const allowsNative = crashCount < CRASH_LIMITS.machineCode;
 	const allowsFused = crashCount < CRASH_LIMITS.fusedMultiplyAdd;

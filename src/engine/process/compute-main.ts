@@ -62,7 +62,7 @@ function onOrder(order: Order): void {
  */
 async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	if (settings.dataDir !== null) await removeOldFiles(testsFolder(settings.dataDir));
-	const capabilities = await findCapabilities(settings, (line) => send({ type: "log", line }));
+	const capabilities = await findCapabilities(settings, (line, kind) => send({ type: "log", line, kind }));
 	trySetPriority(settings.nice);
 	if (settings.throttle < 100) startThrottling(settings);
 	send({ type: "ready", ...capabilities.report });

@@ -42,7 +42,7 @@ export type Report =
 	 * bug and crashes the process.
 	 */
 	| { readonly type: "failed"; readonly id: number; readonly reason: string; readonly isNotAProof?: true }
-	| { readonly type: "log"; readonly line: string };
+	| { readonly type: "log"; readonly line: string; readonly kind?: engine.WarningKind | undefined };
 
 /** Settings for all work of a compute process: the engine's options, with defaults filled in. */
 export interface ComputeSettings extends Required<

@@ -119,7 +119,7 @@ export function createOrderRunner(
 			onOverall: (overall) =>
 				sendWithUsage({ type: "overall", id, progress: { ...overall, secondsToGo: throttled(overall.secondsToGo) } }),
 			onSquarings: (count) => void (unreportedSquarings += count),
-			onWarning: (line) => send({ type: "log", line }),
+			onWarning: (line, kind) => send({ type: "log", line, kind }),
 		};
 	}
 

@@ -156,7 +156,7 @@ class GroupRun {
 			const refusal = await explainIfRefused(
 				store?.write({ iterations, state: states[lane]!, history: this.#history() }),
 			);
-			if (refusal !== undefined) return context.onWarning(`cannot save tests side by side: ${refusal}`);
+			if (refusal !== undefined) return context.onWarning(`cannot save tests side by side: ${refusal}`, "save-failed");
 		}
 	}
 

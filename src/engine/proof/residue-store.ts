@@ -11,6 +11,7 @@ import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { readIfPresent, sync } from "../../platform/atomic-file.ts";
 import { attempt } from "../../common/attempt.ts";
+import type { OnWarning } from "../engine.ts";
 import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { open, renameSync, rm, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 
@@ -24,7 +25,7 @@ interface ResidueStoreOptions {
 	/** The iteration at which the test starts or resumes. */
 	readonly resumedAt: number;
 	/** Called with one line for the user, once for each problem. */
-	readonly onWarning: (line: string) => void;
+	readonly onWarning: OnWarning;
 }
 
 export class ResidueStore {
@@ -176,7 +177,9 @@ export class ResidueStore {
 				// Removes the incomplete file, which would waste space.
 				attempt(() => rmSync(path, { force: true }), undefined);
 				const reason = isDiskFull(error) ? "the disk is full" : explainFileError(error);
-				if (this.#writeError === undefined) onWarning(`M${exponent}: ${reason}: residues for the proof wait in memory`);
+				if (this.#writeError === undefined) {
+					onWarning(`M${exponent}: ${reason}: residues for the proof wait in memory`, "save-failed");
+				}
 				this.#writeError = error;
 				return;
 			}

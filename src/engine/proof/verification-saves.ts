@@ -57,7 +57,9 @@ export class VerificationSaves {
 			const state = { kind: "PRP", exponent, current, verified: current } as const;
 			const history = { seconds: 0, errors: 0, roundOff: 0 };
 			const refusal = await explainIfRefused(store.write({ iterations, state, history }));
-			if (refusal !== undefined) onWarning(`${this.#number}: cannot save the check of its proof: ${refusal}`);
+			if (refusal !== undefined) {
+				onWarning(`${this.#number}: cannot save the check of its proof: ${refusal}`, "save-failed");
+			}
 			savedAt = now();
 		};
 		return { resumedAt: saved?.state.current.iteration ?? 0, onStep };

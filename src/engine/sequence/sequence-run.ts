@@ -2,7 +2,14 @@
 // steps, so that the process can handle messages in between. After each step it checks the rounding
 // error of the floating-point arithmetic. After an error it rolls back and retries with a safer
 // squarer. It also reports progress, and saves the state regularly and when aborted.
-import { EngineError, type History, type StepProgress, type TestProgress, UNRELIABLE } from "../engine.ts";
+import {
+	EngineError,
+	type History,
+	type StepProgress,
+	type TestProgress,
+	UNRELIABLE,
+	type OnWarning,
+} from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
@@ -57,7 +64,7 @@ export interface WorkContext {
 	readonly onStageTwo?: () => void;
 	readonly onSquarings: (count: number) => void;
 	/** Called with one line for the log, for example when an error was repaired. */
-	readonly onWarning: (line: string) => void;
+	readonly onWarning: OnWarning;
 }
 
 /**
@@ -170,7 +177,7 @@ class SequenceRun {
 		const at = now();
 		const writing = store?.write({ iterations, state: this.#sequence.state(), history: this.history() });
 		const refusal = await explainIfRefused(writing);
-		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`);
+		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`, "save-failed");
 		this.#lastSave = { at, tookMs: now() - at };
 	}
 

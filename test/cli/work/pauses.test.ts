@@ -11,7 +11,7 @@ describe("pauses", () => {
 	let dataDir = "";
 	let logged: string[] = [];
 	let pauseCount = 0;
-	let saved = Promise.resolve(true);
+	let saved = Promise.resolve<string | undefined>(undefined);
 	let [hour, load, ownLoad] = [0, 0, 0];
 	let isOnBattery = false;
 	let program: string | undefined;
@@ -19,13 +19,13 @@ describe("pauses", () => {
 	beforeEach(async () => {
 		dataDir = await mkdtemp(join(tmpdir(), "pauses-"));
 		[logged, pauseCount, hour, load, ownLoad, isOnBattery, program] = [[], 0, 0, 0, 0, false, undefined];
-		saved = Promise.resolve(true);
+		saved = Promise.resolve(undefined);
 	});
 	afterEach(() => rm(dataDir, { recursive: true }));
 
 	function create(options: Partial<Parameters<typeof createPauses>[0]> = {}): Pauses {
 		const defaults = { hours: null, "pause-when-busy": null, "pause-on-battery": false, "pause-while": [] };
-		const onPause = (): Promise<boolean> => {
+		const onPause = (): Promise<string | undefined> => {
 			pauseCount++;
 			return saved;
 		};
@@ -97,7 +97,7 @@ describe("pauses", () => {
 		for (const isContinued of [false, true]) {
 			logged = [];
 			let save = (): void => {};
-			saved = new Promise((resolve) => (save = () => resolve(true)));
+			saved = new Promise((resolve) => (save = () => resolve(undefined)));
 			pauses.toggle();
 			await Promise.resolve();
 			expect(logged).toEqual([expect.stringMatching(/^pausing: /)]);

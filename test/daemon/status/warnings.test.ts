@@ -1,18 +1,15 @@
 // Each warning of `status` and the page: where it holds, and where it would be false.
 import { expect, it } from "vitest";
-import { EventRecorder } from "../../../src/reports/event-recorder.ts";
+import { EventBus } from "../../../src/reports/events.ts";
+import { RecentEvents } from "../../../src/reports/recent-events.ts";
 import { type Observations, warningsOf } from "../../../src/daemon/status/warnings.ts";
 
 const HOUR_MS = 3_600_000;
 
 function observe(usual: Partial<Observations> = {}) {
-	let now = 0;
-	const recorder = new EventRecorder(
-		() => {},
-		() => ++now,
-	);
+	const events = new EventBus(1);
 	const healthy = {
-		recorder,
+		recent: new RecentEvents(events),
 		isIsolated: false,
 		join: null,
 		isStorageFailing: false,
@@ -25,8 +22,8 @@ function observe(usual: Partial<Observations> = {}) {
 		proofsOverLimit: 0,
 	};
 	const warnings = (changes: Partial<Observations> = {}): string =>
-		warningsOf({ ...healthy, now, ...usual, ...changes }).join("\n");
-	return { write: recorder.write, warnings };
+		warningsOf({ ...healthy, now: performance.now(), ...usual, ...changes }).join("\n");
+	return { write: events.emit, warnings };
 }
 
 it.each([
@@ -63,7 +60,7 @@ it("shows failures for an hour, and takes no other report of the engine for one"
 	write("engine", { engine: "M11: continues from its save" });
 	expect(warnings()).toBe("");
 	write("search-failed", { err: new Error("out of memory") });
-	write("engine", { engine: "M11: cannot save: disk full" });
+	write("engine", { engine: "M11: cannot save: disk full", kind: "save-failed" });
 	write("proof-failed", { reason: "no room" });
 	expect(warnings()).toMatch(/^A test failed.*out of memory\nA save failed.*disk full\nA proof.*no room$/);
 	expect(warnings({ now: 2 * HOUR_MS })).toBe("");
