@@ -6,7 +6,7 @@
 // verified that range, so a claim in that range is refuted at once unless it is on the list. The
 // remaining claims are tested if that is quick. If it is not, they are accepted if they are on the
 // list, and otherwise stay "unverified".
-import { isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../search/exponents.ts";
+import { isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../common/known-primes.ts";
 import type { Rules, Verdict } from "./base/events.ts";
 import type { Prime } from "./base/messages.ts";
 import type { Primes } from "./base/primes.ts";

@@ -3,7 +3,7 @@
 // protocol in base/events.ts. A "link" is one connection to a peer, identified by a number.
 import type { Reach } from "../common/address.ts";
 import type { Credit, LinkInfo } from "../common/connection.ts";
-import type { SharedPayload } from "../search/payloads.ts";
+import type { SharedPayload } from "./messages/shared.ts";
 import type { UserRespond } from "./custom-respond.ts";
 import type * as Base from "./base/events.ts";
 import type { Fault } from "./links/penalty-scores.ts";

@@ -1,7 +1,6 @@
 // Hands the primes of the search to the base protocol: those that this node has found, those that
 // it has confirmed for another node, and those of earlier runs. The base protocol expects only the
 // next prime in order, but a search can find any prime, and one that a peer has already announced.
-import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { Input as BaseInput } from "./base/events.ts";
 import type { BaseNode } from "./base/node.ts";
 import type { Claims } from "./claims.ts";
@@ -9,6 +8,7 @@ import { event, type NodeDependencies, type NodeOptions, type NodeOutput, type R
 import type { Keys } from "./keys.ts";
 import { idOfKey } from "./links/key-proof.ts";
 import { isSigned, type PrimeMessage } from "./messages/kinds.ts";
+import { MIN_SHARED_EXPONENT } from "./limits.ts";
 import type { Outbox } from "./outbox.ts";
 
 interface Dependencies extends Pick<NodeDependencies, "secondsPerCheck"> {

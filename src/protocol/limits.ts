@@ -111,3 +111,47 @@ export const BAN_MS = 3_600_000;
 export const PENALTY_HALF_LIFE_MS = 600_000;
 /** How many offenders' points are remembered. */
 export const MAX_OFFENDERS = 10_000;
+
+// The bounds of the messages of the shared search (messages/shared.ts)
+
+/** The largest exponent that the engine's transforms can test. */
+export const LARGEST_EXPONENT = 280_000_000;
+
+/**
+ * Exponents below this one are not shared. A node tests them itself: a test takes a millisecond or
+ * two, which is cheaper than a message about it.
+ */
+export const MIN_SHARED_EXPONENT = 4_096;
+
+/** Leases that claim to last longer are rejected. */
+export const MAX_LEASE_SECONDS = 3_600;
+
+/** As many blocks as the fastest machine takes at a time at the smallest exponents. */
+export const MAX_BLOCKS_PER_LEASE = 64;
+
+/** A lease takes less than 1 KiB, so this many fit into a line of 64 KiB. */
+export const MAX_LEASES_PER_MESSAGE = 64;
+
+/** A head identifies the last batch of one journal. This many make a HAVE of about 16 KiB. */
+export const MAX_HEADS_PER_MESSAGE = 256;
+
+/** A want is a request for consecutive batches of one journal. */
+export const MAX_BATCHES_PER_WANT = 8;
+
+export const MAX_WANTS_PER_MESSAGE = 64;
+
+export const MAX_BATCHES_PER_MESSAGE = 64;
+
+/** Proof files are transferred in pieces of this size, which take 32 KiB in base64. */
+export const PROOF_PIECE_BYTES = 24_576;
+
+export const MAX_RECORDS_PER_BATCH = 500;
+
+/** The exponent and the kind count as fields. */
+export const MAX_RECORD_FIELDS = 8;
+
+/** Factors from trial factoring are much shorter, but P-1 may find long ones. */
+export const MAX_FACTOR_DIGITS = 100;
+
+/** Higher powers would make the file larger without making the check noticeably faster. */
+export const MAX_PROOF_POWER = 12;

@@ -11,7 +11,7 @@
 //
 // The messages by which nodes share the search (HAVE, LEASE and others) bypass the base protocol,
 // and leave as "shared-message" outputs for src/search.
-import { SHARED_VERSION, versionOf } from "../search/payloads.ts";
+import { SHARED_VERSION, versionOf } from "./messages/shared.ts";
 import { TokenBucket } from "../common/token-bucket.ts";
 import { type Input as BaseInput, NO_OUTPUTS, type Output as BaseOutput, type Verdict } from "./base/events.ts";
 import type { Message } from "./base/messages.ts";

@@ -4,8 +4,8 @@
 // by receiving a PRIME that it originated, and new primes are rare. So this node stores at most one
 // PRIME per peer and replays some of these to every new peer, along with a "hello": its own PRIME
 // for 2^2 - 1.
-import { isKnownMersenne } from "../search/exponents.ts";
-import type { SharedPayload } from "../search/payloads.ts";
+import { isKnownMersenne } from "../common/known-primes.ts";
+import type { SharedPayload } from "./messages/shared.ts";
 import { CATCH_UP_INTERVAL_MS } from "./base/limits.ts";
 import type { Message, Prime } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";

@@ -2,7 +2,7 @@
 // the page alike. Guarantees that only complete, well-formed actions (respond.ts) are performed, or
 // none at all. The text of each error names the mistake to the author of the function.
 import { attempt } from "../common/attempt.ts";
-import { isCount } from "../search/record.ts";
+import { isCount } from "../common/json-values.ts";
 import { READERS as BASE_READERS } from "./base/messages.ts";
 import { ROUTINE_NAMES, type RoutineName, type UserRespond } from "./custom-respond.ts";
 import type { Action, Message, Respond, Routine, RoutineAction, State } from "./respond.ts";

@@ -2,10 +2,11 @@
 // if p is prime and 2^p - 1 has no small factor of the form 2kp + 1. It never rules out a Mersenne
 // prime. It takes about 2 us for an exponent that the engine can test, up to 1 ms for the largest
 // safe integers. The file also has a primality test for exponents, a Lucas-Lehmer test for small
-// ones, the check of a factor, and the list of known Mersenne primes.
+// ones, and the check of a factor.
+import { LARGEST_EXPONENT } from "../protocol/limits.ts";
 
-/** The largest exponent that the engine's transforms can test. */
-export const LARGEST_EXPONENT = 280_000_000;
+export { isKnownMersenne } from "../common/known-primes.ts";
+export { LARGEST_EXPONENT };
 
 /** The quick check tries the factors 2kp + 1 up to this k. */
 const MAX_K = 40;
@@ -163,22 +164,4 @@ function powerModuloBig(base: bigint, exponent: bigint, modulus: bigint): bigint
 		if (bit === "1") result = (result * base) % modulus;
 	}
 	return result;
-}
-
-/** The exponents of the 52 Mersenne primes known in 2026 (OEIS A000043). */
-const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
-	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1_279, 2_203, 2_281, 3_217, 4_253, 4_423, 9_689, 9_941,
-	11_213, 19_937, 21_701, 23_209, 44_497, 86_243, 110_503, 132_049, 216_091, 756_839, 859_433, 1_257_787, 1_398_269,
-	2_976_221, 3_021_377, 6_972_593, 13_466_917, 20_996_011, 24_036_583, 25_964_951, 30_402_457, 32_582_657, 37_156_667,
-	42_643_801, 43_112_609, 57_885_161, 74_207_281, 77_232_917, 82_589_933, 136_279_841,
-]);
-
-/**
- * GIMPS has checked every exponent up to this one and verified the results, so the list is complete
- * up to here.
- */
-export const KNOWN_LIST_COMPLETE_TO = 77_232_917;
-
-export function isKnownMersenne(exponent: number): boolean {
-	return KNOWN_EXPONENTS.has(exponent);
 }

@@ -2,13 +2,20 @@
 // their value. docs/SEARCH.md explains the rules behind them. In short: a node reserves blocks of
 // neighbouring exponents by announcing a lease, tests them, and publishes the results in its
 // journal, a signed append-only log that consists of batches. LEASE, HAVE, WANT and RESULT are the
-// messages that carry all this (payloads.ts).
+// messages that carry all this (protocol/messages/shared.ts).
 
-/**
- * Exponents below this one are not shared. A node tests them itself: a test takes a millisecond or
- * two, which is cheaper than a message about it.
- */
-export const MIN_SHARED_EXPONENT = 4_096;
+// The bounds of these messages are part of the protocol.
+export {
+	MAX_BATCHES_PER_MESSAGE,
+	MAX_BATCHES_PER_WANT,
+	MAX_BLOCKS_PER_LEASE,
+	MAX_HEADS_PER_MESSAGE,
+	MAX_LEASES_PER_MESSAGE,
+	MAX_LEASE_SECONDS,
+	MAX_WANTS_PER_MESSAGE,
+	MIN_SHARED_EXPONENT,
+	PROOF_PIECE_BYTES,
+} from "../protocol/limits.ts";
 
 /** A node takes blocks for about this much work at a time, according to its own measured speed. */
 export const WORK_PER_LEASE_MS = 20_000;
@@ -17,8 +24,6 @@ export const WORK_PER_LEASE_MS = 20_000;
  * node are soon free. Long tests get longer leases.
  */
 export const MIN_LEASE_SECONDS = 60;
-/** Leases that claim to last longer are rejected. */
-export const MAX_LEASE_SECONDS = 3_600;
 export const DAY_MS = 86_400_000;
 /** From this exponent on, a test takes about a minute or more on an ordinary machine. */
 export const MIN_ORDINARY_LONG_EXPONENT = 750_000;
@@ -42,10 +47,6 @@ export function ordinaryTestSeconds(exponent: number): number {
 
 /** A new lease reaches nearly all nodes within this time. */
 export const LEASE_PROPAGATION_MS = 3_000;
-/** As many blocks as the fastest machine takes at a time at the smallest exponents. */
-export const MAX_BLOCKS_PER_LEASE = 64;
-/** A lease takes less than 1 KiB, so this many fit into a line of 64 KiB. */
-export const MAX_LEASES_PER_MESSAGE = 64;
 
 /**
  * A result normally waits up to this long to be written in a batch. A crash can lose that much
@@ -63,12 +64,6 @@ export const MAX_JOURNALS = 10_000;
  */
 export const EVICTION_FRACTION = 1 / 16;
 
-/** A head identifies the last batch of one journal. This many make a HAVE of about 16 KiB. */
-export const MAX_HEADS_PER_MESSAGE = 256;
-/** A want is a request for consecutive batches of one journal. */
-export const MAX_BATCHES_PER_WANT = 8;
-export const MAX_WANTS_PER_MESSAGE = 64;
-export const MAX_BATCHES_PER_MESSAGE = 64;
 /**
  * No batch is added to a RESULT that has this many bytes. A shorter one still fits into a line of
  * 64 KiB after the largest batch is added.
@@ -77,8 +72,6 @@ export const FULL_RESULT_BYTES = 24 * 1_024;
 /** If a peer sends nothing in answer to a request for this long, another peer is asked. */
 export const WANT_TIMEOUT_MS = 10_000;
 
-/** Proof files are transferred in pieces of this size, which take 32 KiB in base64. */
-export const PROOF_PIECE_BYTES = 24_576;
 /**
  * How many proof files a node fetches or checks at the same time, and how many requests for pieces
  * it queues for one peer. A file is up to 455 MB.

@@ -1,7 +1,8 @@
 // Notices are the records in a journal that say what its owner is doing, as opposed to what it has
 // found. Unlike a lease, a notice is stored and passed on by every node, so it is still known while
 // its owner is switched off. Nodes of earlier releases pass notices on without reading them.
-import { isCount, type WireRecord } from "./record.ts";
+import { isCount } from "../common/json-values.ts";
+import type { WireRecord } from "./record.ts";
 
 export interface Notice {
 	/** The number of the journal; in PackedRecords, its index. */

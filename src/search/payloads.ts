@@ -1,151 +1,26 @@
-// The messages of the shared search (docs/EXTENSIONS.md). Each node publishes its results in a
-// journal, a signed log of numbered batches: HAVE, WANT and RESULT replicate the journals. LEASE
-// reserves blocks of exponents, and PIECE transfers proof files. Each read function takes untrusted
-// JSON, copies the fields that it knows, and returns undefined if the value is malformed. The
-// reader of RESULT is in batch.ts.
-import { type Batch, fieldsOf, isHash, isSignature } from "./batch.ts";
-import { LARGEST_EXPONENT } from "./exponents.ts";
-import * as limits from "./limits.ts";
-import { isCount, isKey, type WireRecord } from "./record.ts";
+// What the search puts into its messages, beyond their wire format (protocol/messages/shared.ts): the
+// head of a journal, the signed text of a lease, and the record that describes a proof file.
+import { isCount, isHash } from "../common/json-values.ts";
+import { MAX_PROOF_POWER } from "../protocol/limits.ts";
+import type { Batch, Head, SignedLease, WireRecord } from "../protocol/messages/shared.ts";
 
-export type SharedPayload = JournalsPayload | { readonly msg_type: "LEASE"; readonly data: readonly SignedLease[] };
-
-export type JournalsPayload =
-	| { readonly msg_type: "HAVE"; readonly data: Have }
-	| { readonly msg_type: "WANT"; readonly data: readonly Want[] }
-	/**
-	 * Answers a WANT with batches, or with the proof of a fork: two different batches that one key
-	 * signed with the same number.
-	 */
-	| { readonly msg_type: "RESULT"; readonly data: readonly Batch[] }
-	| { readonly msg_type: "PIECE"; readonly data: ProofPiece };
-
-/**
- * Version 2 puts many leases, requests or batches into one message, where version 1 normally has
- * one. A node reads both, and writes what the peer uses.
- */
-export const SHARED_VERSION = 2;
-
-// HAVE and WANT
-
-/**
- * The last batch of a journal that the sender has. The first 6 characters of its hash (base64url)
- * reveal whether two nodes have different versions of it.
- */
-export type Head = readonly [key: string, seq: number, hashPrefix: string];
-
-export interface Have {
-	readonly heads: readonly Head[];
-	/** Keys for which the sender has the proof of a fork. */
-	readonly forks: readonly string[];
-	/**
-	 * A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to
-	 * mean equal batches of these keys.
-	 */
-	readonly sum?: number | undefined;
-	/**
-	 * In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. If
-	 * it knows most, the receiver need not send them all.
-	 */
-	readonly leases?: number | undefined;
-	/** The version that the sender uses. */
-	readonly version?: number | undefined;
-}
-
-/**
- * Requests `count` batches of a journal, starting with number `from`. If `from` is 0, it requests
- * the proof of a fork.
- */
-export type Want = readonly [key: string, from: number, count: number];
+export { base64Length } from "../protocol/messages/shared.ts";
+export type {
+	Have,
+	Head,
+	JournalsPayload,
+	ProofPiece,
+	SharedPayload,
+	SignedLease,
+	Want,
+} from "../protocol/messages/shared.ts";
 
 export function headOf(key: string, seq: number, hash: string): Head {
 	return [key, seq, hash.slice(0, 6)];
 }
 
-/**
- * If the HAVE has a newer version, only its version number is read. That still shows that the
- * sender takes part in the search.
- */
-export function readHave(value: unknown): Have | undefined {
-	const { heads, forks, sum, leases, version } = fieldsOf(value);
-	if (version !== undefined && !isCount(version)) return undefined;
-	if (version !== undefined && version > SHARED_VERSION) return { heads: [], forks: [], version };
-	if (!Array.isArray(heads) || heads.length > limits.MAX_HEADS_PER_MESSAGE || !heads.every(isHead)) return undefined;
-	if (!Array.isArray(forks) || forks.length > limits.MAX_HEADS_PER_MESSAGE || !forks.every(isKey)) return undefined;
-	if ((sum !== undefined && !isCount(sum)) || (leases !== undefined && !isCount(leases))) return undefined;
-	return { heads, forks, sum, leases, version };
-}
-
-/**
- * The version that a peer uses, judging by its first HAVE. Early nodes of version 2 sent no
- * `version`, but unlike version 1 they sent `leases`.
- */
-export function versionOf({ version, leases }: Have): number {
-	return version ?? (leases === undefined ? 1 : 2);
-}
-
-/** Version 1 sends a single request as an object, instead of a list. */
-export function readWants(value: unknown): Want[] | undefined {
-	const { key, from, pages } = fieldsOf(value);
-	const wants = Array.isArray(value) ? value : [[key, from, pages]];
-	return wants.length > 0 && wants.length <= limits.MAX_WANTS_PER_MESSAGE && wants.every(isWant) ? wants : undefined;
-}
-
-function isWant(value: unknown): value is Want {
-	if (!Array.isArray(value) || value.length !== 3) return false;
-	const [key, from, count] = value as readonly unknown[];
-	return isKey(key) && isCount(from) && isCount(count) && count >= 1 && count <= limits.MAX_BATCHES_PER_WANT;
-}
-
-function isHead(value: unknown): value is Head {
-	if (!Array.isArray(value) || value.length !== 3) return false;
-	const [key, seq, hash] = value as readonly unknown[];
-	return isKey(key) && isCount(seq) && seq >= 1 && typeof hash === "string" && /^[\w-]{6}$/.test(hash);
-}
-
-// Leases
-
-/**
- * Announces that the owner of a key is working on these blocks, so that others choose different
- * ones. A lease is only advisory.
- */
-export interface SignedLease {
-	/** The owner's Ed25519 public key, 43 characters of base64url. */
-	readonly key: string;
-	/** A lease replaces all leases of its key that have lower numbers. */
-	readonly number: number;
-	/** The first exponent of each block, ascending. The protocol calls a block a "cell". */
-	readonly cells: readonly number[];
-	/** The duration of the lease, counted from when it is received. */
-	readonly seconds: number;
-	/** The Ed25519 signature of the lease's text, 86 characters of base64url. */
-	readonly sig: string;
-}
-
 export function leaseText({ key, number, cells, seconds }: Omit<SignedLease, "sig">): string {
 	return JSON.stringify(["gimps-node lease", key, number, cells, seconds]);
-}
-
-/**
- * Reads the leases of a LEASE, which may belong to any keys. A node of version 1 sends a single
- * lease instead of a list.
- */
-export function readLeases(value: unknown): SignedLease[] | undefined {
-	if (!Array.isArray(value)) return readLeases([value]);
-	if (value.length < 1 || value.length > limits.MAX_LEASES_PER_MESSAGE) return undefined;
-	const leases = value.map(readSignedLease);
-	return leases.every((lease) => lease !== undefined) ? leases : undefined;
-}
-
-function readSignedLease(value: unknown): SignedLease | undefined {
-	const { key, number, cells, seconds, sig } = fieldsOf(value);
-	if (!isKey(key) || !isCount(number) || !isSignature(sig)) return undefined;
-	if (!isCount(seconds) || seconds > limits.MAX_LEASE_SECONDS) return undefined;
-	if (!Array.isArray(cells) || cells.length > limits.MAX_BLOCKS_PER_LEASE || !cells.every(isCount)) return undefined;
-	// This bounds the length of the lease, so that a full LEASE message always fits on one line.
-	if ((cells.at(-1) ?? 0) > LARGEST_EXPONENT) return undefined;
-	if (cells.some((block, index) => index > 0 && block <= cells[index - 1]!)) return undefined;
-	return { key, number, cells, seconds, sig };
 }
 
 // Proofs of PRP tests
@@ -163,21 +38,8 @@ export interface PublishedProof extends Proof {
 	readonly exponent: number;
 }
 
-/** A piece of a proof file. Without `bytes`, it is a request for that piece. */
-export interface ProofPiece {
-	readonly hash: string;
-	/** The position in the file. */
-	readonly at: number;
-	/** The piece in base64url without padding; empty if the sender does not have the file. */
-	readonly bytes?: string;
-}
-
-/** Higher powers would make the file larger without making the check noticeably faster. */
-const MAX_POWER = 12;
 /** A proof file consists of a text header and power + 1 residues. */
 const MAX_HEADER_BYTES = 128;
-/** A generous bound for a position in a proof file. */
-const MAX_POSITION = (MAX_POWER + 2) * LARGEST_EXPONENT;
 
 /** The record that describes a proof. In the journal it follows the record of the residue. */
 export function proofToWire({ exponent, power, bytes, hash }: PublishedProof): WireRecord {
@@ -189,7 +51,7 @@ export function proofToWire({ exponent, power, bytes, hash }: PublishedProof): W
  * or power.
  */
 export function proofIn([exponent, kind, power, bytes, hash]: WireRecord): PublishedProof | undefined {
-	if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_POWER || !isCount(bytes) || !isHash(hash)) {
+	if (kind !== "P" || !isCount(power) || power < 1 || power > MAX_PROOF_POWER || !isCount(bytes) || !isHash(hash)) {
 		return undefined;
 	}
 	const residueBytes = (power + 1) * Math.ceil(exponent / 8);
@@ -201,19 +63,4 @@ export function proofIn([exponent, kind, power, bytes, hash]: WireRecord): Publi
 /** The proofs that a batch describes. */
 export function proofsOf({ records }: Batch): PublishedProof[] {
 	return records.flatMap((record) => proofIn(record) ?? []);
-}
-
-export function readProofPiece(value: unknown): ProofPiece | undefined {
-	const { hash, at, bytes } = fieldsOf(value);
-	if (!isHash(hash) || !isCount(at) || at % limits.PROOF_PIECE_BYTES !== 0 || at > MAX_POSITION) return undefined;
-	if (bytes === undefined) return { hash, at };
-	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes)) {
-		return undefined;
-	}
-	return { hash, at, bytes };
-}
-
-/** The length of this many bytes in base64 without padding. */
-export function base64Length(bytes: number): number {
-	return Math.ceil((4 * bytes) / 3);
 }

@@ -3,7 +3,11 @@
 // a short array for messages and the database (WireRecord), and four numbers for memory
 // (PackedRecord). A record of an unknown kind is accepted and ignored, so that later versions can
 // add kinds.
-import { LARGEST_EXPONENT } from "./exponents.ts";
+import { isCount, isKey } from "../common/json-values.ts";
+import { LARGEST_EXPONENT, MAX_FACTOR_DIGITS, MAX_RECORD_FIELDS } from "../protocol/limits.ts";
+import type { WireRecord } from "../protocol/messages/shared.ts";
+
+export type { WireRecord };
 
 export type ResultRecord = FactorRecord | ResidueRecord;
 
@@ -50,17 +54,7 @@ export interface FinderRecord {
 	readonly keys: readonly string[];
 }
 
-/**
- * The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C
- * (finders), N (name), and those of notices.ts.
- */
-export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
-
-/** The exponent and the kind count as fields. */
-const MAX_RECORD_FIELDS = 8;
 export const MAX_FINDERS = MAX_RECORD_FIELDS - 2;
-/** Factors from trial factoring are much shorter, but P-1 may find long ones. */
-export const MAX_FACTOR_DIGITS = 100;
 
 export function claimsPrime(record: ResultRecord): boolean {
 	return record.kind !== "factor" && isResidueOfPrime(record.kind, record.res64);
@@ -115,23 +109,6 @@ export function packRecord(record: ResultRecord): PackedRecord {
 	return { kind: kind === "LL" ? LL : PRP, high, low: Number.parseInt(res64.slice(8), 16), shift };
 }
 
-/** Whether the value is a well-formed record. Its kind may be unknown to this version. */
-export function isWireRecord(wire: unknown): wire is WireRecord {
-	if (!Array.isArray(wire) || wire.length < 2 || wire.length > MAX_RECORD_FIELDS) return false;
-	const [exponent, kind, first, second] = wire as readonly unknown[];
-	if (!isCount(exponent) || exponent < 3 || exponent > LARGEST_EXPONENT || typeof kind !== "string") return false;
-	if (kind === "L" || kind === "R") {
-		return wire.length === 4 && isResidue(first) && isCount(second) && second < exponent;
-	}
-	if (kind === "V") return wire.length === 3 && isResidue(first);
-	if (kind === "K") return wire.length === 4 && isCount(first) && first >= exponent && typeof second === "string";
-	if (kind !== "F") return true;
-	if (wire.length > 4 || typeof first !== "string" || first.length > MAX_FACTOR_DIGITS || !/^[1-9]\d*$/.test(first)) {
-		return false;
-	}
-	return second === undefined || isCount(second);
-}
-
 /** The highest exponent that the record covers. Only a list of factors covers more than one. */
 export function lastExponentOf([exponent, kind, last]: WireRecord): number {
 	return kind === "K" ? Number(last) : exponent;
@@ -164,20 +141,6 @@ export function findersToWire({ exponent, keys }: FinderRecord): WireRecord {
 /** The finders that the record names; null for any other kind of record. */
 export function findersIn([exponent, kind, ...keys]: WireRecord): FinderRecord | null {
 	return kind === "C" && keys.length > 0 && keys.every(isKey) ? { exponent, keys } : null;
-}
-
-/** Whether the value is an integer from 0 up that JSON.parse has not rounded. */
-export function isCount(value: unknown): value is number {
-	return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
-}
-
-/** Whether the value has the form of an Ed25519 public key: 43 characters of base64url. */
-export function isKey(value: unknown): value is string {
-	return typeof value === "string" && /^[\w-]{43}$/.test(value);
-}
-
-function isResidue(value: unknown): boolean {
-	return typeof value === "string" && /^[0-9A-F]{16}$/.test(value);
 }
 
 // Imported factors are packed many to a record: [first exponent, "K", last exponent, text]. For

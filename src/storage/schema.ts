@@ -3,8 +3,9 @@
 // append-only chain of signed batches. The table of batches is called "pages".
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
-import { fieldsOf } from "../search/batch.ts";
-import { isCount, isWireRecord, type WireRecord } from "../search/record.ts";
+import { fieldsOf, isCount } from "../common/json-values.ts";
+import { isWireRecord } from "../protocol/messages/shared.ts";
+import type { WireRecord } from "../search/record.ts";
 import { CHECK_REASONS } from "../search/shared/checks/checks.ts";
 import type { Fork, StoredLease } from "../search/shared/events.ts";
 import type { StoredState, StoredPrime } from "./types.ts";

@@ -2,7 +2,7 @@
 // hold.
 import { expect, it } from "vitest";
 import { LARGEST_EXPONENT } from "../../src/search/exponents.ts";
-import { readLeases } from "../../src/search/payloads.ts";
+import { readLeases } from "../../src/protocol/messages/shared.ts";
 import { MAX_BLOCKS_PER_LEASE, MAX_LEASES_PER_MESSAGE } from "../../src/search/limits.ts";
 import { MAX_BATCH_BYTES } from "../../src/search/batch.ts";
 import * as limits from "../../src/net/limits.ts";

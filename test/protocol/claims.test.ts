@@ -4,7 +4,8 @@ import { describe, expect, it } from "vitest";
 import type { Prime } from "../../src/protocol/base/messages.ts";
 import { Claims } from "../../src/protocol/claims.ts";
 import { MAX_CLAIMS, MAX_CHECK_SECONDS, MAX_UNVERIFIED_CLAIMS } from "../../src/protocol/limits.ts";
-import { candidatesAbove, isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../../src/search/exponents.ts";
+import { candidatesAbove, isKnownMersenne } from "../../src/search/exponents.ts";
+import { KNOWN_LIST_COMPLETE_TO } from "../../src/common/known-primes.ts";
 
 function prime(exponent: number, originator: number): Prime {
 	return {

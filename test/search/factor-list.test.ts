@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { packFactors, isWireRecord, resultsIn } from "../../src/search/record.ts";
+import { packFactors, resultsIn } from "../../src/search/record.ts";
+import { isWireRecord } from "../../src/protocol/messages/shared.ts";
 import { MAX_BATCH_BYTES, recordsOf } from "../../src/search/batch.ts";
 
 const FACTORS = [

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
-import type { Batch } from "../../src/search/batch.ts";
-import { readBatches, recordsOf } from "../../src/search/batch.ts";
-import { base64Length, proofToWire, proofsOf, readProofPiece } from "../../src/search/payloads.ts";
-import { isWireRecord, resultsIn, toWire, type WireRecord } from "../../src/search/record.ts";
+import { type Batch, recordsOf } from "../../src/search/batch.ts";
+import { isWireRecord, readBatches, readProofPiece } from "../../src/protocol/messages/shared.ts";
+import { base64Length, proofsOf, proofToWire } from "../../src/search/payloads.ts";
+import { resultsIn, toWire, type WireRecord } from "../../src/search/record.ts";
 
 const HASH = "a-_0".repeat(11).slice(1);
 const PROOF = { exponent: 10_007, power: 3, bytes: 4 * 1_251 + 60, hash: HASH };

@@ -2,7 +2,8 @@
 // never delivers one.
 import type { SimulationDependencies } from "./simulated-daemon.ts";
 import { type HostileOptions, HostilePeer } from "./hostile-peer.ts";
-import { headOf, SHARED_VERSION } from "../../src/search/payloads.ts";
+import { headOf } from "../../src/search/payloads.ts";
+import { SHARED_VERSION } from "../../src/protocol/messages/shared.ts";
 
 interface FalseAnnouncerOptions extends HostileOptions {
 	/** The keys whose journals it announces. */

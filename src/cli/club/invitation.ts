@@ -6,9 +6,9 @@ import * as parse from "../../config/values.ts";
 import type { Fact } from "../../gimps/known/list-parser.ts";
 import { formatNetworkKey, parseNetworkKey } from "../../net/network-key.ts";
 import { CommandError } from "../../platform/shutdown.ts";
-import { fieldsOf } from "../../search/batch.ts";
+import { fieldsOf, isCount } from "../../common/json-values.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../search/exponents.ts";
-import { isCount, MAX_FACTOR_DIGITS } from "../../search/record.ts";
+import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
 
 export const MAX_FILE_MIB = 32;
 const MAX_JSON_BYTES = 64 * 2 ** 20;

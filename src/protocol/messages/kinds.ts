@@ -2,7 +2,7 @@
 // (docs/EXTENSIONS.md). To add a type, add a member to AnyMessage and a row to KINDS, and handle it
 // in readers.ts and ../node.ts. A type of the shared search goes into SharedPayload and
 // isSharedType().
-import type { SharedPayload } from "../../search/payloads.ts";
+import type { SharedPayload } from "./shared.ts";
 import type { Rate } from "../../common/token-bucket.ts";
 import type { Envelope, Prime, Probe } from "../base/messages.ts";
 import { HAVE_RATE, IDENTITY_RATE, LEASE_RATE, PIECE_RATE, PRIME_RATE, WANT_RATE } from "../limits.ts";
@@ -81,7 +81,7 @@ export type IdentityPayload =
 
 export type IdentityMessage = Envelope & IdentityPayload;
 
-// The messages by which nodes share the search; src/search reads their data. A LEASE says who tests
+// The messages by which nodes share the search; shared.ts has their format. A LEASE says who tests
 // which exponents, a HAVE lists the results that the sender has, a WANT requests some, a RESULT
 // delivers them, and a PIECE requests or carries a part of a proof file.
 

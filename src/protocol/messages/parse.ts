@@ -1,6 +1,6 @@
 // Parses a line from a peer into a typed message or a protocol violation ("fault"). Parsing never
 // throws. For invalid lines it also guesses what the author of the peer did wrong.
-import { isKnownMersenne } from "../../search/exponents.ts";
+import { isKnownMersenne } from "../../common/known-primes.ts";
 import { readLine, type Received as ReceivedOf } from "../base/messages.ts";
 import { MAX_JSON_DEPTH, SHORT_LINE_LENGTH } from "../limits.ts";
 import type { Fault } from "../links/penalty-scores.ts";

@@ -1,9 +1,8 @@
 // One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and
 // ttl) is valid, and the reader validates the rest. Only known fields are copied, so unknown fields
 // are not forwarded.
-import { fieldsOf, isSignature, readBatches } from "../../search/batch.ts";
-import { isKey } from "../../search/record.ts";
-import { readHave, readLeases, readProofPiece, readWants } from "../../search/payloads.ts";
+import { fieldsOf, isKey, isSignature } from "../../common/json-values.ts";
+import { readBatches, readHave, readLeases, readProofPiece, readWants } from "./shared.ts";
 import {
 	type BadField,
 	type Enveloped,

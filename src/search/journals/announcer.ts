@@ -6,7 +6,8 @@
 // - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which
 //   reveals gaps that the gossip has left in them.
 import { MAX_HEADS_PER_MESSAGE } from "../limits.ts";
-import { type Have, type Head, headOf, SHARED_VERSION } from "../payloads.ts";
+import { type Have, type Head, headOf } from "../payloads.ts";
+import { SHARED_VERSION } from "../../protocol/messages/shared.ts";
 import type { Journal } from "../shared/events.ts";
 import { Throttle } from "../throttle.ts";
 import type { Common } from "./dependencies.ts";

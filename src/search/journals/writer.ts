@@ -3,9 +3,11 @@
 // A batch is stored durably before it is announced, so that a crash cannot make the node sign two
 // different batches with the same number. Other nodes would take that for a fork and reject the
 // key.
-import { batchText, byteLength, MAX_BATCH_BYTES, MAX_RECORDS_PER_BATCH } from "../batch.ts";
+import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
+import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
-import { isWireRecord, type WireRecord } from "../record.ts";
+import { isWireRecord } from "../../protocol/messages/shared.ts";
+import type { WireRecord } from "../record.ts";
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 

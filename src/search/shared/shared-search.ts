@@ -18,7 +18,8 @@ import { Journals } from "../journals/journals.ts";
 import { CONFIRMATIONS_FOR_TRUST, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
-import { claimsPrime, type ListedFactor, MAX_FACTOR_DIGITS, packFactors } from "../record.ts";
+import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
+import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
 import { Agenda } from "./agenda.ts";
 import type { Consequences } from "./checks/consequences.ts";
 import {

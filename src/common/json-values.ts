@@ -1,0 +1,23 @@
+// Checks of values in untrusted JSON, for the readers of messages and of stored data.
+
+/** The fields of a JSON object; none for null or a primitive value. */
+export function fieldsOf(value: unknown): { readonly [name: string]: unknown } {
+	return typeof value === "object" && value !== null ? { ...value } : {};
+}
+
+/** Whether the value is an integer from 0 up that JSON.parse has not rounded. */
+export function isCount(value: unknown): value is number {
+	return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
+}
+
+/** Whether the value has the form of an Ed25519 public key: 43 characters of base64url. */
+export function isKey(value: unknown): value is string {
+	return typeof value === "string" && /^[\w-]{43}$/.test(value);
+}
+
+/** A SHA-256 hash has the same form as a key. */
+export const isHash = isKey;
+
+export function isSignature(value: unknown): value is string {
+	return typeof value === "string" && /^[\w-]{86}$/.test(value);
+}
