@@ -12,6 +12,7 @@ import { fieldsOf, textOf } from "../http/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import {
+	ask,
 	askNodes,
 	describeNoNode,
 	LOCAL_NODE_OPTIONS,
@@ -51,7 +52,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		yargs
 			.positional("address", {
 				type: "string",
-				describe: "HTTP port or address of a node or a dashboard, as with --http",
+				describe: "--port of a node in the data folder, or HTTP port or address of a node or a dashboard",
 			})
 			.middleware((argv) => void (argv["http"] = argv["address"] ?? argv["http"]))
 			.option("dir", {
@@ -63,6 +64,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			.option("json", switchOption("print JSON, one line for each node"))
 			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C"))
 			.example("$0 status", "show the node that was started in this folder, or the nodes of `npm start`")
+			.example("$0 status 5002", "show only the node that was started with --port 5002")
 			.example("$0 status --http 8081 --json", "show a node that was started with --http 8081")
 			.example("$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder")
 			.example("$0 status lab7:8080", "show a node on another computer"),
@@ -72,11 +74,15 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			throw new UsageError("--exponent asks the node in --data-dir, and prints text: give no address and no --json");
 		}
 		const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
-		const reportNodes = (maxWidth: number): Promise<string> => {
+		const reportNodes = async (maxWidth: number): Promise<string> => {
+			const ofPort = await reportOfPort(config, argv.address, argv.json, maxWidth);
+			if (ofPort !== undefined) return ofPort;
 			if (config.given.has("http")) return nodesReport(root, argv.json, maxWidth);
-			// The nodes of a cluster have no channel, and are shown by its dashboard.
+			// The nodes of a cluster have no channel, and are shown by its dashboard. Programs that ask
+			// for JSON have always got the node on the default HTTP port.
 			const local = runningNodes(config);
-			if (isNodeNamed || (local.length > 0 && local.every(hasChannel))) return localReport(config, argv.json, maxWidth);
+			const prefersLocal = !argv.json && local.length > 0 && local.every(hasChannel);
+			if (isNodeNamed || prefersLocal) return localReport(config, argv.json, maxWidth);
 			return nodesReport(root, argv.json, maxWidth).catch(
 				ifNoAnswer((message) => {
 					if (local.length > 0) return localReport(config, argv.json, maxWidth);
@@ -113,19 +119,48 @@ function ifNoAnswer<Report>(report: (message: string) => Report): (error: unknow
 	};
 }
 
+/**
+ * Reports on the node in the data folder that listens for peers on this port. Returns undefined if
+ * there is none, so that the address is one for HTTP.
+ */
+async function reportOfPort(
+	choice: NodeChoice,
+	address: string | undefined,
+	isJson: boolean,
+	maxWidth: number,
+): Promise<string | undefined> {
+	if (address === undefined || !/^\d+$/.test(address)) return undefined;
+	const port = Number(address);
+	const answers = await Promise.all(runningNodes(choice).map((folder) => ask(folder, { command: "state" })));
+	const state = answers.find((answer) => fieldsOf(answer.state)["port"] === port)?.state;
+	if (state !== undefined) return formatStates([state], isJson, maxWidth);
+
+	// A folder is named after the port of its node, unless that has an --id.
+	const named = { ...choice, node: port };
+	const [folder] = runningNodes(named);
+	if (folder === undefined) return undefined;
+	if (hasChannel(folder)) return localReport(named, isJson, maxWidth);
+	const dashboard = httpRoot(STATUS_OPTIONS.http.fallback);
+	const inCluster = await fetchJson(`${dashboard}/${port}/state`).catch(ifNoAnswer(() => null));
+	return inCluster === null ? localReport(named, isJson, maxWidth) : formatStates([inCluster], isJson, maxWidth);
+}
+
+function formatStates(states: readonly unknown[], isJson: boolean, maxWidth: number): string {
+	return isJson ? states.map((state) => `${JSON.stringify(state)}\n`).join("") : statusTable(states, maxWidth);
+}
+
 async function localReport(choice: NodeChoice, isJson: boolean, maxWidth: number): Promise<string> {
 	const answers = await askNodes(choice, { command: "state" });
 	const problems = textOfAnswers(answers);
 	const states = answers.flatMap(({ state }) => state ?? []);
 	if (isJson) process.stderr.write(problems);
-	if (isJson) return states.map((state) => `${JSON.stringify(state)}\n`).join("");
-	return statusTable(states, maxWidth) + problems;
+	return formatStates(states, isJson, maxWidth) + (isJson ? "" : problems);
 }
 
 async function nodesReport(root: string, isJson: boolean, maxWidth: number): Promise<string> {
 	const { states, silent } = await fetchStates(root);
-	if (isJson) return states.map((state) => `${JSON.stringify(state)}\n`).join("");
-	return statusTable(states, maxWidth) + silent.map((node) => `node ${node} does not answer\n`).join("");
+	const problems = silent.map((node) => `node ${node} does not answer\n`).join("");
+	return formatStates(states, isJson, maxWidth) + (isJson ? "" : problems);
 }
 
 /**
