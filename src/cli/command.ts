@@ -9,6 +9,8 @@ import { CommandError } from "../platform/shutdown.ts";
 export interface Command {
 	readonly addTo: (yargs: Argv) => Argv;
 	readonly options: Options;
+	/** What the command does, for the list in the help. */
+	readonly summary: string;
 }
 
 interface Definition<Table extends Options, Args> extends Pick<CommandModule, "command" | "describe"> {
@@ -31,7 +33,8 @@ export function defineCommand<Table extends Options, Args>(
 	const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
 		handler(readConfig(options, argv, process.env), argv);
 	const build = (yargs: Argv): Argv<Args> => addOptions(builder(yargs), options);
-	return { addTo: (yargs) => yargs.command({ ...help, builder: build, handler: run }), options };
+	const addTo = (yargs: Argv): Argv => yargs.command({ ...help, builder: build, handler: run });
+	return { addTo, options, summary: help.describe || "" };
 }
 
 function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {

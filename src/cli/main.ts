@@ -19,6 +19,7 @@ const MAX_HELP_COLUMNS = 110;
 /** A message may quote an input of any length. */
 const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
+const HELP_WORDS = ["--help", "-h", "help"];
 /**
  * The names of errors whose messages are written for users. They are printed without a stack trace.
  */
@@ -41,6 +42,10 @@ const optionNames = options.map(([name]) => name);
 // The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the
 // value of --json.
 const commandArg = extractCommand();
+const helpColumns = Math.min(process.stdout.columns || 80, MAX_HELP_COLUMNS);
+const wantsOverview = commandArg.length === 0 && args.length === 1 && HELP_WORDS.includes(args[0]!);
+// With options and no command, the help is that of the default command.
+if (commandArg.length === 0 && args.length > 1 && args.some(isHelpOption)) commandArg.push("run");
 
 // 2. Configure the parser.
 const parser = commands
@@ -64,7 +69,7 @@ const parser = commands
 	.version(VERSION)
 	.help()
 	.alias("help", "h")
-	.wrap(Math.min(process.stdout.columns || 80, MAX_HELP_COLUMNS))
+	.wrap(helpColumns)
 	.exitProcess(false)
 	.fail((message: string | null, error: Error | undefined) => {
 		throw error ?? new UsageError(describeUnknownName() ?? message ?? "wrong usage");
@@ -73,7 +78,8 @@ const parser = commands
 // 3. Parse the arguments, and run the command.
 try {
 	refuseLongDashes();
-	await parser.parseAsync();
+	if (wantsOverview) process.stdout.write(await (await import("./help.ts")).overviewHelp(helpColumns));
+	else await parser.parseAsync();
 } catch (error) {
 	if (!(error instanceof Error)) throw error;
 	const isUsageError = error instanceof UsageError || error.name === "YError";
@@ -135,6 +141,10 @@ function refuseLongDashes(): void {
 	}
 }
 
+function isHelpOption(arg: string): boolean {
+	return arg.startsWith("-") && HELP_WORDS.includes(arg);
+}
+
 function takesValue(arg = ""): boolean {
 	return options.some(([name, { isFlag }]) => !isFlag && arg.startsWith("--") && name === toKebabCase(arg.slice(2)));
 }
@@ -176,6 +186,8 @@ function describeUnknownName(): string | undefined {
 	if (!parser.parsed) return undefined;
 	const { argv, aliases } = parser.parsed;
 	const command = argv._[0]?.toString();
+	const splitList = describeSplitList(argv._.map(String));
+	if (splitList !== undefined) return splitList;
 	if (command !== undefined && !ALL_COMMANDS.includes(command)) {
 		return `unknown command ${command}${didYouMean(closestMatch(command, ALL_COMMANDS))}`;
 	}
@@ -186,6 +198,24 @@ function describeUnknownName(): string | undefined {
 	// The second rule suggests --base-port for `cluster --port`.
 	const suggestion = closestMatch(option, known) ?? known.find((name) => name.endsWith(`-${option}`));
 	return `unknown option ${withDashes(option)}${didYouMean(suggestion && withDashes(suggestion))}`;
+}
+
+/**
+ * The shell passes `--peers 5002, 5003` as three arguments, so that the last is left over. Returns
+ * undefined unless a left-over argument seems to continue the list of an option.
+ */
+function describeSplitList(leftOver: readonly string[]): string | undefined {
+	const words = args.flatMap((arg) => (arg.startsWith("--") ? arg.split(/=(.*)/s, 2) : arg));
+	for (const [index, option] of words.entries()) {
+		if (!takesValue(option)) continue;
+		const end = words.findIndex((word, at) => at > index + 1 && !leftOver.includes(word));
+		const parts = words.slice(index + 1, end === -1 ? undefined : end);
+		const isList = option.endsWith("peers") || parts.some((part) => /^,|,$/.test(part));
+		if (parts.length < 2 || !isList) continue;
+		const list = parts.flatMap((part) => part.split(",")).filter((item) => item !== "");
+		return `${option}: a space ends the list in "${parts.join(" ")}": write ${option} ${list.join(",")}`;
+	}
+	return undefined;
 }
 
 function didYouMean(name: string | undefined): string {

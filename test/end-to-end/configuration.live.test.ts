@@ -2,6 +2,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { COMMAND_NAMES } from "../../src/cli/commands.ts";
+import { NODE_OPTIONS } from "../../src/config/options.ts";
 import type { NodeState } from "../../src/http/contract.ts";
 import { CLI, ROOT } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
@@ -119,11 +121,22 @@ test("a cluster passes shared options to its nodes, and writes a log file for ea
 	}
 });
 
-test("--help prints examples to stdout", async () => {
+test("--help opens with the daemon's command, and names every command within 60 lines", async () => {
 	const help = bed.run(["--help"]);
 	expect((await help.ended).code).toBe(0);
-	expect(help.stdout).toContain("gimps-node --port 5002 --peers 5001");
+	const lines = help.stdout.trimEnd().split("\n");
+	expect(lines[0]).toBe("Usage: gimps-node --port 5001 --peers 5002,5003");
+	expect(lines.length).toBeLessThanOrEqual(60);
+	expect(lines.filter((line) => line.length > 80)).toEqual([]);
+	expect(lines.flatMap((line) => /^ {2}([a-z][\w-]*) /.exec(line)?.[1] ?? [])).toEqual(COMMAND_NAMES);
 	expect(help.stderr).toBe("");
+});
+
+test.for(["run --help", "--port 5001 -h"])("%s has every option of a node, and examples", async (line) => {
+	const help = bed.run(line.split(" "));
+	expect((await help.ended).code).toBe(0);
+	expect(Object.keys(NODE_OPTIONS).filter((name) => !help.stdout.includes(`--${name} `))).toEqual([]);
+	expect(help.stdout).toContain("gimps-node --port 5002 --peers 5001");
 });
 
 test("--version prints the version of this package", async () => {

@@ -57,7 +57,7 @@ test.skipIf(skipReason !== false)(
 			bed.run(["--prot", "1"], { program, tied: false }),
 		];
 		expect((await help.ended).code).toBe(0);
-		expect(help.stdout).toContain("gimps-node cluster");
+		expect(help.stdout).toContain("gimps-node --port 5001");
 		expect((await misuse.ended).code).toBe(2);
 		expect(misuse.stderr).toMatch(/^gimps-node: .*prot.*\n$/);
 	},

@@ -60,6 +60,8 @@ describe.concurrent("wrong usage", () => {
 		["--prot 5001", /unknown option --prot \(did you mean --port\?\); see gimps-node --help/],
 		["--generate 5", /did you mean --generate-every\?/],
 		["nonsense", /unknown command nonsense; see gimps-node --help/],
+		["--peers 5002, 5003", /a space ends the list in "5002, 5003": write --peers 5002,5003/],
+		["run --peers=5002 5003 --workers 0", /a space ends the list in "5002 5003": write --peers 5002,5003/],
 		["statsu --json", /unknown command statsu \(did you mean status\?\)/],
 		["cluster --nods 3", /--nods \(did you mean --nodes\?\); see gimps-node cluster --help/],
 		["judge --level 1 python3 node.py {port}", /judge: give the command that starts your node after --/],

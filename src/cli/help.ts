@@ -1,0 +1,35 @@
+// The text of `gimps-node --help`: how to start a node, and the commands grouped by who needs them.
+// yargs writes the help of each command, which has all its options.
+import { COMMAND_GROUPS } from "./commands.ts";
+
+const NAME_COLUMNS = 18;
+const MIN_COLUMNS = 40;
+
+const OPENING = `Usage: gimps-node --port 5001 --peers 5002,5003
+
+Runs a node of a peer-to-peer search for Mersenne primes.
+
+  --port PORT     TCP port to listen on (default 5001)
+  --peers LIST    peers to connect to: PORT or HOST:PORT, separated by commas
+  --http PORT     also serve a live page on this port
+`;
+const CLOSING = `gimps-node run --help lists all options of a node, and COMMAND --help those of
+a command. See also gimps-node --version, and gimps-node completion.
+`;
+
+export async function overviewHelp(columns: number): Promise<string> {
+	const sections = [OPENING];
+	for (const [heading, loaders] of Object.entries(COMMAND_GROUPS)) {
+		let section = `${heading}:\n`;
+		for (const [name, load] of Object.entries(loaders)) {
+			const lines = wrap((await load()).summary, Math.max(columns, MIN_COLUMNS) - NAME_COLUMNS);
+			section += `${`  ${name}`.padEnd(NAME_COLUMNS)}${lines.join("\n".padEnd(1 + NAME_COLUMNS))}\n`;
+		}
+		sections.push(section);
+	}
+	return [...sections, CLOSING].join("\n");
+}
+
+function wrap(text: string, columns: number): string[] {
+	return text.match(new RegExp(`\\S.{0,${columns - 1}}(?= |$)|\\S+`, "g")) ?? [];
+}
