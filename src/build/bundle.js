@@ -37,7 +37,7 @@ const SPLITTING = {
  * Packages that are included in the bundles, with their dependencies. Node would need ten
  * milliseconds to find the files of a small package.
  */
-const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "yargs"];
+const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "postal-mime", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
 const OUTPUT_OF_OTHER_STEPS = /^(\..*|kernels|python|page|standalone|types)$/;
 

@@ -34,7 +34,7 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 		yargs
 			.positional("exponent", { type: "string", demandOption: true, describe: "the exponent, as status shows it" })
 			.option("undo", switchOption("let the node test this exponent again"))
-			.example("$0 drop 160000391", "leave this exponent to other nodes"),
+			.example("$0 drop 160000103", "leave this exponent to other nodes"),
 	handler: async (config, { exponent: text, undo }) => {
 		const exponent = parseOption(integer(2, LARGEST_EXPONENT), {
 			source: "exponent",

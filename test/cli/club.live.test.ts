@@ -89,3 +89,26 @@ test("a member keeps a folder that is named after a random id, and does not chan
 	expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining("a club with another key") });
 	expect(await (await bed.node(joining)).logged("listening")).toMatchObject({ key, node });
 });
+
+test("invite says which club an invitation is for, and a club keeps its way of meeting", async () => {
+	const port = await freePorts();
+	const dataDir = bed.folder();
+	const node = await bed.node(["join", await invite(`--peers=${port}`), "--port", String(port), "--data-dir", dataDir]);
+	await node.end("SIGTERM");
+	const next = async (folder: string, ...options: readonly string[]) => {
+		const file = join(bed.folder(), "next.txt");
+		const { stderr } = await runGimpsNode(["invite", file, "--from=9700", ...options], { dataDir: folder });
+		return { ...parseInvitation(readFileSync(file, "utf8")), stderr };
+	};
+	const keyFile = join(dataDir, "invitation.key");
+	const sameClub = { key: readFileSync(keyFile, "utf8"), peers: [`127.0.0.1:${port}`], usesDht: false };
+	for (const folder of [dataDir, bed.folder()]) {
+		const continued = await next(folder, "--network-key", keyFile);
+		expect(continued).toMatchObject({ ...sameClub, stderr: expect.stringContaining("It continues the club") });
+	}
+	const moved = await next(dataDir, "--network-key", keyFile, "--peers=lab2:5001");
+	expect(moved).toMatchObject({ peers: ["lab2:5001"], stderr: expect.stringContaining("That is a change") });
+	const other = await next(dataDir);
+	expect(other.key).not.toBe(sameClub.key);
+	expect(other.stderr).toMatch(/ANOTHER club.*--network-key [^]*the public DHT/);
+});

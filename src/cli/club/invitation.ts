@@ -5,15 +5,33 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import * as parse from "../../config/values.ts";
 import type { Fact } from "../../gimps/known/list-parser.ts";
 import { formatNetworkKey, parseNetworkKey } from "../../net/network-key.ts";
+import { readLimitedSync } from "../../platform/retrying-files.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { fieldsOf, isCount } from "../../common/json-values.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
+import { readSavedText } from "./saved-mail.ts";
 
-export const MAX_FILE_MIB = 32;
-const MAX_JSON_BYTES = 64 * 2 ** 20;
+/** Files in a member's data folder. A service reads the copy, so the member may delete the original. */
+export const COPY_FILE = "invitation.txt";
+export const KEY_FILE = "invitation.key";
+
+const MAX_FILE_MIB = 32;
+const MAX_JSON_MIB = 64;
 export const MAX_FACTS = 300_000;
+const MAX_FIELDS_PER_FACT = 8;
 export const MAX_ADDRESSES = 64;
+/** More than the lists and values that an invitation has apart from its facts. */
+const MAX_OTHER_VALUES = 1_000;
+/** A thread of replies may quote one invitation this often. */
+const MAX_COPIES = 64;
+
+/**
+ * A mail program may wrap and quote a marker line, and a word processor may replace its dashes.
+ * These become U+FFFD if the file is then saved in a code page of Windows.
+ */
+const BEGIN_MARKER = /BEGIN[\s>]*GIMPS\p{Pd}[\s>]*NODE[\s>]*INVITATION[\s>]*(\d+)[\s>]*[\p{Pd}\uFFFD]+/gu;
+const END_MARKER = /[\p{Pd}\uFFFD][\s>]*END|\p{Pd}/u;
 
 export interface Invitation {
 	readonly network: string;
@@ -35,31 +53,94 @@ export function formatInvitation(invitation: Invitation): string {
 	return `Keep this file secret. Use it with: gimps-node join FILE\n-----BEGIN GIMPS-NODE INVITATION 1-----\n${lines}-----END GIMPS-NODE INVITATION-----\n`;
 }
 
-export function parseInvitation(text: string): Invitation {
-	const [, version, body = ""] = /BEGIN[\s>]+GIMPS-NODE[\s>]+INVITATION[\s>]+(\d+)\p{Pd}+(\P{Pd}*)/u.exec(text) ?? [];
-	if (version === undefined) throw new CommandError("this is not an invitation: give a file from gimps-node invite");
-	if (version !== "1") throw new CommandError("this invitation is from a later version: upgrade gimps-node");
-	try {
-		// This removes what mail adds: quoting, spaces, and the "=3D" of quoted-printable.
-		const json = gunzipSync(Buffer.from(body.replaceAll(/=3D|[^A-Za-z\d+/]/g, ""), "base64"), {
-			maxOutputLength: MAX_JSON_BYTES,
-		});
-		return readFields(JSON.parse(json.toString()));
-	} catch (error) {
-		throw new CommandError(`the invitation is damaged (${(error as Error).message}): ask for it again`);
+/** Reads an invitation as it was written, or as a mail program or a word processor has saved it. */
+export async function readInvitationFile(path: string): Promise<Invitation> {
+	const { kind, text } = await readSavedText(readLimitedSync(path, MAX_FILE_MIB), hasInvitation);
+	const remedy = "save the invitation itself as plain text, or ask for it as an attachment";
+	if (kind !== null && !hasInvitation(text)) {
+		throw new CommandError(`${path} is ${kind}, in which no invitation can be read: ${remedy}`);
 	}
+	return parseInvitation(text, kind === null ? undefined : `${path} is ${kind}; ${remedy}`);
+}
+
+function hasInvitation(text: string): boolean {
+	return text.search(BEGIN_MARKER) >= 0;
+}
+
+/** The text may have the invitation several times, but no other one. */
+export function parseInvitation(text: string, remedyIfDamaged = "ask for it again"): Invitation {
+	const [body, ...others] = bodiesIn(text);
+	if (body === undefined) throw new CommandError("this is not an invitation: give a file from gimps-node invite");
+	// A reply may quote only the beginning.
+	if (others.some((other) => !body.startsWith(other))) {
+		throw new CommandError("this file has different invitations: delete all but the one that you want to use");
+	}
+	try {
+		return readFields(JSON.parse(unpack(body)));
+	} catch (error) {
+		if (error instanceof CommandError) throw error;
+		throw new CommandError(`the invitation is damaged (${(error as Error).message}): ${remedyIfDamaged}`);
+	}
+}
+
+/** The base64 of each invitation in the text, the longest first. */
+function bodiesIn(text: string): string[] {
+	const bodies: string[] = [];
+	for (const { 0: marker, 1: version, index } of text.matchAll(BEGIN_MARKER)) {
+		if (version !== "1") throw new CommandError("this invitation is from a later version: upgrade gimps-node");
+		if (bodies.length === MAX_COPIES) {
+			throw new CommandError(`this file has more than ${MAX_COPIES} invitations: delete all but one`);
+		}
+		const [body = ""] = text.slice(index + marker.length).split(END_MARKER, 1);
+		// This removes what mail adds: quoting, spaces, and the escapes of quoted-printable.
+		bodies.push(body.replaceAll(/=(?:3D|20)?|[^A-Za-z\d+/=]+/g, ""));
+	}
+	return bodies.sort((a, b) => b.length - a.length);
+}
+
+/** Applies the limits before the JSON is parsed, which can take thirty times its size in memory. */
+function unpack(body: string): string {
+	let json: Buffer;
+	try {
+		json = gunzipSync(Buffer.from(body, "base64"), { maxOutputLength: MAX_JSON_MIB * 2 ** 20 });
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code !== "ERR_BUFFER_TOO_LARGE") throw error;
+		throw overLimit(`${MAX_JSON_MIB} MiB when it is unpacked`);
+	}
+	const hasTooManyValues =
+		occursMoreThan(json, "{", MAX_FACTS + 1) ||
+		occursMoreThan(json, "[", MAX_OTHER_VALUES) ||
+		occursMoreThan(json, ",", MAX_FACTS * MAX_FIELDS_PER_FACT + MAX_OTHER_VALUES);
+	if (hasTooManyValues) throw tooManyFacts();
+	return json.toString();
+}
+
+function occursMoreThan(bytes: Buffer, character: string, limit: number): boolean {
+	const byte = character.codePointAt(0)!;
+	let count = 0;
+	for (let at = bytes.indexOf(byte); at >= 0 && count <= limit; at = bytes.indexOf(byte, at + 1)) count++;
+	return count > limit;
+}
+
+function overLimit(limit: string): CommandError {
+	return new CommandError(`the invitation exceeds the limit of ${limit}: ask for a smaller one`);
+}
+
+function tooManyFacts(): CommandError {
+	return overLimit(`${MAX_FACTS.toLocaleString("en")} entries`);
 }
 
 function readFields(value: unknown): Invitation {
 	const { network, key, facts, ...fields } = fieldsOf(value);
 	const keyBytes = typeof key === "string" ? parseNetworkKey(key) : undefined;
 	if (keyBytes === undefined) throw new Error("no network key");
-	if (!Array.isArray(facts) || facts.length > MAX_FACTS) throw new Error("invalid lists");
+	if (!Array.isArray(facts)) throw new Error("invalid lists");
+	if (facts.length > MAX_FACTS) throw tooManyFacts();
 	const from = parse.integer(2, LARGEST_EXPONENT)(fields["from"]);
 	const to = fields["to"] === null ? null : parse.integer(from, LARGEST_EXPONENT)(fields["to"]);
 	const readExponent = parse.integer(from, to ?? LARGEST_EXPONENT);
-	const peers = parse.addresses(fields["peers"]).slice(0, MAX_ADDRESSES);
-	const bootstrap = parse.addresses(fields["bootstrap"]).slice(0, MAX_ADDRESSES);
+	const peers = readAddresses(fields["peers"]);
+	const bootstrap = readAddresses(fields["bootstrap"]);
 	return {
 		network: parse.networkName(network),
 		key: formatNetworkKey(keyBytes),
@@ -70,6 +151,12 @@ function readFields(value: unknown): Invitation {
 		usesDht: fields["usesDht"] === true || bootstrap.length > 0 || peers.length === 0,
 		facts: facts.map((fact) => readFact(fact, readExponent)),
 	};
+}
+
+function readAddresses(value: unknown): string[] {
+	if (!Array.isArray(value)) throw new Error("invalid addresses");
+	if (value.length > MAX_ADDRESSES) throw overLimit(`${MAX_ADDRESSES} addresses`);
+	return [...new Set(value.map((address) => parse.address(address)))];
 }
 
 function readFact(value: unknown, readExponent: parse.Parser<number>): Fact {

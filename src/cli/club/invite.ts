@@ -1,7 +1,9 @@
 // The command invite: writes the file with which the members of a club join its search.
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { isLoopback, parseAddress } from "../../common/address.ts";
+import { attempt } from "../../common/attempt.ts";
 import { checkRange, NODE_OPTIONS } from "../../config/options.ts";
 import { optionGroup, UsageError } from "../../config/reading.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
@@ -10,13 +12,24 @@ import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { defineCommand, withFile } from "../command.ts";
-import { formatInvitation, MAX_ADDRESSES, MAX_FACTS } from "./invitation.ts";
+import {
+	COPY_FILE,
+	formatInvitation,
+	type Invitation,
+	KEY_FILE,
+	MAX_ADDRESSES,
+	MAX_FACTS,
+	parseInvitation,
+} from "./invitation.ts";
 
 const INVITE_OPTIONS = optionGroup("Club:", {
 	from: { help: "lowest exponent to search; required", read: NODE_OPTIONS.from.read },
 	to: NODE_OPTIONS.to,
 	join: { help: "name of the network in the DHT", fallback: "club", read: NODE_OPTIONS.join.read },
-	"network-key": { ...NODE_OPTIONS["network-key"], help: "key file of an existing network; default: a new key" },
+	"network-key": {
+		...NODE_OPTIONS["network-key"],
+		help: "key file of the club to continue; default: a new key, for a new club",
+	},
 	peers: { ...NODE_OPTIONS.peers, help: "members that are always on, as HOST:PORT,HOST:PORT, in place of a DHT" },
 	"dht-bootstrap": { ...NODE_OPTIONS["dht-bootstrap"], help: "HOST:PORT of gimps-node dht; default: the public DHT" },
 	"data-dir": { ...NODE_OPTIONS["data-dir"], help: "data folder with the imported lists" },
@@ -26,34 +39,93 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 	command: "invite <file>",
 	describe: "Write an invitation to search together",
 	builder: (yargs) =>
-		withFile(yargs, "file to write; it must not exist yet").example(
-			"$0 invite club.txt --from 160000000 --to 161000000",
-			"found a club",
-		),
-	handler: (config, { file }) => {
-		const { from, to, peers, join: network, "data-dir": dataDir } = config;
+		withFile(yargs, "file to write; it must not exist yet")
+			.example("$0 invite club.txt --from 160000000 --to 161000000", "found a club")
+			.example(
+				"$0 invite next.txt --from 161000000 --to 162000000 --network-key gimps-data/invitation.key",
+				"give your club another range",
+			),
+	handler: (config, { file, "network-key": keyFile }) => {
+		const { from, to, peers, given, "data-dir": dataDir } = config;
 		if (from === null) throw new UsageError("an invitation needs a range: give --from");
 		checkRange({ from, to });
 		const bootstrap = config["dht-bootstrap"] ?? [];
-		const addresses = [...peers, ...bootstrap];
-		if (addresses.length > MAX_ADDRESSES) {
+		if (peers.length + bootstrap.length > MAX_ADDRESSES) {
 			throw new UsageError(`give at most ${MAX_ADDRESSES} addresses: one is enough`);
 		}
 		if (existsSync(file)) throw new CommandError(`${file} exists already: give another name`);
-		const store = KnownStore.existsIn(dataDir) ? new KnownStore(dataDir) : undefined;
-		const facts = store?.facts(from, to ?? LARGEST_EXPONENT, MAX_FACTS + 1) ?? [];
-		store?.close();
-		if (facts.length > MAX_FACTS) throw new UsageError("the lists are too long for an invitation: give a lower --to");
+		const facts = importedFacts(dataDir, from, to);
 		const key = formatNetworkKey(config["network-key"] ?? randomBytes(32));
-		const usesDht = config.given.has("join") || bootstrap.length > 0 || peers.length === 0;
-		const text = formatInvitation({ network, key, peers, bootstrap, usesDht, from, to, facts });
-		writeAtomicallySync(file, text, { mode: 0o600 });
-		const local = addresses.find((address) => isLoopback(parseAddress(address)!.host));
-		if (local !== undefined) {
-			process.stderr.write(`only members on this machine can reach ${local}: for others, give HOST:PORT\n`);
+		const ofFolder = joinedInvitation(dataDir);
+		const besideKey = typeof keyFile === "string" ? joinedInvitation(dirname(keyFile)) : undefined;
+		const earlier = [ofFolder, besideKey].find((invitation) => invitation?.key === key);
+		const meeting = chooseMeeting({ network: config.join, peers, bootstrap, usesDht: given.has("join") }, earlier);
+		writeAtomicallySync(file, formatInvitation({ ...meeting, key, from, to, facts }), { mode: 0o600 });
+
+		const lines = [
+			`wrote ${file}, with the network's key and ${facts.length} ${facts.length === 1 ? "entry" : "entries"} of imported lists`,
+		];
+		if (earlier !== undefined) lines.push(`It continues the club that searched ${describeRange(earlier)}.`);
+		else if (ofFolder !== undefined) {
+			lines.push(
+				`It is for ANOTHER club than that of ${dataDir}: the two cannot connect. To continue that club, delete ${file}, and repeat this command with --network-key ${join(dataDir, KEY_FILE)}`,
+			);
+		} else lines.push(given.has("network-key") ? "It is for the network that has this key." : "It founds a new club.");
+		lines.push(`Members meet ${describeMeeting(meeting)}.`);
+		if (earlier !== undefined && describeMeeting(earlier) !== describeMeeting(meeting)) {
+			lines.push(`That is a change: until they join with this file, they meet ${describeMeeting(earlier)}.`);
 		}
-		process.stderr.write(
-			`wrote ${file}, with the network's key and ${facts.length} ${facts.length === 1 ? "entry" : "entries"} of imported lists. Pass it on privately; each member, you too, runs: gimps-node join ${file} --name NAME\n`,
-		);
+		const local = [...meeting.peers, ...meeting.bootstrap].find((address) => isLoopback(parseAddress(address)!.host));
+		if (local !== undefined) lines.push(`only members on this machine can reach ${local}: for others, give HOST:PORT`);
+		lines.push(`Pass it on privately; each member, you too, runs: gimps-node join ${file} --name NAME`);
+		process.stderr.write(`${lines.join("\n")}\n`);
 	},
 });
+
+type Meeting = Pick<Invitation, "network" | "peers" | "bootstrap" | "usesDht">;
+
+/**
+ * Without new addresses, a club keeps its way of meeting. `asked` has the options, and its
+ * `usesDht` says whether the network's name was given.
+ */
+function chooseMeeting(asked: Meeting, earlier: Meeting | undefined): Meeting {
+	const hasAddresses = asked.peers.length + asked.bootstrap.length > 0;
+	const { peers, bootstrap, usesDht } = hasAddresses ? asked : (earlier ?? asked);
+	return {
+		network: asked.usesDht ? asked.network : (earlier ?? asked).network,
+		peers,
+		bootstrap,
+		usesDht: usesDht || asked.usesDht || bootstrap.length > 0 || peers.length === 0,
+	};
+}
+
+function describeMeeting({ network, peers, bootstrap, usesDht }: Meeting): string {
+	const overTcp = `over TCP, starting with ${peers.join(", ")}`;
+	if (!usesDht) return overTcp;
+	const dht = bootstrap.length > 0 ? `the DHT at ${bootstrap.join(", ")}` : "the public DHT";
+	return `through ${dht}, as "${network}"${peers.length > 0 ? `, and ${overTcp}` : ""}`;
+}
+
+function describeRange({ from, to }: Invitation): string {
+	return `from ${from} ${to === null ? "upwards" : `to ${to}`}`;
+}
+
+/** The invitation with which a node has joined in this data folder, if there is one. */
+function joinedInvitation(dataDir: string): Invitation | undefined {
+	const copy = join(dataDir, COPY_FILE);
+	if (!existsSync(copy)) return undefined;
+	const text = readFileSync(copy, "utf8");
+	const invitation = attempt(() => parseInvitation(text), undefined);
+	if (invitation !== undefined) return invitation;
+	throw new CommandError(`${copy} is damaged, so its club is unknown: join with the invitation again, or delete it`);
+}
+
+function importedFacts(dataDir: string, from: number, to: number | null): Invitation["facts"] {
+	const store = KnownStore.existsIn(dataDir) ? new KnownStore(dataDir) : undefined;
+	const facts = store?.facts(from, to ?? LARGEST_EXPONENT, MAX_FACTS + 1) ?? [];
+	store?.close();
+	if (facts.length <= MAX_FACTS) return facts;
+	throw new UsageError(
+		`the lists have more than ${MAX_FACTS.toLocaleString("en")} entries in this range, the limit of an invitation: give a lower --to`,
+	);
+}

@@ -3,24 +3,18 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { encodingOf } from "../../common/text-encoding.ts";
 import { checkNode, NODE_OPTIONS, type NodeConfig } from "../../config/options.ts";
 import { gatherOptions, readConfig } from "../../config/reading.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
-import { readLimitedSync } from "../../platform/retrying-files.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
 import { defineCommand, withFile } from "../command.ts";
 import { nodeService, run } from "../run.ts";
 import { runOrInstall, withServiceOption } from "../service/service.ts";
-import { formatInvitation, type Invitation, MAX_FILE_MIB, parseInvitation } from "./invitation.ts";
+import { COPY_FILE, formatInvitation, type Invitation, KEY_FILE, readInvitationFile } from "./invitation.ts";
 import { adoptFolderOfRandomId, memberId, withOwnAddress } from "./tcp-member.ts";
-
-/** Files in the data folder. A service reads the copy, so the member may delete the original. */
-const COPY_FILE = "invitation.txt";
-const KEY_FILE = "invitation.key";
 
 export const joinCommand = defineCommand(NODE_OPTIONS, {
 	command: "join <file>",
@@ -30,8 +24,7 @@ export const joinCommand = defineCommand(NODE_OPTIONS, {
 			.example("$0 join club.txt --name Sophie --cores all", "search with a club")
 			.example("$0 join club.txt --name Sophie --cores all --service", "the same, now and after every boot"),
 	handler: async (_, argv) => {
-		const bytes = readLimitedSync(argv.file, MAX_FILE_MIB);
-		const invitation = parseInvitation(new TextDecoder(encodingOf(bytes)).decode(bytes));
+		const invitation = await readInvitationFile(argv.file);
 		const config = configOf(invitation, argv);
 		checkNode(config);
 		const dataDir = config["data-dir"];

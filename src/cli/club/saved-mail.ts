@@ -1,0 +1,94 @@
+// Finds the text in a file that somebody has saved from a mail program or a word processor. Only an
+// invitation has to survive this: its marker lines and the characters of base64.
+import { encodingOf } from "../../common/text-encoding.ts";
+
+export interface SavedText {
+	/** What the file is, as in "an HTML file"; null for plain text. */
+	readonly kind: string | null;
+	readonly text: string;
+}
+
+/** Formats that are only named, by their first bytes in Latin-1. */
+const BINARY_FORMATS: ReadonlyMap<string, string> = new Map([
+	["%PDF", "a PDF file"],
+	["PK\u0003\u0004", "a zip archive or an office document"],
+	["\u00D0\u00CF\u0011\u00E0", "an Outlook message or a Word document"],
+	["\u001F\u008B", "a gzip archive"],
+	["bplist", "a web archive"],
+]);
+const MAIL_HEADER = /^(mime-version|content-type|content-transfer-encoding):/im;
+/** The line before each message in an mbox file. */
+const MESSAGE_SEPARATOR = /^From \S+ .*\d:\d\d.*\r?\n/m;
+/** How deeply mails may be attached to mails. */
+const MAX_ATTACHED_MAILS = 4;
+const HTML_TAG = /<(html|body|div|br|p|pre|span)[\s/>]/i;
+/** The characters of an invitation that HTML or RTF may write by name. */
+const NAMED_CHARACTERS: ReadonlyMap<string, string> = new Map([
+	["plus", "+"],
+	["sol", "/"],
+	...["hyphen", "dash", "ndash", "mdash", "endash", "emdash", "_"].map((name) => [name, "-"] as const),
+]);
+
+/** `isWanted` says whether a text has what the caller looks for. */
+export async function readSavedText(bytes: Buffer, isWanted: (text: string) => boolean): Promise<SavedText> {
+	const start = bytes.toString("latin1", 0, 8);
+	const binary = [...BINARY_FORMATS].find(([signature]) => start.startsWith(signature));
+	if (binary !== undefined) return { kind: binary[1], text: "" };
+	const text = decode(bytes);
+	if (!MAIL_HEADER.test(text)) return withoutMarkup(text);
+	const parts = await mailParts(text, isWanted);
+	// If somebody has edited the file, it may no longer be a well-formed mail.
+	return { kind: "a saved mail", text: parts.some(isWanted) ? parts.join("\n") : withoutMarkup(text).text };
+}
+
+function decode(bytes: Uint8Array): string {
+	return new TextDecoder(encodingOf(bytes)).decode(bytes);
+}
+
+/** The body and the attachments of each message. */
+async function mailParts(file: string, isWanted: (text: string) => boolean, depth = 0): Promise<string[]> {
+	const { default: PostalMime } = await import("postal-mime");
+	const parts: string[] = [];
+	for (const message of file.split(MESSAGE_SEPARATOR)) {
+		// The parser rejects a mail that exceeds its limits for headers and nesting.
+		const mail = await PostalMime.parse(message).catch(() => null);
+		if (mail === null) continue;
+		const { text = "", html = "", attachments } = mail;
+		parts.push(isWanted(text) ? text : htmlToText(html));
+		for (const { content, mimeType } of attachments) {
+			const attached = typeof content === "string" ? content : decode(new Uint8Array(content));
+			const isMail = mimeType === "message/rfc822" && depth < MAX_ATTACHED_MAILS;
+			parts.push(isMail ? (await mailParts(attached, isWanted, depth + 1)).join("\n") : withoutMarkup(attached).text);
+		}
+	}
+	return parts;
+}
+
+function withoutMarkup(text: string): SavedText {
+	if (text.trimStart().startsWith("{\\rtf")) return { kind: "an RTF file", text: rtfToText(text) };
+	if (HTML_TAG.test(text)) return { kind: "an HTML file", text: htmlToText(text) };
+	return { kind: null, text };
+}
+
+function htmlToText(html: string): string {
+	return html.replaceAll(/<[^<>]*>/g, "").replaceAll(/&(#x?)?(\w{1,8});/gi, (_, prefix = "", value: string) => {
+		if (prefix === "") return NAMED_CHARACTERS.get(value) ?? " ";
+		return String.fromCharCode(Number.parseInt(value, prefix === "#" ? 10 : 16));
+	});
+}
+
+function rtfToText(rtf: string): string {
+	const ansi = new TextDecoder("windows-1252");
+	return (
+		rtf
+			// Groups that a reader may ignore, such as bookmarks.
+			.replaceAll(/\{\\\*[^{}]*\}/g, "")
+			// A Unicode character is followed by a substitute for older readers.
+			.replaceAll(/\\u(-?\d+) ?(\\'\w\w|\?)?/g, (_, code: string) => String.fromCharCode(Number(code)))
+			.replaceAll(/\\'(\w\w)/g, (_, hex: string) => ansi.decode(Buffer.from(hex, "hex")))
+			.replaceAll(/\\([a-z]+)(?:-?\d+)? ?|\\([^a-z])/gi, (_, word?: string, symbol?: string) => {
+				return NAMED_CHARACTERS.get(word ?? symbol!) ?? "";
+			})
+			.replaceAll(/[{}\r\n]/g, "")
+	);
+}
