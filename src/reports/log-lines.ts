@@ -224,6 +224,10 @@ export const LOG_LINES = {
 			isRateLimited: true,
 			sentence: "no longer trusts the key {key}: it signed two versions of its journal",
 		},
+		"results-dropped": {
+			isRateLimited: true,
+			sentence: "has no room for more keys, and deleted {results} results of {keys} untrusted ones: {hint}",
+		},
 		ledger: { sentence: "reports about its database: {ledger}" },
 		"program-paused": {
 			sentence: "pauses {program} for {seconds_paused} after {failures} failures in a row: {reason}",

@@ -58,6 +58,16 @@ export const BATCH_INTERVAL_MS = 5_000;
  * room for new ones.
  */
 export const MAX_JOURNALS = 10_000;
+/** The same for a node without workers, which may have the only copy of other nodes' results. */
+export const MAX_JOURNALS_WITHOUT_WORKERS = 2 * MAX_JOURNALS;
+/** The same in a private network, where every key belongs to a member. */
+export const MAX_JOURNALS_OF_MEMBERS = 10 * MAX_JOURNALS;
+
+export function journalCapacity({ workers, isPrivate }: { workers: number; isPrivate?: boolean }): number {
+	if (isPrivate === true) return MAX_JOURNALS_OF_MEMBERS;
+	return workers === 0 ? MAX_JOURNALS_WITHOUT_WORKERS : MAX_JOURNALS;
+}
+
 /**
  * Several bounded collections evict this fraction of their entries at once when they are full, so
  * that eviction is rare.

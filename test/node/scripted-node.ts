@@ -74,7 +74,13 @@ export class ScriptedNode {
 
 	#start(): void {
 		const { from = 300_000, to = null, workers = 1, testsAtOnce = workers, doubleCheck = 0 } = this.options;
-		const { generateEveryMs = 0, secondsPerTest: seconds = 10, isListedComposite, respond } = this.options;
+		const {
+			generateEveryMs = 0,
+			secondsPerTest: seconds = 10,
+			isListedComposite,
+			respond,
+			isPrivate = false,
+		} = this.options;
 		const secondsPerTest = typeof seconds === "number" ? () => seconds : seconds;
 		const stored = this.#store?.state;
 		if (stored !== undefined && whyRetired(stored, this.key) !== null) this.key = keyOf(`after ${this.key}`);
@@ -88,7 +94,7 @@ export class ScriptedNode {
 			search: "shared",
 			timing: { ...TIMING, generateEveryMs },
 			...this.options,
-			searchOptions: { key: this.key, from, to, workers, testsAtOnce, doubleCheck },
+			searchOptions: { key: this.key, from, to, workers, testsAtOnce, doubleCheck, isPrivate },
 		} satisfies CoreOptions;
 		this.core = createCore(options, {
 			random: () => this.random(),

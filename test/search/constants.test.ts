@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import * as limits from "../../src/search/limits.ts";
 import { DISPUTE_TIMEOUT_MS, DISPUTE_TIMEOUT_TESTS } from "../../src/search/shared/checks/disputes.ts";
 import { MAX_FINAL_CHECKS } from "../../src/search/shared/checks/double-checks.ts";
-import { KEYS_PER_CHECK, KEYS_WITHOUT_CHECK, MAX_TRUSTED_KEYS } from "../../src/search/shared/checks/trust.ts";
+import { KEYS_PER_CHECK, KEYS_WITHOUT_CHECK } from "../../src/search/shared/checks/trust.ts";
 import { EXIT_TIMEOUT_MS, PROOF_EXIT_TIMEOUT_MS } from "../../src/search/shared/termination.ts";
 import { MAX_LEFT_TESTS, MIN_COUNTED_WORK_SECONDS } from "../../src/search/shared/work/begun-tests.ts";
 import { MAX_YIELDED_WORK_SECONDS } from "../../src/search/shared/work/conflicts.ts";
@@ -41,7 +41,7 @@ it("docs/SEARCH.md has the constants of the source", async () => {
 	const rows = {
 		"smallest shared exponent": integer(limits.MIN_SHARED_EXPONENT),
 		"time for which results are collected into a batch": duration(limits.BATCH_INTERVAL_MS),
-		"journals that a node stores": integer(limits.MAX_JOURNALS),
+		"journals that a node stores": `${integer(limits.MAX_JOURNALS)}; without workers ${integer(limits.MAX_JOURNALS_WITHOUT_WORKERS)}; in a private network ${integer(limits.MAX_JOURNALS_OF_MEMBERS)}`,
 		"work in a lease": duration(limits.WORK_PER_LEASE_MS),
 		"duration of a lease": `${seconds(limits.MIN_LEASE_SECONDS)} to ${seconds(limits.MAX_LEASE_SECONDS)}`,
 		"a test has only just begun": `for ${seconds(MAX_YIELDED_WORK_SECONDS)} against a lease, ${seconds(MIN_COUNTED_WORK_SECONDS)} against a reservation`,
@@ -52,7 +52,7 @@ it("docs/SEARCH.md has the constants of the source", async () => {
 		"reservations of one key": MAX_RESERVATIONS_PER_KEY,
 		"longest wait for a key that says it is further": `${MAX_LEFT_TESTS} ordinary tests`,
 		"confirmed results that make a key trusted": limits.CONFIRMATIONS_FOR_TRUST,
-		"keys that a node trusts": `${KEYS_WITHOUT_CHECK}, plus ${KEYS_PER_CHECK} for each of its checks, up to ${integer(MAX_TRUSTED_KEYS)}`,
+		"keys that a node trusts": `${KEYS_WITHOUT_CHECK}, plus ${KEYS_PER_CHECK} for each of its checks, up to three quarters of the journals`,
 		"longest test that is repeated for a new key or a claimed prime": duration(limits.MAX_TRUST_CHECK_MS),
 		"postponement by an untrusted key's residue": `${duration(POSTPONE_MS)} plus ${POSTPONE_TESTS} tests`,
 		"minimum of double checks": `1 for ${1 / limits.DOUBLE_CHECK_SHARE} own tests`,

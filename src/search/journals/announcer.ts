@@ -5,7 +5,7 @@
 // - Gossip: new heads are announced to a few random partners soon after they change.
 // - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which
 //   reveals gaps that the gossip has left in them.
-import { MAX_HEADS_PER_MESSAGE } from "../limits.ts";
+import { MAX_HEADS_PER_MESSAGE, MAX_JOURNALS } from "../limits.ts";
 import { type Have, type Head, headOf } from "../payloads.ts";
 import { SHARED_VERSION } from "../../protocol/messages/shared.ts";
 import type { Journal } from "../shared/events.ts";
@@ -25,6 +25,9 @@ export const ANTI_ENTROPY_INTERVAL_MS = 30_000;
  * rate limit on HAVE.
  */
 const FINAL_CHECKSUM_TIMING = { delayMs: 0, minIntervalMs: 200 };
+
+/** More would overflow the send queue of a link. The next checksum mismatch announces the rest. */
+const MAX_HEADS_AT_ONCE = MAX_JOURNALS;
 
 type Dependencies = Pick<Common, "emit" | "forks" | "partners" | "random" | "table">;
 
@@ -149,7 +152,8 @@ export class Announcer {
 		this.#send(to, { heads: own.seq > 0 ? [headOf(own.key, own.seq, own.hash)] : [], forks, sum: checksum, ...extra });
 	}
 
-	#sendHeads(partner: PartnerState, journals: readonly Journal[]): void {
+	#sendHeads(partner: PartnerState, all: readonly Journal[]): void {
+		const journals = all.slice(0, MAX_HEADS_AT_ONCE);
 		for (const { key, seq } of journals) partner.announcedHeads.set(key, seq);
 		const heads = journals.map(({ key, seq, hash }) => headOf(key, seq, hash));
 		while (heads.length > 0) {

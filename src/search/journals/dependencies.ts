@@ -9,6 +9,8 @@ import type { Partners } from "./partners.ts";
 export interface JournalsDependencies extends Pick<SharedSearchDependencies, "hash" | "random" | "sign"> {
 	readonly emit: (output: JournalsOutput) => void;
 	readonly ask: Ask;
+	/** How many journals the node stores. Default: MAX_JOURNALS. */
+	readonly capacity?: number;
 	/** Converts a time of this node to Unix milliseconds. */
 	readonly unixMs: (time: number) => number;
 	/**

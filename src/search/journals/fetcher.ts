@@ -5,7 +5,7 @@
 // only if its signature is valid and it has the hash of the previous one.
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
-import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, MAX_JOURNALS, WANT_TIMEOUT_MS } from "../limits.ts";
+import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Want } from "../payloads.ts";
 import { event, type Journal, type Partner, type VerifiedBatch } from "../shared/events.ts";
 import { Throttle } from "../throttle.ts";
@@ -137,10 +137,11 @@ export class Fetcher {
 			return;
 		}
 		this.#queueFor(key).add(key);
-		if (this.#queue.size <= MAX_JOURNALS) return;
+		const { capacity } = this.#dependencies.table;
+		if (this.#queue.size <= capacity) return;
 		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a
 		// Set is slow to find its first entry after many deletions.
-		for (const oldest of [...this.#queue].slice(0, EVICTION_FRACTION * MAX_JOURNALS)) this.#queue.delete(oldest);
+		for (const oldest of [...this.#queue].slice(0, EVICTION_FRACTION * capacity)) this.#queue.delete(oldest);
 	}
 
 	forget(key: string): void {

@@ -7,7 +7,10 @@ import { fnv1a } from "../blocks.ts";
 import { EVICTION_FRACTION, MAX_JOURNALS } from "../limits.ts";
 import type { Journal, TrustLevel } from "../shared/events.ts";
 
-/** The quota of all untrusted keys together: about a million records. */
+/**
+ * The quota of all untrusted keys together: about a million records. It grows in proportion if the
+ * table has room for more than MAX_JOURNALS.
+ */
 const MAX_UNTRUSTED_BYTES = 64 * 1_048_576;
 /** The quota of one untrusted key: roughly two million imported factors. */
 export const MAX_UNTRUSTED_BYTES_PER_KEY = 24 * 1_048_576;
@@ -56,7 +59,11 @@ export class JournalTable {
 	 */
 	readonly #deleted = new Map<string, { readonly seq: number; readonly pausedUntil: number }>();
 
-	constructor(ownKey: string) {
+	/** How many journals the table can hold. */
+	capacity: number;
+
+	constructor(ownKey: string, capacity = MAX_JOURNALS) {
+		this.capacity = capacity;
 		this.setTrust(this.admit(0, ownKey)!, "trusted");
 	}
 
@@ -88,7 +95,7 @@ export class JournalTable {
 	admit(now: number, key: string): Journal | undefined {
 		let entry = this.#byKey.get(key);
 		if (entry === undefined) {
-			if (this.size >= MAX_JOURNALS) return undefined;
+			if (this.size >= this.capacity) return undefined;
 			const number = this.#freeNumbers.pop() ?? this.#byNumber.length;
 			entry = {
 				key,
@@ -179,8 +186,8 @@ export class JournalTable {
 	chooseEvictions(newKeys: number, newBytes: number, isConfirmed: (journal: Journal) => boolean): readonly Journal[] {
 		const toFree = (needed: number, max: number): number =>
 			needed <= max ? 0 : needed - max + max * EVICTION_FRACTION;
-		let keysToFree = toFree(this.size + newKeys, MAX_JOURNALS);
-		let bytesToFree = toFree(this.#untrustedBytes + newBytes, MAX_UNTRUSTED_BYTES);
+		let keysToFree = toFree(this.size + newKeys, this.capacity);
+		let bytesToFree = toFree(this.#untrustedBytes + newBytes, (MAX_UNTRUSTED_BYTES * this.capacity) / MAX_JOURNALS);
 		if (keysToFree === 0 && bytesToFree === 0) return [];
 		const rankOf = (journal: Journal): number => (journal.trust === "rejected" ? 0 : 1 + Number(isConfirmed(journal)));
 		const evictable = [...this.#byKey.values()].filter(({ trust }) => trust !== "trusted");

@@ -57,7 +57,7 @@ export class Journals {
 
 	constructor(ownKey: string, dependencies: JournalsDependencies) {
 		this.#dependencies = dependencies;
-		this.table = new JournalTable(ownKey);
+		this.table = new JournalTable(ownKey, dependencies.capacity);
 		this.partners = new Partners(this.table);
 		const common: Common = {
 			...dependencies,
@@ -140,6 +140,8 @@ export class Journals {
 
 	/** Loads what the database holds. Call this before start(). */
 	restore(now: number, stored: StoredJournals): void {
+		// Other options may have allowed more journals. None of them is left out.
+		this.table.capacity = Math.max(this.table.capacity, stored.journals.length + 1);
 		// What was stored in earlier runs does not count towards the limit on how fast a journal may
 		// grow.
 		const longAgo = Number.NEGATIVE_INFINITY;

@@ -1,18 +1,17 @@
 // The partners of this node, which are the peers that take part in the shared search, and how much
 // each of them has of every journal. A journal is the signed log of one key's results, and consists
 // of numbered batches. Partners report the last batch that they have, its head, in HAVE messages.
-import { MAX_JOURNALS } from "../limits.ts";
 import type { Have } from "../payloads.ts";
 import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 
 /**
- * The partners share MAX_JOURNALS places for the heads of journals that this node does not have,
- * but each gets at least this many. A partner repeats the other heads over time.
+ * For the heads of journals that this node does not have, the partners share as many places as its
+ * table has, but each gets at least this many. A partner repeats the other heads over time.
  */
 const MIN_UNKNOWN_KEYS = 2_048;
 
-type Table = Pick<JournalTable, "find" | "isNew">;
+type Table = Pick<JournalTable, "capacity" | "find" | "isNew">;
 
 export interface PartnerState extends Partner {
 	/** Whether the peer has sent a HAVE, which shows that it takes part in the search. */
@@ -72,7 +71,7 @@ export class Partners {
 		if (!partner.isActive) this.#active = null;
 		partner.isActive = true;
 		partner.checksum = sum ?? partner.checksum;
-		partner.heads.makeRoom(heads.length, Math.max(MIN_UNKNOWN_KEYS, MAX_JOURNALS / this.#byLink.size));
+		partner.heads.makeRoom(heads.length, Math.max(MIN_UNKNOWN_KEYS, this.#table.capacity / this.#byLink.size));
 		for (const [key, seq] of heads) partner.heads.set(key, seq);
 	}
 

@@ -23,6 +23,8 @@ export interface SharedSearchOptions {
 	readonly doubleCheck: number;
 	/** The room for the proof files that a node without workers passes on. Default: none. */
 	readonly relayedProofBytes?: number;
+	/** Whether all peers hold a network key, and so get more room than strangers. Default: false. */
+	readonly isPrivate?: boolean;
 }
 
 export interface SharedSearchDependencies {
@@ -397,6 +399,8 @@ interface SharedEvents {
 	readonly "journal-recovered": { readonly seq: number };
 	/** This node has published results of its former key again, because that key's journal forked. */
 	readonly "results-republished": { readonly key: string; readonly results: number };
+	/** This node has deleted the journals of untrusted keys with these results, to make room. */
+	readonly "results-dropped": { readonly keys: number; readonly results: number; readonly hint: string };
 	/** A key has become trusted. */
 	readonly "key-known": { readonly key: string };
 	/** A key was rejected for this violation. */

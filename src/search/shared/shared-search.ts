@@ -15,7 +15,7 @@ import { nameToWire } from "../journal-summaries.ts";
 import type { JournalsOutput } from "../journals/dependencies.ts";
 import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
 import { Journals } from "../journals/journals.ts";
-import { CONFIRMATIONS_FOR_TRUST, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { CONFIRMATIONS_FOR_TRUST, isLongTest, journalCapacity, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
@@ -119,6 +119,7 @@ export class SharedSearch {
 		this.journals = new Journals(options.key, {
 			...dependencies,
 			unixMs,
+			capacity: journalCapacity(options),
 			ask: this.#ask,
 			emit: (output) => this.#onJournalsOutput(output),
 			isConfirmed: ({ number }) => this.evidence.trust.confirmed(number) > 0,

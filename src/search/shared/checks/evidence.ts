@@ -39,7 +39,7 @@ const MAX_NEW_BATCH_AGE_MS = 600_000;
 
 export class Evidence {
 	readonly knowledge: Knowledge;
-	readonly trust = new Trust();
+	readonly trust: Trust;
 	readonly postponed: Postponed;
 	readonly checks: Checks;
 	readonly disputes: Disputes;
@@ -48,6 +48,7 @@ export class Evidence {
 	readonly #dependencies: Dependencies;
 
 	constructor(dependencies: Dependencies) {
+		this.trust = new Trust(dependencies.journals.table.capacity);
 		const { isListedComposite, options, secondsPerTest } = dependencies;
 		const { from, to } = options;
 		this.#dependencies = dependencies;

@@ -30,6 +30,11 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "opt
 	readonly isRetired: (key: number) => boolean;
 }
 
+const DROPPED_HINTS = {
+	public: "a private network (--network-key) has room for more keys",
+	private: "export the results, continue in a new club, and give each machine a folder that lasts",
+};
+
 export class Review {
 	readonly #evidence: Evidence;
 	readonly #dependencies: Dependencies;
@@ -163,10 +168,17 @@ export class Review {
 		for (const other of admitted) this.#relyOn(now, other);
 	}
 
-	/** Forgets these keys, which must not be trusted, and all their results. */
+	/** Forgets these keys, which must not be trusted, and all their results. Reports the loss. */
 	forget(now: number, keys: readonly number[]): Consequences {
 		const { checks, knowledge, postponed, trust } = this.#evidence;
 		const exponents = keys.flatMap((key) => [...knowledge.table.exponentsOf(key)]);
+		const counts = keys.filter((key) => !trust.isRejected(key)).map((key) => knowledge.table.countOf(key));
+		const results = counts.reduce((sum, count) => sum + count, 0);
+		if (results > 0) {
+			const hint = this.#dependencies.options.isPrivate === true ? DROPPED_HINTS.private : DROPPED_HINTS.public;
+			const facts = { keys: counts.filter((count) => count > 0).length, results, hint };
+			this.#dependencies.emit(event("results-dropped", facts));
+		}
 		for (const key of keys) {
 			checks.forget(key);
 			postponed.cancel(key, knowledge.table.exponentsOf(key));

@@ -20,7 +20,8 @@ export const KEYS_PER_CHECK = 32;
 /**
  * The journals of trusted keys are never deleted, so they must leave room for those of new keys.
  */
-export const MAX_TRUSTED_KEYS = (3 / 4) * MAX_JOURNALS;
+const MAX_TRUSTED_FRACTION = 3 / 4;
+export const MAX_TRUSTED_KEYS = MAX_TRUSTED_FRACTION * MAX_JOURNALS;
 /**
  * Any number of keys can publish the same residue, and their pairs grow with its square. So a
  * result is paired with at most this many earlier ones of trusted keys, and as many of others.
@@ -46,6 +47,11 @@ export class Trust {
 	readonly #agreements = new Map<number, Map<number, number[]>>();
 	/** Whether the lists of trusted and rejected keys have to be stored again. */
 	isDirty = false;
+	readonly #maxTrustedKeys: number;
+
+	constructor(journalCapacity = MAX_JOURNALS) {
+		this.#maxTrustedKeys = MAX_TRUSTED_FRACTION * journalCapacity;
+	}
 
 	levelOf(key: number): TrustLevel {
 		if (this.#rejected.has(key)) return "rejected";
@@ -149,7 +155,7 @@ export class Trust {
 
 	get #hasRoom(): boolean {
 		const earned = KEYS_WITHOUT_CHECK + KEYS_PER_CHECK * this.#checkedExponents.size;
-		return this.#trusted.size - this.#roots.size < earned && this.#trusted.size < MAX_TRUSTED_KEYS;
+		return this.#trusted.size - this.#roots.size < earned && this.#trusted.size < this.#maxTrustedKeys;
 	}
 
 	/**
@@ -157,7 +163,7 @@ export class Trust {
 	 * rejected already, or there is no room.
 	 */
 	trustUnchecked(key: number): boolean {
-		if (this.#trusted.size < MAX_TRUSTED_KEYS && this.restore(key)) this.#roots.add(key);
+		if (this.#trusted.size < this.#maxTrustedKeys && this.restore(key)) this.#roots.add(key);
 		return this.isTrusted(key);
 	}
 

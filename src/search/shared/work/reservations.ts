@@ -59,7 +59,7 @@ export const RESERVATION_TESTS = 25;
 const TIMEOUT_MARGIN_MS = 300_000;
 /**
  * Untrusted keys together keep at most this many blocks from being chosen: those of 64 large
- * machines.
+ * machines. The limit does not apply in a private network, whose jobs need months to earn trust.
  */
 const MAX_UNTRUSTED_BLOCKS = 1_024;
 export const MAX_RESERVATIONS_PER_KEY = 2 * MAX_BLOCKS_PER_LEASE;
@@ -191,12 +191,13 @@ export class Reservations {
 	 */
 	blocksOfOthers(now: number): Set<number> {
 		const { trust } = this.#dependencies.evidence;
+		const isPrivate = this.#dependencies.options.isPrivate === true;
 		const trusted: number[] = [];
 		const untrusted = new Set<number>();
 		for (const { key, exponent } of this.#live(now)) {
 			if (!this.#isWorthWaitingFor(key, exponent)) continue;
 			if (trust.isTrusted(key)) trusted.push(blockOf(exponent).start);
-			else if (untrusted.size < MAX_UNTRUSTED_BLOCKS) untrusted.add(blockOf(exponent).start);
+			else if (isPrivate || untrusted.size < MAX_UNTRUSTED_BLOCKS) untrusted.add(blockOf(exponent).start);
 		}
 		return new Set([...trusted, ...untrusted]);
 	}
