@@ -34,6 +34,8 @@ export interface ConnectionInfo {
 	 * address.
 	 */
 	readonly isInRoom?: boolean | undefined;
+	/** Whether the other end has proved the key of a private network. */
+	readonly isMember?: boolean | undefined;
 	/** Whether another node relays the connection. The host is then that of the relay. */
 	readonly isRelayed?: boolean | undefined;
 }

@@ -20,10 +20,14 @@ export class TokenBucket {
 
 	/** Takes a token. Returns false if the limit is reached. */
 	take(now: number): boolean {
-		this.#tokens = Math.min(this.#rate.burst, this.#tokens + ((now - this.#refilledAt) / 1_000) * this.#rate.perSecond);
-		this.#refilledAt = now;
-		if (this.#tokens < 1) return false;
+		if (!this.hasToken(now)) return false;
 		this.#tokens--;
 		return true;
+	}
+
+	hasToken(now: number): boolean {
+		this.#tokens = Math.min(this.#rate.burst, this.#tokens + ((now - this.#refilledAt) / 1_000) * this.#rate.perSecond);
+		this.#refilledAt = now;
+		return this.#tokens >= 1;
 	}
 }

@@ -19,7 +19,7 @@ import {
 import { DIALLED_LINKS } from "../protocol/limits.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { DOUBLE_CHECK_SHARE } from "../search/limits.ts";
-import { DEFAULT_LIMITS, MAX_LINKS } from "../net/limits.ts";
+import { DEFAULT_LIMITS, MAX_LINKS, MAX_MEMBER_LINKS } from "../net/limits.ts";
 
 /** An environment variable that a cluster sets for its nodes. */
 export const IN_CLUSTER_VARIABLE = "GIMPS_CLUSTER";
@@ -145,7 +145,7 @@ export const SHARED_OPTIONS = {
 		read: parse.networkKey,
 	},
 	"max-links": {
-		help: "maximum number of connections to peers",
+		help: `maximum number of connections to peers; in a private network ${MAX_MEMBER_LINKS}, unless you give it`,
 		fallback: String(MAX_LINKS),
 		read: parse.integer(1, 65_535),
 	},

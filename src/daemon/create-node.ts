@@ -121,7 +121,8 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	// Network: the transport owns the connections. Most events on a connection ("link") become inputs
 	// of the core.
 	const limits = {
-		linkLimit: config["max-links"],
+		// The default is higher in a private network.
+		...(config.given.has("max-links") && { linkLimit: config["max-links"] }),
 		remoteRooms: config["remote-room"],
 		lineLimitBytes: config["max-line-kib"] * 1_024,
 		linkQueueLimitBytes: config["max-queue-kib"] * 1_024,
@@ -339,6 +340,7 @@ export function coreOptions(
 			doubleCheck,
 			// --quiet is for metered connections.
 			relayedProofBytes: config.quiet ? 0 : config["proof-disk"] * 2 ** 30,
+			isPrivate: config["network-key"] !== null,
 		},
 	};
 }

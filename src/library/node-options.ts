@@ -100,7 +100,7 @@ export interface TableOptions {
 	readonly primeTtl?: number | string | undefined;
 	/** key file from gimps-node key; only nodes with the same key can connect */
 	readonly networkKey?: string | URL | null | undefined;
-	/** maximum number of connections to peers; default: 128 */
+	/** maximum number of connections to peers; in a private network 2048, unless you give it; default: 128 */
 	readonly maxLinks?: number | string | undefined;
 	/** with `visitors`: accept many visitors from one public address or network, as from a private one; default: false */
 	readonly remoteRoom?: Flag | undefined;

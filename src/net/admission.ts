@@ -5,18 +5,20 @@
 // changing addresses helps an attacker less.
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
-import { TokenBucket } from "../common/token-bucket.ts";
-import { MAX_RATE_LIMITED_SOURCES, ROOM_CONNECTION_RATE, type TransportLimits } from "./limits.ts";
+import { type Rate, TokenBucket } from "../common/token-bucket.ts";
+import { CROWD_CONNECTION_RATE, MAX_RATE_LIMITED_SOURCES, type TransportLimits } from "./limits.ts";
 
 export class ConnectionGate {
 	readonly #limits: TransportLimits;
+	readonly #isPrivate: boolean;
 	/** When the ban of each source ends, the oldest ban first. */
 	readonly #bans = new Map<string, number>();
 	/** The rate limit of each source, the least recently used first. */
 	readonly #buckets = new Map<string, TokenBucket>();
 
-	constructor(limits: TransportLimits) {
+	constructor(limits: TransportLimits, { isPrivate = false } = {}) {
 		this.#limits = limits;
+		this.#isPrivate = isPrivate;
 	}
 
 	/**
@@ -29,14 +31,31 @@ export class ConnectionGate {
 		if (nowMs < (this.#bans.get(source) ?? 0)) return "banned";
 		this.#bans.delete(source);
 
+		return this.#isWithinRate(source, nowMs, isInRoom) ? undefined : "too many connections a second";
+	}
+
+	#isWithinRate(source: string, nowMs: number, isInRoom: boolean): boolean {
+		if (!isInRoom && !this.#isPrivate) return this.#strangerBucket(source, nowMs).take(nowMs);
+		if (this.#isPrivate && !this.#strangerBucket(source, nowMs).hasToken(nowMs)) return false;
+		return this.#bucket(`crowd ${source}`, nowMs, CROWD_CONNECTION_RATE).take(nowMs);
+	}
+
+	/** In a private network, only connections that fail to prove the key count as a stranger's. */
+	onFailedHandshake(host: string, nowMs: number): void {
+		this.#strangerBucket(sourceOf(host), nowMs).take(nowMs);
+	}
+
+	#strangerBucket(source: string, nowMs: number): TokenBucket {
 		const { inboundPerSecond } = this.#limits;
-		const key = isInRoom ? `room ${source}` : source;
-		const rate = isInRoom ? ROOM_CONNECTION_RATE : { burst: inboundPerSecond, perSecond: inboundPerSecond };
+		return this.#bucket(source, nowMs, { burst: inboundPerSecond, perSecond: inboundPerSecond });
+	}
+
+	#bucket(key: string, nowMs: number, rate: Rate): TokenBucket {
 		const bucket = this.#buckets.get(key) ?? new TokenBucket(nowMs, rate);
 		this.#buckets.delete(key);
 		this.#buckets.set(key, bucket);
 		dropOldest(this.#buckets, MAX_RATE_LIMITED_SOURCES);
-		return bucket.take(nowMs) ? undefined : "too many connections a second";
+		return bucket;
 	}
 
 	ban(host: string, untilMs: number): void {

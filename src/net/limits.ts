@@ -76,6 +76,20 @@ export const DEFAULT_LIMITS = {
 
 export type TransportLimits = Readonly<typeof DEFAULT_LIMITS>;
 
+/** Every job of a fleet keeps a link to the always-on member, and a restarted one briefly two. */
+export const MAX_MEMBER_LINKS = 2_048;
+
+/**
+ * What differs in a private network, where only holders of the key get a link. These limits fit 128
+ * jobs on a host and 1,000 in a subnet. `inboundPerSecond` then counts failed handshakes.
+ */
+export const MEMBER_LIMITS: Partial<TransportLimits> = {
+	linkLimit: MAX_MEMBER_LINKS,
+	linksPerSource: 256,
+	linksPerNetwork: MAX_MEMBER_LINKS,
+	silentLinkLimit: 256,
+};
+
 /**
  * The measured memory that a queued line needs besides its bytes. If it were not counted, a queue
  * of short lines would take twice its limit.
@@ -92,10 +106,10 @@ export const MAX_DISCARDED_BYTES = 128 * 1024;
 export const FIRST_MESSAGE_GRACE_MS = 3_000;
 
 /**
- * New connections of visitors from one address of a room. When the node restarts, all phones behind
- * a router come back within seconds.
+ * New connections from an address that many share: the router of a room of visitors, or a host of
+ * a private network. When the node restarts, they all come back within seconds.
  */
-export const ROOM_CONNECTION_RATE = { burst: 2 * MAX_LINKS, perSecond: 32 };
+export const CROWD_CONNECTION_RATE = { burst: 2 * MAX_LINKS, perSecond: 32 };
 
 /**
  * Addresses whose rate of new connections is remembered: far more than normally connect within a

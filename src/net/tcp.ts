@@ -69,7 +69,7 @@ export class Tcp {
 	 */
 	async listen({ host, port }: Address): Promise<Address> {
 		const server = createServer({ ...SOCKET_OPTIONS, pauseOnConnect: true }, (socket) => void this.#accept(socket));
-		this.#server = server.listen({ host, port, backlog: MAX_LINKS });
+		this.#server = server.listen({ host, port, backlog: Math.max(MAX_LINKS, this.#dependencies.limits.linkLimit) });
 		await once(server, "listening");
 		// The system could not accept a connection, for example without a free file descriptor. The
 		// server continues to listen.
@@ -130,8 +130,9 @@ export class Tcp {
 		displaced?.destroy(new Error("silent while others wait"));
 		const outcome = await securing;
 		this.#handshakes.leave(socket);
-		if (typeof outcome === "string") this.#dependencies.refused(host, outcome);
-		else this.#onConnected(outcome, "accepted", address);
+		if (typeof outcome !== "string") return this.#onConnected(outcome, "accepted", address);
+		this.#dependencies.gate.onFailedHandshake(host, performance.now());
+		this.#dependencies.refused(host, outcome);
 	}
 
 	/**

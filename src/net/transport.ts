@@ -9,7 +9,7 @@ import type { ConnectionInfo, Credit, LinkInfo } from "../common/connection.ts";
 import { ConnectionGate } from "./admission.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
 import { ONLY_PEER_HAS_KEY } from "./handshake.ts";
-import { DEFAULT_LIMITS, type TransportLimits } from "./limits.ts";
+import { DEFAULT_LIMITS, MEMBER_LIMITS, type TransportLimits } from "./limits.ts";
 import { type Connection, Link } from "./link.ts";
 import { type ConnectorDependencies, Tcp } from "./tcp.ts";
 import type { NetworkKey } from "./network-key.ts";
@@ -63,14 +63,17 @@ export class Transport {
 	#lastLink = 0;
 
 	constructor(options: TransportOptions, events: TransportEvents) {
-		const limits = { ...DEFAULT_LIMITS, ...options.limits };
 		const { host, port, networkKey, swarm } = options;
+		const isPrivate = networkKey !== undefined;
+		const limits = { ...DEFAULT_LIMITS, ...(isPrivate && MEMBER_LIMITS), ...options.limits };
 		this.#address = { host, port };
 		this.#limits = limits;
 		this.#events = events;
-		this.#gate = new ConnectionGate(limits);
+		this.#gate = new ConnectionGate(limits, { isPrivate });
 		this.#slots = new ConnectionSlots(limits);
-		const dependencies = { ...events, limits, networkKey, gate: this.#gate, connected: this.#admit.bind(this) };
+		const connected = (connection: Connection): void =>
+			this.#admit(isPrivate ? { ...connection, isMember: true } : connection);
+		const dependencies = { ...events, limits, networkKey, gate: this.#gate, connected };
 		this.#tcp = new Tcp(dependencies);
 		this.#swarm = swarm && new Swarm(swarm, dependencies);
 	}

@@ -31,6 +31,9 @@ interface OutboxDependencies {
 /** A peer counts as new for this long after its link opened. */
 const NEW_PEER_MS = 2 * CATCH_UP_INTERVAL_MS;
 
+/** By default only a member of a private network has more peers than this. */
+const LARGE_FLEET_PEERS = 128;
+
 export class Outbox {
 	readonly #options: NodeOptions;
 	readonly #dependencies: OutboxDependencies;
@@ -172,13 +175,16 @@ export class Outbox {
 
 	/**
 	 * Up to MAX_INTRODUCTIONS introductions of the other connected peers, except those that this peer
-	 * forwarded itself.
+	 * forwarded itself. The oldest peers come first, but not in a large fleet, all of whose jobs would
+	 * then dial the same few.
 	 */
 	#introductionsFor(peer: number): Prime[] {
 		const messages = this.#dependencies.base.peers
 			.linked({ except: [peer] })
 			.flatMap((id) => this.introductions.get(id) ?? []);
-		return messages.filter((message) => message.msg_forwarder !== peer).slice(0, MAX_INTRODUCTIONS);
+		const candidates = messages.filter((message) => message.msg_forwarder !== peer);
+		const start = candidates.length > LARGE_FLEET_PEERS ? Math.abs(peer) % (candidates.length - MAX_INTRODUCTIONS) : 0;
+		return candidates.slice(start, start + MAX_INTRODUCTIONS);
 	}
 
 	/** Sends a stored PRIME with ttl 0, so that it is not forwarded. */

@@ -180,3 +180,31 @@ test("a single peer with a slow handshake is not displaced by many connections o
 	expect(one.refused.map(({ host }) => host)).not.toContain("127.0.0.2");
 	for (const socket of [slow, ...crowd]) socket.destroy();
 });
+
+test("128 members on one host connect at once, and all stay", async () => {
+	const keeper = await endpoints.listening({ loopbackExempt: false, dialTimeoutMs: 60_000 }, KEY);
+	const host = await endpoints.listening({ dialTimeoutMs: 60_000 }, KEY);
+	for (let job = 0; job < 128; job++) host.transport.dial(keeper.address);
+	await keeper.until(() => keeper.opened.length + keeper.refused.length === 128);
+	expect([keeper.refused, keeper.closed]).toEqual([[], []]);
+	expect(keeper.opened.every(({ isMember }) => isMember)).toBe(true);
+});
+
+test("1,000 members of one subnet all get a link", async () => {
+	const keeper = await endpoints.listening({}, KEY);
+	for (let job = 0; job < 1_000; job++) {
+		keeper.connected(`10.77.0.${1 + (job % 8)}`);
+		keeper.transport.trust(keeper.opened.at(-1).link);
+	}
+	expect([keeper.transport.stats().links, keeper.refused, keeper.closed]).toEqual([1_000, [], []]);
+});
+
+test("a host without the key gets only a stranger's rate of attempts", async () => {
+	const keeper = await endpoints.listening({ loopbackExempt: false, inboundPerSecond: 1 }, KEY);
+	const outsider = await endpoints.listening({}, randomBytes(32));
+	for (let attempt = 1; attempt <= 20; attempt++) {
+		outsider.transport.dial(keeper.address);
+		await keeper.until(() => keeper.refused.length === attempt);
+	}
+	expect(keeper.refused.map(({ reason }) => reason)).toContain("too many connections a second");
+});

@@ -232,8 +232,9 @@ export class Swarm {
 		this.#unproved.leave(stream);
 		if (refusal !== undefined || this.#isStopped || !this.#connecting.has(stream)) {
 			duplex.destroy();
-			if (refusal !== undefined && !this.#isStopped) this.#dependencies.refused(host, refusal);
-			return;
+			if (refusal === undefined || this.#isStopped) return;
+			if (direction === "accepted") this.#dependencies.gate.onFailedHandshake(host, performance.now());
+			return this.#dependencies.refused(host, refusal);
 		}
 		this.#connecting.delete(stream);
 		const swarmKey = stream.remotePublicKey.toString("base64url");

@@ -305,9 +305,9 @@ export class Links extends Map<number, PeerLink> {
 
 	/**
 	 * Penalty points normally go to the host. They go to the node if many nodes share the host (this
-	 * machine, a relay, or the router of a room). They go only to the link if its peer is unknown, or
-	 * if a peer supplied the dialled address, since that peer could otherwise get an innocent host
-	 * banned.
+	 * machine, a relay, the router of a room, or a host of a private network). They go only to the
+	 * link if its peer is unknown, or if a peer supplied the dialled address, since that peer could
+	 * otherwise get an innocent host banned.
 	 */
 	#offenderFor({ peer, opened }: PeerLink): string {
 		const isLearned = opened.direction === "dialled" && this.addressBook.learnedFrom(opened.address) !== null;
@@ -315,7 +315,8 @@ export class Links extends Map<number, PeerLink> {
 		const isRoomsRouter =
 			opened.isInRoom === true &&
 			[...this.values()].some((other) => other.opened.host === opened.host && other.peer !== peer);
-		return opened.loopback || opened.isRelayed === true || isRoomsRouter ? `node ${peer}` : opened.host;
+		const isHostShared = opened.loopback || opened.isRelayed === true || opened.isMember === true || isRoomsRouter;
+		return isHostShared ? `node ${peer}` : opened.host;
 	}
 
 	/**

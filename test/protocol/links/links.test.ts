@@ -33,6 +33,7 @@ describe("100 penalty points", () => {
 		["this machine", { loopback: true }, false],
 		["a relay", { isRelayed: true }, false],
 		["the router of a room", { isInRoom: true }, false],
+		["a host of a private network", { isMember: true }, false],
 		["any other host", {}, true],
 	] as const)("of one of two nodes behind %s lead to a ban: %j %s", ([, opened, isBanned]) => {
 		const node = new ScriptedNode(PLAIN);
