@@ -5,7 +5,7 @@ import { setFlagsFromString } from "node:v8";
 import { checkNode, IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import { EventBus } from "../reports/events.ts";
 import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
-import type { ConditionerMessage, HeldReport, StartReport } from "../daemon/link-conditioner.ts";
+import type { ConditionerMessage, HeldReport, StartReport } from "../peer/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { CommandError, exitOnOutputError, onStopSignal } from "../platform/shutdown.ts";
 import { StorageError } from "../storage/types.ts";

@@ -10,7 +10,7 @@ import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import type { KernelReport, OnWarning } from "../engine/engine.ts";
 import { loadDht } from "../net/swarm/dht.ts";
-import type { Driver } from "../node/driver.ts";
+import type { Driver } from "../peer/driver.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
@@ -28,7 +28,7 @@ import { createNode, type DaemonNode, nodeFolder, type Resources } from "./creat
 import { createSearchEngine } from "../hunting/create-search-engine.ts";
 import type { EventBus } from "../reports/events.ts";
 import { HttpServers } from "./http-servers.ts";
-import type { ConditionerMessage, HeldReport } from "./link-conditioner.ts";
+import type { ConditionerMessage, HeldReport } from "../peer/link-conditioner.ts";
 import type { LogLosses } from "../reports/event-log.ts";
 import { Members, MEMBERS_INTERVAL_MS } from "./status/members.ts";
 import { createControl, createView } from "./status/node-state.ts";

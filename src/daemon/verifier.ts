@@ -1,7 +1,7 @@
 // Verifies Ed25519 signatures for the core, in Node's thread pool: of single messages, of batches
 // of results, and of leases (reservations of exponents). Each request gets exactly one reply, as an
 // input of the core with the same id.
-import type { Handlers } from "../node/driver.ts";
+import type { Handlers } from "../peer/driver.ts";
 import type { Input, SignatureOutput } from "../node/events.ts";
 import { byteLength, batchText } from "../search/batch.ts";
 import { leaseText } from "../search/payloads.ts";

@@ -7,7 +7,7 @@
 // The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { NodeConfig } from "../config/options.ts";
-import type { Driver } from "../node/driver.ts";
+import type { Driver } from "../peer/driver.ts";
 import type { Input } from "../node/events.ts";
 import { KnownStore, type ReportedWork } from "../gimps/known/known-store.ts";
 import { dividesMersenne } from "../search/exponents.ts";

@@ -15,7 +15,7 @@ import type { SharedSearch } from "../search/shared/shared-search.ts";
 import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
 import { OWN } from "../search/shared/checks/trust.ts";
 import type { Input, Output, RestoredCore } from "./events.ts";
-import { type CoreStatus, protocolStatus } from "./status.ts";
+import { type CoreStatus, protocolStatus } from "../protocol/status.ts";
 
 /** At most one search is set. Without any, the node only verifies and forwards what others find. */
 export interface CoreParts {

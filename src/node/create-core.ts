@@ -12,7 +12,7 @@ import type { PackedRecords } from "../search/knowledge/table.ts";
 import type { SharedSearchDependencies, SharedSearchOptions } from "../search/shared/events.ts";
 import { SharedSearch } from "../search/shared/shared-search.ts";
 import { Core, type CoreParts } from "./core.ts";
-import { Driver, type DriverDependencies } from "./driver.ts";
+import { Driver, type DriverDependencies } from "../peer/driver.ts";
 import type { RestoredCore } from "./events.ts";
 
 export interface CoreOptions extends Omit<NodeOptions, "key"> {

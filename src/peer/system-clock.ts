@@ -1,6 +1,6 @@
-// The clock of a real node: a monotonic time, and the one timer with which node/driver.ts wakes the
+// The clock of a real node: a monotonic time, and the one timer with which peer/driver.ts wakes the
 // core. Simulations use a virtual clock instead.
-import type { Clock } from "../node/driver.ts";
+import type { Clock } from "./driver.ts";
 
 /**
  * setTimeout() cannot wait longer than 2^31 - 1 ms, so long waits are cut to a day. Waking the core

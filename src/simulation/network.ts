@@ -3,7 +3,7 @@
 // announced prime by looking it up in the list of known Mersenne primes. Guarantee: the same seed
 // and the same inputs give the same network on every machine.
 import { Core } from "../node/core.ts";
-import { Driver } from "../node/driver.ts";
+import { Driver } from "../peer/driver.ts";
 import type { Input } from "../node/events.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { TIMING } from "../protocol/base/routines.ts";

@@ -1,6 +1,6 @@
 // Tests the order in which the driver performs the outputs of a core that the test scripts.
 import { expect, it } from "vitest";
-import { type Done, Driver } from "../../src/node/driver.ts";
+import { type Done, Driver } from "../../src/peer/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 import { times } from "./scripted-peers.ts";

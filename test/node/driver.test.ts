@@ -2,7 +2,7 @@
 // storage is slow or fails. Other messages do not wait.
 import { expect, test } from "vitest";
 import { startNode } from "../../src/node/create-core.ts";
-import type { Done, Driver } from "../../src/node/driver.ts";
+import type { Done, Driver } from "../../src/peer/driver.ts";
 import type { Input } from "../../src/node/events.ts";
 import type { AnyMessage } from "../../src/protocol/messages/kinds.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";

@@ -5,7 +5,7 @@ import { expect } from "vitest";
 import { restoreCore, whyRetired } from "../../src/daemon/restore.ts";
 import type { Core } from "../../src/node/core.ts";
 import { type CoreOptions, createCore } from "../../src/node/create-core.ts";
-import type { Records } from "../../src/node/driver.ts";
+import type { Records } from "../../src/peer/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import type { UserRespond } from "../../src/protocol/custom-respond.ts";

@@ -12,7 +12,7 @@ import { isFactor, refutes } from "./small-factors.ts";
 import type { Connections, Host } from "./connections.ts";
 import { restoreCore, whyRetired } from "../../src/daemon/restore.ts";
 import { type CoreOptions, createParts } from "../../src/node/create-core.ts";
-import { Driver, type DriverDependencies } from "../../src/node/driver.ts";
+import { Driver, type DriverDependencies } from "../../src/peer/driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import { DIALLED_LINKS, MAX_CHECK_SECONDS } from "../../src/protocol/limits.ts";

@@ -2,7 +2,7 @@
 import type { NodeConfig } from "../../config/options.ts";
 import type { MemberState } from "../../http/contract.ts";
 import { memberNames } from "../../http/member-names.ts";
-import type { LinkStatus } from "../../node/status.ts";
+import type { LinkStatus } from "../../protocol/status.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
 import type { DaemonNode } from "../create-node.ts";

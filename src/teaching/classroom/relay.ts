@@ -3,7 +3,7 @@
 // relay deals only in node ids and LinkEvents; address-translator.ts turns these into real TCP
 // connections.
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
-import { type ConditionerMessage, LinkConditioner } from "../../daemon/link-conditioner.ts";
+import { type ConditionerMessage, LinkConditioner } from "../../peer/link-conditioner.ts";
 import type { LinkState } from "../../http/contract.ts";
 import { FOUND_TOGETHER_MS, PRIME_TTL } from "../../protocol/base/limits.ts";
 import { READERS, readLine } from "../../protocol/base/messages.ts";

@@ -2,8 +2,8 @@
 // list of nodes, and the simulated network conditions. Users can delay all messages, pause them and
 // step through them, and cut and reconnect links. This class only passes the conditions on; each
 // node, or the relay for a user's program, applies them to the node's messages
-// (daemon/link-conditioner.ts).
-import type { ConditionerMessage } from "../../daemon/link-conditioner.ts";
+// (peer/link-conditioner.ts).
+import type { ConditionerMessage } from "../../peer/link-conditioner.ts";
 import { type ClusterState, MAX_DELAY_MS, type Lesson } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
 import type { Member } from "./node-process.ts";

@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../config/options.ts";
 import { environmentName } from "../../config/reading.ts";
 import type { CheckAnswer, CheckRequest } from "../../hunting/shared-checks.ts";
-import type { ConditionerMessage, HeldReport, StartReport } from "../../daemon/link-conditioner.ts";
+import type { ConditionerMessage, HeldReport, StartReport } from "../../peer/link-conditioner.ts";
 
 /** A node of the cluster, whether it is running or not. */
 export interface Member {

@@ -4,7 +4,7 @@
 // for primality tests, and signatures in JavaScript. It posts a NodeStatus to the page after each
 // change.
 import type { NetworkInfo } from "../../http/visitors.ts";
-import type { Handlers } from "../../node/driver.ts";
+import type { Handlers } from "../../peer/driver.ts";
 import type { ConnectionOutput, Output, ProofOutput, SignatureOutput } from "../../node/events.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";

@@ -3,7 +3,7 @@
 // inputs to the node. Each worker runs one node, so this module holds that node's driver.
 import type { ToEngine } from "../../engine/browser-messages.ts";
 import { startNode } from "../../node/create-core.ts";
-import type { Clock, Driver } from "../../node/driver.ts";
+import type { Clock, Driver } from "../../peer/driver.ts";
 import type { Input } from "../../node/events.ts";
 
 /** The longest delay that setTimeout() supports. */

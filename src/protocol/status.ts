@@ -1,8 +1,8 @@
 // What Core.status() returns: a snapshot of a node as plain data, which later inputs do not change.
 // Times are those of the `now` that the core is given.
-import type { LinkOpened } from "../protocol/events.ts";
-import type { PeerLink } from "../protocol/links/peer-link.ts";
-import type { Node } from "../protocol/node.ts";
+import type { LinkOpened } from "./events.ts";
+import type { PeerLink } from "./links/peer-link.ts";
+import type { Node } from "./node.ts";
 
 export interface ProtocolStatus {
 	readonly awake: boolean;

@@ -9,8 +9,8 @@
 import type { AcceptedPrime } from "../protocol/base/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
 import type { SearchChange } from "../search/shared/events.ts";
-import type { Core } from "./core.ts";
-import type { ConnectionOutput, EngineOutput, Input, Output, ProofOutput, SignatureOutput } from "./events.ts";
+import type { Core } from "../node/core.ts";
+import type { ConnectionOutput, EngineOutput, Input, Output, ProofOutput, SignatureOutput } from "../node/events.ts";
 
 /** The system's clock in a daemon, virtual time in a simulation. */
 export interface Clock {
