@@ -38,8 +38,8 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	build: ["common", "platform", "engine", "node:"],
 	protocol: ["common"],
 	search: ["common", "protocol"],
-	node: ["common", "protocol", "search"],
-	peer: ["node", "node:"],
+	peer: ["common", "protocol", "net", "node:"],
+	node: ["common", "protocol", "peer", "search"],
 	"teaching/python": ["common", "protocol"],
 	simulation: ["common", "protocol", "search", "node"],
 	net: ["common", "platform", "node:", "package"],
@@ -101,6 +101,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"package",
 	],
 	teaching: [
+		"peer",
 		"common",
 		"platform",
 		"config",
@@ -117,6 +118,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"node:",
 	],
 	web: [
+		"peer",
 		"common",
 		"engine",
 		"http",
@@ -130,6 +132,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"package",
 	],
 	cli: [
+		"peer",
 		"common",
 		"platform",
 		"config",
@@ -220,7 +223,7 @@ it("no files import each other in a circle, not even for types", () => {
 });
 
 describe("the protocol and the search are pure", () => {
-	it.each(files.filter((file) => PURE.includes(folderOf(file))))(
+	it.each(files.filter((file) => PURE.includes(folderOf(file)) || file === "peer/driver.ts"))(
 		"%s has no clock, randomness, timer or process",
 		(file) => {
 			const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
@@ -230,6 +233,33 @@ describe("the protocol and the search are pure", () => {
 			expect(code).not.toMatch(/\b(set|clear)(Timeout|Interval|Immediate)\b/);
 		},
 	);
+});
+
+describe("the peer", () => {
+	it("stands alone: not even a type or a limit comes from a folder that is built on it", () => {
+		const reached = new Set(files.filter((file) => ["protocol", "net", "peer"].includes(folderOf(file))));
+		for (const file of reached) for (const { target, isFile } of importsOf(file)) if (isFile) reached.add(target);
+		expect([...new Set([...reached].map(folderOf))].toSorted()).toEqual([
+			"common",
+			"net",
+			"peer",
+			"platform",
+			"protocol",
+		]);
+	});
+
+	it("is what the daemon runs: nothing else joins the transport to a driver", () => {
+		expect(files.filter((file) => /new Driver\(/.test(read(file))).toSorted()).toEqual([
+			"node/create-driver.ts",
+			"peer/peer.ts",
+		]);
+		expect(importsOf("daemon/create-node.ts").map(({ target }) => target)).toContain("peer/peer.ts");
+	});
+
+	it("lends pure folders only its driver", () => {
+		const lent = imports.filter(({ file, target }) => PURE.includes(folderOf(file)) && folderOf(target) === "peer");
+		expect([...new Set(lent.map(({ target }) => target))]).toEqual(["peer/driver.ts"]);
+	});
 });
 
 describe("the base protocol", () => {

@@ -10,7 +10,7 @@ import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import type { KernelReport, OnWarning } from "../engine/engine.ts";
 import { loadDht } from "../net/swarm/dht.ts";
-import type { Driver } from "../peer/driver.ts";
+import type { CoreDriver } from "../node/create-driver.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
@@ -252,7 +252,8 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
  */
 async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngine }: Resources): Promise<void> {
 	const { database, driver } = node;
-	node.start(restoreCore(database.restored, identity.publicKey, readKeysSinceLastMistake(nodeFolder(config))));
+	const restored = restoreCore(database.restored, identity.publicKey, readKeysSinceLastMistake(nodeFolder(config)));
+	node.start({ type: "start", restored });
 	node.transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
@@ -269,11 +270,9 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: stri
 	node.lists.stop();
 	node.driver.feed({ type: "stop" });
 	await new Promise((resolve) => setImmediate(resolve));
-	node.driver.stop();
-	node.conditioner.releaseAll();
-	node.clock.stop();
+	const linksClosed = node.stop();
 	node.tests.cancelAll();
-	await Promise.all([node.transport.stop(), httpServers.close(), ...node.engines.map((engine) => engine.close())]);
+	await Promise.all([linksClosed, httpServers.close(), ...node.engines.map((engine) => engine.close())]);
 	try {
 		// The folder is still locked. A key with a fork or a mistake is retired by the next start.
 		if (node.hasTwin() && !node.core.needsNewKey && !node.core.hasGivenUp) {
@@ -318,7 +317,7 @@ function maintain(
 function pollUntil(
 	condition: () => boolean,
 	durationMs: number,
-	driver: Driver,
+	driver: CoreDriver,
 	timers: NodeJS.Timeout[],
 ): Promise<void> {
 	let since: { readonly at: number; readonly isStored: () => boolean } | null = null;

@@ -7,7 +7,7 @@
 // The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { NodeConfig } from "../config/options.ts";
-import type { Driver } from "../peer/driver.ts";
+import type { CoreDriver } from "../node/create-driver.ts";
 import type { Input } from "../node/events.ts";
 import { KnownStore, type ReportedWork } from "../gimps/known/known-store.ts";
 import { dividesMersenne } from "../search/exponents.ts";
@@ -30,7 +30,7 @@ interface KnownListsOptions {
 	 * because it searches alone.
 	 */
 	readonly unpublishedRecords: () => number | null;
-	readonly checkpoint: Driver["checkpoint"];
+	readonly checkpoint: CoreDriver["checkpoint"];
 	/** Whether the journal takes further factors now. */
 	readonly hasRoom: () => boolean;
 	readonly isResolved: (exponent: number) => boolean;

@@ -19,7 +19,7 @@ import { Swarm, type SwarmOptions } from "./swarm/swarm.ts";
 import { ReadScheduler } from "./read-scheduler.ts";
 
 /** Port 0 means any free port. */
-interface TransportOptions extends Address {
+export interface TransportOptions extends Address {
 	readonly limits?: Partial<TransportLimits>;
 	/**
 	 * The key of a private network: over TCP and the DHT, traffic is encrypted, and a peer without

@@ -1,9 +1,10 @@
 // The whole node as one state machine without I/O (sans-I/O). It connects two smaller ones, the
 // protocol (`node`) and the search for primes: it routes each input to one or both of them, passes
 // outputs that are meant for the other one across, and returns the remaining outputs to the caller.
-// events.ts lists the inputs and outputs, and driver.ts performs the outputs.
+// events.ts lists the inputs and outputs, and peer/driver.ts performs the outputs.
 import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
+import type { ProtocolStatus } from "../protocol/status.ts";
 import type { SoloInput, SoloOutput, SoloSearch } from "../search/alone.ts";
 import { isPrimeEntry } from "../search/knowledge/evaluation.ts";
 import type { Column } from "../search/knowledge/exponent-states.ts";
@@ -15,7 +16,13 @@ import type { SharedSearch } from "../search/shared/shared-search.ts";
 import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
 import { OWN } from "../search/shared/checks/trust.ts";
 import type { Input, Output, RestoredCore } from "./events.ts";
-import { type CoreStatus, protocolStatus } from "../protocol/status.ts";
+
+export interface CoreStatus extends ProtocolStatus {
+	/** The search looks for the next prime above this exponent; null while it is not running. */
+	readonly searchedAbove: number | null;
+	/** Finished tests that repeated a test of another node. */
+	readonly checksDone: number;
+}
 
 /** At most one search is set. Without any, the node only verifies and forwards what others find. */
 export interface CoreParts {
@@ -59,7 +66,7 @@ export class Core {
 	status(): CoreStatus {
 		const frontier = this.#shared?.isSearching === true ? this.#shared.evidence.knowledge.frontier : null;
 		const searchedAbove = this.#alone?.above ?? (frontier === null ? null : frontier - 1);
-		return { ...protocolStatus(this.#node), searchedAbove, checksDone: this.#shared?.tests.checksDone ?? 0 };
+		return { ...this.#node.status(), searchedAbove, checksDone: this.#shared?.tests.checksDone ?? 0 };
 	}
 
 	/** The highest exponent that a search alone has left behind; null for any other search. */

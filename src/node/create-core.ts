@@ -12,7 +12,7 @@ import type { PackedRecords } from "../search/knowledge/table.ts";
 import type { SharedSearchDependencies, SharedSearchOptions } from "../search/shared/events.ts";
 import { SharedSearch } from "../search/shared/shared-search.ts";
 import { Core, type CoreParts } from "./core.ts";
-import { Driver, type DriverDependencies } from "../peer/driver.ts";
+import { createDriver, type DriverDependencies } from "./create-driver.ts";
 import type { RestoredCore } from "./events.ts";
 
 export interface CoreOptions extends Omit<NodeOptions, "key"> {
@@ -38,7 +38,7 @@ export function startNode(
 	records?: PackedRecords,
 ) {
 	const core = createCore(options, dependencies);
-	const driver = new Driver(core, dependencies);
+	const driver = createDriver(core, dependencies);
 	driver.feed({ type: "start", restored });
 	if (records !== undefined) driver.feed({ type: "restored-records", records });
 	driver.feed({ type: "loaded" });

@@ -1,13 +1,15 @@
 // Everything that passes between the core (core.ts) and the outside world: an Input says what has
-// happened, and an Output says what must be done. The contract, which driver.ts implements: hand
-// over one input at a time, perform its outputs in order, then set the timer for core.timerAt(). An
+// happened, and an Output says what must be done. The contract, which peer/driver.ts implements:
+// hand over one input at a time, perform its outputs in order, then set the timer for core.timerAt(). An
 // output that takes time, such as a test, is answered by a later input.
 //
 // The core consists of the protocol and the search, and each defines the fields of its own inputs
 // and outputs. This file lists by name those that enter or leave the core. For example,
 // Only<NodeInput, "closed"> is the member of the union NodeInput whose `type` is "closed".
+import type { Done, Handlers } from "../peer/driver.ts";
+import type { AcceptedPrime } from "../protocol/base/events.ts";
 import type { NodeInput, NodeOutput, RestoredNode } from "../protocol/events.ts";
-import type { RestoredSearch, SharedInput, SharedOutput, TestOutcome } from "../search/shared/events.ts";
+import type { RestoredSearch, SearchChange, SharedInput, SharedOutput, TestOutcome } from "../search/shared/events.ts";
 
 type Only<Union extends { readonly type: string }, Type extends Union["type"]> = Extract<
 	Union,
@@ -54,6 +56,16 @@ export type ConnectionOutput =
  * is sent. The driver holds those messages back.
  */
 type StorageOutput = Only<NodeOutput, "record"> | Only<SharedOutput, "store" | "read-batches">;
+
+/** What one write stores: accepted primes from the protocol, or changes from the search. */
+export interface Records extends SearchChange {
+	readonly primes?: readonly AcceptedPrime[];
+}
+
+/** See Storage in peer/driver.ts. */
+export interface CoreStorage extends Handlers<Only<SharedOutput, "read-batches">> {
+	write(records: Records, isDurable: boolean, done: Done): void;
+}
 
 /** Requests to verify Ed25519 signatures. */
 export type SignatureOutput = Only<NodeOutput, "verify"> | Only<SharedOutput, "verify-batches" | "verify-leases">;

@@ -7,10 +7,19 @@
 // may refer to data still being written waits in a queue until all earlier writes have finished, so
 // that peers do not learn of a result that a crash could make this node forget.
 import type { AcceptedPrime } from "../protocol/base/events.ts";
+import type { NodeOutput } from "../protocol/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
-import type { SearchChange } from "../search/shared/events.ts";
-import type { Core } from "../node/core.ts";
-import type { ConnectionOutput, EngineOutput, Input, Output, ProofOutput, SignatureOutput } from "../node/events.ts";
+
+export interface AnyOutput {
+	readonly type: string;
+}
+
+/** A core: the protocol (protocol/node.ts), or the protocol with the search (node/core.ts). */
+export interface StateMachine<Input, Output> {
+	handle(now: number, input: Input): readonly Output[];
+	/** When the core wants the next input "timer". */
+	timerAt(): number;
+}
 
 /** The system's clock in a daemon, virtual time in a simulation. */
 export interface Clock {
@@ -22,26 +31,31 @@ export interface Clock {
 
 /**
  * An object with one function for each output of a group, such as { send(output) {…}, dial(output)
- * {…} }. events.ts lists the groups.
+ * {…} }.
  */
-export type Handlers<Group extends Output> = { readonly [Member in Group as Member["type"]]: (output: Member) => void };
+export type Handlers<Group extends AnyOutput> = {
+	readonly [Member in Group as Member["type"]]: (output: Member) => void;
+};
 
-interface Storage extends Handlers<Extract<Output, { readonly type: "read-batches" }>> {
+export interface Storage {
 	/**
 	 * Calls back once: with an error, or with null when the records would survive a crash. If
 	 * isDurable is set, they must also survive a power cut.
 	 */
 	write(records: Records, isDurable: boolean, done: Done): void;
+	"read-batches"(output: Read): void;
 }
 
-/** What one write stores: accepted primes from the protocol, or changes from the search. */
-export interface Records extends SearchChange {
+/** What one write stores: accepted primes, or the `change` of an output "store" of the search. */
+interface Records {
 	readonly primes?: readonly AcceptedPrime[];
 }
 
 export type Done = (error: Error | null) => void;
 
-interface Observer {
+export interface Observer<Output> {
+	/** Called with the outputs for one input, before they are performed. */
+	decided?(outputs: readonly Output[], now: number): void;
 	/**
 	 * Called after each output is performed. `at` is a time from before that, so that no message
 	 * appears to be received before it was sent.
@@ -57,16 +71,19 @@ interface Observer {
 	): void;
 }
 
-export interface DriverDependencies {
+type ConnectionOutput = Extract<
+	NodeOutput,
+	{ readonly type: "send" | "dial" | "trust" | "credit" | "close-link" | "ban" }
+>;
+
+interface Dependencies<Output extends AnyOutput> {
 	readonly clock: Clock;
 	readonly connections: Handlers<ConnectionOutput>;
 	/** Without storage nothing is stored, and messages need not wait. */
-	readonly storage?: Storage;
-	/** An output without a handler is ignored. */
-	readonly signatures?: Handlers<SignatureOutput>;
-	readonly engine?: Handlers<EngineOutput>;
-	readonly proofs?: Handlers<ProofOutput>;
-	readonly observer: Observer;
+	readonly storage?: Storage | undefined;
+	/** For all other outputs. One without a handler is ignored. */
+	readonly handlers: Partial<Handlers<Output>>;
+	readonly observer: Observer<Output>;
 }
 
 /** A write usually fails because the disk is full, and nobody frees space faster than this. */
@@ -79,14 +96,21 @@ interface Write {
 	records: Records;
 	readonly isDurable: boolean;
 }
-type Send = Extract<Output, { readonly type: "send" }>;
-type Queued = Write | Send | Extract<Output, { readonly type: "read-batches" }>;
-type AnyHandlers = Readonly<Partial<Record<Output["type"], (output: Output) => void>>>;
+type Send = Extract<NodeOutput, { readonly type: "send" }>;
+type Read = { readonly type: "read-batches" };
+type Queued = Write | Send | Read;
+/** The outputs whose order the driver must guard. Only a search emits "store" and "read-batches". */
+type Ordered =
+	| Extract<NodeOutput, { readonly type: "send" | "record" }>
+	| { readonly type: "store"; readonly change: Records; readonly isDurable: boolean }
+	| Read;
+/** The inputs that the driver itself produces. A core without a search ignores "storage". */
+type OwnInput = { readonly type: "timer" } | { readonly type: "storage"; readonly works: boolean };
+type AnyHandlers = Readonly<Partial<Record<string, (output: AnyOutput) => void>>>;
 
-export class Driver {
-	/** Tests pass a wrapper that observes the core. */
-	readonly #core: Pick<Core, "handle" | "timerAt">;
-	readonly #dependencies: DriverDependencies;
+export class Driver<Input, Output extends AnyOutput> {
+	readonly #core: StateMachine<Input | OwnInput, Output>;
+	readonly #dependencies: Omit<Dependencies<AnyOutput>, "handlers">;
 	readonly #handlers: AnyHandlers;
 	/**
 	 * The writes, reads and messages that wait for the current write, in the order in which the core
@@ -104,11 +128,10 @@ export class Driver {
 	#isStopped = false;
 	readonly #onTimer = (): void => this.feed({ type: "timer" });
 
-	constructor(core: Pick<Core, "handle" | "timerAt">, dependencies: DriverDependencies) {
-		const { connections, signatures, engine, proofs } = dependencies;
+	constructor(core: StateMachine<Input, Output>, dependencies: Dependencies<Output>) {
 		this.#core = core;
 		this.#dependencies = dependencies;
-		this.#handlers = { ...connections, ...signatures, ...engine, ...proofs } as AnyHandlers;
+		this.#handlers = { ...dependencies.connections, ...dependencies.handlers } as AnyHandlers;
 	}
 
 	get isStorageFailing(): boolean {
@@ -121,11 +144,13 @@ export class Driver {
 		return () => this.#writesDone >= requested;
 	}
 
-	feed(input: Input): void {
+	feed(input: Input | OwnInput): void {
 		if (this.#isStopped) return;
-		const { clock } = this.#dependencies;
+		const { clock, observer } = this.#dependencies;
 		const now = clock.now();
-		for (const output of this.#core.handle(now, input)) this.#perform(output, now);
+		const outputs = this.#core.handle(now, input);
+		observer.decided?.(outputs, now);
+		for (const output of outputs) this.#perform(output, now);
 		clock.setTimer(this.#core.timerAt(), this.#onTimer);
 	}
 
@@ -142,7 +167,8 @@ export class Driver {
 		}
 	}
 
-	#perform(output: Output, now: number): void {
+	#perform(any: AnyOutput, now: number): void {
+		const output = any as Ordered;
 		if (output.type === "send") {
 			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
 		}
@@ -154,7 +180,7 @@ export class Driver {
 		// on it.
 		else if (output.type === "read-batches" && !this.#isFailing) this.#enqueue(output);
 		else if (output.type === "read-batches") this.#dependencies.storage?.["read-batches"](output);
-		else this.#handlers[output.type]?.(output);
+		else this.#handlers[any.type]?.(any);
 		this.#dependencies.observer.performed(output, now);
 	}
 

@@ -28,6 +28,7 @@ import { Links, peersAssumedAlive } from "./links/links.ts";
 import { type AnyMessage, isSharedType, isSigned, type PrimeMessage } from "./messages/kinds.ts";
 import { hintForFalseClaim, type Received } from "./messages/parse.ts";
 import { Outbox } from "./outbox.ts";
+import { type ProtocolStatus, protocolStatus } from "./status.ts";
 
 export class Node {
 	readonly base: BaseNode;
@@ -90,6 +91,10 @@ export class Node {
 	/** When the caller must send the next "timer" input. */
 	timerAt(): number {
 		return this.base.awake ? Math.min(this.base.timerAt(), this.links.addressBook.nextDueAt) : Infinity;
+	}
+
+	status(): ProtocolStatus {
+		return protocolStatus(this.base, this.links, this.claims);
 	}
 
 	#dispatch(now: number, input: NodeInput): void {

@@ -1,8 +1,10 @@
-// What Core.status() returns: a snapshot of a node as plain data, which later inputs do not change.
+// What Node.status() returns: a snapshot of a node as plain data, which later inputs do not change.
 // Times are those of the `now` that the core is given.
+import type { BaseNode } from "./base/node.ts";
+import type { Claims } from "./claims.ts";
 import type { LinkOpened } from "./events.ts";
 import type { PeerLink } from "./links/peer-link.ts";
-import type { Node } from "./node.ts";
+import type { Links } from "./links/links.ts";
 
 export interface ProtocolStatus {
 	readonly awake: boolean;
@@ -28,14 +30,7 @@ export interface LinkStatus
 	readonly roundTripMs: number | null;
 }
 
-export interface CoreStatus extends ProtocolStatus {
-	/** The search looks for the next prime above this exponent; null while it is not running. */
-	readonly searchedAbove: number | null;
-	/** Finished tests that repeated a test of another node. */
-	readonly checksDone: number;
-}
-
-export function protocolStatus({ base, links, claims }: Node): ProtocolStatus {
+export function protocolStatus(base: BaseNode, links: Links, claims: Claims): ProtocolStatus {
 	const { exponent, finder } = base.primes.largest;
 	return {
 		awake: base.awake,

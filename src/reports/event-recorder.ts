@@ -78,6 +78,10 @@ export class EventRecorder {
 		}
 	}
 
+	onLinkClosed(): void {
+		this.messageLog.counts.links_closed++;
+	}
+
 	onConnectionRefused(host: string, reason: string): void {
 		increment(this.messageLog.counts.connections_refused, reason);
 		const source = sourceOf(host);
@@ -120,7 +124,7 @@ export class EventRecorder {
 		this.messageLog.add({ error, timestamp: unixSeconds(this.#now()), received: true, ...(peer !== null && { peer }) });
 	}
 
-	/** Each event of the core is passed on. Some also change what the HTTP API reports. */
+	/** Some events of the core change what the HTTP API reports. The peer has them logged. */
 	#recordEvent(output: Extract<Output, { readonly type: "event" }>, timestamp: number): void {
 		const { messageLog } = this;
 		const { counter } = LOG_LINES[output.event];
@@ -134,7 +138,6 @@ export class EventRecorder {
 			const { key, written, tests, squarings } = output.facts;
 			this.searchRate.addBatch(this.#now(), { key, at: written * 1_000 - clockLagMs(), tests, squarings });
 		}
-		this.write(output.event, output.facts);
 	}
 }
 

@@ -4,6 +4,7 @@
 import type { KernelReport, WarningKind } from "../engine/engine.ts";
 import type { MessageEntry } from "../http/contract.ts";
 import type { Output } from "../node/events.ts";
+import type { GossipEvents } from "../peer/gossip-log.ts";
 
 type CoreEvent = Extract<Output, { readonly type: "event" }>;
 type CoreEvents = { readonly [Event in CoreEvent as Event["event"]]: Event["facts"] };
@@ -117,7 +118,7 @@ interface DaemonEvents {
 }
 
 /** The fields of each event, by its name. */
-export type NodeEvents = CoreEvents & Readonly<DaemonEvents>;
+export type NodeEvents = CoreEvents & GossipEvents & Readonly<DaemonEvents>;
 export type EventName = keyof NodeEvents;
 export type Emit = <Name extends EventName>(name: Name, fields: NodeEvents[Name]) => void;
 

@@ -68,6 +68,11 @@ export const LOG_LINES = {
 		},
 		"measuring-cores": { sentence: "measures how to use the cores best; this takes up to a minute or two" },
 		"cores-divided": { sentence: "computes with --workers {workers} --threads {threads}: {reason}" },
+		gossip: { sentence: gossipSentence },
+		summary: {
+			sentence: (fact) =>
+				`knows 2^{exponent} - 1[, found by {finder}]; ${fact("peers") === "" ? "no peers" : "peers ({peer_count}): {peers}"}; sent {pings_sent} PINGs and {pongs_sent} PONGs; received {pings_received} PINGs, {pongs_received} PONGs and {duplicates} duplicates`,
+		},
 		"rumour-started": { sentence: "started a test broadcast" },
 		searching: {
 			sentence:
@@ -262,6 +267,13 @@ export const LOG_LINES = {
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },
 	}),
 } satisfies Readonly<Record<EventName, LogLine>>;
+
+function gossipSentence(fact: (field: string) => string): string {
+	if (fact("forwarder") === "") return "sent PRIME {exponent} with ttl {ttl} to {sent_to}";
+	const origin = fact("forwarder") === fact("originator") ? "" : " of {originator}";
+	const onward = fact("sent_to") === "" ? "did not forward it" : "forwarded it to {sent_to}";
+	return `received PRIME {exponent}${origin} from {forwarder} with ttl {ttl}, and ${onward}`;
+}
 
 /** Eight characters are enough for users to tell keys apart. */
 export function shortKey(key: string): string {

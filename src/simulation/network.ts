@@ -3,7 +3,7 @@
 // announced prime by looking it up in the list of known Mersenne primes. Guarantee: the same seed
 // and the same inputs give the same network on every machine.
 import { Core } from "../node/core.ts";
-import { Driver } from "../peer/driver.ts";
+import { type CoreDriver, createDriver } from "../node/create-driver.ts";
 import type { Input } from "../node/events.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { TIMING } from "../protocol/base/routines.ts";
@@ -92,7 +92,7 @@ export class SimulatedNode implements Host {
 	readonly incarnation = 1;
 	isUp = true;
 	readonly #node: Node;
-	readonly #driver: Driver;
+	readonly #driver: CoreDriver;
 	readonly #connections: Connections;
 
 	constructor(
@@ -118,7 +118,7 @@ export class SimulatedNode implements Host {
 		);
 		const timer = new Timer(clock);
 		const ignore = (): void => {};
-		this.#driver = new Driver(new Core({ node: this.#node }), {
+		this.#driver = createDriver(new Core({ node: this.#node }), {
 			clock: {
 				now: () => clock.now,
 				setTimer: (time, wake) => timer.set(time, wake),

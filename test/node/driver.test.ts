@@ -2,7 +2,8 @@
 // storage is slow or fails. Other messages do not wait.
 import { expect, test } from "vitest";
 import { startNode } from "../../src/node/create-core.ts";
-import type { Done, Driver } from "../../src/peer/driver.ts";
+import type { Done } from "../../src/peer/driver.ts";
+import type { CoreDriver } from "../../src/node/create-driver.ts";
 import type { Input } from "../../src/node/events.ts";
 import type { AnyMessage } from "../../src/protocol/messages/kinds.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
@@ -22,7 +23,7 @@ class Fixture {
 	readonly logged: string[] = [];
 	/** Decides when the next write finishes, and whether it fails. */
 	onWrite: (done: Done) => void = (done) => done(null);
-	readonly driver: Driver;
+	readonly driver: CoreDriver;
 	/** The sending times that were reported to the observer. */
 	readonly sentAt: number[] = [];
 	/** How long it takes to send a message. */

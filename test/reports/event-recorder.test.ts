@@ -69,7 +69,10 @@ test("nodes that search together log what happens, without fields that every lin
 	const network = new SharedNetwork({ seed: 1, nodes: 3, from: 20_000, to: 21_800, secondsPerTest: 0.5 });
 	const logs = network.daemons.map((daemon) => {
 		const { recorder, ...log } = startRecorder(() => network.clock.now);
-		daemon.onOutput = (output) => recorder.performed(output, network.clock.now);
+		daemon.onOutput = (output) => {
+			recorder.performed(output, network.clock.now);
+			if (output.type === "event") recorder.write(output.event, output.facts);
+		};
 		return log;
 	});
 	network.start();

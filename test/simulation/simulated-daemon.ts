@@ -12,7 +12,7 @@ import { isFactor, refutes } from "./small-factors.ts";
 import type { Connections, Host } from "./connections.ts";
 import { restoreCore, whyRetired } from "../../src/daemon/restore.ts";
 import { type CoreOptions, createParts } from "../../src/node/create-core.ts";
-import { Driver, type DriverDependencies } from "../../src/peer/driver.ts";
+import { type CoreDriver, createDriver, type DriverDependencies } from "../../src/node/create-driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
 import { DIALLED_LINKS, MAX_CHECK_SECONDS } from "../../src/protocol/limits.ts";
@@ -101,7 +101,7 @@ export class SimulatedDaemon implements Host {
 	incarnation = 0;
 	isUp = false;
 	#core!: OpenCore;
-	#driver!: Driver;
+	#driver!: CoreDriver;
 	readonly #links = new Set<number>();
 	readonly #timer: Timer;
 	/** The process is suspended until this time. */
@@ -258,7 +258,7 @@ export class SimulatedDaemon implements Host {
 			if (input.type === "timer") this.#supervise();
 			return outputs;
 		};
-		this.#driver = new Driver(
+		this.#driver = createDriver(
 			{ handle, timerAt: () => core.timerAt() },
 			{
 				...this.#dependencies(),

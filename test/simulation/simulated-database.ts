@@ -1,8 +1,8 @@
 // A node's database in virtual time: the real store and schema on SQLite in memory. It survives the
 // end of its node, can be full, and in a power cut loses exactly the writes that were not durable.
 import { DatabaseSync } from "node:sqlite";
-import type { Done, Records } from "../../src/peer/driver.ts";
-import type { Input } from "../../src/node/events.ts";
+import type { Done } from "../../src/peer/driver.ts";
+import type { Input, Records } from "../../src/node/events.ts";
 import type { Batch } from "../../src/search/batch.ts";
 import type { PackedRecords } from "../../src/search/knowledge/table.ts";
 import type { Want } from "../../src/search/payloads.ts";

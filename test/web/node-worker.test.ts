@@ -2,7 +2,7 @@
 // node's core and the engine are stand-ins.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { FromEngine, ToEngine } from "../../src/engine/browser-messages.ts";
-import type { DriverDependencies } from "../../src/peer/driver.ts";
+import type { DriverDependencies } from "../../src/node/create-driver.ts";
 import type { Input } from "../../src/node/events.ts";
 
 const exponent = 4_423;

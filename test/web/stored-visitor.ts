@@ -2,8 +2,7 @@
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
 import { vi } from "vitest";
 import type { SequenceState } from "../../src/engine/saves/save-file.ts";
-import type { Records } from "../../src/peer/driver.ts";
-import type { RestoredCore } from "../../src/node/events.ts";
+import type { Records, RestoredCore } from "../../src/node/events.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import type { BatchesRead } from "../../src/search/shared/events.ts";
 

@@ -20,6 +20,8 @@ const HIDDEN = [
 	"peer-joined",
 	"link-closed",
 	"started",
+	"gossip",
+	"summary",
 	"searching",
 	"prime-found",
 	"prime-confirmed",

@@ -94,7 +94,7 @@ function sentenceOf(record: LogRecord, names: NamesById): string {
 		const value = record[field];
 		const member = record.msg === LOG_LINES["member-named"].text ? "" : toText(record["member"]);
 		if (field === "key" && member !== "") return `${shortKey(toText(value))} (${member})`;
-		if (NODE_ID_FIELDS.has(field) && typeof value === "number") {
+		if ((NODE_ID_FIELDS.has(field) || field === "forwarder") && typeof value === "number") {
 			return names[value] ?? toText(record[`${field}_name`] ?? value);
 		}
 		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);

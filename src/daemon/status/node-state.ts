@@ -3,7 +3,8 @@
 // http/contract.ts defines both interfaces and their fields.
 import type { NodeConfig } from "../../config/options.ts";
 import type { LinkState, NodeControl, NodeState, NodeView, TestingState } from "../../http/contract.ts";
-import type { CoreStatus, LinkStatus } from "../../protocol/status.ts";
+import type { CoreStatus } from "../../node/core.ts";
+import type { LinkStatus } from "../../protocol/status.ts";
 import type { DaemonNode } from "../create-node.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
 import type { LogLosses } from "../../reports/event-log.ts";

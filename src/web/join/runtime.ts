@@ -3,13 +3,14 @@
 // inputs to the node. Each worker runs one node, so this module holds that node's driver.
 import type { ToEngine } from "../../engine/browser-messages.ts";
 import { startNode } from "../../node/create-core.ts";
-import type { Clock, Driver } from "../../peer/driver.ts";
+import type { Clock } from "../../peer/driver.ts";
+import type { CoreDriver } from "../../node/create-driver.ts";
 import type { Input } from "../../node/events.ts";
 
 /** The longest delay that setTimeout() supports. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 let timer: ReturnType<typeof setTimeout> | undefined;
-let driver: Driver | undefined;
+let driver: CoreDriver | undefined;
 
 export const clock: Clock = {
 	now: () => performance.timeOrigin + performance.now(),

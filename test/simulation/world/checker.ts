@@ -10,8 +10,7 @@
 import { strict as assert } from "node:assert";
 import { whyRetired } from "../../../src/daemon/restore.ts";
 import type { CoreOptions } from "../../../src/node/create-core.ts";
-import type { Records } from "../../../src/peer/driver.ts";
-import type { Input, Output } from "../../../src/node/events.ts";
+import type { Input, Output, Records } from "../../../src/node/events.ts";
 import type { AcceptedPrime } from "../../../src/protocol/base/events.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
 import { batchText } from "../../../src/search/batch.ts";

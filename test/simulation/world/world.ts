@@ -4,7 +4,7 @@
 // Tests of a month are affordable because time can be skipped: all nodes are suspended at once,
 // while their engines continue.
 import { strict as assert } from "node:assert";
-import { coreOptions } from "../../../src/daemon/create-node.ts";
+import { coreOptions } from "../../../src/daemon/node-options.ts";
 import { candidatesAbove, isKnownMersenne } from "../../../src/search/exponents.ts";
 import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { Clock } from "../../../src/simulation/clock.ts";

@@ -1,9 +1,10 @@
 // Tests the order in which the driver performs the outputs of a core that the test scripts.
 import { expect, it } from "vitest";
-import { type Done, Driver } from "../../src/peer/driver.ts";
+import type { Done } from "../../src/peer/driver.ts";
+import { createDriver } from "../../src/node/create-driver.ts";
 import type { Input, Output } from "../../src/node/events.ts";
 import { Clock } from "../../src/simulation/clock.ts";
-import { times } from "./scripted-peers.ts";
+import { times } from "../node/scripted-peers.ts";
 
 const store = (name: string, isDurable = false): object => ({
 	type: "store",
@@ -13,7 +14,7 @@ const store = (name: string, isDurable = false): object => ({
 const send = (msg_type: string): object => ({ type: "send", to: [], message: { msg_type } });
 const READ = { type: "read-batches" };
 
-function createDriver({ hasStorage = true } = {}) {
+function startDriver({ hasStorage = true } = {}) {
 	const clock = new Clock();
 	const log: string[] = [];
 	const observed: string[] = [];
@@ -32,12 +33,12 @@ function createDriver({ hasStorage = true } = {}) {
 		},
 		"read-batches": (): void => void log.push("read"),
 	};
-	const driver = new Driver(core, {
+	const driver = createDriver(core, {
 		clock: { now: () => clock.now, after: (ms, callback) => clock.after(ms, callback), setTimer: () => {} },
 		connections: { send: ({ message }) => log.push(message.msg_type), ban: () => log.push("ban") } as never,
 		observer: {
 			performed: ({ type }) => observed.push(type),
-			write: (name, facts) => log.push(`${name} ${Object.values(facts)[0]}`),
+			write: (name, facts) => log.push(`${name} ${String(Object.values(facts)[0])}`),
 		},
 		...(hasStorage && { storage }),
 	});
@@ -47,14 +48,14 @@ function createDriver({ hasStorage = true } = {}) {
 		storage,
 		observed,
 		/** Each of these returns what the driver has done since the last call. */
-		emit: (...outputs: object[]): string[] => [driver.feed({ type: "timer", outputs } as Input), log.splice(0)][1]!,
+		emit: (...outputs: object[]): string[] => [driver.feed({ type: "timer", outputs } as never), log.splice(0)][1]!,
 		endWrite: (error: string | null = null): string[] =>
 			[writes.shift()!(error === null ? null : new Error(error)), log.splice(0)][1]!,
 	};
 }
 
 it("writes run one at a time; reads and messages that depend on them wait, and nothing else does", () => {
-	const { emit, endWrite, observed } = createDriver();
+	const { emit, endWrite, observed } = startDriver();
 	const outputs = [
 		{ type: "record" },
 		send("HAVE"),
@@ -70,12 +71,12 @@ it("writes run one at a time; reads and messages that depend on them wait, and n
 });
 
 it("without storage nothing waits", () => {
-	const { driver, emit } = createDriver({ hasStorage: false });
+	const { driver, emit } = startDriver({ hasStorage: false });
 	expect([emit(store("a"), READ, send("HAVE")), driver.checkpoint()()]).toEqual([["HAVE"], true]);
 });
 
 it("a checkpoint is reached when the writes before it have succeeded, whatever follows", () => {
-	const { driver, emit, endWrite, clock } = createDriver();
+	const { driver, emit, endWrite, clock } = startDriver();
 	emit(store("a"), send("HAVE"), store("b"));
 	const isReached = driver.checkpoint();
 	emit(store("c"));
@@ -89,7 +90,7 @@ it("a checkpoint is reached when the writes before it have succeeded, whatever f
 
 it("of the finders of a prime that wait to be stored only the latest is written, and no other prime is lost", () => {
 	const written: unknown[] = [];
-	const { driver, emit, storage } = createDriver();
+	const { driver, emit, storage } = startDriver();
 	const record = (exponent: number, finder: number): object => ({ type: "record", exponent, finder });
 	emit(store("a"), store("b"), record(13, 3), record(17, 3), record(13, 2), record(13, 1));
 	storage.write = (records) => void written.push(records);
@@ -98,7 +99,7 @@ it("of the finders of a prime that wait to be stored only the latest is written,
 });
 
 it("a long queue does not overflow the stack if the storage answers at once", () => {
-	const { driver, emit, endWrite, storage } = createDriver();
+	const { driver, emit, endWrite, storage } = startDriver();
 	emit(...times(10_000, () => store("a")));
 	storage.write = (_records, _isDurable, done) => done(null);
 	endWrite();
@@ -106,13 +107,13 @@ it("a long queue does not overflow the stack if the storage answers at once", ()
 });
 
 it("a node that is stopped while it performs an output sends nothing after that", () => {
-	const { driver, emit, storage } = createDriver();
+	const { driver, emit, storage } = startDriver();
 	storage["read-batches"] = () => driver.stop();
 	expect(emit(send("PING"), READ, send("PONG"))).toEqual(["PING"]);
 });
 
 it("a failed write is repeated every 5 s and reported once; meanwhile reads are served", () => {
-	const { emit, endWrite, clock } = createDriver();
+	const { emit, endWrite, clock } = startDriver();
 	for (let round = 0; round < 2; round++) {
 		emit(store("a", true), READ, store("b"));
 		expect([endWrite("full"), emit(READ)]).toEqual([["keeping-failed full", "read", "works: false"], ["read"]]);
@@ -127,7 +128,7 @@ it("a failed write is repeated every 5 s and reported once; meanwhile reads are 
 });
 
 it("at most 10,000 messages wait, and the others are counted for each failure", () => {
-	const { emit, endWrite, clock } = createDriver();
+	const { emit, endWrite, clock } = startDriver();
 	for (const count of [10_002, 0]) {
 		emit(store("a"), ...times(count, () => send("HAVE")));
 		endWrite("full");
@@ -141,7 +142,7 @@ it.for([
 	["has failed", ["a", "b, durably"]],
 	["is running again", ["b, durably"]],
 ] as const)("a node that stops while a write %s hands over %j, and then does nothing", ([state, handed]) => {
-	const { driver, emit, endWrite, clock } = createDriver();
+	const { driver, emit, endWrite, clock } = startDriver();
 	emit(store("a"), send("HAVE"), store("b", true));
 	if (state !== "is running") endWrite("full");
 	if (state === "is running again") clock.runUntil(5_000);

@@ -1,0 +1,106 @@
+// Builds the parts of a daemon that compute, and the handlers through which the core uses them:
+// `tests` runs the primality tests, `proofs` keeps the files that prove long tests, and `lists` are
+// imported results of the GIMPS project.
+import { join } from "node:path";
+import type { NodeConfig } from "../config/options.ts";
+import type { Engine } from "../engine/engine.ts";
+import { storeRunDetails } from "../gimps/run-details.ts";
+import { EngineAdapter } from "../hunting/engine-adapter.ts";
+import { KnownLists } from "../hunting/known-lists.ts";
+import { ProofFiles } from "../hunting/proofs/proof-files.ts";
+import type { SearchEngine } from "../hunting/search-engine.ts";
+import { SharedChecks } from "../hunting/shared-checks.ts";
+import type { Core } from "../node/core.ts";
+import type { EngineOutput, Input, ProofOutput } from "../node/events.ts";
+import type { Handlers } from "../peer/driver.ts";
+import type { Emit } from "../reports/events.ts";
+import type { Identity } from "../storage/identity.ts";
+
+/**
+ * Separate pools of compute processes for the search, for peers' claims of primes and for their
+ * proofs, so that none waits for another.
+ */
+export interface Engines {
+	readonly searchEngine: SearchEngine;
+	readonly checkEngine: Engine;
+	readonly proofEngine: Engine;
+}
+
+interface Dependencies extends Engines {
+	readonly core: Core;
+	readonly identity: Identity;
+	readonly folder: string;
+	readonly emit: Emit;
+	readonly feed: (input: Input) => void;
+	readonly now: () => number;
+	/** See Driver.checkpoint(). */
+	readonly checkpoint: () => () => boolean;
+	readonly isStopping: () => boolean;
+}
+
+export type Computation = ReturnType<typeof createComputation>;
+
+export function createComputation(config: NodeConfig, dependencies: Dependencies) {
+	const { core, identity, folder, emit, feed, now, checkpoint, searchEngine, checkEngine, proofEngine } = dependencies;
+	/** Stopping the node makes running work fail, which is not worth logging. */
+	const logFailure: Emit = (name, facts) => {
+		if (!dependencies.isStopping()) emit(name, facts);
+	};
+	const lists = new KnownLists({
+		config,
+		key: identity.publicKey,
+		feed,
+		hasRoom: () => core.hasRoomForListedFactors,
+		checkpoint,
+		unpublishedRecords: () => core.unpublishedRecords,
+		isResolved: (exponent) => core.isResolved(exponent),
+		onFailure: (error) => logFailure("ledger", { ledger: error.message }),
+	});
+	const proofs = new ProofFiles({
+		folder: join(folder, "proofs"),
+		workers: config.workers,
+		isChecked: (exponent): boolean => core.exponentStatus(now(), exponent)?.state === "double-checked",
+		emit: emit,
+		onPlan: (plan) => emit("proof-planned", plan),
+		maxBytes: config["proof-disk"] * 2 ** 30,
+		engine: proofEngine,
+		feed,
+		onFailure: (error) => logFailure("proof-failed", { reason: error.message }),
+	});
+	// In a cluster, one process can run the short tests of announced primes for all nodes.
+	const sharedChecks = new SharedChecks(checkEngine);
+	const tests = new EngineAdapter({
+		config,
+		searchEngine,
+		checkEngine: sharedChecks,
+		proofs,
+		feed,
+		isCompositeHere: (exponent) => core.isCompositeHere(exponent),
+		triedElsewhere: (exponent) => lists.triedElsewhere(exponent),
+		// Logs whether the number that our test ended with (its residue) matches the one in the lists.
+		onResidue: (exponent, outcome) => {
+			const agrees = lists.agreesWith(exponent, outcome);
+			if (agrees !== null) {
+				emit(agrees ? "residue-confirmed" : "residue-contradicted", { exponent, res64: outcome.res64 });
+			}
+		},
+		onResult: (result) => storeRunDetails(folder, result),
+		onFailure: (name, error) => logFailure(name, { err: error }),
+	});
+	const handlers: Handlers<EngineOutput | ProofOutput> = {
+		test: ({ exponent, kind, isConfirmation }) => tests.test(exponent, kind, isConfirmation),
+		cancel: ({ exponent }) => tests.cancel(exponent),
+		check: ({ exponent }) => tests.check(exponent),
+		"read-piece": (output) => proofs.readPiece(output.id, output.hash, output.at),
+		"store-piece": ({ hash, at, bytes }) => proofs.storePiece(hash, at, bytes),
+		"check-proof": ({ exponent, hash, isHashOnly }) =>
+			isHashOnly ? proofs.keep(exponent, hash) : proofs.check(exponent, hash),
+		"drop-proof": ({ hash }) => proofs.drop(hash),
+	};
+	const engines = [searchEngine, checkEngine, proofEngine];
+	const workDone = () => ({
+		tests: tests.testsDone,
+		squarings: engines.reduce((sum, engine) => sum + engine.squarings(), 0),
+	});
+	return { lists, proofs, sharedChecks, tests, engines, workDone, handlers };
+}

@@ -1,0 +1,49 @@
+// Connects the driver's writes and reads to the node's database.
+import type { CoreStorage, Input, Records } from "../node/events.ts";
+import type { Done } from "../peer/driver.ts";
+import type { Emit } from "../reports/events.ts";
+import type { Batch } from "../search/batch.ts";
+import type { Want } from "../search/payloads.ts";
+import type { NodeDatabase } from "../storage/node-database.ts";
+import { StorageError } from "../storage/types.ts";
+
+interface Dependencies {
+	readonly database: NodeDatabase;
+	/** The node's public key. */
+	readonly key: string;
+	readonly emit: Emit;
+	readonly feed: (input: Input) => void;
+	readonly isStopping: () => boolean;
+	/** Called after each write, with the batches of the node's own journal that it has stored. */
+	readonly onOwnBatches: (batches: readonly Batch[]) => Promise<void>;
+}
+
+export function createStorage({ database, key, emit, feed, isStopping, onOwnBatches }: Dependencies): CoreStorage {
+	// Peers may ask for a damaged batch of results again and again, so an error that equals the
+	// previous one is not logged.
+	let lastReadError = "";
+	const readBatches = async (requestId: number, wants: readonly Want[]): Promise<void> => {
+		const result = await database.batches(wants).catch(({ message }: Error) => {
+			if (message !== lastReadError) emit("ledger", { ledger: message });
+			lastReadError = message;
+			return { batches: [], bytes: 0, remaining: [] };
+		});
+		feed({ type: "batches-read", id: requestId, ...result });
+	};
+
+	const write = async (records: Records, durable: boolean, done: Done): Promise<void> => {
+		const error = await database.write(records, { durable }).then(
+			() => null,
+			(reason: Error) => reason,
+		);
+		if (error !== null && !(error instanceof StorageError) && !isStopping()) throw error;
+		done(error);
+		if (error !== null) return;
+		await onOwnBatches((records.batches ?? []).map(({ batch }) => batch).filter((batch) => batch.key === key));
+	};
+
+	return {
+		write: (records, durable, done) => void write(records, durable, done),
+		"read-batches": (output) => void readBatches(output.id, output.wants),
+	};
+}

@@ -1,0 +1,166 @@
+// The peer's part of the log: the events of the core, one line for each new PRIME, and a summary at
+// growing intervals. Peers can send new PRIMEs at any rate, so those lines are rate-limited.
+import { dropOldest } from "../common/drop-oldest.ts";
+import { isKnownMersenne } from "../common/known-primes.ts";
+import { type Rate, TokenBucket } from "../common/token-bucket.ts";
+import type { Prime } from "../protocol/base/messages.ts";
+import type { NodeOutput } from "../protocol/events.ts";
+import type { ProtocolStatus } from "../protocol/status.ts";
+import type { AnyOutput, Clock } from "./driver.ts";
+
+/** Writes one line. reports/log-lines.ts has the level and the text of each event. */
+export type Log = (event: string, fields: object) => void;
+
+export interface GossipEvents {
+	/**
+	 * A PRIME that this node had not seen before. `forwarder` sent it with this `ttl`, and is null for
+	 * the node's own. `sent_to` are the peers to which it went on.
+	 */
+	readonly gossip: {
+		readonly exponent: number;
+		readonly originator: number;
+		readonly msg_id: number;
+		readonly forwarder: number | null;
+		readonly ttl: number;
+		readonly sent_to: readonly number[];
+	};
+	/** The counts are since the start. `finder` is null for 2^2 - 1, which every node starts with. */
+	readonly summary: Counts & {
+		readonly exponent: number;
+		readonly finder: number | null;
+		readonly peer_count: number;
+		/** The ids of the first 16. */
+		readonly peers: readonly number[];
+	};
+}
+
+type Counts = Record<"pings_sent" | "pings_received" | "pongs_sent" | "pongs_received" | "duplicates", number>;
+type Send = Extract<NodeOutput, { readonly type: "send" }>;
+
+interface Dependencies {
+	readonly log: Log;
+	readonly clock: Clock;
+	readonly status: () => ProtocolStatus;
+}
+
+/** The burst is enough for the greetings of a large class. A flood adds 300 kB a day. */
+const LINE_RATE: Rate = { burst: 100, perSecond: 1 / 60 };
+/** The lines that the limit withholds are reported this long after the first of them. */
+const WITHHELD_REPORT_MS = 60_000;
+/** Covers the time from a peer's greeting to its repetition with signatures. */
+const MAX_REMEMBERED_PRIMES = 256;
+/** The interval doubles: often for somebody who watches a start, and 1 MB a month afterwards. */
+const FIRST_SUMMARY_INTERVAL_MS = 15_000;
+const MAX_SUMMARY_INTERVAL_MS = 600_000;
+const MAX_LISTED_PEERS = 16;
+
+export class GossipLog {
+	readonly #dependencies: Dependencies;
+	readonly #counts: Counts = { pings_sent: 0, pings_received: 0, pongs_sent: 0, pongs_received: 0, duplicates: 0 };
+	readonly #limit: TokenBucket;
+	#linesWithheld = 0;
+	#largestLogged = 2;
+	/** "ORIGINATOR MSG_ID" of the latest PRIMEs that have a line. */
+	readonly #logged = new Set<string>();
+	/** The driver may hold a message back, so a line waits for the last output that sends its PRIME. */
+	readonly #waiting = new WeakMap<AnyOutput, GossipEvents["gossip"]>();
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+		this.#limit = new TokenBucket(dependencies.clock.now(), LINE_RATE);
+	}
+
+	start(): void {
+		this.#summarize(FIRST_SUMMARY_INTERVAL_MS);
+	}
+
+	/** Finds the new PRIMEs among the outputs for one input, before these are performed. */
+	decided(all: readonly AnyOutput[], now: number): void {
+		// The outputs of the search are of no interest here.
+		const outputs = all as readonly NodeOutput[];
+		let own: number | undefined;
+		for (const output of outputs) {
+			if (output.type !== "message-received" && output.type !== "send") continue;
+			const { message } = output;
+			if (message.msg_type !== "PRIME") continue;
+			if (output.type === "message-received") {
+				if (!output.duplicate) this.#onNewPrime(now, message, output, outputs);
+			} else if (isAnnouncement(message) && message.msg_id !== own) {
+				own = message.msg_id;
+				this.#onNewPrime(now, message, output, outputs);
+			}
+		}
+	}
+
+	performed(any: AnyOutput): void {
+		const output = any as NodeOutput;
+		const counts = this.#counts;
+		if (output.type === "event") return this.#dependencies.log(output.event, output.facts);
+		if (output.type !== "send" && output.type !== "message-received") return;
+		const { msg_type } = output.message;
+		if (output.type === "send") {
+			if (msg_type === "PING") counts.pings_sent += output.to.length;
+			if (msg_type === "PONG") counts.pongs_sent += output.to.length;
+		} else {
+			if (msg_type === "PING") counts.pings_received++;
+			if (msg_type === "PONG") counts.pongs_received++;
+			if (output.duplicate) counts.duplicates++;
+		}
+		const line = msg_type === "PRIME" ? this.#waiting.get(output) : undefined;
+		if (line !== undefined) this.#dependencies.log("gossip", line);
+	}
+
+	/** `first` is the output that reports the PRIME's arrival or, for an own PRIME, first sends it. */
+	#onNewPrime(now: number, prime: Prime, first: NodeOutput, outputs: readonly NodeOutput[]): void {
+		const { data: exponent, msg_originator: originator, msg_id, ttl } = prime;
+		if (ttl === 0 && this.#logged.has(`${originator} ${msg_id}`)) return;
+		if (!this.#mayLog(now, exponent)) return;
+		this.#logged.add(`${originator} ${msg_id}`);
+		dropOldest(this.#logged, MAX_REMEMBERED_PRIMES);
+		const sends = outputs.filter((output) => isCopyOf(prime, output));
+		const sent_to = sends.flatMap(({ to }) => to.map(({ peer }) => peer)).toSorted((a, b) => a - b);
+		const forwarder = first.type === "send" ? null : prime.msg_forwarder;
+		this.#waiting.set(sends.at(-1) ?? first, { exponent, originator, msg_id, forwarder, ttl, sent_to });
+	}
+
+	/** A flood must not hide a real prime, so a known one that is larger than any before is exempt. */
+	#mayLog(now: number, exponent: number): boolean {
+		if (exponent > this.#largestLogged && isKnownMersenne(exponent)) {
+			this.#largestLogged = exponent;
+			return true;
+		}
+		if (this.#limit.take(now)) return true;
+		if (++this.#linesWithheld === 1) this.#dependencies.clock.after(WITHHELD_REPORT_MS, () => this.#reportWithheld());
+		return false;
+	}
+
+	#reportWithheld(): void {
+		this.#dependencies.log("log-withheld", { of: "gossip", lines: this.#linesWithheld });
+		this.#linesWithheld = 0;
+	}
+
+	#summarize(nextInMs: number): void {
+		const { log, clock, status } = this.#dependencies;
+		const { largest, peers } = status();
+		const ids = peers.map(({ id }) => id).toSorted((a, b) => a - b);
+		log("summary", {
+			exponent: largest.exponent,
+			finder: largest.exponent === 2 ? null : largest.finder,
+			peer_count: ids.length,
+			peers: ids.slice(0, MAX_LISTED_PEERS),
+			...this.#counts,
+		} satisfies GossipEvents["summary"]);
+		clock.after(nextInMs, () => this.#summarize(Math.min(2 * nextInMs, MAX_SUMMARY_INTERVAL_MS)));
+	}
+}
+
+/** Whether a PRIME that this node sends is its own and new. Repetitions of old ones have ttl 0. */
+function isAnnouncement({ msg_originator, msg_forwarder, ttl }: Prime): boolean {
+	return msg_originator === msg_forwarder && ttl > 0;
+}
+
+function isCopyOf(prime: Prime, output: NodeOutput): output is Send {
+	if (output.type !== "send") return false;
+	const { msg_type, msg_originator, msg_id } = output.message;
+	return msg_type === "PRIME" && msg_originator === prime.msg_originator && msg_id === prime.msg_id;
+}

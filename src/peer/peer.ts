@@ -1,0 +1,134 @@
+// The peer: joins the protocol to TCP sockets, a clock and a log. Every message takes this way:
+//
+//   socket -> transport -> parseMessage() -> driver -> core.handle() -> driver -> transport -> sockets
+//
+// The core decides what to do, and has no I/O. It is either the protocol alone (protocol/node.ts),
+// or the protocol with the search for primes, which daemon/create-node.ts passes in. Nothing that
+// this file imports knows of the search, the arithmetic, the database or HTTP.
+import type { ConnectionInfo } from "../common/connection.ts";
+import { Transport, type TransportOptions } from "../net/transport.ts";
+import type { NodeInput } from "../protocol/events.ts";
+import { wireForm } from "../protocol/messages/kinds.ts";
+import { mistakeIn, mistakeInRest, parseMessage } from "../protocol/messages/parse.ts";
+import type { ProtocolStatus } from "../protocol/status.ts";
+import { type AnyOutput, Driver, type Handlers, type StateMachine, type Storage } from "./driver.ts";
+import { GossipLog, type Log } from "./gossip-log.ts";
+import { LinkConditioner } from "./link-conditioner.ts";
+import type { SystemClock } from "./system-clock.ts";
+
+/** The inputs that the peer produces. A "link" is one connection. */
+type PeerInput = Extract<NodeInput, { readonly type: "opened" | "received" | "closed" | "dial-failed" | "timer" }>;
+
+export interface PeerDependencies<Input, Output extends AnyOutput> {
+	readonly core: StateMachine<Input | PeerInput, Output> & { status(): ProtocolStatus };
+	readonly clock: SystemClock;
+	readonly log: Log;
+	/** They perform the outputs that do not concern links, such as the test of a claimed prime. */
+	readonly handlers: Partial<Handlers<Output>>;
+	/** Without storage, the peer forgets its primes when it stops. */
+	readonly storage?: Storage;
+	readonly observer?: Observer<Output>;
+}
+
+/** For metrics and the web page. It never influences the peer. */
+interface Observer<Output> {
+	performed(output: Output, at: number): void;
+	onLinkClosed(): void;
+	onMissingNewline(address: string, hint: string | undefined): void;
+	onConnectionRefused(host: string, reason: string): void;
+	onVisitorRefused(connection: ConnectionInfo, reason: string): void;
+}
+
+export interface Peer<Input, Output extends AnyOutput> {
+	readonly transport: Transport;
+	readonly driver: Driver<Input | PeerInput, Output>;
+	readonly conditioner: LinkConditioner;
+	/** Call this after transport.listen(), with the core's input "start". */
+	readonly start: (first: Input) => void;
+	readonly feed: (input: Input) => void;
+	/** Resolves when every link is closed. */
+	readonly stop: () => Promise<void>;
+}
+
+export function createPeer<Input, Output extends AnyOutput>(
+	options: TransportOptions,
+	{ core, clock, log, handlers, storage, observer }: PeerDependencies<Input, Output>,
+): Peer<Input, Output> {
+	// Others can connect between listen() and start(). Until then, their inputs wait here.
+	let early: (Input | PeerInput)[] | null = [];
+	const feed = (input: Input | PeerInput): void => (early === null ? driver.feed(input) : void early.push(input));
+
+	// Inwards: what happens on a link becomes an input of the core.
+	const onLine = (link: number, line: string): void => {
+		const received = parseMessage(line);
+		if (received.kind === "fault") {
+			// A protocol violation. The hint helps people who write their own node to find their mistake.
+			const fault = { ...received.fault, hint: mistakeIn(line) };
+			feed({ type: "received", link, received: { ...received, fault } });
+		} else if (conditioner.admits(received)) feed({ type: "received", link, received });
+	};
+	const transport = new Transport(options, {
+		opened: (opened) => feed({ type: "opened", opened }),
+		dialFailed: (address, reason) => feed({ type: "dial-failed", address, reason }),
+		line: onLine,
+		fault: (link, code) => feed({ type: "received", link, received: { kind: "fault", fault: { code } } }),
+		closed: (link, reason) => {
+			observer?.onLinkClosed();
+			feed({ type: "closed", link, reason });
+		},
+		unfinished: ({ address }, rest) => observer?.onMissingNewline(address, mistakeInRest(rest)),
+		refused: (host, reason) => observer?.onConnectionRefused(host, reason),
+		visitorRefused: (connection, reason) => observer?.onVisitorRefused(connection, reason),
+	});
+
+	// Outwards: messages pass through the conditioner, with which the user of a local cluster can
+	// delay them or cut a link. Normally it hands them straight to the transport.
+	const conditioner = new LinkConditioner({
+		send: (to, message) => {
+			const links = to.map(({ link }) => link);
+			transport.send(links, wireForm(message));
+		},
+		hangUp: (link, reason) => transport.hangUp(link, reason),
+		now: () => Date.now(),
+		clock,
+		wake: () => feed({ type: "timer" }),
+	});
+
+	// The driver gives each input to the core, and performs the outputs that the core returns.
+	const gossipLog = new GossipLog({ log, clock, status: () => core.status() });
+	const driver: Driver<Input | PeerInput, Output> = new Driver(core, {
+		clock,
+		connections: {
+			send: ({ to, message }) => conditioner.send(to, message),
+			"close-link": ({ link, reason }) => conditioner.hangUp(link, reason),
+			dial: ({ address, learnedFrom }) => transport.dial(address, learnedFrom),
+			trust: ({ link }) => transport.trust(link),
+			credit: ({ link, credit }) => transport.credit(link, credit),
+			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),
+		},
+		handlers,
+		storage,
+		observer: {
+			decided: (outputs, now) => gossipLog.decided(outputs, now),
+			performed: (output, at) => {
+				observer?.performed(output, at);
+				gossipLog.performed(output);
+			},
+			write: log,
+		},
+	});
+
+	const start = (first: Input): void => {
+		driver.feed(first);
+		gossipLog.start();
+		for (const input of early!) driver.feed(input);
+		early = null;
+	};
+	const stop = (): Promise<void> => {
+		driver.stop();
+		conditioner.releaseAll();
+		clock.stop();
+		return transport.stop();
+	};
+	return { start, stop, feed, transport, driver, conditioner };
+}
