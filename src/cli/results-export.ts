@@ -1,20 +1,19 @@
 // `gimps-node results --export`: writes the results that a node computed itself, with their proofs,
-// into a folder for GIMPS. With --primenet it also has AutoPrimeNet upload that folder.
+// into a folder for GIMPS; with --all, those of the other members too. With --primenet it also has
+// AutoPrimeNet upload that folder.
 import { join } from "node:path";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { path } from "../config/values.ts";
 import { AutoPrimeNet } from "../gimps/autoprimenet.ts";
-import { type ExportedResult, exportResults, parseResult, type StoredProof } from "../gimps/export-folder.ts";
-import { isComputedByOthers } from "../gimps/result.ts";
-import { readRunDetails } from "../gimps/run-details.ts";
+import { ExportFolder, parseResult } from "../gimps/export-folder.ts";
+import { noteExported } from "../gimps/exported-list.ts";
 import { forgetRefusals, notAccepted, REJECTED_FILE, uploadState } from "../gimps/upload-state.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
-import { CommandError } from "../platform/shutdown.ts";
-import { recordsOf } from "../search/batch.ts";
-import { proofsOf } from "../search/payloads.ts";
-import { readFormerPublicKeys } from "../storage/former-keys.ts";
-import { readPublicKey } from "../storage/identity.ts";
-import { DatabaseReader } from "../storage/reader.ts";
+import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
+import { sanitize } from "../common/printable-name.ts";
+import { computerOf, MembersExport } from "./export/members-export.ts";
+import { ProofSource } from "./export/proof-source.ts";
+import { readStoredResults, type StoredResult, type StoredResults } from "./export/stored-results.ts";
 import { plural } from "./terminal/format.ts";
 import { type Credit, creditFor } from "./work/credit.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./work/options.ts";
@@ -22,7 +21,10 @@ import { DATA_DIR, WORK_OPTIONS } from "./work/options.ts";
 const { user, computer, autoprimenet } = WORK_OPTIONS;
 
 export const EXPORT_OPTIONS = optionGroup("Report to GIMPS:", {
-	export: { help: "instead of printing, add this node's own results and their proofs to this folder", read: path },
+	export: {
+		help: "instead of printing, add this node's own results and their proofs to this folder; with --all, every member's",
+		read: path,
+	},
 	primenet: flagOption("with --export: let AutoPrimeNet upload the folder"),
 	user,
 	computer,
@@ -32,12 +34,13 @@ export const EXPORT_OPTIONS = optionGroup("Report to GIMPS:", {
 	},
 });
 
-interface Range {
+interface Selection {
 	readonly from: number;
 	readonly to: number | null;
+	readonly all: boolean;
 }
 
-type ExportConfig = Config<typeof EXPORT_OPTIONS> & Range;
+type ExportConfig = Config<typeof EXPORT_OPTIONS> & Selection;
 
 /**
  * GIMPS settled all smaller exponents decades ago, and a demonstration produces thousands of results
@@ -56,9 +59,21 @@ export async function exportForGimps(nodeFolder: string, folder: string, config:
 	}
 	const credit = creditFor(config, log);
 	try {
-		const added = await exportResults(await resultsToExport(nodeFolder, config), { folder, credit, log });
-		log(`added ${describe(added.results, added.proofs)} to ${folder}`);
-		await upload(folder, credit, config);
+		const stored = await resultsToExport(nodeFolder, config);
+		const target = new ExportFolder(folder, credit, log);
+		await target.correctUser([...stored.own, ...stored.others]);
+		let isComplete = true;
+		if (config.all) isComplete = await exportAll(nodeFolder, stored, target, credit);
+		else await exportOwn(stored.own, target);
+		const exported = [...stored.own, ...stored.others].filter(({ record }) => target.has(record));
+		noteExported(
+			nodeFolder,
+			exported.map(({ record }) => record.exponent),
+		);
+		log(`added ${describe(target.added.results.length, target.added.proofs)} to ${folder}`);
+		if (config.all) logMembers(target.added.results);
+		if (isComplete) await upload(folder, credit, config);
+		else log("interrupted; the same command continues");
 	} catch (error) {
 		if (!isSystemError(error)) throw error;
 		throw new CommandError(`--export: ${explainFileError(error)}`);
@@ -69,16 +84,55 @@ function lowestToUpload({ from, given }: ExportConfig): number {
 	return given.has("from") ? Math.min(from, MIN_USEFUL_EXPONENT) : MIN_USEFUL_EXPONENT;
 }
 
-async function resultsToExport(nodeFolder: string, config: ExportConfig): Promise<ExportedResult[]> {
-	const all = ownResults(nodeFolder, config);
+async function resultsToExport(nodeFolder: string, config: ExportConfig): Promise<StoredResults> {
+	const stored = await readStoredResults(nodeFolder, config);
 	const lowest = config.primenet ? lowestToUpload(config) : 0;
-	const wanted = all.filter(({ record }) => record.exponent >= lowest);
-	if (wanted.length < all.length) {
-		const count = plural(all.length - wanted.length, "result");
+	const isWanted = ({ record }: StoredResult): boolean => record.exponent >= lowest;
+	const unwanted = [...stored.own, ...stored.others].filter((result) => !isWanted(result));
+	if (unwanted.length > 0) {
+		const count = plural(unwanted.length, "result");
 		log(`left out ${count} for exponents below ${lowest}, which GIMPS has long settled; --from includes them`);
 	}
-	const detailsOf = await readRunDetails(nodeFolder);
-	return wanted.map((result) => ({ ...result, details: detailsOf(result.record) }));
+	return { ...stored, own: stored.own.filter(isWanted), others: stored.others.filter(isWanted) };
+}
+
+async function exportOwn(results: readonly StoredResult[], target: ExportFolder): Promise<void> {
+	const lacksLine = ({ details }: StoredResult): boolean => details?.programLine === "";
+	for (const { record } of results.filter(lacksLine)) {
+		log(`M${record.exponent} is left out: its program left no result line that agrees with its proof`);
+	}
+	await target.add(results.filter((result) => !lacksLine(result)));
+}
+
+/** Returns false if the user has interrupted it. */
+async function exportAll(
+	nodeFolder: string,
+	stored: StoredResults,
+	folder: ExportFolder,
+	credit: Credit,
+): Promise<boolean> {
+	const own = stored.own.map((result) => ({
+		...result,
+		fields: { computer: credit.computer ?? computerOf(result.member) },
+	}));
+	// If this node has repeated a member's test without a proof, the test with the proof is worth more.
+	const { first = [], last = [] } = Object.groupBy(own, ({ proof }) => (proof === undefined ? "last" : "first"));
+	await exportOwn(first, folder);
+	const isComplete = await untilInterrupted(async (signal) => {
+		const proofs = new ProofSource({ nodeFolder, dataDir: join(folder.path, DATA_DIR), proved: stored.proved, signal });
+		const members = new MembersExport(stored, { folder, credit, proofs, log });
+		await members.run().finally(() => proofs.close());
+		await exportOwn(last, folder);
+		members.report();
+		return true;
+	});
+	return isComplete === true;
+}
+
+function logMembers(added: readonly { readonly member: string }[]): void {
+	for (const [member, results] of Map.groupBy(added, (result) => result.member)) {
+		log(sanitize(`  ${plural(results.length, "result")} of ${member}`));
+	}
 }
 
 /** With --primenet, throws CommandError unless the server has accepted everything in the folder. */
@@ -118,38 +172,4 @@ async function upload(folder: string, credit: Credit, config: ExportConfig): Pro
 		);
 	}
 	if (failures.length > 0) throw new CommandError(failures.join("; "));
-}
-
-/**
- * The node may have given up a key because of a wrong residue, so only what can be verified is
- * taken from its former keys.
- */
-function ownResults(nodeFolder: string, range: Range): ExportedResult[] {
-	const isVerifiable = ({ record, proof }: ExportedResult): boolean => record.kind === "factor" || proof !== undefined;
-	const reader = new DatabaseReader(nodeFolder);
-	try {
-		const former = readFormerPublicKeys(nodeFolder).flatMap((key) => resultsOfKey(reader, key, nodeFolder, range));
-		return [...former.filter(isVerifiable), ...resultsOfKey(reader, readPublicKey(nodeFolder), nodeFolder, range)];
-	} finally {
-		reader.close();
-	}
-}
-
-function resultsOfKey(reader: DatabaseReader, key: string, nodeFolder: string, { from, to }: Range): ExportedResult[] {
-	const last = to ?? Number.MAX_SAFE_INTEGER;
-	const results: ExportedResult[] = [];
-	// A result and its proof may be in different batches.
-	const proofs = new Map<number, StoredProof>();
-	for (const batch of reader.batches({ key, from, to: last })) {
-		const records = recordsOf(batch).filter(
-			(record) => record.exponent >= from && record.exponent <= last && !isComputedByOthers(record),
-		);
-		results.push(...records.map((record) => ({ record, time: new Date(1_000 * batch.time) })));
-		for (const { exponent, power, hash } of proofsOf(batch)) {
-			proofs.set(exponent, { power, hash, file: join(nodeFolder, "proofs", `${hash}.proof`) });
-		}
-	}
-	return results.map((result) =>
-		result.record.kind === "PRP" ? { ...result, proof: proofs.get(result.record.exponent) } : result,
-	);
 }

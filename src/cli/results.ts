@@ -11,17 +11,16 @@ import { type Config, flagOption, optionGroup, UsageError } from "../config/read
 import { shortKey } from "../reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
 import { readRunDetails } from "../gimps/run-details.ts";
-import { memberNames } from "../http/member-names.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { dividesMersenne } from "../search/exponents.ts";
 import type { ResidueRecord, ResultRecord } from "../search/record.ts";
-import { NAME_EXPONENT, summarize } from "../search/journal-summaries.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { type Batch, recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";
 import { readPublicKey } from "../storage/identity.ts";
 import { DatabaseReader, type BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
+import { namesIn } from "./export/stored-results.ts";
 import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
 
 const RESULTS_OPTIONS = optionGroup("Results:", {
@@ -33,7 +32,7 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 	id: { ...NODE_OPTIONS.id, help: "id of the node, if it was started with --id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to print" },
-	all: flagOption("print the results of untrusted and rejected keys as well"),
+	all: flagOption("print the results of untrusted and rejected keys as well; with --export, add those of all members"),
 	mine: flagOption("print only the results of this node"),
 });
 
@@ -52,7 +51,8 @@ export const resultsCommand = defineCommand(
 				.example(
 					"$0 results --export for-gimps --primenet --user NAME",
 					"send the node's own results and proofs to GIMPS",
-				),
+				)
+				.example("$0 results --export for-gimps --all", "verify and collect the results of a whole club"),
 		handler: async (config, argv) => {
 			checkRange(config);
 			// The port has a default, so `config` does not show whether the user gave one.
@@ -60,8 +60,8 @@ export const resultsCommand = defineCommand(
 			if (config.export === null && "primenet" in argv) {
 				throw new UsageError("--primenet needs --export: give a folder for the results");
 			}
-			if (config.export !== null && config.all) {
-				throw new UsageError("--export takes only the node's own results: leave out --all");
+			if (config.export !== null && config.all && config.mine) {
+				throw new UsageError("--export takes either --all or --mine: leave out one of them");
 			}
 			const folder = findDatabaseFolder(config, isNodeSpecified);
 			await (config.export === null ? print(config, folder) : exportForGimps(folder, config.export, config));
@@ -103,14 +103,6 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 	} finally {
 		reader.close();
 	}
-}
-
-function namesIn(reader: DatabaseReader): (key: string) => string {
-	const names = new Map<string, string>();
-	for (const { key, name } of reader.batches({ from: NAME_EXPONENT, to: NAME_EXPONENT }).map(summarize)) {
-		if (name !== undefined) names.set(key, name);
-	}
-	return memberNames(Array.from(names, ([key, name]) => ({ key, name })));
 }
 
 /**

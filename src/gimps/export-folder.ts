@@ -6,7 +6,7 @@ import { createReadStream, existsSync, mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
-import type { ResultRecord } from "../search/record.ts";
+import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import { type ByteString, fromByteString, toByteString } from "./byte-string.ts";
 import { withFileLock } from "./file-lock.ts";
 import { gimpsRecordResult, type GimpsResult, type GimpsResultOptions } from "./result.ts";
@@ -17,61 +17,117 @@ import { notAccepted, RESULTS_FILE, uploadState } from "./upload-state.ts";
 export interface ExportedResult {
 	readonly record: ResultRecord;
 	readonly time: Date;
+	/** What the member who computed it is called. */
+	readonly member: string;
+	/** If it has a `programLine`, that is written instead of a line of ours. */
 	readonly details?: RunDetails | undefined;
 	/** The proof that the test made, if any. Its file may have been deleted since. */
 	readonly proof?: StoredProof | undefined;
+	/** Replaces fields of our line. A field that is undefined is left out. */
+	readonly fields?: GimpsResult;
 }
 
 export interface StoredProof {
 	readonly file: string;
 	readonly power: number;
+	readonly bytes: number;
 	/** The SHA-256 of the file, in base64url. */
 	readonly hash: string;
 }
 
-interface ExportOptions {
-	readonly folder: string;
-	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
-	readonly log: (line: string) => void;
-}
+type Credit = Pick<GimpsResultOptions, "user" | "computer">;
+type Log = (line: string) => void;
 
-/** Returns how many results and proofs were added. Rejects with the system's errors. */
-export function exportResults(results: readonly ExportedResult[], { folder, credit, log }: ExportOptions) {
-	mkdirSync(folder, { recursive: true });
-	const path = join(folder, RESULTS_FILE);
-	return withFileLock(path, { log }, async () => {
-		await correctUser(results, folder, credit.user);
-		const earlier = readText(path);
-		const present = new Set(earlier.split("\n").map((line) => identityOf(parseResult(line))));
-		const lines: string[] = [];
-		let proofs = 0;
-		for (const { record, time, details, proof } of results) {
-			// Our own tests always have a shift, so one without is not ours even if its details are lost.
-			const isUnshifted = record.kind === "PRP" && record.shift === 0;
-			const programLine = details === undefined && isUnshifted ? "" : details?.programLine;
-			if (programLine === "") {
-				log(`M${record.exponent} is left out: its program left no result line that agrees with its proof`);
-				continue;
+/** Its methods reject with the system's errors. */
+export class ExportFolder {
+	readonly path: string;
+	/** What add() has written so far. */
+	readonly added = { results: [] as ExportedResult[], proofs: 0 };
+	readonly #file: string;
+	readonly #credit: Credit;
+	readonly #log: Log;
+	/** The identities of the results in the file, when it was last read or written. */
+	#present = new Set<string>();
+	/** The text that they stand for, except for lines that were added since. */
+	#parsedText: ByteString = "";
+
+	constructor(path: string, credit: Credit, log: Log) {
+		this.path = path;
+		this.#file = join(path, RESULTS_FILE);
+		this.#credit = credit;
+		this.#log = log;
+		this.#read();
+	}
+
+	/** Whether the folder has this result, whoever computed it. */
+	has(record: ResultRecord): boolean {
+		return this.#present.has(identityOfRecord(record));
+	}
+
+	add(results: readonly ExportedResult[]): Promise<void> {
+		return this.#withLock(async () => {
+			const earlier = this.#read();
+			const lines: string[] = [];
+			for (const result of results) {
+				if (this.has(result.record)) continue;
+				lines.push(`${await this.#copyProofAndFormat(result)}\n`);
+				this.#present.add(identityOfRecord(result.record));
+				this.added.results.push(result);
 			}
-			const identity = identityOf(
-				programLine === undefined ? gimpsRecordResult(record, { time }) : JSON.parse(programLine),
-			);
-			if (present.has(identity)) continue;
-			present.add(identity);
-			const md5 = proof && (await copyProof(proof, join(folder, "proof", `${record.exponent}-${proof.power}.proof`)));
-			if (md5 !== undefined) proofs++;
-			else if (proof !== undefined) {
-				log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
+			if (lines.length === 0) return;
+			// The lines come last: after an interruption, the next export copies their proofs again.
+			const lineBreak = earlier === "" || earlier.endsWith("\n") ? "" : "\n";
+			const text = toByteString(lineBreak + lines.join(""));
+			appendText(this.#file, text);
+			this.#parsedText = earlier + text;
+		});
+	}
+
+	/**
+	 * If some of these results were exported for another user, as after a typing error, changes the name
+	 * in those that the server has not accepted.
+	 */
+	async correctUser(results: readonly ExportedResult[]): Promise<void> {
+		const { user } = this.#credit;
+		if (user === undefined) return;
+		const ours = new Set(results.map(({ record }) => identityOfRecord(record)));
+		await this.#withLock(async () => {
+			const corrected = new Map<ByteString, ByteString>();
+			for (const line of notAccepted(uploadState(this.path))) {
+				const result = parseResult(line);
+				if (ours.has(identityOfLine(result)) && (result["user"] ?? user) !== user) {
+					corrected.set(line, toByteString(JSON.stringify({ ...result, user })));
+				}
 			}
-			const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
-			const ownLine = gimpsRecordResult(record, { time, ...credit }, { ...details, proof: summary });
-			lines.push(`${programLine ?? JSON.stringify(ownLine)}\n`);
+			if (corrected.size === 0) return;
+			const text = readText(this.#file).replaceAll(/[^\r\n]+/g, (line) => corrected.get(line) ?? line);
+			await writeAtomically(this.#file, [Buffer.from(text, "latin1")]);
+		});
+	}
+
+	#withLock(action: () => Promise<void>): Promise<void> {
+		mkdirSync(this.path, { recursive: true });
+		return withFileLock(this.#file, { log: this.#log }, action);
+	}
+
+	#read(): ByteString {
+		const text = existsSync(this.#file) ? readText(this.#file) : "";
+		if (text !== this.#parsedText) this.#present = new Set(text.split("\n").map(parseResult).map(identityOfLine));
+		this.#parsedText = text;
+		return text;
+	}
+
+	async #copyProofAndFormat({ record, time, details, proof, fields }: ExportedResult): Promise<string> {
+		const md5 = proof && (await copyProof(proof, join(this.path, "proof", `${record.exponent}-${proof.power}.proof`)));
+		if (md5 !== undefined) this.added.proofs++;
+		else if (proof !== undefined) {
+			this.#log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
 		}
-		// The lines come last: after an interruption, the next export copies their proofs again.
-		const lineBreak = earlier === "" || earlier.endsWith("\n") ? "" : "\n";
-		if (lines.length > 0) appendText(path, toByteString(lineBreak + lines.join("")));
-		return { results: lines.length, proofs };
-	});
+		if (details?.programLine !== undefined) return details.programLine;
+		const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
+		const line = gimpsRecordResult(record, { time, ...this.#credit }, { ...details, proof: summary });
+		return JSON.stringify({ ...line, ...fields });
+	}
 }
 
 /** A line that is not JSON has no fields. */
@@ -79,46 +135,35 @@ export function parseResult(line: ByteString): GimpsResult {
 	return attempt(() => Object(JSON.parse(fromByteString(line))), {});
 }
 
-/**
- * If some of these results were exported for another user, as after a typing error, changes the name
- * in those that the server has not accepted.
- */
-async function correctUser(
-	results: readonly ExportedResult[],
-	folder: string,
-	user: string | undefined,
-): Promise<void> {
-	if (user === undefined) return;
-	const own = new Set(results.map(({ record }) => identityOf(gimpsRecordResult(record, {}))));
-	const corrected = new Map<ByteString, ByteString>();
-	for (const line of notAccepted(uploadState(folder))) {
-		const result = parseResult(line);
-		if (own.has(identityOf(result)) && (result["user"] ?? user) !== user) {
-			corrected.set(line, toByteString(JSON.stringify({ ...result, user })));
-		}
-	}
-	if (corrected.size === 0) return;
-	const path = join(folder, RESULTS_FILE);
-	const text = readText(path).replaceAll(/[^\r\n]+/g, (line) => corrected.get(line) ?? line);
-	await writeAtomically(path, [Buffer.from(text, "latin1")]);
+/** What makes a result the same, whichever program wrote its line, and for whom. */
+export function identityOfRecord(record: ResultRecord): string {
+	if (record.kind === "factor") return `${record.exponent} factor ${record.factor}`;
+	return `${record.exponent} ${record.kind} ${claimsPrime(record) ? "prime" : record.res64}`;
 }
 
-/** What makes a result the same, whichever version of the program wrote its line, and for whom. */
-function identityOf({ exponent, res64, factors }: GimpsResult): string {
-	return JSON.stringify([exponent, res64, factors]);
+/** The same for a result line. Other programs may write lower-case digits, and no residue for a prime. */
+export function identityOfLine({ status, exponent, worktype, res64, factors }: GimpsResult): string {
+	if (status === "F") return `${Number(exponent)} factor ${String(factors)}`;
+	const kind = worktype === "LL" ? "LL" : "PRP";
+	return `${Number(exponent)} ${kind} ${status === "P" ? "prime" : String(res64).toUpperCase()}`;
 }
 
 /**
  * Returns the MD5 of the file, by which GIMPS matches it with its result, or undefined if it is
  * missing or damaged.
  */
-async function copyProof({ file, hash }: StoredProof, target: string): Promise<string | undefined> {
+export async function md5IfIntact({ file, hash }: StoredProof): Promise<string | undefined> {
 	if (!existsSync(file)) return undefined;
 	const [md5, sha256] = [createHash("md5"), createHash("sha256")];
 	for await (const piece of createReadStream(file)) for (const each of [md5, sha256]) each.update(piece as Buffer);
-	if (sha256.digest("base64url") !== hash) return undefined;
-	await writeAtomically(target, createReadStream(file));
+	return sha256.digest("base64url") === hash ? md5.digest("hex") : undefined;
+}
+
+async function copyProof(proof: StoredProof, target: string): Promise<string | undefined> {
+	const md5 = await md5IfIntact(proof);
+	if (md5 === undefined) return undefined;
+	await writeAtomically(target, createReadStream(proof.file));
 	// Tells the node that it may delete this proof. Its folder may be read-only for this user.
-	attempt(() => writeFileSync(file.replace(/(\.proof)?$/, ".exported"), ""), undefined);
-	return md5.digest("hex");
+	attempt(() => writeFileSync(proof.file.replace(/(\.proof)?$/, ".exported"), ""), undefined);
+	return md5;
 }

@@ -10,6 +10,7 @@ import type { NodeConfig } from "../config/options.ts";
 import type {
 	Engine,
 	OverallProgress,
+	ResidueResult,
 	Stage,
 	TestKind,
 	TestOptions,
@@ -19,10 +20,12 @@ import type {
 } from "../engine/engine.ts";
 import type { TestingState } from "../http/contract.ts";
 import type { Input } from "../node/events.ts";
+import { VERSION } from "../platform/version.ts";
 import type { Verdict } from "../protocol/base/events.ts";
 import { MAX_CHECK_SECONDS } from "../protocol/limits.ts";
 import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT } from "../search/exponents.ts";
 import { FailurePause } from "../search/failure-pause.ts";
+import type { Provenance } from "../search/provenance.ts";
 import type { Proof } from "../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../search/shared/events.ts";
 import type { ProofFiles } from "./proofs/proof-files.ts";
@@ -328,7 +331,12 @@ function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
 		return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
 	}
 	const { kind, res64, shift, isUnconfirmed } = result;
-	return { kind, res64, shift, ...(proof && { proof }), ...(isUnconfirmed && { isUnconfirmed }) };
+	const published = proof && { proof, provenance: provenanceOf(result) };
+	return { kind, res64, shift, ...published, ...(isUnconfirmed && { isUnconfirmed }) };
+}
+
+function provenanceOf({ programLine, transformLength, errors, failedChecks = 0 }: ResidueResult): Provenance {
+	return programLine === undefined ? { version: VERSION, transformLength, errors, failedChecks } : { programLine };
 }
 
 /** Describes a running test for GET /state. Returns null before the engine's first report. */

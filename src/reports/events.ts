@@ -81,7 +81,7 @@ interface DaemonEvents {
 	readonly "proof-planned": Readonly<Record<"exponent" | "power" | "wanted" | "disk_mb", number>>;
 	readonly "checking-proof": Readonly<Record<"exponent" | "percent" | "seconds_to_go", number>>;
 	/** An own proof that had not been exported. `checked`: whether another node had confirmed its result. */
-	readonly "proof-deleted": Hint & { readonly exponent: number; readonly checked: boolean };
+	readonly "proof-deleted": Hint & { readonly exponent: number; readonly checked: boolean; readonly foreign?: true };
 	/** Proofs of programs that nobody has checked or exported are kept beyond --proof-disk. */
 	readonly "proofs-over-limit": Hint & { readonly proofs: number };
 	readonly "program-self-test": ProgramTest;

@@ -240,7 +240,7 @@ export const LOG_LINES = {
 		"processor-behind": { sentence: "has a processor that cannot keep up with {program}: {reason}; {hint}" },
 		"proof-deleted": {
 			sentence: (fact) =>
-				`deleted its ${fact("checked") === "true" ? "" : "unchecked and "}unexported proof for 2^{exponent} - 1 to make room: {hint}`,
+				`deleted ${fact("foreign") === "true" ? "another member's" : "its"} ${fact("checked") === "true" ? "" : "unchecked and "}unexported proof for 2^{exponent} - 1 to make room: {hint}`,
 		},
 		"proofs-over-limit": {
 			sentence: "exceeds --proof-disk by {proofs} proofs that nobody has checked or exported: {hint}",

@@ -6,6 +6,7 @@
 //   <hash>.part               being downloaded from a peer, or verified; both continue after a restart
 //   <hash>.proof              complete, and offered to peers: our own, verified, or passed on without workers
 //   <hash>.own                marks a proof of this node, and says whether another program made it
+//   <hash>.verified           the residue that the proof was found to prove
 //   <hash>.exported           empty; `results --export` has copied the proof
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
 import { createHash } from "node:crypto";
@@ -229,6 +230,8 @@ export class ProofFiles {
 			.finally(() => this.#progress.delete(hash));
 		// Like GIMPS, all nodes test to base 3, so that their residues can be compared.
 		if (base !== 3 || refusal !== null) return { type: "false" };
+		// Without the marker, an export verifies the proof again.
+		await writeFile(this.#path(hash, "verified"), res64).catch((error: unknown) => this.#report(error));
 		await this.#offer(hash);
 		return { type: "holds", res64 };
 	}
@@ -262,7 +265,7 @@ export class ProofFiles {
 		return this.#queue;
 	}
 
-	#path(hash: string, extension: "part" | "proof" | "own"): string {
+	#path(hash: string, extension: "part" | "proof" | "own" | "verified"): string {
 		return join(this.#options.folder, `${hash}.${extension}`);
 	}
 

@@ -1,5 +1,6 @@
-// Deletes stored proofs when they take too much space: first those of other nodes, then exported ones,
-// then the node's other proofs, each group oldest first. Deleting an unexported own proof is logged.
+// Deletes stored proofs when they take too much space: first exported ones that no peer needs, then
+// those of other nodes, then the node's own, each group oldest first. Deleting a proof that was not
+// exported is logged.
 // A card fills the limit within days, so its proofs stay beyond it until they are checked or exported,
 // as long as the disk has room. proof-files.ts describes the files.
 import { readdir, readFile, stat } from "node:fs/promises";
@@ -12,9 +13,11 @@ import { readHeader } from "./proof-header.ts";
 /** The content of a .own file. It is empty for a proof by our own engine. */
 export const BY_PROGRAM = "program";
 export const EXPORT_HINT = "run gimps-node results --export FOLDER regularly, or provide more disk and --proof-disk";
+const CLUB_HINT =
+	"if you report for all members, run gimps-node results --export FOLDER --all more often, or raise --proof-disk";
 const MAX_SHARE_OF_FREE_DISK = 0.9;
 /** Lower ranks are deleted first. */
-const RANK = { foreign: 0, exported: 1, unexported: 2 };
+const RANK = { finished: 0, foreign: 1, exported: 2, unexported: 3 };
 
 export interface PruneOptions {
 	readonly folder: string;
@@ -31,7 +34,7 @@ export async function pruneProofs(
 	{ folder, maxBytes, workers, isChecked, emit }: PruneOptions,
 	freeBytesOf = freeDiskBytes,
 ): Promise<number> {
-	const proofs = await listProofs(folder);
+	const proofs = await listProofs(folder, isChecked);
 	const diskBytes = MAX_SHARE_OF_FREE_DISK * proofs.reduce((sum, { size }) => sum + size, await freeBytesOf(folder));
 	let wantedBytes = 0;
 	let keptBytes = 0;
@@ -52,6 +55,9 @@ export async function pruneProofs(
 				continue;
 			}
 			emit("proof-deleted", { exponent, checked, hint: EXPORT_HINT });
+		} else if (rank === RANK.foreign) {
+			const { exponent } = await readHeader(path);
+			emit("proof-deleted", { exponent, checked: isChecked(exponent), foreign: true, hint: CLUB_HINT });
 		}
 		await removeProof(path);
 	}
@@ -61,23 +67,31 @@ export async function pruneProofs(
 
 /** Removes a proof with its markers, or a partial download. */
 export async function removeProof(path: string): Promise<void> {
-	for (const each of new Set([path, markerOf(path, "own"), markerOf(path, "exported")])) {
+	for (const each of new Set([path, markerOf(path, "own"), markerOf(path, "exported"), markerOf(path, "verified")])) {
 		await rm(each, { force: true });
 	}
 }
 
 /** The most valuable come first. */
-async function listProofs(folder: string): Promise<{ path: string; rank: number; size: number }[]> {
+async function listProofs(
+	folder: string,
+	isChecked: PruneOptions["isChecked"],
+): Promise<{ path: string; rank: number; size: number }[]> {
 	const paths = new Set((await readdir(folder)).map((name) => join(folder, name)));
-	const describe = async (path: string) => {
-		const { size, mtimeMs } = await stat(path);
-		const ownRank = paths.has(markerOf(path, "exported")) ? RANK.exported : RANK.unexported;
-		return { path, size, mtimeMs, rank: paths.has(markerOf(path, "own")) ? ownRank : RANK.foreign };
+	const rankOf = async (path: string): Promise<number> => {
+		const isOwn = paths.has(markerOf(path, "own"));
+		if (!paths.has(markerOf(path, "exported"))) return isOwn ? RANK.unexported : RANK.foreign;
+		return isOwn && !isChecked((await readHeader(path)).exponent) ? RANK.exported : RANK.finished;
 	};
-	const proofs = await Promise.all([...paths].filter((path) => path.endsWith(".proof")).map(describe));
+	const proofs = [];
+	// One at a time, since there may be more files than a process can open.
+	for (const path of [...paths].filter((each) => each.endsWith(".proof"))) {
+		const { size, mtimeMs } = await stat(path);
+		proofs.push({ path, size, mtimeMs, rank: await rankOf(path) });
+	}
 	return proofs.sort((a, b) => b.rank - a.rank || b.mtimeMs - a.mtimeMs);
 }
 
-function markerOf(path: string, marker: "own" | "exported"): string {
+export function markerOf(path: string, marker: "own" | "exported" | "verified"): string {
 	return path.replace(/\.proof$/, `.${marker}`);
 }

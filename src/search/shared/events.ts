@@ -7,6 +7,7 @@ import type { KeyFault } from "../../common/penalties.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
 import type { Proof, SharedPayload, SignedLease, Want } from "../payloads.ts";
+import type { Provenance } from "../provenance.ts";
 import type { FactorRecord, ListedFactor, ResidueRecord, WireRecord } from "../record.ts";
 import type { StoredAgenda } from "./stored-agenda.ts";
 
@@ -107,6 +108,8 @@ export interface Fork {
 export type TestOutcome = Pick<FactorRecord, "kind" | "factor" | "b1"> | ResidueOutcome;
 export interface ResidueOutcome extends Pick<ResidueRecord, "kind" | "res64" | "shift"> {
 	readonly proof?: Proof;
+	/** Published with the proof. */
+	readonly provenance?: Provenance;
 	/**
 	 * Set for a prime that has a proof, but no second run yet. The search publishes it at once, and
 	 * requests that run afterwards.

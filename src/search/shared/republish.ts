@@ -3,6 +3,7 @@
 // is published once.
 import type { Batch } from "../batch.ts";
 import { proofsOf, proofToWire } from "../payloads.ts";
+import { provenanceIn } from "../provenance.ts";
 import { packFactors, packRecord, type ResultRecord, resultsIn } from "../record.ts";
 import type { Consequences } from "./checks/consequences.ts";
 import type { Evidence } from "./checks/evidence.ts";
@@ -20,8 +21,10 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "isFactor" | "jou
 export function republish(now: number, batches: readonly Batch[], dependencies: Dependencies): void {
 	const { apply, emit, evidence, hasRoomForListedFactors, journals } = dependencies;
 	const proofs = new Map(batches.flatMap(proofsOf).map((proof) => [proof.exponent, proof]));
+	const allRecords = batches.flatMap(({ records }) => records);
+	const provenances = new Map(allRecords.filter((record) => provenanceIn(record)).map((record) => [record[0], record]));
 	let count = 0;
-	for (const record of batches.flatMap(({ records }) => records)) {
+	for (const record of allRecords) {
 		// After a mistake, the pending records pass to the next key, which must not inherit it.
 		if (journals.writer.isRetired) break;
 		const [exponent, kind] = record;
@@ -32,6 +35,7 @@ export function republish(now: number, batches: readonly Batch[], dependencies: 
 		const records = kind === "K" ? packFactors(results.filter((result) => result.kind === "factor")) : [record];
 		const proof = proofs.get(exponent);
 		if (kind === "R" && proof !== undefined) records.push(proofToWire(proof));
+		if (kind === "R" && provenances.has(exponent)) records.push(provenances.get(exponent)!);
 		const consequences = evidence.addOwnResults(now, results);
 		for (const each of records) journals.writer.add(now, each);
 		apply(now, consequences);

@@ -120,7 +120,7 @@ test("a valid received proof is sent to others, and stays if a later download wi
 		await nextInput();
 		// A proof that was valid before stays, even if a peer claims its hash for another exponent.
 		if (refusal !== null) files.drop(HASH);
-		await until("only one file is left", async () => (await readdir(folder)).length === 1);
+		await until("the download is gone", async () => !(await readdir(folder)).includes(`${HASH}.part`));
 		files.readPiece(1, HASH, 0);
 		expect(await nextInput()).toEqual({
 			type: "piece-read",

@@ -13,13 +13,15 @@ const MARKERS = {
 	19: { own: BY_PROGRAM },
 	23: { own: BY_PROGRAM, exported: "" },
 	29: {},
+	31: { exported: "", verified: "00000000000000AB" },
 };
 
 it.each([
-	{ maxBytes: 500, free: 1e6, kept: [11, 13, 17, 19, 23], logged: [] },
-	{ maxBytes: 400, free: 1e6, kept: [11, 13, 17, 19], logged: [] },
-	{ maxBytes: 100, free: 1e6, kept: [11, 19], logged: [17, 13, "proofs-over-limit"] },
-	{ maxBytes: 300, free: 0, kept: [13, 17, 19], logged: [11] },
+	{ maxBytes: 600, free: 1e6, kept: [11, 13, 17, 19, 23, 29], logged: [] },
+	{ maxBytes: 500, free: 1e6, kept: [11, 13, 17, 19, 23], logged: [29] },
+	{ maxBytes: 400, free: 1e6, kept: [11, 13, 17, 19], logged: [29] },
+	{ maxBytes: 100, free: 1e6, kept: [11, 19], logged: [17, 13, 29, "proofs-over-limit"] },
+	{ maxBytes: 300, free: 0, kept: [13, 17, 19], logged: [11, 29] },
 ])("keeps $kept with a limit of $maxBytes and $free bytes free", async ({ maxBytes, free, kept, logged }) => {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-prune-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -15,12 +15,13 @@ import { agreeing, contradicting, type Effect, hasConflict } from "../../knowled
 import { Knowledge } from "../../knowledge/knowledge.ts";
 import { type Entry, NOBODY } from "../../knowledge/table.ts";
 import { isLongTest, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../limits.ts";
-import { type Proof, proofToWire } from "../../payloads.ts";
+import { proofToWire } from "../../payloads.ts";
+import { provenanceToWire } from "../../provenance.ts";
 import { claimsPrime, findersIn, isResidueOfPrime, packRecord, type ResultRecord, toWire } from "../../record.ts";
 import { Checks } from "./checks.ts";
 import type { Consequences } from "./consequences.ts";
 import { Disputes } from "./disputes.ts";
-import { event, type Journal } from "../events.ts";
+import { event, type Journal, type ResidueOutcome } from "../events.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import { Postponed } from "../work/postponed.ts";
 import { RepeatedTests } from "./repeated-tests.ts";
@@ -153,11 +154,11 @@ export class Evidence {
 	 */
 	onTested(
 		now: number,
-		result: ResultRecord & { readonly proof?: Proof },
+		result: ResultRecord & Pick<ResidueOutcome, "proof" | "provenance">,
 		reason: Test["reason"] | "claim",
 	): Consequences {
 		const { journals, options, secondsPerTest } = this.#dependencies;
-		const { exponent, proof } = result;
+		const { exponent, proof, provenance } = result;
 		const claimant = claimsPrime(result) ? this.claimantOf(exponent) : undefined;
 		// Anybody can write the residue of a prime into a journal, so an untrusted claim takes nothing
 		// from a node that came to the exponent in its own search.
@@ -170,6 +171,7 @@ export class Evidence {
 			const nextResultInMs = (1_000 * secondsPerTest(exponent)) / options.workers;
 			journals.writer.add(now, toWire(result), nextResultInMs);
 			if (proof !== undefined) journals.writer.add(now, proofToWire({ ...proof, exponent }), nextResultInMs);
+			if (provenance !== undefined) journals.writer.add(now, provenanceToWire(exponent, provenance), nextResultInMs);
 			this.review.consequences.isEvidence = this.disputes.has(exponent);
 		}
 		if (reason === "untrusted" && result.kind !== "factor") {

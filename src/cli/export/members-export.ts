@@ -1,0 +1,154 @@
+// The part of `results --export --all` that exports the results of the other members. It takes nobody's
+// word: a factor is verified by division, and a test by its proof. Each result is written as soon as
+// it is verified, so an interrupted export loses no work. What is left out is reported with its reason.
+import { join } from "node:path";
+import { sanitize } from "../../common/printable-name.ts";
+import {
+	type ExportedResult,
+	ExportFolder,
+	identityOfLine,
+	identityOfRecord,
+	parseResult,
+} from "../../gimps/export-folder.ts";
+import { toByteString } from "../../gimps/byte-string.ts";
+import { KINDS } from "../../hunting/cards/kinds.ts";
+import { dividesMersenne } from "../../search/exponents.ts";
+import { claimsPrime } from "../../search/record.ts";
+import { plural } from "../terminal/format.ts";
+import { type Credit, creditFor } from "../work/credit.ts";
+import type { ProofProblem, ProofSource } from "./proof-source.ts";
+import type { StoredResult, StoredResults } from "./stored-results.ts";
+
+/** Gets the verified tests whose lines cannot name a program, and which AutoPrimeNet would not send. */
+const UNKNOWN_PROGRAM_FOLDER = "unknown-program";
+const MAX_NAMED_EXPONENTS = 10;
+
+type Reason = ProofProblem | "false-factor" | "factored" | "no-proof" | "unknown-program";
+
+interface Dependencies {
+	readonly folder: ExportFolder;
+	readonly credit: Credit;
+	readonly proofs: ProofSource;
+	readonly log: (line: string) => void;
+}
+
+export class MembersExport {
+	readonly #stored: StoredResults;
+	readonly #dependencies: Dependencies;
+	readonly #unknownProgram: ExportFolder;
+	readonly #leftOut = new Map<StoredResult, Reason>();
+
+	constructor(stored: StoredResults, dependencies: Dependencies) {
+		const { folder, credit, log } = dependencies;
+		this.#stored = stored;
+		this.#dependencies = dependencies;
+		this.#unknownProgram = new ExportFolder(join(folder.path, UNKNOWN_PROGRAM_FOLDER), credit, log);
+	}
+
+	async run(): Promise<void> {
+		const { folder } = this.#dependencies;
+		const { own, others } = this.#stored;
+		const isFactor = ({ record }: StoredResult): boolean =>
+			record.kind === "factor" && dividesMersenne(record.exponent, record.factor);
+		const factors = new Set(others.filter(isFactor));
+		await folder.add([...factors].map(withMember));
+		const factored = new Set([...own.filter(isFactor), ...factors].map(({ record }) => record.exponent));
+		// A prime must not wait behind days of other checks.
+		const isPrime = ({ record }: StoredResult): number => Number(claimsPrime(record));
+		for (const result of others.toSorted((a, b) => isPrime(b) - isPrime(a))) {
+			if (folder.has(result.record)) continue;
+			const reason = factored.has(result.record.exponent) ? "factored" : await this.#exportTest(result);
+			if (reason !== null) this.#leftOut.set(result, result.record.kind === "factor" ? "false-factor" : reason);
+		}
+	}
+
+	/** Call this last, since an own result may have taken the place of one that was left out. */
+	report(): void {
+		const { folder, log } = this.#dependencies;
+		const leftOut = [...this.#leftOut].filter(([{ record }]) => !folder.has(record));
+		for (const [reason, entries] of Map.groupBy(leftOut, ([, each]) => each)) {
+			const results = entries.map(([result]) => result);
+			for (const [member, ofMember] of Map.groupBy(results, (result) => result.member)) {
+				const count = plural(ofMember.length, reason === "false-factor" ? "factor" : "test");
+				log(sanitize(`left out ${count} of ${member} (${listExponents(ofMember)}): ${this.#explain(reason)}`));
+			}
+		}
+		const { listedFactors } = this.#stored;
+		if (listedFactors > 0) log(`left out ${plural(listedFactors, "factor")} from imported lists: no member found them`);
+	}
+
+	/** Returns why the test is left out, or null if it is not. */
+	async #exportTest(result: StoredResult): Promise<Reason | null> {
+		const { folder, credit, proofs } = this.#dependencies;
+		const { record, proof } = result;
+		if (record.kind !== "PRP" || proof === undefined) return "no-proof";
+		const named = withProgram(result, credit.user);
+		if (named === null && this.#unknownProgram.has(record)) return "unknown-program";
+		const problem = await proofs.verify(result.key, record, proof);
+		if (problem !== null) return problem;
+		if (named !== null) {
+			await folder.add([named]);
+			return null;
+		}
+		const anonymous = withMember(result);
+		await this.#unknownProgram.add([{ ...anonymous, fields: { ...anonymous.fields, program: undefined } }]);
+		return "unknown-program";
+	}
+
+	#explain(reason: Reason): string {
+		const reasons: Record<Reason, string> = {
+			"false-factor": "the division leaves a remainder",
+			factored: "a factor is known",
+			"no-proof": "a test without a proof cannot be verified here; its member can export it",
+			"no-node": "the proof is not on this machine; repeat this command while the node runs, and it asks its peers",
+			missing: "the proof is not on this machine, and no connected member has sent it; try again when more are on",
+			damaged: "the file of the proof is damaged; delete it, and repeat this command while the node runs",
+			false: "the proof is invalid, or proves another residue",
+			failed: "the proof could not be checked",
+			"unknown-program": `the journal does not say which program computed it; the verified proof and a line without a program are in ${this.#unknownProgram.path}`,
+		};
+		return reasons[reason];
+	}
+}
+
+/** GIMPS's field `computer` says whose machine computed a result. */
+export function computerOf(member: string): string | undefined {
+	return creditFor({ user: null, computer: member }, () => {}).computer;
+}
+
+function withMember(result: StoredResult): StoredResult {
+	return { ...result, fields: { computer: computerOf(result.member) } };
+}
+
+/** Adds what the journal says about the program. Null if it may have been another than ours. */
+function withProgram(result: StoredResult, user: string | undefined): ExportedResult | null {
+	const { record, provenance } = result;
+	const own = withMember(result);
+	if (provenance === undefined) return mayBeByOtherProgram(result) ? null : own;
+	if (!("programLine" in provenance)) {
+		const program = { name: "gimps-node", version: provenance.version };
+		return { ...own, details: provenance, fields: { ...own.fields, program } };
+	}
+	const line = parseResult(toByteString(provenance.programLine));
+	const isTest = line["status"] === (claimsPrime(record) ? "P" : "C") && line["worktype"] === "PRP-3";
+	if (!isTest || identityOfLine(line) !== identityOfRecord(record) || line["program"] === undefined) return null;
+	const credited = { ...line, user: user ?? line["user"], computer: computerOf(result.member) };
+	return { ...result, details: { programLine: JSON.stringify(credited) } };
+}
+
+/**
+ * Release 1.1.0 runs other programs, and does not say so in its journal. Our engine always has a
+ * shift; the programs for cards never have one.
+ */
+function mayBeByOtherProgram({ record, proof }: StoredResult): boolean {
+	if (record.kind === "factor" || proof === undefined) return false;
+	if (record.shift === 0) return true;
+	return KINDS.some((kind) => !kind.usesCard && record.exponent >= kind.minExponent && proof.power >= kind.minPower);
+}
+
+/** Claimed primes come first. */
+function listExponents(results: readonly StoredResult[]): string {
+	const names = results.map(({ record }) => `M${record.exponent}${claimsPrime(record) ? " as a prime" : ""}`);
+	const more = names.length - MAX_NAMED_EXPONENTS;
+	return names.slice(0, MAX_NAMED_EXPONENTS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}

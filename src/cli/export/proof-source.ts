@@ -1,0 +1,69 @@
+// Provides `results --export --all` with verified proofs of other members. A proof that the node has
+// verified is not checked again. Any other is checked here, which takes hours for a record exponent
+// and continues after an interruption.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { attempt } from "../../common/attempt.ts";
+import { createEngine } from "../../engine/create-engine.ts";
+import { type Engine, EngineError } from "../../engine/engine.ts";
+import { md5IfIntact, type StoredProof } from "../../gimps/export-folder.ts";
+import { looksLikeProofOf } from "../../hunting/proofs/proof-header.ts";
+import { markerOf } from "../../hunting/proofs/prune-proofs.ts";
+import type { ResidueRecord } from "../../search/record.ts";
+import { progressLine } from "../progress.ts";
+
+/** no-node: the file is missing, and no node runs that could fetch it. */
+export type ProofProblem = "no-node" | "missing" | "damaged" | "false" | "failed";
+
+interface Options {
+	readonly nodeFolder: string;
+	/** The folder for the saves of checks. */
+	readonly dataDir: string;
+	/** The residues that the node has obtained by checking proofs, for the exponents that have only one. */
+	readonly proved: ReadonlyMap<number, string>;
+	readonly signal: AbortSignal;
+}
+
+export class ProofSource {
+	readonly #options: Options;
+	readonly #progress = progressLine({ stream: process.stderr });
+	#engine: Engine | undefined;
+
+	constructor(options: Options) {
+		this.#options = options;
+	}
+
+	/** Null if the file is on this machine and proves the residue. Rejects when the signal is aborted. */
+	async verify(_key: string, { exponent, res64 }: ResidueRecord, proof: StoredProof): Promise<ProofProblem | null> {
+		this.#options.signal.throwIfAborted();
+		if (!existsSync(proof.file)) return "missing";
+		if ((await md5IfIntact(proof)) === undefined) return "damaged";
+		if (!(await looksLikeProofOf(exponent, proof.file))) return "false";
+		const marker = markerOf(proof.file, "verified");
+		const earlier = attempt(() => readFileSync(marker, "utf8"), this.#options.proved.get(exponent));
+		if (earlier === res64) return null;
+		const problem = await this.#check(proof.file, res64);
+		// The node's folder may be read-only for this user.
+		if (problem === null) attempt(() => writeFileSync(marker, res64), undefined);
+		return problem;
+	}
+
+	async close(): Promise<void> {
+		await this.#engine?.close();
+	}
+
+	async #check(file: string, res64: string): Promise<ProofProblem | null> {
+		const { dataDir, signal } = this.#options;
+		const { log, show } = this.#progress;
+		this.#engine ??= await createEngine({ workers: 1, threads: 1, nice: 0, dataDir, onLog: log });
+		try {
+			const verdict = await this.#engine.verifyProof(file, { signal, onProgress: show });
+			return verdict.base === 3 && verdict.refusal === null && verdict.res64 === res64 ? null : "false";
+		} catch (error) {
+			if (!(error instanceof EngineError)) throw error;
+			log(error.message);
+			return "failed";
+		} finally {
+			this.#progress.clear();
+		}
+	}
+}

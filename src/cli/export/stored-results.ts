@@ -1,0 +1,133 @@
+// Reads the results that can be reported to GIMPS from a node's database: its own, and those of the
+// other members. Nothing is verified here.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
+import { isComputedByOthers } from "../../gimps/result.ts";
+import { readRunDetails } from "../../gimps/run-details.ts";
+import { memberNames } from "../../http/member-names.ts";
+import { BY_PROGRAM, markerOf } from "../../hunting/proofs/prune-proofs.ts";
+import { recordsOf } from "../../search/batch.ts";
+import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
+import { proofsOf } from "../../search/payloads.ts";
+import { type Provenance, provenanceIn } from "../../search/provenance.ts";
+import type { ResultRecord } from "../../search/record.ts";
+import { readFormerPublicKeys } from "../../storage/former-keys.ts";
+import { readPublicKey } from "../../storage/identity.ts";
+import { DatabaseReader } from "../../storage/reader.ts";
+
+export interface StoredResult extends ExportedResult {
+	readonly key: string;
+	/** Which program ran the test, according to the journal. */
+	readonly provenance: Provenance | undefined;
+}
+
+export interface StoredResults {
+	readonly own: readonly StoredResult[];
+	/** In the order of their arrival, except that those of rejected keys come last. */
+	readonly others: readonly StoredResult[];
+	/** The residues that this node has obtained by checking proofs, for the exponents that have only one. */
+	readonly proved: ReadonlyMap<number, string>;
+	/** How many exponents have a factor only from an imported list. */
+	readonly listedFactors: number;
+}
+
+interface Selection {
+	readonly from: number;
+	readonly to: number | null;
+	/** Whether the results of the other members are wanted too. */
+	readonly all: boolean;
+}
+
+export function namesIn(reader: DatabaseReader): (key: string) => string {
+	const names = new Map<string, string>();
+	for (const { key, name } of reader.batches({ from: NAME_EXPONENT, to: NAME_EXPONENT }).map(summarize)) {
+		if (name !== undefined) names.set(key, name);
+	}
+	return memberNames(Array.from(names, ([key, name]) => ({ key, name })));
+}
+
+export async function readStoredResults(nodeFolder: string, selection: Selection): Promise<StoredResults> {
+	const ownKey = readPublicKey(nodeFolder);
+	const formerKeys = readFormerPublicKeys(nodeFolder);
+	const isOwn = (key: string): boolean => key === ownKey || formerKeys.includes(key);
+	const { results, proved, listed, rejected } = scan(
+		nodeFolder,
+		selection,
+		ownKey,
+		(key) => selection.all || isOwn(key),
+	);
+	const detailsOf = await readRunDetails(nodeFolder);
+	// The node may have given up a key because of a wrong residue, so only what can be verified is
+	// taken from its former keys.
+	const isReliable = ({ key, record, proof }: StoredResult): boolean =>
+		key === ownKey || record.kind === "factor" || proof !== undefined;
+	const withDetails = (result: StoredResult): StoredResult => ({
+		...result,
+		details: detailsOf(result.record) ?? detailsWithoutFile(result),
+	});
+	const isOwnAndReliable = (result: StoredResult): boolean => isOwn(result.key) && isReliable(result);
+	const others = selection.all ? results.filter((result) => !isOwnAndReliable(result)) : [];
+	for (const { record } of results) if (record.kind === "factor") listed.delete(record.exponent);
+	return {
+		own: results.filter(isOwnAndReliable).map(withDetails),
+		others: others.toSorted((a, b) => Number(rejected.has(a.key)) - Number(rejected.has(b.key))),
+		proved: rejected.has(ownKey) ? new Map() : proved,
+		listedFactors: listed.size,
+	};
+}
+
+/** For an own result that runs.jsonl lacks. An empty `programLine` says that the test is not ours. */
+function detailsWithoutFile({ record, proof, provenance }: StoredResult): ExportedResult["details"] {
+	if (provenance !== undefined) return provenance;
+	// Our own tests always have a shift.
+	if (record.kind === "PRP" && record.shift === 0) return { programLine: "" };
+	const marker = proof && attempt(() => readFileSync(markerOf(proof.file, "own"), "utf8"), "");
+	return marker === BY_PROGRAM ? { programLine: "" } : undefined;
+}
+
+function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, isWanted: (key: string) => boolean) {
+	const last = to ?? Number.MAX_SAFE_INTEGER;
+	const computed: { key: string; record: ResultRecord; time: Date }[] = [];
+	const proved = new Map<number, string>();
+	const listed = new Set<number>();
+	// By key and exponent, since these records may be in a later batch than their result.
+	const proofs = new Map<string, StoredProof>();
+	const provenances = new Map<string, Provenance>();
+	const reader = new DatabaseReader(nodeFolder);
+	try {
+		for (const batch of reader.batches({ from, to: last }).filter(({ key }) => isWanted(key))) {
+			const { key } = batch;
+			for (const record of recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= last)) {
+				if (!isComputedByOthers(record)) computed.push({ key, record, time: new Date(1_000 * batch.time) });
+				else if (record.kind === "factor" && all) listed.add(record.exponent);
+				else if (record.kind === "PRP" && key === ownKey) proved.set(record.exponent, record.res64);
+			}
+			for (const { exponent, ...proof } of proofsOf(batch)) {
+				proofs.set(`${key} ${exponent}`, { ...proof, file: join(nodeFolder, "proofs", `${proof.hash}.proof`) });
+			}
+			for (const record of batch.records) {
+				const provenance = provenanceIn(record);
+				if (provenance !== undefined) provenances.set(`${key} ${record[0]}`, provenance);
+			}
+		}
+		// The journal does not say which of several files this node has checked.
+		const offered = computed.filter(
+			({ key, record }) => record.kind === "PRP" && proofs.has(`${key} ${record.exponent}`),
+		);
+		for (const [exponent, tests] of Map.groupBy(offered, ({ record }) => record.exponent)) {
+			if (tests.length > 1) proved.delete(exponent);
+		}
+		const nameOf = namesIn(reader);
+		const results = computed.map((result): StoredResult => {
+			const test = result.record.kind === "PRP" ? `${result.key} ${result.record.exponent}` : "";
+			return { ...result, member: nameOf(result.key), proof: proofs.get(test), provenance: provenances.get(test) };
+		});
+		const { standing, forks, agenda } = reader.values();
+		const rejected = new Set([...standing.wrong, ...[...forks, ...(agenda?.mistakes ?? [])].map(({ key }) => key)]);
+		return { results, proved, listed, rejected };
+	} finally {
+		reader.close();
+	}
+}

@@ -1,0 +1,21 @@
+// The exponents whose results have been exported from a node's folder, one a line in exported.txt.
+// `results --export` writes the file, and the node reads it to count what is still to be reported.
+import { appendFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../common/attempt.ts";
+
+export function exportedListPath(nodeFolder: string): string {
+	return join(nodeFolder, "exported.txt");
+}
+
+export function readExported(nodeFolder: string): Set<number> {
+	const text = attempt(() => readFileSync(exportedListPath(nodeFolder), "latin1"), "");
+	return new Set(text.match(/\d+/g)?.map(Number));
+}
+
+/** The folder may be read-only for this user. The results then still count as not reported. */
+export function noteExported(nodeFolder: string, exponents: readonly number[]): void {
+	const added = [...new Set(exponents).difference(readExported(nodeFolder))];
+	if (added.length === 0) return;
+	attempt(() => appendFileSync(exportedListPath(nodeFolder), `\n${added.join("\n")}`), undefined);
+}
