@@ -1,6 +1,7 @@
 // Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The
 // engine saves its state when the user presses Ctrl-C. Unless the task needs no lock, the data
-// folder is locked while the engine runs, so that two processes never use the same save file.
+// folder is locked while the engine runs, so that two processes never use the same save file. If
+// another host takes the folder over, the task is aborted.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
@@ -17,6 +18,8 @@ export interface TaskOptions extends Omit<EngineOptions, "workers"> {
 	 * The option that chooses the folder, for the error message if it is locked. Default: --data-dir.
 	 */
 	readonly folderOption?: string;
+	/** The folder around `dataDir`, if the task writes there too. */
+	readonly protects?: string;
 	/** Set for tasks whose save files several processes can share. */
 	readonly needsNoLock?: true;
 }
@@ -29,19 +32,27 @@ export async function withEngine<T>(
 	options: TaskOptions,
 	task: (engine: Engine, signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
-	const lock = options.needsNoLock ? undefined : lockDataDir(options);
+	const lost = new AbortController();
+	const lock = options.needsNoLock ? undefined : await lockDataDir(options, (error) => lost.abort(error));
 	const engine = await createEngine({ workers: 1, ...options });
 	try {
-		return await untilInterrupted((signal) => task(engine, signal), SLOW_SAVE_MESSAGE);
+		const run = (interrupt: AbortSignal): Promise<T> => task(engine, AbortSignal.any([interrupt, lost.signal]));
+		return await untilInterrupted(run, SLOW_SAVE_MESSAGE);
+	} catch (error) {
+		// The task may have failed at a write that was refused.
+		throw lost.signal.aborted ? new CommandError((lost.signal.reason as StorageError).message) : error;
 	} finally {
 		await engine.close();
 		lock?.release();
 	}
 }
 
-function lockDataDir({ dataDir, folderOption = "--data-dir" }: TaskOptions): FolderLock {
+async function lockDataDir(options: TaskOptions, onLost: (error: StorageError) => void): Promise<FolderLock> {
+	const { dataDir, folderOption = "--data-dir", protects, onLog } = options;
+	const onWait = (holder: string, seconds: number): void =>
+		onLog?.(`${holder} has locked ${dataDir}, but shows no sign of life: taking the folder over in ${seconds} s`);
 	try {
-		return lockFolder(dataDir);
+		return await lockFolder(dataDir, { protects, onWait, onLost });
 	} catch (error) {
 		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
 		throw new CommandError(`${error.message}: stop that process first, or give another folder with ${folderOption}`);

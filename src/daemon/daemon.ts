@@ -15,6 +15,7 @@ import { reachableUrl } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
+import type { LeaseOptions } from "../storage/folder-lease.ts";
 import { readKeysSinceLastMistake } from "../storage/former-keys.ts";
 import { hasIdentity, openIdentity, replaceKey } from "../storage/identity.ts";
 import { idleFoldersBeside } from "../storage/idle-folders.ts";
@@ -56,6 +57,7 @@ const POLL_INTERVAL_MS = 100;
 export interface Dependencies {
 	readonly events: EventBus;
 	readonly recent: RecentEvents;
+	readonly lease: LeaseOptions;
 	readonly logLosses: LogLosses;
 	readonly respond?: Respond | undefined;
 	/** Replaces the port as the id of a node without --id and --join. */
@@ -90,7 +92,12 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 	const onReport = (line: string): void => emit("ledger", { ledger: line });
 	// A node with --throttle shares its machine with other work, so it saves the memory of a database
 	// thread.
-	const database = await openNodeDatabase({ folder, onReport, hasThread: given.throttle === 100 });
+	const database = await openNodeDatabase({
+		...dependencies.lease,
+		folder,
+		onReport,
+		hasThread: given.throttle === 100,
+	});
 	try {
 		for (const idle of hasIdentity(folder) ? [] : idleFoldersBeside(folder)) {
 			const hint = `to continue them with their key, stop this node, and replace ${folder} with that folder`;

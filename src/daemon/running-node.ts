@@ -1,12 +1,13 @@
 // Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it
-// again with a new key if the old one can no longer sign, and stops it on request or at the end of
-// its range.
+// again with a new key if the old one can no longer sign, and stops it on request, at the end of
+// its range, or when another host has taken its folder over.
 import type { NodeConfig } from "../config/options.ts";
 import type { NodeState } from "../http/contract.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
 import { alertOnPrimes } from "../hunting/prime-alert.ts";
 import { RecentEvents } from "../reports/recent-events.ts";
+import type { LeaseOptions } from "../storage/folder-lease.ts";
 import { readRespond } from "../teaching/respond/respond-file.ts";
 
 /**
@@ -18,7 +19,7 @@ export type StopReason = "requested" | "done" | "gave-up";
 export interface RunningNode {
 	/** Resolves once the node listens and has loaded its results. Rejects if it cannot start. */
 	readonly started: Promise<void>;
-	/** Resolves when the node has stopped. Rejects if it could not start, or not start again. */
+	/** Resolves when the node has stopped. Rejects if it could not start, or has lost its folder. */
 	readonly stopped: Promise<StopReason>;
 	/** These two are available once `started` has resolved. */
 	readonly status: () => NodeState;
@@ -33,16 +34,36 @@ export interface RunningNode {
 }
 
 /** The config must have passed checkNode(). */
-export function runNode(config: NodeConfig, dependencies: Omit<Dependencies, "recent" | "signal">): RunningNode {
+export function runNode(
+	config: NodeConfig,
+	dependencies: Omit<Dependencies, "recent" | "lease" | "signal">,
+): RunningNode {
 	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
 	const respond = config.respond === null ? dependencies.respond : readRespond(config.respond);
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);
 	const recent = new RecentEvents(dependencies.events);
+	const { emit } = dependencies.events;
+	let loss: Error | undefined;
+	const lease: LeaseOptions = {
+		signal: stopping.signal,
+		onWait: (holder, seconds) => emit("folder-locked", { holder, seconds_to_go: seconds }),
+		onLost: (error) => {
+			loss = error;
+			emit("folder-lost", { reason: error.message });
+			stop("requested");
+		},
+	};
 	let daemon: Daemon;
 	const start = async (): Promise<Daemon> =>
-		(daemon = await startDaemon(config, { ...dependencies, recent, respond: await respond, signal: stopping.signal }));
+		(daemon = await startDaemon(config, {
+			...dependencies,
+			recent,
+			lease,
+			respond: await respond,
+			signal: stopping.signal,
+		}));
 	let starting = start();
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {
@@ -59,9 +80,19 @@ export function runNode(config: NodeConfig, dependencies: Omit<Dependencies, "re
 			await (starting = start());
 		}
 	};
+	const stopped = supervise()
+		.catch((error: unknown) => {
+			// The node was stopped while it waited for its folder.
+			if (stopping.signal.aborted && error === stopping.signal.reason) return stopRequested;
+			throw error;
+		})
+		.finally(() => {
+			// This also replaces the errors of the writes that were refused.
+			if (loss !== undefined) throw loss;
+		});
 	return {
 		started,
-		stopped: supervise(),
+		stopped,
 		status: () => daemon.status(),
 		addresses: () => daemon.addresses,
 		whenStarted: (action) => void starting.then(action, () => {}),

@@ -1,11 +1,12 @@
 // A node publishes only what its peers need of a result. GIMPS wants more: the transform length for
 // the credit, the errors, a longer residue, and both bounds of P-1. The node appends these to
 // runs.jsonl in its folder, where `results --export` finds them.
-import { appendFileSync, createReadStream, existsSync } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { attempt } from "../common/attempt.ts";
 import type { FactoredResult, ResidueResult, TestResult } from "../engine/engine.ts";
+import { appendFileSync } from "../platform/retrying-files.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { ResultRecord } from "../search/record.ts";
 

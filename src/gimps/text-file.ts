@@ -10,14 +10,20 @@ import {
 	readSync,
 	realpathSync,
 	statSync,
-	truncateSync,
 	writeSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
-import { openSync, readLimitedSync, rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
+import {
+	openSync,
+	readLimitedSync,
+	rmSync,
+	syncFolderSync,
+	truncateSync,
+	writeFileSync,
+} from "../platform/retrying-files.ts";
 import { type ByteString, codecFor, fromByteString } from "./byte-string.ts";
 
 /**

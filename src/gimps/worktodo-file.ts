@@ -5,10 +5,10 @@
 //
 // Removing a line means rewriting the file. So in a long list of short assignments, finished lines
 // are crossed out in place, and removed together from time to time.
-import { statSync, truncateSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
-import { readFileSync, renameSync, rmSync } from "../platform/retrying-files.ts";
+import { readFileSync, renameSync, rmSync, truncateSync } from "../platform/retrying-files.ts";
 import { type ByteString, withoutBom } from "./byte-string.ts";
 import { type FileLockOptions, withFileLock } from "./file-lock.ts";
 import { finishReplacing, overwriteStart, readText, replaceText } from "./text-file.ts";

@@ -1,9 +1,11 @@
 // Wrappers of Node's functions that open, read, write, rename and remove files. On Windows a virus
 // scanner, an indexer or a backup program can lock a file for a moment, which makes these
 // operations fail; there they are retried for a few seconds. On other systems they are not retried.
+// Those that change a file also refuse to do so in a folder that was lost (write-fence.ts).
 import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { checkFences } from "./write-fence.ts";
 
 /** Below the 5 s after which Windows kills a process whose window was closed. */
 const RETRY_TIMEOUT_MS = 3_000;
@@ -19,14 +21,43 @@ export const readFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(readBy
  * ends.
  */
 export const readLimitedSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(readUpTo) : readUpTo);
-export const writeFileSync = withPathInErrors(IS_WINDOWS ? withRetriesSync(fs.writeFileSync) : fs.writeFileSync);
-export const openSync = IS_WINDOWS ? withRetriesSync(fs.openSync) : fs.openSync;
-export const renameSync = IS_WINDOWS ? withRetriesSync(fs.renameSync) : fs.renameSync;
-export const rmSync = IS_WINDOWS ? withRetriesSync(fs.rmSync) : fs.rmSync;
-export const open = IS_WINDOWS ? withRetries(promises.open) : promises.open;
+export const writeFileSync = fencedSync(
+	withPathInErrors(IS_WINDOWS ? withRetriesSync(fs.writeFileSync) : fs.writeFileSync),
+);
+export const appendFileSync = fencedSync(IS_WINDOWS ? withRetriesSync(fs.appendFileSync) : fs.appendFileSync);
+export const truncateSync = fencedSync(fs.truncateSync);
+export const openSync = fencedSync(IS_WINDOWS ? withRetriesSync(fs.openSync) : fs.openSync, isOpenedToWrite);
+export const renameSync = fencedSync(IS_WINDOWS ? withRetriesSync(fs.renameSync) : fs.renameSync);
+export const rmSync = fencedSync(IS_WINDOWS ? withRetriesSync(fs.rmSync) : fs.rmSync);
+export const open = fenced(IS_WINDOWS ? withRetries(promises.open) : promises.open, isOpenedToWrite);
 export const readFile = IS_WINDOWS ? withRetries(readBytes) : readBytes;
-export const rename = IS_WINDOWS ? withRetries(promises.rename) : promises.rename;
-export const rm = IS_WINDOWS ? withRetries(promises.rm) : promises.rm;
+export const writeFile = fenced(promises.writeFile);
+export const copyFile = fenced(promises.copyFile);
+export const rename = fenced(IS_WINDOWS ? withRetries(promises.rename) : promises.rename);
+export const rm = fenced(IS_WINDOWS ? withRetries(promises.rm) : promises.rm);
+
+function isOpenedToWrite(_path: fs.PathLike, flags: fs.OpenMode = "r", _mode?: fs.Mode | null): boolean {
+	return flags !== "r";
+}
+
+/** Checks the fences around the action's first argument. */
+function fencedSync<Args extends unknown[], Result>(
+	action: (...args: Args) => Result,
+	isWrite: (...args: NoInfer<Args>) => boolean = () => true,
+) {
+	return (...args: Args): Result => {
+		if (typeof args[0] === "string" && isWrite(...args)) checkFences(args[0]);
+		return action(...args);
+	};
+}
+
+function fenced<Args extends unknown[], Result>(
+	action: (...args: Args) => Promise<Result>,
+	isWrite?: (...args: NoInfer<Args>) => boolean,
+) {
+	const checked = fencedSync(action, isWrite);
+	return async (...args: Args): Promise<Result> => checked(...args);
+}
 
 function readUpTo(path: string, maxMib: number): Buffer {
 	const file = fs.openSync(path, "r");
@@ -105,6 +136,15 @@ function withPathInErrors<Args extends unknown[], Result>(action: (...args: Args
 			throw error;
 		}
 	};
+}
+
+export function syncFileSync(path: string): void {
+	const file = fs.openSync(path, "r+");
+	try {
+		fs.fsyncSync(file);
+	} finally {
+		fs.closeSync(file);
+	}
 }
 
 /** Makes renames in this folder survive a power cut, on systems that can sync folders. */

@@ -45,6 +45,10 @@ interface DaemonEvents {
 	/** After `gimps-node leave`, the begun tests are finished. The node stops next. */
 	readonly left: NoFields;
 	readonly "open-to-all": Hint & { readonly host: string };
+	/** A process on another host has locked the node's folder, and shows no sign of life. */
+	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };
+	/** Another host has taken the node's folder over. The node stops next. */
+	readonly "folder-lost": { readonly reason: string };
 	readonly "tests-left-behind": Hint & { readonly folder: string };
 	/** `peer` is the id of the key's node, if it is known. */
 	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };

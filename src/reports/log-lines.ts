@@ -195,6 +195,9 @@ export const LOG_LINES = {
 			text: "table unreachable",
 			sentence: "finds no other nodes, because no DHT bootstrap node answers",
 		},
+		"folder-locked": {
+			sentence: "takes its folder over in {seconds_to_go}, unless {holder} shows a sign of life",
+		},
 		"tests-left-behind": { sentence: "is a new node, and no node is running the tests in {folder}: {hint}" },
 		"range-apart": { sentence: "searches from {from}, far from all other nodes, which work near {others}: {hint}" },
 		"new-prime": {
@@ -262,6 +265,7 @@ export const LOG_LINES = {
 			sentence:
 				"stopped using its key, which has signed two versions of its journal: its folder was copied, or restored from a backup",
 		},
+		"folder-lost": { sentence: "stops: {reason}" },
 		"own-mistake": { sentence: "computed a wrong residue for 2^{exponent} - 1, and gives up its key: {hint}" },
 		"search-abandoned": { sentence: "stopped searching after {mistakes} wrong results: {hint}" },
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },

@@ -1,15 +1,17 @@
-// Creates the data folder and locks it, so that only one process uses it at a time. The lock is
-// SQLite's lock on an empty database. The operating system releases it when the process ends, even
-// after a crash, so there are no stale locks. A second attempt in the same process fails too.
+// Creates the data folder and locks it, so that only one process uses it at a time. On one host the
+// lock is SQLite's lock on an empty database. The operating system releases it when the process ends,
+// even after a crash, and a second attempt in the same process fails too. Other hosts are kept out
+// by a lease (folder-lease.ts).
 import { accessSync, constants, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
+import { type Lease, type LeaseOptions, takeLease } from "./folder-lease.ts";
 import { StorageError } from "./types.ts";
 import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./sqlite.ts";
 import { atExit } from "../platform/at-exit.ts";
-import { explainFileError } from "../platform/file-error.ts";
+import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
 /** isLocked() takes the lock for an instant, which must not make a start fail. */
@@ -29,40 +31,56 @@ export function makeFolder(folder: string, description = "the data folder"): voi
 	}
 }
 
-export type FolderLock = ReturnType<typeof lockFolder>;
+export type FolderLock = Lease;
 
 /**
  * Creates the folder if it is missing, and locks it until release() is called or the process ends.
- * Throws StorageError if another process holds the lock.
+ * Takes half a minute if a process on another host has left it locked. Rejects with StorageError if
+ * another process uses it.
  */
-export function lockFolder(folder: string): { readonly release: () => void } {
+export async function lockFolder(folder: string, options: LeaseOptions = {}): Promise<FolderLock> {
 	makeFolder(folder);
 	const pidFile = join(folder, "lock.pid");
 	let database: DatabaseSync | undefined;
+	let lease: Lease | undefined;
 	try {
 		database = openSqlite(join(folder, "lock.sqlite"));
 		takeLock(database, LOCK_WAIT_MS);
+		lease = await takeLease(folder, options);
 		// For the error message of a second process. After a crash this file remains, but the lock does
 		// not.
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
+		lease?.release();
 		if (database?.isOpen) database.close();
-		if (isBusy(error) && !lacksLocks(folder)) {
-			throw new StorageError("in-use", `the data folder ${folder} is in use by process ${describeHolder(pidFile)}`);
-		}
-		const reason = isSqliteError(error) ? explainSqlite(error, join(folder, "lock.sqlite")) : explainFileError(error);
-		throw new StorageError("unusable", `cannot lock the data folder: ${reason}`);
+		throw explainLockError(error, folder);
 	}
+	// This fails if the folder was lost, and then the file is that of the new holder.
+	const removePidFile = (): void => attempt(() => rmSync(pidFile, { force: true }), undefined);
+	// The lease outlasts a sudden exit, since compute processes may still be saving. The reference to
+	// the database also keeps it from being garbage-collected, which would release the lock.
+	const cancelAtExit = atExit(() => {
+		removePidFile();
+		database.close();
+	});
 	const release = (): void => {
-		cancelRelease();
+		cancelAtExit();
 		if (!database.isOpen) return;
-		rmSync(pidFile, { force: true });
+		removePidFile();
+		lease.release();
 		database.close();
 	};
-	// This reference also keeps the database from being garbage-collected, which would release the
-	// lock.
-	const cancelRelease = atExit(release);
-	return { release };
+	return { isTakenOver: lease.isTakenOver, release };
+}
+
+function explainLockError(error: unknown, folder: string): unknown {
+	if (isBusy(error) && !lacksLocks(folder)) {
+		const holder = describeHolder(join(folder, "lock.pid"));
+		return new StorageError("in-use", `the data folder ${folder} is in use by process ${holder}`);
+	}
+	if (!isSqliteError(error) && !isSystemError(error)) return error;
+	const reason = isSqliteError(error) ? explainSqlite(error, join(folder, "lock.sqlite")) : explainFileError(error);
+	return new StorageError("unusable", `cannot lock the data folder: ${reason}`);
 }
 
 /**

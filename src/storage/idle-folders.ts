@@ -4,6 +4,7 @@ import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { isLocked, lockHolder } from "./data-folder.ts";
+import { remoteHolder } from "./folder-lease.ts";
 
 /** The folders next to this one that have saves of tests, and whose nodes are not running. */
 export function idleFoldersBeside(folder: string): string[] {
@@ -17,7 +18,9 @@ export function nodeFoldersIn(dataDir: string): string[] {
 		.map((name) => join(dataDir, name));
 }
 
+/** Also true if a process on another host has crashed in it, which only waiting could show. */
 export function isInUse(folder: string): boolean {
+	if (remoteHolder(folder) !== undefined) return true;
 	return isLocked(folder) ?? processExists(lockHolder(folder));
 }
 

@@ -7,11 +7,16 @@ import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { hasRoomForThread } from "../platform/thread-limit.ts";
+import { checkFences } from "../platform/write-fence.ts";
 import { JournalSummaries, summarize } from "../search/journal-summaries.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import type { Want } from "../search/payloads.ts";
 import type { BatchesRead } from "../search/shared/events.ts";
 import { type FolderLock, lockFolder } from "./data-folder.ts";
+import { detachDatabase } from "./database-copy.ts";
+import { databasePath } from "./database.ts";
+import type { LeaseOptions } from "./folder-lease.ts";
+import { toStorageError } from "./sqlite.ts";
 import type { Reply, Request } from "./database-thread.ts";
 import { type Change, StorageError, type StoredState } from "./types.ts";
 import { type BatchTexts, type RecordsChunk, toBatch, toRow } from "./store.ts";
@@ -24,7 +29,7 @@ interface Server {
 	readonly thread: Worker | undefined;
 }
 
-interface OpenOptions {
+interface OpenOptions extends Pick<LeaseOptions, "signal" | "onWait" | "onLost"> {
 	/** Created if it is missing. */
 	readonly folder: string;
 	/** Receives one line for the log if a damaged database was moved aside. */
@@ -36,14 +41,21 @@ interface OpenOptions {
  * Locks the data folder and opens the database in it. Rejects with StorageError if the folder
  * cannot be used or is in use.
  */
-export async function openNodeDatabase({ folder, onReport, hasThread = true }: OpenOptions): Promise<NodeDatabase> {
+export async function openNodeDatabase(options: OpenOptions): Promise<NodeDatabase> {
+	const { folder, onReport, hasThread = true } = options;
 	if (hasThread && !hasRoomForThread()) {
 		throw new StorageError(
 			"unusable",
 			"a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v",
 		);
 	}
-	const lock = lockFolder(folder);
+	const lock = await lockFolder(folder, options);
+	try {
+		if (lock.isTakenOver) detachDatabase(databasePath(folder));
+	} catch (error) {
+		lock.release();
+		throw toStorageError(error, databasePath(folder));
+	}
 	// A thread's own port would not do: under `node --watch`, Node sends its messages through that.
 	const { port1: port, port2: servingPort } = new MessageChannel();
 	const thread = hasThread ? startThread(folder, servingPort) : await serveInThisThread(folder, servingPort);
@@ -56,7 +68,7 @@ export async function openNodeDatabase({ folder, onReport, hasThread = true }: O
 		if (reply.type === "error") throw new StorageError(reply.code, reply.message);
 		const { restored, report } = reply.value as { readonly restored: StoredState; readonly report?: string };
 		if (report !== undefined) onReport(report);
-		return new NodeDatabase(server, lock, restored);
+		return new NodeDatabase(folder, server, lock, restored);
 	} catch (error) {
 		await shutDown(server, lock);
 		throw error;
@@ -88,6 +100,7 @@ export class NodeDatabase {
 	readonly restored: StoredState;
 	/** Describes the stored journals, by key. Complete once records() has resolved. */
 	readonly summaries = new JournalSummaries();
+	readonly #folder: string;
 	readonly #server: Server;
 	readonly #lock: FolderLock;
 	/** The requests that wait for a reply, oldest first. */
@@ -99,7 +112,8 @@ export class NodeDatabase {
 	 */
 	#finalError: unknown;
 
-	constructor(server: Server, lock: FolderLock, restored: StoredState) {
+	constructor(folder: string, server: Server, lock: FolderLock, restored: StoredState) {
+		this.#folder = folder;
 		this.restored = restored;
 		this.#server = server;
 		this.#lock = lock;
@@ -121,7 +135,10 @@ export class NodeDatabase {
 	 * nothing was written; a later change may still succeed.
 	 */
 	async write(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
+		this.#assertNotLost();
 		await this.#request({ type: "write", change: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
+		// A change that was written during a takeover may be missing there, so it must not be announced.
+		this.#assertNotLost();
 		this.summaries.delete(change.dropKeys ?? []);
 		for (const { batch } of change.batches ?? []) this.summaries.add(summarize(batch));
 	}
@@ -164,6 +181,14 @@ export class NodeDatabase {
 		const closed = this.#request({ type: "close" });
 		this.#finalError = new StorageError("unusable", "the database is closed");
 		await closed;
+	}
+
+	#assertNotLost(): void {
+		try {
+			checkFences(this.#folder);
+		} catch (error) {
+			throw toStorageError(error, this.#folder);
+		}
 	}
 
 	#request<Result>(request: Request): Promise<Result> {

@@ -26,15 +26,15 @@ describe("the lock of a data folder", () => {
 	});
 
 	it("excludes other owners, also in the same process, and can be acquired again", async () => {
-		const lock = lockFolder(folder);
-		expect(() => lockFolder(folder)).toThrow(`the data folder ${folder} is in use by process ${process.pid}`);
+		const lock = await lockFolder(folder);
+		await expect(lockFolder(folder)).rejects.toThrow(`the data folder ${folder} is in use by process ${process.pid}`);
 		expect(await start().line("refused")).toContain(`in use by process ${process.pid}`);
 		lock.release();
 		lock.release();
-		const again = lockFolder(folder);
+		const again = await lockFolder(folder);
 		// A late release by the first owner changes nothing.
 		lock.release();
-		expect(() => lockFolder(folder)).toThrow("in use");
+		await expect(lockFolder(folder)).rejects.toThrow("in use");
 		again.release();
 	});
 
@@ -48,7 +48,7 @@ describe("the lock of a data folder", () => {
 				message: expect.stringContaining(`process ${child.pid}`),
 			});
 			await child.kill();
-			lockFolder(folder).release();
+			(await lockFolder(folder)).release();
 		}
 	});
 
@@ -59,11 +59,11 @@ describe("the lock of a data folder", () => {
 	});
 
 	it("names the host if the owner runs on another machine", async () => {
-		const lock = lockFolder(folder);
+		const lock = await lockFolder(folder);
 		await writeFile(join(folder, "lock.pid"), `1 not-${hostname()}\n`);
-		expect(() => lockFolder(folder)).toThrow(`in use by process 1 on not-${hostname()}`);
+		await expect(lockFolder(folder)).rejects.toThrow(`in use by process 1 on not-${hostname()}`);
 		await rm(join(folder, "lock.pid"));
-		expect(() => lockFolder(folder)).toThrow("in use by process (unknown)");
+		await expect(lockFolder(folder)).rejects.toThrow("in use by process (unknown)");
 		lock.release();
 	});
 

@@ -2,7 +2,7 @@
 import { lockFolder } from "../../src/storage/data-folder.ts";
 
 try {
-	lockFolder(process.argv[2] ?? "");
+	await lockFolder(process.argv[2] ?? "");
 	console.log("locked");
 } catch (error) {
 	console.log(`refused ${(error as Error).message}`);

@@ -81,6 +81,7 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 			...settings,
 			dataDir: join(config.dir, DATA_DIR),
 			folderOption: "--dir",
+			protects: config.dir,
 			keepsTrying: !config["exit-when-done"],
 			onLog,
 		},

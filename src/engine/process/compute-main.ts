@@ -3,6 +3,7 @@
 // When the channel to its parent closes, it saves its work and exits. Only an EngineError is
 // reported as a failed order; any other error is a bug and crashes the process.
 import { NORMAL_PRIORITY, suspendWithParent, trySetPriority } from "../../platform/priority.ts";
+import { addFence } from "../../platform/write-fence.ts";
 import { EngineError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
 import { removeOldFiles } from "../saves/remove-saves.ts";
@@ -41,6 +42,7 @@ function onOrder(order: Order): void {
 	switch (order.type) {
 		case "start":
 			send({ type: "started" });
+			for (const fence of order.fences) addFence(fence);
 			runner = createRunner(order.settings);
 			// A rejection is handled later, in runOrders().
 			runner.catch(() => {});

@@ -9,6 +9,7 @@ import { createInterface } from "node:readline";
 import { atExit } from "../../platform/at-exit.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { needsOwnSession, NORMAL_PRIORITY, trySetPriority } from "../../platform/priority.ts";
+import { fencesAround } from "../../platform/write-fence.ts";
 import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
 import { childEnvironment } from "./environment.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
@@ -69,7 +70,7 @@ export class ComputeProcess {
 		const earlyLines: string[] = [];
 		const log = (line: string): void =>
 			hasStarted ? listener.onReport({ type: "log", line }) : void earlyLines.push(line);
-		this.send({ type: "start", settings });
+		this.send({ type: "start", settings, fences: settings.dataDir === null ? [] : fencesAround(settings.dataDir) });
 		child.on("message", (report: Report) => {
 			hasStarted = true;
 			earlyLines.splice(0).forEach(log);

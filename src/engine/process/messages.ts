@@ -1,6 +1,7 @@
 // The IPC messages between the engine and its child processes. The parent sends orders, and the
 // child answers with reports. All messages are small, because the numbers under test never leave
 // the child.
+import type { Fence } from "../../platform/write-fence.ts";
 import type * as engine from "../engine.ts";
 import type { FactorOrder } from "../factoring/factor-search.ts";
 import type { KernelChoice } from "../limits.ts";
@@ -15,7 +16,7 @@ export type WorkOrder =
 
 export type Order =
 	/** The first message, before any work. */
-	| { readonly type: "start"; readonly settings: ComputeSettings }
+	| { readonly type: "start"; readonly settings: ComputeSettings; readonly fences: readonly Fence[] }
 	| ({ readonly id: number } & WorkOrder)
 	/** Asks the process to save this order's state and stop working on it. */
 	| { readonly type: "abort"; readonly id: number };

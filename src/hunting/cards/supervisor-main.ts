@@ -9,7 +9,8 @@ import { trySetPriority } from "../../platform/priority.ts";
 import { lockWhenFree } from "./supervisor.ts";
 
 const [nice, graceMs, path = "", ...args] = process.argv.slice(2);
-const lock = await lockWhenFree(process.cwd());
+// If another host has taken the folder over, the program must not even save.
+const lock = await lockWhenFree(process.cwd(), exit);
 trySetPriority(Number(nice));
 // Given a path as its name, mprime would first enter that folder, which has its owner's settings.
 const child = spawn(path, args, { argv0: basename(path), stdio: ["ignore", "pipe", "pipe"], windowsHide: true });

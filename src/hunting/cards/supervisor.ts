@@ -51,11 +51,11 @@ export async function runSupervised(command: readonly string[], options: Supervi
  * Locks a working directory, once the program that is still saving there has ended. On Linux it also
  * ends a program whose supervisor was killed together with the node.
  */
-export async function lockWhenFree(folder: string): Promise<FolderLock> {
+export async function lockWhenFree(folder: string, onLost?: () => void): Promise<FolderLock> {
 	for (;;) {
 		const holder = Number.parseInt(attempt(() => readFileSync(join(folder, "lock.pid"), "utf8"), ""));
 		try {
-			const lock = lockFolder(folder);
+			const lock = await lockFolder(folder, { onLost });
 			if (holder > 1 && holder !== process.pid && isGroupIn(folder, holder)) killGroup(holder);
 			return lock;
 		} catch (error) {

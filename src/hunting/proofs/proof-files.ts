@@ -11,7 +11,7 @@
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
-import { copyFile, link, mkdir, readdir, stat, writeFile } from "node:fs/promises";
+import { link, mkdir, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import {
@@ -31,7 +31,7 @@ import {
 import { proofSpace } from "../../engine/proof-space.ts";
 import type { Input } from "../../node/events.ts";
 import { isSystemError } from "../../platform/file-error.ts";
-import { open, rename, rm } from "../../platform/retrying-files.ts";
+import { copyFile, open, rename, rm, writeFile } from "../../platform/retrying-files.ts";
 import { PROOF_PIECE_BYTES } from "../../search/limits.ts";
 import type { Proof } from "../../search/payloads.ts";
 import type { KeepOutcome, PartialDownload, ProofVerdict } from "../../search/shared/events.ts";

@@ -1,0 +1,69 @@
+// Copies a database that a process on another host may have open. SQLite cannot share a database
+// with a write-ahead log between hosts: even a reader would rebuild the log's index under the writer.
+import { closeSync, copyFileSync, existsSync, openSync, readSync } from "node:fs";
+import { dirname } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { explainFileError, isSystemError } from "../platform/file-error.ts";
+import { renameSync, rmSync, syncFileSync, syncFolderSync } from "../platform/retrying-files.ts";
+import { StorageError } from "./types.ts";
+
+/** The header changes whenever the log starts again: https://sqlite.org/fileformat.html#walformat */
+const LOG_HEADER_BYTES = 32;
+/** A log starts again after about 4 MB of writes. */
+const MAX_ATTEMPTS = 10;
+
+/**
+ * Copies the main file, and then the log. Unless the log has started again in between, it contains
+ * every page that changed in the main file meanwhile, so the copy is consistent. Throws StorageError.
+ */
+export function copyDatabase(from: string, to: string): void {
+	try {
+		for (let attempts = 0; attempts < MAX_ATTEMPTS; attempts++) {
+			const header = logHeader(from);
+			copyFileSync(from, to);
+			rmSync(`${to}-wal`, { force: true });
+			try {
+				copyFileSync(`${from}-wal`, `${to}-wal`);
+			} catch (error) {
+				if (!isSystemError(error) || error.code !== "ENOENT") throw error;
+			}
+			if (logHeader(from) === header) return;
+		}
+	} catch (error) {
+		if (!isSystemError(error)) throw error;
+		throw new StorageError("unusable", `cannot copy the database: ${explainFileError(error, to)}`);
+	}
+	throw new StorageError("unusable", `${from} changes too fast to be read from this host: try again`);
+}
+
+/**
+ * Replaces the files of a database with copies, after a takeover of its folder. If the old holder
+ * wakes up, then whatever SQLite still writes, even when it closes, goes to files that are gone.
+ */
+export function detachDatabase(path: string): void {
+	if (!existsSync(path)) return;
+	const copy = `${path}.copy`;
+	try {
+		copyDatabase(path, copy);
+		const suffixes = ["", "-wal"].filter((suffix) => existsSync(copy + suffix));
+		for (const suffix of suffixes) syncFileSync(copy + suffix);
+		// The main file goes first: SQLite leaves the log alone once it sees that file replaced.
+		for (const suffix of suffixes) renameSync(copy + suffix, path + suffix);
+		rmSync(`${path}-shm`, { force: true });
+		syncFolderSync(dirname(path));
+	} finally {
+		for (const suffix of ["", "-wal"]) rmSync(copy + suffix, { force: true });
+	}
+}
+
+/** Empty if there is no log. */
+function logHeader(path: string): string {
+	const log = attempt(() => openSync(`${path}-wal`, "r"), undefined);
+	if (log === undefined) return "";
+	try {
+		const header = Buffer.alloc(LOG_HEADER_BYTES);
+		return header.toString("hex", 0, readSync(log, header));
+	} finally {
+		closeSync(log);
+	}
+}
