@@ -1,7 +1,7 @@
 // Checks of the arguments that programs pass to the library, since JavaScript callers have no types.
 // A reader returns the value in the one form that the code behind it expects, or throws a RangeError
 // that names the argument and what it must be. Nothing here needs Node.
-import { didYouMean } from "../common/closest-match.ts";
+import { closestMatch } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
 import { excerpt } from "../common/printable-name.ts";
 
@@ -19,8 +19,9 @@ export function isOptionsObject(value: unknown): value is Record<string, unknown
 }
 
 /**
- * Reads an object of options. An unknown one is refused, since it is probably misspelt. One that is
- * undefined or null is left out of the result, unless it is required.
+ * Reads an object of options. Other fields are ignored, so that a program can pass an object of its
+ * own, unless one looks like a misspelt option. An option that is undefined or null is left out of
+ * the result, unless it is required.
  */
 export function optionsOf<Table extends Readers, Needed extends keyof Table = never>(
 	table: Table,
@@ -30,10 +31,12 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 		const known = Object.keys(table);
 		if (!isOptionsObject(given)) return refuse(name, `an object such as { ${known[0]}: ... }`, given);
 		const prefix = name === "options" ? "" : `${name}.`;
-		const unknown = Object.keys(given).find((key) => !known.includes(key) && given[key] !== undefined);
-		if (unknown !== undefined) {
-			const hint = didYouMean(unknown, known) || `: use ${known.join(", ")}`;
-			throw new RangeError(`${prefix}${excerpt(unknown)} is not an option here${hint}`);
+		const unset = known.filter((key) => given[key] === undefined);
+		for (const key of Object.keys(given)) {
+			const meant = known.includes(key) || given[key] === undefined ? undefined : nearMissOf(key, unset);
+			if (meant !== undefined) {
+				throw new RangeError(`${prefix}${excerpt(key)} is not an option here (did you mean "${meant}"?)`);
+			}
 		}
 		const values: Record<string, unknown> = {};
 		for (const [key, read] of Object.entries(table)) {
@@ -43,6 +46,14 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 		}
 		return values as Values<Table>;
 	};
+}
+
+/** The option that `key` misspells: "memory" stands for memoryMib, but "data" is too short for dataDir. */
+function nearMissOf(key: string, options: readonly string[]): string | undefined {
+	const similar = options.filter((option) => key.length >= (2 / 3) * option.length);
+	const inLowerCase = similar.map((option) => option.toLowerCase());
+	const match = closestMatch(key.toLowerCase(), inLowerCase);
+	return match === undefined ? undefined : similar[inLowerCase.indexOf(match)];
 }
 
 export function wholeNumber(min: number, max: number = Number.MAX_SAFE_INTEGER): Reader<number> {

@@ -32,7 +32,7 @@ const ENGINE_OPTIONS = {
 	workers: wholeNumber(1, MAX_PARALLELISM),
 	threads: wholeNumber(1, MAX_PARALLELISM),
 	dataDir: readPath,
-	memoryMib: number(0),
+	memoryMib: number(0, Number.POSITIVE_INFINITY),
 	nice: wholeNumber(-20, 19),
 	onLog: callback,
 	kernel: oneOf(limits.KERNEL_CHOICES),
@@ -108,13 +108,22 @@ export function readFactoring(
 	givenSearch: unknown,
 ): { readonly exponent: number; readonly search: FactorSearch } {
 	const exponent = wholeNumber(2, limits.MAX_FACTORED_EXPONENT)("exponent", givenExponent);
-	const fields = optionsOf({ ...TRIAL_SEARCH, ...P_MINUS_ONE_SEARCH })("search", givenSearch);
-	const impliedMethod = "b1" in fields || "b2" in fields ? "P-1" : "TF";
-	const read = (fields.method ?? impliedMethod) === "TF" ? readTrialSearch : readPMinusOneSearch;
-	return { exponent, search: read(exponent, fields) };
+	const read = readMethod(givenSearch) === "TF" ? readTrialSearch : readPMinusOneSearch;
+	return { exponent, search: read(exponent, givenSearch) };
 }
 
-function readTrialSearch(exponent: number, fields: object): FactorSearch {
+/** Without the field `method`, the other fields decide. */
+function readMethod(givenSearch: unknown): FactorSearch["method"] {
+	const named = optionsOf({ method })("search", givenSearch).method;
+	if (named !== undefined) return named;
+	const fields = optionsOf({ ...TRIAL_SEARCH, ...P_MINUS_ONE_SEARCH })("search", givenSearch);
+	const implied = "b1" in fields || "b2" in fields ? "P-1" : "TF";
+	const foreign = Object.keys(fields).find((name) => !(name in (implied === "TF" ? TRIAL_SEARCH : P_MINUS_ONE_SEARCH)));
+	if (foreign === undefined) return implied;
+	throw new RangeError(`search.${foreign} is not an option of ${implied}: leave it out, or give search.method`);
+}
+
+function readTrialSearch(exponent: number, fields: unknown): FactorSearch {
 	const search = optionsOf(TRIAL_SEARCH)("search", fields);
 	const { from = 0, bits = from } = search;
 	if (bits < from) refuse("search.bits", `at least search.from, which is ${from}`, bits);
@@ -125,7 +134,7 @@ function readTrialSearch(exponent: number, fields: object): FactorSearch {
 	return { ...search, method: "TF" };
 }
 
-function readPMinusOneSearch(exponent: number, fields: object): FactorSearch {
+function readPMinusOneSearch(exponent: number, fields: unknown): FactorSearch {
 	const { b1 = "auto", b2 = 0, factoredBits = 0, testsSaved = 1 } = optionsOf(P_MINUS_ONE_SEARCH)("search", fields);
 	checkFitsTransform(exponent);
 	if (b1 === "auto") {

@@ -20,8 +20,7 @@ export { NodeStoppedError, UsageError };
 export type { NodeAddresses, NodeEvents };
 export type NodeStatus = NodeState;
 
-/** The options of `gimps-node run` in camel case. A number may also be given as a text. */
-export type NodeOptions = Omit<TableOptions, "port" | "respond"> & {
+type TypedOptions = Omit<TableOptions, "port" | "respond"> & {
 	/** TCP port to listen on; 0: any free port, which `addresses` then gives. Default: 5001. */
 	readonly port?: TableOptions["port"];
 	/**
@@ -33,15 +32,23 @@ export type NodeOptions = Omit<TableOptions, "port" | "respond"> & {
 	readonly logger?: Logger | null | undefined;
 };
 
-type OptionsOrTexts = { readonly [Name in keyof NodeOptions]: NodeOptions[Name] | string };
+/** Any string. Unlike `string`, it leaves the literals of a union for an editor to suggest. */
+type Text = string & {};
+
+/** The options of `gimps-node run` in camel case. Each may also be a text, as on the command line. */
+export type NodeOptions = {
+	readonly [Name in keyof TypedOptions]: TypedOptions[Name] | (Name extends "logger" ? never : Text);
+};
+
+type OptionsOrTexts = { readonly [Name in keyof TypedOptions]: TypedOptions[Name] | string };
 
 /**
  * The compiler checks a literal such as "shared". A value that is only known to be a string, such as
  * one from the environment, is checked when the node starts.
  */
 type CheckLiterals<Given> = {
-	readonly [Name in keyof Given]: Name extends keyof NodeOptions
-		? NodeOptions[Name] | (string extends Given[Name] ? string : never)
+	readonly [Name in keyof Given]: Name extends keyof TypedOptions
+		? TypedOptions[Name] | (string extends Given[Name] ? string : never)
 		: never;
 };
 
@@ -75,9 +82,9 @@ export interface StartedNode extends Node {
  * error, such as EADDRINUSE.
  */
 export function startNode<const Given extends OptionsOrTexts>(
-	options: Given & CheckLiterals<Given>,
+	options: (Given & CheckLiterals<Given>) | undefined,
 ): Promise<StartedNode>;
-export function startNode(options?: NodeOptions): Promise<StartedNode>;
+export function startNode(options?: TypedOptions): Promise<StartedNode>;
 export async function startNode(options: unknown = {}): Promise<StartedNode> {
 	if (!isOptionsObject(options)) {
 		throw new UsageError(`options must be an object such as { port: 5001 }, not ${describeValue(options)}`);

@@ -22,11 +22,11 @@ const MAX_ADVANCE_MS = 365 * 86_400_000;
 const NETWORK_OPTIONS = {
 	nodes: wholeNumber(1, MAX_NODES),
 	links: number(0, MAX_NODES),
-	seed: wholeNumber(Number.MIN_SAFE_INTEGER),
+	seed: number(-Number.MAX_VALUE, Number.MAX_VALUE),
 	maxDelayMs: number(0, 60_000),
 	respond: callback,
 };
-const BROADCAST_OPTIONS = { ttl: wholeNumber(0, MAX_VALID_TTL) };
+const BROADCAST_OPTIONS = { ttl: number(0, Number.POSITIVE_INFINITY) };
 
 export interface NetworkOptions {
 	/** Nodes are numbered from 0. On the wire, node 0 has the id 5001, and so on. */
@@ -36,7 +36,7 @@ export interface NetworkOptions {
 	 * Default: 4.
 	 */
 	readonly links?: number;
-	/** Default: 1. */
+	/** Only its whole part counts. Default: 1. */
 	readonly seed?: number;
 	/** Each link gets a random latency up to this. Default: 20. */
 	readonly maxDelayMs?: number;

@@ -19,6 +19,11 @@ const inferred = { search: "alone", peers: [5001, "lab:5002"] };
 await startNode(inferred);
 await startNode({ ...inferred, kind: process.env["KIND"] ?? "ll", respond: (state) => [{ do: "hear", peer: state.id }] });
 const wrap = (options: NodeOptions) => startNode({ port: 0, ...options });
+const annotated: NodeOptions = { search: process.env["SEARCH"] ?? "alone", quiet: String(true) };
+await startNode(annotated);
+const start: (options?: NodeOptions) => Promise<unknown> = startNode;
+declare const optional: NodeOptions | undefined;
+await startNode(optional);
 const url: string | null = (await node.once("listening")).http;
 node.on("message-sent", (fields: Readonly<Record<string, unknown>>) => fields);
 const engine = await createEngine();
@@ -49,7 +54,7 @@ const WRONG = [
 	"startNode({ port: 1, prot: 1 })",
 	"startNode({ dataDir: null })",
 	"startNode({ exitWhenDone: [1] })",
-	'wrap({ search: "shraed" })',
+	"wrap({ port: true })",
 	'node.on("listening", ({ prot }) => prot)',
 	'engine.test(127, { kind: "fermat" })',
 	'evict({ ...old, now: "noon" })',
