@@ -1,7 +1,7 @@
 // The npm package: it is packed, installed in another folder from npm's cache, and used there.
 import { execFile, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
@@ -65,10 +65,14 @@ test.skipIf(skipReason !== undefined)("prints its own version in every folder", 
 	expect([called.status, called.stdout.trim()]).toEqual([0, version]);
 });
 
-/** The code samples of the docs. A line that prints ends with a comment that shows its output. */
-const examples = ["README.md", "docs/LIBRARY.md"].flatMap((page) =>
-	[...readFileSync(`${ROOT}${page}`, "utf8").matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!),
-);
+/**
+ * The code samples of the docs, and those of every release. A line that prints ends with a comment
+ * that shows its output.
+ */
+const pages = ["README.md", "docs/LIBRARY.md", ...globSync("test/promises/releases/*/library.md", { cwd: ROOT })];
+const samplesOf = (page: string): string[] =>
+	[...readFileSync(`${ROOT}${page}`, "utf8").matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!);
+const examples = [...new Set(pages.flatMap(samplesOf))];
 
 test.skipIf(skipReason !== undefined).each(examples.map((code, index) => [index, code.split("\n")[0]]))(
 	"runs example %i: %s",
