@@ -1,5 +1,6 @@
 # Four nodes. Each is configured with the address of the previous one, and finds the others by gossip, in whatever order they start.
-# Run `docker compose up --build`, then open http://localhost:8080. `docker compose exec node1 gimps-node status` shows a single node.
+# Run `docker compose up --build`, then open http://localhost:8080. `docker compose exec node1 gimps-node status` shows a single node,
+# and `docker compose logs -f --no-log-prefix` prints the JSON lines of all four, ready for jq or pino-pretty.
 name: gimps-node
 
 x-node: &node
@@ -17,11 +18,19 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   healthcheck:
-    test: ["CMD", "node", "-e", "fetch('http://127.0.0.1:8080/healthz').then((answer) => process.exit(answer.ok ? 0 : 1), () => process.exit(1))"]
-    interval: 10s
-    timeout: 5s
-    retries: 3
-    start_period: 10s
+    # The check uses bash, because starting Node would cost as much as the daemon, and can take seconds on a busy machine.
+    test:
+      - CMD
+      - bash
+      - -c
+      - >-
+        exec 3<>/dev/tcp/127.0.0.1/8080 &&
+        printf 'GET /healthz HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n' >&3 &&
+        grep -q '^HTTP/1.. 200 ' <&3
+    interval: 30s
+    timeout: 30s
+    retries: 5
+    start_period: 30s
   logging:
     driver: json-file
     options: { max-size: 10m, max-file: "3" }

@@ -93,8 +93,6 @@ describe.skipIf(skipReason !== undefined)("the composed nodes on a network of th
 	});
 
 	test("agree on a prime, evict a node whose network fails, and reconnect to it afterwards", async () => {
-		// If this is a second try, the daemons of the first are ended here.
-		await lab?.close();
 		const folder = bed.folder();
 		lab = await NetworkLab.open(names, join(folder, "hosts"));
 		const hosts = names.map((name) => new Host(name, services[name]!, { lab: lab!, bed }));
@@ -124,6 +122,7 @@ describe.skipIf(skipReason !== undefined)("the composed nodes on a network of th
 		for (const { daemon } of hosts) expect(daemon.log.filter(({ level }) => level === "error")).toEqual([]);
 
 		expect(await Promise.all(hosts.map((host) => host.stop()))).toEqual(hosts.map(() => "node stopped"));
+		expect(hosts[0]!.health().status).not.toBe(0);
 	});
 });
 
@@ -179,7 +178,7 @@ class Host {
 
 	/** Runs the health check as Docker does, and returns its result. */
 	health(): { status: number | null; stderr: string } {
-		const [program, ...args] = this.#health.map((word) => (word === "node" ? process.execPath : word));
+		const [program, ...args] = this.#health;
 		const [file, ...first] = this.#on;
 		const { status, stderr } = spawnSync(file, [...first, program!, ...args], { encoding: "utf8" });
 		return { status, stderr };
