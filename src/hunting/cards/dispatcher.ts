@@ -6,9 +6,11 @@
 // While a program runs one test, its next one is factored and its last one is checked. The search
 // learns from testsWanted() how many tests that takes. This file has no I/O and no clock of its own,
 // so the simulator runs it unchanged.
-import { EngineError, type FactoredResult, type TestResult } from "../../engine/engine.ts";
+import type { FactoredResult, TestResult } from "../../engine/engine.ts";
 import { DAY_MS } from "../../search/limits.ts";
 import type { Emit } from "../../reports/events.ts";
+import { BackOff, type Wait } from "./back-off.ts";
+import { CardError, ProgramError } from "./program-error.ts";
 
 /** One is running, and one is being factored. */
 const TESTS_PER_PROGRAM = 2;
@@ -26,13 +28,9 @@ const DEEP_FACTORING_TESTS = 10;
 const LATE_SHARE = 0.8;
 /** In shorter tests, delays come from starting processes, and say nothing about the processor. */
 const MIN_JUDGED_SECONDS = 600;
-const FAILURES_BEFORE_PAUSE = 3;
-/** The pause doubles with each further failure. */
-const PAUSE_MS = { min: 3_600_000, max: DAY_MS };
+/** A timer may fire slightly before the clock shows its time. */
+const TIMER_MARGIN_MS = 10;
 const BEHIND_HINT = "use fewer --workers, more --threads or a lower --nice";
-
-/** A failure that counts against the program, unlike one of our own engine. */
-export class ProgramError extends EngineError {}
 
 export interface Worker {
 	readonly name: string;
@@ -43,7 +41,7 @@ export interface Worker {
 export interface Steps<Program extends Worker> {
 	readonly exponent: number;
 	readonly signal: AbortSignal;
-	/** How far an earlier attempt got. A begun test is not factored again, and stays with the programs. */
+	/** How far the earlier attempts got. A begun test is not factored again, and stays with the programs. */
 	readonly state: "new" | "begun" | "proved";
 	readonly suits: (program: Program) => boolean;
 	/** Searches as deeply as is worthwhile before a test of this duration. */
@@ -52,6 +50,8 @@ export interface Steps<Program extends Worker> {
 		signal: AbortSignal,
 	) => Promise<FactoredResult | undefined>;
 	readonly runOn: (program: Program) => Promise<void>;
+	/** Rejects with CardError unless the program computes now. It leaves the test's files alone. */
+	readonly tryOut: (program: Program) => Promise<void>;
 	readonly verify: () => Promise<TestResult>;
 	/** Replaces the last two steps, if one of the node's own workers takes the test. */
 	readonly runOnProcessor: () => Promise<TestResult>;
@@ -68,10 +68,16 @@ interface Dependencies<Program> {
 
 interface Slot<Program> {
 	readonly program: Program;
-	isBusy: boolean;
-	/** Since its last verified result. */
-	failures: number;
-	pauseReason: string | null;
+	readonly backOff: BackOff;
+	/** The exponent of its test. */
+	running: number | null;
+	pause: Pause | null;
+}
+
+interface Pause extends Wait {
+	/** Whether the pause ends only when the program has shown that it computes. */
+	readonly needsTrial: boolean;
+	isInTrial?: true;
 }
 
 interface Waiting<Program extends Worker> {
@@ -96,7 +102,12 @@ export class Dispatcher<Program extends Worker> {
 
 	constructor(dependencies: Dependencies<Program>) {
 		this.#dependencies = dependencies;
-		this.#slots = dependencies.programs.map((program) => ({ program, isBusy: false, failures: 0, pauseReason: null }));
+		this.#slots = dependencies.programs.map((program) => ({
+			program,
+			backOff: new BackOff(),
+			running: null,
+			pause: null,
+		}));
 	}
 
 	/** How many long tests the search should have requested at this moment. */
@@ -107,34 +118,40 @@ export class Dispatcher<Program extends Worker> {
 
 	/** Sentences about the present problems. */
 	warnings(): string[] {
-		const paused = this.#slots.flatMap(({ program, failures, pauseReason }) =>
-			pauseReason === null ? [] : `${program.name} is paused after ${failures} failures: ${pauseReason}`,
-		);
-		if (!this.#wasBehindToday()) return paused;
-		return [...paused, `The processor cannot keep up: ${this.#behind!.reason}; ${BEHIND_HINT}.`];
+		const warnings = this.#slots.flatMap((slot) => this.#warningsAbout(slot));
+		if (!this.#wasBehindToday()) return warnings;
+		return [...warnings, `The processor cannot keep up: ${this.#behind!.reason}; ${BEHIND_HINT}.`];
 	}
 
-	/** Runs a test that suits at least one of the programs. */
+	/** Tries again at once whatever waits after a failure. Returns the names of the paused programs. */
+	resume(): string[] {
+		const paused = this.#slots.filter(({ pause }) => pause !== null);
+		for (const slot of this.#slots) slot.backOff.onResume();
+		for (const slot of paused) this.#endPause(slot, slot.pause!);
+		this.#dispatch();
+		return paused.map(({ program }) => program.name);
+	}
+
+	/** Runs a test that suits at least one of the programs. It waits while their cards are failing. */
 	async test(steps: Steps<Program>): Promise<TestResult> {
 		if (steps.state === "proved") return this.check(steps.verify);
-		const turn = await this.#factorUntilTurn(steps);
-		if (turn === "processor") return steps.runOnProcessor().finally(() => this.#release(turn));
-		if ("factor" in turn) return turn;
-		const onFailure = (error: unknown): never => {
-			if (error instanceof ProgramError && !steps.signal.aborted) this.#onFailure(turn, error.message);
-			throw error;
-		};
-		await steps
-			.runOn(turn.program)
-			.catch(onFailure)
-			.finally(() => this.#release(turn));
-		const checked = this.check(steps.verify);
-		if (this.#sideTests() > this.#maxSideTests) {
-			this.#onBehind(turn.program, steps.exponent, `${this.#sideTests()} proofs and other tests are waiting for it`);
+		for (let isFactored = steps.state === "begun"; ; isFactored = true) {
+			const turn = await this.#factorUntilTurn(steps, isFactored);
+			if (turn === "processor") return steps.runOnProcessor().finally(() => this.#release(turn));
+			if ("factor" in turn) return turn;
+			const { now } = this.#dependencies;
+			const startedAt = now();
+			try {
+				await steps.runOn(turn.program).finally(() => turn.backOff.onRunEnded(now() - startedAt));
+			} catch (error) {
+				this.#onFailure(turn, steps, error);
+				if (error instanceof CardError) continue;
+				throw error;
+			} finally {
+				this.#release(turn);
+			}
+			return this.#verify(turn, steps);
 		}
-		const result = await checked.catch(onFailure);
-		turn.failures = 0;
-		return result;
 	}
 
 	/** Counts a test that no program can do. */
@@ -149,14 +166,30 @@ export class Dispatcher<Program extends Worker> {
 		return run().finally(() => this.#checks--);
 	}
 
+	async #verify(slot: Slot<Program>, steps: Steps<Program>): Promise<TestResult> {
+		const checked = this.check(steps.verify);
+		if (this.#sideTests() > this.#maxSideTests) {
+			this.#onBehind(slot.program, steps.exponent, `${this.#sideTests()} proofs and other tests are waiting for it`);
+		}
+		const result = await checked.catch((error: unknown): never => {
+			this.#onFailure(slot, steps, error);
+			throw error;
+		});
+		slot.backOff.onResult(steps.exponent);
+		return result;
+	}
+
 	/** Resolves with a factor, or with the place for the test, which the caller must release. */
-	async #factorUntilTurn(steps: Steps<Program>): Promise<FactoredResult | Slot<Program> | "processor"> {
+	async #factorUntilTurn(
+		steps: Steps<Program>,
+		isFactored: boolean,
+	): Promise<FactoredResult | Slot<Program> | "processor"> {
 		const turn = new AbortController();
 		const signal = AbortSignal.any([steps.signal, turn.signal]);
 		const test: Waiting<Program> = {
 			steps,
 			since: this.#dependencies.now(),
-			factoring: steps.state === "new" ? "quick" : "done",
+			factoring: isFactored ? "done" : "quick",
 			onTurn: () => turn.abort(),
 		};
 		this.#waiting.add(test);
@@ -194,14 +227,14 @@ export class Dispatcher<Program extends Worker> {
 
 	#release(place: Slot<Program> | "processor"): void {
 		if (place === "processor") this.#processorTests--;
-		else place.isBusy = false;
+		else place.running = null;
 		this.#dispatch();
 	}
 
 	/** Free programs choose first. The node's own workers get the tests that the programs do not need. */
 	#dispatch(): void {
 		for (const slot of this.#working) {
-			if (!slot.isBusy) this.#startNextOn(slot);
+			if (slot.running === null) this.#startNextOn(slot);
 		}
 		for (const test of [...this.#waiting].toReversed()) {
 			if (this.#processorTests >= this.#dependencies.workers) return;
@@ -217,7 +250,7 @@ export class Dispatcher<Program extends Worker> {
 			const testSeconds = Math.max(MIN_JUDGED_SECONDS, program.secondsPerTest(steps.exponent));
 			return factoring !== "done" && this.#dependencies.now() - since > 1_000 * LATE_SHARE * testSeconds;
 		};
-		const suitable = [...this.#waiting].filter(({ steps }) => !steps.signal.aborted && steps.suits(program));
+		const suitable = this.#waitingFor(slot);
 		const next =
 			suitable.find(({ steps }) => steps.state === "begun") ??
 			suitable.find(({ factoring }) => factoring === "done") ??
@@ -225,7 +258,7 @@ export class Dispatcher<Program extends Worker> {
 		if (next === undefined) return;
 		const { exponent } = next.steps;
 		if (isLate(next)) this.#onBehind(program, exponent, `M${exponent} is tested before its factoring has ended`);
-		slot.isBusy = true;
+		slot.running = exponent;
 		this.#assign(next, slot);
 	}
 
@@ -236,23 +269,31 @@ export class Dispatcher<Program extends Worker> {
 	}
 
 	get #working(): Slot<Program>[] {
-		return this.#slots.filter(({ pauseReason }) => pauseReason === null);
+		return this.#slots.filter(({ pause }) => pause === null);
+	}
+
+	#canTake({ program, backOff }: Slot<Program>, steps: Steps<Program>): boolean {
+		return steps.suits(program) && !backOff.mustWait(this.#dependencies.now(), steps.exponent);
+	}
+
+	#waitingFor(slot: Slot<Program>): Waiting<Program>[] {
+		return [...this.#waiting].filter(({ steps }) => !steps.signal.aborted && this.#canTake(slot, steps));
 	}
 
 	#hasProgram({ steps }: Waiting<Program>): boolean {
-		return this.#working.some(({ program }) => steps.suits(program));
+		return this.#working.some((slot) => this.#canTake(slot, steps));
 	}
 
 	#hasSurplus(): boolean {
-		const running = this.#working.filter(({ isBusy }) => isBusy);
+		const busy = this.#working.filter(({ running }) => running !== null);
 		const waiting = [...this.#waiting].filter((test) => this.#hasProgram(test));
-		return running.length + waiting.length > TESTS_PER_PROGRAM * this.#working.length;
+		return busy.length + waiting.length > TESTS_PER_PROGRAM * this.#working.length;
 	}
 
 	#sideTests(): number {
 		const beyondWorkers = Math.max(0, this.#processorTests - this.#dependencies.workers);
 		const withoutProgram = [...this.#waiting].filter((test) => !this.#hasProgram(test));
-		const onPaused = this.#slots.filter(({ isBusy, pauseReason }) => isBusy && pauseReason !== null);
+		const onPaused = this.#slots.filter(({ running, pause }) => running !== null && pause !== null);
 		return this.#checks + beyondWorkers + withoutProgram.length + onPaused.length;
 	}
 
@@ -260,18 +301,59 @@ export class Dispatcher<Program extends Worker> {
 		return MAX_SIDE_TESTS + this.#slots.length;
 	}
 
-	#onFailure(slot: Slot<Program>, reason: string): void {
-		if (slot.pauseReason !== null || ++slot.failures < FAILURES_BEFORE_PAUSE) return;
+	/** A failure of our own engine does not count against the program. */
+	#onFailure(slot: Slot<Program>, { exponent, signal }: Steps<Program>, error: unknown): void {
+		if (!(error instanceof ProgramError) || signal.aborted) return;
+		const { now, after } = this.#dependencies;
+		if (error instanceof CardError) {
+			return this.#pause(slot, { ...slot.backOff.onCardFailure(now(), error.message), needsTrial: true });
+		}
+		const hasOtherTest = (slot.running ?? exponent) !== exponent || this.#waitingFor(slot).length > 0;
+		const { test, card } = slot.backOff.onTestFailure(now(), exponent, error.message, hasOtherTest);
+		after(test.ms + TIMER_MARGIN_MS, () => this.#dispatch());
+		if (card !== undefined && slot.pause === null) this.#pause(slot, { ...card, needsTrial: false });
+	}
+
+	#pause(slot: Slot<Program>, pause: Pause): void {
 		const { emit, after } = this.#dependencies;
-		const { program, failures } = slot;
-		const pauseMs = Math.min(PAUSE_MS.max, PAUSE_MS.min * 2 ** (failures - FAILURES_BEFORE_PAUSE));
-		slot.pauseReason = reason;
-		emit("program-paused", { program: program.name, failures, seconds_paused: pauseMs / 1_000, reason });
-		after(pauseMs, () => {
-			slot.pauseReason = null;
-			this.#dispatch();
-		});
+		const { failures, reason, ms } = pause;
+		slot.pause = pause;
+		// A card may be tried twice a minute for days.
+		if (!pause.needsTrial || Number.isInteger(Math.log2(failures))) {
+			emit("program-paused", { program: slot.program.name, failures, seconds_paused: ms / 1_000, reason });
+		}
+		after(ms, () => this.#endPause(slot, pause));
 		this.#dispatch();
+	}
+
+	/** A failing card may damage saves, so it gets a test again only after a trial. */
+	#endPause(slot: Slot<Program>, pause: Pause): void {
+		if (slot.pause !== pause || pause.isInTrial === true) return;
+		const end = (): void => {
+			if (slot.pause === pause) slot.pause = null;
+			this.#dispatch();
+		};
+		const [{ steps } = {}] = this.#waitingFor(slot);
+		if (!pause.needsTrial || steps === undefined) return end();
+		pause.isInTrial = true;
+		void steps
+			.tryOut(slot.program)
+			.catch((error: unknown) => {
+				if (!(error instanceof CardError) && !steps.signal.aborted) throw error;
+				this.#onFailure(slot, steps, error);
+			})
+			.then(end);
+	}
+
+	#warningsAbout({ program: { name }, pause, backOff }: Slot<Program>): string[] {
+		if (pause !== null) {
+			return [`${name} is paused after ${countFailures(pause)} (gimps-node resume tries it at once): ${pause.reason}`];
+		}
+		return [...this.#waiting].flatMap(({ steps: { exponent } }) => {
+			const wait = backOff.failureOf(exponent);
+			if (wait === undefined) return [];
+			return `M${exponent} waits after ${countFailures(wait)} (gimps-node drop ${exponent} ends it): ${wait.reason}`;
+		});
 	}
 
 	#onBehind(program: Program, exponent: number, reason: string): void {
@@ -283,4 +365,8 @@ export class Dispatcher<Program extends Worker> {
 	#wasBehindToday(): boolean {
 		return this.#behind !== undefined && this.#dependencies.now() - this.#behind.at < DAY_MS;
 	}
+}
+
+function countFailures({ failures }: Wait): string {
+	return failures === 1 ? "a failure" : `${failures} failures`;
 }

@@ -8,7 +8,8 @@ import { CommandError } from "../../platform/shutdown.ts";
 import { DAY_MS } from "../../search/limits.ts";
 import type { Emit } from "../../reports/events.ts";
 import type { SearchEngine, SearchOptions } from "../search-engine.ts";
-import { Dispatcher, ProgramError } from "./dispatcher.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { ProgramError } from "./program-error.ts";
 import { ProgramWorker } from "./program-worker.ts";
 import type { Program } from "./recognise.ts";
 import { TestFolder } from "./test-folder.ts";
@@ -81,6 +82,7 @@ export async function createProgramEngine(
 			accept: (exponent) => ableTo(exponent).length > 0 && own.resumableKinds(exponent).length === 0,
 			testsWanted: () => dispatcher.testsWanted(),
 			warnings: () => dispatcher.warnings(),
+			resume: () => dispatcher.resume(),
 		},
 		savedTests: async () => [
 			...(await own.savedTests()),

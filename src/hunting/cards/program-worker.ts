@@ -2,16 +2,18 @@
 // the program leaves into a result. Only a proof that our own engine has verified counts.
 import { hash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { type Engine, NotAProofError, type ResidueResult, type WorkOptions } from "../../engine/engine.ts";
 import { defaultPower } from "../../engine/proof-power.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { rm } from "../../platform/retrying-files.ts";
+import { candidatesAbove } from "../../search/exponents.ts";
 import { looksLikeProofOf } from "../proofs/proof-header.ts";
-import { ProgramError } from "./dispatcher.ts";
+import { CardError, RunError } from "./program-error.ts";
 import type { Program } from "./recognise.ts";
 import { readResultLine, runProgram } from "./run-program.ts";
+import { REPORT_ITERATIONS } from "./settings.ts";
 import { TestFolder } from "./test-folder.ts";
 
 /** Until it is measured, a card is taken to be this many times as fast as one of our workers. */
@@ -19,8 +21,7 @@ const TYPICAL_CARD_SPEEDUP = 30;
 /** Lines that arrive together say nothing about the speed. */
 const MIN_MEASURED_MS = 1_000;
 const STORE_INTERVAL_MS = 60_000;
-/** The programs report at least this often, or every ten seconds. */
-const REPORT_ITERATIONS = 20_000;
+const DISK_CHECK_INTERVAL_MS = 5_000;
 /**
  * By default a program may be silent for as long as our own engine needs for this many iterations.
  * At the end it builds and checks its proof.
@@ -101,23 +102,62 @@ export class ProgramWorker {
 	}
 
 	/**
+	 * Rejects with CardError unless the program reports an iteration of a new test of about this size.
+	 * That tells a failing card from a failing test. It takes seconds, unlike the self-test, and needs
+	 * as much of the card's memory as the real test.
+	 */
+	async tryOut(size: number, signal: AbortSignal): Promise<void> {
+		const { saveFormat, minPower: power } = this.program;
+		const [exponent = size] = candidatesAbove(size);
+		const folder = new TestFolder(exponent, this.#file.replace(/\.json$/, "-trial"));
+		const computes = new AbortController();
+		await folder.untilUnused();
+		await folder.remove();
+		try {
+			folder.write({ saveFormat, power, done: 0, seconds: 0 });
+			const { ending } = await this.#follow(folder, AbortSignal.any([signal, computes.signal]), (iteration) => {
+				if (iteration > 0) computes.abort();
+			});
+			signal.throwIfAborted();
+			if (computes.signal.aborted || folder.findProof() !== undefined) return;
+			throw new CardError(`${this.name} does not compute; ${ending}`);
+		} finally {
+			await folder.remove();
+		}
+	}
+
+	/**
 	 * Begins or continues the test, whose state must have been written. Resolves with a description of
-	 * the program's end if it has left a complete proof, and otherwise rejects.
+	 * the program's end if it has left a complete proof, and otherwise rejects with
+	 * RunError, or with CardError if the disk is full.
 	 */
 	async run(folder: TestFolder, signal: AbortSignal, onIteration: (iteration: number) => void): Promise<string> {
 		// The program may have been stopped while it wrote its proof.
 		const partial = folder.findProof();
 		if (partial !== undefined) await rm(partial);
-		const ending = await this.#follow(folder, signal, onIteration);
+		const doneBefore = folder.read()!.done;
+		const { ending, furthest } = await this.#follow(folder, signal, onIteration);
 		signal.throwIfAborted();
 		if (await hasCompleteProof(folder)) {
 			await folder.removeResidues();
 			return ending;
 		}
 		const what = folder.findProof() === undefined ? "no proof" : "an incomplete or unusable proof";
+		const hasResult = readResultLine(this.program, folder.path) !== "";
 		// After a result the program has deleted its saves. Otherwise they stay for the next attempt.
-		if (readResultLine(this.program, folder.path) !== "" || folder.read()?.done === 0) await folder.remove();
-		throw this.#failure(what, folder, ending);
+		if (hasResult || (doneBefore === 0 && furthest === 0)) await folder.remove();
+		else this.checkDisk(folder);
+		if (hasResult) throw this.#failure(what, folder, ending);
+		if (furthest === 0) throw this.#failure(what, folder, ending, "nothing");
+		throw this.#failure(what, folder, ending, furthest / folder.exponent > doneBefore ? "further" : "same");
+	}
+
+	/** Throws CardError unless the program has room to save a begun test, and to write its proof. */
+	checkDisk(folder: TestFolder): void {
+		if (folder.hasRoom({ withProof: true })) return;
+		throw new CardError(
+			`${this.name} has no room to save M${folder.exponent}: free some of the disk of ${folder.path}`,
+		);
 	}
 
 	/**
@@ -145,23 +185,31 @@ export class ProgramWorker {
 		return { ...result, ...history, ...report, ...(prime && { isUnconfirmed: true }) };
 	}
 
-	async #follow(folder: TestFolder, signal: AbortSignal, report: (iteration: number) => void): Promise<string> {
+	async #follow(
+		folder: TestFolder,
+		signal: AbortSignal,
+		report: (iteration: number) => void,
+	): Promise<{ readonly ending: string; readonly furthest: number }> {
 		const { threads, throttle, nice } = this.#options;
 		const { exponent } = folder;
 		const state = folder.read()!;
 		const current = { exponent, done: state.done };
 		const startedAt = performance.now();
 		let storedAt = Number.NEGATIVE_INFINITY;
+		let furthest = 0;
 		const store = (): void => {
 			storedAt = performance.now();
 			const seconds = state.seconds + (storedAt - startedAt) / 1_000;
-			attempt(() => folder.write({ ...state, done: current.done, seconds }), undefined);
+			const done = furthest === 0 ? state.done : furthest / exponent;
+			attempt(() => folder.write({ ...state, done, seconds }), undefined);
 			this.#storeSpeed();
 		};
 		let first: { readonly iteration: number; readonly at: number } | undefined;
 		const onIteration = (iteration: number): void => {
 			const at = performance.now();
-			first ??= { iteration, at };
+			// The speed is measured anew after the program has gone back.
+			if (first === undefined || iteration / exponent < current.done) first = { iteration, at };
+			furthest = Math.max(furthest, iteration);
 			this.squarings += Math.max(0, iteration - Math.round(current.done * exponent));
 			current.done = iteration / exponent;
 			if (at - first.at >= MIN_MEASURED_MS && !this.needsSelfTest) {
@@ -170,13 +218,22 @@ export class ProgramWorker {
 			if (at - storedAt >= STORE_INTERVAL_MS) store();
 			report(iteration);
 		};
-		const home = dirname(this.program.path);
-		const run = { exponent, power: state.power, folder: folder.path, home, threads, throttle };
+		const { path, extraArguments } = this.program;
+		const run = { exponent, power: state.power, folder: folder.path, path, extraArguments, threads, throttle };
+		// A program that cannot write a residue may go on, and then fail to build its proof days later.
+		const diskFull = new AbortController();
+		const diskTimer = setInterval(
+			() => folder.hasRoom({ withProof: false }) || diskFull.abort(),
+			DISK_CHECK_INTERVAL_MS,
+		);
+		const stop = AbortSignal.any([signal, diskFull.signal]);
 		const timeoutMsAt = (iteration: number): number => this.#timeoutMs(exponent, iteration);
 		this.current = current;
 		try {
-			return await runProgram(this.program, run, { nice, signal, timeoutMsAt, onIteration });
+			const ending = await runProgram(this.program, run, { nice, signal: stop, timeoutMsAt, onIteration });
+			return { ending, furthest };
 		} finally {
+			clearInterval(diskTimer);
 			this.current = undefined;
 			store();
 		}
@@ -194,8 +251,8 @@ export class ProgramWorker {
 		attempt(() => writeAtomicallySync(this.#file, `${JSON.stringify(this.#speed)}\n`), undefined);
 	}
 
-	#failure(what: string, { exponent }: TestFolder, ending: string): ProgramError {
-		return new ProgramError(`${this.name} left ${what} for M${exponent}; ${ending}`);
+	#failure(what: string, { exponent }: TestFolder, ending: string, reached: RunError["reached"] = "result"): RunError {
+		return new RunError(`${this.name} left ${what} for M${exponent}; ${ending}`, reached);
 	}
 }
 

@@ -6,8 +6,9 @@ import { basename, delimiter, join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { UsageError } from "../../config/reading.ts";
 import * as parse from "../../config/values.ts";
-import { KINDS, MPRIME_OFFLINE, type ProgramKind } from "./kinds.ts";
-import { quoteLastLines } from "./run-program.ts";
+import { KINDS, type ProgramKind } from "./kinds.ts";
+import { LastLines } from "./program-output.ts";
+import { MPRIME_OFFLINE } from "./settings.ts";
 import { runSupervised } from "./supervisor.ts";
 
 /** The programs for cards load their driver to list the devices. */
@@ -33,7 +34,9 @@ export async function recognise(command: string, signal: AbortSignal): Promise<P
 		KINDS.find((each) => each.help.test(help.join("\n"))) ??
 		KINDS.findLast(({ name }) => basename(path).toLowerCase().includes(name.toLowerCase()));
 	if (kind === undefined) {
-		throw new UsageError(`--program: ${path} does not answer -h like PRPLL, PrMers or mprime; ${quoteLastLines(help)}`);
+		const lastLines = new LastLines();
+		for (const line of help) lastLines.add(line);
+		throw new UsageError(`--program: ${path} does not answer -h like PRPLL, PrMers or mprime; ${lastLines.quote()}`);
 	}
 	const refused = args.find((word) => kind.refused.test(word));
 	if (refused !== undefined) {
@@ -59,7 +62,9 @@ export function splitCommand(command: string): { path: string; args: string[] } 
 function findFile(text: string): string | undefined {
 	const name = attempt(() => parse.path(text), text);
 	const searched = name === basename(name) ? (process.env["PATH"] ?? "").split(delimiter) : [];
-	const paths = [...searched, "."].map((folder) => resolve(folder, name));
+	// Linux in Windows (WSL) runs .exe files too.
+	const names = process.platform === "win32" ? [`${name}.exe`, name] : [name, `${name}.exe`];
+	const paths = [...searched, "."].flatMap((folder) => names.map((each) => resolve(folder, each)));
 	return paths.find((path) => attempt(() => statSync(path).isFile(), false));
 }
 

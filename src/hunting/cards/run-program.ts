@@ -1,8 +1,11 @@
-// Starts another program on one test, follows its progress, and stops it if it makes none.
-import { closeSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from "node:fs";
+// Starts another program on one test, follows its progress, and stops it if it makes none. After a
+// failed check a program returns to an earlier iteration. Repeating those is progress too, unless
+// it keeps failing at the same place.
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { attempt } from "../../common/attempt.ts";
-import type { ProgramKind, Run } from "./kinds.ts";
+import type { ProgramKind } from "./kinds.ts";
+import { followLog, LastLines, readEnd } from "./program-output.ts";
+import type { Run, Settings } from "./settings.ts";
 import { runSupervised } from "./supervisor.ts";
 
 const POLL_INTERVAL_MS = 500;
@@ -10,53 +13,58 @@ const POLL_INTERVAL_MS = 500;
 const GRACE_MS = 30_000;
 /** On some systems mprime waits for more work after its result. */
 const EXIT_AFTER_RESULT_MS = 3_000;
-const QUOTED = { lines: 5, characters: 200 };
-const MAX_LOG_BYTES_PER_POLL = 65_536;
+/** How often a program may go back without getting further than before. */
+const MAX_RETURNS = 8;
 
 interface RunOptions {
 	readonly nice: number;
 	readonly signal: AbortSignal;
 	/** How long the program may take to get beyond this iteration. */
 	readonly timeoutMsAt: (iteration: number) => number;
+	/** Gets each reported iteration that differs from the last one. It is lower after a failed check. */
 	readonly onIteration: (iteration: number) => void;
 }
 
 /** Settles when the program has ended. Resolves with a description of that end, for an error message. */
 export async function runProgram(
-	program: ProgramKind & { readonly path: string; readonly extraArguments: readonly string[] },
+	program: ProgramKind,
 	run: Run,
 	{ nice, signal, timeoutMsAt, onIteration }: RunOptions,
 ): Promise<string> {
 	const { folder, exponent } = run;
-	prepareFolder(program, run);
-	const lastLines = new Set<string>();
-	let reached = 0;
+	const settings = program.settingsFor(run);
+	prepareFolder(program, folder, settings);
+	const lastLines = new LastLines();
+	let latest = 0;
+	let furthest = 0;
+	let returns = 0;
 	// Counting polls leaves out the time during which the machine is suspended.
 	let stalledMs = 0;
 	let finishedMs = 0;
 	const onLine = (line: string): void => {
-		if (line.trim() !== "") lastLines.add(line);
-		if (lastLines.size > QUOTED.lines) lastLines.delete([...lastLines][0]!);
-		const iteration = Math.min(exponent, Number(program.progress.exec(line)?.[1] ?? 0));
-		if (iteration <= reached) return;
-		reached = iteration;
+		lastLines.add(line);
+		const iteration = Math.min(exponent, Number(program.progress.exec(line)?.[1] ?? latest));
+		if (iteration === latest) return;
+		if (iteration < latest) returns++;
+		if (iteration > furthest) [furthest, returns] = [iteration, 0];
+		latest = iteration;
 		stalledMs = 0;
 		onIteration(iteration);
 	};
-	const readLog = program.logFile === undefined ? undefined : follow(join(folder, program.logFile), onLine);
+	const readLog = program.logFile === undefined ? undefined : followLog(join(folder, program.logFile), onLine);
 	const stop = new AbortController();
 	let ending = "";
 	const timer = setInterval(() => {
 		stalledMs += POLL_INTERVAL_MS;
 		readLog?.();
 		if (readResultLine(program, folder) !== "") finishedMs += POLL_INTERVAL_MS;
-		if (stalledMs > timeoutMsAt(reached)) {
+		if (stalledMs > timeoutMsAt(latest)) {
 			ending ||= `it was stopped after ${Math.floor(stalledMs / 1_000)} s without progress (--program-timeout); `;
 		}
+		if (returns > MAX_RETURNS) ending ||= `it was stopped because it keeps going back from iteration ${furthest}; `;
 		if (ending !== "" || finishedMs > EXIT_AFTER_RESULT_MS) stop.abort();
 	}, POLL_INTERVAL_MS);
-	// Our arguments come first, because mprime ignores all that follow a word without a hyphen.
-	await runSupervised([program.path, ...program.argumentsFor(run), ...program.extraArguments], {
+	await runSupervised([run.path, ...settings.args], {
 		folder,
 		// A card needs little of the processor, but stands still whenever it has to wait for it.
 		nice: program.usesCard ? 0 : nice,
@@ -65,42 +73,21 @@ export async function runProgram(
 		onLine,
 	}).finally(() => clearInterval(timer));
 	readLog?.();
-	return ending + quoteLastLines([...lastLines]);
+	return ending + lastLines.quote();
 }
 
 /** Empty if there is none. */
 export function readResultLine({ resultFile }: ProgramKind, folder: string): string {
-	const lines = attempt(() => readFileSync(join(folder, resultFile), "utf8"), "").split(/\r?\n/);
+	const lines = readEnd(join(folder, resultFile)).text.split(/\r?\n/);
 	return lines.findLast((line) => line.startsWith("{")) ?? "";
 }
 
-export function quoteLastLines(lines: readonly string[]): string {
-	const last = lines.filter((line) => line.trim() !== "").slice(-QUOTED.lines);
-	if (last.length === 0) return "it printed nothing";
-	return `its last lines: ${last.map((line) => line.trim().slice(0, QUOTED.characters)).join(" | ")}`;
-}
-
-function prepareFolder({ filesFor, logFile, resultFile }: ProgramKind, run: Run): void {
+function prepareFolder({ logFile, resultFile }: ProgramKind, folder: string, { files }: Settings): void {
 	for (const name of [resultFile, logFile]) {
-		if (name !== undefined) rmSync(join(run.folder, name), { force: true });
+		if (name !== undefined) rmSync(join(folder, name), { force: true });
 	}
-	for (const [name, text] of Object.entries(filesFor?.(run) ?? {})) {
-		if (text === "") rmSync(join(run.folder, name), { force: true });
-		else writeFileSync(join(run.folder, name), text);
+	for (const [name, text] of Object.entries(files)) {
+		if (text === "") rmSync(join(folder, name), { force: true });
+		else writeFileSync(join(folder, name), text);
 	}
-}
-
-/** Returns a function that reports the complete lines that were added to the file since its last call. */
-function follow(path: string, onLine: (line: string) => void): () => void {
-	const buffer = Buffer.alloc(MAX_LOG_BYTES_PER_POLL);
-	let position = 0;
-	return () => {
-		const file = attempt(() => openSync(path, "r"), undefined);
-		if (file === undefined) return;
-		const count = attempt(() => readSync(file, buffer, { position }), 0);
-		closeSync(file);
-		const end = buffer.subarray(0, count).lastIndexOf("\n") + 1;
-		position += end;
-		for (const line of buffer.toString("utf8", 0, end).split(/\r?\n/)) onLine(line);
-	};
 }

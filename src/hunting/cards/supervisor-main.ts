@@ -8,6 +8,9 @@ import { basename } from "node:path";
 import { trySetPriority } from "../../platform/priority.ts";
 import { lockWhenFree } from "./supervisor.ts";
 
+/** If the node does not read, as while it is suspended, further output is dropped. */
+const MAX_UNREAD_BYTES = 1_048_576;
+
 const [nice, graceMs, path = "", ...args] = process.argv.slice(2);
 // If another host has taken the folder over, the program must not even save.
 const lock = await lockWhenFree(process.cwd(), exit);
@@ -28,6 +31,10 @@ function stop(): void {
 	setTimeout(exit, Number(graceMs));
 }
 
+function relay(data: Buffer): void {
+	if (process.stdout.writableLength < MAX_UNREAD_BYTES) process.stdout.write(data);
+}
+
 function exit(): void {
 	lock.release();
 	signalAll("SIGKILL");
@@ -36,7 +43,7 @@ function exit(): void {
 
 // The output is relayed, since writing to a dead node would end the program before it has saved.
 process.stdout.on("error", () => {});
-for (const stream of [child.stdout, child.stderr]) stream.on("data", (data: Buffer) => process.stdout.write(data));
+for (const stream of [child.stdout, child.stderr]) stream.on("data", relay);
 child.on("error", (error) => process.stdout.write(`${error.message}\n`));
 child.on("close", (_code, signal) => {
 	process.stdout.write(signal === null || isStopping ? "" : `\n(ended by ${signal})\n`, exit);

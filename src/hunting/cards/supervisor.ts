@@ -4,14 +4,13 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { extname, join } from "node:path";
-import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { stripVTControlCharacters } from "node:util";
 import { attempt } from "../../common/attempt.ts";
 import { processStat } from "../../platform/process-stat.ts";
 import { type FolderLock, lockFolder } from "../../storage/data-folder.ts";
 import { StorageError } from "../../storage/types.ts";
+import { OutputLines } from "./program-output.ts";
 
 const LOCK_RETRY_MS = 100;
 
@@ -38,7 +37,9 @@ export async function runSupervised(command: readonly string[], options: Supervi
 		windowsHide: true,
 	});
 	for (const stream of [child.stdout, child.stderr]) {
-		createInterface(stream).on("line", (line) => onLine(stripVTControlCharacters(line)));
+		const lines = new OutputLines(onLine);
+		stream.setEncoding("utf8").on("data", (text: string) => lines.add(text));
+		stream.on("end", () => lines.end());
 	}
 	// Somebody may have killed only the supervisor.
 	child.on("exit", () => killGroup(child.pid!));

@@ -1,6 +1,6 @@
 // The working directory of one test by another program. Beside the program's own files it holds
 // test.json, with what the node needs to continue the test.
-import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
@@ -8,6 +8,10 @@ import { rm } from "../../platform/retrying-files.ts";
 import { lockWhenFree } from "./supervisor.ts";
 
 const STATE_FILE = "test.json";
+/** A save has up to three residues, and is written before the last one is deleted. */
+const RESIDUES_TO_SAVE = 4;
+/** Logs and settings need some room however small the residues are. */
+const MIN_FREE_BYTES = 65_536;
 
 export interface TestState {
 	/** See Program. */
@@ -37,6 +41,14 @@ export class TestFolder {
 	write(state: TestState): void {
 		mkdirSync(this.path, { recursive: true });
 		writeAtomicallySync(join(this.path, STATE_FILE), `${JSON.stringify(state)}\n`);
+	}
+
+	/** Whether the disk has room for a save, and perhaps the proof. True if the system cannot tell. */
+	hasRoom({ withProof }: { readonly withProof: boolean }): boolean {
+		const disk = attempt(() => statfsSync(this.path), undefined);
+		if (disk === undefined || disk.blocks === 0) return true;
+		const residues = RESIDUES_TO_SAVE + (withProof ? (this.read()?.power ?? 0) + 1 : 0);
+		return disk.bavail * disk.bsize >= MIN_FREE_BYTES + (residues * this.exponent) / 8;
 	}
 
 	/** The name is not known in advance, since a program may lower the power. */

@@ -1,9 +1,13 @@
 // The steps of one test with real programs and files, for the dispatcher, and their progress reports.
+// A program that ends early is started again here. If it does not get as far as an iteration, a trial
+// with another exponent shows whether the card or the test is at fault.
 import { type Engine, type OverallProgress, type TestProgress } from "../../engine/engine.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { StorageError } from "../../storage/types.ts";
 import type { Emit } from "../../reports/events.ts";
 import type { SearchOptions } from "../search-engine.ts";
-import { ProgramError, type Steps } from "./dispatcher.ts";
+import type { Steps } from "./dispatcher.ts";
+import { CardError, ProgramError, RunError } from "./program-error.ts";
 import { hasCompleteProof, type ProgramWorker } from "./program-worker.ts";
 import type { TestFolder } from "./test-folder.ts";
 
@@ -19,6 +23,8 @@ interface Dependencies {
 
 /** What a progress report says only about our own engine. */
 const UNKNOWN = { roundOff: 0, transformLength: 0, errors: 0, resumedAt: 0 };
+/** PRPLL sets two damaged saves aside at each start, so a later start may find a good one. */
+const STARTS_ON_WORKING_CARD = 3;
 
 export async function stepsOfTest(
 	folder: TestFolder,
@@ -27,11 +33,7 @@ export async function stepsOfTest(
 ): Promise<Steps<ProgramWorker>> {
 	const { exponent } = folder;
 	const { signal, triedElsewhere, onOverall, onProgress } = request;
-	const saved = folder.read();
-	const resuming = programs.filter(({ program }) => program.saveFormat === saved?.saveFormat);
-	const isBegun = resuming.length > 0;
-	const suitable = isBegun ? resuming : programs;
-	const doneBefore = isBegun ? saved!.done : 0;
+	let { isBegun, suitable, doneBefore } = readProgress(folder, programs);
 	let lastRun = { worker: suitable[0]!, ending: "it is from an earlier run" };
 
 	function reportAhead(stage: Pick<OverallProgress, "stage" | "step" | "stageDone">): void {
@@ -71,36 +73,77 @@ export async function stepsOfTest(
 		await folder.remove();
 		const { power = 0 } = (await planProof(minPower)) ?? {};
 		if (power < minPower) {
-			throw new ProgramError(`${name} has no room for a proof of M${exponent}: free some disk, or raise --proof-disk`);
+			throw new CardError(`${name} has no room for a proof of M${exponent}: free some disk, or raise --proof-disk`);
 		}
 		folder.write({ saveFormat, power, done: 0, seconds: 0 });
 	}
 
-	async function runOn(worker: ProgramWorker): Promise<void> {
+	async function runOnce(worker: ProgramWorker): Promise<void> {
+		if (!isBegun || folder.read() === undefined) await begin(worker);
+		else worker.checkDisk(folder);
+		emit("program-started", { program: worker.name, exponent, folder: folder.path });
+		reportIteration(worker, Math.round(doneBefore * exponent));
 		try {
-			if (!isBegun || folder.read() === undefined) await begin(worker);
-			emit("program-started", { program: worker.name, exponent, folder: folder.path });
-			reportIteration(worker, Math.round(doneBefore * exponent));
 			lastRun = { worker, ending: await worker.run(folder, signal, (count) => reportIteration(worker, count)) };
-		} catch (error) {
-			if (!signal.aborted) reportWaiting();
-			if (!isSystemError(error)) throw error;
-			throw new ProgramError(`${worker.name} cannot test M${exponent}: ${explainFileError(error)}`);
+		} finally {
+			({ isBegun, suitable, doneBefore } = readProgress(folder, programs));
 		}
 	}
 
+	async function runUntilProof(worker: ProgramWorker): Promise<void> {
+		for (let failedStarts = 0; ;) {
+			try {
+				return await runOnce(worker);
+			} catch (error) {
+				if (!signal.aborted) reportWaiting();
+				if (!(error instanceof RunError) || error.reached === "same" || error.reached === "result") throw error;
+				failedStarts = error.reached === "nothing" ? failedStarts + 1 : 0;
+				const hasGivenUp = failedStarts >= STARTS_ON_WORKING_CARD;
+				if (hasGivenUp && !isBegun) throw error;
+				if (failedStarts <= 1) emit("search-failed", { err: error });
+				if (failedStarts > 0) await worker.tryOut(exponent, signal);
+				if (hasGivenUp) await discardSaves(error);
+			}
+		}
+	}
+
+	async function discardSaves({ message }: RunError): Promise<void> {
+		const reason = `M${exponent} begins again, because its save fails on a card that can begin new tests`;
+		emit("search-failed", { err: new ProgramError(`${reason}: ${message}`) });
+		await folder.remove();
+		({ isBegun, suitable, doneBefore } = readProgress(folder, programs));
+	}
+
+	async function tryOut(worker: ProgramWorker): Promise<void> {
+		if (isBegun) worker.checkDisk(folder);
+		await worker.tryOut(exponent, signal);
+	}
+
+	/** What fails on the disk would fail in any test. */
+	function blameDisk({ name }: ProgramWorker): (error: unknown) => never {
+		return (error) => {
+			if (!isSystemError(error) && !(error instanceof StorageError)) throw error;
+			const reason = error instanceof StorageError ? error.message : explainFileError(error);
+			throw new CardError(`${name} cannot test M${exponent}: ${reason}`);
+		};
+	}
+
 	reportWaiting();
-	const unproved = isBegun ? "begun" : "new";
+	const isProved = await hasCompleteProof(folder);
 	return {
 		exponent,
 		signal,
-		state: (await hasCompleteProof(folder)) ? "proved" : unproved,
+		get state() {
+			if (isProved) return "proved";
+			return isBegun ? "begun" : "new";
+		},
 		suits: (worker) => suitable.includes(worker),
 		factor: (depth, until) =>
 			factoring
 				.factorBeforeTest(exponent, { ...depth, triedElsewhere }, { signal: until, onOverall: reportAhead })
 				.finally(reportWaiting),
-		runOn,
+		runOn: (worker) => runUntilProof(worker).catch(blameDisk(worker)),
+		tryOut: (worker) => tryOut(worker).catch(blameDisk(worker)),
 		async verify() {
 			const { worker, ending } = lastRun;
 			reportCheck({ iteration: 0, iterations: 1, msPerIteration: 0 });
@@ -113,4 +156,15 @@ export async function stepsOfTest(
 			return own.test(exponent, { ...request, ...(proof && { proof }) });
 		},
 	};
+}
+
+/** A begun test suits only the programs that can read its saves. */
+function readProgress(
+	folder: TestFolder,
+	programs: readonly ProgramWorker[],
+): { isBegun: boolean; suitable: readonly ProgramWorker[]; doneBefore: number } {
+	const saved = folder.read();
+	const resuming = programs.filter(({ program }) => program.saveFormat === saved?.saveFormat);
+	if (resuming.length === 0) return { isBegun: false, suitable: programs, doneBefore: 0 };
+	return { isBegun: true, suitable: resuming, doneBefore: saved!.done };
 }

@@ -26,7 +26,10 @@ afterEach(async () => {
 
 const install = (kind: Imitated): StandIn => new StandIn(kind, bed.folder());
 
-async function start(standIns: StandIn[], { dataDir = bed.folder(), workers = 0, timeoutMs = 600_000 } = {}) {
+async function start(
+	standIns: Pick<StandIn, "path">[],
+	{ dataDir = bed.folder(), workers = 0, timeoutMs = 600_000 } = {},
+) {
 	const recognised = await Promise.all(standIns.map(({ path }) => recognise(path, signal)));
 	const programs = recognised.map((program) => ({ ...program, minExponent: 1_000, selfTest: 4_253 }));
 	const events: string[] = [];
@@ -44,7 +47,7 @@ async function start(standIns: StandIn[], { dataDir = bed.folder(), workers = 0,
 
 it.each(["PRPLL", "PrMers", "mprime"] as const)("%s reports, saves, resumes and proves", async (kind) => {
 	const standIn = install(kind);
-	writeFileSync(join(standIn.home, "config.txt"), "-pool /owner/work -use FAST\n");
+	standIn.tune();
 	const { engine, dataDir, test } = await start([standIn]);
 	const folder = programFolder(dataDir, PRIME);
 	standIn.setFault("slow");
@@ -61,7 +64,7 @@ it.each(["PRPLL", "PrMers", "mprime"] as const)("%s reports, saves, resumes and 
 	expect(result).toMatchObject({ prime: true, isUnconfirmed: true, programLine: expect.stringContaining(kind) });
 	expect(result).toMatchObject({ shift: kind === "mprime" ? 77 : 0, proof: { power: kind === "PRPLL" ? 4 : 5 } });
 	expect(readdirSync(folder)).not.toContain(`${PRIME}`);
-	if (kind === "PRPLL") expect(readFileSync(join(folder, "config.txt"), "utf8").trim()).toBe("-use FAST");
+	if (kind === "PRPLL") expect(readFileSync(join(folder, "config.txt"), "utf8")).toContain("-use TAIL_KERNELS=3");
 
 	// As after a crash before the result is stored.
 	expect(await again.test(PRIME)).toEqual(result);
@@ -73,24 +76,90 @@ it.each(["PRPLL", "PrMers", "mprime"] as const)("%s reports, saves, resumes and 
 it("believes only proofs, and pauses a program after three failures in a row", async () => {
 	const standIn = install("PrMers");
 	const { engine, events, test } = await start([standIn], { workers: 1 });
-	await expect(test(PRIME, {}, 0)).rejects.toThrow("no room for a proof");
 	standIn.setFault("garbage");
 	await expect(test(PRIME)).rejects.toThrow("PrMers left a wrong proof");
 	standIn.setFault("false line");
 	expect(await test(COMPOSITE)).toMatchObject({ prime: false, programLine: "" });
-	for (const [fault, message] of [
-		["wrong proof", "left a wrong proof"],
-		["half a proof", "left an incomplete"],
-		["no proof", `left no proof for M${PRIME}; its last lines: Progress: 50.00%`],
+	for (const [exponent, fault, message] of [
+		[2_203, "wrong proof", "left a wrong proof"],
+		[2_281, "half a proof", "left an incomplete"],
+		[3_217, "no proof", "left no proof for M3217; its last lines: Progress: 50.00%"],
 	] as const) {
 		expect(events).not.toContain("program-paused");
 		standIn.setFault(fault);
-		await expect(test(PRIME)).rejects.toThrow(message);
+		await expect(test(exponent)).rejects.toThrow(message);
 	}
 	expect(engine.programs!.warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*no proof/)]);
 	const byOwnWorker = await test(PRIME);
 	expect(byOwnWorker).toMatchObject({ prime: true, proof: { power: 5 } });
 	expect(byOwnWorker).not.toHaveProperty("programLine");
+});
+
+/** Leaves a save of PRIME at half of its test, and returns the save's path. */
+async function begin(standIn: StandIn, { dataDir, test }: Awaited<ReturnType<typeof start>>): Promise<string> {
+	standIn.setFault("slow");
+	const stop = new AbortController();
+	const onOverall = ({ done }: OverallProgress): void => void (done > 0.49 && stop.abort());
+	await expect(test(PRIME, { signal: stop.signal, onOverall })).rejects.toThrow("abort");
+	standIn.setFault("");
+	return join(programFolder(dataDir, PRIME), `m_${PRIME}.ckpt`);
+}
+
+it("keeps a test and its save while the card has no driver, and continues it on resume", async () => {
+	const standIn = install("PrMers");
+	const started = await start([standIn]);
+	const { warnings, resume } = started.engine.programs!;
+	await begin(standIn, started);
+	standIn.setFault("no device");
+	const result = started.test(PRIME);
+	await until("the card is paused", () => warnings().length > 0);
+	expect(warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*No device found/)]);
+	standIn.setFault("");
+	expect(resume()).toEqual(["PrMers"]);
+	expect(await result).toMatchObject({ prime: true });
+	expect(standIn.events.at(-1)).toBe(`resumed ${PRIME}`);
+	expect(warnings()).toEqual([]);
+});
+
+it("begins a test again if its save fails on a working card", async () => {
+	const standIn = install("PrMers");
+	const started = await start([standIn]);
+	writeFileSync(await begin(standIn, started), "");
+	expect(await started.test(PRIME)).toMatchObject({ prime: true });
+	expect(standIn.events.at(-1)).toBe(`began ${PRIME}`);
+	expect(started.events).not.toContain("program-paused");
+});
+
+it.each(["crash", "failing checks"] as const)("fails a test that never gets further: %s", async (fault) => {
+	const standIn = install("PrMers");
+	const { events, test } = await start([standIn]);
+	standIn.setFault(fault);
+	await expect(test(PRIME)).rejects.toThrow("left no proof");
+	standIn.setFault("");
+	expect(await test(COMPOSITE)).toMatchObject({ prime: false });
+	expect(await test(PRIME)).toMatchObject({ prime: true });
+	expect(standIn.events.at(-1)).toBe(`resumed ${PRIME}`);
+	expect(events).not.toContain("program-paused");
+});
+
+it("takes the iterations that are repeated after a failed check for progress", async () => {
+	const standIn = install("PRPLL");
+	const { dataDir, engine } = await start([standIn]);
+	await engine.close();
+	const again = await start([standIn], { dataDir, timeoutMs: 4_000 });
+	standIn.setFault("failed check");
+	// These take longer than the timeout.
+	const onProgress: SearchOptions["onProgress"] = ({ iteration }) => {
+		if (iteration > 110 && iteration < PRIME / 4) void again.engine.close();
+	};
+	await expect(again.test(PRIME, { onProgress })).rejects.toThrow("abort");
+	expect(again.events).not.toContain("search-failed");
+});
+
+it("reads a flood of output", async () => {
+	const standIn = install("PrMers");
+	standIn.setFault("flood");
+	expect((await start([standIn])).events).toContain("program-ready");
 });
 
 it("keeps a proof that our own engine could not read, and checks it again", async () => {
@@ -143,6 +212,12 @@ describe("a value of --program", () => {
 			extraArguments: ["-d", "1", "-user", "A B", "-engine-marin"],
 		});
 		expect(await recognise(`${path} -aevum`, signal)).toMatchObject({ path, extraArguments: ["-aevum"] });
+	});
+
+	it("may leave out .exe, and force an engine that the self-test cannot use", async () => {
+		const { path } = install("PrMers");
+		renameSync(path, `${path}.exe`);
+		expect((await start([{ path: `${path} -aevum` }])).events).toContain("program-ready");
 	});
 
 	it("cannot make mprime use its owner's settings", async () => {

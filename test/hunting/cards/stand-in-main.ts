@@ -17,15 +17,35 @@ const HELP = {
 	PrMers: "Usage: stand-in <p> [-d <device>]",
 	mprime: "Usage: mprime [-wDIR]",
 };
-const HABITS = {
+interface Habits {
+	readonly exponent: number;
+	readonly power: number;
+	/** Why it ends at once with these settings. */
+	readonly refusal?: string | undefined;
+	readonly isSilent?: boolean;
+	readonly print: (line: string) => void;
+	readonly progress: (iteration: number) => string;
+	readonly files: Readonly<Record<"proof" | "result" | "save", string>>;
+}
+
+const HABITS: Record<Imitated, () => Habits> = {
 	PRPLL() {
 		const exponent = valueOf("-prp");
 		// Like the real one when it lacks some residues.
 		const power = valueOf("-proof") - 1;
-		assert(!existsSync("config.txt") || !readFileSync("config.txt", "utf8").includes("-pool"));
+		// The command line comes after config.txt, and the last value counts.
+		const words = [...textOf("config.txt").replaceAll(/^#.*/gm, "").split(/\s+/), ...args];
+		const option = (name: string) => (words.includes(name) ? words[words.lastIndexOf(name) + 1] : undefined);
+		assert(option("-pool") === undefined);
+		const tuned = [...textOf("tune.txt").matchAll(/(\S+) # (\d+)/g)].find(([, , limit]) => Number(limit) >= exponent);
+		const shape = (option("-fft") ?? tuned?.[1] ?? "1:1:1").replaceAll("1K", "1024").split(":").slice(0, 3);
+		const length = shape.reduce((product, factor) => product * Number(factor), 2);
 		return {
 			exponent,
 			power,
+			refusal: exponent < 3 * length ? "FFT size too large for exponent" : undefined,
+			// Its tests are so short that a longer interval leaves no line.
+			isSilent: Number(option("-log") ?? 20_000) > 20_000,
 			print: (line: string) => appendFileSync("gpuowl-0.log", `20270105 09:15:02 ${exponent} ${line}\n`),
 			progress: (iteration: number) => `OK ${iteration} 0123456789abcdef  912.4`,
 			files: { proof: `proof/${exponent}-${power}.proof`, result: "results-0.txt", save: `${exponent}/1.prp` },
@@ -38,6 +58,7 @@ const HABITS = {
 		return {
 			exponent,
 			power,
+			refusal: args.includes("-aevum") && exponent < 786_433 ? "Aevum cannot be used for this exponent" : undefined,
 			print: (line: string) => console.log(`\r\u001B[32m${line}\u001B[0m`),
 			progress: (iteration: number) => `Progress: 50.00% | Exp: ${exponent} | Iter: ${iteration} | IPS: 1200.00`,
 			files: { proof: `${folder}${exponent}-${power}.proof`, result: "results.txt", save: `m_${exponent}.ckpt` },
@@ -65,6 +86,10 @@ function write(path: string, content: string | Buffer): void {
 	writeFileSync(path, content);
 }
 
+function textOf(path: string): string {
+	return existsSync(path) ? readFileSync(path, "utf8") : "";
+}
+
 function spoil(proof: Buffer): Buffer {
 	if (fault() === "wrong proof") proof[200]! ^= 1;
 	if (fault() === "garbage") proof.fill(255, 200);
@@ -72,8 +97,10 @@ function spoil(proof: Buffer): Buffer {
 }
 
 async function run(): Promise<void> {
-	const { exponent, power, print, progress, files } = HABITS[kind]();
+	const { exponent, power, refusal, isSilent, print, progress, files } = HABITS[kind]();
 	if (fault() === "no device") return print("No device found");
+	if (refusal !== undefined) return print(refusal);
+	if (existsSync(files.save) && textOf(files.save) !== "a save") return print("Error on load");
 	process.on("SIGINT", () => {
 		if (fault() === "hang") return;
 		write(files.save, "a save");
@@ -82,7 +109,20 @@ async function run(): Promise<void> {
 	});
 	writeFileSync(join(home, "pid"), `${process.pid}`);
 	record(`${existsSync(files.save) ? "resumed" : "began"} ${exponent}`);
-	print(progress(exponent >> 1));
+	// More than a string can hold, without the end of a line.
+	for (let count = 0; fault() === "flood" && count < 600; count++) {
+		await new Promise((written) => process.stdout.write(Buffer.alloc(1_048_576, "."), written));
+	}
+	if (isSilent !== true) print(progress(exponent >> 1));
+	if (fault() === "crash") return write(files.save, "a save");
+	for (let iteration = 1; fault() === "failed check"; iteration++) {
+		print(progress(iteration));
+		await sleep(50);
+	}
+	for (let line = 0; fault() === "failing checks"; line++) {
+		print(progress(line % 2 === 0 ? 1 : exponent >> 1));
+		await sleep(50);
+	}
 	while (fault() === "slow" || fault() === "hang") await sleep(50);
 
 	const library = new URL("../../../dist/library/engine.js", import.meta.url).href;

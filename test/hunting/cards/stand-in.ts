@@ -7,9 +7,18 @@ import { writeAtomicallySync } from "../../../src/platform/atomic-file.ts";
 import { until } from "../../end-to-end/until.ts";
 
 export type Imitated = "PRPLL" | "PrMers" | "mprime";
-/** With "slow" it stays at half of its test. With "hang" it also ignores SIGINT. */
-export type Fault = "" | "slow" | "hang" | "no device" | "no exit" | "false line" | BadProof;
+/**
+ * With "slow" it stays at half of its test. With "hang" it also ignores SIGINT. With "failed check" it
+ * goes back once, and with "failing checks" forever. With "crash" it ends at half of its test.
+ */
+export type Fault = "" | "slow" | "hang" | "no device" | "no exit" | "false line" | "flood" | Setback | BadProof;
+type Setback = "failed check" | "failing checks" | "crash";
 type BadProof = "no proof" | "half a proof" | "wrong proof" | "garbage";
+
+export const TUNED = {
+	transforms: " 410.0  512:8:512:202 # 76815000\n 930.0   1K:9:512:202 # 171039000\n",
+	config: "\n# Found by tuning.\n   -use TAIL_KERNELS=3,PAD=256\n\n  -log 1000000\n\n#  -workers 2\n",
+};
 
 export class StandIn {
 	readonly home: string;
@@ -26,6 +35,12 @@ export class StandIn {
 
 	setFault(fault: Fault): void {
 		writeAtomicallySync(join(this.home, "fault"), fault);
+	}
+
+	/** Writes the files that `prpll -tune` leaves: transforms from 75 million up, and rare progress lines. */
+	tune(): void {
+		writeFileSync(join(this.home, "tune.txt"), TUNED.transforms);
+		writeFileSync(join(this.home, "config.txt"), TUNED.config);
 	}
 
 	/** Such as "began 9689", "saved 9689" and "resumed 9689". */

@@ -2,7 +2,8 @@
 // tests, and P-1 has the bounds and the cost that the engine would choose. Only the computing is
 // simulated: all compute processes share the machine's cores equally.
 import { setImmediate as settlePromises } from "node:timers/promises";
-import { Dispatcher, ProgramError, type Steps, type Worker } from "../../../src/hunting/cards/dispatcher.ts";
+import { Dispatcher, type Steps, type Worker } from "../../../src/hunting/cards/dispatcher.ts";
+import { CardError } from "../../../src/hunting/cards/program-error.ts";
 import {
 	EngineError,
 	type FactoredResult,
@@ -151,7 +152,7 @@ export class CardMachine implements MachineEngine {
 				await this.#sleep(START_MS);
 				const msPerPercent = 10 * card.secondsPerTest(exponent);
 				for (let percent = 1; percent <= 100; percent++) {
-					if (card.isBroken) throw new ProgramError("no device");
+					if (card.isBroken) throw new CardError("no device");
 					signal.throwIfAborted();
 					await this.#sleep(msPerPercent);
 					card.busyMs += msPerPercent;
@@ -159,6 +160,10 @@ export class CardMachine implements MachineEngine {
 				}
 				if (this.findsPrime) result = { ...composite, prime: true, res64: "0000000000000001", isUnconfirmed: true };
 				this.findsPrime = false;
+			},
+			tryOut: async (card) => {
+				await this.#sleep(START_MS);
+				if (card.isBroken) throw new CardError("no device");
 			},
 			verify: () => this.#compute(CHECK_SHARE * testMs, signal).then(() => result),
 			runOnProcessor: async () => {

@@ -60,7 +60,7 @@ it("a broken card is paused while the other works, and returns when it is repair
 	const [, working] = await desktop.run(4 * DAY_MS);
 	expect(working).toBeGreaterThan(0.95);
 	expect(desktop.dispatcher.warnings()).toEqual([expect.stringMatching(/^card 1 is paused .*no device/)]);
-	expect(desktop.events.length).toBeLessThan(10);
+	expect(desktop.events.length).toBeLessThan(15);
 
 	desktop.cards[0]!.isBroken = false;
 	await desktop.run(DAY_MS);
