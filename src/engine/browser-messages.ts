@@ -1,5 +1,7 @@
 // The messages between a node in a browser (src/web/join) and the web worker that runs its
 // primality tests (browser/worker.ts).
+import type { WithChecksum } from "./checksums.ts";
+import type { ResidueResult } from "./engine.ts";
 import type { SequenceState } from "./saves/save-file.ts";
 
 export type { Point, SequenceState } from "./saves/save-file.ts";
@@ -24,14 +26,5 @@ export type FromEngine =
 	| { readonly type: "progress"; readonly exponent: number; readonly done: number; readonly secondsToGo: number }
 	/** A state from which the test can be resumed later. */
 	| { readonly type: "state"; readonly exponent: number; readonly state: SequenceState }
-	| {
-			readonly type: "tested";
-			readonly exponent: number;
-			readonly prime: boolean;
-			/** The low 64 bits of the test's final value, in hex. */
-			readonly res64: string;
-			/** The bits by which that value was rotated, so that a repeated test computes with other numbers. */
-			readonly shift: number;
-			readonly seconds: number;
-	  }
+	| ({ readonly type: "tested" } & WithChecksum<ResidueResult>)
 	| { readonly type: "failed"; readonly exponent: number; readonly reason: string };

@@ -12,6 +12,7 @@ import {
 	NoProcessError,
 	NotAProofError,
 	type TestOptions,
+	UNRELIABLE,
 } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
 import { LOWEST_PRIORITY } from "../platform/priority.ts";
@@ -20,6 +21,7 @@ import { MAX_LANE_EXPONENT } from "./limits.ts";
 import { removeExpiredSaves, removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
 import { savedTests } from "./saves/saved-tests.ts";
 import { hasSave, testsFolder } from "./saves/saves.ts";
+import { checkResult } from "./process/check-result.ts";
 import { ComputeProcess, type ProcessEnd } from "./process/compute-process.ts";
 import type { ComputeSettings, NoFactor, Report, WorkOrder, WorkResult } from "./process/messages.ts";
 
@@ -285,8 +287,7 @@ class Pool {
 			case "overall":
 				return worker.jobs.get(report.id)?.onOverall?.(report.progress);
 			case "result":
-				this.costs.recordResult(report.result);
-				return this.#finishJob(worker, report.id, (job) => job.resolve(report.result));
+				return this.#finishJob(worker, report.id, (job) => this.#onResult(job, report.result));
 			case "aborted":
 				// A process that was stopped from outside also reports its jobs as aborted. Those jobs stay
 				// here, and #onEnd() queues them again.
@@ -299,6 +300,22 @@ class Pool {
 				return this.#finishJob(worker, report.id, (job) => job.reject(new Failure(report.reason)));
 			}
 		}
+	}
+
+	/** A damaged result is requested again. A long test has left a save that answers at once. */
+	#onResult(job: Job, reported: WorkResult): void {
+		const result = checkResult(job.order, reported);
+		if (result !== undefined) {
+			this.costs.recordResult(result);
+			return job.resolve(result);
+		}
+		const problem = `${describeSubject(job.order)}: its result has changed in memory`;
+		if (job.signal?.aborted) return job.reject(job.signal.reason);
+		if (this.#closed || ++job.deaths >= MAX_DEATHS) {
+			return job.reject(new EngineError(`${problem}, and is withheld: ${UNRELIABLE}`));
+		}
+		this.#options.onLog?.(`${problem}, and is computed again`);
+		this.#queue.unshift(job);
 	}
 
 	#logSlowness(progress: FactorProgress): void {

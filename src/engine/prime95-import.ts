@@ -11,7 +11,7 @@ import { proofPoints, ResidueStore } from "./proof/residue-store.ts";
 import { decodePrime95Save, exponentOfPrime95, type Prime95Save } from "./saves/prime95-save.ts";
 import { InvalidSaveError } from "./saves/save-file.ts";
 import { saveName, saveStoreFor } from "./saves/saves.ts";
-import { shiftAfter } from "./sequence/prp.ts";
+import { shiftAfter } from "./sequence/shifts.ts";
 import { open, readFileSync } from "../platform/retrying-files.ts";
 
 /**

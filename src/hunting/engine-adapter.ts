@@ -7,6 +7,7 @@
 // A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times;
 // the final value (the residue) shows whether 2^p - 1 is prime.
 import type { NodeConfig } from "../config/options.ts";
+import { checksumOfResult } from "../engine/checksums.ts";
 import type {
 	Engine,
 	OverallProgress,
@@ -178,6 +179,7 @@ export class EngineAdapter {
 			// result.
 			test.result = this.#compute(test, kind, isConfirmation);
 			result = await test.result;
+			const checksum = checksumOfResult(result);
 			if ("proof" in result && result.proof !== undefined) {
 				proof = await proofs.addOwn(
 					result.proof,
@@ -185,6 +187,8 @@ export class EngineAdapter {
 					result.programLine !== undefined,
 				);
 			}
+			// Storing a proof takes seconds at record size.
+			if (checksumOfResult(result) !== checksum) throw new Error(`M${exponent}: its result has changed in memory`);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
 			if (this.#searchTests.get(exponent) !== test) return this.#removeUnusedProof(exponent);

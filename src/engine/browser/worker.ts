@@ -2,9 +2,12 @@
 // It shares its arithmetic with the daemon, but uses one thread, and does not confirm a prime by a
 // second run. The tab's node controls it with the messages of browser-messages.ts.
 import type { FromEngine, ToEngine } from "../browser-messages.ts";
-import type { SequenceState } from "../saves/save-file.ts";
+import { isIntact, type WithChecksum } from "../checksums.ts";
+import type { ResidueResult } from "../engine.ts";
+import type { Save, SequenceState } from "../saves/save-file.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
-import { residueResult } from "../sequence/sequence.ts";
+import { residueResult } from "../sequence/residue-result.ts";
+import { restartAfterDamage } from "../sequence/restart.ts";
 import { fullTestIterations } from "../limits.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import { BigIntSquarer } from "../squaring/bigint-squarer.ts";
@@ -53,30 +56,42 @@ addEventListener("message", ({ data }) => {
 /** `resume` is the state that an unfinished test reported, or null. */
 async function test(exponent: number, resume: SequenceState | null, signal: AbortSignal): Promise<void> {
 	signal.throwIfAborted();
+	let latest = resume;
+	const write = ({ state }: Save): Promise<void> => {
+		// A copy, so that a test whose state gets damaged can restart from it.
+		latest = structuredClone(state);
+		return Promise.resolve(postMessage({ type: "state", exponent, state }));
+	};
+	const result = await restartAfterDamage(exponent, { signal }, (isRestart) => {
+		const state =
+			latest !== null && [latest.current, latest.verified].every(isIntact) ? structuredClone(latest) : undefined;
+		// If this state fails too, the next attempt starts from the beginning.
+		if (isRestart) latest = null;
+		return run(exponent, state, write, signal);
+	});
+	postMessage({ type: "tested", ...result });
+}
+
+async function run(
+	exponent: number,
+	resume: SequenceState | undefined,
+	write: (save: Save) => Promise<void>,
+	signal: AbortSignal,
+): Promise<WithChecksum<ResidueResult>> {
 	const iterations = fullTestIterations(exponent, "LL");
-	const sequence = new LucasLehmer({ squarer: squarerFor(exponent), iterations, resume: resume ?? undefined });
-	const { history } = await runSequence(sequence, {
+	const sequence = new LucasLehmer({ squarer: squarerFor(exponent), iterations, resume });
+	const { last, history, transformLength } = await runSequence(sequence, {
 		signal,
 		saveIntervalMs: SAVE_INTERVAL_MS,
-		store: { write: (save) => Promise.resolve(postMessage({ type: "state", exponent, state: save.state })) },
-		// After an error, the work is repeated with the same squarer.
-		squarers: { safer: (failed) => failed },
+		store: { write },
+		// After an error, the work is repeated with fresh tables.
+		squarers: { safer: () => squarerFor(exponent) },
 		onProgress: ({ iteration, msPerIteration }) => {
 			const secondsToGo = ((iterations - iteration) * msPerIteration) / 1_000;
 			postMessage({ type: "progress", exponent, done: iteration / iterations, secondsToGo });
 		},
 	});
-	const { transformLength } = sequence.squarer;
-	const result = residueResult(sequence.result(), { kind: "LL", exponent, iterations, transformLength, ...history });
-	sequence.squarer.close();
-	postMessage({
-		type: "tested",
-		exponent,
-		prime: result.prime,
-		res64: result.res64,
-		shift: result.shift,
-		seconds: result.seconds,
-	});
+	return residueResult(last, { kind: "LL", exponent, iterations, transformLength, ...history });
 }
 
 function squarerFor(exponent: number): Squarer {

@@ -9,24 +9,20 @@
 //
 // For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and
 // B2 = 2677 find it.
+import { assertIntact, DamagedStateError } from "../checksums.ts";
 import { EngineError } from "../engine.ts";
-import { runInThread } from "../host/thread-task.ts";
-import { gcd, HALF_GCD_MODULE, inverse } from "../integers/half-gcd.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { type SaveStore, saveStoreFor } from "../saves/saves.ts";
+import { restartAfterDamage } from "../sequence/restart.ts";
 import { runSequence, type WorkContext } from "../sequence/sequence-run.ts";
+import type { Unshifted } from "../sequence/shifts.ts";
 import { reportingPause } from "../task/step-progress.ts";
+import { Euclid, MAX_QUICK_EXPONENT } from "./euclid.ts";
 import type { Bounds } from "./p-minus-1-bound.ts";
 import { StageOne, stageOneExponent } from "./stage-one.ts";
 import { convertOldSave } from "./stage-one-old-saves.ts";
 import { coveredUpTo, StageTwo } from "./stage-two.ts";
 import { chooseStageTwo, stageTwoStart } from "./stage-two-plan.ts";
-
-/**
- * Up to this exponent, the greatest common divisor takes a fraction of a second, and is not
- * computed in a thread.
- */
-const MAX_EXPONENT_WITHOUT_THREAD = 1_200_000;
 
 interface PMinusOneOutcome {
 	/**
@@ -42,30 +38,28 @@ interface PMinusOneOutcome {
  * Resumes from a save (checkpoint), if there is one. When aborted, it saves and rejects with the
  * signal's reason.
  */
-export async function searchPMinusOne(
-	exponent: number,
-	bounds: Bounds,
-	context: WorkContext,
-): Promise<PMinusOneOutcome> {
+export function searchPMinusOne(exponent: number, bounds: Bounds, context: WorkContext): Promise<PMinusOneOutcome> {
+	return restartAfterDamage(exponent, context, () => runStages(exponent, bounds, context));
+}
+
+async function runStages(exponent: number, bounds: Bounds, context: WorkContext): Promise<PMinusOneOutcome> {
 	const { b1, b2 } = bounds;
-	const modulus = (1n << BigInt(exponent)) - 1n;
+	const euclid = new Euclid(exponent, context);
+	const { modulus } = euclid;
 	const firstStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}`, context.onWarning);
 	const secondStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}-${b2}`, context.onWarning);
 
-	const gcdWithModulus = async (value: bigint): Promise<bigint> => {
-		const divisor = await runEuclid(gcd, value, exponent, context);
-		if (modulus % divisor !== 0n) throw new Error(`the divisor found for M${exponent} does not divide it: ${divisor}`);
-		return divisor;
-	};
-
-	const { h, transformLength } = await runStageOne(exponent, bounds, { ...context, store: firstStore });
-	const hMinusOne = bytesToBigInt(h) - 1n;
+	const { last: h, transformLength } = await runStageOne(exponent, bounds, { ...context, store: firstStore });
 	const product =
-		b2 > b1 ? await runStageTwo(exponent, bounds, { h, hMinusOne }, { ...context, store: secondStore }) : hMinusOne;
-	let divisor = await gcdWithModulus(product);
+		b2 > b1 ? await runStageTwo(exponent, bounds, h, { ...context, store: secondStore, euclid }) : valueOf(h) - 1n;
+	let divisor = await euclid.gcd(product);
 	// A divisor of N itself is useless: all factors were found at once. The first stage alone may
 	// have found only some of them.
-	if (divisor === modulus) divisor = await gcdWithModulus(hMinusOne);
+	if (divisor === modulus) divisor = await euclid.gcd(valueOf(h) - 1n);
+	await euclid.removeSaves();
+	if (modulus % divisor !== 0n) {
+		throw new DamagedStateError("the divisor that P-1 has found does not divide the number");
+	}
 	await firstStore?.remove();
 	await secondStore?.remove();
 	// If the first stage also found all factors, a smaller B1 may separate them. If repeated halving
@@ -74,23 +68,10 @@ export async function searchPMinusOne(
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
 }
 
-/** Calls a function of half-gcd.ts with the value and 2^exponent - 1. */
-async function runEuclid(
-	calculate: typeof gcd,
-	value: bigint,
-	exponent: number,
-	context: WorkContext,
-): Promise<bigint> {
-	const modulus = (1n << BigInt(exponent)) - 1n;
-	if (exponent <= MAX_EXPONENT_WITHOUT_THREAD) return calculate(value, modulus);
-	return await runInThread(HALF_GCD_MODULE, calculate, [value, modulus], reportingPause(exponent, "gcd", context));
-}
-
-/** Returns h + 1/h modulo 2^exponent - 1, with which one method of the second stage begins. */
-async function addInverse(h: bigint, exponent: number, context: WorkContext): Promise<Uint8Array> {
-	const sum = h + (await runEuclid(inverse, h, exponent, context));
-	const modulus = (1n << BigInt(exponent)) - 1n;
-	return bigIntToBytes(sum % modulus, Math.ceil(exponent / 8));
+function valueOf(point: Unshifted): bigint {
+	const value = bytesToBigInt(point.residue);
+	assertIntact(point, "the result of a stage of P-1");
+	return value;
 }
 
 type StageContext = WorkContext & { readonly store: SaveStore | undefined };
@@ -104,38 +85,37 @@ async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageC
 	const stored = await context.store?.read({ exponent, kind: "P-1" });
 	const saved = stored && convertOldSave(stored, exponentBits, squarer);
 	const stage = new StageOne({ squarer, exponentBits, resume: saved?.state });
-	const { save } = await runSequence(stage, { ...context, history: saved?.history });
-	const h = stage.result().residue;
+	const run = await runSequence(stage, { ...context, history: saved?.history });
 	// Saves the result if something slow follows: the second stage, or the gcd of large numbers,
 	// which can take minutes.
-	if (b2 > b1 || exponent > MAX_EXPONENT_WITHOUT_THREAD) await save();
-	stage.squarer.close();
-	return { h, transformLength: squarer.transformLength };
+	if (b2 > b1 || exponent > MAX_QUICK_EXPONENT) await run.save();
+	return { last: run.last, transformLength: run.transformLength };
 }
 
 /** Returns h - 1 multiplied by the terms of the second stage. */
 async function runStageTwo(
 	exponent: number,
 	{ b1, b2 }: Bounds,
-	first: { h: Uint8Array; hMinusOne: bigint },
-	context: StageContext,
-) {
-	const { squarers, store } = context;
+	h: Unshifted,
+	context: StageContext & { readonly euclid: Euclid },
+): Promise<bigint> {
+	const { squarers, store, euclid } = context;
+	const toBytes = (value: bigint): Uint8Array => bigIntToBytes(value, Math.ceil(exponent / 8));
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
 	const covered = saved === undefined ? b1 : coveredUpTo(saved, b1, b2);
 	// This may skip the smallest primes, because a multiple of each below B2 serves as well.
 	const from = stageTwoStart(covered, b2);
-	const productSoFar = saved?.state.current.residue ?? bigIntToBytes(first.hMinusOne, first.h.length);
+	const productSoFar = saved?.state.current.residue ?? toBytes(valueOf(h) - 1n);
 	if (from >= b2) return bytesToBigInt(productSoFar);
 	// One method goes through the range several times. This is its saved progress beyond `covered`.
-	const sweep = saved?.state.sweep;
-	const plan = chooseStageTwo(covered, b2, squarers.slotsFor(exponent), sweep);
+	const { sweep, maxSlots } = saved?.state ?? {};
+	const plan = chooseStageTwo(covered, b2, Math.min(squarers.slotsFor(exponent), maxSlots ?? Infinity), sweep);
 	if (plan === undefined) {
 		throw new EngineError(
 			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
 		);
 	}
-	const base = plan.method === "recurrence" ? await addInverse(first.hMinusOne + 1n, exponent, context) : first.h;
+	const base = plan.method === "recurrence" ? toBytes(await addInverse(valueOf(h), euclid)) : h.residue;
 	context.onStageTwo?.();
 	const pause = reportingPause(exponent, "tuning", context);
 	const squarer = await squarers.fastest(exponent, { pause, slots: plan.slots, coefficients: plan.length });
@@ -149,10 +129,16 @@ async function runStageTwo(
 		sweep,
 		start: productSoFar,
 		costSoFar: saved?.state.current.iteration,
+		maxSlots,
 	});
-	const { save } = await runSequence(stage, { ...context, history: saved?.history });
-	const { residue } = stage.result();
-	if (exponent > MAX_EXPONENT_WITHOUT_THREAD) await save();
-	stage.squarer.close();
-	return bytesToBigInt(residue);
+	// The stage has taken its own checksums, but only now.
+	for (const input of [h, saved?.state.current ?? h]) assertIntact(input, "the start of the second stage of P-1");
+	const { last, save } = await runSequence(stage, { ...context, history: saved?.history });
+	if (exponent > MAX_QUICK_EXPONENT) await save();
+	return valueOf(last);
+}
+
+/** Returns h + 1/h modulo 2^p - 1, with which one method of the second stage begins. */
+async function addInverse(h: bigint, euclid: Euclid): Promise<bigint> {
+	return (h + (await euclid.inverse(h))) % euclid.modulus;
 }

@@ -2,11 +2,16 @@
 // modulo 2^p - 1, where E is 2p times the largest power of each prime up to the bound B1. For
 // example, B1 = 10 gives E = 2p * 8 * 9 * 5 * 7. By Fermat's little theorem, a prime factor q then
 // divides h - 1 if q - 1 divides E.
+//
+// The Gerbicz error check (sequence/gerbicz.ts) covers it, in a form for any exponent. A
+// block squares L times and multiplies by 3^c, where c is the number formed by its L bits of E. So
+// the right side of the equation gets the further factor 3^S, where S is the sum of the c of all
+// blocks.
+import { checksumOf, DamagedStateError, withChecksum } from "../checksums.ts";
 import { primesUpTo } from "../integers/primes.ts";
-import { smallResidue } from "../integers/residue-bytes.ts";
 import type { SequenceState } from "../saves/save-file.ts";
-import type { Squarer } from "../squaring/squarer.ts";
-import { CHECK_INTERVAL, PMinusOneStage } from "./p-minus-1-stage.ts";
+import { GerbiczSequence } from "../sequence/gerbicz.ts";
+import type { Digits, Squarer } from "../squaring/squarer.ts";
 
 interface StageOneOptions {
 	readonly squarer: Squarer;
@@ -19,24 +24,69 @@ interface StageOneOptions {
  * Square-and-multiply, from the highest bit of E downwards. The base 3 is small, so the squarer can
  * multiply by it at almost no cost.
  */
-export class StageOne extends PMinusOneStage {
+export class StageOne extends GerbiczSequence {
 	readonly kind = "P-1";
 	/** The bits of E after the first one, each as 0 or 1. */
 	readonly #bits: Uint8Array;
+	readonly #checksumOfBits: number;
 
 	constructor({ squarer, exponentBits, resume }: StageOneOptions) {
-		super({ squarer, iterations: exponentBits.length - 1, shift: 0, resume }, smallResidue(3, squarer.exponent));
-		// The character codes of "0" and "1" differ in their lowest bit.
-		this.#bits = Buffer.from(exponentBits.slice(1), "latin1").map((digit) => digit & 1);
+		super({ squarer, iterations: exponentBits.length - 1, shift: 0, resume: resume && withErrorCheck(resume) }, 3);
+		this.#checksumOfBits = checksumOf("", toBits(exponentBits.slice(1)));
+		this.#bits = toBits(exponentBits.slice(1));
 	}
 
-	advance(count: number): number {
-		const end = Math.min(this.iteration + count, this.verified.iteration + CHECK_INTERVAL, this.iterations);
-		const done = end - this.iteration;
-		this.squarer.raise(this.#bits.subarray(this.iteration, end));
-		this.iteration = end;
-		return done;
+	override check(pause: () => Promise<void>): Promise<boolean> {
+		// Both sides of the equation would use a wrong bit.
+		if (checksumOf("", this.#bits) !== this.#checksumOfBits) {
+			throw new DamagedStateError("the exponent of P-1 has changed in memory");
+		}
+		return super.check(pause);
 	}
+
+	protected override square(count: number): void {
+		this.squarer.raise(this.#bitsFrom(this.iteration, count));
+	}
+
+	/** The lowest L bits of S come in with the L squarings, and the others before them. */
+	protected override beginCheck(product: Digits): void {
+		this.squarer.load(1n);
+		this.squarer.raise(this.#sumOfBlocks().subarray(0, -this.blockLength));
+		this.squarer.multiply(product);
+	}
+
+	protected override squaringsOfCheck(): (done: number, count: number) => void {
+		const bits = this.#sumOfBlocks().subarray(-this.blockLength);
+		return (done, count) => this.squarer.raise(bits.subarray(done, done + count));
+	}
+
+	/** The bits of S, at least L of them. */
+	#sumOfBlocks(): Uint8Array {
+		let sum = 0n;
+		for (let start = this.verified.iteration; start < this.iteration; start += this.blockLength) {
+			sum += BigInt(`0b0${this.#bitsFrom(start, this.blockLength).join("")}`);
+		}
+		return toBits(sum.toString(2).padStart(this.blockLength, "0"));
+	}
+
+	/** The last block continues with zeros after the end of E. */
+	#bitsFrom(start: number, count: number): Uint8Array {
+		const bits = new Uint8Array(count);
+		bits.set(this.#bits.subarray(start, start + count));
+		return bits;
+	}
+}
+
+function toBits(binary: string): Uint8Array {
+	// The character codes of "0" and "1" differ in their lowest bit.
+	return Buffer.from(binary, "latin1").map((digit) => digit & 1);
+}
+
+/** Earlier versions did not check this stage, so the check of their saves begins where they stopped. */
+function withErrorCheck(state: SequenceState): SequenceState {
+	if (state.gerbicz !== undefined) return state;
+	const current = withChecksum(state.current);
+	return { ...state, current, verified: current };
 }
 
 /** Returns E in binary. `exponent` is p. */

@@ -11,12 +11,17 @@
 //
 // The position is `coveredUpTo`: the product contains all primes up to that number. The recurrence may
 // go through the range several times, each time for some of the primes, so it also records its `sweep`.
+//
+// No equation checks this arithmetic. An error that the round-off does not reveal can make the stage
+// miss a factor, but never report a false one.
+import { assertIntact, withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
+import { isZero } from "../integers/residue-bytes.ts";
 import type { Point, Save, SequenceState } from "../saves/save-file.ts";
+import { Sequence } from "../sequence/sequence.ts";
 import { STEP_MS } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
-import { PMinusOneStage } from "./p-minus-1-stage.ts";
 import type { Work } from "./slot-arithmetic.ts";
 import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
 import { PairMethod } from "./stage-two-pairs.ts";
@@ -26,6 +31,15 @@ import { RecurrenceMethod } from "./stage-two-recurrence.ts";
 
 const METHODS = { pairs: PairMethod, recurrence: RecurrenceMethod, polynomials: PolynomialMethod } as const;
 
+/** Squarings between two checks. A check takes as long as about 100 squarings. */
+const CHECK_INTERVAL = 25_000;
+/**
+ * Every process must set up the tables again, which with much memory can take longer than a job on a
+ * cluster lasts. If one has worked this long without getting further, the next uses half the slots.
+ */
+const LONG_SET_UP_MS = 120_000;
+const MIN_HALVED_SLOTS = 16;
+
 interface StageTwoOptions extends StageTwoRange {
 	readonly squarer: Squarer;
 	/** h, the result of the first stage, or h + 1/h for the recurrence. */
@@ -34,12 +48,17 @@ interface StageTwoOptions extends StageTwoRange {
 	/** The product so far, which is h - 1 unless the stage is resumed, and its cost in squarings. */
 	readonly start: Uint8Array;
 	readonly costSoFar?: number | undefined;
+	/** From the save. */
+	readonly maxSlots?: number | undefined;
 }
 
 /** The work is not plain squarings, so `iteration` counts its estimated cost in squarings. */
-export class StageTwo extends PMinusOneStage {
+export class StageTwo extends Sequence {
 	readonly kind = "P-1 stage 2";
 	readonly #options: StageTwoOptions;
+	readonly #base: Point;
+	readonly #startedAt = now();
+	readonly #firstPosition: string;
 	#method: StageTwoMethod;
 	/** What remained to be covered at the last check, for rollBack(). */
 	#verifiedRange: StageTwoRange;
@@ -51,14 +70,21 @@ export class StageTwo extends PMinusOneStage {
 
 	constructor(options: StageTwoOptions) {
 		const { squarer, plan, b1, from, b2, sweep, start, costSoFar = 0 } = options;
-		const first = { iteration: costSoFar, shift: 0, residue: start };
+		const first = withChecksum({ iteration: costSoFar, shift: 0, residue: start });
 		const resume = { current: first, verified: first };
-		super({ squarer, iterations: costSoFar + Math.ceil(plan.squarings), shift: 0, resume }, start);
+		super({ squarer, iterations: costSoFar + Math.ceil(plan.squarings), shift: 0, resume }, first);
 		this.#options = options;
 		this.#verifiedRange = { b1, from, b2, sweep };
+		this.#base = withChecksum({ iteration: 0, shift: 0, residue: options.base });
 		this.#method = this.#createMethod();
+		this.#firstPosition = this.#position();
 		this.#costSoFar = costSoFar;
 		this.#pieces = this.#compute();
+	}
+
+	get checkDue(): boolean {
+		const done = this.iteration - this.verified.iteration;
+		return done >= CHECK_INTERVAL || (done > 0 && this.iteration === this.iterations);
 	}
 
 	/** Works for about `count` iterations or STEP_MS, whichever ends first. Returns how many it did. */
@@ -70,17 +96,23 @@ export class StageTwo extends PMinusOneStage {
 			this.#costSoFar += value ?? 0;
 			// The cost is only an estimate, so the last iteration is reserved for the real end.
 			const estimate = Math.max(startIteration, Math.min(this.iterations - 1, Math.floor(this.#costSoFar)));
-			this.iteration = done === true ? this.iterations : estimate;
+			this.count((done === true ? this.iterations : estimate) - this.iteration);
 		} while (this.iteration < Math.min(startIteration + count, this.iterations) && now() < deadline);
 		return this.iteration - startIteration;
 	}
 
-	/** If the product passes, the base class keeps it as `verified`, and this keeps its position. */
-	override async check(): Promise<boolean> {
-		const passed = await super.check();
+	/** Its main purpose is to record a product and its position to roll back to. */
+	check(): Promise<boolean> {
+		const point = this.point();
+		// Zero indicates an error, because a transform full of NaN is read as zero. With exact arithmetic
+		// (no transform), it means that all factors were found at once.
+		if (isZero(point.residue) && this.squarer.transformLength !== 0) return Promise.resolve(false);
+		// Continues from exactly the bytes that are checked.
+		this.load(point);
+		this.verified = point;
 		const { coveredUpTo: from, sweep } = this.#method;
-		if (passed) this.#verifiedRange = { ...this.#verifiedRange, from, sweep };
-		return passed;
+		this.#verifiedRange = { ...this.#verifiedRange, from, sweep };
+		return Promise.resolve(true);
 	}
 
 	override rollBack(squarer: Squarer): void {
@@ -91,12 +123,27 @@ export class StageTwo extends PMinusOneStage {
 	}
 
 	override state(): SequenceState {
-		return { ...super.state(), coveredUpTo: this.#method.coveredUpTo, sweep: this.#method.sweep };
+		const { plan, maxSlots } = this.#options;
+		const isStuck = this.#position() === this.#firstPosition && now() - this.#startedAt >= LONG_SET_UP_MS;
+		return {
+			...super.state(),
+			coveredUpTo: this.#method.coveredUpTo,
+			sweep: this.#method.sweep,
+			maxSlots: isStuck ? Math.max(MIN_HALVED_SLOTS, Math.floor(plan.slots / 2)) : maxSlots,
+		};
 	}
 
 	/** The product and the iteration, for a check or a save. */
 	protected override point(): Point {
-		return this.#isPreparing ? { ...this.verified, iteration: this.iteration } : super.point();
+		if (!this.#isPreparing) return super.point();
+		const point = withChecksum({ ...this.verified, iteration: this.iteration });
+		assertIntact(this.verified, "the last verified residue");
+		return point;
+	}
+
+	#position(): string {
+		const { coveredUpTo: covered, sweep } = this.#method;
+		return [covered, sweep?.start ?? 0, sweep?.upTo ?? covered].join();
 	}
 
 	#createMethod(): StageTwoMethod {
@@ -106,15 +153,14 @@ export class StageTwo extends PMinusOneStage {
 
 	*#compute(): Work {
 		const { squarer } = this;
-		const { base } = this.#options;
 		this.#isPreparing = true;
 		// load() sets the squarer's current value, and keep() copies that to a numbered memory cell.
 		squarer.load(1n);
 		squarer.keep(INPUT_SLOTS.one);
-		squarer.load(base);
+		this.load(this.#base);
 		squarer.keep(INPUT_SLOTS.base);
 		yield* this.#method.prepare();
-		squarer.load(this.verified.residue);
+		this.load(this.verified);
 		this.#isPreparing = false;
 		yield* this.#method.multiplyAll();
 	}

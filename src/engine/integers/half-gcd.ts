@@ -42,25 +42,45 @@ export function gcd(a: bigint, b: bigint): bigint {
 
 /** Returns 1 / value, from 0 to modulus - 1. The two numbers must be positive and coprime. */
 export function inverse(value: bigint, modulus: bigint): bigint {
-	const matrices: Matrix[] = [];
-	runEuclid(value, modulus, undefined, matrices);
-	// The steps end with (1, 0) or (0, 1). Going back through them keeps x a + y b = 1.
-	let [x, y] = [1n, 1n];
-	for (const [m00, m01, m10, m11] of matrices.toReversed()) [x, y] = [x * m11 - y * m10, y * m00 - x * m01];
-	return ((x % modulus) + modulus) % modulus;
+	return inverseFrom(euclidStep([value, modulus, 1n, 0n], Number.POSITIVE_INFINITY), modulus);
+}
+
+/** The inverse, from the state in which the algorithm has ended. */
+export function inverseFrom([a, , u, v]: EuclidState, modulus: bigint): bigint {
+	return (a === 0n ? modulus - v : u) % modulus;
 }
 
 /**
- * Returns the greatest common divisor. On the way it updates the Jacobi symbol, and appends its
- * steps to `matrices`.
+ * Euclid's algorithm on a value and a modulus has reached a and b, with a = u * value and
+ * b = -v * value modulo the modulus. It starts with u = 1 and v = 0, or with two zeros if they are
+ * not needed, and ends when a or b is zero.
  */
-function runEuclid(a: bigint, b: bigint, symbol: JacobiSign | undefined, matrices?: Matrix[]): bigint {
+export type EuclidState = readonly [a: bigint, b: bigint, u: bigint, v: bigint];
+
+/** Continues as far as this many leading bits allow, or to the end if the numbers have no more. */
+export function euclidStep([a, b, u, v]: EuclidState, leadingBits: number): EuclidState {
+	const droppedBits = bitLength(a > b ? a : b) - leadingBits;
+	for (;;) {
+		const half = droppedBits > 0 ? reduceByUpperBits(a, b, droppedBits, true, undefined) : halfGcd(a, b, undefined);
+		({ a, b } = half ?? { a, b });
+		const step = a === 0n || b === 0n ? undefined : reduceByOneStep(a, b, 0n, undefined);
+		({ a, b } = step ?? { a, b });
+		for (const [m00, m01, m10, m11] of [half?.matrix ?? IDENTITY, step?.matrix ?? IDENTITY]) {
+			[u, v] = [m11 * u + m01 * v, m00 * v + m10 * u];
+		}
+		if (droppedBits > 0 || a === 0n || b === 0n) return [a, b, u, v];
+	}
+}
+
+/**
+ * Returns the greatest common divisor. On the way it updates the Jacobi symbol.
+ */
+function runEuclid(a: bigint, b: bigint, symbol: JacobiSign | undefined): bigint {
 	while (a !== 0n && b !== 0n) {
 		const half = halfGcd(a, b, symbol);
 		// One step of Euclid's algorithm continues where the half-gcd stops.
 		const step = reduceByOneStep(half.a, half.b, 0n, symbol);
 		({ a, b } = step ?? half);
-		matrices?.push(half.matrix, step?.matrix ?? IDENTITY);
 	}
 	return a + b;
 }

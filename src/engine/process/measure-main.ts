@@ -113,6 +113,5 @@ async function testRow({
 	// After an error, retry with fresh tables but the same kernel and length, since those are what
 	// this row tests.
 	const { history } = await runSequence(sequence, { squarers: { safer: create } });
-	sequence.squarer.close();
 	return { kernel, length, exponent, squarings, roundOff: history.roundOff, errors: history.errors };
 }

@@ -36,7 +36,7 @@ export type Report =
 	| { readonly type: "overall"; readonly id: number; readonly progress: engine.OverallProgress }
 	/** Squarings and processor time since the last such message. */
 	| { readonly type: "spent"; readonly squarings: number; readonly cpuSeconds: number }
-	| { readonly type: "result"; readonly id: number; readonly result: WorkResult }
+	| { readonly type: "result"; readonly id: number; readonly result: WorkResult & { readonly checksum?: number } }
 	| { readonly type: "aborted"; readonly id: number }
 	/**
 	 * The order ended with an EngineError, for example because of a bad file. Any other error is a

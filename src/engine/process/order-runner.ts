@@ -5,6 +5,7 @@
 //     most tasks:     waiting -> running
 //     a small test:   waiting -> running (search for factors) -> grouping -> running (with its group)
 import { trySetPriority } from "../../platform/priority.ts";
+import { checksumOfResult } from "../checksums.ts";
 import { EngineError, NotAProofError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
 import { hasSave } from "../saves/saves.ts";
@@ -126,7 +127,12 @@ export function createOrderRunner(
 	function finish(task: Task, report: Report): void {
 		if (report.type === "result") costs.recordResult(report.result, throttle / 100);
 		tasks.remove(task);
-		sendWithUsage(report);
+		// A residue's result has had its checksum since it was derived. Any other gets one now.
+		sendWithUsage(
+			report.type === "result"
+				? { ...report, result: { checksum: checksumOfResult(report.result), ...report.result } }
+				: report,
+		);
 		// If the task was aborted, the priority was raised for its save.
 		trySetPriority(nice);
 	}

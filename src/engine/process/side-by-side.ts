@@ -2,13 +2,15 @@
 // transforms, this takes 0.75 to 0.9 of the time of separate tests. It is the counterpart of
 // sequence/sequence-run.ts for a group: it squares in short steps, reports progress and saves.
 // Unlike that file, it does not repair errors, but returns the affected tests to the caller.
+import { DamagedStateError } from "../checksums.ts";
 import type { History, ResidueResult, TestKind } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
 import { saveName, type SaveStore, saveStoreFor } from "../saves/saves.ts";
 import { LaneSequences } from "../sequence/lane-sequences.ts";
-import { residueResult, unshifted } from "../sequence/sequence.ts";
+import { residueResult } from "../sequence/residue-result.ts";
+import { unshifted } from "../sequence/shifts.ts";
 import { fullTestIterations } from "../limits.ts";
 import { nextStepLength, PROGRESS_INTERVAL_MS } from "../sequence/sequence-run.ts";
 import { ROUND_OFF_LIMIT } from "../squaring/squarer.ts";
@@ -35,19 +37,26 @@ export async function testGroup(
 	group: readonly TestTask[],
 	dependencies: GroupDependencies,
 ): Promise<readonly TestTask[]> {
-	const run = new GroupRun(group, dependencies);
-	const isReliable = await run.squareToEnd();
-	const toRepeat: TestTask[] = [];
-	for (const test of run.activeTests()) {
-		const result = isReliable ? run.resultOf(test) : undefined;
-		if (result === undefined || result.prime) {
-			toRepeat.push(test.task);
-			continue;
+	const unfinished = new Set(group);
+	const finish: GroupDependencies["finish"] = (task, report) => {
+		unfinished.delete(task);
+		dependencies.finish(task, report);
+	};
+	try {
+		const run = new GroupRun(group, { ...dependencies, finish });
+		const isReliable = await run.squareToEnd();
+		for (const test of isReliable ? run.activeTests() : []) {
+			const result = run.resultOf(test);
+			if (result.prime) continue;
+			await test.store?.remove();
+			finish(test.task, { type: "result", id: test.task.id, result });
 		}
-		await test.store?.remove();
-		dependencies.finish(test.task, { type: "result", id: test.task.id, result });
+	} catch (error) {
+		if (!(error instanceof DamagedStateError)) throw error;
+		const { onWarning } = dependencies.contextFor(group[0]!);
+		onWarning(`check failed in tests side by side: ${error.message}, they continue one by one`);
 	}
-	return toRepeat;
+	return [...unfinished];
 }
 
 interface LaneTest {
@@ -114,7 +123,9 @@ class GroupRun {
 
 	resultOf({ lane, exponent, iterations }: LaneTest): ResidueResult {
 		const { transformLength } = this.#squarer;
-		const final = unshifted(this.#sequences.finalPoints[lane]!, exponent);
+		const point = this.#sequences.finalPoints[lane];
+		if (point === undefined) throw new DamagedStateError("a test has missed its last iteration");
+		const final = unshifted(point, exponent);
 		return residueResult(final, { kind: this.#kind, exponent, iterations, transformLength, ...this.#history() });
 	}
 

@@ -9,7 +9,16 @@
 //     M(0) = x[1/2]
 //     M(1) = x[1/4]^h(0) * x[3/4]
 //     M(2) = (x[1/8]^h(1) * x[3/8])^h(0) * (x[5/8]^h(1) * x[7/8])
-import type { Pause } from "../host/thread-task.ts";
+//
+// At record size this takes half an hour or more, so it can be stopped and resumed. The file itself
+// keeps the finished middles, and a save beside it the brackets of the one in the making.
+import { constants } from "node:fs";
+import { type FileHandle, mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { sync } from "../../platform/atomic-file.ts";
+import { open, rm } from "../../platform/retrying-files.ts";
+import { pauseUnlessAborted } from "../host/thread-task.ts";
+import { type StageContext, StageSave } from "../saves/stage-save.ts";
 import type { Digits, Squarer } from "../squaring/squarer.ts";
 import { loadPower } from "./powers.ts";
 import { Challenge, encodeHeader } from "./proof-file.ts";
@@ -23,39 +32,98 @@ interface ProofSource {
 	readonly residue: (point: number) => Promise<Uint8Array>;
 	/** It must have POWER_SLOTS slots. */
 	readonly squarer: Squarer;
-	readonly pause: Pause;
+	/** Called with the share of the residues that have been used. Each costs about the same time. */
+	readonly onProgress?: (done: number) => void;
 }
 
 /**
- * Yields the content of the proof file: the header, the final residue B, and the middle residues.
+ * Writes or completes the proof file: the header, the final residue B, and the middle residues.
+ * Rejects with the signal's reason when aborted and saved.
  */
-export async function* buildProof({
-	power,
-	residue,
-	squarer,
-	pause,
-}: ProofSource): AsyncGenerator<string | Uint8Array> {
-	yield encodeHeader(power, `M${squarer.exponent}`);
-	const final = await residue(2 ** power);
-	yield final;
-	const challenge = new Challenge(final);
-	const challenges: bigint[] = [];
-
-	/** One bracket of the formulas above: (lower half of the points)^h * (upper half). */
-	const combine = async (points: readonly number[], [h, ...later]: readonly bigint[]): Promise<Digits> => {
-		if (h === undefined) return squarer.digitsOf(await residue(points[0]!));
-		const lower = await combine(points.slice(0, points.length / 2), later);
-		const upper = await combine(points.slice(points.length / 2), later);
-		await loadPower(squarer, lower, h, pause);
-		squarer.multiply(upper);
-		return squarer.save();
+export async function buildProof(path: string, source: ProofSource, context: StageContext): Promise<void> {
+	const { power, residue, squarer } = source;
+	const header = Buffer.from(encodeHeader(power, `M${squarer.exponent}`));
+	const length = Math.ceil(squarer.exponent / 8);
+	const save = new StageSave(savePathOf(path), squarer, context);
+	await mkdir(dirname(path), { recursive: true });
+	await using file = await open(path, constants.O_RDWR | constants.O_CREAT);
+	if (!header.equals(await readAt(file, 0, header.length))) {
+		await file.truncate(0);
+		await writeAt(file, 0, header);
+	}
+	const { size } = await file.stat();
+	const readOrCompute = async (index: number, compute: () => Promise<Uint8Array>): Promise<Uint8Array> => {
+		const offset = header.length + index * length;
+		if (offset + length <= size) return readAt(file, offset, length);
+		const bytes = await compute();
+		await writeAt(file, offset, bytes);
+		return bytes;
 	};
-
+	const challenge = new Challenge(await readOrCompute(0, () => residue(2 ** power)));
+	const challenges: bigint[] = [];
 	for (let level = 0; level < power; level++) {
-		squarer.restore(await combine(pointsOfMiddle(level, power), challenges));
-		const middle = squarer.readBytes();
-		yield middle;
+		const middle = await readOrCompute(level + 1, () => computeMiddle(source, challenges, save, context.signal));
 		challenges.push(challenge.next(middle));
+	}
+	await sync(file);
+	await save.remove();
+}
+
+/** Removes what buildProof() has written, so that it would start from the beginning. */
+export async function removeBegunProof(path: string): Promise<void> {
+	for (const each of [savePathOf(path), path]) await rm(each, { force: true });
+}
+
+function savePathOf(path: string): string {
+	return `${path}.stage`;
+}
+
+/**
+ * Evaluates a formula above from left to right, with a stack of its brackets. A single residue has
+ * the depth 0, and two brackets of one depth merge into one of the next: left^h * right.
+ */
+async function computeMiddle(
+	{ power, residue, squarer, onProgress }: ProofSource,
+	challenges: readonly bigint[],
+	save: StageSave<Digits>,
+	signal: AbortSignal,
+): Promise<Uint8Array> {
+	const level = challenges.length;
+	const points = pointsOfMiddle(level, power);
+	const { depths, values } = await savedBrackets(save, level);
+	const state = () => ({ position: [level, ...depths], values });
+	await save.runSteps(state, async () => {
+		const depth = depths.at(-1);
+		if (depth !== undefined && depth === depths.at(-2)) {
+			const [left, right] = values.slice(-2) as [Digits, Digits];
+			await loadPower(squarer, left, challenges.at(-1 - depth)!, pauseUnlessAborted(signal));
+			squarer.multiply(right);
+			values.splice(-2, 2, squarer.save(left));
+			depths.splice(-2, 2, depth + 1);
+		} else {
+			const used = depths.reduce((sum, each) => sum + 2 ** each, 0);
+			values.push(squarer.digitsOf(await residue(points[used]!)));
+			depths.push(0);
+			onProgress?.((2 ** level + used + 1) / 2 ** power);
+		}
+		return depths[0] !== level;
+	});
+	return squarer.bytesOf(values[0]!);
+}
+
+async function savedBrackets(save: StageSave<Digits>, level: number): Promise<{ depths: number[]; values: Digits[] }> {
+	const { position: [savedLevel, ...depths] = [], values = [] } = (await save.read()) ?? {};
+	return savedLevel === level ? { depths, values: [...values] } : { depths: [], values: [] };
+}
+
+async function readAt(file: FileHandle, offset: number, length: number): Promise<Buffer> {
+	return (await file.read(Buffer.alloc(length), 0, length, offset)).buffer;
+}
+
+/** A nearly full disk may take only a part, and reports its error at the next write. */
+async function writeAt(file: FileHandle, offset: number, bytes: Uint8Array): Promise<void> {
+	for (let done = 0; done < bytes.length;) {
+		done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
 	}
 }
 

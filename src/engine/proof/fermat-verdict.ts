@@ -9,7 +9,7 @@ import type { ProofVerdict } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import { bigIntToBytes } from "../integers/residue-bytes.ts";
-import { res64 } from "../sequence/sequence.ts";
+import { res64 } from "../sequence/residue-result.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { loadPower } from "./powers.ts";
 import type { ProofHeader } from "./proof-file.ts";

@@ -1,28 +1,37 @@
 // Manages the proof of one probable-prime test, with which others can verify the result far faster
 // than by repeating the test. During the test, 2^power intermediate values ("residues") are stored
 // on disk. At the end, the proof is built from them (build-proof.ts), verified, and moved to its
-// final place. If residues were lost or the disk is full, the proof gets a lower power. Other
-// errors of the disk are waited out for a while. If no proof can be made, that is logged and the
-// test still has its result.
+// final place. A damaged residue is computed again. If more were lost or the disk is full, the proof
+// gets a lower power. Other errors of the disk are waited out for a while. If no proof can be made,
+// that is logged and the test still has its result. But if a proof is made and fails, the test has no
+// result until residue-audit.ts has found the error.
 import { existsSync } from "node:fs";
 import { copyFile, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { EngineError, type ProofOptions, type ProofSummary } from "../engine.ts";
+import {
+	EngineError,
+	NotAProofError,
+	type ProofOptions,
+	type ProofSummary,
+	type ProofVerdict,
+	type ResidueResult,
+} from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
-import { divideByNine } from "../integers/residue-bytes.ts";
 import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
-import { sync, syncFolder, writeAtomically } from "../../platform/atomic-file.ts";
+import { sync, syncFolder } from "../../platform/atomic-file.ts";
 import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { freeDiskBytes } from "../../platform/resources.ts";
-import { open, rename, rm } from "../../platform/retrying-files.ts";
-import { res64 } from "../sequence/sequence.ts";
+import { open, rename } from "../../platform/retrying-files.ts";
+import type { Save } from "../saves/save-file.ts";
+import type { SaveStore } from "../saves/saves.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
-import type { Squarer } from "../squaring/squarer.ts";
-import { buildProof } from "./build-proof.ts";
+import type { Unshifted } from "../sequence/shifts.ts";
+import { buildProof, removeBegunProof } from "./build-proof.ts";
 import { POWER_SLOTS } from "./powers.ts";
-import { proofPoints, ResidueStore } from "./residue-store.ts";
+import { ResidueAudit, saveBeforeAudit } from "./residue-audit.ts";
+import { lastStoredIteration, proofPoints, ResidueStore } from "./residue-store.ts";
 import { verifyProof } from "./verify-proof.ts";
 
 const DISK_POLL_INTERVAL_MS = 1_000;
@@ -33,6 +42,30 @@ const DISK_POLL_INTERVAL_MS = 1_000;
 const FIRST_RETRY_MS = 1_000;
 const longestRetryMs = (exponent: number): number => Math.max(8_000, exponent / 20);
 
+/** Computing more of the residues again would cost more than a lower power does. */
+const MAX_RECOMPUTED_SHARE = 1 / 64;
+
+/** The proof of a test is not valid, or shows another result. The message says which. */
+class FailedProofError extends Error {
+	override readonly name = "FailedProofError";
+}
+
+class DamagedResidueError extends Error {
+	override readonly name = "DamagedResidueError";
+	readonly iteration: number;
+
+	constructor(iteration: number) {
+		super(`the residue of iteration ${iteration} is missing or damaged`);
+		this.iteration = iteration;
+	}
+}
+
+/** The test to be proved: its final value, and the result that was derived from it. */
+interface Claim {
+	readonly last: Unshifted;
+	readonly result: ResidueResult;
+}
+
 export class Prover {
 	readonly #exponent: number;
 	readonly #options: ProofOptions;
@@ -41,6 +74,7 @@ export class Prover {
 	#store: ResidueStore | undefined;
 	/** Whether the log already says that too few residues are left for a proof. */
 	#isLossLogged = false;
+	#recomputedCount = 0;
 
 	constructor(exponent: number, options: ProofOptions, context: WorkContext & { readonly dataDir: string }) {
 		this.#exponent = exponent;
@@ -50,18 +84,29 @@ export class Prover {
 	}
 
 	/**
+	 * Returns the save from which the test continues. Usually that is `saved`. If there is none, or
+	 * the proof has failed, it is the last stored residue that turns out to be right.
+	 */
+	async recover(saved: Save | undefined, saves: SaveStore): Promise<Save | undefined> {
+		if (saved !== undefined && saved.state.audit === undefined) return saved;
+		const lastIteration = lastStoredIteration(this.#folder);
+		if (lastIteration === 0) return saved;
+		const audit = new ResidueAudit(this.#exponent, this.#openStore(lastIteration), lastIteration, this.#context);
+		try {
+			await removeBegunProof(this.#unverifiedPath);
+			return await audit.run(saved ?? saveBeforeAudit(this.#exponent), saves);
+		} catch (error) {
+			throw isSystemError(error) ? new EngineError(`cannot check the stored residues: ${error.message}`) : error;
+		}
+	}
+
+	/**
 	 * Returns the store for the test's residues, or undefined if too many from before the iteration
 	 * `resumedAt` are missing.
 	 */
 	residuesFrom(resumedAt: number): ResidueStore | undefined {
 		const { power } = this.#options;
-		const store = new ResidueStore({
-			...this.#context,
-			folder: this.#folder,
-			exponent: this.#exponent,
-			power,
-			resumedAt,
-		});
+		const store = this.#openStore(resumedAt);
 		this.#store = store;
 		if (store.power < power && resumedAt < this.#exponent) {
 			this.#isLossLogged = store.power === 0;
@@ -73,9 +118,9 @@ export class Prover {
 
 	/**
 	 * Returns a new proof, or the existing one. If none can be made, logs why and returns undefined.
-	 * `residue` is the test's final value.
+	 * If the proof does not confirm the result, returns why.
 	 */
-	async prove(residue: Uint8Array): Promise<ProofSummary | undefined> {
+	async prove(claim: Claim): Promise<ProofSummary | { readonly failure: string } | undefined> {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
 		let isWaiting = false;
@@ -85,8 +130,9 @@ export class Prover {
 		for (;;) {
 			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
-				return await this.#proveOnce(residue, isLastTry);
+				return await this.#proveOnce(claim, isLastTry);
 			} catch (error) {
+				if (error instanceof FailedProofError) return { failure: error.message };
 				if (signal.aborted || !(isSystemError(error) || error instanceof EngineError)) throw error;
 				if (isDiskFull(error) && this.#store?.makeRoom() === true) continue;
 				if (isDiskFull(error) && waitsForDiskSpace) {
@@ -103,88 +149,109 @@ export class Prover {
 		}
 	}
 
-	/** At the last try, residues that cannot be read are given up, which lowers the power. */
-	async #proveOnce(residue: Uint8Array, isLastTry: boolean): Promise<ProofSummary | undefined> {
+	#openStore(resumedAt: number): ResidueStore {
+		const { power } = this.#options;
+		return new ResidueStore({ ...this.#context, folder: this.#folder, exponent: this.#exponent, power, resumedAt });
+	}
+
+	/**
+	 * The proof is built outside its target folder, because on Windows a program that watches that
+	 * folder would not notice a rename within it.
+	 */
+	get #unverifiedPath(): string {
+		return join(this.#folder, "made.proof");
+	}
+
+	async #proveOnce(claim: Claim, isLastTry: boolean): Promise<ProofSummary | undefined> {
 		const store = this.#store;
 		if (store === undefined) throw new Error("a proof needs the residues of its test");
 		const planned = store.power;
-		// The stored residues belong to this test only if the last one equals its result.
-		const belongsToThisTest = (await store.read(this.#exponent))?.equals(residue) === true;
-		if (belongsToThisTest) await store.dropDamaged(isLastTry);
-		const power = belongsToThisTest ? store.power : 0;
-		if (power === 0) {
-			await store.remove();
-			return this.#findEarlierProof(residue);
+		while (store.power > 0) {
+			try {
+				await this.#build(store, claim, isLastTry);
+				if (store.power < planned) this.#log(`some residues are missing or damaged: a proof of power ${store.power}`);
+				return await this.#verifyAndMove(store, claim.result);
+			} catch (error) {
+				if (error instanceof DamagedResidueError) await this.#repair(store, error.iteration, isLastTry);
+				else {
+					// The begun file would take space that a lower power needs.
+					if (isDiskFull(error)) await removeBegunProof(this.#unverifiedPath);
+					throw error;
+				}
+			}
 		}
-		if (power < planned) this.#log(`some residues are missing or damaged: a proof of power ${power}`);
-		const { squarers, signal } = this.#context;
-		const squarer = await squarers.fastest(this.#exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
-		const length = squarer.transformLength;
-		// If the proof is invalid, the error may have been in building it. The second attempt uses a
-		// longer Fourier transform where possible.
-		const proof =
-			(await this.#buildAndVerify(store, power, squarer)) ??
-			(await this.#buildAndVerify(store, power, squarers.different(this.#exponent, length, POWER_SLOTS)));
-		if (proof === undefined) this.#log("two new proofs were not valid: no proof");
-		// The proof is safe by now, and the residues are removed with the saves at the latest.
-		await explainIfRefused(store.remove());
-		return proof;
+		await store.remove();
+		return this.#findEarlierProof(claim.result);
 	}
 
-	/**
-	 * Builds, writes and verifies a proof. Returns undefined if it is not valid. Closes the squarer.
-	 */
-	async #buildAndVerify(store: ResidueStore, power: number, squarer: Squarer): Promise<ProofSummary | undefined> {
-		const iterations = proofPoints(this.#exponent, power);
-		const report = this.#progressReporter(iterations.length);
+	/** At the last try, a residue that cannot be read counts as damaged. */
+	async #build(store: ResidueStore, { last, result }: Claim, isLastTry: boolean): Promise<void> {
+		const exponent = this.#exponent;
+		const { squarers, signal } = this.#context;
+		const { power } = store;
+		const iterations = proofPoints(exponent, power);
 		/** The points of a proof are counted from 1 (see build-proof.ts). */
 		const residue = async (point: number): Promise<Uint8Array> => {
-			const bytes = await store.read(iterations[point - 1]!);
-			if (bytes === undefined) throw new EngineError("a stored residue is missing");
-			report();
+			const iteration = iterations[point - 1]!;
+			if (iteration === exponent) return last.residue;
+			const reading = store.read(iteration);
+			const bytes = await (isLastTry ? reading.catch(() => undefined) : reading);
+			if (bytes === undefined) throw new DamagedResidueError(iteration);
 			return bytes;
 		};
-		// The proof is built outside its target folder, because on Windows a program that watches that
-		// folder would not notice a rename within it.
-		const unverified = join(this.#folder, "made.proof");
-		const target = this.#pathFor(power);
-		try {
-			// If the target's folder cannot be made, the log says so before the long work on the proof.
-			await mkdir(dirname(target), { recursive: true });
-			await writeAtomically(
-				unverified,
-				buildProof({ power, residue, squarer, pause: pauseUnlessAborted(this.#context.signal) }),
-			);
-			// Frees the memory for the squarer of the verification.
-			squarer.close();
-			const { refusal, proof } = await verifyProof(unverified, { ...this.#context, isOwn: true });
-			if (refusal !== null) return this.#log(`the new proof is not valid: ${refusal}`);
-			await move(unverified, target);
-			return { ...proof, file: target };
-		} finally {
-			squarer.close();
-			await rm(unverified, { force: true });
-		}
+		// If the target's folder cannot be made, the log says so before the long work on the proof.
+		await mkdir(dirname(this.#pathFor(power)), { recursive: true });
+		// After errors, the proof is built with a longer Fourier transform where possible.
+		const squarer =
+			result.errors > 0
+				? squarers.different(exponent, result.transformLength, POWER_SLOTS)
+				: await squarers.fastest(exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
+		const source = { power, residue, squarer, onProgress: this.#progressReporter() };
+		await buildProof(this.#unverifiedPath, source, this.#context).finally(() => squarer.close());
 	}
 
-	/**
-	 * Returns a function to call for each residue that the proof uses. Each costs about the same
-	 * time.
-	 */
-	#progressReporter(total: number): () => void {
-		const started = now();
-		let [count, lastReportAt] = [0, started];
-		return () => {
-			const done = ++count / total;
-			if (now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
+	/** Computes a damaged residue again, or else lowers the power. */
+	async #repair(store: ResidueStore, iteration: number, isLastTry: boolean): Promise<void> {
+		const exponent = this.#exponent;
+		const isAffordable = this.#recomputedCount < MAX_RECOMPUTED_SHARE * store.points.length;
+		// In a very short test, rounding can put a point beyond the end.
+		if (isAffordable && !isLastTry && iteration < exponent) {
+			const audit = new ResidueAudit(exponent, store, exponent, this.#context);
+			if (await audit.recompute(iteration)) return void this.#recomputedCount++;
+		}
+		store.giveUp(iteration);
+	}
+
+	async #verifyAndMove(store: ResidueStore, result: ResidueResult): Promise<ProofSummary> {
+		const target = this.#pathFor(store.power);
+		const verdict = await verifyProof(this.#unverifiedPath, { ...this.#context, isOwn: true }).catch(
+			(error: unknown) => {
+				throw error instanceof NotAProofError ? new FailedProofError(error.message) : error;
+			},
+		);
+		if (verdict.refusal !== null) throw new FailedProofError(verdict.refusal);
+		assertSameResult(verdict, result);
+		await move(this.#unverifiedPath, target);
+		// The proof is safe by now, and the residues are removed with the saves at the latest.
+		await explainIfRefused(store.remove());
+		return { ...verdict.proof, file: target };
+	}
+
+	/** Returns a function to call with the completed share of the proof. */
+	#progressReporter(): (done: number) => void {
+		let first: { readonly done: number; readonly at: number } | undefined;
+		let lastReportAt = now();
+		return (done) => {
+			first ??= { done, at: now() };
+			if (done === first.done || now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
 			lastReportAt = now();
-			const secondsToGo = ((lastReportAt - started) / 1_000) * (1 / done - 1);
+			const secondsToGo = (((lastReportAt - first.at) / 1_000) * (1 - done)) / (done - first.done);
 			this.#context.onStep?.({ exponent: this.#exponent, kind: "proof", done, secondsToGo });
 		};
 	}
 
 	/** Looks for a proof of this test that an earlier process wrote, perhaps with another power. */
-	async #findEarlierProof(residue: Uint8Array): Promise<ProofSummary | undefined> {
+	async #findEarlierProof(result: ResidueResult): Promise<ProofSummary | undefined> {
 		const files = Array.from({ length: MAX_PROOF_POWER }, (_, i) => this.#pathFor(MAX_PROOF_POWER - i));
 		const existing = files.find((path) => existsSync(path));
 		if (existing === undefined) {
@@ -192,9 +259,9 @@ export class Prover {
 		}
 		const verdict = await verifyProof(existing, this.#context);
 		const isValid = verdict.number === `M${this.#exponent}` && verdict.base === 3 && verdict.refusal === null;
-		// The test ends with 3^(2^p), and the verdict reports a ninth of that.
-		if (isValid && verdict.res64 === res64(divideByNine(residue, this.#exponent))) return verdict.proof;
-		return this.#log(`${existing} does not contain a proof of this test`);
+		if (!isValid) return this.#log(`${existing} does not contain a proof of this test`);
+		assertSameResult(verdict, result);
+		return verdict.proof;
 	}
 
 	/**
@@ -226,6 +293,12 @@ export class Prover {
 	/** Returns undefined, so that callers can log and give up in one statement. */
 	#log(line: string): undefined {
 		this.#context.onWarning(`M${this.#exponent}: ${line}`);
+	}
+}
+
+function assertSameResult(verdict: ProofVerdict, result: ResidueResult): void {
+	if (verdict.res64 !== result.res64 || verdict.prime !== result.prime) {
+		throw new FailedProofError(`it shows the residue ${verdict.res64}, and the test ${result.res64}`);
 	}
 }
 

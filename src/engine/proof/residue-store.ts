@@ -1,6 +1,6 @@
 // Stores the intermediate values ("residues") that a probable-prime test needs for its proof:
 // 2^power of them, at the iterations given by proofPoints(), each in its own file. They are read
-// only after the test has ended and been checked. If the test rolls back after an error or a crash,
+// for the proof, and by residue-audit.ts. If the test rolls back after an error or a crash,
 // it simply overwrites the later files.
 //
 // While the disk is full or cannot be written, a few residues wait in memory. If that is not
@@ -55,6 +55,15 @@ export class ResidueStore {
 	 */
 	get power(): number {
 		return this.#power;
+	}
+
+	/** The iterations whose residues are needed, ascending. */
+	get points(): readonly number[] {
+		return this.#points;
+	}
+
+	get folder(): string {
+		return this.#options.folder;
 	}
 
 	/** Returns the first iteration after the given one whose residue is needed, or infinity. */
@@ -113,17 +122,9 @@ export class ResidueStore {
 		return content.subarray(bytes.length).equals(hash("sha256", bytes, "buffer")) ? bytes : undefined;
 	}
 
-	/**
-	 * Lowers the power until no residue is missing or damaged. With `isLastTry`, one that cannot be
-	 * read counts as missing.
-	 */
-	async dropDamaged(isLastTry: boolean): Promise<void> {
-		const read = (point: number) => (isLastTry ? this.read(point).catch(() => undefined) : this.read(point));
-		for (const point of this.#points) {
-			const isStillNeeded = this.#points.includes(point);
-			if (!isStillNeeded || (await read(point)) !== undefined) continue;
-			while (this.#points.includes(point)) this.#setPower(this.#power - 1);
-		}
+	/** Lowers the power until this residue is not needed. */
+	giveUp(iteration: number): void {
+		while (this.#points.includes(iteration)) this.#setPower(this.#power - 1);
 	}
 
 	async remove(): Promise<void> {
@@ -192,6 +193,12 @@ export class ResidueStore {
 	#path(iteration: number): string {
 		return join(this.#options.folder, `${iteration}.residue`);
 	}
+}
+
+/** The highest iteration whose residue is in the folder, or 0. */
+export function lastStoredIteration(folder: string): number {
+	const names = attempt(() => readdirSync(folder), []).filter((name) => name.endsWith(".residue"));
+	return Math.max(0, ...names.map((name) => Number.parseInt(name, 10) || 0));
 }
 
 /**

@@ -1,18 +1,29 @@
-// The saves (checkpoint files) of the verification of a proof, which takes hours at record size.
-// Nearly all of that time goes into runs of plain squarings. A save is named after the hash of the
-// value from which its run starts, so it can never be taken for that of another proof.
+// The saves (checkpoint files) of the verification of a proof, which takes hours at record size:
+// minutes for folding the proof, and the rest for a run of plain squarings. A save is named after a
+// hash of what its work starts from, so it can never be taken for that of another proof.
 import { hash } from "node:crypto";
+import { join } from "node:path";
 import { explainIfRefused } from "../../platform/file-error.ts";
+import { withChecksum } from "../checksums.ts";
 import { EngineError } from "../engine.ts";
 import { now } from "../host/machine.ts";
-import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
-import { type SaveStore, saveStoreFor, VERIFICATION_PREFIX } from "../saves/saves.ts";
-import { saveIntervalFor, type WorkContext } from "../sequence/sequence-run.ts";
-import type { Squarer } from "../squaring/squarer.ts";
+import { SaveTimer } from "../saves/save-timer.ts";
+import { type SaveStore, saveStoreFor, testsFolder, VERIFICATION_PREFIX } from "../saves/saves.ts";
+import { type StageContext, StageSave } from "../saves/stage-save.ts";
+import type { Digits, Squarer } from "../squaring/squarer.ts";
 
-/** Without `dataDir`, nothing is saved. */
-export type SaveContext = Pick<WorkContext, "onWarning" | "signal"> &
-	Partial<Pick<WorkContext, "dataDir" | "saveBytesPerDay" | "saveIntervalMs">>;
+export interface SaveContext extends StageContext {
+	/** Without it, nothing is saved. */
+	readonly dataDir?: string | null;
+}
+
+/** What folding leaves: A and B of the short claim. */
+export interface Folded {
+	readonly a: Uint8Array;
+	readonly b: Uint8Array;
+	/** Saves them, so that a later process need not fold again. */
+	readonly save: () => Promise<void>;
+}
 
 interface Run {
 	/** The squarings that earlier processes have done. */
@@ -23,50 +34,66 @@ interface Run {
 
 export class VerificationSaves {
 	readonly #number: string;
+	readonly #md5: string;
 	readonly #context: SaveContext;
+	// Folds and runs are numbered, because a proof that fails may be verified again, and that attempt
+	// must not inherit an error of the first.
+	readonly #folds: StageSave<Digits>[] = [];
 	readonly #stores: SaveStore[] = [];
 
-	/** `number` is the text of the number whose test the proof is for. */
-	constructor(number: string, context: SaveContext) {
+	/** `number` is the text of the number whose test the proof is for, and `md5` is that of its file. */
+	constructor(number: string, md5: string, context: SaveContext) {
 		this.#number = number;
+		this.#md5 = md5;
 		this.#context = context;
 	}
 
-	/** Loads the start value into the squarer, or the latest saved value of that run. */
-	async begin(squarer: Squarer, start: bigint, iterations: number): Promise<Run> {
+	nextFold(squarer: Squarer): StageSave<Digits> {
+		const { dataDir = null } = this.#context;
+		const name = `${VERIFICATION_PREFIX}${this.#md5}-${this.#folds.length}.stage`;
+		const save = new StageSave(dataDir === null ? undefined : join(testsFolder(dataDir), name), squarer, this.#context);
+		this.#folds.push(save);
+		return save;
+	}
+
+	/** Loads A into the squarer, or the latest saved value of the run that starts from it. */
+	async nextRun(squarer: Squarer, folded: Folded, iterations: number): Promise<Run> {
 		const { dataDir = null, onWarning, signal } = this.#context;
 		const { exponent } = squarer;
-		const toBytes = (value: bigint): Uint8Array => bigIntToBytes(value, Math.ceil(exponent / 8));
-		// The runs are numbered, because a proof that fails may be verified again, and that attempt
-		// must not inherit an error of the first.
-		const run = [this.#number, iterations, this.#stores.length, hash("sha256", toBytes(start))];
+		const run = [this.#number, iterations, this.#stores.length, hash("sha256", folded.a)];
 		const store = saveStoreFor(dataDir, VERIFICATION_PREFIX + hash("sha256", run.join()), onWarning);
 		if (store !== undefined) this.#stores.push(store);
 		const saved = await store?.read({ exponent, kind: "PRP", iterations }).catch((error: unknown) => {
 			// A proof can be verified in a folder that this user may not read.
 			if (!(error instanceof EngineError)) throw error;
 		});
-		squarer.load(saved ? bytesToBigInt(saved.state.current.residue) : start);
+		squarer.load(saved?.state.current.residue ?? folded.a);
+		const resumedAt = saved?.state.current.iteration ?? 0;
 
-		const intervalMs = saveIntervalFor(exponent, this.#context);
-		let savedAt = now();
+		const timer = new SaveTimer(exponent, this.#context);
+		let hasSaved = false;
 		const onStep = async (iteration: number): Promise<void> => {
-			if (store === undefined || (!signal.aborted && now() - savedAt < intervalMs)) return;
+			// A run that was long enough for a save also saves its end, because more work may follow.
+			const isEndOfLongRun = iteration === iterations && (hasSaved || resumedAt > 0);
+			if (store === undefined || !(signal.aborted || timer.isDue || isEndOfLongRun)) return;
+			const startedAt = now();
+			if (!hasSaved) await folded.save();
+			hasSaved = true;
 			// This borrows the format of a probable-prime test (PRP). Only `current` is used to resume.
-			const current = { iteration, shift: 0, residue: toBytes(squarer.read()) };
+			const current = withChecksum({ iteration, shift: 0, residue: squarer.readBytes() });
 			const state = { kind: "PRP", exponent, current, verified: current } as const;
 			const history = { seconds: 0, errors: 0, roundOff: 0 };
 			const refusal = await explainIfRefused(store.write({ iterations, state, history }));
 			if (refusal !== undefined) {
 				onWarning(`${this.#number}: cannot save the check of its proof: ${refusal}`, "save-failed");
 			}
-			savedAt = now();
+			timer.recordSave(startedAt);
 		};
-		return { resumedAt: saved?.state.current.iteration ?? 0, onStep };
+		return { resumedAt, onStep };
 	}
 
 	/** Call this once the verification has ended. */
 	async remove(): Promise<void> {
-		for (const store of this.#stores) await explainIfRefused(store.remove());
+		for (const save of [...this.#folds, ...this.#stores]) await explainIfRefused(save.remove());
 	}
 }

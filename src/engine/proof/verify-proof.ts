@@ -10,10 +10,12 @@
 // floating-point transform gets a second attempt, with a longer transform if there is one.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
+import { checksumOfResult, isIntact, resultWithChecksum, withChecksum } from "../checksums.ts";
 import { EngineError, NotAProofError, type ProofVerdict } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, pauseUnlessAborted, yieldToEventLoop } from "../host/thread-task.ts";
-import { bytesToBigInt } from "../integers/residue-bytes.ts";
+import { isZero } from "../integers/residue-bytes.ts";
+import type { StageSave } from "../saves/stage-save.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import { BigIntSquarer } from "../squaring/bigint-squarer.ts";
 import { type Digits, ROUND_OFF_LIMIT, type Squarer } from "../squaring/squarer.ts";
@@ -21,9 +23,9 @@ import { areCongruent, fermatVerdict, type Outcome, RESIDUE_TYPE } from "./ferma
 import { loadPower, POWER_SLOTS } from "./powers.ts";
 import { Challenge, openProof, PROOF_VERSION, type ProofFile, type ProofHeader } from "./proof-file.ts";
 import { InvalidProofError } from "./proved-number.ts";
-import { type SaveContext, VerificationSaves } from "./verification-saves.ts";
+import { type Folded, type SaveContext, VerificationSaves } from "./verification-saves.ts";
 
-interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs">, SaveContext {
+interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs" | "saveBytesPerDay">, SaveContext {
 	/**
 	 * Set for a proof that this process has just built. It need not be checked for the cheat
 	 * described in fermat-verdict.ts.
@@ -45,6 +47,8 @@ const STEP_BITS = 5e8;
 const NO_RESULT = { prime: false, res64: "0".repeat(16), residueType: RESIDUE_TYPE.final } as const;
 /** The outcome if the rounding error was so large that the arithmetic may have been wrong. */
 const INCONCLUSIVE: Outcome = { ...NO_RESULT, refusal: "the round-off is too large to check it here" };
+/** The outcome if the final residue was damaged in memory on its way to the verdict. */
+const DAMAGED: Outcome = { ...NO_RESULT, refusal: "its final residue has changed in memory during the check" };
 
 /**
  * Rejects with the signal's reason when aborted and saved, and with EngineError if the file is not
@@ -57,13 +61,16 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 		const { number, power, multiplicity, base, hashSize } = file.header;
 		// This finds invalid residues before memory is allocated for the arithmetic.
 		for (let proof = 0; proof < multiplicity; proof++) for (let i = 0; i <= power; i++) await file.residue(proof, i);
-		const saves = new VerificationSaves(number.text, context);
+		const md5 = await md5Of(path);
+		const saves = new VerificationSaves(number.text, md5, context);
 		const outcome = await verifyWithRetry(path, file, saves, context);
+		const claims = resultWithChecksum({ exponent: number.n, ...outcome });
 		await saves.remove();
-		if (outcome === INCONCLUSIVE) throw new EngineError(`${path}: ${outcome.refusal}`);
-		const proof = { version: PROOF_VERSION, power, hashSize, md5: await md5Of(path), file: path };
+		if (outcome === INCONCLUSIVE || outcome === DAMAGED) throw new EngineError(`${path}: ${outcome.refusal}`);
+		if ((await md5Of(path)) !== md5) throw new EngineError(`${path}: it has changed during its check`);
+		const proof = { version: PROOF_VERSION, power, hashSize, md5, file: path };
 		const cost = { squarings: totalCost(file.header), seconds: (now() - started) / 1000 };
-		return { number: number.text, exponent: number.n, base, proof, multiplicity, ...outcome, ...cost };
+		return { number: number.text, base, proof, multiplicity, ...claims, ...cost };
 	} catch (error) {
 		throw error instanceof InvalidProofError ? new NotAProofError(`${path}: ${error.message}`) : error;
 	}
@@ -128,30 +135,48 @@ class Attempt {
 		const { number, power, multiplicity } = file.header;
 		const { signal, isOwn = false } = this.#context;
 		const pause = pauseUnlessAborted(signal);
-		let residue = await startValue(file.header, squarer, pause);
+		let start = await startValue(file.header, squarer, pause);
+		let final = withChecksum({ iteration: 0, shift: 0, residue: start });
 		let refusal: string | null = null;
 		for (let proof = 0; proof < multiplicity && refusal === null; proof++) {
-			const { a, b } = await fold(file, proof, residue, squarer, pause);
+			final = withChecksum({ ...final, residue: await file.residue(proof, 0) });
+			const folded = await fold(
+				{ file, proof, start, final: final.residue },
+				squarer,
+				this.#saves.nextFold(squarer),
+				pause,
+			);
 			this.#costSoFar += 2 * power * POWER_SQUARINGS;
 			if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
 			// Zero would satisfy any claim. A cheater could reach it with middles that are multiples of N's
 			// factors.
-			if (a === 0n) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
-			const reached = await this.#square(a, squaringsAfterFolding(file.header));
+			if (isZero(folded.a)) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
+			const reached = await this.#square(folded, squaringsAfterFolding(file.header));
 			if (reached === undefined) return INCONCLUSIVE;
-			if (!areCongruent(reached, b, number)) refusal = "the squarings do not lead from the start to the residue";
+			squarer.load(folded.b);
+			if (!areCongruent(reached, squarer.read(), number)) {
+				refusal = "the squarings do not lead from the start to the residue";
+			}
 			// This proof's B is the start of the next one.
-			residue = bytesToBigInt(await file.residue(proof, 0));
+			start = final.residue;
 		}
-		const outcome = await fermatVerdict(file.header, residue, { squarer, pause, isOwn });
-		return this.#isRoundOffSafe() ? { ...outcome, refusal: refusal ?? outcome.refusal } : INCONCLUSIVE;
+		const interpret = (skipsCheat: boolean): Promise<Outcome> => {
+			squarer.load(final.residue);
+			return fermatVerdict(file.header, squarer.read(), { squarer, pause, isOwn: skipsCheat });
+		};
+		// No equation covers this last step, so it is done twice.
+		const expected = checksumOfResult(await interpret(true));
+		const outcome = await interpret(isOwn);
+		if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
+		if (checksumOfResult({ ...outcome, refusal: null }) !== expected || !isIntact(final)) return DAMAGED;
+		return { ...outcome, refusal: refusal ?? outcome.refusal };
 	}
 
-	/** Squares in short steps, from a save if there is one. Returns undefined after a rounding error. */
-	async #square(start: bigint, squarings: number): Promise<bigint | undefined> {
+	/** Squares A in short steps, from a save if there is one. Returns undefined after a rounding error. */
+	async #square(folded: Folded, squarings: number): Promise<bigint | undefined> {
 		const squarer = this.#squarer;
 		const stepLength = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
-		const run = await this.#saves.begin(squarer, start, squarings);
+		const run = await this.#saves.nextRun(squarer, folded, squarings);
 		this.#costSoFar += run.resumedAt;
 		const resumedAt = run.resumedAt === 0 ? 0 : this.#costSoFar;
 		for (let done = run.resumedAt; done < squarings; done += stepLength) {
@@ -200,47 +225,68 @@ async function startValue(
 	{ number, base, multiplicity }: ProofHeader,
 	squarer: Squarer,
 	pause: Pause,
-): Promise<bigint> {
+): Promise<Uint8Array> {
 	await loadPower(squarer, squarer.digitsOf(BigInt(base)), BigInt(number.k), pause);
 	squarer.square(number.n % multiplicity);
-	return squarer.read();
+	return squarer.readBytes();
 }
 
-/** Folds one proof of the file, and returns the A and B of the short claim that remains. */
+/** One of the proofs in a file, with its A and B. */
+interface Part {
+	readonly file: ProofFile;
+	readonly proof: number;
+	readonly start: Uint8Array;
+	readonly final: Uint8Array;
+}
+
+/** Folds one proof of the file. Each middle takes two steps, and a save can follow each step. */
 async function fold(
-	file: ProofFile,
-	proof: number,
-	start: bigint,
+	{ file, proof, start, final }: Part,
 	squarer: Squarer,
+	save: StageSave<Digits>,
 	pause: Pause,
-): Promise<{ a: bigint; b: bigint }> {
-	const final = await file.residue(proof, 0);
-	const challenge = new Challenge(final, file.header.hashSize);
-	let a = squarer.digitsOf(start);
-	let b = squarer.digitsOf(final);
-	let squarings = squaringsPerProof(file.header);
-	for (let i = 1; i <= file.header.power; i++) {
-		const bytes = await file.residue(proof, i);
-		const middle = squarer.digitsOf(bytes);
-		const h = challenge.next(bytes);
-		// B := M^h B
-		await loadPower(squarer, middle, h, pause);
-		squarer.multiply(b);
-		// An odd number of squarings cannot be halved, so the claim is first extended by one, which
-		// squares B.
-		if (squarings % 2 === 1) squarer.multiply(b);
-		b = squarer.save();
-		// A := A^h M
-		await loadPower(squarer, a, h, pause);
-		squarer.multiply(middle);
-		a = squarer.save();
-		squarings = Math.ceil(squarings / 2);
-	}
-	const toBigInt = (digits: Digits): bigint => {
-		squarer.restore(digits);
-		return squarer.read();
-	};
-	return { a: toBigInt(a), b: toBigInt(b) };
+): Promise<Folded> {
+	const { power, hashSize } = file.header;
+	const challenge = new Challenge(final, hashSize);
+	const challenges: bigint[] = [];
+	const saved = await save.read();
+	let [steps = 0] = saved?.position ?? [];
+	let [a = squarer.digitsOf(start), b = squarer.digitsOf(final)] = saved?.values ?? [];
+	let middle: Digits = new Int32Array();
+	await save.runSteps(
+		() => ({ position: [steps], values: [a, b] }),
+		async () => {
+			const level = Math.floor(steps / 2);
+			if (level === power) return false;
+			while (challenges.length <= level) {
+				const bytes = await file.residue(proof, challenges.length + 1);
+				challenges.push(challenge.next(bytes));
+				middle = squarer.digitsOf(bytes);
+			}
+			if (steps % 2 === 0) {
+				// B := M^h B
+				await loadPower(squarer, middle, challenges[level]!, pause);
+				squarer.multiply(b);
+				// An odd number of squarings cannot be halved, so the claim is first extended by one, which
+				// squares B.
+				if (Math.ceil(squaringsPerProof(file.header) / 2 ** level) % 2 === 1) squarer.multiply(b);
+				b = squarer.save(b);
+			} else {
+				// A := A^h M
+				await loadPower(squarer, a, challenges[level]!, pause);
+				squarer.multiply(middle);
+				a = squarer.save(a);
+			}
+			steps++;
+			return true;
+		},
+	);
+	return foldedFrom(squarer.bytesOf(a), squarer.bytesOf(b), steps, squarer, save);
+}
+
+/** This is a separate function so that its result does not keep the variables of fold() in memory. */
+function foldedFrom(a: Uint8Array, b: Uint8Array, steps: number, squarer: Squarer, save: StageSave<Digits>): Folded {
+	return { a, b, save: () => save.write({ position: [steps], values: [squarer.digitsOf(a), squarer.digitsOf(b)] }) };
 }
 
 async function md5Of(path: string): Promise<string> {

@@ -1,10 +1,14 @@
 // The format of a save, the checkpoint file from which a long sequence of squarings modulo 2^p - 1
 // can be resumed. It has a line with the format's name, a line of JSON, some residues (values of
 // the sequence) as raw bytes, and a SHA-256 of everything before it. A file that is truncated,
-// changed or of another version is rejected as a whole. docs/ENGINE.md has an example.
+// changed or of another version is rejected as a whole. The header also has the checksums that the
+// points have had since they were made, which reveal damage from before the writing.
+// docs/ENGINE.md has an example.
 import { createHash } from "node:crypto";
+import { isIntact } from "../checksums.ts";
 import type { History, RunKind } from "../engine.ts";
 import { isResidue } from "../integers/residue-bytes.ts";
+import { shiftsAgree } from "../sequence/shifts.ts";
 
 const MAGIC = "gimps-node save 1\n";
 const DIGEST_BYTES = 32;
@@ -25,7 +29,7 @@ export interface SequenceState {
 	readonly current: Point;
 	/** The last point that passed a check, or the start. */
 	readonly verified: Point;
-	/** Only for the sequence of the probable-prime test (PRP). */
+	/** Only for the probable-prime test (PRP) and the first stage of P-1. */
 	readonly gerbicz?: GerbiczState | undefined;
 	/**
 	 * Only in saves that earlier versions wrote in the second stage of P-1 factoring.
@@ -40,6 +44,18 @@ export interface SequenceState {
 	 */
 	readonly coveredUpTo?: number | undefined;
 	readonly sweep?: Sweep | undefined;
+	/** Only for the second stage of P-1: it must use no more memory, or its set-up takes too long. */
+	readonly maxSlots?: number | undefined;
+	/** Only for PRP: the residues that are stored for its proof after `current` are being checked. */
+	readonly audit?: AuditState | undefined;
+}
+
+/** How far proof/residue-audit.ts has got. */
+export interface AuditState {
+	/** An iteration whose stored residue does not follow from the current point. */
+	readonly wrongAt?: number | undefined;
+	/** Whether the current point has just replaced a wrong stored residue. */
+	readonly isRepaired?: boolean | undefined;
 }
 
 /**
@@ -61,9 +77,11 @@ export interface Point {
 	readonly shift: number;
 	/** ceil(exponent / 8) bytes, little-endian. */
 	readonly residue: Uint8Array;
+	/** Of the other three fields (checksums.ts). Points from earlier versions have none. */
+	readonly checksum?: number | undefined;
 }
 
-/** The state of the Gerbicz error check, which sequence/prp.ts explains. */
+/** The state of the Gerbicz error check, which sequence/gerbicz.ts explains. */
 export interface GerbiczState {
 	/** The number of squarings in a block. */
 	readonly block: number;
@@ -76,6 +94,8 @@ export interface GerbiczState {
 	readonly checkDue?: boolean | undefined;
 	/** The result, if the sequence has reached it and is only continuing to the next check. */
 	readonly final?: Point | undefined;
+	/** During a check: the product, squared `iteration` times. */
+	readonly checking?: Point | undefined;
 }
 
 /** Why a file is rejected. The message is for the user. */
@@ -83,42 +103,47 @@ export class InvalidSaveError extends Error {
 	override readonly name = "InvalidSaveError";
 }
 
-/** The residues of the points follow the header, in the order current, verified, final. */
 type PointHeader = readonly [iteration: number, shift: number];
+type PointName = "current" | "verified" | "final" | "checking";
 
-interface Header
-	extends
-		Pick<SequenceState, "kind" | "exponent" | "pairing" | "doneUpTo" | "coveredUpTo" | "sweep">,
-		Pick<Save, "iterations" | "history"> {
+/** The residues follow the header, in the order current, verified, final, Gerbicz's product, checking. */
+interface Header extends Omit<SequenceState, "current" | "verified" | "gerbicz">, Pick<Save, "iterations" | "history"> {
 	readonly current: PointHeader;
 	readonly verified: PointHeader;
 	readonly final?: PointHeader | undefined;
-	/** Set for PRP. Gerbicz's product then follows the points. */
+	readonly checking?: PointHeader | undefined;
+	/** Set if there is a product. */
 	readonly block?: number | undefined;
 	readonly checkDue?: boolean | undefined;
+	readonly checksums?: Readonly<Record<PointName, number | undefined>>;
 }
 
 export function* encodeSave({ iterations, state, history }: Save): Generator<Uint8Array> {
-	const { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo, sweep } = state;
-	const { final, block, checkDue, product } = gerbicz ?? {};
+	const { kind, exponent, current, verified, gerbicz, ...position } = state;
+	const { final, checking, block, checkDue, product } = gerbicz ?? {};
 	const headerOf = ({ iteration, shift }: Point): PointHeader => [iteration, shift];
-	const points = { current: headerOf(current), verified: headerOf(verified), final: final && headerOf(final) };
 	const header: Header = {
 		kind,
 		exponent,
 		iterations,
-		...points,
+		current: headerOf(current),
+		verified: headerOf(verified),
+		final: final && headerOf(final),
+		checking: checking && headerOf(checking),
 		block,
 		checkDue,
-		pairing,
-		doneUpTo,
-		coveredUpTo,
-		sweep,
+		...position,
 		history,
+		checksums: {
+			current: current.checksum,
+			verified: verified.checksum,
+			final: final?.checksum,
+			checking: checking?.checksum,
+		},
 	};
 	const text = Buffer.from(`${MAGIC}${JSON.stringify(header)}\n`);
 	const hash = createHash("sha256");
-	for (const part of [text, current.residue, verified.residue, final?.residue, product]) {
+	for (const part of [text, current.residue, verified.residue, final?.residue, product, checking?.residue]) {
 		if (part === undefined) continue;
 		hash.update(part);
 		yield part;
@@ -132,7 +157,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const body = file.subarray(0, file.length - DIGEST_BYTES);
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
-	const { kind, exponent, iterations, history, block, checkDue, pairing, doneUpTo, coveredUpTo, sweep } = header;
+	const { kind, exponent, iterations, history, block, checkDue } = header;
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
@@ -144,17 +169,29 @@ export function decodeSave(file: Uint8Array): Save {
 		}
 		return residue;
 	};
-	const nextPoint = ([iteration, shift]: PointHeader): Point => ({ iteration, shift, residue: nextResidue() });
-	const current = nextPoint(header.current);
-	const verified = nextPoint(header.verified);
-	const final = header.final && nextPoint(header.final);
-	const gerbicz = block === undefined ? undefined : { block, product: nextResidue(), checkDue, final };
-	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
-	return {
-		iterations,
-		state: { kind, exponent, current, verified, gerbicz, pairing, doneUpTo, coveredUpTo, sweep },
-		history,
+	const nextPoint = (name: PointName): Point => {
+		if (!Array.isArray(header[name])) throw new InvalidSaveError("its header is damaged");
+		const [iteration, shift] = header[name];
+		const point = { iteration, shift, residue: nextResidue(), checksum: header.checksums?.[name] };
+		if (!isIntact(point)) throw new InvalidSaveError(`its residue "${name}" was damaged before it was written`);
+		return point;
 	};
+	const current = nextPoint("current");
+	const verified = nextPoint("verified");
+	const final = header.final && nextPoint("final");
+	const gerbicz =
+		block === undefined
+			? undefined
+			: { block, product: nextResidue(), checkDue, final, checking: header.checking && nextPoint("checking") };
+	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
+	// Without checksums, only the shifts can reveal a wrong counter.
+	const agrees = (point: Point): boolean => point.checksum !== undefined || shiftsAgree(point, current, exponent);
+	if (!agrees(verified) || (final !== undefined && (final.iteration !== iterations || !agrees(final)))) {
+		throw new InvalidSaveError("its iterations and shifts contradict each other");
+	}
+	const { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit } = header;
+	const position = { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit };
+	return { iterations, state: { kind, exponent, current, verified, gerbicz, ...position }, history };
 }
 
 /**

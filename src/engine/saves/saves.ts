@@ -119,6 +119,12 @@ export class SaveStore {
 		return undefined;
 	}
 
+	/** Moves the newest save aside, because a computation has found it wrong. */
+	async refuseLatest(): Promise<void> {
+		const path = [this.#latest, this.#previous].find((each) => existsSync(each));
+		if (path !== undefined) await rename(path, `${path}.refused`);
+	}
+
 	async remove(): Promise<void> {
 		await rm(this.#latest, { force: true });
 		await rm(this.#previous, { force: true });

@@ -5,17 +5,20 @@
 //     probable-prime test (PRP)    x := x^2, from 3
 //
 // Each x is held rotated by a random number of bits, its "shift". PRP has the Gerbicz error check,
-// which prp.ts explains: after each block of squarings, x is multiplied into a running product, which
+// which gerbicz.ts explains: after each block of squarings, x is multiplied into a running product, which
 // must satisfy an equation at the end. LL has no check here, because that would cost too much for
-// small exponents.
+// small exponents. As in sequence.ts, points have checksums, and the shifts must agree with the
+// iteration; a method that finds otherwise throws DamagedStateError.
+import { assertIntact, computeTwice, DamagedStateError, withChecksum } from "../checksums.ts";
 import type { TestKind } from "../engine.ts";
-import { isZero, rotateBytes, smallResidue } from "../integers/residue-bytes.ts";
+import { isZero } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits } from "../squaring/squarer.ts";
 import type { LaneSquarer } from "../squaring/transform-squarer.ts";
-import { gerbiczBlockLength, shiftAfter } from "./prp.ts";
+import { gerbiczBlockLength } from "./gerbicz.ts";
 import { fullTestIterations } from "../limits.ts";
-import { randomShift } from "./sequence.ts";
+import { firstPoint } from "./sequence.ts";
+import { randomShift, shiftAfter, shiftsAgree } from "./shifts.ts";
 
 export class LaneSequences {
 	/** Squarings done so far. */
@@ -40,14 +43,9 @@ export class LaneSequences {
 		this.#kind = kind;
 		this.#squarer = squarer;
 		this.#iterationCounts = squarer.exponents.map((exponent) => fullTestIterations(exponent, kind));
-		this.#starts = squarer.exponents.map((exponent) => {
-			const shift = randomShift(exponent);
-			return {
-				iteration: 0,
-				shift,
-				residue: rotateBytes(smallResidue(kind === "LL" ? 4 : 3, exponent), shift, exponent),
-			};
-		});
+		this.#starts = squarer.exponents.map((exponent) =>
+			firstPoint(kind === "LL" ? 4 : 3, randomShift(exponent), exponent),
+		);
 		this.#shifts = this.#starts.map(({ shift }) => shift);
 		squarer.load(this.#starts.map(({ residue }) => residue));
 		this.#blockLength =
@@ -70,6 +68,7 @@ export class LaneSequences {
 	 * squarings done.
 	 */
 	advance(count: number): number {
+		this.#assertCountersAgree();
 		const nextEnd = Math.min(...this.#iterationCounts.filter((end) => end > this.iteration));
 		const blockEnd = (Math.floor(this.iteration / this.#blockLength) + 1) * this.#blockLength;
 		const squarings = Math.min(count, nextEnd - this.iteration, blockEnd - this.iteration);
@@ -94,6 +93,7 @@ export class LaneSequences {
 	 * the squarer and so ends the tests. LL always passes.
 	 */
 	check(): boolean {
+		this.#assertIntact();
 		if (this.#kind === "LL") return true;
 		const squarer = this.#squarer;
 		const expected = squarer.bytesOf(this.#products);
@@ -110,7 +110,9 @@ export class LaneSequences {
 	/** The state of each test, in a form from which it can be resumed alone. */
 	states(): readonly SequenceState[] {
 		const products = this.#squarer.bytesOf(this.#products);
-		return this.#points().map((point, i) => {
+		const points = this.#points();
+		this.#assertIntact();
+		return points.map((point, i) => {
 			const common = { kind: this.#kind, exponent: this.#squarer.exponents[i]!, verified: this.#starts[i]! };
 			const final = this.finalPoints[i];
 			if (this.#kind === "LL") return { ...common, current: final ?? point };
@@ -123,7 +125,32 @@ export class LaneSequences {
 	}
 
 	#points(): Point[] {
-		return this.#squarer.read().map((residue, i) => ({ iteration: this.iteration, shift: this.#shifts[i]!, residue }));
+		const read = (): { points: Point[]; checksum: number } => {
+			const { iteration } = this;
+			const points = this.#squarer
+				.read()
+				.map((residue, i) => withChecksum({ iteration, shift: this.#shifts[i]!, residue }));
+			return { points, checksum: points.reduce((sum, { checksum }) => sum + checksum!, 0) };
+		};
+		// For PRP, the Gerbicz check covers the reading.
+		return (this.#kind === "LL" ? computeTwice(read) : read()).points;
+	}
+
+	#assertCountersAgree(): void {
+		const { iteration } = this;
+		const agrees = (start: Point, i: number): boolean =>
+			shiftsAgree(start, { iteration, shift: this.#shifts[i]! }, this.#squarer.exponents[i]!);
+		const maxBlockLength = this.#kind === "LL" ? Infinity : Math.max(...this.#iterationCounts);
+		if (!this.#starts.every(agrees) || this.#blockLength < 1 || this.#blockLength > maxBlockLength) {
+			throw new DamagedStateError("an iteration or a shift has changed in memory");
+		}
+	}
+
+	#assertIntact(): void {
+		this.#assertCountersAgree();
+		for (const point of [...this.#starts, ...this.finalPoints]) {
+			if (point !== undefined) assertIntact(point, "a residue");
+		}
 	}
 
 	#multiplyIntoProducts(): void {

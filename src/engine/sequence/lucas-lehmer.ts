@@ -5,11 +5,14 @@
 // can be computed from s(i), and after the start it is never +1 in a correct test. An error makes
 // it +1 with probability 1/2. The base class handles rollback and the random bit rotation
 // ("shift").
+import { withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, jacobi } from "../integers/half-gcd.ts";
-import { bytesToBigInt, isZero, smallResidue } from "../integers/residue-bytes.ts";
-import { Sequence, type SequenceOptions, unshifted } from "./sequence.ts";
+import { bytesToBigInt, isZero } from "../integers/residue-bytes.ts";
+import type { Point } from "../saves/save-file.ts";
+import { Sequence, type SequenceOptions } from "./sequence.ts";
+import { type Unshifted, unshiftedBytes } from "./shifts.ts";
 
 /**
  * The minimum time between two checks, as a multiple of the time that one takes. The last check may
@@ -17,6 +20,11 @@ import { Sequence, type SequenceOptions, unshifted } from "./sequence.ts";
  */
 const INTERVAL_FACTOR = 200;
 const LAST_INTERVAL_FACTOR = 50;
+/**
+ * A check has no save. So a process first squares for this many times as long as one takes, and the
+ * test advances even in jobs that are too short for a check.
+ */
+const FIRST_INTERVAL_FACTOR = 3;
 /**
  * The expected time of the first check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten
  * million bits.
@@ -26,26 +34,41 @@ const TIME_EXPONENT = 1.2;
 /** A longer check runs in a thread, so that the process can handle messages. */
 const MAX_BLOCKING_MS = 300;
 
+interface LucasLehmerOptions extends SequenceOptions {
+	/** The time of the earlier processes, if the test is resumed. */
+	readonly earlierSeconds?: number | undefined;
+}
+
 export class LucasLehmer extends Sequence {
 	readonly kind = "LL";
+	readonly #startedAt = now();
+	readonly #resumedAt = this.iteration;
 	/** When the last check ended, and how long it took. */
-	#lastCheckAt = now();
+	#lastCheckAt: number;
 	#checkMs: number;
+	/** The last point, once it has been read as the result. */
+	#final: Point | undefined;
 
-	constructor(options: SequenceOptions) {
-		super(options, smallResidue(4, options.squarer.exponent));
+	constructor(options: LucasLehmerOptions) {
+		super(options, 4);
+		// Saves of earlier versions have no checksums.
+		if (this.verified.checksum === undefined) this.verified = withChecksum(this.verified);
 		this.#checkMs = MS_AT_A_MILLION * (this.exponent / 1_000_000) ** TIME_EXPONENT;
+		const uncheckedShare = 1 - this.verified.iteration / Math.max(1, this.iteration);
+		this.#lastCheckAt = this.#startedAt - 1_000 * (options.earlierSeconds ?? 0) * uncheckedShare;
 	}
 
 	get checkDue(): boolean {
-		const factor = this.iteration === this.iterations ? LAST_INTERVAL_FACTOR : INTERVAL_FACTOR;
-		return this.iteration > this.verified.iteration && now() - this.#lastCheckAt >= factor * this.#checkMs;
+		if (this.iteration <= Math.max(this.verified.iteration, this.#resumedAt)) return false;
+		const hasPassed = (factor: number, since: number): boolean => now() - since >= factor * this.#checkMs;
+		if (this.iteration === this.iterations) return hasPassed(LAST_INTERVAL_FACTOR, this.#lastCheckAt);
+		return hasPassed(INTERVAL_FACTOR, this.#lastCheckAt) && hasPassed(FIRST_INTERVAL_FACTOR, this.#startedAt);
 	}
 
 	advance(count: number): number {
 		const squarings = Math.min(count, this.iterations - this.iteration);
 		this.shift = this.squarer.squareMinusTwo(squarings, this.shift);
-		this.iteration += squarings;
+		this.count(squarings);
 		return squarings;
 	}
 
@@ -56,11 +79,10 @@ export class LucasLehmer extends Sequence {
 	 */
 	async check(pause: Pause): Promise<boolean> {
 		const point = this.point();
-		// Continues from exactly the bytes that are checked, so that an error in reading them cannot go
-		// unnoticed.
-		this.squarer.load(point.residue);
+		// Continues from exactly the bytes that are checked.
+		this.load(point);
 		const modulus = (1n << BigInt(this.exponent)) - 1n;
-		const sMinusTwo = (bytesToBigInt(unshifted(point, this.exponent).residue) + modulus - 2n) % modulus;
+		const sMinusTwo = (bytesToBigInt(unshiftedBytes(point, this.exponent)) + modulus - 2n) % modulus;
 		const started = now();
 		const isLong = this.#checkMs > MAX_BLOCKING_MS;
 		const symbol = isLong
@@ -74,5 +96,14 @@ export class LucasLehmer extends Sequence {
 		if (symbol === 1 || sMinusTwo === 0n || isEarlyZero) return false;
 		this.verified = point;
 		return true;
+	}
+
+	override result(): Unshifted {
+		this.#final = this.point();
+		return super.result();
+	}
+
+	protected override point(): Point {
+		return this.#final ?? super.point();
 	}
 }

@@ -2,6 +2,7 @@
 // steps, so that the process can handle messages in between. After each step it checks the rounding
 // error of the floating-point arithmetic. After an error it rolls back and retries with a safer
 // squarer. It also reports progress, and saves the state regularly and when aborted.
+import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
 	type History,
@@ -13,10 +14,12 @@ import {
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
+import { SaveTimer } from "../saves/save-timer.ts";
 import type { SaveStore } from "../saves/saves.ts";
 import { ROUND_OFF_LIMIT } from "../squaring/squarer.ts";
 import type { RunError, SquarerSource } from "../squaring/squarer-source.ts";
 import type { Sequence } from "./sequence.ts";
+import type { Unshifted } from "./shifts.ts";
 
 /** The target duration of one step. */
 export const STEP_MS = 60;
@@ -25,11 +28,6 @@ const FIRST_STEP_BITS = 2e7;
 export const PROGRESS_INTERVAL_MS = 500;
 /** The weight of the earlier steps in the moving average of the speed. */
 const OLD_WEIGHT = 0.8;
-/** The largest share of the time that regular saves may take, unless `saveIntervalMs` is 0. */
-const MAX_SAVE_SHARE = 0.01;
-/** Most saves hold up to three residues (save-file.ts). */
-const RESIDUES_PER_SAVE = 3;
-const DAY_MS = 86_400_000;
 /** After more errors than this in one test, the machine is considered unreliable. */
 const MAX_ERRORS = 20;
 
@@ -74,32 +72,43 @@ export interface WorkContext {
 interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
 	readonly squarers: Pick<SquarerSource, "safer">;
 	/** Where to save the state, or undefined if nothing is saved. */
-	readonly store?: Pick<SaveStore, "write"> | undefined;
+	readonly store?: (Pick<SaveStore, "write"> & Partial<Pick<SaveStore, "refuseLatest">>) | undefined;
 	/** Time and errors of earlier processes that worked on the sequence. Default: none. */
 	readonly history?: History | undefined;
 }
 
+export interface FinishedRun {
+	/** The final residue. */
+	readonly last: Unshifted;
+	readonly history: History;
+	readonly transformLength: number;
+	/** Saves the final state for a later process. */
+	readonly save: () => Promise<void>;
+}
+
 /**
- * Runs the sequence to its end; its result() is then the final residue. Returns the time and
- * errors, and a function that saves the final state for a later process. Rejects with the signal's
- * reason when aborted and saved, and with EngineError after too many errors. In both cases the
- * squarer is closed.
+ * Runs the sequence to its end, and closes its squarer. Rejects with the signal's reason when aborted
+ * and saved, with EngineError after too many errors, and with DamagedStateError if the caller must
+ * start again from the save (restart.ts).
  */
-export async function runSequence(
-	sequence: Sequence,
-	context: RunContext,
-): Promise<{ history: History; save: () => Promise<void> }> {
+export async function runSequence(sequence: Sequence, context: RunContext): Promise<FinishedRun> {
 	const run = new SequenceRun(sequence, context);
 	try {
 		while (!sequence.finished) {
+			sequence.assertCountersAgree();
 			if (sequence.checkDue) await run.check();
 			else run.step();
 			await run.pause();
 		}
-		return { history: run.history(), save: () => run.save() };
+		const last = sequence.result();
+		sequence.assertCountersAgree();
+		const { transformLength } = sequence.squarer;
+		return { last, history: run.history(), transformLength, save: () => run.save() };
 	} catch (error) {
-		sequence.squarer.close();
+		if (error instanceof DamagedStateError && error.isInSave) await context.store?.refuseLatest?.();
 		throw error;
+	} finally {
+		sequence.squarer.close();
 	}
 }
 
@@ -116,12 +125,13 @@ class SequenceRun {
 	#msPerIteration: number | undefined;
 	readonly #startedAt = now();
 	#lastReportAt = this.#startedAt;
-	#lastSave = { at: this.#startedAt, tookMs: 0 };
+	readonly #saveTimer: SaveTimer;
 
 	constructor(sequence: Sequence, context: RunContext) {
 		const { seconds = 0, errors = 0, failedChecks = 0, roundOff = 0 } = context.history ?? {};
 		this.#sequence = sequence;
 		this.#context = context;
+		this.#saveTimer = new SaveTimer(sequence.exponent, context);
 		this.#resumedAt = sequence.iteration;
 		this.#earlierSeconds = seconds;
 		this.#totals = { errors, failedChecks, roundOff };
@@ -167,7 +177,7 @@ class SequenceRun {
 			this.#lastReportAt = time;
 			this.#reportProgress(this.#msPerIteration);
 		}
-		if (time - this.#lastSave.at >= this.#saveIntervalMs()) await this.save();
+		if (this.#saveTimer.isDue) await this.save();
 	}
 
 	/** A failure, such as a full disk, is only logged. The next save may succeed. */
@@ -178,16 +188,11 @@ class SequenceRun {
 		const writing = store?.write({ iterations, state: this.#sequence.state(), history: this.history() });
 		const refusal = await explainIfRefused(writing);
 		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`, "save-failed");
-		this.#lastSave = { at, tookMs: now() - at };
+		this.#saveTimer.recordSave(at);
 	}
 
 	history(): History {
 		return { seconds: this.#earlierSeconds + (now() - this.#startedAt) / 1000, ...this.#totals };
-	}
-
-	#saveIntervalMs(): number {
-		const requestedMs = saveIntervalFor(this.#sequence.exponent, this.#context);
-		return requestedMs === 0 ? 0 : Math.max(requestedMs, this.#lastSave.tookMs / MAX_SAVE_SHARE);
 	}
 
 	#reportProgress(msPerIteration: number): void {
@@ -232,13 +237,4 @@ class SequenceRun {
  */
 export function nextStepLength(previous: number, msPerSquaring: number): number {
 	return Math.max(1, Math.min(4 * previous, Math.floor(STEP_MS / msPerSquaring)));
-}
-
-/** The time between two saves that keeps within both settings. */
-export function saveIntervalFor(
-	exponent: number,
-	{ saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: Pick<RunContext, "saveBytesPerDay" | "saveIntervalMs">,
-): number {
-	const saveBytes = RESIDUES_PER_SAVE * Math.ceil(exponent / 8);
-	return Math.max(saveIntervalMs, (DAY_MS * saveBytes) / saveBytesPerDay);
 }

@@ -6,13 +6,17 @@
 // The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a
 // random shift, two runs of a test compute with different numbers, so the same bug is unlikely to
 // give both the same wrong result.
-import type { History, ResidueResult, RunKind } from "../engine.ts";
-import { toHex } from "../host/hexadecimal.ts";
+//
+// The subclasses check the arithmetic. This class checks the rest: points have checksums
+// (checksums.ts), and the counters must agree with each other. A method that finds such damage
+// throws DamagedStateError, so it never gets into a save, a rollback or a result.
+import { assertIntact, computeTwice, DamagedStateError, withChecksum } from "../checksums.ts";
+import type { RunKind } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
-import { isZero, divideByNine, rotateBytes, smallResidue } from "../integers/residue-bytes.ts";
-import { fullTestIterations } from "../limits.ts";
+import { smallResidue } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Squarer } from "../squaring/squarer.ts";
+import { randomShift, shifted, shiftsAgree, type Unshifted, unshifted } from "./shifts.ts";
 
 export interface SequenceOptions {
 	readonly squarer: Squarer;
@@ -22,38 +26,38 @@ export interface SequenceOptions {
 	readonly resume?: Pick<SequenceState, "current" | "verified"> | undefined;
 }
 
-/** A residue with its shift undone, and the shift that it had. */
-export type Unshifted = Pick<Point, "residue" | "shift">;
-
 export abstract class Sequence {
 	abstract readonly kind: RunKind;
 	readonly exponent: number;
-	/**
-	 * The squarings requested, and the squarings done. A sequence may run past its end in order to
-	 * check the last ones.
-	 */
+	/** The squarings requested. A sequence may run past them in order to check the last ones. */
 	readonly iterations: number;
-	iteration: number;
 	squarer: Squarer;
 	protected shift: number;
 	/** The last point that passed a check, or the start. */
 	protected verified: Point;
+	#iteration: number;
+	/** Counts down while #iteration counts up, so that a change of either shows. */
+	#remaining: number;
 
-	/** start: the first residue, little-endian. */
+	/** `start` is the first residue, or its value if that is below 256. */
 	constructor(
 		{ squarer, iterations, shift = randomShift(squarer.exponent), resume }: SequenceOptions,
-		start: Uint8Array,
+		start: Unshifted | number,
 	) {
-		const { exponent } = squarer;
-		const first = { iteration: 0, shift, residue: rotateBytes(start, shift, exponent) };
-		const { current = first, verified = first } = resume ?? {};
-		this.exponent = exponent;
+		const current = resume?.current ?? firstPoint(start, shift, squarer.exponent);
+		this.exponent = squarer.exponent;
 		this.iterations = iterations;
 		this.squarer = squarer;
-		this.verified = verified;
-		this.iteration = current.iteration;
+		this.verified = resume?.verified ?? current;
 		this.shift = current.shift;
-		squarer.load(current.residue);
+		this.#iteration = current.iteration;
+		this.#remaining = iterations - current.iteration;
+		this.load(current);
+	}
+
+	/** The squarings done. */
+	get iteration(): number {
+		return this.#iteration;
 	}
 
 	/** Whether the last point has been reached, and no check is due. */
@@ -76,15 +80,18 @@ export abstract class Sequence {
 
 	/** The state from which a later process can resume the sequence. */
 	state(): SequenceState {
-		return { kind: this.kind, exponent: this.exponent, current: this.point(), verified: this.verified };
+		const current = this.point();
+		this.assertIntact();
+		return { kind: this.kind, exponent: this.exponent, current, verified: this.verified };
 	}
 
 	/** Returns to the last verified state, and continues from there with the given squarer. */
 	rollBack(squarer: Squarer): void {
 		this.squarer = squarer;
-		this.iteration = this.verified.iteration;
+		this.assertCountersAgree();
+		this.count(this.verified.iteration - this.iteration);
 		this.shift = this.verified.shift;
-		squarer.load(this.verified.residue);
+		this.load(this.verified);
 	}
 
 	/** The final residue. Call this only when the sequence is finished. */
@@ -92,52 +99,52 @@ export abstract class Sequence {
 		return unshifted(this.point(), this.exponent);
 	}
 
+	/** Takes microseconds, so it can be called after every step. */
+	assertCountersAgree(): void {
+		const { iteration, shift, exponent } = this;
+		const agree =
+			iteration + this.#remaining === this.iterations && shiftsAgree(this.verified, { iteration, shift }, exponent);
+		if (!agree) throw new DamagedStateError("the iteration or the shift has changed in memory");
+	}
+
+	protected assertIntact(): void {
+		this.assertCountersAgree();
+		assertIntact(this.verified, "the last verified residue");
+	}
+
+	protected count(squarings: number): void {
+		this.#iteration += squarings;
+		this.#remaining -= squarings;
+	}
+
+	/** The current point. */
 	protected point(): Point {
-		return { iteration: this.iteration, shift: this.shift, residue: this.squarer.readBytes() };
+		return computeTwice(() => this.readPoint());
+	}
+
+	/** The current point, for a caller that has another way to notice an error in reading it. */
+	protected readPoint(): Point {
+		return withChecksum({ iteration: this.iteration, shift: this.shift, residue: this.squarer.readBytes() });
+	}
+
+	/** Loads the residue into the squarer, and makes sure that the squarer has what the checksum says. */
+	protected load(point: Point): void {
+		const expected = point.checksum ?? withChecksum(point).checksum;
+		this.squarer.load(point.residue);
+		if (withChecksum({ ...point, residue: this.squarer.readBytes() }).checksum !== expected) {
+			// In the constructor, nobody else could close it.
+			this.squarer.close();
+			throw new DamagedStateError("the residue to continue from has changed in memory");
+		}
 	}
 }
 
-export function unshifted({ residue, shift }: Point, exponent: number): Unshifted {
-	return { residue: rotateBytes(residue, (exponent - shift) % exponent, exponent), shift };
-}
-
-/**
- * The low 64 bits as 16 upper-case hex digits, the form in which GIMPS programs compare results.
- */
-export function res64(residue: Uint8Array): string {
-	return lowBits(residue, 64);
-}
-
-function lowBits(residue: Uint8Array, bits: number): string {
-	return toHex(residue.slice(0, bits / 8).toReversed())
-		.toUpperCase()
-		.padStart(bits / 4, "0");
-}
-
-/**
- * Turns the final residue of a test into its result. A full test reports a prime if LL ends with 0,
- * or if PRP finds 3^(2^p - 2) = 1.
- */
-export function residueResult(
-	{ residue: last, shift }: Unshifted,
-	details: History & Pick<ResidueResult, "kind" | "exponent" | "iterations" | "transformLength">,
-): ResidueResult {
-	const { kind, exponent, iterations } = details;
-	const isFullTest = iterations === fullTestIterations(exponent, kind);
-	// The p squarings of PRP give 3^(2^p), which is 9 times the wanted power.
-	const residue = kind === "PRP" && isFullTest ? divideByNine(last, exponent) : last;
-	const indicatesPrime =
-		kind === "LL" ? isZero(residue) : smallResidue(1, exponent).every((byte, i) => byte === residue[i]);
-	return {
-		...details,
-		shift,
-		prime: isFullTest && indicatesPrime,
-		res64: res64(residue),
-		...(kind === "PRP" ? { res2048: lowBits(residue, 2048) } : {}),
-	};
-}
-
-/** Never 0, because in a node's published results that marks a residue taken from a proof. */
-export function randomShift(exponent: number): number {
-	return 1 + Math.floor(Math.random() * (exponent - 1));
+/** The point at iteration 0. */
+export function firstPoint(start: Unshifted | number, shift: number, exponent: number): Point {
+	const first = computeTwice(() => {
+		const residue = typeof start === "number" ? smallResidue(start, exponent) : start.residue;
+		return shifted({ iteration: 0, shift, residue }, exponent);
+	});
+	if (typeof start !== "number") assertIntact(start, "the start value");
+	return first;
 }

@@ -2,10 +2,14 @@
 // primality test from the start or from a save (checkpoint), and writes a proof if one was
 // requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). By default, an
 // apparent prime is confirmed by a second, independent LL run, normally with a longer Fourier
-// transform.
+// transform. A result is returned only if every check on it has passed: after damage in memory the
+// test restarts from its save, and after a failed proof from its last stored residue that is right.
+import { explainIfRefused } from "../../platform/file-error.ts";
+import { checksumOfResult, DamagedStateError, type WithChecksum } from "../checksums.ts";
 import {
 	EngineError,
 	type FactoredResult,
+	type History,
 	type OverallProgress,
 	type ResidueResult,
 	type StepProgress,
@@ -23,7 +27,9 @@ import type { ResidueStore } from "../proof/residue-store.ts";
 import { saveName, type SaveStore, SHORT_TEST_SECONDS, saveStoreFor } from "../saves/saves.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
-import { residueResult } from "../sequence/sequence.ts";
+import { residueResult } from "../sequence/residue-result.ts";
+import { restartAfterDamage } from "../sequence/restart.ts";
+import type { Unshifted } from "../sequence/shifts.ts";
 import { fullTestIterations } from "../limits.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
@@ -49,6 +55,8 @@ const MIN_EXPONENT_FOR_ESTIMATE = 100_000;
  * unreliable.
  */
 const MAX_CONFIRMATIONS = 5;
+/** The same holds if this many proofs of a test fail. */
+const MAX_FAILED_PROOFS = 3;
 
 /** One run of a test: the first one, or another one that confirms a prime. */
 interface Run {
@@ -81,6 +89,9 @@ export class ExponentTest {
 	/** The saves of all runs so far, which are removed together at the end of a short test. */
 	readonly #stores: SaveStore[] = [];
 	#prover: Prover | undefined;
+	#failedProofs = 0;
+	/** Errors that caused a restart, and so are in no save yet. */
+	#uncountedErrors = 0;
 
 	constructor(order: TestOrder, context: TestContext) {
 		this.#order = order;
@@ -126,6 +137,17 @@ export class ExponentTest {
 
 	/** Runs the primality test itself, including the confirmation of a prime and the proof. */
 	async test(): Promise<ResidueResult> {
+		for (;;) {
+			const result = await restartAfterDamage(this.#order.exponent, this.#context, (isRestart) => {
+				if (isRestart) this.#uncountedErrors++;
+				return this.#testOnce();
+			});
+			if (result !== undefined) return result;
+		}
+	}
+
+	/** Returns undefined if the proof has failed, and the test must be continued. */
+	async #testOnce(): Promise<ResidueResult | undefined> {
 		const { exponent, iterations = fullTestIterations(exponent, this.#kind), confirm = true } = this.#order;
 		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
@@ -136,15 +158,41 @@ export class ExponentTest {
 				pause: reportingPause(exponent, "tuning", this.#context),
 			});
 		const suffix = this.#isFullTest ? "" : `-${iterations}`;
-		const { result: first, residue } = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
+		const { result: first, last } = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
 		const result = first.prime && confirm ? await this.#confirmPrime(first) : first;
 		const isUnconfirmed = first.prime && !confirm;
 		// If the first run turned out to be wrong, its residues cannot give a valid proof.
-		const proof = result.res64 === first.res64 ? await this.#prover?.prove(residue) : undefined;
+		const outcome = result.res64 === first.res64 ? await this.#prover?.prove({ last, result: first }) : undefined;
+		// The saves are still there, in case the result was damaged during the hours of the steps above.
+		if (checksumOfResult(result) !== result.checksum) throw new DamagedStateError("the result has changed in memory");
+		if (outcome !== undefined && "failure" in outcome) return this.#withdraw(first, outcome.failure);
 		// The final save of a long test or an unconfirmed prime stays on disk, so that its result
 		// survives a crash.
 		await this.#removeFiles({ keepsSaves: result.seconds >= SHORT_TEST_SECONDS || isUnconfirmed });
-		return { ...result, ...(proof && { proof }), ...(isUnconfirmed && { isUnconfirmed }) };
+		return { ...result, ...(outcome && { proof: outcome }), ...(isUnconfirmed && { isUnconfirmed }) };
+	}
+
+	/**
+	 * Replaces the saves of a test whose proof has failed, so that no later request can be answered
+	 * from them, with or without a proof.
+	 */
+	async #withdraw(
+		{ exponent, seconds, errors, failedChecks, roundOff }: ResidueResult,
+		reason: string,
+	): Promise<undefined> {
+		const { saveBeforeAudit } = await import("../proof/residue-audit.ts");
+		const store = this.#storeFor("")!;
+		await store.remove();
+		const history = withFailedChecks({ seconds, errors, failedChecks: failedChecks ?? 0, roundOff }, 1);
+		await explainIfRefused(store.write(saveBeforeAudit(exponent, history)));
+		if (++this.#failedProofs === MAX_FAILED_PROOFS) {
+			throw new EngineError(
+				`M${exponent}: its result is withheld, because ${MAX_FAILED_PROOFS} proofs of it failed: ${UNRELIABLE}`,
+			);
+		}
+		this.#context.onWarning(
+			`M${exponent}: its proof failed (${reason}): the result is withheld until the error is repaired`,
+		);
 	}
 
 	async #removeFiles({ keepsSaves }: { readonly keepsSaves: boolean }): Promise<void> {
@@ -165,7 +213,7 @@ export class ExponentTest {
 	 * Repeats the test of an apparent prime until two runs agree: either on "prime", or on the same
 	 * final residue of a composite number.
 	 */
-	async #confirmPrime(first: ResidueResult): Promise<ResidueResult> {
+	async #confirmPrime(first: WithChecksum<ResidueResult>): Promise<WithChecksum<ResidueResult>> {
 		const { exponent } = this.#order;
 		const residues = new Set<string>();
 		let { seconds, errors, failedChecks = 0 } = first;
@@ -200,10 +248,13 @@ export class ExponentTest {
 		createSquarer,
 		suffix,
 		isConfirmation,
-	}: Run): Promise<{ result: ResidueResult; residue: Uint8Array }> {
+	}: Run): Promise<{ result: WithChecksum<ResidueResult>; last: Unshifted }> {
 		const { exponent } = this.#order;
 		const store = this.#storeFor(suffix);
-		const saved = await store?.read({ exponent, kind, iterations });
+		let saved = await store?.read({ exponent, kind, iterations });
+		if (kind === "PRP" && store !== undefined && this.#prover !== undefined) {
+			saved = await this.#prover.recover(saved, store);
+		}
 		const iteration = saved?.state.current.iteration ?? 0;
 		const stage = isConfirmation ? "confirmation" : kind;
 		if (saved !== undefined) this.#estimate?.resume(stage, saved.history.seconds);
@@ -211,22 +262,24 @@ export class ExponentTest {
 		const squarer = await createSquarer();
 		const residues = kind === "PRP" ? this.#prover?.residuesFrom(iteration) : undefined;
 		const start = { squarer, iterations, resume: saved?.state };
-		const sequence = kind === "LL" ? new LucasLehmer(start) : new ProbablePrime({ ...start, residues });
-		const { history, save } = await runSequence(sequence, {
+		const sequence =
+			kind === "LL"
+				? new LucasLehmer({ ...start, earlierSeconds: saved?.history.seconds })
+				: new ProbablePrime({ ...start, residues });
+		const earlier = withFailedChecks(saved?.history ?? { seconds: 0, errors: 0, roundOff: 0 }, this.#uncountedErrors);
+		this.#uncountedErrors = 0;
+		const { last, history, transformLength, save } = await runSequence(sequence, {
 			...this.#context,
 			...(residues && { saveBytesPerDay: this.#saveBytesPerDay(residues.power) }),
 			store: store && flushingFirst(residues, store),
-			history: saved?.history,
+			history: earlier,
 			onProgress: (progress) => this.#onProgress(isConfirmation === true ? { ...progress, isConfirmation } : progress),
 		});
-		const last = sequence.result();
-		const { transformLength } = sequence.squarer;
 		const result = residueResult(last, { exponent, kind, iterations, transformLength, ...history });
 		// Saves the final state if it would be expensive to lose: after a long test, or for an apparent
 		// prime.
 		if (result.prime || result.seconds >= SHORT_TEST_SECONDS) await save();
-		sequence.squarer.close();
-		return { result, residue: last.residue };
+		return { result, last };
 	}
 
 	#saveBytesPerDay(power: number): number {
@@ -273,6 +326,10 @@ export class ExponentTest {
 	}
 }
 
+function withFailedChecks(history: History, count: number): History {
+	return { ...history, errors: history.errors + count, failedChecks: (history.failedChecks ?? 0) + count };
+}
+
 /** Returns what reports the progress over all stages, if that is wanted. */
 function createEstimate(order: TestOrder, kind: TestKind, context: TestContext): ProgressEstimate | undefined {
 	const { exponent, factorFirst = true, triedElsewhere } = order;
@@ -286,8 +343,12 @@ function createEstimate(order: TestOrder, kind: TestKind, context: TestContext):
  * A test that resumes from a save does not compute the earlier residues for its proof again. So these
  * must be on the disk before the save is.
  */
-function flushingFirst(residues: ResidueStore | undefined, store: SaveStore): Pick<SaveStore, "write"> {
+function flushingFirst(
+	residues: ResidueStore | undefined,
+	store: SaveStore,
+): Pick<SaveStore, "write" | "refuseLatest"> {
 	return {
+		refuseLatest: () => store.refuseLatest(),
 		async write(save) {
 			await residues?.flush();
 			await store.write(save);

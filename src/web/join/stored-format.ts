@@ -131,6 +131,8 @@ interface StoredPoint {
 	readonly iteration: number;
 	readonly shift: number;
 	readonly residue: Uint8Array;
+	/** As in engine/checksums.ts. Missing in earlier versions. */
+	readonly checksum?: number | undefined;
 }
 
 export interface StoredTest {
@@ -144,8 +146,8 @@ export interface StoredTest {
 	};
 }
 
-function pointOf({ iteration, shift, residue }: Point): StoredPoint {
-	return { iteration, shift, residue };
+function pointOf({ iteration, shift, residue, checksum }: Point): StoredPoint {
+	return { iteration, shift, residue, ...(checksum !== undefined && { checksum }) };
 }
 
 export function encodeTest({ exponent, current, verified }: SequenceState): StoredTest {

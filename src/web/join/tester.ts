@@ -2,6 +2,7 @@
 // estimates how long tests take on this device. The state of an unfinished test is saved, so that
 // the next visit can resume it.
 import type { FromEngine } from "../../engine/browser-messages.ts";
+import { checksumOfResult } from "../../engine/checksums.ts";
 import type { TestStatus } from "./node-status.ts";
 import { engine, sendToEngine } from "./runtime.ts";
 import type { BrowserStorage } from "./storage.ts";
@@ -83,6 +84,9 @@ export class Tester {
 		const run = this.#running.get(exponent);
 		if (run === undefined) return;
 		if (message.type === "state") return this.#storage.saveTest(message.state);
+		if (message.type === "tested" && checksumOfResult(message) !== message.checksum) {
+			return this.#handleMessage({ type: "failed", exponent, reason: "its result has changed in memory" });
+		}
 		clearTimeout(this.#idleTimer);
 		if (message.type === "progress") {
 			run.done = message.done;

@@ -181,7 +181,7 @@ describe("stage 1 of P-1", () => {
 		const power = stageOneExponent(exponent, b1);
 		let sequence = new StageOne({ squarer: new BigIntSquarer(exponent), exponentBits: power });
 		while (!sequence.finished) {
-			if (sequence.checkDue) expect(await sequence.check()).toBe(true);
+			if (sequence.checkDue) expect(await sequence.check(() => Promise.resolve())).toBe(true);
 			else expect(sequence.advance(1)).toBe(1);
 			sequence = new StageOne({ squarer: new BigIntSquarer(exponent), exponentBits: power, resume: sequence.state() });
 		}
@@ -194,7 +194,7 @@ describe("stage 1 of P-1", () => {
 		const exponent = 1213;
 		const b1 = 20_000;
 		const expected = await find(exponent, b1);
-		const roundOffs = [0.1, 0.2, 0.45, 0.1, Number.NaN];
+		const roundOffs = [0.45, 0.1, Number.NaN];
 		const inexact = new BigIntSquarer(exponent);
 		inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
 		const lines: string[] = [];

@@ -14,7 +14,6 @@ import { proofPoints, ResidueStore } from "../../../src/engine/proof/residue-sto
 import { verifyProof } from "../../../src/engine/proof/verify-proof.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
-import { writeAtomically } from "../../../src/platform/atomic-file.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 
@@ -52,7 +51,7 @@ printCost("storing", storingSeconds);
 const path = join(folder, "made.proof");
 const builtBefore = processorSeconds();
 const residue = async (point: number): Promise<Buffer> => (await store.read(points[point - 1]!))!;
-await writeAtomically(path, buildProof({ power, residue, squarer, pause: () => Promise.resolve() }));
+await buildProof(path, { power, residue, squarer }, { signal: new AbortController().signal, onWarning: console.error });
 const buildingSeconds = processorSeconds() - builtBefore;
 squarer.close();
 printCost("building", buildingSeconds);

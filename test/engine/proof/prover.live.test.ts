@@ -283,7 +283,6 @@ describe("the stored residues", () => {
 		addUpTo(640, 320);
 		await rm(folder);
 		addUpTo(1_279, 640);
-		await store.dropDamaged(false);
 		expect(store.power).toBe(4);
 		expect((await readdir(folder)).toSorted()).toEqual(
 			proofPoints(1_279, 4)

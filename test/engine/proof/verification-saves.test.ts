@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promi
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { withChecksum } from "../../../src/engine/checksums.ts";
 import { encodeHeader } from "../../../src/engine/proof/proof-file.ts";
 import { verifyProof } from "../../../src/engine/proof/verify-proof.ts";
 import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
@@ -59,16 +60,17 @@ it("the save of one proof is not used for another, and expires", async () => {
 		squarings: 2 * SQUARINGS,
 	});
 	await removeExpiredSaves(join(dataDir, "tests"));
-	await utimes((await saves())[0]!, 0, 0);
+	for (const path of await saves()) await utimes(path, 0, 0);
 	await removeExpiredSaves(join(dataDir, "tests"));
 	expect(await saves()).toEqual([]);
 });
 
 it("an error of the machine that was saved does not make a valid proof false", async () => {
 	await verify({ isInterrupted: true });
-	const [path] = await saves();
+	const path = (await saves()).find((each) => each.endsWith(".save"));
 	const save = decodeSave(await readFile(path!));
 	save.state.current.residue[0]! ^= 1;
-	await writeFile(path!, encodeSave(save));
+	const current = withChecksum(save.state.current);
+	await writeFile(path!, encodeSave({ ...save, state: { ...save.state, current } }));
 	expect(await verify()).toMatchObject({ verdict: { refusal: null } });
 });

@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, truncate, utimes, writeFile } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { withChecksum } from "../../../src/engine/checksums.ts";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "../../../src/engine/saves/save-file.ts";
 import { removeFinishedSaves, removeOldFiles, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
@@ -17,7 +18,7 @@ if (obstacle !== undefined) console.log(`a full disk is not tested: ${obstacle}`
 
 function save(iteration: number, seconds = 1.5): Save {
 	const residue = (at: number) => residueBytes(powerResidue(EXPONENT, at), EXPONENT);
-	const point = (at: number) => ({ iteration: at, shift: at % EXPONENT, residue: residue(at) });
+	const point = (at: number) => withChecksum({ iteration: at, shift: at % EXPONENT, residue: residue(at) });
 	const gerbicz = { block: 20, product: residue(7), final: point(EXPONENT) };
 	const state = {
 		kind: "PRP",

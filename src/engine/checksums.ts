@@ -1,0 +1,68 @@
+// Checksums for the values that the engine holds in memory, where a bit can flip during the hours
+// that they lie there. A value gets its checksum when it is made, keeps it in saves and messages,
+// and is compared with it after each use. So no copy of a damaged value can pass for a good one.
+//
+// The function is FNV-1a with 32 bits. It notices every change within one byte, and all but one in
+// 2^32 of other changes. It does not protect against forgery.
+import type { Point } from "./saves/save-file.ts";
+
+const FNV_OFFSET = 0x811c9dc5;
+const FNV_PRIME = 0x01000193;
+
+/** Something that a computation relies on has changed. The computation must restart from its save. */
+export class DamagedStateError extends Error {
+	override readonly name = "DamagedStateError";
+	/** Whether the save from which the computation was resumed is damaged too. */
+	readonly isInSave: boolean;
+
+	constructor(message: string, { isInSave = false } = {}) {
+		super(message);
+		this.isInSave = isInSave;
+	}
+}
+
+export function checksumOf(text: string, bytes?: Uint8Array): number {
+	let sum = FNV_OFFSET;
+	for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), FNV_PRIME);
+	if (bytes !== undefined) for (let i = 0; i < bytes.length; i++) sum = Math.imul(sum ^ bytes[i]!, FNV_PRIME);
+	return sum >>> 0;
+}
+
+export function withChecksum({ iteration, shift, residue }: Point): Point {
+	return { iteration, shift, residue, checksum: checksumOf(`${iteration} ${shift} `, residue) };
+}
+
+/** A point from an earlier version has no checksum, and passes. */
+export function isIntact(point: Point): boolean {
+	return point.checksum === undefined || point.checksum === withChecksum(point).checksum;
+}
+
+/** Throws DamagedStateError. `name` says what the point is, for the user. */
+export function assertIntact(point: Point, name: string): void {
+	if (!isIntact(point)) throw new DamagedStateError(`${name} has changed in memory`);
+}
+
+/**
+ * A checksum cannot show an error that happened before it was taken. So a conversion that nothing
+ * else checks is done twice. Throws DamagedStateError if the two checksums differ.
+ */
+export function computeTwice<T extends { readonly checksum?: number | undefined }>(compute: () => T): T {
+	const { checksum } = compute();
+	const value = compute();
+	if (value.checksum !== checksum) throw new DamagedStateError("two conversions of one residue differ");
+	return value;
+}
+
+/** The fields in which a result of any kind says something about its number. */
+const CLAIMS = ["exponent", "kind", "iterations", "prime", "res64", "res2048", "shift", "factor", "sha3", "refusal"];
+
+export function checksumOfResult(result: object): number {
+	return checksumOf(JSON.stringify(result, CLAIMS));
+}
+
+/** A result on its way out of a compute process. The engine's pool checks and removes the checksum. */
+export type WithChecksum<Result> = Result & { readonly checksum: number };
+
+export function resultWithChecksum<Result extends object>(result: Result): WithChecksum<Result> {
+	return { ...result, checksum: checksumOfResult(result) };
+}

@@ -1,0 +1,28 @@
+// The last check of a result, in the parent process: it must be the one that the compute process has
+// derived, and answer the order that was sent.
+import { checksumOfResult } from "../checksums.ts";
+import { powerOfTwo } from "../integers/primes.ts";
+import { fullTestIterations } from "../limits.ts";
+import type { WorkOrder, WorkResult } from "./messages.ts";
+
+/** Returns the result without its checksum, or undefined if it is damaged. */
+export function checkResult(
+	order: WorkOrder,
+	{ checksum, ...result }: WorkResult & { readonly checksum?: number },
+): WorkResult | undefined {
+	return checksum === checksumOfResult(result) && answers(order, result) ? result : undefined;
+}
+
+function answers(order: WorkOrder, result: WorkResult): boolean {
+	if (order.type === "verify" || !("exponent" in result)) return true;
+	const { exponent } = order;
+	if (result.exponent !== exponent) return false;
+	if ("factor" in result) return result.factor === null || isFactor(result.factor, exponent);
+	if (order.type !== "test" || !("kind" in result)) return true;
+	// The kind may differ from the order's: if a prime is refuted, the result is that of a second run.
+	return result.iterations === (order.iterations ?? fullTestIterations(exponent, result.kind));
+}
+
+function isFactor(digits: string, exponent: number): boolean {
+	return /^[1-9]\d*$/.test(digits) && powerOfTwo(exponent, BigInt(digits)) === 1n;
+}

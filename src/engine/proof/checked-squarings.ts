@@ -1,0 +1,40 @@
+// Squares a given value modulo 2^p - 1 many times. It reuses the probable-prime test's sequence, so
+// it has the same error check, and can be stopped and resumed.
+import type { TestProgress } from "../engine.ts";
+import { pauseUnlessAborted } from "../host/thread-task.ts";
+import type { SaveStore } from "../saves/saves.ts";
+import { ProbablePrime } from "../sequence/prp.ts";
+import { restartAfterDamage } from "../sequence/restart.ts";
+import { type FinishedRun, runSequence, type WorkContext } from "../sequence/sequence-run.ts";
+import type { Unshifted } from "../sequence/shifts.ts";
+
+interface Squarings {
+	readonly exponent: number;
+	/** Called again if the run has to restart. */
+	readonly start: () => Promise<Unshifted>;
+	readonly squarings: number;
+	/** Its name must depend on the start value. Its saves are removed at the end. */
+	readonly store: SaveStore | undefined;
+	/** What progress reports call the work. */
+	readonly kind: "cert" | "verify";
+}
+
+/**
+ * Rejects with the signal's reason when aborted and saved, and with EngineError on an unreliable
+ * machine.
+ */
+export function squareChecked(
+	{ exponent, start, squarings: iterations, store, kind }: Squarings,
+	context: WorkContext,
+): Promise<FinishedRun> {
+	return restartAfterDamage(exponent, context, async () => {
+		const saved = await store?.read({ exponent, kind: "PRP", iterations });
+		const options = { iterations, start: await start(), resume: saved?.state };
+		const squarer = await context.squarers.fastest(exponent, { iterations, pause: pauseUnlessAborted(context.signal) });
+		const onProgress = (progress: TestProgress): void => context.onProgress({ ...progress, kind });
+		const sequence = new ProbablePrime({ ...options, squarer });
+		const run = await runSequence(sequence, { ...context, onProgress, store, history: saved?.history });
+		await store?.remove();
+		return run;
+	});
+}

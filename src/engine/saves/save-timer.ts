@@ -1,0 +1,41 @@
+// Decides when a long computation modulo 2^p - 1 saves. Frequent saves lose less work, but large ones
+// cost time and wear out the disk.
+import { now } from "../host/machine.ts";
+
+/** The largest share of the time that regular saves may take, unless `saveIntervalMs` is 0. */
+const MAX_SAVE_SHARE = 0.01;
+/** Most saves hold up to three residues (save-file.ts). */
+const RESIDUES_PER_SAVE = 3;
+const DAY_MS = 86_400_000;
+/**
+ * However rare saves must be to spare the disk, a computation makes its first one after this time.
+ * So it advances even in jobs of ten minutes that are killed without warning.
+ */
+const FIRST_SAVE_MS = 240_000;
+
+/** As in WorkContext. Without `saveIntervalMs`, no save is ever due. */
+export interface SaveLimits {
+	readonly saveIntervalMs?: number;
+	readonly saveBytesPerDay?: number;
+}
+
+export class SaveTimer {
+	readonly #intervalMs: number;
+	#dueAt: number;
+
+	constructor(exponent: number, { saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: SaveLimits) {
+		const saveBytes = RESIDUES_PER_SAVE * Math.ceil(exponent / 8);
+		this.#intervalMs = Math.max(saveIntervalMs, (DAY_MS * saveBytes) / saveBytesPerDay);
+		this.#dueAt = now() + Math.min(this.#intervalMs, Math.max(saveIntervalMs, FIRST_SAVE_MS));
+	}
+
+	get isDue(): boolean {
+		return now() >= this.#dueAt;
+	}
+
+	/** Call this after a save that began at this time. */
+	recordSave(startedAt: number): void {
+		const tookMs = now() - startedAt;
+		this.#dueAt = startedAt + (this.#intervalMs === 0 ? 0 : Math.max(this.#intervalMs, tookMs / MAX_SAVE_SHARE));
+	}
+}

@@ -1,0 +1,64 @@
+// Checks the points of a PRP test that was saved by an earlier version, or by Prime95. They have no
+// checksums of their own, and the file's checksum was taken only when it was written: a bit may have
+// flipped during the hours before. So arithmetic must show that they are right. gerbicz.ts explains
+// the notation.
+import { DamagedStateError, withChecksum } from "../checksums.ts";
+import { type Pause, runInThread } from "../host/thread-task.ts";
+import { HALF_GCD_MODULE, inverse } from "../integers/half-gcd.ts";
+import { bytesToBigInt } from "../integers/residue-bytes.ts";
+import type { Point } from "../saves/save-file.ts";
+import type { Squarer } from "../squaring/squarer.ts";
+import type { Sequence } from "./sequence.ts";
+
+/** Shorter residues could resemble each other by chance. */
+const MIN_BYTES_TO_COMPARE = 16;
+
+/**
+ * The first versions did not save whether a check is due. They checked after L blocks, and after the
+ * last block.
+ */
+export function isCheckDueInOldSave(
+	{ iteration, iterations }: Pick<Sequence, "iteration" | "iterations">,
+	verified: Point,
+	blockLength: number,
+): boolean {
+	const done = iteration - verified.iteration;
+	return done > 0 && done % blockLength === 0 && (done === blockLength ** 2 || iteration >= iterations);
+}
+
+/**
+ * Returns the point to roll back to after a failed check. `power` is d(k-1)^(2^L), and the squarer
+ * holds d(k). Their quotient is x(v) if the squarings were right, and otherwise a random number. So
+ * if it resembles the saved x(v), it is that residue without its damage. If it does not, the error
+ * was in the squarings.
+ */
+export async function recoverOldVerified(
+	verified: Point,
+	power: Uint8Array,
+	squarer: Squarer,
+	pause: Pause,
+): Promise<Point> {
+	const modulus = (1n << BigInt(squarer.exponent)) - 1n;
+	squarer.multiply(
+		squarer.digitsOf(await runInThread(HALF_GCD_MODULE, inverse, [bytesToBigInt(power), modulus], pause)),
+	);
+	const quotient = squarer.readBytes();
+	const equalBytes = quotient.reduce((count, byte, i) => count + Number(byte === verified.residue[i]), 0);
+	const canCompare = quotient.length >= MIN_BYTES_TO_COMPARE;
+	if (canCompare && equalBytes > quotient.length / 2) return withChecksum({ ...verified, residue: quotient });
+	// The error may also be a wrong iteration, which only a shift other than 0 rules out.
+	if (canCompare && verified.shift !== 0) return withChecksum(verified);
+	throw new DamagedStateError("its save fails the error check", { isInSave: true });
+}
+
+/** Returns the final point with a checksum, if squaring it leads to the verified point after it. */
+export async function confirmOldFinal(final: Point, verified: Point, squarer: Squarer, pause: Pause): Promise<Point> {
+	const confirmed = withChecksum(final);
+	squarer.load(final.residue);
+	for (let iteration = final.iteration; iteration < verified.iteration; iteration++) {
+		squarer.square(1);
+		await pause();
+	}
+	if (Buffer.compare(squarer.readBytes(), verified.residue) === 0) return confirmed;
+	throw new DamagedStateError("the final residue in its save is wrong", { isInSave: true });
+}

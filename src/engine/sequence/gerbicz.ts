@@ -1,0 +1,281 @@
+// A sequence of squarings that is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017).
+// The probable-prime test (prp.ts) and the first stage of P-1 (factoring/stage-one.ts) extend it.
+//
+// Let x(i) be the residue after i squarings. Starting at the last verified iteration v, the squarings
+// are divided into blocks of length L, and the residue at the end of each block is multiplied into a
+// running product:
+//     d(0) = x(v),  d(k) = d(k-1) * x(v + kL)
+// L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example,
+// with v = 0 and L = 2:
+//     x(0) x(2) x(4) = x(0) * (x(0) x(2))^4
+// Practically every error in a squaring or in the product breaks this equation, and checking it costs
+// only L squarings and two multiplications, however many blocks it covers. Shifted values are also a
+// sequence of squarings, so the equation holds for them too.
+//
+// The equation says nothing about x(v) itself, nor about a residue that was copied out of the
+// sequence. These have checksums, and the sequence continues from the very bytes of each copy, so
+// that an error in making it breaks the equation.
+import { hash } from "node:crypto";
+import { assertIntact, DamagedStateError, isIntact, withChecksum } from "../checksums.ts";
+import type { Pause } from "../host/thread-task.ts";
+import { isZero } from "../integers/residue-bytes.ts";
+import type { Point, SequenceState } from "../saves/save-file.ts";
+import type { Digits, Squarer } from "../squaring/squarer.ts";
+import { confirmOldFinal, isCheckDueInOldSave, recoverOldVerified } from "./gerbicz-old-saves.ts";
+import { Sequence, type SequenceOptions } from "./sequence.ts";
+import { shiftAfter, type Unshifted, unshifted } from "./shifts.ts";
+
+/**
+ * The approximate maximum distance between two checks. It limits the work that an error can cost.
+ */
+const MAX_UNCHECKED_SQUARINGS = 1_000_000;
+/**
+ * For S squarings between two checks, the best block length is L = sqrt(S * BLOCK_COST_RATIO). That
+ * minimizes the overhead: S / L multiplications that each take as long as 12 squarings, plus a
+ * check that takes as long as 1.5 L.
+ */
+const BLOCK_COST_RATIO = 12 / 1.5;
+/**
+ * A check pauses whenever it has squared this many bits in total, which typically takes less than a
+ * tenth of a second.
+ */
+const CHECK_STEP_BITS = 2e8;
+
+export interface GerbiczOptions extends SequenceOptions {
+	readonly resume?: SequenceState | undefined;
+}
+
+export abstract class GerbiczSequence extends Sequence {
+	protected blockLength: number;
+	#product: Digits;
+	/**
+	 * True at the end of a block that must be checked. Its residue is then not in #product, which is
+	 * d(k-1) in the equation above.
+	 */
+	#isCheckDue: boolean;
+	/**
+	 * The result, once the requested iteration has been reached. Squaring continues to the end of the
+	 * block, so that it can be checked.
+	 */
+	#final: Point | undefined;
+	/** Holds the current point while a check uses the squarer for other values. */
+	#pointUnderCheck: Point | undefined;
+	/** While a check squares d(k-1), how many of its L squarings are done. */
+	#checkedSquarings: number | undefined;
+	/** How far an earlier process got with those squarings. */
+	#begunCheck: Point | undefined;
+
+	constructor(options: GerbiczOptions, start: Unshifted | number) {
+		super(options, start);
+		const { squarer, resume } = options;
+		const gerbicz = resume?.gerbicz;
+		this.blockLength = gerbicz?.block ?? gerbiczBlockLength(options.iterations);
+		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
+		this.#begunCheck = gerbicz?.checking;
+		this.#isCheckDue = gerbicz?.checkDue ?? isCheckDueInOldSave(this, this.verified, this.blockLength);
+		// A test that is resumed from Prime95's save or from its stored residues may stand exactly at
+		// its last iteration. Its current point is then the result.
+		this.#final = gerbicz?.final ?? (this.iteration === this.iterations ? resume?.current : undefined);
+	}
+
+	override get finished(): boolean {
+		return this.#isPastLastCheck && !this.checkDue;
+	}
+
+	get checkDue(): boolean {
+		return this.#isCheckDue || this.#hasOldFinal;
+	}
+
+	get #isPastLastCheck(): boolean {
+		return this.#final !== undefined && this.verified.iteration >= this.iterations;
+	}
+
+	/** Whether only the result is left to be checked, because an earlier version saved it without a checksum. */
+	get #hasOldFinal(): boolean {
+		return this.#isPastLastCheck && this.#final?.checksum === undefined;
+	}
+
+	advance(count: number): number {
+		let left = count;
+		while (left > 0 && !this.checkDue) {
+			this.assertCountersAgree();
+			const toBlockEnd = this.blockLength - ((this.iteration - this.verified.iteration) % this.blockLength);
+			const nextToKeep = this.iteration < this.iterations ? this.nextIterationToKeep() : Number.POSITIVE_INFINITY;
+			const squarings = Math.min(left, toBlockEnd, nextToKeep - this.iteration);
+			this.square(squarings);
+			this.count(squarings);
+			this.shift = shiftAfter(this.shift, squarings, this.exponent);
+			left -= squarings;
+			if (this.iteration === nextToKeep) this.keepResidue();
+			if (this.iteration === this.iterations) this.#keepFinal();
+			if (squarings === toBlockEnd) this.#endBlock();
+		}
+		return count - left;
+	}
+
+	/** Afterwards the sequence continues from exactly the bytes that were checked. */
+	async check(pause: Pause): Promise<boolean> {
+		const point = this.point();
+		this.#pointUnderCheck = point;
+		try {
+			if (this.#hasOldFinal) this.#final = await confirmOldFinal(this.#final!, point, this.squarer, pause);
+			else if (!(await this.#equationHolds(point, pause))) return false;
+		} finally {
+			this.squarer.load(point.residue);
+			this.#pointUnderCheck = undefined;
+			this.#checkedSquarings = undefined;
+		}
+		this.assertCountersAgree();
+		if (!isIntact(point)) return false;
+		this.verified = point;
+		this.#product = this.squarer.digitsOf(point.residue);
+		this.#isCheckDue = false;
+		return true;
+	}
+
+	/** Also halves the block length, so that the next check comes sooner. */
+	override rollBack(squarer: Squarer): void {
+		super.rollBack(squarer);
+		this.blockLength = Math.max(2, Math.floor(this.blockLength / 2));
+		if (this.iteration < this.iterations) this.#final = undefined;
+		this.#product = squarer.save();
+		this.#isCheckDue = false;
+	}
+
+	override state(): SequenceState {
+		const iteration = this.#checkedSquarings;
+		const checking =
+			iteration === undefined
+				? this.#begunCheck
+				: withChecksum({ iteration, shift: 0, residue: this.squarer.readBytes() });
+		const product = this.squarer.bytesOf(this.#product);
+		const gerbicz = { block: this.blockLength, product, checkDue: this.#isCheckDue, final: this.#final, checking };
+		return { ...super.state(), gerbicz };
+	}
+
+	override result(): Unshifted {
+		if (this.#final === undefined) throw new Error("a sequence has no result before its end");
+		return unshifted(this.#final, this.exponent);
+	}
+
+	override assertCountersAgree(): void {
+		super.assertCountersAgree();
+		// The equation reveals a wrong block length, but only if the block ever ends.
+		const maxLength = Math.max(this.exponent, gerbiczBlockLength(this.iterations));
+		const hasMissedFinal = this.iteration > this.iterations && this.#final === undefined;
+		if (this.blockLength < 1 || this.blockLength > maxLength || hasMissedFinal) {
+			throw new DamagedStateError("the state of the error check is impossible", { isInSave: hasMissedFinal });
+		}
+	}
+
+	protected override assertIntact(): void {
+		super.assertIntact();
+		if (this.#final !== undefined) assertIntact(this.#final, "the final residue");
+	}
+
+	protected override point(): Point {
+		return this.#pointUnderCheck ?? this.readPoint();
+	}
+
+	/** Does the next `count` squarings of the sequence. */
+	protected square(count: number): void {
+		this.squarer.square(count);
+	}
+
+	/** Loads the value whose L squarings give the right side of the equation, apart from x(v). */
+	protected beginCheck(product: Digits): void {
+		this.squarer.restore(product);
+	}
+
+	/** Returns a function that does `count` of those squarings, after `done` earlier ones. */
+	protected squaringsOfCheck(): (done: number, count: number) => void {
+		return (_, count) => this.squarer.square(count);
+	}
+
+	/** The next iteration at which keepResidue() must be called. It is not after the last one. */
+	protected nextIterationToKeep(): number {
+		return this.iterations;
+	}
+
+	protected keepResidue(): void {}
+
+	#keepFinal(): void {
+		this.#final = this.readPoint();
+		this.squarer.load(this.#final.residue);
+	}
+
+	async #equationHolds(point: Point, pause: Pause): Promise<boolean> {
+		const squarer = this.squarer;
+		// The right side: d(k-1)^(2^L) * x(v).
+		await this.#squareProduct(pause);
+		const power = this.verified.checksum === undefined ? squarer.readBytes() : undefined;
+		this.#multiplyBy(this.verified.residue);
+		const expected = this.#digest();
+		// The left side: d(k) = d(k-1) * the current residue.
+		squarer.restore(this.#product);
+		this.#multiplyBy(point.residue);
+		// After an error that produces zero, all further residues are zero and satisfy the equation.
+		// A power of 3 is never zero.
+		if (expected !== undefined && this.#digest() === expected) return true;
+		if (power !== undefined) this.verified = await recoverOldVerified(this.verified, power, squarer, pause);
+		return false;
+	}
+
+	/** This takes minutes at record size, so a save in between has the value so far. */
+	async #squareProduct(pause: Pause): Promise<void> {
+		let done = this.#begunCheck?.iteration ?? 0;
+		if (this.#begunCheck === undefined) this.beginCheck(this.#product);
+		else this.squarer.load(this.#begunCheck.residue);
+		this.#begunCheck = undefined;
+		const step = Math.max(1, Math.floor(CHECK_STEP_BITS / this.exponent));
+		const square = this.squaringsOfCheck();
+		while (done < this.blockLength) {
+			this.assertCountersAgree();
+			const count = Math.min(step, this.blockLength - done);
+			square(done, count);
+			done += count;
+			this.#checkedSquarings = done;
+			await pause();
+		}
+		this.#checkedSquarings = undefined;
+	}
+
+	/**
+	 * A check is due after the last block, or after the number of squarings for which this block length
+	 * is the best. A save without checksums is checked as soon as possible.
+	 */
+	#endBlock(): void {
+		const done = this.iteration - this.verified.iteration;
+		this.#isCheckDue =
+			done >= this.blockLength ** 2 / BLOCK_COST_RATIO ||
+			this.iteration >= this.iterations ||
+			this.verified.checksum === undefined;
+		if (!this.#isCheckDue) this.#multiplyIntoProduct();
+	}
+
+	#multiplyIntoProduct(): void {
+		const current = this.squarer.save();
+		this.squarer.multiply(this.#product);
+		this.#product = this.squarer.save(this.#product);
+		this.squarer.restore(current);
+	}
+
+	/** This is a separate method so that the converted residue can be freed when it returns. */
+	#multiplyBy(residue: Uint8Array): void {
+		this.squarer.multiply(this.squarer.digitsOf(residue));
+	}
+
+	/**
+	 * Returns a hash of the current residue, because two whole residues would take too much memory.
+	 * Returns undefined if the residue is zero.
+	 */
+	#digest(): string | undefined {
+		const residue = this.squarer.readBytes();
+		return isZero(residue) ? undefined : hash("sha256", residue);
+	}
+}
+
+/** The best block length L for a sequence with this many squarings. */
+export function gerbiczBlockLength(iterations: number): number {
+	return Math.max(2, Math.ceil(Math.sqrt(BLOCK_COST_RATIO * Math.min(iterations, MAX_UNCHECKED_SQUARINGS))));
+}

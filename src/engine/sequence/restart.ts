@@ -1,0 +1,35 @@
+// Repeats a computation whose state has been damaged in memory (checksums.ts). It continues from its
+// latest good save, as it would after a crash.
+import { DamagedStateError } from "../checksums.ts";
+import { EngineError, type OnWarning, UNRELIABLE } from "../engine.ts";
+
+/** One fault can need three restarts: for the memory, and for each of the two saves. */
+const MAX_RESTARTS = 5;
+
+interface RestartContext {
+	readonly signal: AbortSignal;
+	readonly onWarning?: OnWarning;
+}
+
+/**
+ * Calls `compute` until it ends without DamagedStateError. It must read its save anew each time.
+ * Rejects with EngineError if the damage keeps returning.
+ */
+export async function restartAfterDamage<Result>(
+	exponent: number,
+	{ signal, onWarning }: RestartContext,
+	compute: (isRestart: boolean) => Promise<Result>,
+): Promise<Result> {
+	for (let restarts = 0; ; restarts++) {
+		try {
+			return await compute(restarts > 0);
+		} catch (error) {
+			if (!(error instanceof DamagedStateError)) throw error;
+			if (restarts === MAX_RESTARTS) {
+				throw new EngineError(`M${exponent}: its result is withheld, because ${error.message}: ${UNRELIABLE}`);
+			}
+			onWarning?.(`M${exponent}: check failed: ${error.message}, back to the last good state on disk`);
+			signal.throwIfAborted();
+		}
+	}
+}
