@@ -4,10 +4,20 @@
 //
 // The function is FNV-1a with 32 bits. It notices every change within one byte, and all but one in
 // 2^32 of other changes. It does not protect against forgery.
-import type { Point } from "./saves/save-file.ts";
 
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
+
+/** The value of a sequence of squarings at one iteration, with its bits rotated left by `shift`. */
+export interface Point {
+	readonly iteration: number;
+	/** 0 <= shift < exponent. */
+	readonly shift: number;
+	/** ceil(exponent / 8) bytes, little-endian. */
+	readonly residue: Uint8Array;
+	/** Of the other three fields. Points from earlier versions have none. */
+	readonly checksum?: number | undefined;
+}
 
 /** Something that a computation relies on has changed. The computation must restart from its save. */
 export class DamagedStateError extends Error {

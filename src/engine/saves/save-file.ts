@@ -5,10 +5,12 @@
 // points have had since they were made, which reveal damage from before the writing.
 // docs/ENGINE.md has an example.
 import { createHash } from "node:crypto";
-import { isIntact } from "../checksums.ts";
+import { isIntact, type Point } from "../checksums.ts";
 import type { History, RunKind } from "../engine.ts";
 import { isResidue } from "../integers/residue-bytes.ts";
 import { shiftsAgree } from "../sequence/shifts.ts";
+
+export type { Point };
 
 const MAGIC = "gimps-node save 1\n";
 const DIGEST_BYTES = 32;
@@ -68,17 +70,6 @@ export interface Sweep {
 	readonly start: number;
 	readonly end: number;
 	readonly upTo: number;
-}
-
-/** The value of the sequence at one iteration, with its bits rotated left by `shift`. */
-export interface Point {
-	readonly iteration: number;
-	/** 0 <= shift < exponent. */
-	readonly shift: number;
-	/** ceil(exponent / 8) bytes, little-endian. */
-	readonly residue: Uint8Array;
-	/** Of the other three fields (checksums.ts). Points from earlier versions have none. */
-	readonly checksum?: number | undefined;
 }
 
 /** The state of the Gerbicz error check, which sequence/gerbicz.ts explains. */

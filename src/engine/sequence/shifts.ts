@@ -1,9 +1,8 @@
 // A sequence holds its residue modulo 2^p - 1 rotated left by some bits, its "shift" (sequence.ts).
 // Each squaring doubles the shift, modulo p.
-import { assertIntact, computeTwice, withChecksum } from "../checksums.ts";
+import { assertIntact, computeTwice, type Point, withChecksum } from "../checksums.ts";
 import { powerOfTwo } from "../integers/primes.ts";
 import { rotateBytes } from "../integers/residue-bytes.ts";
-import type { Point } from "../saves/save-file.ts";
 
 /** A point whose residue has had its shift undone. `shift` is the one that it had. */
 export type Unshifted = Point;
