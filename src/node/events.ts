@@ -29,14 +29,14 @@ export type Input =
 	| Only<SharedInput, "restored-records" | "files-found" | "loaded" | "stop">
 	// The clock, and commands of the user. "rumour" starts a test broadcast.
 	| Only<NodeInput, "timer" | "rumour" | "sleep" | "wake-up" | "reset">
-	| Only<SharedInput, "leave" | "hold" | "drop-test">
+	| Only<SharedInput, "leave" | "hold" | "drop-test" | "take-over">
 	// Connections
 	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found">
 	| Only<SharedInput, "drained">
 	// Storage, proof files, and imported lists of known factors
 	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "proof-kept" | "factors-listed">
-	// The name to publish
-	| Only<SharedInput, "named">
+	// The name and the status to publish
+	| Only<SharedInput, "named" | "status-changed">
 	// Signatures
 	| Only<NodeInput, "verified">
 	| Only<SharedInput, "batches-verified" | "leases-verified">

@@ -1,29 +1,39 @@
-// What each key has published, in a few numbers, and the name that it has given itself. A name is a
-// record of the journal, so it is signed, and known while its owner is switched off. Nodes of
-// earlier releases pass it on without reading it.
+// What each key has published, in a few numbers, with its latest status and the name that it has
+// given itself. A name is a record of the journal, so it is signed, and known while its owner is
+// switched off. Nodes of earlier releases pass it on without reading it.
 import { printableName } from "../common/printable-name.ts";
 import type { Batch } from "./batch.ts";
+import { type MemberStatus, statusIn } from "./member-status.ts";
 import type { WireRecord } from "./record.ts";
 
 const MAX_NAME_LENGTH = 64;
 /** Bounds the memory. Repeated tests of further exponents count as first tests. */
 const MAX_FIRST_TESTS = 65_536;
+/** At least this many of the latest batches with results are kept, to measure the pace of a club. */
+const LATEST_BATCHES = 512;
 /** Every record begins with an exponent. No journal has a result for this one. */
 export const NAME_EXPONENT = 3;
 
 export interface BatchSummary extends Pick<Batch, "key" | "seq" | "time"> {
 	readonly name: string | undefined;
+	readonly status: MemberStatus | undefined;
 	/** The exponents of its tests, and the shift of each. */
 	readonly tested: readonly number[];
 	readonly shifts: readonly number[];
-	readonly factors: number;
+	/** The exponents of its factors, without those from imported lists. */
+	readonly factored: readonly number[];
 	readonly proofsChecked: number;
 }
+
+/** The exponents that a batch has resolved. Repeated tests are left out. */
+export type ResultBatch = Pick<BatchSummary, "time" | "tested" | "factored">;
 
 interface JournalSummary {
 	name: string;
 	/** The number of the batch with that name; 0 if there is none. */
 	nameSeq: number;
+	status?: MemberStatus;
+	statusSeq?: number;
 	tests: number;
 	factors: number;
 	/** Checked proofs, and tests that repeat an earlier one. */
@@ -51,9 +61,10 @@ export function summarize({ key, seq, time, records }: Batch): BatchSummary {
 		seq,
 		time,
 		name: typeof name === "string" ? printableName(name, MAX_NAME_LENGTH) : undefined,
+		status: records.flatMap((record) => statusIn(record) ?? []).at(-1),
 		tested: tests.map(([exponent]) => exponent),
 		shifts: tests.map((record) => Number(record[3])),
-		factors: count("F"),
+		factored: records.filter(([, kind]) => kind === "F").map(([exponent]) => exponent),
 		proofsChecked: count("V"),
 	};
 }
@@ -65,18 +76,35 @@ export function summarize({ key, seq, time, records }: Batch): BatchSummary {
 export class JournalSummaries {
 	readonly #byKey = new Map<string, JournalSummary>();
 	readonly #firstTests = new Map<number, PublishedTest>();
+	#latest: ResultBatch[] = [];
 
 	get(key: string): Readonly<JournalSummary> | undefined {
 		return this.#byKey.get(key);
 	}
 
-	add({ key, seq, time, name, tested, shifts, factors, proofsChecked }: BatchSummary): void {
+	/** The latest batches with results from `from` to `to`, oldest first. */
+	latestResults(from: number, to: number): ResultBatch[] {
+		const isInRange = (exponent: number): boolean => exponent >= from && exponent <= to;
+		return this.#latest
+			.map(({ time, tested, factored }) => ({
+				time,
+				tested: tested.filter(isInRange),
+				factored: factored.filter(isInRange),
+			}))
+			.filter(({ tested, factored }) => tested.length + factored.length > 0)
+			.sort((a, b) => a.time - b.time);
+	}
+
+	add({ key, seq, time, name, status, tested, shifts, factored, proofsChecked }: BatchSummary): void {
 		const journal = this.#byKey.get(key) ?? { name: "", nameSeq: 0, tests: 0, factors: 0, checks: 0, time };
 		this.#byKey.set(key, journal);
 		if (name !== undefined && seq > journal.nameSeq) Object.assign(journal, { name, nameSeq: seq });
-		journal.factors += factors;
+		if (status !== undefined && seq > (journal.statusSeq ?? 0)) Object.assign(journal, { status, statusSeq: seq });
+		journal.factors += factored.length;
 		journal.checks += proofsChecked;
 		journal.time = Math.max(journal.time, time);
+		const firstTests = tested.filter((exponent) => !this.#firstTests.has(exponent));
+		if (firstTests.length + factored.length > 0) this.#addResults({ time, tested: firstTests, factored });
 		for (const [index, exponent] of tested.entries()) this.#addTest(exponent, { journal, time, shift: shifts[index]! });
 	}
 
@@ -87,6 +115,12 @@ export class JournalSummaries {
 		for (const [exponent, { journal }] of this.#firstTests) {
 			if (journals.has(journal)) this.#firstTests.delete(exponent);
 		}
+	}
+
+	#addResults(batch: ResultBatch): void {
+		this.#latest.push(batch);
+		if (this.#latest.length < 2 * LATEST_BATCHES) return;
+		this.#latest = this.#latest.sort((a, b) => a.time - b.time).slice(-LATEST_BATCHES);
 	}
 
 	#addTest(exponent: number, test: PublishedTest): void {

@@ -6,6 +6,7 @@
 import type { KeyFault } from "../../common/penalties.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
+import type { MemberStatus } from "../member-status.ts";
 import type { Proof, SharedPayload, SignedLease, Want } from "../payloads.ts";
 import type { Provenance } from "../provenance.ts";
 import type { FactorRecord, ListedFactor, ResidueRecord, WireRecord } from "../record.ts";
@@ -225,6 +226,8 @@ export type SharedInput =
 	| { readonly type: "hold"; readonly isOnHold: boolean }
 	/** The user wants the node never to test this exponent, or takes that back. */
 	| { readonly type: "drop-test"; readonly exponent: number; readonly isDropped: boolean }
+	/** The user wants the node to test this exponent, although others have reserved it. */
+	| { readonly type: "take-over"; readonly exponent: number }
 	| { readonly type: "linked"; readonly partner: Partner }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Partner; readonly message: SharedPayload }
@@ -251,7 +254,9 @@ export type SharedInput =
 	 */
 	| { readonly type: "factors-listed"; readonly factors: readonly ListedFactor[] }
 	/** The node has a name that is not in its journal yet. */
-	| { readonly type: "named"; readonly name: string };
+	| { readonly type: "named"; readonly name: string }
+	/** The node has a status that is not in its journal yet. */
+	| { readonly type: "status-changed"; readonly status: MemberStatus };
 
 /** What the database returns after a restart. */
 export interface RestoredSearch {

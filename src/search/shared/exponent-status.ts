@@ -26,7 +26,11 @@ export function exponentStatus({ evidence, journals, proofs, scheduler }: Shared
 			isTrusted: key === OWN || trust.isTrusted(key),
 		})),
 		/** These two list other keys only. */
-		reservations: scheduler.reservations.rivalsOf(now, exponent).map(({ key, done }) => ({ key: keyOf(key), done })),
+		reservations: scheduler.reservations.rivalsOf(now, exponent).map((reservation) => ({
+			key: keyOf(reservation.key),
+			done: reservation.done,
+			expiresAt: scheduler.reservations.expiresAt(reservation),
+		})),
 		leasedBy: scheduler.leases.holders(blockOf(exponent).start).map(keyOf),
 	};
 }

@@ -16,6 +16,7 @@ import type { JournalsOutput } from "../journals/dependencies.ts";
 import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
 import { Journals } from "../journals/journals.ts";
 import { CONFIRMATIONS_FOR_TRUST, isLongTest, journalCapacity, MIN_SHARED_EXPONENT } from "../limits.ts";
+import { statusToWire } from "../member-status.ts";
 import { isNotice } from "../notices.ts";
 import type { SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
@@ -315,6 +316,9 @@ export class SharedSearch {
 				if (input.isDropped) scheduler.begun.drop(now, input.exponent);
 				else scheduler.begun.dropped.delete(input.exponent);
 				return this.#agenda.store(now, { isUrgent: true });
+			case "take-over":
+				scheduler.begun.takeOver(now, input.exponent);
+				return this.#agenda.store(now, { isUrgent: true });
 			case "tested":
 				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);
 				return this.#onTested(now, input.exponent, input.outcome);
@@ -335,6 +339,8 @@ export class SharedSearch {
 				return this.#publishListedFactors(now, input.factors);
 			case "named":
 				return journals.writer.add(now, nameToWire(input.name));
+			case "status-changed":
+				return journals.writer.add(now, statusToWire(input.status));
 			case "peers-expected":
 				return journals.expectPartner(now);
 			case "linked":

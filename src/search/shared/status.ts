@@ -3,6 +3,7 @@
 import type { Block } from "../blocks.ts";
 import type { SharedSearch } from "./shared-search.ts";
 import type { BegunTest } from "./stored-agenda.ts";
+import type { ListedReservation } from "./work/reservations.ts";
 import { OWN } from "./checks/trust.ts";
 
 const MAX_GAPS = 5;
@@ -20,12 +21,7 @@ export interface SharedStatus {
 	/** This node's lease first, if it has one, then the others by their lowest block. */
 	readonly leases: readonly { readonly key: string; readonly blocks: readonly number[]; readonly until: number }[];
 	/** The long tests that keys have begun, by ascending exponent. `done` is from 0 to 1. */
-	readonly reservations: readonly {
-		readonly exponent: number;
-		readonly key: string;
-		readonly done: number;
-		readonly lastSeenAt: number;
-	}[];
+	readonly reservations: readonly (Omit<ListedReservation, "key"> & { readonly key: string })[];
 	/** The tests that this node is going to finish, running or not. */
 	readonly begun: readonly Pick<BegunTest, "exponent" | "reason" | "done">[];
 	/** This node's key, and those that have a journal here, were rejected, or hold a lease. */
@@ -58,9 +54,7 @@ export function sharedStatus(search: SharedSearch, now: number): SharedStatus {
 		journals: publishers.length,
 		records: knowledge.size.records,
 		leases: leases.map(({ key, blocks, until }) => ({ key: keyOf(key), blocks: [...blocks], until })),
-		reservations: scheduler.reservations
-			.list(now)
-			.map(({ exponent, key, done, lastSeenAt }) => ({ exponent, key: keyOf(key), done, lastSeenAt })),
+		reservations: scheduler.reservations.list(now).map((each) => ({ ...each, key: keyOf(each.key) })),
 		begun: scheduler.begun.list(),
 		keys: [...keyNumbers].toSorted((a, b) => a - b).map((number) => keyStatus(search, number)),
 	};

@@ -76,6 +76,11 @@ export interface BegunTest extends Test {
 	readonly leftAt?: number | undefined;
 	/** Set once this node has answered another key's reservation with its own progress. */
 	readonly hasAnswered?: boolean | undefined;
+	/**
+	 * Set if the user has taken the exponent over: reservations of others count only if they were
+	 * written after this time, in Unix milliseconds.
+	 */
+	readonly ignoresUntil?: number | undefined;
 	/** When the engine first failed in this test at that progress. */
 	readonly firstFailure?: { readonly at: number; readonly done: number } | undefined;
 }

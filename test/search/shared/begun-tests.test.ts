@@ -384,7 +384,7 @@ describe("a node reserves", () => {
 		node.progress.set(A, done);
 		node.expectFrom(node.now + ms, () => reservations(node).length > 2);
 		expect(reservations(node)).toEqual([reserve(A), reserve(A, written), reserve(A, done)]);
-		expect(node.shared.reservations).toEqual([{ exponent: A, key: node.key, done, lastSeenAt: node.now }]);
+		expect(node.shared.reservations).toMatchObject([{ exponent: A, key: node.key, done, lastSeenAt: node.now }]);
 	});
 
 	it("a long test as soon as it starts", () => {
@@ -571,11 +571,11 @@ describe("the reservation of another key", () => {
 		];
 		const seenAt = node.now;
 		node.jump(SECOND);
-		expect(node.shared.reservations).toEqual(shown(seenAt));
+		expect(node.shared.reservations).toMatchObject(shown(seenAt));
 		node.restart();
 		node.clockLagMs = writtenAt + 1;
 		node.now = 0;
-		expect(node.shared.reservations).toEqual(shown(writtenAt));
+		expect(node.shared.reservations).toMatchObject(shown(writtenAt));
 	});
 
 	it.for<[string, WireRecord[], number?]>([
@@ -1079,4 +1079,44 @@ it("a reservation that arrived while the clock was behind counts once the clock 
 	node.pass(MINUTE);
 	node.search();
 	expect(node.tests).toEqual([]);
+});
+
+it("a reservation expires at the time that is shown", () => {
+	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
+	node.author("ann").publish(reserve(A, 0.25));
+	node.expectFrom(node.shared.reservations[0]!.expiresAt, () => node.shared.reservations.length === 0);
+});
+
+describe("an exponent that the user takes over", () => {
+	/** A node that waits for Ann's reservation of its only exponent, and then takes it over. */
+	function takingOver() {
+		const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
+		const ann = node.author("ann");
+		ann.publish(reserve(A, 0.25));
+		node.feed({ type: "search" });
+		node.pass(MINUTE);
+		expect(node.tests).toEqual([]);
+		node.feed({ type: "take-over", exponent: A });
+		node.pass(MINUTE);
+		expect([node.tests, reservations(node)]).toEqual([[A], [reserve(A)]]);
+		return { node, ann };
+	}
+
+	it("is reserved and tested here, also after a restart", () => {
+		const { node } = takingOver();
+		node.restart({ searches: true });
+		node.pass(MINUTE);
+		expect(node.tests).toEqual([A]);
+	});
+
+	it.for([
+		[0.1, []],
+		[0.4, [A]],
+	] as const)("at %d is left to its member if that returns, and is further", ([done, running]) => {
+		const { node, ann } = takingOver();
+		node.progress.set(A, done);
+		node.pass(SECOND);
+		ann.publish(reserve(A, 0.25));
+		expect(node.tests).toEqual(running);
+	});
 });

@@ -126,10 +126,12 @@ export class BegunTests {
 	 */
 	toStore(now: number, isExact: boolean): BegunTest[] {
 		const entries = [...this.#entries.values()].filter((entry) => this.#isWorthRemembering(now, entry));
-		return entries.map(({ exponent, reason, kind, done, isLeft, leftAt, hasAnswered, firstFailure, isRunning }) => {
+		return entries.map((entry) => {
+			const { exponent, reason, kind, done, isLeft, leftAt, hasAnswered, ignoresUntil, firstFailure, isRunning } =
+				entry;
 			const unit = isExact || !isRunning || done === 0 ? 0 : 10 ** Math.floor(Math.log10(done));
 			const rounded = unit === 0 ? done : Math.floor(done / unit) * unit;
-			return { exponent, reason, kind, done: rounded, isLeft, leftAt, hasAnswered, firstFailure };
+			return { exponent, reason, kind, done: rounded, isLeft, leftAt, hasAnswered, ignoresUntil, firstFailure };
 		});
 	}
 
@@ -170,6 +172,20 @@ export class BegunTests {
 		this.#dependencies.own.onFailed(now, exponent);
 		// At the end of the range, another check is drawn in its place.
 		this.#dependencies.evidence.checks.doubleChecks.update();
+		this.update(now);
+	}
+
+	/**
+	 * Reserves an exponent of a member who has gone, and tests it before any new one. If that member
+	 * returns, it answers with its progress, and the usual rule decides who continues.
+	 */
+	takeOver(now: number, exponent: number): void {
+		const rivals = this.#dependencies.reservations.rivalsOf(now, exponent);
+		const earlier = this.#entries.get(exponent);
+		if (rivals.length === 0 || (earlier !== undefined && earlier.isLeft !== true)) return;
+		const ignoresUntil = Math.max(...rivals.map(({ writtenAt }) => writtenAt));
+		this.dropped.delete(exponent);
+		this.restore([{ exponent, reason: "own-block", done: earlier?.done ?? 0, ignoresUntil }]);
 		this.update(now);
 	}
 
@@ -418,7 +434,8 @@ export class BegunTests {
 	#isOutdone(now: number, entry: Entry): boolean {
 		const { journals, reservations, unixMs } = this.#dependencies;
 		const { exponent } = entry;
-		const rivals = reservations.rivalsOf(now, exponent);
+		const { ignoresUntil = Number.NEGATIVE_INFINITY } = entry;
+		const rivals = reservations.rivalsOf(now, exponent).filter(({ writtenAt }) => writtenAt > ignoresUntil);
 		const [share, written] = [this.#countedShare(entry), reservations.of(OWN, exponent)?.done ?? 0];
 		const needsAnswer = ({ done }: Reservation): boolean =>
 			entry.hasAnswered === true ? written <= done && share > done + REPEAT.step : share > done;

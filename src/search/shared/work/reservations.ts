@@ -46,6 +46,13 @@ export interface Reservation {
 	readonly writtenAt: number;
 }
 
+/** The times are Unix milliseconds. */
+export interface ListedReservation extends Reservation {
+	/** The last sign of its holder. */
+	readonly lastSeenAt: number;
+	readonly expiresAt: number;
+}
+
 /**
  * A reservation that is not repeated expires after this time, as an assignment of PrimeNet does.
  */
@@ -202,17 +209,24 @@ export class Reservations {
 		return new Set([...trusted, ...untrusted]);
 	}
 
-	/**
-	 * For display: all live reservations by ascending exponent, each with the last sign of its holder
-	 * in Unix milliseconds.
-	 */
-	list(now: number): (Pick<Reservation, "key" | "exponent" | "done"> & { readonly lastSeenAt: number })[] {
+	/** For display: all live reservations by ascending exponent. */
+	list(now: number): ListedReservation[] {
 		const { journals, unixMs } = this.#dependencies;
-		return this.#live(now).map(({ key, exponent, done, writtenAt }) => {
+		return this.#live(now).map((reservation) => {
+			const { key, writtenAt } = reservation;
 			// A journal that was loaded from the database has not been seen since the start.
 			const seenAt = key === OWN ? now : journals.table.get(key).lastSeenAt;
-			return { key, exponent, done, lastSeenAt: Math.max(writtenAt, seenAt === 0 ? 0 : unixMs(seenAt)) };
+			return {
+				...reservation,
+				lastSeenAt: Math.max(writtenAt, seenAt === 0 ? 0 : unixMs(seenAt)),
+				expiresAt: this.expiresAt(reservation),
+			};
 		});
+	}
+
+	/** When other nodes take the exponent, unless the reservation is repeated: Unix milliseconds. */
+	expiresAt(reservation: Reservation): number {
+		return Math.min(reservation.writtenAt + EXPIRES_AFTER_MS, this.#timesOutAt(reservation));
 	}
 
 	/** Frees the memory of reservations that have ended. */
@@ -281,11 +295,14 @@ export class Reservations {
 
 	#isLive(now: number, reservation: Reservation): boolean {
 		const { unixMs } = this.#dependencies;
-		const { key, exponent, since } = reservation;
+		const { key, exponent } = reservation;
 		if (this.#isDecided(exponent) || reservation.writtenAt > unixMs(now) + MAX_CLOCK_ERROR_MS) return false;
+		return (key === OWN || unixMs(now) < this.#timesOutAt(reservation)) && !this.#hasEnded(now, reservation);
+	}
+
+	#timesOutAt({ exponent, since }: Reservation): number {
 		const firstAt = Math.min(this.#firstReservedAt.get(exponent)?.byAny ?? since, since);
-		const timesOutAt = firstAt + TIMEOUT_MARGIN_MS + RESERVATION_TESTS * this.othersTestMs(exponent);
-		return (key === OWN || unixMs(now) < timesOutAt) && !this.#hasEnded(now, reservation);
+		return firstAt + TIMEOUT_MARGIN_MS + RESERVATION_TESTS * this.othersTestMs(exponent);
 	}
 
 	#hasEnded(now: number, { key, exponent, writtenAt }: Reservation): boolean {
