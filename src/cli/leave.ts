@@ -1,5 +1,5 @@
 // The commands leave and drop, with which the owner of a running node gives up work.
-import { parseOption } from "../config/reading.ts";
+import { parseOption, UsageError } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
 import type { Request } from "../control/channel.ts";
 import { CommandError } from "../platform/shutdown.ts";
@@ -32,15 +32,23 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	describe: "End a node's test, and release its reservation",
 	builder: (yargs) =>
 		yargs
-			.positional("exponent", { type: "string", demandOption: true, describe: "the exponent, as status shows it" })
+			.positional("exponent", {
+				type: "string",
+				demandOption: true,
+				describe: "the exponent, as status shows it; with --take-over also the name of a member",
+			})
 			.option("undo", switchOption("let the node test this exponent again"))
-			.example("$0 drop 160000103", "leave this exponent to other nodes"),
-	handler: async (config, { exponent: text, undo }) => {
+			.option("take-over", switchOption("drop the reservation of a member who has gone, and test the exponent here"))
+			.example("$0 drop 160000103", "leave this exponent to other nodes")
+			.example("$0 drop Sophie --take-over", "test all exponents that Sophie had begun"),
+	handler: async (config, { exponent: text, undo, "take-over": takesOver }) => {
+		if (takesOver && undo) throw new UsageError("--take-over has no --undo: gimps-node drop EXPONENT ends such a test");
+		if (takesOver && !/^M?[\d,]+$/i.test(text)) return send(config, { command: "take-over", target: text });
 		const exponent = parseOption(integer(2, LARGEST_EXPONENT), {
 			source: "exponent",
 			text: text.replace(/^M|,/gi, ""),
 		});
-		await send(config, { command: "drop", exponent, undo });
+		return send(config, takesOver ? { command: "take-over", target: exponent } : { command: "drop", exponent, undo });
 	},
 });
 

@@ -24,6 +24,8 @@ export type Request =
 	| { readonly command: "state" | "pause" | "resume" }
 	| { readonly command: "leave"; readonly undo: boolean }
 	| { readonly command: "explain"; readonly exponent: number }
+	/** `target` is an exponent, or the name of a member. */
+	| { readonly command: "take-over"; readonly target: number | string }
 	| { readonly command: "drop"; readonly exponent: number; readonly undo: boolean };
 
 export interface Answer {

@@ -31,8 +31,10 @@ import type { EventBus } from "../reports/events.ts";
 import { HttpServers } from "./http-servers.ts";
 import type { ConditionerMessage, HeldReport } from "../peer/link-conditioner.ts";
 import type { LogLosses } from "../reports/event-log.ts";
+import { Club } from "./status/club.ts";
 import { Members, MEMBERS_INTERVAL_MS } from "./status/members.ts";
 import { createControl, createView } from "./status/node-state.ts";
+import { OWN_STATUS_INTERVAL_MS, OwnStatus } from "./status/own-status.ts";
 import { createProgressLog } from "../reports/progress-log.ts";
 import type { RecentEvents } from "../reports/recent-events.ts";
 import { SAMPLE_INTERVAL_MS } from "../reports/search-rate.ts";
@@ -164,10 +166,13 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	};
 
 	const address = await transport.listen();
-	const members = new Members(node, config, name);
+	const { recent } = dependencies;
+	const ownStatus = new OwnStatus(config, { ...node, key, recent, isPaused: () => control.pauseReason !== null });
+	const club = new Club(config, node, name, ownStatus);
+	const members = new Members(node, config, club);
 	const view = createView(
 		config,
-		{ ...node, members, recent: dependencies.recent },
+		{ ...node, club, members, recent },
 		{ name, id, port: config.port, key, version: VERSION },
 		dependencies.logLosses,
 		() => control.pauseReason,
@@ -195,7 +200,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		}
 		control.restore();
 		await load(config, node, resources);
-		control.listen(() => view.state());
+		control.listen(() => view.state(), club);
 	} catch (error) {
 		await stop();
 		throw error;
@@ -204,6 +209,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	// A default name may be that of the computer, which is not published without being asked for.
 	const publishedName = node.database.summaries.get(key)?.name ?? "";
 	if (config.name !== null && config.name.trim() !== publishedName) driver.feed({ type: "named", name });
+	ownStatus.publish();
 	members.update();
 
 	const sampleSpeed = (): void => recorder.searchRate.sample(node.clock.now(), node.workDone());
@@ -211,6 +217,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const logProgress = createProgressLog(recorder, node.clock.now());
 	timers.push(
 		setInterval(() => members.update(), MEMBERS_INTERVAL_MS).unref(),
+		setInterval(() => ownStatus.publish(), OWN_STATUS_INTERVAL_MS).unref(),
 		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);

@@ -103,6 +103,56 @@ const MEMBER_STATE = {
 	last_contact: nullable(TIME),
 };
 
+/**
+ * What a machine of a club is doing. working: it holds a lease or a reservation. idle: it holds
+ * neither, although its range is not done. relaying: it has no workers. silent: it is neither
+ * connected nor renews a lease, and has not said that it leaves. rejected: its key is "wrong" or
+ * "forked".
+ */
+export const ACTIVITIES = [
+	"working",
+	"paused",
+	"leaving",
+	"idle",
+	"finished",
+	"relaying",
+	"silent",
+	"left",
+	"rejected",
+] as const;
+export type Activity = (typeof ACTIVITIES)[number];
+
+/** The whole shared search, as this node sees it. */
+const CLUB_STATE = {
+	/** Whether only holders of a network key can take part. */
+	is_private: false,
+	/** When the range will be done at the present pace; null if that is unknown, or it is done. */
+	ends: nullable(TIME),
+	/** Whether that pace is only that of the running tests, since there are too few results. */
+	is_first_guess: false,
+	/** The machines of one name and range have one entry. At most 64, this node's first. */
+	members: [
+		{
+			/** Followed by the start of a key if it could be taken for another name. */
+			name: "",
+			is_own: false,
+			machines: [{ activity: "silent" as Activity, count: 1 }],
+			/** Null if they have this node's range, have not published theirs, or have gone. */
+			other_range: nullable({ from: 2, to: NUMBER }),
+			/** The rest is as in `members`, for all of these machines together. */
+			tests: 0,
+			factors: 0,
+			checks: 0,
+			is_connected: false,
+			last_contact: nullable(TIME),
+		},
+	],
+	members_omitted: 0,
+	/** The reservations of other machines: at most 64, those of silent ones first. */
+	reservations: [{ exponent: 0, member: "", activity: "silent" as Activity, done: 0, expires: TIME }],
+	reservations_omitted: 0,
+};
+
 const SEARCH_STATE = {
 	/** Compute processes; 0: this node does not search. */
 	workers: 0,
@@ -138,6 +188,12 @@ const SEARCH_STATE = {
 	to: NUMBER,
 	/** The lowest exponent that is not known to be resolved; null when all are. */
 	frontier: NUMBER,
+	/**
+	 * How many exponents of a shared search still need a result; null if it has no end. A large number
+	 * is an estimate, since some of them have a small factor.
+	 */
+	left: NUMBER,
+	is_left_exact: false,
 	/** Over the last minute. */
 	tests_per_second: 0,
 	squarings_per_second: 0,
@@ -196,9 +252,12 @@ const SEARCH_STATE = {
 	/**
 	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by
 	 * ascending exponent. done: the share of the test, as its holder last published it. last_seen:
-	 * the holder's latest sign of life.
+	 * the holder's latest sign of life. expires: when others take the exponent, unless the holder
+	 * repeats the reservation; null for older nodes.
 	 */
-	reservations: [{ exponent: 0, key: "", done: 0, last_seen: TIME }],
+	reservations: [{ exponent: 0, key: "", done: 0, last_seen: TIME, expires: nullable(TIME) }],
+	/** How many there are, listed or not. */
+	reservation_count: 0,
 	/**
 	 * The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's
 	 * lease.
@@ -214,6 +273,8 @@ const SEARCH_STATE = {
 	 */
 	listed: nullable({ factors: 0, tests: 0, bounds: 0 }),
 };
+
+export const LATEST_RESULTS = 10;
 
 /** What the owner of a node wants to know first. */
 const HUNT_STATE = {
@@ -286,6 +347,8 @@ export const NODE_STATE = {
 	...({ hunt: HUNT_STATE } as { readonly hunt?: typeof HUNT_STATE }),
 	/** At most 64, this node first. Absent for older nodes and for other programs. */
 	...({ members: [MEMBER_STATE] } as { readonly members?: (typeof MEMBER_STATE)[] }),
+	/** Null unless the search is shared. Absent for older nodes and for other programs. */
+	...({ club: nullable(CLUB_STATE) } as { readonly club?: typeof CLUB_STATE | null }),
 	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
 	unverified: [{ exponent: 0, originator: 0 }],
 	/**
@@ -330,6 +393,8 @@ export type StripState = NonNullable<SearchState["strip"]>;
 export type StandingState = SearchState["standing"][number];
 export type MemberState = Immutable<typeof MEMBER_STATE>;
 export type HuntState = Immutable<typeof HUNT_STATE>;
+export type ClubState = Immutable<typeof CLUB_STATE>;
+export type ClubMember = ClubState["members"][number];
 export type LinkState = NodeState["links"][number];
 export type Discovery = NodeState["discoveries"][number];
 export type Confirmation = NodeState["confirmations"][number];

@@ -152,6 +152,12 @@ export function otherReservations(reporter: ShownState, states: readonly ShownSt
 	});
 }
 
+/** The node of the shared search with the most results. */
+export function bestInformed(states: readonly ShownState[]): ShownState | undefined {
+	const inSharedSearch = states.filter(({ reported, search }) => reported.has("search.settled") && search.isShared);
+	return inSharedSearch.toSorted((a, b) => b.search.records - a.search.records)[0];
+}
+
 /** What to call a connected peer; undefined if its id says as much. */
 export function nameOfPeer({ members = [], ways }: ShownState, peer: number): string | undefined {
 	const key = ways.get(peer)?.key.slice(0, 8);

@@ -42,6 +42,7 @@ interface DaemonEvents {
 	readonly paused: { readonly reason: string };
 	readonly resumed: NoFields;
 	readonly "test-dropped": { readonly exponent: number };
+	readonly "test-taken-over": { readonly exponent: number; readonly member: string };
 	/** After `gimps-node leave`, the begun tests are finished. The node stops next. */
 	readonly left: NoFields;
 	readonly "open-to-all": Hint & { readonly host: string };
@@ -54,6 +55,10 @@ interface DaemonEvents {
 	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };
 	/** `others` is an exponent at which another node works. */
 	readonly "range-apart": Hint & { readonly from: number; readonly others: number };
+	/** This node's range is done, and the member searches another one, as in "from 21000 to 22000". */
+	readonly "club-moved-on": Hint & { readonly member: string; readonly range: string };
+	/** This node's range has work left, which these members do not take. */
+	readonly "members-idle": Hint & { readonly members: string };
 	readonly "new-prime": Hint & { readonly exponent: number };
 	readonly "on-prime-failed": { readonly exponent: number; readonly reason: string };
 	readonly "not-reachable": Hint;

@@ -94,6 +94,7 @@ export const LOG_LINES = {
 		paused: { text: "node paused", tone: "gone", sentence: "pauses: {reason}" },
 		resumed: { text: "node resumed", tone: "peer", sentence: "continues after its pause" },
 		"test-dropped": { sentence: "dropped its test of 2^{exponent} - 1 on request" },
+		"test-taken-over": { sentence: "took the test of 2^{exponent} - 1 over from {member} on request" },
 		left: { text: "node left", tone: "gone", sentence: "has no begun test left, and leaves" },
 		asleep: { text: "node asleep", tone: "gone", sentence: "fell asleep" },
 		awake: { text: "node awake", tone: "peer", sentence: "woke up" },
@@ -200,6 +201,11 @@ export const LOG_LINES = {
 		},
 		"tests-left-behind": { sentence: "is a new node, and no node is running the tests in {folder}: {hint}" },
 		"range-apart": { sentence: "searches from {from}, far from all other nodes, which work near {others}: {hint}" },
+		"club-moved-on": { isRateLimited: true, sentence: "has finished its range, but {member} searches {range}: {hint}" },
+		"members-idle": {
+			isRateLimited: true,
+			sentence: "has work left in its range, but sees idle members ({members}): {hint}",
+		},
 		"new-prime": {
 			tone: "find",
 			sentence:

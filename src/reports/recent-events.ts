@@ -12,6 +12,7 @@ const REMEMBERED = [
 	"peer-missed",
 	"proof-failed",
 	"range-apart",
+	"range-settled",
 	"resumed",
 	"search-failed",
 	"searching",

@@ -3,13 +3,14 @@
 // view, so that links and the browser's back button work.
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
-import type { ShownState } from "../http/reading.ts";
+import { isClubMember } from "../http/overview.ts";
+import { bestInformed, type ShownState } from "../http/reading.ts";
 import { ClassView } from "./audience/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
-import { formatDate, joinNames, plural } from "./common/format.ts";
+import { formatDate, joinNames, plural, sum } from "./common/format.ts";
 import { classes, throttle } from "./common/ui.tsx";
 import { Gossip } from "./gossip/gossip.tsx";
-import { Hunt } from "./hunt/hunt.tsx";
+import { Hunt, PrimeBanners } from "./hunt/hunt.tsx";
 import { followServer } from "./model/event-stream.ts";
 import { type Condition, network } from "./model/network.ts";
 import type { NodeRecord } from "./model/node-record.ts";
@@ -29,10 +30,10 @@ const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs
 
 const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs" } as const;
 
-/** The state of the page's only node, if its tests are long. */
+/** The state of the page's only node, if it is a member of a club. */
 function hunterState(): ShownState | null {
 	const state = network.nodes.length === 1 ? network.nodes[0]!.state : null;
-	return state?.hunt?.has_long_tests === true ? state : null;
+	return state !== null && isClubMember(state) ? state : null;
 }
 
 /** A suspended machine does not close the page's connection, but only falls silent. */
@@ -48,6 +49,7 @@ function App() {
 	// yet, or has no such page.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
+	const reporter = hunter ?? bestInformed(network.states);
 	return (
 		<>
 			<header class="top">
@@ -66,6 +68,7 @@ function App() {
 			</header>
 			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
 			<main class={classes(!isClass && "room-last", isClass && view === "gossip" && "projector")}>
+				{reporter !== undefined && <PrimeBanners state={reporter} />}
 				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}
 				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
 				{view === "gossip" && !isClass && <Gossip />}
@@ -86,8 +89,8 @@ function App() {
 let defaultView: string | null = null;
 
 /**
- * If the URL names no view, a node with long tests opens on "Overview", another single node or a
- * search of a given range on "Search", and anything else on "Gossip".
+ * If the URL names no view, a member of a club opens on "Overview", another single node or a
+ * cluster with a given range on "Search", and anything else on "Gossip".
  */
 function currentView(): string {
 	const states = network.nodes.flatMap(({ state }) => state ?? []);
@@ -160,8 +163,10 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const size =
 		students.length > 0 ? `${present} of ${plural(students.length, "student")} here` : plural(nodes.length, "node");
 	const hunter = hunterState();
-	const away = hunter?.members?.filter(({ state, is_connected }) => state !== "own" && !is_connected) ?? [];
-	if (away.length > 0 && notes.length === 0) notes.push(`${plural(away.length, "member")} not connected`);
+	const machines = hunter?.club?.members.flatMap((member) => member.machines) ?? [];
+	const silent = sum(machines.map(({ activity, count }) => (activity === "silent" ? count : 0)));
+	if (hunter?.search.left === 0) notes.unshift("the range is done");
+	if (silent > 0) notes.push(`${plural(silent, "machine")} silent`);
 	const subject = hunter === null ? size : `${plural(hunter.linked.length, "peer")} connected`;
 	if (first === undefined) return { alarm: "", summary: `${subject}, ${notes.join(", ") || "all well"}` };
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;

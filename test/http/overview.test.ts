@@ -2,7 +2,7 @@
 // would be false.
 import { expect, it } from "vitest";
 import { overviewOf } from "../../src/http/overview.ts";
-import { otherReservations, readState } from "../../src/http/reading.ts";
+import { readState } from "../../src/http/reading.ts";
 
 const NOW = new Date(2027, 0, 1, 12).getTime() / 1_000;
 const TEST = { exponent: 160_000_391, stage: "PRP", done: 0.25, to_go: 30 * 86_400 };
@@ -40,41 +40,61 @@ it.each([
 	expect(tests.rows[0]!.cells[2]).toBe(text);
 });
 
-it("calls a member connected only while it is, and tells namesakes apart", () => {
-	const connected = { members: [{ ...BOB, is_connected: true }] };
-	expect(overview(connected).members.rows).toEqual([{ cells: ["Bob", "1", "2", "3", "connected"], tone: "good" }]);
-	expect(overview(connected, {}, null).members.rows[0]!.cells[4]).toBe("1 Jan 2027, 11:00");
-	expect(overview({ members: [BOB], started: NOW }).members.rows[0]!.cells[4]).toBe("1 Jan 2027, 11:00 or later");
-	const { rows } = overview({
-		members: [BOB, { ...BOB, key: "cccccccc", state: "wrong", last_contact: null }],
-	}).members;
-	expect(rows.map(({ cells }) => [cells[0], cells[4]])).toEqual([
-		["Bob (bbbbbbbb)", "1 Jan 2027, 11:00"],
-		["Bob (cccccccc) (rejected)", "unknown"],
+it("calls a member connected only while it is, and says when a list is cut", () => {
+	const bob = { ...BOB, machines: [{ activity: "working" }] };
+	const connected = { club: { members: [{ ...bob, is_connected: true }] } };
+	expect(overview(connected).members).toMatchObject({
+		rows: [{ cells: ["Bob", "working", "1", "2", "3", "connected"], tone: "good" }],
+		notes: [],
+	});
+	expect(overview(connected, {}, null).members.rows[0]!.cells[5]).toBe("1 Jan 2027, 11:00");
+	const machines = [...bob.machines, { activity: "silent", count: 99 }];
+	const { members } = overview({ club: { members: [{ ...bob, machines }], members_omitted: 7 }, started: NOW });
+	expect(members.rows[0]!.cells).toEqual([
+		"Bob (100 machines)",
+		"1 working, 99 silent",
+		"1",
+		"2",
+		"3",
+		"1 Jan 2027, 11:00 or later",
 	]);
+	expect(members.notes).toEqual([expect.stringMatching(/^And 7 more/)]);
 });
 
-it("lists each reservation once, under its holder", () => {
-	const reservations = [
-		{ exponent: TEST.exponent, key: "aaaaaaaa" },
-		{ exponent: 7, key: "aaaaaaaa" },
-		{ exponent: 11, key: BOB.key, done: 0.5 },
-	];
-	// The reservation of M7 is that of a test that was just dropped.
+it("lists this node's begun tests, and the reservations of others with their expiry", () => {
 	const begun = [{ exponent: TEST.exponent }, { exponent: 13, done: 0.5, is_check: true }];
-	const { tests, reserved } = overview({ members: [BOB], hunt: { begun } }, { reservations });
+	const reservation = { exponent: 11, member: "Bob", activity: "working", done: 0.5, expires: NOW };
+	const { tests, reserved } = overview({ club: { reservations: [reservation] }, hunt: { begun } });
 	expect(tests.rows.map(({ cells }) => cells.slice(0, 2))).toEqual([
 		["M160000391", "PRP 25.00 %"],
 		["M13 (check)", "waiting at 50.00 %"],
 	]);
-	expect(reserved.rows).toEqual([{ cells: ["M11", "Bob", "50.00 %"] }]);
-	const linked = readState({ links: [{ peer: 2, key: "b".repeat(43) }], search: { reservations } });
-	expect(otherReservations(linked, []).map(({ isConnected }) => isConnected)).toEqual([false, false, true]);
+	expect(reserved).toMatchObject({ rows: [{ cells: ["M11", "Bob", "50.00 %", "1 Jan 2027, 12:00"] }], notes: [] });
+	const many = Array.from({ length: 64 }, () => ({ ...reservation, activity: "silent" }));
+	expect(overview({ club: { reservations: many, reservations_omitted: 6 } }).reserved.notes).toEqual([
+		expect.stringMatching(/^And 50 more/),
+		expect.stringContaining("drop 11 --take-over"),
+	]);
+});
+
+it.each([
+	["the range is done", overview({ club: { ends: NOW } }, { left: 0 })],
+	["about 1 Jan 2027, 13:00", overview({ club: { ends: NOW + 3_600 } }, { left: 1 })],
+	[
+		"about 31 Jan 2027 (a first guess)",
+		overview({ club: { ends: NOW + TEST.to_go, is_first_guess: true } }, { left: 1 }),
+	],
+	["not measured yet", overview({ club: { members: [{ machines: [{ activity: "working" }] }] } }, { left: 1 })],
+	["unknown: nobody is working on it", overview({ club: {} }, { left: 1 })],
+	["unknown", overview({ club: { ends: NOW } }, { left: 1 }, null)],
+	[undefined, overview({ club: {} })],
+])("gives the club's end as: %s", (text, { club }) => {
+	expect(club.facts.find(({ label }) => label === "Expected end")?.text).toBe(text);
 });
 
 it("announces no prime on the word of others", () => {
 	expect(overview({ biggest_prime: TEST.exponent }, { settled: { primes: 1 } }).primes).toEqual([]);
-	expect(overview({ hunt: { primes: [9_689, TEST.exponent] } }).primes).toEqual([
+	expect(overview({ hunt: { primes: [9_689, TEST.exponent] } }).primes).toMatchObject([
 		{ exponent: TEST.exponent, text: expect.stringContaining("48,164,918 digits") },
 	]);
 });
@@ -109,17 +129,18 @@ it("is green only while the node computes without a warning", () => {
 });
 
 it("mentions disputes, the word of others and lists only if there are any", () => {
-	expect(overview()).toMatchObject({ range: "Exponents from 2 upwards", counts: { length: 3 }, notes: [] });
+	expect(overview().club).toMatchObject({ title: "Exponents from 2 upwards", facts: { length: 2 }, notes: [] });
 	const settled = { factored: 1_000, tested: 2, double_checked: 3, primes: 0, disputed: 4 };
-	const { range, counts, notes } = overview({}, { to: 9_000, settled, on_others_word: 2, listed: { factors: 6 } });
-	expect(range).toBe("Exponents from 2 to 9,000");
-	expect(counts.map(({ count, label }) => `${count} ${label}`)).toEqual([
-		"1,000 factored",
-		"5 tested",
-		"0 prime",
-		"4 disputed",
+	const search = { to: 9_000, left: 5, settled, on_others_word: 2, listed: { factors: 6 } };
+	const { title, facts, notes } = overview({}, search).club;
+	expect(title).toBe("Exponents from 2 to 9,000");
+	expect(facts.slice(0, 4).map(({ label, text }) => `${label}: ${text}`)).toEqual([
+		"Primes: none",
+		"Done: 1,005 (1,000 factored, 5 composite, 0 prime)",
+		"Left: about 5",
+		"Disputed: 4",
 	]);
-	expect(notes.join(" ")).toMatch(/^For 2 of these.*Imported lists: 6 exponents with a factor/);
+	expect(notes.join(" ")).toMatch(/^For 2 of the results.*Imported lists: 6 exponents with a factor/);
 });
 
 it("lists a factor with its value, and no residue as a factor", () => {

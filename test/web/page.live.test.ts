@@ -417,7 +417,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		for (const other of network.fakes.slice(1)) other.set({ search: { ...IDLE, mode: "alone", testing: [] } });
 		two?.sleep();
 		await show("search");
-		await page.getByRole("heading", { name: /^5,000,012 exponents left/ }).waitFor();
+		await page.getByRole("heading", { name: /^About 5,000,012 exponents left/ }).waitFor();
 		await page.getByText("Next result in 4 days").waitFor();
 		await page.locator(".caption", { hasText: /Hurwitz found .*1,279, minus 1 .* ago/ }).waitFor();
 		await page

@@ -1,49 +1,61 @@
-// Lays out a hunter's overview (http/overview.ts) for the terminal.
+// Lays out a club's overview (http/overview.ts) for the terminal.
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
-import { overviewOf, type OverviewTable } from "../../http/overview.ts";
+import type { OverviewTable } from "../../http/overview-parts.ts";
+import { overviewOf } from "../../http/overview.ts";
 import type { ShownState } from "../../http/reading.ts";
 import { pad } from "./screen.ts";
 
+type Overview = ReturnType<typeof overviewOf>;
+
+const current = (state: ShownState): Overview => overviewOf(state, Date.now() / 1_000);
+
 export function overviewLines(state: ShownState): string[] {
-	const { headline, range, counts, notes, primes, warnings, tests, results, members, reserved } = overviewOf(
-		state,
-		Date.now() / 1_000,
-	);
-	const top = [
-		headline,
-		...primes.map(({ exponent, text }) => `*** Prime found: 2^${exponent} - 1 *** ${text}`),
-		...warnings.map(asWarning),
-		`${range}: ${counts.map(({ count, label }) => `${count} ${label}`).join(", ")}`,
-		...notes,
-	];
-	return [...top.map(sanitize), ...[tests, results, members, reserved].flatMap(tableLines)];
+	const overview = current(state);
+	const { headline, tests, results } = overview;
+	const ownTables = [tests, results].filter(({ rows }) => rows.length > 0);
+	return [...primeLines(state), ...clubLines(state), "", sanitize(headline), ...ownTables.flatMap(tableLines)];
 }
 
-/** The part of the overview that also matters when tests are short. */
+/** These come first in every layout. */
+export function primeLines(state: ShownState): string[] {
+	const lines = current(state).primes.map(({ title, exponent, text }) => `*** ${title}: 2^${exponent} - 1 *** ${text}`);
+	return lines.length === 0 ? [] : [...lines.map(sanitize), ""];
+}
+
+/** The part of the overview that is the same for all nodes of a club. */
+export function clubLines(state: ShownState): string[] {
+	const { club, warnings, members, reserved } = current(state);
+	return [
+		club.title,
+		...aligned(club.facts.map(({ label, text }) => [label, text])),
+		...club.notes.map(indented),
+		...(warnings.length === 0 ? [] : ["", ...warnings.map(asWarning)]),
+		...[members, reserved].filter(({ rows }) => rows.length > 0).flatMap(tableLines),
+	];
+}
+
+/** The part of the overview that also matters for a node that is not in a club. */
 export function briefOverviewLines(state: ShownState): string[] {
-	const { headline, warnings, members } = overviewOf(state, Date.now() / 1_000);
-	const activity = state.hunt?.paused == null ? [] : [headline];
-	return [
-		...[...activity, ...warnings.map(asWarning)].map(sanitize),
-		...(members.rows.length > 1 ? tableLines(members) : []),
-	];
+	const { headline, warnings, members } = current(state);
+	const activity = state.hunt?.paused == null ? [] : [sanitize(headline)];
+	return [...activity, ...warnings.map(asWarning), ...(members.rows.length > 1 ? tableLines(members) : [])];
 }
 
-const asWarning = (text: string): string => `Warning: ${text}`;
+const asWarning = (text: string): string => sanitize(`Warning: ${text}`);
+const indented = (text: string): string => sanitize(`  ${text}`);
 
-function tableLines({ title, columns, rows }: OverviewTable): string[] {
-	if (rows.length === 0) return ["", `${title}: none`];
-	const cells = [columns, ...rows.map((row) => row.cells)].map((row) => row.map(sanitize));
-	const widths = columns.map((_, column) => Math.max(...cells.map((row) => stringWidth(row[column]!))));
-	return [
-		"",
-		title,
-		...cells.map((row) =>
-			row
-				.map((cell, column) => `  ${pad(cell, widths[column]!)}`)
-				.join("")
-				.trimEnd(),
-		),
-	];
+function tableLines({ title, columns, rows, notes }: OverviewTable): string[] {
+	return ["", title, ...aligned([columns, ...rows.map(({ cells }) => cells)]), ...notes.map(indented)];
+}
+
+function aligned(rows: readonly (readonly string[])[]): string[] {
+	const cells = rows.map((row) => row.map(sanitize));
+	const widths = cells[0]!.map((_, column) => Math.max(...cells.map((row) => stringWidth(row[column]!))));
+	return cells.map((row) =>
+		row
+			.map((cell, column) => `  ${pad(cell, widths[column]!)}`)
+			.join("")
+			.trimEnd(),
+	);
 }

@@ -3,7 +3,10 @@
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import { MAX_READABLE_ID } from "../../http/member-names.ts";
+import { formatTime } from "../../http/overview-parts.ts";
+import { isClubMember } from "../../http/overview.ts";
 import {
+	bestInformed,
 	describeStage,
 	formatShare,
 	longTests,
@@ -14,7 +17,7 @@ import {
 	type ShownState,
 } from "../../http/reading.ts";
 import { duration } from "./format.ts";
-import { briefOverviewLines, overviewLines } from "./overview-lines.ts";
+import { briefOverviewLines, clubLines, overviewLines, primeLines } from "./overview-lines.ts";
 import { pad, truncate } from "./screen.ts";
 
 /**
@@ -44,21 +47,40 @@ const MAX_NAME_WIDTH = 24;
 const UNKNOWN = "?";
 
 /**
- * Returns a row for each node, followed by the progress of the whole search; for a single node
- * with long tests, its overview. reports: the nodes' answers, not yet validated.
+ * Returns the overview for a member of a club. Otherwise returns a row for each node, followed by
+ * the progress of the whole search. reports: the nodes' answers, not yet validated.
  */
 export function statusTable(reports: readonly unknown[], maxWidth: number): string {
 	const states = reports.map((state) => readState(state));
+	return statusLines(states, maxWidth)
+		.map((line) => `${line.trimEnd()}\n`)
+		.join("");
+}
+
+function statusLines(states: readonly ShownState[], maxWidth: number): string[] {
 	const single = states.length === 1 ? states[0] : undefined;
-	if (single?.hunt?.has_long_tests === true) return `${overviewLines(single).join("\n")}\n`;
-	const overview = single === undefined ? [] : briefOverviewLines(single);
+	if (single !== undefined && isClubMember(single)) return overviewLines(single);
+	const best = bestInformed(states);
+	const primes = best === undefined ? [] : primeLines(best);
+	const nodes = nodeLines(states, maxWidth);
+	// Several nodes of a club that share a data folder.
+	if (best?.club?.is_private === true) return [...primes, ...clubLines(best), "", ...nodes, ...testLines(states)];
+	return [
+		...primes,
+		...nodes,
+		...searchSummary(states),
+		...testLines(states),
+		...reservationLines(states),
+		...linkLines(states),
+		...(single === undefined ? [] : briefOverviewLines(single)),
+	];
+}
+
+function nodeLines(states: readonly ShownState[], maxWidth: number): string[] {
 	const rows = [COLUMNS, ...states.map(rowOf)].map((row) => row.map(sanitize));
 	const widths = COLUMNS.map((_, column) => Math.max(...rows.map((row) => stringWidth(row[column]!))));
 	const shown = columnsThatFit(widths, maxWidth);
-	const lines = rows.map((row) => shown.map((column) => pad(row[column]!, widths[column]!)).join(GAP));
-	return [...lines, ...searchSummary(states), ...testLines(states).map(sanitize), ...linkLines(states), ...overview]
-		.map((line) => `${line.trimEnd()}\n`)
-		.join("");
+	return rows.map((row) => shown.map((column) => pad(row[column]!, widths[column]!)).join(GAP));
 }
 
 function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
@@ -136,10 +158,7 @@ function keysOf({ keys, standing }: ShownSearch): string {
 	return parts.filter((part) => part !== "").join(", ") || "none";
 }
 
-/**
- * Lists the long tests for which the table has no room, and the exponents that other machines have
- * reserved.
- */
+/** Lists the long tests for which the table has no room, and the checks of proofs. */
 function testLines(states: readonly ShownState[]): string[] {
 	const running = states.flatMap((state) => {
 		const tests = state.hunt?.paused == null ? longTests(state).slice(0, state.search.workers) : [];
@@ -149,28 +168,30 @@ function testLines(states: readonly ShownState[]): string[] {
 					(test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on ${nodeName(state)}`,
 				);
 	});
-	const reporter = bestInformed(states);
-	const reserved = (reporter === undefined ? [] : otherReservations(reporter, states)).map(
-		({ exponent, done, holder, isConnected, last_seen: at }) => {
-			if (isConnected) return `M${exponent} ${formatShare(done)}, by ${holder}, connected`;
-			return `M${exponent} ${formatShare(done)}, by ${holder}, last seen ${duration(Math.max(0, Date.now() / 1_000 - at))} ago`;
-		},
-	);
 	const proofs = states.flatMap((state) =>
 		(state.hunt?.paused == null ? state.search.proof_checks : []).map(
 			({ exponent, done, to_go: toGo }) =>
 				`M${exponent} ${formatShare(done)} checked, ${duration(toGo)} to go, on ${nodeName(state)}`,
 		),
 	);
-	const titled = (title: string, lines: readonly string[]): string[] =>
-		lines.map((line, index) => sanitize(pad(index === 0 ? title : "", 9) + line));
-	return [...titled("tests", running), ...titled("proofs", proofs), ...titled("reserved", reserved)];
+	return [...titled("tests", running), ...titled("proofs", proofs)];
 }
 
-/** The node of the shared search with the most results. */
-function bestInformed(states: readonly ShownState[]): ShownState | undefined {
-	const inSharedSearch = states.filter(({ reported, search }) => reported.has("search.settled") && search.isShared);
-	return inSharedSearch.toSorted((a, b) => b.search.records - a.search.records)[0];
+/** Lists the exponents that other machines have reserved. */
+function reservationLines(states: readonly ShownState[]): string[] {
+	const reporter = bestInformed(states);
+	if (reporter === undefined) return [];
+	const lines = otherReservations(reporter, states).map(({ exponent, done, holder, isConnected, ...times }) => {
+		const silence = duration(Math.max(0, Date.now() / 1_000 - times.last_seen));
+		const expiry = times.expires === null ? "" : `, expires ${formatTime(times.expires)}`;
+		return `M${exponent} ${formatShare(done)}, by ${holder}, ${isConnected ? "connected" : `last seen ${silence} ago`}${expiry}`;
+	});
+	const omitted = reporter.search.reservation_count - reporter.search.reservations.length;
+	return titled("reserved", omitted > 0 ? [...lines, `and ${omitted} more`] : lines);
+}
+
+function titled(title: string, lines: readonly string[]): string[] {
+	return lines.map((line, index) => sanitize(pad(index === 0 ? title : "", 9) + line));
 }
 
 /**

@@ -1,4 +1,5 @@
 // The answer to `status --exponent`: the state of an exponent, and the reasons for it.
+import { formatTime } from "../../http/overview-parts.ts";
 import { formatShare } from "../../http/reading.ts";
 import type { ExponentStatus } from "../../search/shared/exponent-status.ts";
 
@@ -37,8 +38,10 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 		reasons.push(`this node has begun to ${begunFor === "own-block" ? "test" : "check"} it`);
 	}
 	if (status.isDropped) reasons.push(`you have dropped it; gimps-node drop ${exponent} --undo takes that back`);
-	for (const { key, done } of reservations) {
-		reasons.push(`reserved by ${nameOf(key)}, who last reported ${formatShare(done)}`);
+	for (const { key, done, expiresAt } of reservations) {
+		reasons.push(
+			`reserved by ${nameOf(key)}, who last reported ${formatShare(done)}; that expires on ${formatTime(expiresAt / 1_000)} unless it is renewed`,
+		);
 	}
 	if (isOpen && reservations.length === 0) {
 		for (const key of status.leasedBy) reasons.push(`${nameOf(key)} has leased its block`);

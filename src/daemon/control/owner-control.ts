@@ -3,11 +3,13 @@
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../http/contract.ts";
 import { memberNames } from "../../http/member-names.ts";
+import type { Club } from "../status/club.ts";
 import { type DaemonNode, nodeFolder } from "../create-node.ts";
 import { type Answer, refuse, type Request, say, serveChannel } from "../../control/channel.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";
 import { explainExponent } from "./explain.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
+import { takeOver } from "./take-over.ts";
 import type { PauseGate } from "./pause-gate.ts";
 import { createPauses, type Pauses } from "../../control/pauses.ts";
 
@@ -20,14 +22,16 @@ export class OwnerControl {
 	readonly #folder: string;
 	readonly #isShared: boolean;
 	readonly #pauses: Pauses;
-	/** Resolves with the function that reads the state, once the node has loaded its results. */
-	readonly #loaded = Promise.withResolvers<() => NodeState>();
+	readonly #hasWorkers: boolean;
+	/** Resolves once the node has loaded its results. */
+	readonly #loaded = Promise.withResolvers<{ readonly readNodeState: () => NodeState; readonly club: Club }>();
 	#closeChannel: (() => void) | undefined;
 
 	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate, recent: RecentEvents) {
 		this.#node = node;
 		this.#folder = nodeFolder(config);
 		this.#isShared = config.search === "shared";
+		this.#hasWorkers = config.workers > 0;
 		this.#pauses = createPauses(config, {
 			dataDir: this.#folder,
 			resumedBy: "gimps-node resume",
@@ -71,8 +75,8 @@ export class OwnerControl {
 		);
 	}
 
-	listen(readNodeState: () => NodeState): void {
-		this.#loaded.resolve(readNodeState);
+	listen(readNodeState: () => NodeState, club: Club): void {
+		this.#loaded.resolve({ readNodeState, club });
 	}
 
 	stop(): void {
@@ -88,7 +92,7 @@ export class OwnerControl {
 	}
 
 	async #answer(request: Request): Promise<Answer> {
-		const readNodeState = await this.#loaded.promise;
+		const { readNodeState, club } = await this.#loaded.promise;
 		switch (request.command) {
 			case "state":
 				return { lines: [], state: readNodeState() };
@@ -99,6 +103,8 @@ export class OwnerControl {
 				return this.#leave(!request.undo);
 			case "drop":
 				return this.#drop(request.exponent, !request.undo);
+			case "take-over":
+				return this.#takeOver(request.target, club);
 			case "explain":
 				return this.#explain(request.exponent, readNodeState());
 			default:
@@ -142,6 +148,11 @@ export class OwnerControl {
 			if (isProof) {
 				return refuse(`the node only checks a proof for M${exponent}, which reserves nothing and cannot be dropped`);
 			}
+			if (status.reservations.length > 0) {
+				return refuse(
+					`another member reserves M${exponent}: if it has gone, add --take-over to test the exponent here`,
+				);
+			}
 			return refuse(`the node has not begun M${exponent}: gimps-node status lists its tests`);
 		}
 		feed({ type: "drop-test", exponent, isDropped });
@@ -153,6 +164,14 @@ export class OwnerControl {
 				? []
 				: ["it goes on searching; to end that too, run gimps-node leave, and drop the tests that it names"]),
 		);
+	}
+
+	#takeOver(target: number | string, club: Club): Answer {
+		const view = club.observe();
+		if (view === null) return NOT_SHARED;
+		if (!this.#hasWorkers) return refuse("this node has no workers: run the command on a machine that tests");
+		if (this.#node.core.isLeaving) return refuse("the node is leaving: run gimps-node leave --undo first");
+		return takeOver(target, view, this.#node);
 	}
 
 	#explain(exponent: number, state: NodeState): Answer {

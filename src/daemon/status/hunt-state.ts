@@ -3,6 +3,7 @@ import type { NodeConfig } from "../../config/options.ts";
 import type { HuntState, NodeState } from "../../http/contract.ts";
 import type { DaemonNode } from "../create-node.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";
+import { hoursPerDay } from "./club.ts";
 import { distantWork } from "./members.ts";
 import { warningsOf } from "./warnings.ts";
 
@@ -13,6 +14,7 @@ export function huntState(
 	node: DaemonNode & { readonly recent: RecentEvents },
 	state: NodeState,
 	paused: string | null,
+	clubWarnings: readonly string[],
 ): HuntState {
 	const { clock, core, driver, lists, ownResults, recent } = node;
 	const { frontier, from, mode, standing, testing } = state.search;
@@ -30,12 +32,12 @@ export function huntState(
 	const shared = hasLongTests || wasApart ? core.sharedStatus(clock.now()) : null;
 	const begun = shared?.begun.filter(({ exponent }) => isLong(exponent)) ?? [];
 	const listed = begun.filter(({ exponent, reason }) => reason === "own-block" && lists.isListedComposite(exponent));
-	const { hours, join, peers } = config;
+	const { join, peers } = config;
 	const expectsPeers = join !== null || peers.length > 0 || standing.length > 1;
 	return {
 		has_long_tests: hasLongTests,
 		paused,
-		hours_per_day: hours === null ? 24 : (hours.to - hours.from + 24) % 24 || 24,
+		hours_per_day: hoursPerDay(config),
 		is_leaving: core.isLeaving,
 		begun: begun.map(({ exponent, reason, done }) => ({
 			exponent,
@@ -54,6 +56,7 @@ export function huntState(
 			paused,
 			testing,
 			distantWork: shared !== null && wasApart ? distantWork(shared, config) : null,
+			ofClub: clubWarnings,
 			ofPrograms: node.programs?.warnings() ?? [],
 			proofsOverLimit: node.proofs.overLimit,
 			listedTests: listed.map(({ exponent }) => exponent),

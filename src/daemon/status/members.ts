@@ -6,8 +6,9 @@ import type { LinkStatus } from "../../protocol/status.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
 import type { DaemonNode } from "../create-node.ts";
-import { unixSeconds } from "../../peer/system-clock.ts";
 import { shortKey } from "../../reports/log-lines.ts";
+import type { Club } from "./club.ts";
+import type { Machine } from "./roster.ts";
 import { STANDINGS } from "./search-state.ts";
 
 export const MEMBERS_INTERVAL_MS = 2_000;
@@ -22,7 +23,7 @@ type Range = Pick<NodeConfig, "from" | "to">;
 export class Members {
 	readonly #node: DaemonNode;
 	readonly #config: NodeConfig;
-	readonly #ownName: string;
+	readonly #club: Club;
 	/** By key, as of the last update. `peer` is the id of the key's node, if it is known. */
 	#members = new Map<
 		string,
@@ -30,10 +31,10 @@ export class Members {
 	>();
 	#hasWarned = false;
 
-	constructor(node: DaemonNode, config: NodeConfig, ownName: string) {
+	constructor(node: DaemonNode, config: NodeConfig, club: Club) {
 		this.#node = node;
 		this.#config = config;
-		this.#ownName = ownName;
+		this.#club = club;
 	}
 
 	/** The counts are those of the last update. A connection that has ended since is not reported. */
@@ -43,44 +44,28 @@ export class Members {
 	}
 
 	update(): void {
-		const { core, clock, recorder } = this.#node;
-		const shared = core.sharedStatus(clock.now());
-		if (shared === null) return;
-		this.#updateList(shared.keys);
+		const observed = this.#club.observe();
+		if (observed === null) return;
+		const { machines, shared } = observed;
+		this.#updateList(machines);
+		this.#club.report(observed);
 		const distant = this.#hasWarned || this.#config.workers === 0 ? null : distantWork(shared, this.#config);
 		if (distant === null) return;
 		this.#hasWarned = true;
 		const hint = "to search together, all need the same --from and --to, or the same invitation";
-		recorder.write("range-apart", { from: this.#config.from, others: distant, hint });
+		this.#node.recorder.write("range-apart", { from: this.#config.from, others: distant, hint });
 	}
 
-	#updateList(keys: readonly KeyStatus[]): void {
-		const { core, clock, database, recorder } = this.#node;
-		const { links, peers } = core.status();
-		const now = unixSeconds(clock.now());
+	#updateList(machines: readonly Machine[]): void {
+		const { core, recorder } = this.#node;
+		const { links } = core.status();
 		const previous = this.#members;
 		this.#members = new Map();
-		// A peer that has published nothing yet is a member too.
-		const trustByKey = new Map(keys.map(({ key, trust }) => [key, trust]));
-		for (const { provedKey } of links) {
-			if (provedKey !== null && !trustByKey.has(provedKey)) trustByKey.set(provedKey, "untrusted");
-		}
-		const listed = ORDER.flatMap((wanted) => [...trustByKey].filter(([, trust]) => trust === wanted))
-			.slice(0, MAX_MEMBERS)
-			.map(([key, trust]) => ({ key, trust, name: database.summaries.get(key)?.name ?? "" }))
-			.map((member) =>
-				member.trust === "own" ? { ...member, name: this.#config.name ?? (member.name || this.#ownName) } : member,
-			);
+		const listed = ORDER.flatMap((wanted) => machines.filter(({ trust }) => trust === wanted)).slice(0, MAX_MEMBERS);
 		const nameOf = memberNames(listed);
-		for (const { key, trust, name } of listed) {
-			const { tests = 0, factors = 0, checks = 0, time = 0 } = database.summaries.get(key) ?? {};
+		for (const { key, trust, name, tests, factors, checks, lastContact } of listed) {
 			const old = previous.get(key);
-			const isOwn = trust === "own";
 			const link = links.find(({ provedKey }) => provedKey === key);
-			const seenAt = peers.find(({ id }) => id === link?.peer)?.lastSeenAt;
-			const lastMessage = seenAt === undefined ? 0 : unixSeconds(seenAt);
-			// A batch that is dated in the future says nothing about when its owner was there.
-			const lastContact = Math.max(lastMessage, time <= now ? time : 0, old?.state.last_contact ?? 0);
 			const peer = link?.peer ?? old?.peer ?? (this.#config.join === null ? null : idOfKey(key));
 			const state = {
 				key: shortKey(key),
@@ -89,12 +74,12 @@ export class Members {
 				tests,
 				factors,
 				checks,
-				last_contact: isOwn ? now : lastContact || null,
+				last_contact: lastContact,
 			};
 			const label = nameOf(key);
 			this.#members.set(key, { state, peer, label });
 			const isChanged = label !== old?.label || peer !== old.peer;
-			if (!isOwn && name !== "" && isChanged) recorder.write("member-named", { key, peer, member: label });
+			if (trust !== "own" && name !== "" && isChanged) recorder.write("member-named", { key, peer, member: label });
 		}
 	}
 }

@@ -9,6 +9,7 @@ import type { DaemonNode } from "../create-node.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
 import type { LogLosses } from "../../reports/event-log.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";
+import type { Club } from "./club.ts";
 import { huntState } from "./hunt-state.ts";
 import type { Members } from "./members.ts";
 import { createSearchReport, toThreeDigits } from "./search-state.ts";
@@ -17,12 +18,12 @@ type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
 
 export function createView(
 	config: NodeConfig,
-	daemon: DaemonNode & { readonly members: Members; readonly recent: RecentEvents },
+	daemon: DaemonNode & { readonly club: Club; readonly members: Members; readonly recent: RecentEvents },
 	identity: Identity,
 	{ linesLost, linesWithheld }: LogLosses,
 	pauseReason: () => string | null,
 ): NodeView {
-	const { core, tests, transport, engines, clock, workDone } = daemon;
+	const { club, core, tests, transport, engines, clock, workDone } = daemon;
 	const { messageLog, searchRate } = daemon.recorder;
 	const { workers, from, to } = config;
 	const startedAt = clock.now();
@@ -66,7 +67,12 @@ export function createView(
 	return {
 		state: () => {
 			const state = stateOf(core.status());
-			return { ...state, hunt: huntState(config, daemon, state, pauseReason()) };
+			const observed = club.observe();
+			return {
+				...state,
+				hunt: huntState(config, daemon, state, pauseReason(), observed === null ? [] : club.warnings(observed)),
+				club: observed && club.state(observed, state.search.testing),
+			};
 		},
 		finds: (after) => messageLog.finds(after),
 		messageLog: () => messageLog.entries,

@@ -1,13 +1,12 @@
 // The latest results that this node has computed, taken from the stored batches of its journal.
 // Imported factors and checked proofs are in that journal too, but are the work of others.
-import type { HuntState } from "../../http/contract.ts";
+import { type HuntState, LATEST_RESULTS } from "../../http/contract.ts";
 import { type Batch, recordsOf } from "../../search/batch.ts";
 import { claimsPrime, type ResultRecord } from "../../search/record.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
 
 type OwnResult = HuntState["results"][number];
 
-const MAX_RESULTS = 10;
 /** Bounds the work at the start. A long test adds a few dozen batches with its reservation. */
 const MAX_BATCHES_READ = 1_000;
 
@@ -16,16 +15,16 @@ export class OwnResults {
 	latest: readonly OwnResult[] = [];
 
 	onStored(batch: Batch): void {
-		this.latest = [...resultsIn(batch), ...this.latest].slice(0, MAX_RESULTS);
+		this.latest = [...resultsIn(batch), ...this.latest].slice(0, LATEST_RESULTS);
 	}
 
 	/** Reads the journal backwards from its last batch. A batch that cannot be read ends the list. */
 	async restore(database: Pick<NodeDatabase, "batches">, key: string, lastSeq: number): Promise<void> {
 		const end = Math.max(0, lastSeq - MAX_BATCHES_READ);
-		for (let seq = lastSeq; seq > end && this.latest.length < MAX_RESULTS; seq--) {
+		for (let seq = lastSeq; seq > end && this.latest.length < LATEST_RESULTS; seq--) {
 			const read = await database.batches([[key, seq, 1]]).catch(() => null);
 			if (read === null) return;
-			this.latest = [...this.latest, ...read.batches.flatMap(resultsIn)].slice(0, MAX_RESULTS);
+			this.latest = [...this.latest, ...read.batches.flatMap(resultsIn)].slice(0, LATEST_RESULTS);
 		}
 	}
 }
@@ -35,7 +34,7 @@ function resultsIn(batch: Batch): OwnResult[] {
 		(record) => (record.kind === "factor" ? record.isListed : record.isByProof) !== true,
 	);
 	return computed
-		.slice(-MAX_RESULTS)
+		.slice(-LATEST_RESULTS)
 		.toReversed()
 		.map((record) => ({ exponent: record.exponent, ...outcomeOf(record), timestamp: batch.time }));
 }

@@ -15,6 +15,8 @@ const CACHE_MS = 1_000;
 const MAX_LEASES = 64;
 const MAX_RESERVATIONS = 256;
 const MAX_KEYS = 64;
+/** Counting the open exponents of an interval of this width takes a few milliseconds. */
+const MAX_COUNTED_WIDTH = 20_000;
 /** The API's name for each level of trust, in the order in which keys are listed. */
 export const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
 	own: "own",
@@ -108,6 +110,7 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 			disputed: sum(strip.disputed),
 			primes: sum(strip.primes),
 		},
+		...countLeft(core, frontier, to),
 		verified_here: sum(strip.factored) + status.testedHere,
 		on_others_word: sum(strip.tested) + sum(strip.double_checked) + sum(strip.primes) - status.testedHere,
 		journals: status.journals,
@@ -119,17 +122,35 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 			from: lease.blocks[0]!,
 			until: Math.round(unixSeconds(lease.until)),
 		})),
-		reservations: reservations.slice(0, MAX_RESERVATIONS).map(({ exponent, key, done, lastSeenAt }) => ({
+		reservations: reservations.slice(0, MAX_RESERVATIONS).map(({ exponent, key, done, lastSeenAt, expiresAt }) => ({
 			exponent,
 			key: shortKey(key),
 			done,
 			last_seen: Math.round(lastSeenAt / 1_000),
+			expires: Math.round(expiresAt / 1_000),
 		})),
+		reservation_count: reservations.length,
 		keys_at_work: leases.length,
 		cells_leased: new Set(leasedBlocks).size,
 		cells_held: leases.find(({ key }) => key === ownKey)?.blocks.length ?? 0,
 		...keyStates(status.keys),
 	};
+}
+
+function countLeft(
+	core: SearchReportOptions["core"],
+	frontier: number | null,
+	to: number | null,
+): Pick<SearchState, "left" | "is_left_exact"> {
+	if (to === null) return { left: null, is_left_exact: false };
+	if (frontier === null) return { left: 0, is_left_exact: true };
+	if (to - frontier > MAX_COUNTED_WIDTH) {
+		const { open, disputed } = core.countStates([frontier, to + 1])[0]!;
+		return { left: Math.max(1, open + disputed), is_left_exact: false };
+	}
+	let left = 1;
+	for (let exponent = frontier + 1; exponent <= to; exponent++) if (!core.isResolved(exponent)) left++;
+	return { left, is_left_exact: true };
 }
 
 /**

@@ -30,6 +30,8 @@ export interface Observations {
 	readonly testing: readonly Pick<TestingState, "program">[];
 	/** An exponent of the other nodes, if they all work far from this node's range. */
 	readonly distantWork: number | null;
+	/** The warnings about members with another range. They say more than `distantWork`. */
+	readonly ofClub: readonly string[];
 	/** The begun first tests for which an imported list has a result. */
 	readonly listedTests: readonly number[];
 	/** The warnings about --program. */
@@ -52,7 +54,8 @@ export function warningsOf(observed: Observations): string[] {
 	if (isStalled(observed)) {
 		warnings.push("Nothing was computed for over half an hour: if other programs use all cores, lower --nice.");
 	}
-	if (distantWork !== null) {
+	warnings.push(...observed.ofClub);
+	if (distantWork !== null && observed.ofClub.length === 0) {
 		warnings.push(`The other nodes search far away, near ${distantWork}: check --from and --to.`);
 	}
 	for (const exponent of observed.listedTests) {

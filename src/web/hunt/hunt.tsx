@@ -1,57 +1,82 @@
-// The view "Overview", on which the page of a node with long tests opens. http/overview.ts decides
-// what it says.
-import { overviewOf, type OverviewTable, type Tone } from "../../http/overview.ts";
+// The view "Overview", on which the page of a club's member opens. http/overview.ts decides what it
+// says.
+import { primeBanners } from "../../http/club-overview.ts";
+import type { OverviewTable, Tone } from "../../http/overview-parts.ts";
+import { overviewOf } from "../../http/overview.ts";
 import type { ShownState } from "../../http/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { Mersenne, TableHead } from "../common/ui.tsx";
 
-export function Hunt({ state, isCurrent }: { readonly state: ShownState; readonly isCurrent: boolean }) {
-	const overview = overviewOf(state, isCurrent ? nowSeconds() : null);
+/** Shown above every view. */
+export function PrimeBanners({ state }: { readonly state: ShownState }) {
 	return (
-		<section class="hunt" aria-labelledby="hunt-title">
-			{overview.primes.map(({ exponent, text }) => (
+		<>
+			{primeBanners(state).map(({ title, exponent, text }) => (
 				<p key={exponent} class="hunt-prime">
 					<strong>
-						Prime found: <Mersenne exponent={exponent} />
+						{title}: <Mersenne exponent={exponent} />
 					</strong>{" "}
 					{text}
 				</p>
 			))}
-			<h1 id="hunt-title">
-				<Dot tone={overview.tone} />
-				{overview.headline}
-			</h1>
+		</>
+	);
+}
+
+export function Hunt({ state, isCurrent }: { readonly state: ShownState; readonly isCurrent: boolean }) {
+	const overview = overviewOf(state, isCurrent ? nowSeconds() : null);
+	const { club } = overview;
+	return (
+		<section class="hunt" aria-labelledby="hunt-title">
+			<h1 id="hunt-title">{club.title}</h1>
+			<section aria-label="Progress">
+				{club.share !== null && <Bar share={club.share} tone={isCurrent ? "good" : "idle"} />}
+				<dl class="hunt-facts">
+					{club.facts.map(({ label, text }) => (
+						<div key={label}>
+							<dt class="small">{label}</dt>
+							<dd>{text}</dd>
+						</div>
+					))}
+				</dl>
+				<Notes notes={club.notes} />
+			</section>
 			{overview.warnings.map((warning) => (
 				<p key={warning} class="hunt-warning">
 					{warning}
 				</p>
 			))}
+			<Table {...overview.members} />
+			{overview.reserved.rows.length > 0 && <Table {...overview.reserved} />}
+			<h2 class="hunt-node">
+				<Dot tone={overview.tone} />
+				{overview.headline}
+			</h2>
 			<div class="hunt-columns">
-				<div>
-					<Tests {...overview.tests} />
-					<Table {...overview.results} />
-				</div>
-				<div>
-					<Table {...overview.members} />
-					<section aria-label="Range">
-						<h2>{overview.range}</h2>
-						<ul class="hunt-counts">
-							{overview.counts.map(({ label, count }) => (
-								<li key={label}>
-									<b>{count}</b> {label}
-								</li>
-							))}
-						</ul>
-						{overview.notes.map((note) => (
-							<p key={note} class="small">
-								{note}
-							</p>
-						))}
-					</section>
-					{overview.reserved.rows.length > 0 && <Table {...overview.reserved} />}
-				</div>
+				{overview.tests.rows.length > 0 && <Tests {...overview.tests} />}
+				{overview.results.rows.length > 0 && <Table {...overview.results} />}
 			</div>
 		</section>
+	);
+}
+
+function Bar({ share, tone }: { readonly share: number; readonly tone: Tone | undefined }) {
+	return (
+		<span class="hunt-bar" data-tone={tone}>
+			<span style={{ width: `${100 * share}%` }} />
+		</span>
+	);
+}
+
+function Notes({ notes }: Pick<OverviewTable, "notes">) {
+	return (
+		<>
+			{notes.map((note) => (
+				<p key={note} class="small hunt-note">
+					{note}
+				</p>
+			))}
+		</>
 	);
 }
 
@@ -59,51 +84,46 @@ function Dot({ tone }: { readonly tone: Tone }) {
 	return <span class="hunt-dot" data-tone={tone} />;
 }
 
-function Tests({ title, columns, rows }: OverviewTable) {
+function Tests({ title, columns, rows, notes }: OverviewTable) {
 	return (
 		<section aria-label={title}>
 			<h2>{title}</h2>
-			{rows.length === 0 && <p class="soft">None</p>}
 			{rows.map(({ cells: [number, stage, end], share = 0, tone }, index) => (
 				<div key={index} class="hunt-test">
 					<b>{number}</b>
 					<span>{stage}</span>
-					<span class="hunt-bar" data-tone={tone}>
-						<span style={{ width: `${100 * share}%` }} />
-					</span>
+					<Bar share={share} tone={tone} />
 					<span class="soft">{`${columns[2]}: ${end}`}</span>
 				</div>
 			))}
+			<Notes notes={notes} />
 		</section>
 	);
 }
 
-function Table({ title, columns, rows }: OverviewTable) {
+function Table({ title, columns, rows, notes }: OverviewTable) {
 	return (
 		<section aria-label={title}>
 			<h2>{title}</h2>
-			{rows.length === 0 ? (
-				<p class="soft">None yet</p>
-			) : (
-				<table>
-					<TableHead names={columns} />
-					<tbody>
-						{rows.map(({ cells: [first, ...others], tone }, index) => (
-							<tr key={index}>
-								<th scope="row">
-									{tone !== undefined && <Dot tone={tone} />}
-									{first}
-								</th>
-								{others.map((cell, column) => (
-									<td key={column} data-column={columns[column + 1]}>
-										{cell}
-									</td>
-								))}
-							</tr>
-						))}
-					</tbody>
-				</table>
-			)}
+			<table>
+				<TableHead names={columns} />
+				<tbody>
+					{rows.map(({ cells: [first, ...others], tone }, index) => (
+						<tr key={index}>
+							<th scope="row">
+								{tone !== undefined && <Dot tone={tone} />}
+								<bdi>{first}</bdi>
+							</th>
+							{others.map((cell, column) => (
+								<td key={column} data-column={columns[column + 1]}>
+									{cell}
+								</td>
+							))}
+						</tr>
+					))}
+				</tbody>
+			</table>
+			<Notes notes={notes} />
 		</section>
 	);
 }

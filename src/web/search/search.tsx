@@ -2,7 +2,7 @@
 // each node is working on, and charts of the progress. The "frontier" of a search is its lowest
 // exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
-import { longTests, type ShownSearch } from "../../http/reading.ts";
+import { bestInformed, longTests, type ShownSearch, type ShownState } from "../../http/reading.ts";
 import { parseLike } from "../../http/schema.ts";
 import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural, sum } from "../common/format.ts";
 import { Memo, Mersenne, useRedraw } from "../common/ui.tsx";
@@ -14,8 +14,6 @@ import { ReservationTable, WorkTable } from "./work-tables.tsx";
 /** The caption names the latest prime for this long after it was found. */
 const RECENT_PRIME_SECONDS = 600;
 const CHART_INTERVAL_SECONDS = 10;
-/** The time of a squaring grows approximately with this power of the exponent. */
-const SQUARING_TIME_POWER = 1.1;
 /**
  * Keys of localStorage: the latest visit, and the visit that an open "Since you last looked" refers
  * to.
@@ -26,13 +24,9 @@ const SUMMARISED_VISIT_KEY = "gimps-node since";
 const MIN_ABSENCE_SECONDS = 120;
 
 export function Search() {
-	// Progress is shown as the best-informed node of the shared search reports it: the one that
-	// stores the most results.
-	const [reporter] = network.states
-		.filter(({ search }) => search.isShared)
-		.toSorted((a, b) => b.search.records - a.search.records);
+	const reporter = bestInformed(network.states);
 	const search = reporter?.search;
-	const remaining = search === undefined ? null : describeRemaining(search);
+	const remaining = reporter === undefined ? null : describeRemaining(reporter);
 	const hasSearchers = network.nodes.some(({ state }) => state?.search.workers !== 0);
 	const chartStamp = `${Math.floor(nowSeconds() / CHART_INTERVAL_SECONDS)} ${network.nodes.map(({ name }) => name).join()}`;
 	return (
@@ -110,26 +104,26 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 }
 
 /**
- * Says how much of the range is left, and when it will be done at the current speed. Returns null
- * if the search has no end, is done, or is not reported.
+ * Says how much of the range is left, and when it will be done at the current pace. Returns null if
+ * the search has no end, is done, or is not reported.
  */
-function describeRemaining({ to, strip, frontier, network_squarings_per_second: speed }: ShownSearch): string | null {
-	if (to === null || strip === null || frontier === null || sum(strip.open) === 0) return null;
-	// The strip divides the range into columns, and counts the open exponents in each. A test of p
-	// takes about p squarings. The speed is taken to hold at the frontier, so squarings for larger
-	// exponents, which are slower, count for more.
-	const squarings = strip.open.map((count, column) => {
-		const exponent = Math.max(frontier, (strip.bounds[column]! + strip.bounds[column + 1]!) / 2);
-		return count * exponent * (exponent / frontier) ** SQUARING_TIME_POWER;
-	});
-	const estimate = speed > 0 ? `, done in about ${formatDuration(Math.max(1, sum(squarings) / speed))}` : "";
-	return `${plural(sum(strip.open), "exponent")} left${estimate}`;
+function describeRemaining({ club, search }: ShownState): string | null {
+	const { to, frontier, strip, is_left_exact: isExact } = search;
+	// Older nodes count only the exponents of the strip.
+	const left = search.left ?? sum(strip?.open ?? []);
+	if (to === null || frontier === null || left === 0) return null;
+	const ends = club?.ends ?? null;
+	const estimate = ends === null ? "" : `, done in about ${formatDuration(Math.max(1, ends - nowSeconds()))}`;
+	return `${isExact ? "" : "About "}${plural(left, "exponent")} left${estimate}`;
 }
 
 /** Says how often results arrive or, if they are rare, when the next one is due. */
 function describeRate(): string {
 	const states = network.states.filter(({ awake }) => awake);
 	if (states.length === 0) return "No node is responding";
+	// The speed is an average, which stays above zero for minutes after the last result.
+	const isDone = states.every(({ search }) => search.above === null && search.frontier === null && search.to !== null);
+	if (isDone) return "The range is done";
 	if (states.every(({ hunt }) => hunt?.paused != null)) return "The search is paused";
 	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
 	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only
@@ -143,8 +137,7 @@ function describeRate(): string {
 	if (perSecond > 0) return `A result every ${formatDuration(Math.max(1, 1 / perSecond))}`;
 	if (Number.isFinite(secondsToNext)) return "Next result in a few seconds";
 	if (states.every(({ search }) => search.workers === 0)) return "None of these nodes is searching";
-	const isDone = states.every(({ search }) => search.above === null && search.frontier === null);
-	return isDone ? "The range is done" : "The first results are on their way";
+	return "The first results are on their way";
 }
 
 function largestPrime(): number {
@@ -174,14 +167,14 @@ function describeLatestPrime() {
  * The key figures of the whole search. `settled` counts the results by kind, and `strip` does so
  * for each column (interval) of the range.
  */
-function Progress({ frontier, strip, settled }: ShownSearch) {
+function Progress({ frontier, strip, settled, to }: ShownSearch) {
 	const results = strip === null ? [] : [strip.tested, strip.double_checked, strip.factored, strip.primes];
 	/** The highest column of the strip that has any result; -1 if none has. */
 	const lastColumn = Math.max(-1, ...results.map((counts) => counts.findLastIndex((count) => count > 0)));
+	const highest = lastColumn < 0 ? "\u2013" : formatInt(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1);
 	const facts = {
 		"Lowest open": frontier === null ? "none" : formatInt(frontier),
-		"Searched, with gaps, to":
-			lastColumn < 0 ? "\u2013" : formatInt(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1),
+		...(frontier === null && to !== null ? { "Searched to": formatInt(to) } : { "Searched, with gaps, to": highest }),
 		"Largest prime": formatInt(largestPrime()),
 		"Tested once": formatInt(settled.tested),
 		"Tested twice": formatInt(settled.double_checked),

@@ -8,7 +8,15 @@ import {
 	type ShownState,
 	stageVerb,
 } from "../../http/reading.ts";
-import { formatCompact, formatDuration, formatInt, joinNames, nodeColour, nowSeconds } from "../common/format.ts";
+import {
+	formatCompact,
+	formatDate,
+	formatDuration,
+	formatInt,
+	joinNames,
+	nodeColour,
+	nowSeconds,
+} from "../common/format.ts";
 import { Mersenne, TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -73,6 +81,7 @@ function workRows(node: NodeRecord) {
 export function ReservationTable({ reporter }: { readonly reporter: ShownState }) {
 	const reservations = otherReservations(reporter, network.states);
 	if (reservations.length === 0) return null;
+	const omitted = reporter.search.reservation_count - reporter.search.reservations.length;
 	return (
 		<figure class="reservations">
 			<figcaption>
@@ -80,9 +89,9 @@ export function ReservationTable({ reporter }: { readonly reporter: ShownState }
 			</figcaption>
 			<div class="table" role="region" aria-label="Other reserved exponents" tabIndex={0}>
 				<table>
-					<TableHead names={["Exponent", "Machine", "Done", "Last seen"]} />
+					<TableHead names={["Exponent", "Machine", "Done", "Last seen", "Expires"]} />
 					<tbody>
-						{reservations.map(({ exponent, key, holder, done, isConnected, last_seen: lastSeen }) => (
+						{reservations.map(({ exponent, key, holder, done, isConnected, last_seen: lastSeen, expires }) => (
 							<tr key={`${exponent} ${key}`}>
 								<th scope="row">{formatInt(exponent)}</th>
 								<td>{holder}</td>
@@ -91,11 +100,13 @@ export function ReservationTable({ reporter }: { readonly reporter: ShownState }
 									<span class="share">{formatShare(done)}</span>
 								</td>
 								<td>{isConnected ? "connected" : `${formatDuration(Math.max(1, nowSeconds() - lastSeen))} ago`}</td>
+								<td>{expires === null ? "unknown" : formatDate(expires)}</td>
 							</tr>
 						))}
 					</tbody>
 				</table>
 			</div>
+			{omitted > 0 && <p class="soft">{`And ${formatInt(omitted)} more.`}</p>}
 		</figure>
 	);
 }

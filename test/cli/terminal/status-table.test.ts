@@ -39,7 +39,11 @@ it.each([true, false])("prints names and causes as plain text (long tests: %s)",
 		{ key: "cccccccc", name },
 	];
 	const links = [{ peer: 2, key: "b".repeat(43) }];
-	const text = status({ name, members, links, hunt: { has_long_tests, paused: name, warnings: [name] } }, RESERVED);
+	const club = { members: members.map(() => ({ name })), reservations: [{ member: name }] };
+	const text = status(
+		{ name, members, links, club, hunt: { has_long_tests, paused: name, warnings: [name] } },
+		RESERVED,
+	);
 	expect(text.replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);
 	expect(text.match(/^Warning/gm)).toHaveLength(1);
 });

@@ -17,6 +17,7 @@ function observe(usual: Partial<Observations> = {}) {
 		paused: null,
 		testing: [{}],
 		distantWork: null,
+		ofClub: [],
 		listedTests: [],
 		ofPrograms: [],
 		proofsOverLimit: 0,

@@ -1,0 +1,45 @@
+// The tables of an overview (overview.ts), and how it writes numbers and times.
+
+/** Chooses a colour on the page. The words always say the same. */
+export type Tone = "good" | "idle" | "bad";
+
+export interface OverviewRow {
+	readonly cells: readonly string[];
+	/** The progress that one of the cells states, from 0 to 1. */
+	readonly share?: number;
+	readonly tone?: Tone;
+}
+
+export interface OverviewTable {
+	readonly title: string;
+	readonly columns: readonly string[];
+	readonly rows: readonly OverviewRow[];
+	/** Sentences below the rows. */
+	readonly notes: readonly string[];
+}
+
+const TIME_FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
+const DAY_FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium" });
+/** An estimate that lies further ahead is given without a time of day. */
+const MAX_PRECISE_SECONDS = 2 * 86_400;
+
+export const formatCount = (count: number): string => count.toLocaleString("en");
+
+/** Another node may state any number as a time. */
+export function formatTime(unixSeconds: number): string {
+	const date = new Date(1_000 * unixSeconds);
+	return Number.isNaN(date.getTime()) ? "unknown" : TIME_FORMAT.format(date);
+}
+
+/** Returns "about 31 Jan 2027", or null if the time is beyond the calendar. */
+export function formatEstimate(unixSeconds: number, now: number, { isDayOnly = false } = {}): string | null {
+	const date = new Date(1_000 * unixSeconds);
+	if (Number.isNaN(date.getTime())) return null;
+	const format = isDayOnly || unixSeconds - now > MAX_PRECISE_SECONDS ? DAY_FORMAT : TIME_FORMAT;
+	return `about ${format.format(date)}`;
+}
+
+/** The note below a list that is cut, if it is. */
+export function withOmitted(count: number, hint: string): string[] {
+	return count > 0 ? [`And ${formatCount(count)} more: ${hint}.`] : [];
+}
