@@ -7,7 +7,7 @@ import { path } from "../config/values.ts";
 import { AutoPrimeNet } from "../gimps/autoprimenet.ts";
 import { ExportFolder, parseResult } from "../gimps/export-folder.ts";
 import { noteExported } from "../gimps/exported-list.ts";
-import { forgetRefusals, notAccepted, REJECTED_FILE, uploadState } from "../gimps/upload-state.ts";
+import { notAccepted, REJECTED_FILE, uploadFrom, uploadState } from "../gimps/upload-state.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { sanitize } from "../common/printable-name.ts";
@@ -137,26 +137,24 @@ function logMembers(added: readonly { readonly member: string }[]): void {
 
 /** With --primenet, throws CommandError unless the server has accepted everything in the folder. */
 async function upload(folder: string, credit: Credit, config: ExportConfig): Promise<void> {
-	const before = uploadState(folder);
-	const waiting = notAccepted(before);
-	if (waiting.length + before.proofs === 0) return;
 	const lowest = lowestToUpload(config);
-	if (waiting.some((line) => Number(parseResult(line)["exponent"]) < lowest)) {
-		const problem = `${folder} has results for exponents below ${lowest}, which GIMPS has long settled`;
-		const remedy = "use --primenet with a new folder to upload only the others, or with a --from that includes them";
-		if (config.primenet) throw new CommandError(`nothing was sent, because ${problem}: ${remedy}`);
-		return log(`${problem}: ${remedy}`);
+	const before = uploadState(folder, lowest);
+	const waiting = notAccepted(before);
+	const small = notAccepted(uploadState(folder)).length - waiting.length;
+	if (small > 0) {
+		const count = plural(small, "result");
+		log(`${count} in ${folder} for exponents below ${lowest} will be uploaded only if --from includes them`);
 	}
+	if (waiting.length + before.proofs === 0) return;
 	if (!config.primenet) {
 		return log(`to upload ${describe(waiting.length, before.proofs)}, repeat this command with --primenet --user NAME`);
 	}
 	const flags = { "--username": credit.user, "-H": credit.computer };
 	const dataDir = join(folder, DATA_DIR);
 	const client = await AutoPrimeNet.find({ folder, dataDir, file: config.autoprimenet, flags, log });
-	forgetRefusals(folder);
-	await client.upload();
+	await uploadFrom(folder, lowest, () => client.upload());
 
-	const { unsent, rejected, proofs } = uploadState(folder);
+	const { unsent, rejected, proofs } = uploadState(folder, lowest);
 	const [accepted, uploadedProofs] = [waiting.length - unsent.length - rejected.size, before.proofs - proofs];
 	if (accepted + uploadedProofs > 0) log(`uploaded ${describe(accepted, uploadedProofs)}`);
 	for (const [line, reason] of rejected) log(`M${Number(parseResult(line)["exponent"])} was rejected: ${reason}`);

@@ -3,16 +3,18 @@
 // bin/start-autoprimenet.py lists the refusals in results_rejected.txt as well: the server's reason,
 // a tab, and the line.
 import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
-import { rmSync } from "../platform/retrying-files.ts";
+import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
 import { readText } from "./text-file.ts";
 
 export const RESULTS_FILE = "results.json.txt";
 export const REJECTED_FILE = "results_rejected.txt";
 const SENT_FILE = "results_sent.txt";
+/** The reason in the list of refusals while uploadFrom() hides a line, and the extension of a hidden proof. */
+const WITHHELD = "withheld";
 
 export interface UploadState {
 	/** The lines of the results file that the server has not answered. */
@@ -23,14 +25,15 @@ export interface UploadState {
 	readonly proofs: number;
 }
 
-export function uploadState(folder: string): UploadState {
-	const results = linesOf(folder, RESULTS_FILE);
+/** Only of the exponents from `lowest` on. */
+export function uploadState(folder: string, lowest = 0): UploadState {
+	const results = linesOf(folder, RESULTS_FILE).filter((line) => !(exponentOfLine(line) < lowest));
 	const [sent, reasons] = [new Set(linesOf(folder, SENT_FILE)), refusals(folder)];
 	const rejected = results.filter((line) => sent.has(line) && reasons.has(line));
 	return {
 		unsent: results.filter((line) => !sent.has(line)),
 		rejected: new Map(rejected.map((line) => [line, reasons.get(line)!])),
-		proofs: attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(".proof")).length,
+		proofs: proofFiles(folder, ".proof").filter((name) => !(exponentOfProof(name) < lowest)).length,
 	};
 }
 
@@ -38,13 +41,68 @@ export function notAccepted({ unsent, rejected }: UploadState): ByteString[] {
 	return [...unsent, ...rejected.keys()];
 }
 
-/** Makes AutoPrimeNet send the refused lines again. */
-export function forgetRefusals(folder: string): void {
-	const reasons = refusals(folder);
-	if (reasons.size === 0) return;
-	const accepted = linesOf(folder, SENT_FILE).filter((line) => !reasons.has(line));
-	writeAtomicallySync(join(folder, SENT_FILE), Buffer.from(accepted.map((line) => `${line}\n`).join(""), "latin1"));
-	rmSync(join(folder, REJECTED_FILE));
+/**
+ * Runs an upload that sends the refused lines again, and leaves out the exponents below `lowest`.
+ * AutoPrimeNet cannot be told to skip anything, so meanwhile their lines count as sent and refused,
+ * and their proofs have another extension. After a crash the next call restores both.
+ */
+export async function uploadFrom(folder: string, lowest: number, upload: () => Promise<unknown>): Promise<void> {
+	forgetRefusals(folder, (line, reason) => reason === WITHHELD || !(exponentOfLine(line) < lowest));
+	const small = uploadState(folder).unsent.filter((line) => exponentOfLine(line) < lowest);
+	if (small.length > 0) {
+		writeLines(folder, REJECTED_FILE, [
+			...linesOf(folder, REJECTED_FILE),
+			...small.map((line) => `${WITHHELD}\t${line}`),
+		]);
+		writeLines(folder, SENT_FILE, [...linesOf(folder, SENT_FILE), ...small]);
+	}
+	restoreProofs(folder);
+	for (const name of proofFiles(folder, ".proof").filter((each) => exponentOfProof(each) < lowest)) {
+		renameSync(join(folder, "proof", name), join(folder, "proof", `${name}.${WITHHELD}`));
+	}
+	try {
+		await upload();
+	} finally {
+		forgetRefusals(folder, (_, reason) => reason === WITHHELD);
+		restoreProofs(folder);
+	}
+}
+
+/** Makes the chosen lines count as unsent. */
+function forgetRefusals(folder: string, isChosen: (line: ByteString, reason: string) => boolean): void {
+	const chosen = new Set(
+		[...refusals(folder)].filter(([line, reason]) => isChosen(line, reason)).map(([line]) => line),
+	);
+	if (chosen.size === 0) return;
+	const stillSent = linesOf(folder, SENT_FILE).filter((line) => !chosen.has(line));
+	const stillRefused = linesOf(folder, REJECTED_FILE).filter((row) => !chosen.has(row.slice(row.indexOf("\t") + 1)));
+	writeLines(folder, SENT_FILE, stillSent);
+	if (stillRefused.length > 0) writeLines(folder, REJECTED_FILE, stillRefused);
+	else rmSync(join(folder, REJECTED_FILE));
+}
+
+function restoreProofs(folder: string): void {
+	for (const name of proofFiles(folder, `.proof.${WITHHELD}`)) {
+		renameSync(join(folder, "proof", name), join(folder, "proof", basename(name, `.${WITHHELD}`)));
+	}
+}
+
+function proofFiles(folder: string, extension: string): string[] {
+	return attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(extension));
+}
+
+/** NaN if the name does not start with one, as in 9689-3.proof. */
+function exponentOfProof(name: string): number {
+	return Number.parseInt(name, 10);
+}
+
+/** NaN if the line has none. */
+function exponentOfLine(line: ByteString): number {
+	return Number(/"exponent":\s*"?(\d+)/.exec(line)?.[1]);
+}
+
+function writeLines(folder: string, name: string, lines: readonly ByteString[]): void {
+	writeAtomicallySync(join(folder, name), Buffer.from(lines.map((line) => `${line}\n`).join(""), "latin1"));
 }
 
 function refusals(folder: string): Map<ByteString, string> {

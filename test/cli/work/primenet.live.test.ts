@@ -202,7 +202,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			),
 			server: ["registers ada", "gets 9697 of ada", "gets 9689 of ada"],
 		});
-		expect(await upload("--user ada")).toMatchObject({ code: 1, server: [] });
+		expect(await upload("--user ada")).toMatchObject({ code: 0, server: [] });
 		expect(await upload("--user ben --from 9680")).toMatchObject({
 			code: 0,
 			server: ["registers ben", "gets 9697 of ben"],
@@ -217,6 +217,22 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			line.replaceAll(/"(shift-count|timestamp|fft-length)":[^,]+/g, "$1"),
 		);
 		expect(exported).toBe(worked);
+	});
+
+	it("uploads the other results of a folder that has a small one, and keeps that for a later --from", async () => {
+		await search();
+		writeFileSync(join(folder, "autoprimenet.py"), FAKE_UPLOADER);
+		writeFileSync(join(folder, "prime.ini"), "[PrimeNet]\nusername = ada\n");
+		const exportWith = (args: string) => runInFolder(`results --export .${args}`);
+		const received = async (args: string) => {
+			const { code, stderr } = await exportWith(` --primenet --user ada --from ${args}`);
+			return [code, ...(stderr.match(/(?<=^server: gets )\d+/gm) ?? [])];
+		};
+		await exportWith(" --user ada");
+		expect(await received("9690")).toEqual([0, "9697"]);
+		expect(await received("9690")).toEqual([0]);
+		expect(await received("9680")).toEqual([0, "9689"]);
+		expect(existsSync(join(folder, "results_rejected.txt"))).toBe(false);
 	});
 
 	async function startServerFor(options: FakeServerOptions, real: string): Promise<FakeServer> {
