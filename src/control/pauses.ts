@@ -5,6 +5,7 @@ import type { Config } from "../config/reading.ts";
 import type { PAUSE_OPTIONS } from "../config/pauses.ts";
 import { hasMarker, setMarker } from "./markers.ts";
 import { type MachineProbes, machineProbes } from "../platform/machine-probes.ts";
+import { slurmJob } from "../platform/slurm.ts";
 
 /** How soon a pause by the user takes effect. */
 const CHECK_INTERVAL_MS = 1_000;
@@ -52,6 +53,9 @@ export function createPauses(
 	let timer: NodeJS.Timeout | undefined;
 	/** Whether the user's pause was in effect at the last check(). */
 	let isUserPause = false;
+	/** Slurm's usual warning before a time limit is SIGUSR1. The pause that it starts must end with the job. */
+	let isPausedForJob = false;
+	const isPausedByUser = (): boolean => isPausedForJob || hasMarker(dataDir, "paused");
 	let pauseCount = 0;
 	/** Resolves with the reason if the latest pause could not save the work. */
 	let saving = Promise.resolve<string | undefined>(undefined);
@@ -85,7 +89,7 @@ export function createPauses(
 		}
 	};
 	const check = (): void => {
-		isUserPause = hasMarker(dataDir, "paused");
+		isUserPause = isPausedByUser();
 		const previous = reason;
 		reason = findReason();
 		if (reason !== undefined && previous === undefined) {
@@ -106,7 +110,7 @@ export function createPauses(
 			check();
 			timer = setInterval(() => {
 				ticks = (ticks + 1) % TICKS_PER_FULL_CHECK;
-				if (ticks === 0 || hasMarker(dataDir, "paused") !== isUserPause) check();
+				if (ticks === 0 || isPausedByUser() !== isUserPause) check();
 			}, CHECK_INTERVAL_MS);
 		},
 		stop: (): void => clearInterval(timer),
@@ -114,6 +118,7 @@ export function createPauses(
 		obey: async (command: "pause" | "resume"): Promise<string> => {
 			const wasPaused = reason !== undefined;
 			setMarker(dataDir, "paused", command === "pause");
+			isPausedForJob = false;
 			check();
 			if (reason === undefined) return wasPaused ? "continues" : "was not paused";
 			if (command === "resume") return `stays paused by one of its options: ${reason}`;
@@ -125,8 +130,10 @@ export function createPauses(
 		},
 		/** Starts or ends the user's pause. */
 		toggle: (): void => {
+			const isPausing = !isPausedByUser();
+			isPausedForJob = isPausing && slurmJob() !== undefined;
 			try {
-				setMarker(dataDir, "paused", !hasMarker(dataDir, "paused"));
+				setMarker(dataDir, "paused", isPausing && !isPausedForJob);
 			} catch (error) {
 				log(`cannot save whether to pause: ${error instanceof Error ? error.message : String(error)}`);
 			}

@@ -1,11 +1,13 @@
 // How much disk space, memory and processor time this process may use. On Linux, containers, systemd
 // and Slurm limit the last two through control groups (cgroups). A limit applies to all groups below
-// the one that has it, so every ancestor of ours is read.
+// the one that has it, so every ancestor of ours is read. What Slurm has allotted counts even where
+// nothing enforces it.
 import { readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { availableParallelism, totalmem } from "node:os";
 import { posix } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { slurmJob } from "./slurm.ts";
 
 /** Returns "" for a file that cannot be read. */
 type ReadFile = (path: string) => string;
@@ -27,7 +29,7 @@ export function memoryBytes(read: ReadFile = readSystemFile): number {
 	const limits = cgroupFolders("memory", read).flatMap((folder) =>
 		MEMORY_LIMITS.map((name) => Number(read(`${folder}/${name}`))),
 	);
-	return lowestLimit([totalmem(), process.constrainedMemory(), ...limits]);
+	return lowestLimit([totalmem(), process.constrainedMemory(), slurmJob()?.memoryBytes ?? 0, ...limits]);
 }
 
 /** The logical cores that this process can keep busy. */
@@ -38,7 +40,7 @@ export function logicalCores(read: ReadFile = readSystemFile): number {
 		const [quota, period] = text.split(" ");
 		return Number(quota) / Number(period);
 	});
-	return Math.max(1, Math.floor(lowestLimit([availableParallelism(), ...quotas])));
+	return Math.max(1, Math.floor(lowestLimit([availableParallelism(), slurmJob()?.cores ?? 0, ...quotas])));
 }
 
 /** "No limit" is written as 0, as -1, or as "max", which is NaN here. */

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { logicalCores, memoryBytes } from "../../src/platform/resources.ts";
 
 const machine = (groups: string, files: Readonly<Record<string, string>>) => (path: string) =>
@@ -21,4 +21,13 @@ it("cgroups without limits change nothing", () => {
 	const files = { "a/memory.max": "max\n", "cpu/cpu.cfs_quota_us": "-1\n", "cpu/cpu.cfs_period_us": "100000\n" };
 	const [unlimited, none] = [machine("1:cpu:/\n0::/a\n", files), machine("", {})];
 	expect([memoryBytes(unlimited), logicalCores(unlimited)]).toEqual([memoryBytes(none), logicalCores(none)]);
+});
+
+it.each([
+	{ SLURM_CPUS_ON_NODE: "1", SLURM_MEM_PER_NODE: "300" },
+	{ SLURM_CPUS_ON_NODE: "8", SLURM_CPUS_PER_TASK: "1", SLURM_MEM_PER_CPU: "300" },
+])("a job of Slurm gets what it was allotted, also without cgroups: %j", (variables) => {
+	onTestFinished(() => void vi.unstubAllEnvs());
+	for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+	expect([logicalCores(machine("", {})), memoryBytes(machine("", {}))]).toEqual([1, 300 * 2 ** 20]);
 });

@@ -1,0 +1,23 @@
+// What Slurm has allotted to the job in which this process runs. Many sites do not enforce that with
+// cgroups, but Slurm always states it in environment variables.
+
+export interface SlurmJob {
+	readonly cores: number;
+	/** Infinity if the job has no limit. */
+	readonly memoryBytes: number;
+	/** The size of the job's array; 1 without one. */
+	readonly jobsInArray: number;
+}
+
+/** Undefined outside a job, and on the login host of an interactive one. */
+export function slurmJob(environment: NodeJS.ProcessEnv = process.env): SlurmJob | undefined {
+	const count = (name: string): number | undefined => {
+		const value = Number(environment[`SLURM_${name}`]);
+		return value >= 1 ? value : undefined;
+	};
+	const coresOnHost = count("CPUS_ON_NODE");
+	if (coresOnHost === undefined) return undefined;
+	const cores = Math.min(coresOnHost, count("CPUS_PER_TASK") ?? coresOnHost);
+	const memoryMib = count("MEM_PER_NODE") ?? cores * (count("MEM_PER_CPU") ?? Infinity);
+	return { cores, memoryBytes: memoryMib * 2 ** 20, jobsInArray: count("ARRAY_TASK_COUNT") ?? 1 };
+}
