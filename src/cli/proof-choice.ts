@@ -7,7 +7,7 @@ import { optionGroup, UsageError } from "../config/reading.ts";
 import { gib, integer } from "../config/values.ts";
 import type { ProofOptions } from "../engine/engine.ts";
 import * as powers from "../engine/proof-power.ts";
-import { proofSpace } from "../engine/proof-space.ts";
+import { planProof } from "../engine/proof-space.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 
 const GIB = 2 ** 30;
@@ -44,8 +44,7 @@ export async function chooseProof({ exponent, power: requested, diskGib, file, d
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
 	makeFolder(dataDir);
-	const diskBytes = Math.min(diskGib * GIB, await proofSpace({ dataDir, exponent, workers }));
-	const power = powers.powerWithin(exponent, wanted, diskBytes);
+	const { power, diskBytes } = await planProof({ dataDir, exponent, workers, wanted, maxBytes: diskGib * GIB });
 	const lowered =
 		power === wanted
 			? ""

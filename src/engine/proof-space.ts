@@ -1,13 +1,15 @@
 // Divides the disk among the proofs of tests that run at the same time, so that together they never
-// plan with more than there is. It looks only at the disk, so a restart leads to the same plan.
+// plan with more than there is. It looks only at the disk, so a restart leads to the same plan. What
+// other jobs on the same disk need is set aside first (shared-disk.ts).
 //
 // A test of 2^p - 1 stores "residues", intermediate values of p bits: a few in the saves from which it
 // can resume, and 2^power for its proof, with which others can verify the result quickly.
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { freeDiskBytes } from "../platform/resources.ts";
-import { proofFileBytes, residueDiskBytes, residueFolder } from "./proof-power.ts";
+import { powerWithin, proofFileBytes, residueDiskBytes, residueFolder } from "./proof-power.ts";
 import { testsFolder } from "./saves/saves.ts";
+import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
 
 /** The rest is left to other programs. */
 const MAX_SHARE_OF_SPACE = 0.9;
@@ -20,6 +22,43 @@ interface ProofSpaceRequest {
 	readonly exponent: number;
 	/** How many tests may run at the same time. */
 	readonly workers: number;
+}
+
+/**
+ * Chooses the highest power up to `wanted` that fits into `maxBytes` and the test's part of the disk,
+ * which is `diskBytes`, and tells the other jobs on the disk.
+ */
+export async function planProof(
+	request: ProofSpaceRequest & { readonly wanted: number; readonly maxBytes: number },
+	freeBytesOf = freeDiskBytes,
+): Promise<{ readonly power: number; readonly diskBytes: number }> {
+	const { dataDir, exponent, workers, wanted, maxBytes } = request;
+	const { unplanned, ownPart, isShared } = await freeSpace(dataDir, freeBytesOf);
+	const share = await proofSpace(request, () => Promise.resolve(ownPart));
+	// Jobs that came later do not lower the power of a test, as long as all plans fit.
+	const earlier = readPlans(dataDir).find((plan) => plan.exponent === exponent);
+	const isKept = isShared && earlier !== undefined && (await bytesToCome(dataDir, earlier)) <= unplanned;
+	const diskBytes = Math.min(maxBytes, Math.max(share, isKept ? earlier.bytes : 0));
+	const power = powerWithin(exponent, wanted, diskBytes);
+	storePlan(dataDir, { exponent, bytes: bytesOfProof(exponent, power) }, workers);
+	return { power, diskBytes };
+}
+
+/** The free bytes that no other job has planned with, and the part of them that this job may use. */
+async function freeSpace(dataDir: string, freeBytesOf: typeof freeDiskBytes) {
+	const { plans, newcomers } = await otherJobs(dataDir);
+	let unplanned = await freeBytesOf(dataDir);
+	for (const plan of plans) unplanned -= await bytesToCome(plan.dataDir, plan);
+	const held = newcomers === 0 ? 0 : await bytesIn(await residueFolders(dataDir));
+	const ownPart = Math.max(0, (unplanned + held) / (1 + newcomers) - held);
+	return { unplanned, ownPart, isShared: plans.length + newcomers > 0 };
+}
+
+/** Residues are counted and not measured, since a thousand jobs have half a million. */
+async function bytesToCome(dataDir: string, { exponent, bytes }: Plan): Promise<number> {
+	const residues = (await namesIn(residueFolder(dataDir, exponent))).length;
+	const written = residues * Math.ceil(exponent / 8) + (await measure(programFolder(dataDir, exponent))).bytes;
+	return written === 0 ? bytes + bytesOfSaves(exponent) : Math.max(0, bytes - written);
 }
 
 /**
@@ -57,10 +96,18 @@ export async function testsThatFit(
 	power: number,
 	freeBytesOf = freeDiskBytes,
 ): Promise<number> {
-	const stored = await Promise.all([testsFolder(dataDir), ...(await residueFolders(dataDir))].map(measure));
-	const space = stored.reduce((sum, { bytes }) => sum + bytes, await freeBytesOf(dataDir));
-	const proof = power === 0 ? 0 : residueDiskBytes(exponent, power) + proofFileBytes(exponent, power);
-	return Math.floor((MAX_SHARE_OF_SPACE * space) / (proof + bytesOfSaves(exponent)));
+	const stored = await bytesIn([testsFolder(dataDir), ...(await residueFolders(dataDir))]);
+	const space = stored + (await freeSpace(dataDir, freeBytesOf)).ownPart;
+	return Math.floor((MAX_SHARE_OF_SPACE * space) / (bytesOfProof(exponent, power) + bytesOfSaves(exponent)));
+}
+
+function bytesOfProof(exponent: number, power: number): number {
+	return power === 0 ? 0 : residueDiskBytes(exponent, power) + proofFileBytes(exponent, power);
+}
+
+async function bytesIn(folders: readonly string[]): Promise<number> {
+	const sizes = await Promise.all(folders.map(measure));
+	return sizes.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 function bytesOfSaves(exponent: number): number {

@@ -1,11 +1,11 @@
 // How tests share the disk. The free space is given, because other programs change that of a real
 // disk at any time.
-import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { powerWithin, residueFolder } from "../../src/engine/proof-power.ts";
-import { programFolder, proofSpace } from "../../src/engine/proof-space.ts";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { powerWithin, residueDiskBytes, residueFolder } from "../../src/engine/proof-power.ts";
+import { planProof, programFolder, proofSpace } from "../../src/engine/proof-space.ts";
 
 const GB = 1e9;
 const EXPONENTS = [160_000_103, 160_000_217, 160_000_391, 160_000_423] as const;
@@ -52,4 +52,41 @@ it("a new test does not count on space that other tests hold", async () => {
 	expect(await powerOf(EXPONENTS[0], 2, 4 * GB)).toBe(7);
 	expect(await powerOf(EXPONENTS[0], 1, 4 * GB)).toBe(7);
 	expect(await powerOf(EXPONENTS[0], 2, 0)).toBe(0);
+});
+
+describe.for(["node-N", "work-N/gimps-data"])("jobs in the folders %s", (pattern) => {
+	afterEach(() => void vi.unstubAllEnvs());
+	const folderOf = (job: number): string => join(dataDir, pattern.replace("N", String(job)));
+
+	async function start(job: number, freeBytes: number): Promise<number> {
+		mkdirSync(folderOf(job), { recursive: true });
+		const request = { dataDir: folderOf(job), exponent: EXPONENTS[job]!, workers: 1, wanted: 9, maxBytes: 11 * GB };
+		return (await planProof(request, () => Promise.resolve(freeBytes))).power;
+	}
+
+	async function startInTurn(freeBytes: number): Promise<number[]> {
+		const powers = [];
+		for (const job of EXPONENTS.keys()) powers.push(await start(job, freeBytes));
+		return powers;
+	}
+
+	it("together plan with no more than the disk has, and keep their powers after a restart", async () => {
+		const powers = await startInTurn(25 * GB);
+		expect(powers).toEqual([9, 9, 7, 4]);
+		expect(powers.reduce((sum, power) => sum + residueDiskBytes(160e6, power), 0)).toBeLessThan(25 * GB);
+		expect(await startInTurn(25 * GB)).toEqual(powers);
+	});
+
+	it("leave an equal part to the jobs of their array that wait in the queue", async () => {
+		vi.stubEnv("SLURM_CPUS_ON_NODE", "1");
+		vi.stubEnv("SLURM_ARRAY_TASK_COUNT", "4");
+		expect(await startInTurn(25 * GB)).toEqual([8, 8, 8, 8]);
+	});
+
+	it("do not count the plan of a test that has ended, or a damaged one", async () => {
+		expect([await start(0, 12 * GB), await start(1, 12 * GB)]).toEqual([9, 5]);
+		utimesSync(join(folderOf(0), "disk-plans.json"), 0, 0);
+		writeFileSync(join(folderOf(1), "disk-plans.json"), "[null, {");
+		expect(await start(2, 12 * GB)).toBe(9);
+	});
 });

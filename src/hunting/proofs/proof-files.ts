@@ -21,14 +21,8 @@ import {
 	type ProofSummary,
 	type TestProgress,
 } from "../../engine/engine.ts";
-import {
-	MAX_PROOF_POWER,
-	powerForSpeed,
-	powerWithin,
-	residueDiskBytes,
-	residueFolder,
-} from "../../engine/proof-power.ts";
-import { proofSpace } from "../../engine/proof-space.ts";
+import { MAX_PROOF_POWER, powerForSpeed, residueDiskBytes, residueFolder } from "../../engine/proof-power.ts";
+import { planProof } from "../../engine/proof-space.ts";
 import type { Input } from "../../node/events.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { copyFile, open, rename, rm, writeFile } from "../../platform/retrying-files.ts";
@@ -92,11 +86,7 @@ export class ProofFiles {
 		const finished = this.#finishedProof(exponent);
 		if (finished !== undefined && finished.power >= minPower) return finished;
 		const wanted = Math.max(minPower, powerForSpeed(exponent, testSeconds));
-		const power = powerWithin(
-			exponent,
-			wanted,
-			Math.min(maxBytes, await proofSpace({ dataDir: dirname(folder), exponent, workers })),
-		);
+		const { power } = await planProof({ dataDir: dirname(folder), exponent, workers, wanted, maxBytes });
 		onPlan?.({
 			exponent,
 			power,

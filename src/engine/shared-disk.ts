@@ -1,0 +1,88 @@
+// Lets the jobs of a hunt share one disk. Their folders lie side by side, as node-1, node-2, ... or
+// work-1, work-2, ... A test takes weeks to write what it has planned, so the free space says little
+// about what is left. Each folder therefore lists its plans in a file, and the others subtract what
+// is still to be written. Jobs that have not planned yet are left an equal part. This needs no lock,
+// and counts jobs that wait in a queue like those that run.
+import { readFileSync } from "node:fs";
+import { stat } from "node:fs/promises";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { slurmJob } from "../platform/slurm.ts";
+import { namesIn } from "./saves/saved-tests.ts";
+import { testsFolder } from "./saves/saves.ts";
+
+const PLANS_FILE = "disk-plans.json";
+/** A new folder has a plan within this time, and a planned test its first save. */
+const START_MS = 3_600_000;
+
+/** The disk space that the proof of a test needs in the end. */
+export interface Plan {
+	readonly exponent: number;
+	readonly bytes: number;
+}
+
+export interface OtherJobs {
+	/** The plans of their unfinished tests. */
+	readonly plans: readonly (Plan & { readonly dataDir: string })[];
+	/** How many jobs are expected to plan their first tests. */
+	readonly newcomers: number;
+}
+
+/** Looks at the folders beside this one that are on the same disk. */
+export async function otherJobs(dataDir: string): Promise<OtherJobs> {
+	const own = await stat(dataDir).catch(() => undefined);
+	const plans: OtherJobs["plans"][number][] = [];
+	let [planned, justStarted] = [0, 0];
+	for (const other of await foldersBeside(dataDir)) {
+		const folder = await stat(other).catch(() => undefined);
+		if (folder === undefined || folder.dev !== own?.dev) continue;
+		const file = await stat(join(other, PLANS_FILE)).catch(() => undefined);
+		if (file === undefined) {
+			if (isRecent(folder.birthtimeMs)) justStarted++;
+			continue;
+		}
+		planned++;
+		const saves = await namesIn(testsFolder(other));
+		const isUnfinished = ({ exponent }: Plan): boolean =>
+			isRecent(file.mtimeMs) || saves.some((name) => name.startsWith(`M${exponent}-`));
+		for (const plan of readPlans(other).filter(isUnfinished)) plans.push({ ...plan, dataDir: other });
+	}
+	const stillQueued = (slurmJob()?.jobsInArray ?? 1) - 1 - planned;
+	return { plans, newcomers: Math.max(justStarted, stillQueued) };
+}
+
+/** A missing or damaged file has none. */
+export function readPlans(dataDir: string): Plan[] {
+	const stored: unknown = attempt(() => JSON.parse(readFileSync(join(dataDir, PLANS_FILE), "utf8")), []);
+	const isPlan = (plan: Partial<Plan> | null): plan is Plan =>
+		Number.isInteger(plan?.exponent) && Number.isInteger(plan?.bytes);
+	return Array.isArray(stored) ? stored.filter(isPlan) : [];
+}
+
+/** Keeps the latest plan of each worker. If that fails, the others only plan with too much. */
+export function storePlan(dataDir: string, plan: Plan, workers: number): void {
+	if (numberedFolder(dataDir) === undefined) return;
+	const plans = [...readPlans(dataDir).filter(({ exponent }) => exponent !== plan.exponent), plan];
+	const text = `${JSON.stringify(plans.slice(-Math.max(1, workers)))}\n`;
+	attempt(() => writeAtomicallySync(join(dataDir, PLANS_FILE), text, { isDurable: false }), undefined);
+}
+
+function isRecent(timeMs: number): boolean {
+	return Date.now() - timeMs < START_MS;
+}
+
+/** The data folder of `work` lies inside its numbered folder, and that of a node is one itself. */
+function numberedFolder(dataDir: string): string | undefined {
+	const path = resolve(dataDir);
+	if (/^node-\d+$/.test(basename(path))) return path;
+	return /^work-\d+$/.test(basename(dirname(path))) ? dirname(path) : undefined;
+}
+
+async function foldersBeside(dataDir: string): Promise<string[]> {
+	const own = numberedFolder(dataDir);
+	if (own === undefined) return [];
+	const names = await namesIn(dirname(own));
+	const others = names.filter((name) => /^(node|work)-\d+$/.test(name) && name !== basename(own));
+	return others.map((name) => join(dirname(own), name, relative(own, dataDir)));
+}
