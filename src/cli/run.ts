@@ -74,7 +74,7 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 	try {
 		if ((await node.stopped) === "gave-up") process.exitCode = 1;
 	} catch (error) {
-		throw new CommandError(explainStartError(error as Error, config));
+		throw new CommandError(explainStartError(error as Error, config), { cause: error });
 	} finally {
 		await closeLog();
 	}
@@ -89,7 +89,7 @@ function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
  * The remedy for each option with an unusable value. A cluster chooses most of these values itself,
  * so its users get different advice.
  */
-function remediesFor({ id, port }: NodeConfig) {
+function remediesFor({ id, job, port }: NodeConfig) {
 	const renaming = ` (that starts a new node, unless you rename its folder node-${port} to match)`;
 	const remedies = {
 		port: `give another with --port${id === null ? renaming : ""}`,
@@ -99,6 +99,9 @@ function remediesFor({ id, port }: NodeConfig) {
 		"http-host": "check --http-host",
 		"data-dir": "give this node another --port (or --id, if it has one), which also gives it its own folder",
 	};
+	if (typeof job === "number") {
+		return { ...remedies, port: "leave out --port", "data-dir": "give this job a number that no other job has" };
+	}
 	if (process.env[IN_CLUSTER_VARIABLE] === undefined) return remedies;
 	const restart = "start the cluster again";
 	const anotherFolder = `give another folder with ${asTyped("--data-dir FOLDER")}`;

@@ -273,7 +273,10 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 	...SHARED_OPTIONS,
 });
 
-export type NodeConfig = Config<typeof NODE_OPTIONS>;
+export type NodeConfig = Config<typeof NODE_OPTIONS> & {
+	/** Only the command join has this option (cli/club/join.ts). */
+	readonly job?: number | null;
+};
 export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
 
 /**

@@ -46,8 +46,10 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 	const logFailure: Emit = (name, facts) => {
 		if (!dependencies.isStopping()) emit(name, facts);
 	};
+	const isJob = typeof config.job === "number";
 	const lists = new KnownLists({
-		config,
+		config: isJob ? { ...config, "data-dir": folder } : config,
+		isJob,
 		key: identity.publicKey,
 		feed,
 		hasRoom: () => core.hasRoomForListedFactors,

@@ -117,7 +117,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 
 /** The folder for this node's own files, such as its key and its database. */
 export function nodeFolder(config: NodeConfig): string {
-	return join(config["data-dir"], `node-${config.id ?? config.port}`);
+	return join(config["data-dir"], `node-${config.job ?? config.id ?? config.port}`);
 }
 
 /**

@@ -20,8 +20,14 @@ const FACTORS_PER_STEP = 2_500;
 const COMPOSITES_PER_STEP = 50_000;
 /** After each step we poll at this interval until its factors are in the stored journal. */
 const JOURNAL_POLL_INTERVAL_MS = 5;
+/**
+ * The jobs of a cluster start together, each with its own copy of the lists. A job waits for a random
+ * time of up to this long, so that it receives their factors instead of publishing them once more.
+ */
+const MAX_JOB_DELAY_MS = 3_600_000;
 
 interface KnownListsOptions {
+	readonly isJob?: boolean;
 	readonly config: Pick<NodeConfig, "data-dir" | "from" | "to">;
 	/** The node's public key. */
 	readonly key: string;
@@ -56,9 +62,10 @@ export class KnownLists {
 
 	/** Looks for new lists and publishes their factors, until stop() is called. */
 	async watch(): Promise<void> {
+		const publishAt = performance.now() + (this.#options.isJob === true ? Math.random() * MAX_JOB_DELAY_MS : 0);
 		while (!this.#isStopped) {
 			await this.read();
-			await this.#publish().catch((error: Error) => this.#onFailure(error));
+			if (performance.now() >= publishAt) await this.#publish().catch((error: Error) => this.#onFailure(error));
 			// A pending timer would keep a stopped node in memory.
 			await sleep(POLL_INTERVAL_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => {});
 		}

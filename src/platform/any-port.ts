@@ -16,7 +16,7 @@ export async function withFreePort<Result>(host: string, start: (port: number) =
 		try {
 			return await start(port);
 		} catch (error) {
-			const failure = error as { readonly code?: string; readonly port?: number };
+			const failure = ((error as Error).cause ?? error) as { readonly code?: string; readonly port?: number };
 			if (failure.code !== "EADDRINUSE" || failure.port !== port || attempt >= MAX_ATTEMPTS) throw error;
 		} finally {
 			starting.delete(port);

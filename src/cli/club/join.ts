@@ -1,12 +1,14 @@
 // The command join: turns an invitation into options of the command run, which the member's own
 // options override, and runs the node or installs it as a service.
 import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { checkNode, NODE_OPTIONS, type NodeConfig } from "../../config/options.ts";
-import { gatherOptions, readConfig } from "../../config/reading.ts";
+import { checkNode, NODE_OPTIONS } from "../../config/options.ts";
+import { type Config, gatherOptions, optionGroup, readConfig } from "../../config/reading.ts";
+import { integer } from "../../config/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
+import { withFreePort } from "../../platform/any-port.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
@@ -16,7 +18,17 @@ import { runOrInstall, withServiceOption } from "../service/service.ts";
 import { COPY_FILE, formatInvitation, type Invitation, KEY_FILE, readInvitationFile } from "./invitation.ts";
 import { adoptFolderOfRandomId, memberId, withOwnAddress } from "./tcp-member.ts";
 
-export const joinCommand = defineCommand(NODE_OPTIONS, {
+const JOIN_OPTIONS = {
+	...NODE_OPTIONS,
+	...optionGroup("Advanced:", {
+		job: {
+			help: "number of a job on a cluster, which keeps the folder node-N and the name job-N on any host, and takes a free port",
+			read: integer(0, Number.MAX_SAFE_INTEGER),
+		},
+	}),
+};
+
+export const joinCommand = defineCommand(JOIN_OPTIONS, {
 	command: "join <file>",
 	describe: "Run a node with an invitation",
 	builder: (yargs) =>
@@ -27,24 +39,31 @@ export const joinCommand = defineCommand(NODE_OPTIONS, {
 		const invitation = await readInvitationFile(argv.file);
 		const config = configOf(invitation, argv);
 		checkNode(config);
-		const dataDir = config["data-dir"];
-		await importInvitation(invitation, dataDir);
-		await runOrInstall(nodeService(["join", resolve(dataDir, COPY_FILE)], config), argv, async (onState) => {
-			adoptFolderOfRandomId(config);
-			const located = await withOwnAddress(config);
-			await run(located, onState, (key) => memberId(key, located));
+		const isJob = config.job !== null;
+		// Jobs run on different hosts, which must not share a database of lists.
+		const folder = isJob ? join(config["data-dir"], `node-${config.job}`) : config["data-dir"];
+		await importInvitation(invitation, folder);
+		const service = { ...nodeService(["join", resolve(folder, COPY_FILE)], config), options: JOIN_OPTIONS };
+		await runOrInstall(service, argv, async (onState) => {
+			const runOn = async (port: number): Promise<void> => {
+				const located = await withOwnAddress({ ...config, port });
+				await run(located, onState, (key) => memberId(key, located));
+			};
+			if (!isJob) adoptFolderOfRandomId(config);
+			await (isJob && !config.given.has("port") ? withFreePort("0.0.0.0", runOn) : runOn(config.port));
 		});
 	},
 });
 
-function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>>): NodeConfig {
+function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>>): Config<typeof JOIN_OPTIONS> {
 	const { network, usesDht, bootstrap, peers, from, to, key } = invitation;
 	const texts: Record<string, unknown> = { peers, from };
 	if (to !== null) texts["to"] = to;
 	if (usesDht) texts["join"] = network;
 	if (bootstrap.length > 0) texts["dht-bootstrap"] = bootstrap;
-	for (const [name, { text }] of gatherOptions(NODE_OPTIONS, argv, process.env)) texts[name] = text;
-	return readConfig(NODE_OPTIONS, texts, {}, "network-key" in texts ? {} : { "network-key": parseNetworkKey(key) });
+	for (const [name, { text }] of gatherOptions(JOIN_OPTIONS, argv, process.env)) texts[name] = text;
+	if ("job" in texts) texts["name"] ??= `job-${String(texts["job"])}`;
+	return readConfig(JOIN_OPTIONS, texts, {}, "network-key" in texts ? {} : { "network-key": parseNetworkKey(key) });
 }
 
 /** Writes nothing if the folder has this invitation already. Its copy is written last, to show that. */
