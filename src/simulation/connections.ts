@@ -70,6 +70,7 @@ export class Connections {
 	 */
 	readonly silent = new Set<string>();
 	maxDelayMs = 20;
+	maxLinks = MAX_LINKS;
 	/** Whether nodes see their connections as coming from their own machine. */
 	readonly loopback: boolean;
 	#nextLink = 1;
@@ -116,7 +117,7 @@ export class Connections {
 		if (to !== undefined && (this.#isCut(from, to) || this.#isCut(to, from))) {
 			return notifyDialler(DEFAULT_LIMITS.dialTimeoutMs, () => from.dialFailed(address, "timeout"));
 		}
-		if (to === undefined || !to.isUp || to.openLinks >= MAX_LINKS) {
+		if (to === undefined || !to.isUp || to.openLinks >= this.maxLinks) {
 			return notifyDialler(2 * delayMs, () => from.dialFailed(address, "refused"));
 		}
 		const diallerEnd = this.#createEnd(from, /* isDialler */ true, delayMs);

@@ -12,7 +12,7 @@ import { isKnownMersenne } from "../../src/search/exponents.ts";
 import type { TestKind, TestOutcome } from "../../src/search/shared/events.ts";
 
 /** How often a running test is saved, as by a real node. */
-const SAVE_EVERY_MS = 25_000;
+export const SAVE_EVERY_MS = 25_000;
 const FAILURE_PAUSE_MS = 1_000;
 /** The average time to check a claim. */
 export const SECONDS_PER_CHECK = 0.15;
