@@ -1,0 +1,167 @@
+// Runs the job script for Slurm with the real program, without Slurm: the test sets a job's variables,
+// sends its signals, and stands in for scontrol. `npm run verify:slurm` uses the real scheduler.
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { savedTests } from "../../src/engine/saves/saved-tests.ts";
+import { CLI, type DaemonProcess, ROOT } from "./daemon-process.ts";
+import { descendants } from "./process-tree.ts";
+import { TestBed } from "./test-bed.ts";
+import { until } from "./until.ts";
+
+const SCRIPT = `${ROOT}docs/clusters/hunt.sbatch`;
+/** The fields of `scontrol show job` that matter, as Slurm 22.05 prints them while a job stops. */
+const STATES = {
+	warned: "JobState=RUNNING Reason=None PreemptTime=None",
+	cancelled: "JobState=COMPLETING Reason=None PreemptTime=None",
+	timedOut: "JobState=COMPLETING Reason=TimeLimit PreemptTime=None",
+	preempted: "JobState=COMPLETING Reason=None PreemptTime=2026-01-01T10:00:00",
+};
+/** Primes whose tests take long enough to be interrupted: under a throttle, and without one. */
+const [SHORT, LONG] = [216_091, 1_257_787];
+
+const bed = new TestBed();
+let folder = "";
+
+beforeEach(() => {
+	folder = bed.folder();
+	mkdirSync(join(folder, "bin"));
+	install("gimps-node", `exec "${process.execPath}" "${CLI}" "$@"`);
+	install("scontrol", 'if [ "$1" = requeue ]; then echo "$2" >>requeued; else echo "$JOB_STATE"; fi');
+});
+afterEach(() => bed.close());
+
+function install(name: string, script: string): void {
+	writeFileSync(join(folder, "bin", name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+}
+
+function submit(args: readonly string[], variables: Readonly<Record<string, string>> = {}): DaemonProcess {
+	const env = {
+		PATH: `${join(folder, "bin")}:${process.env["PATH"]}`,
+		SLURM_JOB_ID: "70",
+		SLURM_ARRAY_JOB_ID: "70",
+		SLURM_ARRAY_TASK_ID: "3",
+		SLURM_CPUS_ON_NODE: "1",
+		JOB_STATE: STATES.warned,
+		...variables,
+	};
+	return bed.run(args, { program: ["bash", SCRIPT], cwd: folder, env, tied: false });
+}
+
+function invite(exponent: number): void {
+	const range = ["--from", String(exponent), "--to", String(exponent)];
+	const invited = spawnSync(process.execPath, [CLI, "invite", "club.txt", ...range, "--peers", "127.0.0.1:1"], {
+		cwd: folder,
+	});
+	expect(invited.status).toBe(0);
+}
+
+function requeued(): string[] {
+	const file = join(folder, "requeued");
+	return existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];
+}
+
+/** At a preemption, at the time limit and for scancel, Slurm sends SIGTERM to every process of a job. */
+function terminateAll(job: DaemonProcess): void {
+	for (const pid of [job.pid, ...descendants(job.pid)]) process.kill(pid, "SIGTERM");
+}
+
+async function savedShare(dataDir: string): Promise<number> {
+	return Math.max(0, ...(await savedTests(join(folder, dataDir, "tests"))).map(({ done }) => done));
+}
+
+/** Resolves with the first iteration that the node reports of its Lucas-Lehmer test. */
+function untilTesting(node: DaemonProcess): Promise<number> {
+	return until("the test runs", async () => {
+		const { testing } = (await node.state()).search;
+		return testing.find(({ stage, iteration }) => stage === "LL" && iteration > 0)?.iteration;
+	});
+}
+
+describe.skipIf(process.platform !== "linux")("the job script", () => {
+	test("keeps the folder, key and name of an index, and requeues it before its time limit", async () => {
+		invite(SHORT);
+		const args = ["join", "club.txt", "--kind", "ll", "--http", "0", "--throttle", "20"];
+		const first = await submit(args).listening();
+		const before = await first.logged("listening");
+		expect(await first.logged("cores divided")).toMatchObject({ workers: 1, threads: 1 });
+		await untilTesting(first);
+		expect(await first.end("SIGUSR1")).toEqual({ code: 0, signal: null });
+		expect(first.log.at(-1)?.msg).toBe("node stopped");
+		// The plain id of this job would requeue the whole array.
+		expect(requeued()).toEqual(["70_3"]);
+		const saved = await savedShare("gimps-data/node-3");
+		expect(saved).toBeGreaterThan(0);
+
+		await using squatter = createServer().listen(Number(before["port"]), "127.0.0.1");
+		const second = await submit(args, { JOB_STATE: STATES.cancelled }).listening();
+		const after = await second.logged("listening");
+		expect(after).toMatchObject({ key: before["key"], folder: before["folder"], name: "job-3" });
+		expect(after["port"]).not.toBe((squatter.address() as AddressInfo).port);
+		expect(await untilTesting(second)).toBeGreaterThanOrEqual(Math.floor(saved * (SHORT - 2)));
+		terminateAll(second);
+		await second.ended;
+		expect(await savedShare("gimps-data/node-3")).toBeGreaterThan(saved);
+		expect(requeued()).toEqual(["70_3"]);
+		expect(readdirSync(join(folder, "gimps-data"))).toEqual(["node-3"]);
+	});
+
+	test("ends for good when the range is done, or when the program fails", async () => {
+		invite(9_689);
+		const job = submit(["join", "club.txt"]);
+		expect((await job.ended).code).toBe(0);
+		expect(job.log.map(({ msg }) => msg)).toContain("range settled");
+		expect((await submit(["join", "missing.txt"]).ended).code).toBe(1);
+		expect(requeued()).toEqual([]);
+	});
+
+	test("requeues `work` after a preemption, and leaves no pause for the next job", async () => {
+		mkdirSync(join(folder, "work-3"));
+		writeFileSync(join(folder, "work-3/worktodo.txt"), `Test=${LONG},70,1\n`);
+		const status = (): string => readFileSync(join(folder, "work-3/gimps-data/status.json"), "utf8");
+		const job = submit(["work"], { JOB_STATE: STATES.preempted });
+		await until("the test runs", () => /"iteration":[1-9]/.test(status()));
+		// This is what `scancel --full --signal=USR1` does to the program, and --signal under srun.
+		process.kill(descendants(job.pid)[0]!, "SIGUSR1");
+		await until("it pauses", () => job.stderr.includes("paused and saved"));
+		terminateAll(job);
+		expect((await job.ended).code).toBe(0);
+		const saved = await savedShare("work-3/gimps-data");
+
+		const next = submit(["work"], { JOB_STATE: STATES.timedOut });
+		await until("the test continues", () => /"resumedAt":[1-9]/.test(status()));
+		terminateAll(next);
+		await next.ended;
+		expect(next.stderr).not.toContain("pausing");
+		expect(await savedShare("work-3/gimps-data")).toBeGreaterThan(saved);
+		expect(requeued()).toEqual(["70_3", "70_3"]);
+	});
+
+	test.for([
+		[["join", "a b.txt"], {}, "join|a b.txt|--cores|all"],
+		[["work", "--threads=4"], {}, "work|--threads=4"],
+		[["join", "c", "--program", "prpll"], {}, "join|c|--program|prpll|--workers|0"],
+		[
+			["join", "c", "--program=prpll -device {card}"],
+			{ SLURM_GPUS_ON_NODE: "2", SLURM_CPUS_ON_NODE: "6" },
+			"join|c|--program|prpll -device 0|--program|prpll -device 1|--cores|4",
+		],
+	] as const)("turns %j with %j into %s", async ([args, variables, expected]) => {
+		install("gimps-node", 'IFS="|"; echo "$*"');
+		const job = submit(args, variables);
+		await job.ended;
+		expect(job.stdout.trim()).toBe(expected);
+	});
+
+	test.for([
+		[[], {}, "give a command"],
+		[["join", "c"], { SLURM_ARRAY_TASK_ID: "" }, "submit it with sbatch"],
+		[["join", "c", "--program", "prpll -device {card}"], {}, "no card"],
+	] as const)("refuses %j with %j", async ([args, variables, reason]) => {
+		const job = submit(args, variables);
+		expect((await job.ended).code).toBe(2);
+		expect(job.stderr).toContain(reason);
+	});
+});

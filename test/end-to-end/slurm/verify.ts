@@ -1,0 +1,198 @@
+// `npm run verify:slurm [-- THROTTLE]` follows docs/CLUSTERS.md on a real Slurm (cluster.ts), as an
+// ordinary user: six jobs on three hosts, time limits, a preemption, a killed host, and an array that
+// shrinks. It needs root and Debian's Slurm, and takes about a quarter of an hour. A throttle makes
+// tests of a few seconds outlast a job; a much faster machine needs a lower one than the default.
+import { strict as assert } from "node:assert";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../../src/common/attempt.ts";
+import { failsQuickCheck } from "../../../src/search/exponents.ts";
+import { primesBetween } from "../../search/primes.ts";
+import type { LogLine } from "../daemon-process.ts";
+import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
+
+const [FROM, TO] = [250_000, 250_200];
+const JOBS = [1, 2, 3, 4, 5, 6];
+const [throttle = "4"] = process.argv.slice(2);
+const STEP_TIMEOUT_MS = 20 * 60_000;
+
+const reason = slurmSkipReason();
+if (reason !== undefined) {
+	console.error(`cannot start Slurm: ${reason}`);
+	process.exit(2);
+}
+const folder = mkdtempSync(join(tmpdir(), "gimps-node-slurm-"));
+console.log(`the logs are in ${folder}, which stays if a check fails`);
+const slurm = await SlurmCluster.start(folder);
+const saveTimes = new Map<string, Set<number>>();
+const watcher = setInterval(noteSaves, 200);
+try {
+	await hunt();
+	checkStops();
+	await checkExport();
+} finally {
+	clearInterval(watcher);
+	await slurm.close();
+}
+rmSync(folder, { recursive: true });
+console.log("all checks have passed");
+
+async function hunt(): Promise<void> {
+	await type(`gimps-node invite club.txt --from ${FROM} --to ${TO} --peers login:5001`);
+	slurm.spawn("exec gimps-node join club.txt --workers 0 --name login --proof-disk 100 >login.log 2>&1");
+	await type("cp ../gimps-node/docs/clusters/hunt.sbatch .");
+	const options = `--throttle ${throttle} --prove-above 0 --nice 0`;
+	const submit = (array: string): Promise<string> =>
+		type(`sbatch --parsable --array=${array} --time=2 --mem=1G hunt.sbatch join club.txt ${options}`);
+	const array = await submit("1-6");
+
+	await step("each job has reached its time limit, and continued its test", () =>
+		JOBS.every((job) => textOf(job).includes("stopped; requeueing") && lines(job, "test continued").length > 0),
+	);
+	await type("gimps-node status");
+
+	const preempted = await busyJobsOn("n1");
+	await type("sbatch --partition=owner --nodelist=n1 --exclusive --output=/dev/null --wrap 'sleep 10'");
+	await step("Slurm has preempted n1", () => preempted.some((job) => textOf(job).includes("DUE TO PREEMPTION")));
+
+	const crashed = await busyJobsOn("n2");
+	const startsBefore = crashed.map((job) => lines(job, "listening").length);
+	await slurm.crash("n2");
+	const isDown = async (): Promise<boolean> => (await slurm.run("sinfo -h -n n2 -p idle -o %T")).startsWith("down");
+	await step("Slurm has noticed that n2 is dead", isDown);
+	slurm.boot("n2");
+
+	// The jobs that are left must not take over these tests, nor end without them.
+	const unfinished = JOBS.filter((job) => !crashed.includes(job) && halfDoneTests(job).length > 0).slice(-2);
+	assert(unfinished.length > 0, "the tests were too short: give a lower throttle");
+	await type(`scancel ${unfinished.map((job) => `${array}_${job}`).join(" ")}`);
+	await step("the jobs of n2 run again", () =>
+		crashed.every((job, index) => lines(job, "listening").length > startsBefore[index]!),
+	);
+	const queued = await slurm.run("squeue --noheader --array --format=%K");
+	assert(!unfinished.some((job) => queued.split("\n").includes(String(job))), "a cancelled job has come back");
+	const status = (await type("gimps-node status")).replaceAll(",", "");
+	const unnamed = unfinished.flatMap(halfDoneTests).filter((exponent) => !status.includes(exponent));
+	assert.deepEqual(unnamed, [], "status does not name these half-done tests");
+
+	await submit(unfinished.join(","));
+	await step("the queue is empty", async () => (await slurm.run("squeue --noheader")) === "");
+	for (const job of JOBS) {
+		const starts = lines(job, "listening");
+		const identities = new Set(starts.map(({ key, name, folder: own }) => JSON.stringify([key, name, own])));
+		const hosts = new Set(textOf(job).match(/(?<=starts on )\S+/g));
+		console.log(`job ${job}: ${starts.length} starts on ${[...hosts].join(", ")}`);
+		assert.equal(identities.size, 1, `job ${job} has changed its key, name or folder`);
+		assert(lines(job, "range settled").length > 0, `job ${job} has ended before the range`);
+		assert(lines(job, "cores divided").every(({ workers }) => workers === 1));
+	}
+}
+
+/** A test that ran when Slurm's signal came, and that a later job continued, was saved after the signal. */
+function checkStops(): void {
+	let count = 0;
+	for (const job of JOBS) {
+		const runs = textOf(job).split(/^hunt\.sbatch: \S+ job .*$/m);
+		const exponentsIn = (run: string, msg: string): unknown[] => linesIn(run, msg).map(({ exponent }) => exponent);
+		for (const [index, run] of runs.entries()) {
+			const signalledAt = Date.parse(/^hunt\.sbatch: (\S+) saving/m.exec(run)?.[1] ?? "");
+			const stoppedAt = Date.parse(/^hunt\.sbatch: (\S+) stopped/m.exec(run)?.[1] ?? "");
+			const continued = exponentsIn(runs[index + 1] ?? "", "test continued");
+			const exponent = exponentsIn(run, "proof planned").findLast((each) => continued.includes(each));
+			if (Number.isNaN(signalledAt) || exponent === undefined) continue;
+			// Slurm may signal the compute process a moment before the script reads its clock.
+			const times = [...(saveTimes.get(`${job} ${Number(exponent)}`) ?? [])];
+			const isSaved = times.some((time) => time > signalledAt - 500 && time <= stoppedAt);
+			assert(isSaved, `job ${job} did not save M${Number(exponent)} at ${new Date(signalledAt).toISOString()}`);
+			count++;
+		}
+	}
+	assert(count >= JOBS.length);
+	console.log(`each of ${count} orderly stops has saved its test after the signal`);
+}
+
+async function checkExport(): Promise<void> {
+	await type("gimps-node results --export for-gimps --all --user hunter");
+	const results = linesOfJson(readFileSync(join(slurm.home, "for-gimps/results.json.txt"), "utf8"));
+	const exported = results.map(({ exponent }) => Number(exponent)).toSorted((a, b) => a - b);
+	// The quick check finds tiny factors, which nobody reports.
+	const expected = primesBetween(FROM, TO + 1).filter((exponent) => !failsQuickCheck(exponent));
+	assert.deepEqual(exported, expected);
+	const tests = results.filter(({ worktype }) => String(worktype).startsWith("PRP"));
+	const proofs = readdirSync(join(slurm.home, "for-gimps/proof"));
+	assert.equal(proofs.length, tests.length);
+	for (const proof of proofs) await slurm.run(`gimps-node verify for-gimps/proof/${proof} --nice 0 --data-dir checks`);
+	const finishers = JOBS.flatMap((job) => [...new Set(lines(job, "test continued").map(({ exponent }) => exponent))]);
+	assert.equal(new Set(finishers).size, finishers.length, "two jobs have worked on one test");
+	console.log(`one export has all ${expected.length} exponents: ${tests.length} with valid proofs, and factors`);
+}
+
+/** Runs a command as the user, and shows it with its output. */
+async function type(command: string): Promise<string> {
+	console.log(`$ ${command}`);
+	const output = await slurm.run(command);
+	if (output !== "") console.log(output);
+	return output;
+}
+
+async function step(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
+	const deadline = performance.now() + STEP_TIMEOUT_MS;
+	while (!(await isDone())) {
+		assert(performance.now() < deadline, `timed out waiting until ${what}`);
+		await sleep(1_000);
+	}
+	console.log(`${new Date().toISOString().slice(11, 19)} ${what}`);
+}
+
+/** Waits until jobs have just started their nodes on the host, so that their time limit is not near. */
+async function busyJobsOn(host: string): Promise<number[]> {
+	const isFresh = (job: number): boolean => {
+		const run = textOf(job).split("starts on ").at(-1);
+		const startedAt = Date.parse(linesIn(run, "listening")[0]?.time ?? "");
+		return run.startsWith(host) && !run.includes("saving, because") && Date.now() - startedAt < 10_000;
+	};
+	await step(`${host} is busy`, () => JOBS.some(isFresh));
+	return JOBS.filter(isFresh);
+}
+
+function testsFolder(job: number): string {
+	return join(slurm.home, `gimps-data/node-${job}/tests`);
+}
+
+function savesOf(job: number): string[] {
+	return attempt(() => readdirSync(testsFolder(job)), []).filter((name) => /^M\d+-.*(?<!previous)\.save$/.test(name));
+}
+
+function halfDoneTests(job: number): string[] {
+	const exponents = savesOf(job).flatMap((name) => /^M(\d+)-prp/.exec(name)?.[1] ?? []);
+	return exponents.filter((exponent) => attempt(() => statSync(`${testsFolder(job)}/M${exponent}-prp-residues`), null));
+}
+
+/** Remembers when each job has written a save of each exponent. */
+function noteSaves(): void {
+	for (const job of JOBS) {
+		for (const name of savesOf(job)) {
+			const key = `${job} ${Number.parseInt(name.slice(1), 10)}`;
+			const time = attempt(() => statSync(join(testsFolder(job), name)).mtimeMs, 0);
+			saveTimes.set(key, (saveTimes.get(key) ?? new Set<number>()).add(time));
+		}
+	}
+}
+
+function textOf(job: number): string {
+	return attempt(() => readFileSync(join(slurm.home, `job-${job}.log`), "utf8"), "");
+}
+
+function lines(job: number, msg: string): LogLine[] {
+	return linesIn(textOf(job), msg);
+}
+
+function linesIn(text: string, msg: string): LogLine[] {
+	return linesOfJson(text).filter((line) => line.msg === msg);
+}
+
+function linesOfJson(text: string): LogLine[] {
+	return text.split("\n").flatMap((line) => attempt((): LogLine[] => [JSON.parse(line)], []));
+}
