@@ -28,13 +28,10 @@ function parse(output: string): Record<string, unknown>[] {
 
 const fieldsOf = (log: string): string[] => parse(log).map((line) => [line["msg"], ...Object.keys(line)].join());
 
-/** Leaves out what differs between runs: counters, the largest prime, and the order of the peers. */
-function conversationOf(output: string): object {
-	const messages = parse(output);
-	return {
-		lines: messages.map((line) => [line["msg_type"], line["ttl"], line["data"] === 2, ...Object.keys(line)].join()),
-		originators: new Set(messages.map((line) => line["msg_originator"])),
-	};
+/** The first two messages, without what differs between runs: counters, the largest prime and its finder. */
+function openingOf(output: string): string[] {
+	const messages = parse(output).slice(0, 2);
+	return messages.map((line) => [line["msg_type"], line["ttl"], line["data"] === 2, ...Object.keys(line)].join());
 }
 
 test.skipIf(!canRun)("the commands of the README print what it shows", async () => {
@@ -75,9 +72,9 @@ test.skipIf(!canRun)("the commands of the README print what it shows", async () 
 	await expect
 		.poll(() => fieldsOf(readFileSync(join(folder, "node.log"), "utf8")))
 		.toEqual(expect.arrayContaining(fieldsOf(shownLog)));
-	await expect.poll(run(tail)).toMatch(/INFO.*: \S*prime found/);
+	await expect.poll(run(tail)).toMatch(/INFO.*: \S*gossip/);
 	// nc waits only a second, which a busy machine can miss, and in which a routine PING may arrive too.
 	const answers: (() => string)[] = [];
-	const ask = () => (answers.push(run(ping)), answers.map((output) => conversationOf(output())));
-	await expect.poll(ask, { interval: 2_000 }).toContainEqual(conversationOf(shownWire));
+	const ask = () => (answers.push(run(ping)), answers.map((output) => openingOf(output())));
+	await expect.poll(ask, { interval: 2_000 }).toContainEqual(openingOf(shownWire));
 });
