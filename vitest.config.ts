@@ -3,9 +3,12 @@
 import { globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
-import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { BaseSequencer, disableDefaultColors, type TestSpecification } from "vitest/node";
 
 const root = import.meta.dirname;
+
+// Vitest would write colour codes to files and pipes, too.
+if (!process.stdout.isTTY) disableDefaultColors();
 
 /** These files use processes, sockets, browsers or real time (test/setup/kinds.test.ts). */
 const LIVE = ["test/**/*.live.test.ts"];
@@ -65,7 +68,10 @@ export default defineConfig({
 		...common,
 		globalSetup: "test/setup/build.ts",
 		sequence: { sequencer: WaitingFirst },
-		...(REPORT === undefined ? {} : { reporters: ["default", ["json", { outputFile: REPORT }]] }),
+		reporters: [
+			"./test/setup/reporter.ts",
+			...(REPORT === undefined ? [] : [["json", { outputFile: REPORT }] as const]),
+		],
 		tags: [
 			{ name: "long", description: "in npm run test:long, not in npm test" },
 			{ name: "rounds", description: "in both, with more rounds in npm run test:long (test/long.ts)" },

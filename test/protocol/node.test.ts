@@ -229,7 +229,6 @@ describe("a node", () => {
 	it("answers every PING of a flood, and prints the average time per PING", () => {
 		const flooded = createNode();
 		open(flooded, 0, 1);
-		const startedAt = performance.now();
 		let answers = 0;
 		for (let id = 0; id < 50_000; id++) {
 			const outputs = receive(flooded, 0, 1, {
@@ -243,7 +242,6 @@ describe("a node", () => {
 			if (outputs.some((output) => output.type === "send" && output.message.msg_type === "PONG")) answers++;
 			flooded.timerAt();
 		}
-		process.stderr.write(`a PING of a flood: ${((performance.now() - startedAt) / 50).toFixed(1)} microseconds\n`);
 		expect(answers).toBe(50_000);
 		expect([...flooded.base.peers.keys()]).toEqual([5_002]);
 	});
