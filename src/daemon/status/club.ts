@@ -6,6 +6,7 @@ import { unixSeconds } from "../../peer/system-clock.ts";
 import { LARGEST_EXPONENT } from "../../search/exponents.ts";
 import type { SharedStatus } from "../../search/shared/status.ts";
 import type { DaemonNode } from "../create-node.ts";
+import { Contacts } from "./contacts.ts";
 import { type Progress, timeLeft } from "./expected-end.ts";
 import type { OwnStatus } from "./own-status.ts";
 import {
@@ -25,18 +26,7 @@ const MAX_NAMED_IN_WARNING = 5;
 /** The rest of the range is divided into this many intervals, since tests grow longer. */
 const ESTIMATE_INTERVALS = 16;
 const MOVED_ON_HINT = "to take part, ask for the club's latest invitation, and run gimps-node join with it";
-const IDLE_HINT = "pass on the club's latest invitation, for gimps-node join";
-
-/** What is remembered about a key from one update to the next. Times are Unix seconds. */
-interface Contact {
-	readonly isConnected: boolean;
-	readonly lastContact: number | null;
-	readonly idleSince: number | null;
-	/** The end of its lease. It changes with each renewal. */
-	readonly leaseEnd: number | undefined;
-	/** That of the lease which it held when its connection ended, and which is therefore no sign of life. */
-	readonly staleLeaseEnd: number | undefined;
-}
+const IDLE_HINT = "have them join with the club's latest invitation";
 
 export interface ClubView {
 	readonly shared: SharedStatus;
@@ -49,7 +39,7 @@ export class Club {
 	readonly #node: DaemonNode;
 	readonly #ownName: string;
 	readonly #ownStatus: OwnStatus;
-	#contacts = new Map<string, Contact>();
+	readonly #contacts = new Contacts();
 	/** The keys that were in another range at the last update, and have been logged. */
 	#reported = new Set<string>();
 
@@ -94,7 +84,8 @@ export class Club {
 		return Array.from(
 			Map.groupBy(idleElsewhere(machines, range), (each) => each.range),
 			([other, idle]) => {
-				const cause = other === "" ? "perhaps with an earlier range" : `after the range ${other}`;
+				const cause =
+					other === "" ? "for a minute or more, perhaps with an earlier range" : `since the end of the range ${other}`;
 				return `Idle ${cause}: ${listNames(machines, idle)}. To include them, ${IDLE_HINT}.`;
 			},
 		).slice(0, MAX_NAMED_IN_WARNING);
@@ -137,17 +128,19 @@ export class Club {
 		// A peer that has published nothing yet is a member too.
 		const trustByKey = new Map(shared.keys.map(({ key, trust }) => [key, trust]));
 		for (const key of peerIds.keys()) if (!trustByKey.has(key)) trustByKey.set(key, "untrusted");
-		const previous = this.#contacts;
-		this.#contacts = new Map();
+		const ownKey = shared.keys.find(({ trust }) => trust === "own")?.key;
+		const sightings = [...trustByKey.keys()]
+			.filter((key) => key !== ownKey)
+			.map((key) => {
+				const peer = peerIds.get(key);
+				const { time = 0 } = database.summaries.get(key) ?? {};
+				// A batch that is dated in the future says nothing about when its owner was there.
+				const lastSign = Math.max(peer === undefined ? 0 : (seenAt.get(peer) ?? 0), time <= now ? time : 0);
+				return { key, isConnected: peer !== undefined, lastSign, leaseEnd: leases.get(key)?.until };
+			});
+		const presence = this.#contacts.update(now, sightings);
 		return Array.from(trustByKey, ([key, trust]): Machine => {
-			const {
-				name = "",
-				status,
-				tests: tested = 0,
-				factors = 0,
-				checks = 0,
-				time = 0,
-			} = database.summaries.get(key) ?? {};
+			const { name = "", status, tests: tested = 0, factors = 0, checks = 0 } = database.summaries.get(key) ?? {};
 			const lease = leases.get(key);
 			const common = { key, trust, tests: tested, factors, checks, hasReservation: reserving.has(key) };
 			if (trust === "own") {
@@ -162,22 +155,7 @@ export class Club {
 					lastContact: now,
 				};
 			}
-			const peer = peerIds.get(key);
-			// A batch that is dated in the future says nothing about when its owner was there.
-			const lastSign = Math.max(peer === undefined ? 0 : (seenAt.get(peer) ?? 0), time <= now ? time : 0);
-			const contact = nextContact(previous.get(key), now, peer !== undefined, lastSign, lease?.until);
-			this.#contacts.set(key, contact);
-			const { isConnected, lastContact, idleSince, staleLeaseEnd } = contact;
-			return {
-				...common,
-				name,
-				status,
-				isConnected,
-				isPresent: isConnected || (lease !== undefined && lease.until !== staleLeaseEnd),
-				leasedBlocks: lease?.blocks ?? [],
-				idleSeconds: now - (idleSince ?? now),
-				lastContact,
-			};
+			return { ...common, ...presence.get(key)!, name, status, leasedBlocks: lease?.blocks ?? [] };
 		});
 	}
 
@@ -234,24 +212,6 @@ export class Club {
 
 export function hoursPerDay({ hours }: NodeConfig): number {
 	return hours === null ? 24 : (hours.to - hours.from + 24) % 24 || 24;
-}
-
-function nextContact(
-	old: Contact | undefined,
-	now: number,
-	isConnected: boolean,
-	lastSign: number,
-	leaseEnd: number | undefined,
-): Contact {
-	const wasConnected = old?.isConnected === true;
-	const isRenewed = old !== undefined && !wasConnected && leaseEnd !== undefined && leaseEnd !== old.leaseEnd;
-	return {
-		isConnected,
-		lastContact: Math.max(lastSign, isRenewed ? now : 0, old?.lastContact ?? 0) || null,
-		idleSince: isConnected && leaseEnd === undefined ? (old?.idleSince ?? now) : null,
-		leaseEnd,
-		staleLeaseEnd: isConnected || wasConnected ? leaseEnd : old?.staleLeaseEnd,
-	};
 }
 
 function listNames(machines: readonly Machine[], named: readonly Elsewhere[]): string {

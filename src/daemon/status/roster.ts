@@ -10,6 +10,9 @@ import type { KeyStatus } from "../../search/shared/status.ts";
 const IDLE_AFTER_SECONDS = 60;
 /** With fewer exponents left, there may be no work for everybody. */
 const PLENTY_OF_EXPONENTS = 100;
+/** What `join --job` calls a node by default. These share a row too. */
+const JOB_NAME = /^job-\d+$/;
+const ALL_JOBS = "job-*";
 
 export type Range = Pick<MemberStatus, "from" | "to">;
 
@@ -73,12 +76,13 @@ export function machineNames(machines: readonly Machine[]): (machine: Machine) =
 export function memberRows(machines: readonly Machine[], own: OwnRange): ClubMember[] {
 	const nameOf = machineNames(machines);
 	const rangeOf = (machine: Machine): Range | null => (machine.isPresent ? otherRangeOf(machine, own) : null);
-	const groups = Map.groupBy(machines, (each) => JSON.stringify([nameOf(each), rangeOf(each), isRejected(each)]));
+	const groupOf = (machine: Machine): string => (JOB_NAME.test(machine.name) ? ALL_JOBS : nameOf(machine));
+	const groups = Map.groupBy(machines, (each) => JSON.stringify([groupOf(each), rangeOf(each), isRejected(each)]));
 	const rows = Array.from(groups.values(), (group): ClubMember => {
 		const activities = Map.groupBy(group, (machine) => activityOf(machine, own));
 		const sum = (field: "tests" | "factors" | "checks"): number => group.reduce((all, each) => all + each[field], 0);
 		return {
-			name: nameOf(group[0]!),
+			name: (group.length === 1 ? nameOf : groupOf)(group[0]!),
 			is_own: group.some(({ trust }) => trust === "own"),
 			machines: ACTIVITIES.flatMap((activity) => {
 				const count = activities.get(activity)?.length ?? 0;

@@ -1,5 +1,6 @@
 // What the overview says about each member of a club, and about its end.
 import { expect, it } from "vitest";
+import { Contacts, type Sighting } from "../../../src/daemon/status/contacts.ts";
 import { timeLeft } from "../../../src/daemon/status/expected-end.ts";
 import {
 	activityOf,
@@ -72,6 +73,12 @@ it("sums up the machines of one name, and keeps those apart that only look alike
 	expect(rows[1]).toMatchObject({ machines, tests: 100, factors: 200, checks: 300 });
 });
 
+it("sums up the jobs of a cluster", () => {
+	const jobs = [1, 2].map((number) => machine({}, { key: `${number}`, name: `job-${number}` }));
+	expect(memberRows(jobs, OPEN)).toMatchObject([{ name: "job-*", machines: [{ count: 2 }] }]);
+	expect(memberRows(jobs.slice(1), OPEN)).toMatchObject([{ name: "job-2" }]);
+});
+
 it("finds those who have moved on only once this node's range is done, whatever their release", () => {
 	const next = { from: 30_000, to: 40_000 };
 	const members = [
@@ -124,4 +131,25 @@ it("expects the end at the pace of the latest results, and before those at that 
 		factored: [exponent],
 	}));
 	expect(timeLeft({ ...progress, batches })).toEqual({ seconds: expect.closeTo(4_975), isFirstGuess: false });
+});
+
+it("takes a lease for a sign of life only if it may be newer than the last connection", () => {
+	const [anna, bob] = ["anna", "bob"].map((key) => ({ key, isConnected: true, lastSign: 1, leaseEnd: 3_600 })) as [
+		Sighting,
+		Sighting,
+	];
+	const gone = { ...bob, isConnected: false };
+	const contacts = new Contacts();
+	const bobAt = (now: number, sighting: Sighting) => contacts.update(now, [anna, sighting]).get("bob");
+	expect([bobAt(1, bob), bobAt(100, gone), bobAt(102, gone), bobAt(1_800, { ...gone, leaseEnd: 5_400 })]).toMatchObject(
+		[
+			{ isPresent: true },
+			{ isPresent: false, lastContact: 1 },
+			{ isPresent: false, lastContact: 1 },
+			{ isPresent: true, lastContact: 1_800 },
+		],
+	);
+	// After a restart, in a small club and in one with more members than connections.
+	expect(new Contacts().update(100, [anna, gone]).get("bob")?.isPresent).toBe(false);
+	expect(new Contacts().update(100, [anna, gone, { ...gone, key: "cleo" }]).get("bob")?.isPresent).toBe(true);
 });

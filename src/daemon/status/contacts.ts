@@ -1,0 +1,62 @@
+// Decides whether the other machines of a club are still there. A connection shows that. So does a
+// lease that arrives through other nodes, but it outlives its holder by up to an hour, and so counts
+// only if it may be newer than the last connection. Pure; times are Unix seconds.
+import type { Machine } from "./roster.ts";
+
+/** During this time after its first connection, a node is sent the leases from before that. */
+const CATCH_UP_SECONDS = 15;
+
+export interface Sighting {
+	readonly key: string;
+	readonly isConnected: boolean;
+	/** Its latest message or batch; 0 if there is none. */
+	readonly lastSign: number;
+	/** When its lease ends, which changes with each renewal; undefined if it holds none. */
+	readonly leaseEnd: number | undefined;
+}
+
+type Presence = Pick<Machine, "isConnected" | "isPresent" | "idleSeconds" | "lastContact">;
+
+interface Contact extends Sighting {
+	readonly idleSince: number | null;
+	/** The end of a lease that is not a sign of life. */
+	readonly staleLeaseEnd: number | undefined;
+}
+
+export class Contacts {
+	#byKey = new Map<string, Contact>();
+	#onlineSince: number | null = null;
+
+	/** Call this every few seconds, with all other keys. */
+	update(now: number, sightings: readonly Sighting[]): Map<string, Presence> {
+		const connected = sightings.filter(({ isConnected }) => isConnected).length;
+		const indirect = sightings.filter(({ isConnected, leaseEnd }) => !isConnected && leaseEnd !== undefined).length;
+		this.#onlineSince = connected === 0 ? null : (this.#onlineSince ?? now);
+		const isCatchingUp = now - (this.#onlineSince ?? now) < CATCH_UP_SECONDS;
+		// In a small club everybody is connected, so the holder of an earlier lease is taken to have gone.
+		const doubtsLeases = connected > 0 && isCatchingUp && indirect <= connected;
+		const next = (sighting: Sighting): Contact => {
+			const { key, isConnected, leaseEnd } = sighting;
+			const old = this.#byKey.get(key);
+			const isStale = isConnected || old?.isConnected === true || doubtsLeases;
+			const isRenewed = !isStale && !isCatchingUp && leaseEnd !== undefined && leaseEnd !== old?.leaseEnd;
+			return {
+				...sighting,
+				lastSign: Math.max(sighting.lastSign, isRenewed ? now : 0, old?.lastSign ?? 0),
+				idleSince: isConnected && leaseEnd === undefined ? (old?.idleSince ?? now) : null,
+				staleLeaseEnd: isStale ? leaseEnd : old?.staleLeaseEnd,
+			};
+		};
+		this.#byKey = new Map(sightings.map((sighting) => [sighting.key, next(sighting)]));
+		return new Map(Array.from(this.#byKey, ([key, contact]) => [key, presenceOf(now, contact)]));
+	}
+}
+
+function presenceOf(now: number, { isConnected, lastSign, leaseEnd, staleLeaseEnd, idleSince }: Contact): Presence {
+	return {
+		isConnected,
+		isPresent: isConnected || (leaseEnd !== undefined && leaseEnd !== staleLeaseEnd),
+		idleSeconds: now - (idleSince ?? now),
+		lastContact: lastSign === 0 ? null : lastSign,
+	};
+}
