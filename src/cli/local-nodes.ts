@@ -9,7 +9,7 @@ import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { lockHolder } from "../storage/data-folder.ts";
 import { isInUse, nodeFoldersIn } from "../storage/idle-folders.ts";
-import { folderOfService } from "./service/install.ts";
+import { folderOfService } from "./service/managers.ts";
 
 export const LOCAL_NODE_OPTIONS = {
 	"data-dir": { help: "data folder of the running node", fallback: "gimps-data", read: path },

@@ -12,6 +12,7 @@ import { installProcessHandlers } from "../platform/shutdown.ts";
 import { VERSION } from "../platform/version.ts";
 import { isNpmStart, NODE_COMMAND_HINT } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
+import { decodeArgument } from "./service/encoded-argument.ts";
 
 type Parsed = Extract<Argv["parsed"], object>;
 
@@ -29,7 +30,7 @@ installProcessHandlers();
 await bypassProxyForLocalhost();
 
 // 1. Find the command, and load its module.
-const args = process.argv.slice(2);
+const args = process.argv.slice(2).map(decodeArgument);
 /**
  * "--" and what follows it: the command line of another program, as in `judge -- python3 node.py`.
  */

@@ -14,7 +14,8 @@ import { explainFileError } from "../platform/file-error.ts";
 import { ownAddresses, reachableAddress } from "../platform/own-addresses.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
-import { type OnState, runOrInstall, withServiceOption } from "./service/service.ts";
+import { runOrInstall, withServiceOption } from "./service/service.ts";
+import type { OnState } from "./service/types.ts";
 
 const KEY_BYTES = 32;
 const OWNER_ONLY = 0o600;

@@ -1,6 +1,7 @@
 // The command run: runs one node (daemon/running-node.ts) in the foreground, and explains why if it
 // cannot start. Ctrl-C and SIGTERM shut the node down cleanly. A cluster of gimps-node processes
 // starts each with this command, and exchanges messages with it over an IPC channel.
+import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { checkNode, IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
 import { EventBus } from "../reports/events.ts";
@@ -12,7 +13,8 @@ import { StorageError } from "../storage/types.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import { createPaint, chooseStyle } from "./terminal/style.ts";
 import { asTyped, defineCommand, suggestBasePort } from "./command.ts";
-import { type OnState, runOrInstall, type Service, withServiceOption } from "./service/service.ts";
+import { runOrInstall, withServiceOption } from "./service/service.ts";
+import type { OnState, Service } from "./service/types.ts";
 
 export const runCommand = defineCommand(NODE_OPTIONS, {
 	command: ["run", "$0"],
@@ -34,9 +36,10 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 
 export function nodeService(
 	command: readonly string[],
-	{ "data-dir": folder, nice, workers, program }: NodeConfig,
+	{ "data-dir": folder, id, port, nice, workers, program: programs }: NodeConfig,
 ): Service {
-	return { kind: "node", command, options: NODE_OPTIONS, folder, ...(workers + program.length > 0 && { nice }) };
+	const needs = { folder, nodeFolder: join(folder, `node-${id ?? port}`), programs };
+	return { kind: "node", command, options: NODE_OPTIONS, ...needs, ...(workers + programs.length > 0 && { nice }) };
 }
 
 /** The config must have passed checkNode(). */

@@ -2,6 +2,7 @@
 // and prints it as text or as JSON.
 // For a folder of `gimps-node work`, it prints the progress there instead
 // (work/folder-report.ts).
+import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
@@ -20,6 +21,7 @@ import {
 	runningNodes,
 	textOfAnswers,
 } from "./local-nodes.ts";
+import { withServiceProblems } from "./service/problems.ts";
 import { statusTable } from "./terminal/status-table.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
 import { truncate, openScreen } from "./terminal/screen.ts";
@@ -94,8 +96,9 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		// followed by any running nodes.
 		const isFolderGuessed = argv.dir === undefined && argv["http"] === undefined && isWorkFolder(".");
 		const dir = isFolderGuessed ? "." : argv.dir;
-		if (dir !== undefined) checkFolder(dir);
-		const render = async (maxWidth: number): Promise<string> => {
+		if (dir !== undefined && argv.watch) checkFolder(dir);
+		const renderState = async (maxWidth: number): Promise<string> => {
+			if (dir !== undefined && !argv.watch) checkFolder(dir);
 			if (exponent !== null) return textOfAnswers(await askNodes(config, { command: "explain", exponent }));
 			if (dir === undefined) return reportNodes(maxWidth);
 			const explain = (message: string): string =>
@@ -103,6 +106,11 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			const nodes = isFolderGuessed ? await reportNodes(maxWidth).catch(ifNoAnswer(explain)) : "";
 			return workReport(dir, argv.json) + nodes;
 		};
+		const namedFolder = argv.dir ?? (argv["data-dir"] === undefined ? undefined : config["data-dir"]);
+		const isRemote = config.given.has("http") && !/^\d+$/.test(argv.address ?? "");
+		const shown = { folder: namedFolder && resolve(namedFolder), isJson: argv.json };
+		const render = (maxWidth: number): Promise<string> =>
+			isRemote ? renderState(maxWidth) : withServiceProblems(renderState(maxWidth), shown);
 		if (argv.watch) await watch(render);
 		else process.stdout.write(await render(process.stdout.columns || Number.POSITIVE_INFINITY));
 	},

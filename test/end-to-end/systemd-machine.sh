@@ -41,7 +41,10 @@ for name in bin dist node_modules; do
 	mkdir -p "opt/program/$name"
 	mount --bind -o ro "$program/$name" "opt/program/$name"
 done
-cp "$program/package.json" opt/program
+# A test may have changed the version, as an upgrade does.
+[ -e opt/program/package.json ] || cp "$program/package.json" opt/program
+mkdir -p opt/program/test/hunting/cards
+cp "$program/test/hunting/cards/stand-in-main.ts" opt/program/test/hunting/cards
 mount --bind -o ro "$node" opt/bin/node
 mount -t proc proc proc
 mount --bind -o ro proc/sys proc/sys

@@ -1,6 +1,7 @@
 // Installs a service with the manager of this system, and removes it (the command remove-service).
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
-import { dirname } from "node:path";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, sep } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { parseOption, UsageError } from "../../config/reading.ts";
 import { oneOf } from "../../config/values.ts";
@@ -8,50 +9,48 @@ import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
 import { defineCommand, NO_OPTIONS } from "../command.ts";
-import { launchdService } from "./launchd.ts";
-import { SERVICE_KINDS, type ServiceKind, type ServiceManager, SIGNATURE } from "./manager.ts";
+import { isUnfitForXml, OWNER_ONLY, SERVICE_KINDS, type ServiceManager, SIGNATURE } from "./manager.ts";
+import { managerOf } from "./managers.ts";
+import { findMissingData } from "./own-data.ts";
 import { isAlive, readReport, type Report } from "./report.ts";
-import { systemdService } from "./systemd.ts";
-import { scheduledTask } from "./task-scheduler.ts";
+import type { Service } from "./types.ts";
+import { neededVariables, storeVariables, variablesFileOf } from "./variables.ts";
 
-/** The hidden option by which a command knows that it is the service. Its value is the report's file. */
-export const REPORT_OPTION = "service-report";
 const FIRST_REPORT_SECONDS = 60;
 /** A first start with --cores measures the machine, which can take minutes. */
 const START_SECONDS = 600;
 /** Homebrew deletes the file behind these links when it upgrades Node. */
 const NODE_LINKS = ["/opt/homebrew/bin/node", "/usr/local/bin/node"];
 
-export function managerOf(kind: ServiceKind): ServiceManager {
-	if (process.platform === "win32") return scheduledTask(kind);
-	return process.platform === "darwin" ? launchdService(kind) : systemdService(kind);
-}
-
-/** Where this user's service keeps its data. A user without a home folder has no service. */
-export function folderOfService(kind: ServiceKind): string | undefined {
-	return attempt(() => readReport(managerOf(kind).reportFile)?.folder, undefined);
-}
-
-/** Replaces an earlier service of this kind. Throws CommandError unless the new one reports its start. */
-export async function installService(kind: ServiceKind, args: readonly string[], folder?: string): Promise<void> {
+/**
+ * Replaces an earlier service of this kind. Throws CommandError unless the new one reports its start.
+ * `argumentsFor` gives the command's arguments for a service with that report file.
+ */
+export async function installService(service: Service, argumentsFor: (reportFile: string) => string[]): Promise<void> {
+	const { kind, folder, programs = [] } = service;
 	const manager = managerOf(kind);
 	const { definitionFile, reportFile } = manager;
-	const workingFolder = process.cwd();
-	if (/\p{Cc}/u.test(workingFolder)) {
+	const [workingFolder, script] = [process.cwd(), realpathSync(process.argv[1]!)];
+	if (isUnfitForXml(workingFolder)) {
 		throw new CommandError("the name of this folder has a control character: install the service from another");
 	}
+	const command = [nodePath(), script, ...argumentsFor(reportFile)] as const;
+	const searched = (process.env["PATH"] ?? "").split(delimiter).filter((path) => !isUnfitForXml(path));
+	const definition = manager.definitionOf({ command, workingFolder, searchPath: searched.join(delimiter) });
 	await manager.prepare?.();
-	const earlierFolder = folderOfService(kind);
+	const earlier = readReport(reportFile);
 	if (existsSync(definitionFile)) await remove(manager);
-	if (earlierFolder !== undefined && earlierFolder !== folder) {
-		print(`The new service uses ${folder}, so it does not continue the tests in ${earlierFolder}.`);
-	}
+	if (earlier !== undefined) printWhatIsLeftBehind(service, earlier);
 
-	const command = [nodePath(), realpathSync(process.argv[1]!), ...args, `--${REPORT_OPTION}=${reportFile}`] as const;
-	const definition = manager.definitionOf({ command, workingFolder, searchPath: process.env["PATH"] ?? "" });
 	for (const file of [definitionFile, reportFile]) mkdirSync(dirname(file), { recursive: true });
 	rmSync(reportFile, { force: true });
-	writeAtomicallySync(definitionFile, Buffer.from(definition, manager.encoding), { mode: 0o644 });
+	const variables = neededVariables(process.env, { hasCards: programs.length > 0 });
+	storeVariables(variablesFileOf(reportFile), variables);
+	const names = Object.keys(variables).join(", ");
+	if (names !== "") print(`Copied these variables to ${variablesFileOf(reportFile)}: ${names}.`);
+	// The user's own command may hold a token.
+	const mode = command.some((argument) => argument.startsWith("--on-prime=")) ? OWNER_ONLY : 0o644;
+	writeAtomicallySync(definitionFile, Buffer.from(definition, manager.encoding), { mode });
 	print(`Wrote ${definitionFile}:\n\n${definition.trim()}\n\nWaiting for the service to start.`);
 	manager.register();
 
@@ -66,6 +65,21 @@ export async function installService(kind: ServiceKind, args: readonly string[],
 	const state = isRunning ? `is running, as process ${report.pid}` : "has started, and has already ended";
 	print(`The service ${state}. ${manager.describeStart()}\nIts log: ${manager.log}`);
 	if (folder !== undefined) print(`Its data: ${folder}`);
+	const temporary = [folder, workingFolder, script].find((path) => path !== undefined && isTemporary(path));
+	if (temporary !== undefined) print(`It needs ${temporary}, which is in a temporary folder and may be deleted.`);
+}
+
+function printWhatIsLeftBehind({ kind, folder }: Service, earlier: Report): void {
+	if (earlier.folder !== undefined && earlier.folder !== folder) {
+		return print(`The new service uses ${folder}, so it does not continue the tests in ${earlier.folder}.`);
+	}
+	const missing = findMissingData(kind, earlier);
+	if (missing !== undefined) print(`The service starts anew, because ${missing}.`);
+}
+
+/** The system empties its temporary folder, and npx replaces the packages in its cache. */
+function isTemporary(path: string): boolean {
+	return `${path}${sep}`.startsWith(`${tmpdir()}${sep}`) || path.split(sep).includes("_npx");
 }
 
 async function waitForStart(reportFile: string): Promise<Report | undefined> {
@@ -108,7 +122,7 @@ async function remove(manager: ServiceManager): Promise<void> {
 	const report = readReport(reportFile);
 	if (report?.state === "running" && isAlive(report)) print("Waiting for the service to save its work and stop.");
 	await manager.remove();
-	rmSync(reportFile, { force: true });
+	for (const file of [reportFile, variablesFileOf(reportFile)]) rmSync(file, { force: true });
 	print(`Removed ${definitionFile}.${report?.folder === undefined ? "" : ` The data stays in ${report.folder}.`}`);
 }
 

@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
+import { encodeArgument } from "./encoded-argument.ts";
 import {
 	escapeXml,
+	isUnfitForXml,
 	type Program,
 	runTool,
 	type ServiceKind,
@@ -27,6 +29,7 @@ export function launchdService(kind: ServiceKind): ServiceManager {
 		encoding: "utf8",
 		reportFile: join(library, "Application Support/gimps-node", `${kind}-service.json`),
 		log,
+		howToRestart: `run launchctl kickstart -k ${target}`,
 		definitionOf: (program) => propertyListOf(label, program, log),
 		prepare() {
 			if (isLoaded(domain)) return;
@@ -57,6 +60,10 @@ function stringOf(text: string): string {
 	return `<string>${escapeXml(text)}</string>`;
 }
 
+function argumentOf(text: string): string {
+	return stringOf(isUnfitForXml(text) ? encodeArgument(text) : text);
+}
+
 function propertyListOf(label: string, { command, workingFolder, searchPath }: Program, log: string): string {
 	return `<?xml version="1.0" encoding="UTF-8"?>
 <!DOCTYPE plist PUBLIC "-//Apple//DTD PLIST 1.0//EN" "http://www.apple.com/DTDs/PropertyList-1.0.dtd">
@@ -66,7 +73,7 @@ function propertyListOf(label: string, { command, workingFolder, searchPath }: P
 	<key>Label</key>${stringOf(label)}
 	<key>ProgramArguments</key>
 	<array>
-		${command.map(stringOf).join("\n\t\t")}
+		${command.map(argumentOf).join("\n\t\t")}
 	</array>
 	<key>WorkingDirectory</key>${stringOf(workingFolder)}
 	<key>EnvironmentVariables</key><dict><key>PATH</key>${stringOf(searchPath)}</dict>

@@ -10,6 +10,9 @@ export type ServiceKind = (typeof SERVICE_KINDS)[number];
 export const SIGNATURE = "Written by gimps-node";
 /** How long a service may take to save its tests before it is killed. */
 export const STOP_TIMEOUT_SECONDS = 300;
+/** How long after a failure a service is started again. */
+export const RESTART_SECONDS = 10;
+export const OWNER_ONLY = 0o600;
 
 export interface Program {
 	/** The absolute path of the executable, and its arguments. */
@@ -27,6 +30,9 @@ export interface ServiceManager {
 	readonly reportFile: string;
 	/** Completes the sentence "Its log: ...". */
 	readonly log: string;
+	/** Tells the user how to restart the service. */
+	readonly howToRestart: string;
+	/** Throws CommandError if the system cannot use one of the paths. */
 	definitionOf(program: Program): string;
 	/** Makes sure that this user can have a service, before anything is written. */
 	prepare?(): void | Promise<void>;
@@ -36,6 +42,10 @@ export interface ServiceManager {
 	remove(): void | Promise<void>;
 	/** A sentence on when the system starts the service. */
 	describeStart(): string;
+	/** Completes the sentence "The service ..." if the system will not start it as it should. */
+	findStartProblem?(): string | undefined;
+	/** Undefined if the system does not tell. */
+	isMainProcess?(pid: number): boolean | undefined;
 	/** Called by the service itself, once it has started. */
 	lowerPriority?(): void;
 }
@@ -46,6 +56,11 @@ export function runTool(tool: string, args: readonly string[], env: NodeJS.Proce
 	if (status === 0) return stdout.trim();
 	const reason = error?.message ?? (stderr.trim() || `exit code ${status}`);
 	throw new CommandError(`${tool} ${args.join(" ")} failed: ${reason}`);
+}
+
+/** Whether a text would not come out of an XML file unchanged. */
+export function isUnfitForXml(text: string): boolean {
+	return /[\p{Cc}\p{Noncharacter_Code_Point}]/u.test(text);
 }
 
 export function escapeXml(text: string): string {

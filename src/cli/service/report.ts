@@ -1,6 +1,6 @@
 // A service manager knows only that it has created a process, not that the node has opened its port
 // and its database. So a service writes its own state to a file, and the command that installs it
-// repeats what it reads there.
+// repeats what it reads there, as does `status`.
 import { existsSync, readFileSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
@@ -16,9 +16,19 @@ export interface Report {
 	readonly pid: number;
 	/** "left": the node has ended after `gimps-node leave`. A killed service leaves its last state. */
 	readonly state: "starting" | "running" | "ended" | "left" | "failed";
+	/** While it is starting: that of its last start. */
 	readonly error?: string | undefined;
 	/** The absolute path of its --data-dir or --dir. */
 	readonly folder?: string | undefined;
+	/** Identifies its data in that folder, once it has run (own-data.ts). */
+	readonly mark?: string | undefined;
+	/** The files and folders without which it cannot get as far as a report. */
+	readonly paths?: readonly string[];
+	readonly hasCards?: boolean;
+	/** The names of those that it has, of the variables that a service may need (variables.ts). */
+	readonly variables?: readonly string[];
+	/** Version 1.1.0 wrote none. */
+	readonly version?: string;
 }
 
 export function readReport(file: string): Report | undefined {

@@ -6,8 +6,10 @@ import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
+import { isEncryptedUntilLogin } from "./encrypted-home.ts";
 import {
 	type Program,
+	RESTART_SECONDS,
 	runTool,
 	type ServiceKind,
 	type ServiceManager,
@@ -31,21 +33,29 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	const loginctl = (...args: string[]): string =>
 		attempt(() => runTool("loginctl", ["--no-ask-password", ...args]), "");
 	const lingers = (): boolean => loginctl("show-user", uid, "--property=Linger") === "Linger=yes";
+	const hasLateHome = (): boolean => !isRoot && isEncryptedUntilLogin(homedir());
+	const findStartProblem = (): string | undefined => {
+		if (!hasLateHome() || !lingers()) return undefined;
+		return `will not start after a boot, because your home folder is encrypted and lingering is on: run loginctl disable-linger ${uid}`;
+	};
 	const answers = (): boolean => attempt(() => systemctl("show-environment"), null) !== null;
 	return {
 		definitionFile,
 		encoding: "utf8",
 		reportFile: join(isRoot ? "/var/lib" : join(homedir(), ".local/state"), "gimps-node", `${kind}-service.json`),
 		log: `journalctl ${isRoot ? "--unit" : "--user-unit"} gimps-${kind}`,
+		howToRestart: `run systemctl ${isRoot ? "" : "--user "}restart gimps-${kind}`,
 		definitionOf: (program) => unitOf(kind, program, isRoot),
 		async prepare() {
 			if (!existsSync("/run/systemd/system")) {
 				throw new CommandError("this system does not run systemd: let it start this command without --service");
 			}
 			if (isRoot) return;
-			loginctl("enable-linger", uid);
+			const mayLinger = !hasLateHome();
+			if (mayLinger) loginctl("enable-linger", uid);
 			if (await waitUntil(answers, lingers() ? USER_MANAGER_START_SECONDS : 0)) return;
-			throw new CommandError(`systemd runs no services for this user: run ${ENABLE_LINGER} ${uid}, and try again`);
+			const remedy = mayLinger ? `run ${ENABLE_LINGER} ${uid}` : "log in as this user, without su or sudo";
+			throw new CommandError(`systemd runs no services for this user: ${remedy}, and try again`);
 		},
 		register() {
 			systemctl("enable", definitionFile);
@@ -61,8 +71,18 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 		},
 		describeStart() {
 			if (isRoot) return "It starts at boot, as root; if an ordinary user installs it, it has only that user's rights.";
+			const problem = findStartProblem();
+			if (problem !== undefined) return `It ${problem}`;
+			if (hasLateHome()) {
+				return "It runs only while you are logged in, because your home folder is encrypted until then.";
+			}
 			if (lingers()) return "It starts at boot.";
 			return `It runs only while you are logged in. To start it at boot, run: ${ENABLE_LINGER} ${uid}`;
+		},
+		findStartProblem,
+		isMainProcess(pid) {
+			const main = attempt(() => systemctl("show", "--value", "--property=MainPID", unit), "");
+			return main === "" ? undefined : Number(main) === pid;
 		},
 		lowerPriority: () => void systemctl("set-property", "--runtime", unit, "CPUWeight=1"),
 	};
@@ -88,7 +108,7 @@ Environment=${quote(`PATH=${searchPath}`)}
 ExecStart=:${command.map(quote).join(" ")}
 SyslogIdentifier=gimps-${kind}
 Restart=on-failure
-RestartSec=10
+RestartSec=${RESTART_SECONDS}
 # 130 means that the work was interrupted and saved.
 SuccessExitStatus=130
 # Only the main process gets SIGTERM, and the loss of a compute process does not end it.

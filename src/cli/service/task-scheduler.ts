@@ -4,8 +4,21 @@ import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { rmSync } from "../../platform/retrying-files.ts";
-import { escapeXml, type Program, runTool, type ServiceKind, type ServiceManager, SIGNATURE } from "./manager.ts";
+import { CommandError } from "../../platform/shutdown.ts";
+import { encodeArgument } from "./encoded-argument.ts";
+import {
+	escapeXml,
+	isUnfitForXml,
+	type Program,
+	runTool,
+	type ServiceKind,
+	type ServiceManager,
+	SIGNATURE,
+} from "./manager.ts";
 import { requestStop } from "./report.ts";
+
+/** The Task Scheduler replaces these, and has no way to escape them. */
+const PLACEHOLDER = /%[^%\\/]+%|\$\(/;
 
 export function scheduledTask(kind: ServiceKind): ServiceManager {
 	const { username } = userInfo();
@@ -20,6 +33,7 @@ export function scheduledTask(kind: ServiceKind): ServiceManager {
 		encoding: "utf16le",
 		reportFile,
 		log: "in its window, which must stay open",
+		howToRestart: "repeat its command with --service",
 		definitionOf: (program) => taskOf(`${process.env["USERDOMAIN"] ?? hostname()}\\${username}`, program),
 		register() {
 			schtasks("/create", "/xml", definitionFile, "/f");
@@ -40,9 +54,16 @@ export function scheduledTask(kind: ServiceKind): ServiceManager {
 
 /**
  * The settings replace defaults with which Windows would end the task after three days or on
- * battery, and give it a low priority for the disk and the memory.
+ * battery, and give it a low priority for the disk and the memory. RestartOnFailure covers a launch
+ * that fails, as from a disk that is late; after a crash the service restarts itself (restarts.ts).
  */
 function taskOf(user: string, { command: [executable, ...args], workingFolder }: Program): string {
+	const unfit = [executable, workingFolder].find((path) => PLACEHOLDER.test(path));
+	if (unfit !== undefined) {
+		throw new CommandError(`the Task Scheduler would change the path ${unfit}: rename its folder`);
+	}
+	const encode = (word: string): string =>
+		isUnfitForXml(word) || PLACEHOLDER.test(word) ? encodeArgument(word) : word;
 	return `\uFEFF<?xml version="1.0" encoding="UTF-16"?>
 <Task version="1.2" xmlns="http://schemas.microsoft.com/windows/2004/02/mit/task">
 	<RegistrationInfo>
@@ -59,11 +80,12 @@ function taskOf(user: string, { command: [executable, ...args], workingFolder }:
 		<StopIfGoingOnBatteries>false</StopIfGoingOnBatteries>
 		<ExecutionTimeLimit>PT0S</ExecutionTimeLimit>
 		<Priority>4</Priority>
+		<RestartOnFailure><Interval>PT1M</Interval><Count>255</Count></RestartOnFailure>
 	</Settings>
 	<Actions Context="Author">
 		<Exec>
 			<Command>${escapeXml(quote(executable))}</Command>
-			<Arguments>${escapeXml(args.map(quote).join(" "))}</Arguments>
+			<Arguments>${escapeXml(args.map(encode).map(quote).join(" "))}</Arguments>
 			<WorkingDirectory>${escapeXml(workingFolder)}</WorkingDirectory>
 		</Exec>
 	</Actions>

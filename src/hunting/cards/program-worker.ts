@@ -15,6 +15,7 @@ import type { Program } from "./recognise.ts";
 import { readResultLine, runProgram } from "./run-program.ts";
 import { REPORT_ITERATIONS } from "./settings.ts";
 import { TestFolder } from "./test-folder.ts";
+import { runTrial } from "./trial.ts";
 
 /** Until it is measured, a card is taken to be this many times as fast as one of our workers. */
 const TYPICAL_CARD_SPEEDUP = 30;
@@ -102,28 +103,15 @@ export class ProgramWorker {
 	}
 
 	/**
-	 * Rejects with CardError unless the program reports an iteration of a new test of about this size.
-	 * That tells a failing card from a failing test. It takes seconds, unlike the self-test, and needs
-	 * as much of the card's memory as the real test.
+	 * Rejects with CardError unless the program can begin another test of about this size, which needs
+	 * as much of the card's memory. That tells a failing card from a failing test.
 	 */
 	async tryOut(size: number, signal: AbortSignal): Promise<void> {
-		const { saveFormat, minPower: power } = this.program;
 		const [exponent = size] = candidatesAbove(size);
 		const folder = new TestFolder(exponent, this.#file.replace(/\.json$/, "-trial"));
-		const computes = new AbortController();
-		await folder.untilUnused();
-		await folder.remove();
-		try {
-			folder.write({ saveFormat, power, done: 0, seconds: 0 });
-			const { ending } = await this.#follow(folder, AbortSignal.any([signal, computes.signal]), (iteration) => {
-				if (iteration > 0) computes.abort();
-			});
-			signal.throwIfAborted();
-			if (computes.signal.aborted || folder.findProof() !== undefined) return;
-			throw new CardError(`${this.name} does not compute; ${ending}`);
-		} finally {
-			await folder.remove();
-		}
+		const options = { nice: this.#options.nice, timeoutMs: this.#timeoutMs(exponent, 0), signal };
+		const ending = await runTrial(this.program, folder, options);
+		if (ending !== undefined) throw new CardError(`${this.name} does not compute; ${ending}`);
 	}
 
 	/**

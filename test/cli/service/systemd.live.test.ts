@@ -2,10 +2,13 @@
 import { readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../end-to-end/daemon-process.ts";
+import { TUNED } from "../../hunting/cards/stand-in.ts";
 import { SystemdMachine, systemdSkipReason } from "../../end-to-end/systemd-machine.ts";
 
 /** The whole range. Its test takes long, and no factor ends it, since the number is prime. */
 const EXPONENT = "6972593";
+/** A prime, too. Its proof fits on a small disk. */
+const CARD_EXPONENT = "1257787";
 const HUNTING_COMMANDS = [...readFileSync(`${ROOT}docs/HUNTING.md`, "utf8").matchAll(/^```\n([^`]*)\n```/gm)]
 	.flatMap(([, block = ""]) => block.split("\n"))
 	.map((line) => line.replaceAll(/\d{9}/g, EXPONENT));
@@ -103,4 +106,85 @@ test("work gives way to other programs only while it runs, and is gone after its
 	await outputOf("root", "gimps-node remove-service");
 	expect(await outputOf("root", "systemctl list-units --all --no-legend 'gimps*'; find /etc -name 'gimps*'")).toBe("");
 	expect(await outputOf("root", "gimps-node remove-service", 1)).toContain("there is no such service");
+});
+
+test("with an encrypted home, lingering stays off, and status objects if it is turned on", async () => {
+	await outputOf("member", "mkdir .ecryptfs; pwd >.ecryptfs/Private.mnt");
+	expect(await outputOf("member", "gimps-node --workers 0 --service")).toContain("your home folder is encrypted");
+	expect(await outputOf("root", "loginctl show-user member --property=Linger")).toBe("Linger=no\n");
+	await outputOf("root", "loginctl enable-linger member");
+	expect(await outputOf("member", "gimps-node status")).toContain("run loginctl disable-linger");
+});
+
+test("a service as version 1.1.0 has left it waits for its disk, and continues with its key", async () => {
+	await outputOf("root", "gimps-node --workers 0 --service");
+	const key = await outputOf("root", "cat gimps-data/node-5001/identity.pem");
+	const report = JSON.stringify({ pid: 1, state: "ended", folder: "/root/gimps-data" });
+	const restore = `echo '${report}' >/var/lib/gimps-node/node-service.json`;
+	await outputOf("root", `systemctl stop gimps-node; ${restore}; mv gimps-data disk; systemctl start gimps-node`);
+	await eventually("journalctl --unit gimps-node").toContain("its key and data are missing from /root/gimps-data");
+	await outputOf("root", "mv --no-target-directory disk gimps-data; systemctl restart gimps-node");
+	await eventually("gimps-node status").not.toContain("The service");
+	expect(await outputOf("root", "cat gimps-data/node-5001/identity.pem")).toBe(key);
+});
+
+test("a tuned card lives through a late disk, a late driver, a full disk and an upgrade", async () => {
+	// The stand-in has no device without its variable.
+	const wrapper = `#!/bin/sh
+[ "$1" = -h ] || [ "$RUSTICL_ENABLE" = radeonsi ] || exec echo No OpenCL platform
+exec /opt/bin/node /opt/program/test/hunting/cards/stand-in-main.ts PRPLL /home/member/prpll "$@"`;
+	const files = { "prpll/prpll": wrapper, "prpll/tune.txt": TUNED.transforms, "prpll/config.txt": TUNED.config };
+	const writes = Object.entries(files).map(([name, text]) => `printf %s '${text}' >${name}`);
+	await outputOf("member", `mkdir prpll; ${writes.join("; ")}; chmod +x prpll/prpll; ln -s prpll/prpll card`);
+	const setFault = (fault: string) => outputOf("member", `printf %s '${fault}' >prpll/fault`);
+	const status = () =>
+		eventually("setpriv --reuid=member env HOME=/home/member gimps-node status --data-dir /disk/data || true");
+	const latestEvent = () => eventually("tail -n 1 /home/member/prpll/events");
+	const disk = "mount -t tmpfs -o size=64m,uid=member disk";
+	await outputOf("root", `mkdir /disk /var/disk; chown member /disk; ${disk} /disk`);
+	await setFault("slow");
+	// Our engine would need minutes for its self-test, so it gets the record of one that it has passed.
+	const record = `const path = "/home/member/card", { size, mtimeMs } = fs.statSync(path);
+		const id = require("node:crypto").hash("sha256", JSON.stringify(["PRPLL", path, [], size, mtimeMs]));
+		fs.writeFileSync("/disk/data/node-5001/programs/PRPLL-" + id.slice(0, 12) + ".json", "{}");`;
+	await outputOf("member", `mkdir -p /disk/data/node-5001/programs; node -e '${record}'`);
+
+	const command = `gimps-node --from ${CARD_EXPONENT} --to ${CARD_EXPONENT} --workers 0 --nice 0 --data-dir /disk/data --program ~/card --service`;
+	expect(await outputOf("member", command, 1)).toMatch(/does not work: .* does not compute.*No OpenCL platform/);
+	const variables = "RUSTICL_ENABLE=radeonsi https_proxy=http://ann:sesame@127.0.0.1:1 MAIL_PASSWORD=swordfish";
+	expect(await outputOf("member", `${variables} ${command}`)).toContain("The service is running");
+	expect(await outputOf("member", "grep -rlE 'sesame|swordfish' . | xargs stat -c %a; ! grep -r swordfish .")).toBe(
+		"600\n",
+	);
+	await latestEvent().toBe(`began ${CARD_EXPONENT}\n`);
+	const shown = await outputOf("member", `${variables} CUDA_VISIBLE_DEVICES=1 gimps-node status --data-dir /disk/data`);
+	expect(shown).toContain("lacks variables of this shell (CUDA_VISIBLE_DEVICES)");
+	const key = await outputOf("root", "cat /disk/data/node-5001/identity.pem");
+
+	// A tmpfs does not outlive the boot, so its content is copied.
+	await outputOf("member", "systemctl --user stop gimps-node");
+	await outputOf("root", "cp -a /disk/data /var/disk");
+	await setFault("no device");
+	await machine.reboot();
+	await eventually(MEMBER_LOG).toContain("its key and data are missing from /disk/data");
+	await status().toContain("its key and data are missing from /disk/data: mount the disk");
+	expect(await outputOf("root", "ls /disk")).toBe("");
+	await outputOf("root", `${disk} /run/late --mkdir; cp -a /var/disk/data /run/late; mount --bind /run/late /disk`);
+	await status().toMatch(/PRPLL is paused[^]*No\s+device\s+found/);
+	await setFault("slow");
+	await latestEvent().toBe(`resumed ${CARD_EXPONENT}\n`);
+
+	await outputOf("root", "cat /dev/zero >/disk/filler || true");
+	await eventually(MEMBER_LOG).toContain("has no room to save");
+	await status().toMatch(/no\s+room\s+to\s+save|disk[^]*full/);
+	await outputOf("root", "rm /disk/filler");
+	await latestEvent().toBe(`resumed ${CARD_EXPONENT}\n`);
+
+	await outputOf(
+		"root",
+		`: >/home/member/prpll/events; sed -i 's/"version": "[^"]*"/"version": "9.0.0"/' /opt/program/package.json`,
+	);
+	await eventually("cat /home/member/prpll/events").toBe(`saved ${CARD_EXPONENT}\nresumed ${CARD_EXPONENT}\n`);
+	expect(await outputOf("member", "gimps-node status --data-dir /disk/data --json")).toContain('"version":"9.0.0"');
+	expect(await outputOf("root", "cat /disk/data/node-5001/identity.pem")).toBe(key);
 });

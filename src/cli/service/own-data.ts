@@ -1,0 +1,47 @@
+// Recognises the data with which a service has run. If its disk is not mounted, the folder is missing
+// or empty, or holds other data, and the service would start over there as a new node.
+import { hash } from "node:crypto";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import { nodeFoldersIn } from "../../storage/idle-folders.ts";
+import { DATA_DIR } from "../work/options.ts";
+import type { ServiceKind } from "./manager.ts";
+import type { Report } from "./report.ts";
+
+/** The mark of a service that has run, but has no key or has not recorded it. */
+export const ANY_DATA = "any";
+const KEY_FILE = "identity.pem";
+
+/** The mark of a running service: the hash of its key, if it is a node. */
+export function markOf(nodeFolder: string | undefined): string {
+	return (nodeFolder === undefined ? undefined : hashOf(join(nodeFolder, KEY_FILE))) ?? ANY_DATA;
+}
+
+/** Undefined if the service has never run. The reports of version 1.1.0 have no mark. */
+export function recordedMark({ mark, state }: Report): string | undefined {
+	return mark ?? (state === "running" || state === "ended" ? ANY_DATA : undefined);
+}
+
+/** A clause that says what is missing from the folder of this report; undefined if nothing is. */
+export function findMissingData(kind: ServiceKind, report: Report): string | undefined {
+	const { folder } = report;
+	const mark = recordedMark(report);
+	if (folder === undefined || mark === undefined) return undefined;
+	if (kind === "work") return existsSync(join(folder, DATA_DIR)) ? undefined : `its data is missing from ${folder}`;
+	const keys = nodeFoldersIn(folder).flatMap(hashesOfKeysIn);
+	const hasKey = mark === ANY_DATA ? keys.length > 0 : keys.includes(mark);
+	return hasKey ? undefined : `its key and data are missing from ${folder}`;
+}
+
+export const MISSING_DATA_REMEDY = "mount the disk of that folder, or repeat its command with --service to start anew";
+
+/** A key that the node has retired stays beside the new one. */
+function hashesOfKeysIn(nodeFolder: string): string[] {
+	const names = attempt(() => readdirSync(nodeFolder), []).filter((name) => name.startsWith(KEY_FILE));
+	return names.flatMap((name) => hashOf(join(nodeFolder, name)) ?? []);
+}
+
+function hashOf(file: string): string | undefined {
+	return attempt(() => hash("sha256", readFileSync(file)), undefined);
+}

@@ -1,0 +1,86 @@
+// What `status` says about this user's services. A service that cannot start, or cannot write, leaves
+// no fresh report, so what it depends on is checked here again.
+import { existsSync, statfsSync } from "node:fs";
+import { attempt } from "../../common/attempt.ts";
+import { sanitize } from "../../common/printable-name.ts";
+import { UsageError } from "../../config/reading.ts";
+import { CommandError } from "../../platform/shutdown.ts";
+import { VERSION } from "../../platform/version.ts";
+import { managerOf } from "./managers.ts";
+import { SERVICE_KINDS, type ServiceKind, type ServiceManager } from "./manager.ts";
+import { findMissingData, MISSING_DATA_REMEDY } from "./own-data.ts";
+import { isAlive, readReport, type Report } from "./report.ts";
+import { lackingVariables } from "./variables.ts";
+
+/** With less, a node cannot open its database. */
+const MIN_FREE_BYTES = 65_536;
+
+/**
+ * Adds a sentence for each problem to the output of `status`, or puts them before its error. With
+ * `folder`, only the service that has this folder is considered.
+ */
+export async function withServiceProblems(
+	output: Promise<string>,
+	{ folder, isJson }: { readonly folder: string | undefined; readonly isJson: boolean },
+): Promise<string> {
+	const text = await output.catch((error: unknown) => {
+		if (error instanceof CommandError || error instanceof UsageError) {
+			error.message = [...findProblems(folder), error.message].join(" ");
+		}
+		throw error;
+	});
+	const lines = findProblems(folder).map((problem) => `${problem}\n`);
+	if (!isJson) return text + lines.join("");
+	process.stderr.write(lines.join(""));
+	return text;
+}
+
+function findProblems(folder: string | undefined): string[] {
+	return SERVICE_KINDS.flatMap((kind) => {
+		// A user without a home folder has no service.
+		const manager = attempt(() => managerOf(kind), undefined);
+		if (manager === undefined || !existsSync(manager.definitionFile)) return [];
+		const report = readReport(manager.reportFile);
+		if (report === undefined || report.state === "left" || (folder ?? report.folder) !== report.folder) return [];
+		const problems = [
+			describeState(kind, manager, report),
+			describeVariables(kind, report),
+			manager.findStartProblem?.(),
+		];
+		return problems.flatMap((text) => (text === undefined ? [] : sanitize(`The service gimps-${kind} ${text}.`)));
+	});
+}
+
+function describeState(kind: ServiceKind, manager: ServiceManager, report: Report): string | undefined {
+	const { state, error, version, folder } = report;
+	// After a boot, another process may have the id of the report.
+	const isUp = isAlive(report) && manager.isMainProcess?.(report.pid) !== false;
+	const lostPath = report.paths?.find((path) => !existsSync(path));
+	const lost = lostPath && `${lostPath} is missing: mount its disk, or repeat its command with --service`;
+	if (isUp && state === "running") {
+		if (lost !== undefined) return `will not start again, because ${lost}`;
+		if (version === VERSION) return undefined;
+		const running =
+			version === undefined ? "an earlier version than this command" : `version ${version}, not ${VERSION}`;
+		return `runs ${running}: ${manager.howToRestart}`;
+	}
+	const missingData = findMissingData(kind, report);
+	if (missingData !== undefined) return `is not running, because ${missingData}: ${MISSING_DATA_REMEDY}`;
+	if (lost !== undefined) return `is not running, because ${lost}`;
+	if (folder !== undefined && isFull(folder)) return `is not running, and the disk of ${folder} is full`;
+	if (isUp && state === "starting") return error === undefined ? "is starting" : `is starting again after: ${error}`;
+	if (state === "failed") return `has failed: ${error}`;
+	return `is not running: look for the cause in its log (${manager.log}), or ${manager.howToRestart}`;
+}
+
+/** A node without cards works without any of them, but `work` may need a proxy to reach GIMPS. */
+function describeVariables(kind: ServiceKind, report: Report): string | undefined {
+	const names = lackingVariables(process.env, report).join(", ");
+	if (names === "" || (kind !== "work" && report.hasCards !== true)) return undefined;
+	return `lacks variables of this shell (${names}): if it needs them, repeat its command with --service`;
+}
+
+function isFull(folder: string): boolean {
+	const disk = attempt(() => statfsSync(folder), undefined);
+	return disk !== undefined && disk.blocks > 0 && disk.bavail * disk.bsize < MIN_FREE_BYTES;
+}

@@ -1,0 +1,68 @@
+// Two restarts that a service manager does not make by itself: after an upgrade, and on Windows after
+// a crash. The Task Scheduler restarts only a task that it could not launch.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../common/attempt.ts";
+import { onStopSignal } from "../../platform/shutdown.ts";
+import { RESTART_SECONDS } from "./manager.ts";
+
+const UPGRADE_CHECK_INTERVAL_MS = 10_000;
+/** EX_TEMPFAIL of sysexits.h. A service is restarted only after a failure. */
+const RESTART_EXIT_CODE = 75;
+/** 130 means that the work was interrupted and saved. */
+const SUCCESS_EXIT_CODES = new Set<number | null>([0, 130]);
+const CHILD_VARIABLE = "GIMPS_SERVICE_IS_WATCHED";
+
+/**
+ * Saves and ends the service once the program's files have been replaced. Otherwise it would go on
+ * with the old code, and start compute processes with the new.
+ */
+export function restartAfterUpgrade(): void {
+	const started = installedBuild();
+	let last = started;
+	const timer = setInterval(() => {
+		const installed = installedBuild();
+		// An installation that is under way is left to finish.
+		const hasSettled = installed !== undefined && installed === last;
+		last = installed;
+		if (!hasSettled || installed === started) return;
+		clearInterval(timer);
+		process.stderr.write("gimps-node has been upgraded: the service saves its work, and starts again\n");
+		process.on("exit", () => void (process.exitCode = RESTART_EXIT_CODE));
+		if (!process.emit("SIGTERM", "SIGTERM")) process.exit();
+	}, UPGRADE_CHECK_INTERVAL_MS).unref();
+}
+
+/** npm gives all files of a package the same date, and a clone changes without a new version. */
+function installedBuild(): string | undefined {
+	const root = join(dirname(process.argv[1]!), "..");
+	return attempt(() => {
+		const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+		return `${version} ${statSync(join(root, "dist/cli/main.js")).mtimeMs}`;
+	}, undefined);
+}
+
+/** Whether restartAfterCrashes() has started this process. */
+export function isWatched(): boolean {
+	return process.env[CHILD_VARIABLE] !== undefined;
+}
+
+/** Runs Node with these arguments until it ends without a failure, or is asked to stop. */
+export async function restartAfterCrashes(args: readonly string[], delayMs = 1_000 * RESTART_SECONDS): Promise<void> {
+	const stop = new AbortController();
+	// The child shares this window, and gets the same signals.
+	onStopSignal(() => stop.abort());
+	while (!stop.signal.aborted) {
+		// Through the IPC channel the child ends with this process.
+		const child = spawn(process.execPath, args, {
+			stdio: ["inherit", "inherit", "inherit", "ipc"],
+			env: { ...process.env, [CHILD_VARIABLE]: "1" },
+		});
+		await once(child, "exit");
+		if (SUCCESS_EXIT_CODES.has(child.exitCode)) return;
+		await sleep(delayMs, undefined, { signal: stop.signal }).catch(() => {});
+	}
+}

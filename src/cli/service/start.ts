@@ -1,0 +1,76 @@
+// Runs a command as the service that the system has started: gives it what it depends on, checks
+// that, and reports its state (report.ts). A failed check ends the process, and the system starts it
+// again some seconds later, so the service continues when a late disk or driver has come.
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { LOWEST_PRIORITY } from "../../platform/priority.ts";
+import { CommandError } from "../../platform/shutdown.ts";
+import { VERSION } from "../../platform/version.ts";
+import { managerOf } from "./managers.ts";
+import type { ServiceKind } from "./manager.ts";
+import { findMissingData, markOf, MISSING_DATA_REMEDY, recordedMark } from "./own-data.ts";
+import { obeyStopRequests, readReport, type Report, writeReport } from "./report.ts";
+import { isWatched, restartAfterCrashes, restartAfterUpgrade } from "./restarts.ts";
+import type { Run, Service } from "./types.ts";
+import { neededVariables, restoreVariables, variablesFileOf } from "./variables.ts";
+
+export async function runAsService(service: Service, reportFile: string, run: Run): Promise<void> {
+	const { kind, folder, nodeFolder, programs = [], nice } = service;
+	const earlier = readReport(reportFile);
+	if (earlier?.state === "left") {
+		process.stderr.write("this node has left the search: to take part again, repeat its command with --service\n");
+		return;
+	}
+	if (process.platform === "win32" && !isWatched()) return restartAfterCrashes(process.argv.slice(1));
+
+	restoreVariables(variablesFileOf(reportFile));
+	const hasCards = programs.length > 0;
+	const variables = Object.keys(neededVariables(process.env, { hasCards }));
+	// The file of --config may name another folder by now.
+	let mark = earlier !== undefined && earlier.folder === folder ? recordedMark(earlier) : undefined;
+	const paths = [process.execPath, resolve(process.argv[1]!), process.cwd(), ...(service.files ?? [])].filter((path) =>
+		existsSync(path),
+	);
+	let lastState: Report["state"];
+	const report = (state: Report["state"], error?: string): Report => {
+		const current = { pid: process.pid, state, error, folder, mark, paths, hasCards, variables, version: VERSION };
+		lastState = state;
+		writeReport(reportFile, current);
+		return current;
+	};
+	const starting = report("starting", earlier?.error);
+	process.on("exit", (code) => {
+		if (code === 0 && lastState === "running") report("ended");
+	});
+	if (process.platform === "win32") obeyStopRequests(reportFile);
+	restartAfterUpgrade();
+	try {
+		const missing = findMissingData(kind, starting);
+		if (missing !== undefined) throw new CommandError(`${missing}: ${MISSING_DATA_REMEDY}`);
+		if (mark === undefined && hasCards) await checkCards(programs);
+		await run((state) => {
+			if (state === "running") mark = markOf(nodeFolder);
+			if (state === "running" && nice === LOWEST_PRIORITY) lowerPriority(kind);
+			report(state);
+		});
+	} catch (error) {
+		report("failed", (error as Error).message);
+		throw error;
+	}
+}
+
+/** A self-test that a program has passed in the terminal says nothing about the service's environment. */
+async function checkCards(commands: readonly string[]): Promise<void> {
+	const { findFailingProgram } = await import("../../hunting/cards/trial.ts");
+	const problem = await findFailingProgram(commands);
+	if (problem === undefined) return;
+	throw new CommandError(`${problem}; if it works in a terminal, set the variables that it needs in a wrapper script`);
+}
+
+function lowerPriority(kind: ServiceKind): void {
+	try {
+		managerOf(kind).lowerPriority?.();
+	} catch (error) {
+		process.stderr.write(`the service may slow other programs down, because ${(error as Error).message}\n`);
+	}
+}
