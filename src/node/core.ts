@@ -6,12 +6,15 @@ import type { NodeInput } from "../protocol/events.ts";
 import type { Node } from "../protocol/node.ts";
 import type { ProtocolStatus } from "../protocol/status.ts";
 import type { SoloInput, SoloOutput, SoloSearch } from "../search/alone.ts";
+import { recordsOf } from "../search/batch.ts";
 import { isPrimeEntry } from "../search/knowledge/evaluation.ts";
 import type { Column } from "../search/knowledge/exponent-states.ts";
 import { isByProof } from "../search/knowledge/table.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
+import type { ResultRecord } from "../search/record.ts";
 import type { SharedInput, SharedOutput } from "../search/shared/events.ts";
 import { type ExponentStatus, exponentStatus } from "../search/shared/exponent-status.ts";
+import { type PrimeClaim, primeClaims } from "../search/shared/prime-claims.ts";
 import type { SharedSearch } from "../search/shared/shared-search.ts";
 import { type SharedStatus, sharedStatus } from "../search/shared/status.ts";
 import { OWN } from "../search/shared/checks/trust.ts";
@@ -92,6 +95,23 @@ export class Core {
 		return this.#shared && exponentStatus(this.#shared, now, exponent);
 	}
 
+	/** The protocol may have tested a prime without the search. Empty unless the search is shared. */
+	primeClaims(): PrimeClaim[] {
+		const { primes } = this.#node.base;
+		return (this.#shared === null ? [] : primeClaims(this.#shared)).map((claim) =>
+			primes.isTested(claim.exponent) ? { ...claim, isVerifiedHere: true } : claim,
+		);
+	}
+
+	isFetchingProof(exponent: number): boolean {
+		return this.#shared?.isFetchingProof(exponent) === true;
+	}
+
+	/** The last batch of this node's journal that a peer has received in this run; 0 if none. */
+	get deliveredSeq(): number {
+		return this.#shared?.journals.deliveredSeq ?? 0;
+	}
+
 	/** Whether the node only finishes its begun tests. Once it has, `isDone` becomes true. */
 	get isLeaving(): boolean {
 		return this.#shared?.isLeaving === true;
@@ -127,6 +147,11 @@ export class Core {
 	/** The records that wait to be signed; null unless the search is shared. */
 	get unpublishedRecords(): number | null {
 		return this.#shared?.journals.writer.pendingCount ?? null;
+	}
+
+	/** The results among them. */
+	get unpublishedResults(): ResultRecord[] {
+		return recordsOf({ records: this.#shared?.journals.writer.pending ?? [] });
 	}
 
 	/** Whether further imported factors may be published now. False unless the search is shared. */

@@ -29,7 +29,7 @@ export type Input =
 	| Only<SharedInput, "restored-records" | "files-found" | "loaded" | "stop">
 	// The clock, and commands of the user. "rumour" starts a test broadcast.
 	| Only<NodeInput, "timer" | "rumour" | "sleep" | "wake-up" | "reset">
-	| Only<SharedInput, "leave" | "hold" | "drop-test" | "take-over">
+	| Only<SharedInput, "leave" | "hold" | "drop-test" | "take-over" | "download-proof">
 	// Connections
 	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found">
 	| Only<SharedInput, "drained">

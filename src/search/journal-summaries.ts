@@ -76,7 +76,20 @@ export function summarize({ key, seq, time, records }: Batch): BatchSummary {
 export class JournalSummaries {
 	readonly #byKey = new Map<string, JournalSummary>();
 	readonly #firstTests = new Map<number, PublishedTest>();
+	/** The exponents with a test or a factor, and the journal that had it first. */
+	readonly #withResult = new Map<number, JournalSummary>();
+	/** The results for which that map had no room. */
+	#furtherResults = 0;
 	#latest: ResultBatch[] = [];
+
+	/** How many exponents have a test or a factor that a member has computed. */
+	get resultCount(): number {
+		return this.#withResult.size + this.#furtherResults;
+	}
+
+	names(): { readonly key: string; readonly name: string }[] {
+		return Array.from(this.#byKey, ([key, { name }]) => ({ key, name }));
+	}
 
 	get(key: string): Readonly<JournalSummary> | undefined {
 		return this.#byKey.get(key);
@@ -103,6 +116,10 @@ export class JournalSummaries {
 		journal.factors += factored.length;
 		journal.checks += proofsChecked;
 		journal.time = Math.max(journal.time, time);
+		for (const exponent of [...tested, ...factored].filter((each) => !this.#withResult.has(each))) {
+			if (this.#withResult.size < MAX_FIRST_TESTS) this.#withResult.set(exponent, journal);
+			else this.#furtherResults++;
+		}
 		const firstTests = tested.filter((exponent) => !this.#firstTests.has(exponent));
 		if (firstTests.length + factored.length > 0) this.#addResults({ time, tested: firstTests, factored });
 		for (const [index, exponent] of tested.entries()) this.#addTest(exponent, { journal, time, shift: shifts[index]! });
@@ -115,6 +132,7 @@ export class JournalSummaries {
 		for (const [exponent, { journal }] of this.#firstTests) {
 			if (journals.has(journal)) this.#firstTests.delete(exponent);
 		}
+		for (const [exponent, journal] of this.#withResult) if (journals.has(journal)) this.#withResult.delete(exponent);
 	}
 
 	#addResults(batch: ResultBatch): void {

@@ -29,6 +29,9 @@ const FINAL_CHECKSUM_TIMING = { delayMs: 0, minIntervalMs: 200 };
 /** More would overflow the send queue of a link. The next checksum mismatch announces the rest. */
 const MAX_HEADS_AT_ONCE = MAX_JOURNALS;
 
+/** A node that is about to exit asks this often whether its last batch has arrived. */
+const CONFIRMATION_TIMING = { delayMs: 100, minIntervalMs: 1_000 };
+
 type Dependencies = Pick<Common, "emit" | "forks" | "partners" | "random" | "table">;
 
 export class Announcer {
@@ -37,6 +40,7 @@ export class Announcer {
 	readonly #changed = new Set<Journal>();
 	readonly #announcements = new Throttle(ANNOUNCE_TIMING);
 	readonly #finalChecksums = new Throttle(FINAL_CHECKSUM_TIMING);
+	readonly #confirmations = new Throttle(CONFIRMATION_TIMING);
 	#antiEntropyAt = Number.POSITIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
@@ -48,7 +52,12 @@ export class Announcer {
 	}
 
 	get timerAt(): number {
-		return Math.min(this.#announcements.dueAt, this.#antiEntropyAt, this.#finalChecksums.dueAt);
+		return Math.min(
+			this.#announcements.dueAt,
+			this.#antiEntropyAt,
+			this.#finalChecksums.dueAt,
+			this.#confirmations.dueAt,
+		);
 	}
 
 	onTimer(now: number): void {
@@ -61,6 +70,10 @@ export class Announcer {
 		if (now >= this.#finalChecksums.dueAt) {
 			this.#finalChecksums.onRun(now);
 			this.sendChecksumIfNew(partners.active());
+		}
+		if (now >= this.#confirmations.dueAt) {
+			this.#confirmations.onRun(now);
+			this.#sendChecksum(this.#unconfirmed);
 		}
 	}
 
@@ -113,6 +126,16 @@ export class Announcer {
 		if (partners.active().some(({ sentChecksum }) => sentChecksum !== table.checksum)) {
 			this.#finalChecksums.request(now);
 		}
+	}
+
+	/** A partner answers a checksum with its own, or with its head of this node's journal. */
+	askForConfirmation(now: number): void {
+		if (this.#unconfirmed.length > 0) this.#confirmations.request(now);
+	}
+
+	get #unconfirmed(): PartnerState[] {
+		const { partners } = this.#dependencies;
+		return partners.active().filter((partner) => partner.checksum !== undefined && !partners.hasOwnJournal(partner));
 	}
 
 	/**

@@ -22,7 +22,7 @@ import { forkBytes, ForkDetector } from "./fork-detector.ts";
 import { ForkedJournals } from "./forked-journals.ts";
 import { HeadCheck } from "./head-check.ts";
 import { JournalTable } from "./journal-table.ts";
-import { Partners, type PartnerState } from "./partners.ts";
+import { Partners } from "./partners.ts";
 import { Recovery } from "./recovery.ts";
 import { Server } from "./server.ts";
 import { Writer } from "./writer.ts";
@@ -54,6 +54,7 @@ export class Journals {
 	 * The partner whose link ended last. `seq`: this node's last batch then, if the partner had it.
 	 */
 	#lastPartner = { leftAt: Number.NEGATIVE_INFINITY, seq: null as number | null };
+	#deliveredToFormerPartners = 0;
 
 	constructor(ownKey: string, dependencies: JournalsDependencies) {
 		this.#dependencies = dependencies;
@@ -111,13 +112,13 @@ export class Journals {
 	}
 
 	/**
-	 * Whether every partner has, or was sent, all batches of this node's journal. A partner whose
+	 * Whether every partner has confirmed all batches of this node's journal. A partner whose
 	 * link has just ended gets the time to connect again, if there is no other.
 	 */
 	isReplicated(now: number): boolean {
 		if (this.#forkedJournals.isBusy) return false;
 		const partners = this.partners.active();
-		if (partners.length > 0) return partners.every((partner) => this.#hasOwnJournal(partner));
+		if (partners.length > 0) return partners.every((partner) => this.partners.hasOwnJournal(partner));
 		return now >= this.#lastPartner.leftAt + RECONNECT_MS || this.#lastPartner.seq === this.table.own.seq;
 	}
 
@@ -132,10 +133,13 @@ export class Journals {
 		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
 	}
 
-	/** An equal checksum of all trusted journals implies that. */
-	#hasOwnJournal(partner: PartnerState): boolean {
-		const { own, checksum } = this.table;
-		return partner.checksum === checksum || partner.heads.get(own.key) >= own.seq;
+	/** The last batch of this node's journal that any partner has had in this run. */
+	get deliveredSeq(): number {
+		const { own } = this.table;
+		const seqs = this.partners
+			.active()
+			.map((each) => (this.partners.hasOwnJournal(each) ? own.seq : each.confirmedSeq));
+		return Math.min(own.seq, Math.max(this.#deliveredToFormerPartners, ...seqs));
 	}
 
 	/** Loads what the database holds. Call this before start(). */
@@ -206,7 +210,11 @@ export class Journals {
 	onUnlinked(now: number, link: number): void {
 		const partner = this.partners.get(link);
 		if (partner?.isActive === true) {
-			this.#lastPartner = { leftAt: now, seq: this.#hasOwnJournal(partner) ? this.table.own.seq : null };
+			// A partner that exits waits for the batches that it has requested, and may not confirm them.
+			const { key, seq } = this.table.own;
+			const hasAll = this.partners.hasOwnJournal(partner) || partner.heads.get(key) >= seq;
+			this.#lastPartner = { leftAt: now, seq: hasAll ? seq : null };
+			this.#deliveredToFormerPartners = hasAll ? seq : this.deliveredSeq;
 		}
 		this.partners.remove(link);
 		this.server.onUnlinked(link);

@@ -11,7 +11,7 @@ import type { JournalTable } from "./journal-table.ts";
  */
 const MIN_UNKNOWN_KEYS = 2_048;
 
-type Table = Pick<JournalTable, "capacity" | "find" | "isNew">;
+type Table = Pick<JournalTable, "capacity" | "checksum" | "find" | "isNew" | "own">;
 
 export interface PartnerState extends Partner {
 	/** Whether the peer has sent a HAVE, which shows that it takes part in the search. */
@@ -27,6 +27,8 @@ export interface PartnerState extends Partner {
 	 * the batches that it was sent count too.
 	 */
 	readonly heads: Heads;
+	/** The last batch of this node's journal that the partner has said it has, and so has evaluated. */
+	confirmedSeq: number;
 	/** What this node has announced to the partner. */
 	readonly announcedHeads: Heads;
 	/** The latest requests that fork-detector.ts has sent to the partner, oldest first. */
@@ -50,6 +52,7 @@ export class Partners {
 			peer,
 			isActive: false,
 			heads: new Heads(table),
+			confirmedSeq: 0,
 			announcedHeads: new Heads(table),
 			forkRequests: new Map(),
 		};
@@ -73,6 +76,19 @@ export class Partners {
 		partner.checksum = sum ?? partner.checksum;
 		partner.heads.makeRoom(heads.length, Math.max(MIN_UNKNOWN_KEYS, this.#table.capacity / this.#byLink.size));
 		for (const [key, seq] of heads) partner.heads.set(key, seq);
+		const { own, checksum } = this.#table;
+		const ownHead = heads.find(([key]) => key === own.key);
+		partner.confirmedSeq = sum === checksum ? own.seq : (ownHead?.[1] ?? partner.confirmedSeq);
+	}
+
+	/**
+	 * Whether the partner has all of this node's journal. An equal checksum implies that. One that
+	 * sends no checksums cannot be asked, and is taken to have what it was sent.
+	 */
+	hasOwnJournal({ checksum, confirmedSeq, heads }: PartnerState): boolean {
+		const { own } = this.#table;
+		if (checksum === undefined) return heads.get(own.key) >= own.seq;
+		return checksum === this.#table.checksum || confirmedSeq >= own.seq;
 	}
 
 	/** The active partners. If two links lead to the same peer, only the newer one is listed. */

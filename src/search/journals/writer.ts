@@ -45,6 +45,10 @@ export class Writer {
 		return this.#pending.length;
 	}
 
+	get pending(): readonly WireRecord[] {
+		return this.#pending;
+	}
+
 	/** Restores the records that an earlier run saved because it could not write them. */
 	restore(now: number, records: readonly WireRecord[]): void {
 		this.#pending = [...this.#pending, ...records];

@@ -3,6 +3,7 @@
 // them. A state is derived again when a result arrives or the trust in a key changes. A key signs
 // the results of one node, and is identified by a small number. The caller must verify factors
 // before it adds them.
+import { dropOldest } from "../../common/drop-oldest.ts";
 import { LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
 import { FACTOR, packRecord, PACKED_NUMBERS, type ResultRecord } from "../record.ts";
@@ -17,6 +18,7 @@ import {
 	type Evaluator,
 	FIRST,
 	IRRELEVANT,
+	isPrimeEntry,
 	stateOf,
 	wrongKeysOf,
 } from "./evaluation.ts";
@@ -45,6 +47,9 @@ export interface OpenBlock extends Block {
  * further chunk, so that it does not delay messages. That is enough to find 4,096 blocks.
  */
 const MAX_QUICK_CHECKS_PER_CALL = 6_000;
+
+/** More than the number of known Mersenne primes. */
+const MAX_CLAIMED_PRIMES_PER_KEY = 64;
 
 /** Says whether to skip an exponent, or a block, which is given by its first exponent. */
 type Filter = (exponent: number) => boolean;
@@ -82,6 +87,8 @@ export class Knowledge {
 	/** The exponents of the range for which this node has a residue of its own, or a small result. */
 	readonly #testedHere = new Set<number>();
 	readonly table = new RecordTable();
+	/** The exponents that each key calls prime; the latest ones, if they are too many. */
+	readonly claimedPrimes = new Map<number, Set<number>>();
 	readonly #trusted = new Set<number>();
 	/**
 	 * Keys that were caught lying. Even their factors do not count, because factors are not verified
@@ -144,7 +151,10 @@ export class Knowledge {
 			[...this.table.exponentsOf(key)].filter((exponent) => this.states.state(exponent) === FACTORED),
 		);
 		this.table.forget(keys);
-		for (const key of keys) this.#rejected.delete(key);
+		for (const key of keys) {
+			this.#rejected.delete(key);
+			this.claimedPrimes.delete(key);
+		}
 		for (const exponent of factored) this.update(exponent);
 	}
 
@@ -258,6 +268,11 @@ export class Knowledge {
 	#onInserted(exponent: number, entry: Entry, count: number): void {
 		const isOwnResidue = entry.key === this.#evaluator.ownKey && entry.kind !== FACTOR;
 		if (isOwnResidue && this.isInRange(exponent)) this.#testedHere.add(exponent);
+		if (isPrimeEntry(entry)) {
+			const claimed = (this.claimedPrimes.get(entry.key) ?? new Set<number>()).add(exponent);
+			dropOldest(claimed, MAX_CLAIMED_PRIMES_PER_KEY);
+			this.claimedPrimes.set(entry.key, claimed);
+		}
 		const entries = count === 2 ? this.table.of(exponent) : [entry];
 		if (!entries.some(this.#evaluator.isTrusted)) return;
 		if (count === 1) this.#setState(exponent, stateOf(entry));

@@ -7,7 +7,7 @@ import type { KeyFault } from "../../common/penalties.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
 import type { PackedRecords } from "../knowledge/table.ts";
 import type { MemberStatus } from "../member-status.ts";
-import type { Proof, SharedPayload, SignedLease, Want } from "../payloads.ts";
+import type { Proof, PublishedProof, SharedPayload, SignedLease, Want } from "../payloads.ts";
 import type { Provenance } from "../provenance.ts";
 import type { FactorRecord, ListedFactor, ResidueRecord, WireRecord } from "../record.ts";
 import type { StoredAgenda } from "./stored-agenda.ts";
@@ -247,6 +247,8 @@ export type SharedInput =
 	/** The outcome is null if there is no new result of the engine that the search could use. */
 	| { readonly type: "claim-tested"; readonly exponent: number; readonly outcome: TestOutcome | null }
 	| { readonly type: "proof-checked"; readonly exponent: number; readonly verdict: ProofVerdict }
+	/** The user wants the file of a proof that this key has offered, for an export. */
+	| { readonly type: "download-proof"; readonly key: string; readonly proof: PublishedProof }
 	| { readonly type: "proof-kept"; readonly exponent: number; readonly outcome: KeepOutcome }
 	/**
 	 * Factors from an imported list, already verified by division; one for each exponent, in

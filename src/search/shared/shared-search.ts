@@ -18,7 +18,7 @@ import { Journals } from "../journals/journals.ts";
 import { CONFIRMATIONS_FOR_TRUST, isLongTest, journalCapacity, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { statusToWire } from "../member-status.ts";
 import { isNotice } from "../notices.ts";
-import type { SharedPayload } from "../payloads.ts";
+import { proofToWire, type SharedPayload } from "../payloads.ts";
 import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
 import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
 import { Agenda } from "./agenda.ts";
@@ -70,7 +70,7 @@ export class SharedSearch {
 	readonly finders: Finders;
 	readonly proofs: Proofs;
 	readonly #relay: ProofRelay;
-	/** The part that downloads proof files: a node without workers only passes them on. */
+	/** The part that downloads proof files: a node without workers checks only those of primes. */
 	readonly #proofTaker: Proofs | ProofRelay;
 	readonly #republish: (batches: readonly Batch[]) => void;
 	readonly mistakes: Mistakes;
@@ -154,7 +154,12 @@ export class SharedSearch {
 			leases: this.scheduler.leases,
 			isTestedHere: (exponent) => this.evidence.isTestedHere(exponent),
 		});
-		this.proofs = new Proofs({ ...common, evidence: this.evidence });
+		this.proofs = new Proofs({
+			...common,
+			evidence: this.evidence,
+			isOutOfWork: () =>
+				to !== null && this.isSearching && this.takesNewTests && this.tests.size === 0 && this.scheduler.own.isEmpty,
+		});
 		this.#relay = new ProofRelay({ ...common, evidence: this.evidence });
 		this.#proofTaker = options.workers > 0 ? this.proofs : this.#relay;
 		this.#republish = (batches) =>
@@ -179,6 +184,8 @@ export class SharedSearch {
 			...common,
 			evidence,
 			proofs,
+			proofTaker: this.#proofTaker,
+			hasOpenQuestions: () => this.#callbacks.size > 0,
 			scheduler: this.scheduler,
 			small: this.small,
 			tests: this.tests,
@@ -271,6 +278,11 @@ export class SharedSearch {
 		return this.journals.table.own.bytes < MAX_UNTRUSTED_BYTES_PER_KEY - BYTES_FOR_RESIDUES;
 	}
 
+	/** Whether a proof for the exponent is being downloaded or checked. */
+	isFetchingProof(exponent: number): boolean {
+		return this.#proofTaker.isFetching(exponent);
+	}
+
 	/** Whether this node may exit. */
 	get isDone(): boolean {
 		return this.#isLoaded && this.#termination.mayExit(this.#now);
@@ -352,8 +364,14 @@ export class SharedSearch {
 			case "shared-message":
 				return this.#onMessage(now, input.from, input.message);
 			case "proof-checked": {
-				const consequences = proofs.onChecked(now, input.exponent, input.verdict);
+				const consequences = this.#proofTaker.onChecked(now, input.exponent, input.verdict);
 				return consequences && this.#apply(now, consequences);
+			}
+			case "download-proof": {
+				const journal = journals.table.find(input.key);
+				return (
+					journal && this.#proofTaker.download(now, { key: journal.number, time: 0, record: proofToWire(input.proof) })
+				);
 			}
 			case "proof-kept":
 				return this.#relay.onKept(now, input.exponent, input.outcome);

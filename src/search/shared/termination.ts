@@ -1,12 +1,15 @@
 // Detects the end of a shared search with an upper bound, and decides when this node may exit. The
 // range is settled once every exponent is resolved and this node has done its final double checks.
-// It then finishes the tests that it has begun, and stays while partners fetch its proofs.
+// It then finishes the tests that it has begun, and stays while proofs are needed: its own by others,
+// or that of a prime by itself.
 //
 // If it left at once, the last results could be lost. So for up to a minute it also waits until it
-// is idle, no other node holds a lease (a reservation of exponents), and each partner has been sent
-// this node's whole journal (the signed log of its results). So that the others can exit too, it
-// gives up its lease and confirms what it has received.
+// is idle, no other node holds a lease (a reservation of exponents), and each partner has confirmed
+// this node's whole journal (the signed log of its results). Nodes that end together have the same
+// journals, because of the order of their messages: a node that a batch gives more to check takes a
+// lease before it confirms the batch, and announces its last batch before it gives the lease up.
 import type { SoloSearch } from "../alone.ts";
+import { blockOf } from "../blocks.ts";
 import type { Evidence } from "./checks/evidence.ts";
 import { event, type SharedEventOutput } from "./events.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
@@ -22,6 +25,10 @@ export const PROOF_EXIT_TIMEOUT_MS = 6 * 3_600_000;
 interface Dependencies extends Pick<PartDependencies, "journals" | "options"> {
 	readonly evidence: Evidence;
 	readonly proofs: Proofs;
+	/** The part that downloads proof files on this node. */
+	readonly proofTaker: Pick<Proofs, "hasUrgentWork" | "holdsFiles">;
+	/** Whether a signature is being checked, or an answer for a partner being read. */
+	readonly hasOpenQuestions: () => boolean;
 	readonly scheduler: Scheduler;
 	readonly small: SoloSearch;
 	readonly tests: RunningTests;
@@ -71,19 +78,28 @@ export class Termination {
 	 * the range, but only once.
 	 */
 	update(now: number): SharedEventOutput[] {
-		const { evidence, isLeaving, isStopped, journals, options, scheduler, tests } = this.#dependencies;
+		const { evidence, isLeaving, isStopped, journals, options, proofs, scheduler, tests } = this.#dependencies;
 		const { from, to } = options;
 		// The timeout starts even while other checks run. Otherwise a liar could keep this node here
 		// forever, by provoking one after another.
 		const isDone = this.#isSettled && !(scheduler.begun.hasOwnTest && this.#mayHaveTests);
 		const hasLeft = isLeaving() && tests.size === 0 && (!scheduler.begun.hasOwnTest || options.workers === 0);
 		this.#doneSince = isDone || hasLeft ? (this.#doneSince ?? now) : null;
-		if (to === null || !this.#isResolved) return [];
-		const checking = isStopped() ? undefined : (tests.oldest ?? evidence.checks.doubleChecks.owedFinal);
+		const isWaiting = now - (this.#doneSince ?? now) < EXIT_TIMEOUT_MS;
+		if (this.#doneSince !== null && isWaiting) journals.announcer.askForConfirmation(now);
+		if (to === null) return [];
+		const isResolved = this.#isResolved;
+		if (!isResolved && !scheduler.own.isEmpty) return [];
+		const owed = isResolved ? evidence.checks.doubleChecks.owedFinal : proofs.awaited;
+		const checking = isStopped() ? undefined : (tests.oldest ?? owed);
 		if (checking !== undefined) scheduler.own.holdForCheck(now, checking);
 		if (!this.isFinished) return [];
-		if (checking === undefined) scheduler.own.releaseFinished(now);
-		if (now - (this.#doneSince ?? now) < EXIT_TIMEOUT_MS) journals.announcer.onRangeResolved(now);
+		if (checking === undefined) {
+			const hasLease = (scheduler.own.lease?.cells.length ?? 0) > 0;
+			if (hasLease) journals.announcer.sendChecksumIfNew(journals.partners.active());
+			scheduler.own.releaseFinished(now);
+		}
+		if (isWaiting) journals.announcer.onRangeResolved(now);
 		// A node without workers skips the small exponents, which may leave nothing of its range.
 		if (this.#isReported || from > to) return [];
 		this.#isReported = true;
@@ -95,13 +111,25 @@ export class Termination {
 	 * new one.
 	 */
 	mayExit(now: number): boolean {
-		const { isLeaving, journals, proofs, scheduler } = this.#dependencies;
+		const { hasOpenQuestions, isLeaving, journals, proofs, scheduler, tests } = this.#dependencies;
 		if (this.#doneSince === null || journals.isKeyUnusable) return false;
-		if (now - this.#doneSince < PROOF_EXIT_TIMEOUT_MS && proofs.own.areWanted(now)) return false;
+		if (now - this.#doneSince < PROOF_EXIT_TIMEOUT_MS && this.#areProofsNeeded(now)) return false;
 		if (now - this.#doneSince >= EXIT_TIMEOUT_MS) return true;
 		const awaitsOthers = !isLeaving() && scheduler.leases.active.size > 0;
-		const isAnybodyBusy = this.#mayHaveTests || proofs.isBusy(now) || awaitsOthers;
-		if (journals.writer.pendingCount > 0 || isAnybodyBusy) return false;
+		const isAnybodyBusy = this.#mayHaveTests || tests.oldest !== undefined || proofs.isBusy(now) || awaitsOthers;
+		if (journals.writer.pendingCount > 0 || isAnybodyBusy || hasOpenQuestions()) return false;
 		return !journals.fetcher.isBehind && journals.isReplicated(now);
+	}
+
+	/**
+	 * A node that still leases a part of the finished range is checking results, and may need any
+	 * proof. It has not come to trust their keys, or has drawn them for a double check.
+	 */
+	#areProofsNeeded(now: number): boolean {
+		const { isLeaving, journals, options, proofs, proofTaker, scheduler } = this.#dependencies;
+		if (proofs.own.areWanted(now) || (!isLeaving() && proofTaker.hasUrgentWork(now))) return true;
+		if (!this.#isResolved || journals.partners.active().length === 0) return false;
+		const isInRange = (start: number): boolean => blockOf(start).end > options.from && start <= (options.to ?? start);
+		return scheduler.leases.held().some(({ blocks }) => blocks.some(isInRange)) && proofTaker.holdsFiles;
 	}
 }

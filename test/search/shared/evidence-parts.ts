@@ -63,7 +63,7 @@ export class Parts {
 		};
 		this.evidence = new Evidence(dependencies);
 		this.dependencies = { ...dependencies, evidence: this.evidence };
-		this.proofs = new Proofs(this.dependencies);
+		this.proofs = new Proofs({ ...this.dependencies, isOutOfWork: () => false });
 		if (hasPartner) this.connect();
 	}
 
@@ -128,7 +128,7 @@ export class Parts {
 	}
 
 	restartProofs(): void {
-		this.proofs = new Proofs(this.dependencies);
+		this.proofs = new Proofs({ ...this.dependencies, isOutOfWork: () => false });
 		this.proofs.restore(this.now, this.#notices, []);
 	}
 

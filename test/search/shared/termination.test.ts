@@ -327,3 +327,38 @@ it("a node sends the batches that Sleep has held back before it exits", () => {
 	node.pass(3 * SECOND);
 	expect([partner.got("RESULT").length, node.core.isDone]).toEqual([1, true]);
 });
+
+it("a node asks a partner whether its last batch has arrived, since that may give the partner more to check", () => {
+	const node = lastTest();
+	const ann = node.partner({ sum: 1 });
+	node.finish();
+	ann.send("WANT", [[node.key, 1, 1]]);
+	node.pass(SECOND);
+	node.clear();
+	node.pass(2 * SECOND);
+	expect(node.core.isDone).toBe(false);
+	ann.have({ heads: ann.got("HAVE").at(-1).data.heads });
+	expect([node.core.isDone, node.core.deliveredSeq]).toEqual([true, 1]);
+});
+
+it("a node announces its last batch before it gives up its lease", () => {
+	const node = lastTest();
+	node.partner();
+	node.clear();
+	node.finish();
+	const sent = node.of("send").map(({ message }) => message);
+	expect(sent).toMatchObject([
+		{ msg_type: "HAVE", data: { heads: [[node.key, 1, expect.any(String)]] } },
+		{ msg_type: "LEASE", data: [{ cells: [] }] },
+	]);
+});
+
+it("a node holds a lease while it tests a peer's claim, whose result its partners should get", () => {
+	const node = lastTest();
+	const ann = node.partner();
+	node.finish();
+	node.pass(SECOND);
+	ann.send("PRIME", 9_689);
+	expect(node.of("check")).toHaveLength(1);
+	expect(ann.got("LEASE").at(-1).data[0]!.cells).toHaveLength(1);
+});

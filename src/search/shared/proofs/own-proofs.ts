@@ -20,10 +20,14 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "journals"> {
  */
 const LINGER = { ms: 60_000, slowChecks: 3 };
 
+/** After the last piece of a file, a partner checks its hash before it asks for the next one. */
+const NEXT_FILE_MS = 3_000;
+
 export class OwnProofs {
 	readonly #dependencies: Dependencies;
 	/** By exponent, until it is double-checked or factored. */
 	readonly #proofs = new Map<number, PublishedProof>();
+	#hasOffered = false;
 	/** When this node last offered a proof, or sent a piece of one. */
 	#activeAt = Number.NEGATIVE_INFINITY;
 	/** Until then a partner is expected to ask for the next piece of a file. */
@@ -33,8 +37,14 @@ export class OwnProofs {
 		this.#dependencies = dependencies;
 	}
 
+	/** Whether this node has ever offered a proof. */
+	get isProver(): boolean {
+		return this.#hasOffered;
+	}
+
 	add(now: number, proof: PublishedProof): void {
 		this.#activeAt = now;
+		this.#hasOffered = true;
 		dropOldest(this.#proofs.set(proof.exponent, proof), MAX_OFFERS);
 	}
 
@@ -43,7 +53,7 @@ export class OwnProofs {
 		if (piece === "") return;
 		const isLast = piece.length < base64Length(PROOF_PIECE_BYTES);
 		this.#activeAt = now;
-		this.#downloadingUntil = isLast ? now : now + WANT_TIMEOUT_MS;
+		this.#downloadingUntil = now + (isLast ? NEXT_FILE_MS : WANT_TIMEOUT_MS);
 	}
 
 	/** Whether a partner is downloading a file from this node, or is likely to begin. */

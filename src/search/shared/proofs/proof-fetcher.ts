@@ -26,8 +26,8 @@ const MAX_INTERRUPTED = MAX_CONCURRENT_PROOFS;
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
 	readonly journals: Pick<Journals, "partners">;
-	/** Set if the files are only passed on (proof-relay.ts). */
-	readonly isHashOnly?: true;
+	/** Whether the file is only passed on (proof-relay.ts). Default: none is. */
+	readonly isHashOnly?: (exponent: number) => boolean;
 }
 
 type OnFailure = (now: number, exponent: number, receivedBytes: number) => void;
@@ -109,7 +109,7 @@ export class ProofFetcher {
 		if (storedBytes !== proof.bytes) return this.#tryNextPartner(now, download);
 		// A restart has interrupted the check, which needs no partner to continue.
 		download.receivedBytes = storedBytes;
-		this.#check(now, proof);
+		this.check(now, proof);
 	}
 
 	/** Whether a partner has been found that has the file. */
@@ -146,12 +146,14 @@ export class ProofFetcher {
 			download.receivedBytes += expectedBytes;
 			download.hasPieces = download.isDelivering = true;
 			if (download.receivedBytes < proof.bytes) return this.#requestPiece(now, download, source);
-			return this.#check(now, proof);
+			return this.check(now, proof);
 		}
 	}
 
-	#check(now: number, { exponent, hash }: PublishedProof): void {
-		const { emit, isHashOnly } = this.#dependencies;
+	/** Has the engine check a file that is complete. */
+	check(now: number, { exponent, hash }: PublishedProof): void {
+		const { emit } = this.#dependencies;
+		const isHashOnly = this.#dependencies.isHashOnly?.(exponent) === true;
 		this.awaitingVerdict.set(exponent, now);
 		emit({ type: "check-proof", exponent, hash, ...(isHashOnly && { isHashOnly }) });
 	}

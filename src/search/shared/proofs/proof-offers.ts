@@ -41,6 +41,13 @@ export function awaitsRetry(now: number, { failedDownloads, turnAt }: Offer): bo
 	return failedDownloads > 0 && typeof turnAt === "number" && now < turnAt;
 }
 
+/** A long check is worthwhile only if it saves nearly the whole test. */
+export function savesTest(secondsPerTest: number, power: number): boolean {
+	const fractionOfTest = 2 ** -power;
+	const isQuick = 1_000 * secondsPerTest * fractionOfTest <= MAX_TRUST_CHECK_MS;
+	return isQuick || fractionOfTest <= MAX_LONG_CHECK_FRACTION;
+}
+
 export class ProofOffers {
 	readonly #dependencies: Dependencies;
 	/** At most one for each key and exponent, the oldest first. */
@@ -78,14 +85,14 @@ export class ProofOffers {
 	/**
 	 * The offer that a notice makes; undefined if it makes none, or the proof is not worth checking.
 	 */
-	read(now: number, { key, time, record }: Notice): Offer | undefined {
+	read(now: number, { key, time, record }: Notice, { isAnyPower = false } = {}): Offer | undefined {
 		const { evidence, journals, unixMs } = this.#dependencies;
 		const proof = proofIn(record);
 		if (proof === undefined || key === OWN || evidence.trust.isRejected(key)) return undefined;
 		const res64 =
 			evidence.knowledge.records(proof.exponent).find((result) => result.key === key && result.kind === "PRP")?.res64 ??
 			null;
-		if (res64 === null || !this.#isWorthChecking(proof)) return undefined;
+		if (res64 === null || !(isAnyPower || this.#isWorthChecking(proof))) return undefined;
 		// An offer from far in the future counts as old, since each restart would make it new again.
 		const offeredAt = 1_000 * time > unixMs(now) + DAY_MS ? 0 : Math.min(1_000 * time, unixMs(now));
 		const journal = journals.table.get(key);
@@ -177,12 +184,9 @@ export class ProofOffers {
 		return this.#byExponent.get(exponent) ?? [];
 	}
 
-	/** A long check is worthwhile only if it saves nearly the whole test. */
 	#isWorthChecking({ exponent, power }: PublishedProof): boolean {
 		const { evidence, secondsPerTest } = this.#dependencies;
 		if (["none", "refuted", "factored"].includes(evidence.knowledge.state(exponent))) return false;
-		const fractionOfTest = 2 ** -power;
-		const isQuick = 1_000 * secondsPerTest(exponent) * fractionOfTest <= MAX_TRUST_CHECK_MS;
-		return isQuick || fractionOfTest <= MAX_LONG_CHECK_FRACTION;
+		return savesTest(secondsPerTest(exponent), power);
 	}
 }

@@ -1,25 +1,35 @@
 // Stores and forwards proof files on a node without workers, so that nodes that are never switched
 // on together can check each other's tests. It downloads the files that journals offer, and keeps
-// those that have the offered hash. It does not check the proofs, and publishes nothing about them.
-import { MAX_CONCURRENT_PROOFS } from "../../limits.ts";
+// those that have the offered hash. It checks only the proofs of primes, one at a time, and publishes
+// nothing about the others.
+import { isKnownMersenne } from "../../exponents.ts";
+import { MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../../limits.ts";
 import type { Notice } from "../../notices.ts";
 import { proofIn, type PublishedProof } from "../../payloads.ts";
+import { isResidueOfPrime } from "../../record.ts";
+import type { Consequences } from "../checks/consequences.ts";
 import type { Evidence } from "../checks/evidence.ts";
-import type { Journal, KeepOutcome, PartialDownload } from "../events.ts";
+import type { Journal, KeepOutcome, PartialDownload, ProofVerdict } from "../events.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
+import { savesTest } from "./proof-offers.ts";
 
 /** When there are twice as many offers, each key keeps an equal share of this many: its newest. */
 const KEPT_OFFERS = 1_024;
 /** A failed download is repeated after a delay that doubles, or when a partner connects. */
 const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
 
-interface Dependencies extends Pick<PartDependencies, "ask" | "emit" | "journals" | "options" | "random"> {
-	readonly evidence: Pick<Evidence, "knowledge">;
+interface Dependencies extends Pick<
+	PartDependencies,
+	"ask" | "emit" | "journals" | "options" | "random" | "secondsPerTest"
+> {
+	readonly evidence: Pick<Evidence, "isTestedHere" | "knowledge" | "onProofChecked">;
 }
 
 interface Offer extends PublishedProof {
 	readonly journal: Journal;
+	/** The residue, if the proof is that of a prime and has yet to be checked; otherwise null. */
+	primeResidue: string | null;
 	/** Stays set when the file is deleted for lack of room, so that it is not fetched again. */
 	isStored: boolean;
 	failures: number;
@@ -33,10 +43,34 @@ export class ProofRelay {
 	#offers: Offer[] = [];
 	/** The offers whose files are being fetched, by exponent. */
 	readonly #running = new Map<number, Offer>();
+	/** Anybody can claim a prime, so a check that confirms none is followed by a pause. */
+	#checksPausedUntil = Number.NEGATIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
-		this.fetcher = new ProofFetcher({ ...dependencies, isHashOnly: true }, this.#onFailure.bind(this));
+		const isHashOnly = (exponent: number): boolean => this.#running.get(exponent)!.primeResidue === null;
+		this.fetcher = new ProofFetcher({ ...dependencies, isHashOnly }, this.#onFailure.bind(this));
+	}
+
+	get holdsFiles(): boolean {
+		return this.#offers.some(({ isStored }) => isStored);
+	}
+
+	/** Whether it is fetching or checking a file, or is about to. */
+	hasUrgentWork(now: number): boolean {
+		return this.#running.size > 0 || this.#due(now).some(({ failures }) => failures === 0);
+	}
+
+	isFetching(exponent: number): boolean {
+		return this.#running.has(exponent);
+	}
+
+	/** Fetches the file now, even if there is no room to keep it for long. */
+	download(now: number, notice: Notice): void {
+		const offer = this.#read(now, notice);
+		if (offer === undefined || this.#running.has(offer.exponent)) return;
+		if ([...this.#running.values()].some(({ hash }) => hash === offer.hash)) return;
+		this.#start({ ...offer, primeResidue: null });
 	}
 
 	/** After a restart, takes up the stored offers and the downloads that were interrupted. */
@@ -45,14 +79,13 @@ export class ProofRelay {
 		this.fetcher.restore(downloads, (hash) => this.#offers.some((offer) => offer.hash === hash));
 	}
 
-	onNotice(now: number, { key, record }: Notice): void {
-		const proof = proofIn(record);
-		if (proof === undefined) return;
-		const journal = this.#dependencies.journals.table.get(key);
-		this.#offers.push({ ...proof, journal, isStored: false, failures: 0, retryAt: now });
+	onNotice(now: number, notice: Notice): void {
+		const offer = this.#read(now, notice);
+		if (offer === undefined) return;
+		this.#offers.push(offer);
 		if (this.#offers.length < 2 * KEPT_OFFERS) return;
 		const kept = new Set(this.#byPriority().slice(0, KEPT_OFFERS));
-		this.#offers = this.#offers.filter((offer) => kept.has(offer));
+		this.#offers = this.#offers.filter((each) => kept.has(each));
 	}
 
 	onNewPartner(now: number): void {
@@ -76,41 +109,99 @@ export class ProofRelay {
 		this.#onStored(now, exponent);
 	}
 
-	/** Only files that have arrived use up room, because an offer costs nothing. */
-	#startDownloads(now: number): void {
-		const { journals, options } = this.#dependencies;
-		if (journals.partners.active().length === 0) return;
-		let room = options.relayedProofBytes ?? 0;
-		for (const offer of this.#byPriority()) {
-			if (offer.isStored) room -= offer.bytes;
-			else if (offer.bytes <= room && now >= offer.retryAt && this.#hasFreeSlot(offer)) this.#start(offer);
+	/** The engine has checked the proof of a prime. */
+	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
+		const offer = this.#running.get(exponent)!;
+		const checkMs = now - this.fetcher.awaitingVerdict.get(exponent)!;
+		if (verdict.type === "wrong-file" || verdict.type === "failed") {
+			// A stored file that is damaged has to be fetched again.
+			if (offer.isStored && verdict.type === "wrong-file") this.#discard(offer);
+			if (verdict.type === "failed") this.#checksPausedUntil = now + PAUSE_FACTOR * checkMs;
+			return this.onKept(now, exponent, offer.isStored ? "failed" : verdict.type);
 		}
+		const claimed = offer.primeResidue!;
+		const proved = verdict.type === "holds" ? verdict.res64 : null;
+		offer.primeResidue = null;
+		if (proved !== claimed) this.#checksPausedUntil = now + PAUSE_FACTOR * checkMs;
+		if (proved === null) this.#discard(offer);
+		const consequences = this.#dependencies.evidence.onProofChecked(now, offer.journal, exponent, claimed, proved);
+		this.onKept(now, exponent, "kept");
+		return consequences;
 	}
 
-	/** The useful offers: the newest of each key, then the second newest of each, and so on. */
+	#read(now: number, { key, record }: Notice): Offer | undefined {
+		const { evidence, journals, secondsPerTest } = this.#dependencies;
+		const proof = proofIn(record);
+		if (proof === undefined) return undefined;
+		const { exponent, power } = proof;
+		const claim = evidence.knowledge
+			.records(exponent)
+			.find((result) => result.key === key && result.kind === "PRP" && isResidueOfPrime("PRP", result.res64));
+		const primeResidue = savesTest(secondsPerTest(exponent), power) ? (claim?.res64 ?? null) : null;
+		return { ...proof, journal: journals.table.get(key), primeResidue, isStored: false, failures: 0, retryAt: now };
+	}
+
+	#discard({ hash }: Offer): void {
+		this.#dependencies.emit({ type: "drop-proof", hash });
+	}
+
+	#startDownloads(now: number): void {
+		for (const offer of this.#due(now)) if (this.#hasFreeSlot(offer)) this.#start(offer);
+	}
+
+	/**
+	 * The offers whose turn has come. Only files that have arrived use up room, because an offer costs
+	 * nothing. The proof of a new prime needs no room, and no partner if it is on the disk already.
+	 */
+	#due(now: number): Offer[] {
+		const { evidence, journals, options } = this.#dependencies;
+		const hasPartners = journals.partners.active().length > 0;
+		const due: Offer[] = [];
+		let room = options.relayedProofBytes ?? 0;
+		for (const offer of this.#byPriority()) {
+			const { exponent, bytes, isStored, retryAt } = offer;
+			const isRunning = this.#running.get(exponent) === offer;
+			if (offer.primeResidue !== null && !isRunning && evidence.isTestedHere(exponent)) offer.primeResidue = null;
+			const isPrime = offer.primeResidue !== null;
+			if (isStored) room -= bytes;
+			if (isStored || now < retryAt || (isPrime && now < this.#checksPausedUntil)) continue;
+			if ((isPrime && !isKnownMersenne(exponent)) || (hasPartners && bytes <= room)) due.push(offer);
+		}
+		return due;
+	}
+
+	/** The useful offers: those of primes, then the newest of each key, then its second newest, and so on. */
 	#byPriority(): Offer[] {
 		const { knowledge } = this.#dependencies.evidence;
 		const useful = this.#offers.filter(
 			({ exponent, journal }) => journal.trust === "trusted" && knowledge.needsResidue(exponent),
 		);
 		const ranked = [...Map.groupBy(useful, ({ journal }) => journal).values()].flatMap((ofKey) =>
-			ofKey.map((offer, index) => ({ offer, rank: ofKey.length - index })),
+			ofKey.map((offer, index) => ({ offer, rank: offer.primeResidue === null ? ofKey.length - index : 0 })),
 		);
 		return ranked.sort((a, b) => a.rank - b.rank).map(({ offer }) => offer);
 	}
 
-	/** Each key gets one slot, so that a slow one does not hold up the others. */
-	#hasFreeSlot({ exponent, hash, journal }: Offer): boolean {
-		if (this.#running.size >= MAX_CONCURRENT_PROOFS || this.#running.has(exponent)) return false;
-		return ![...this.#running.values()].some((other) => other.journal === journal || other.hash === hash);
+	/**
+	 * Each key gets one slot, so that a slow one does not hold up the others. Primes share a slot of
+	 * their own, since a check takes hours.
+	 */
+	#hasFreeSlot({ exponent, hash, journal, primeResidue }: Offer): boolean {
+		const running = [...this.#running.values()];
+		if (running.length >= MAX_CONCURRENT_PROOFS || this.#running.has(exponent)) return false;
+		const takesSlot = (other: Offer): boolean =>
+			other.primeResidue === null ? primeResidue === null && other.journal === journal : primeResidue !== null;
+		return !running.some((other) => other.hash === hash || takesSlot(other));
 	}
 
-	/** An earlier run may have stored the file. */
+	/** An earlier run may have stored the file, without checking it. */
 	#start(offer: Offer): void {
 		this.#running.set(offer.exponent, offer);
 		this.#dependencies.ask({ type: "read-piece", hash: offer.hash, at: 0 }, (now, { bytes }) => {
-			if (bytes === "") this.fetcher.start(now, offer);
-			else this.#onStored(now, offer.exponent);
+			if (bytes === "") return this.fetcher.start(now, offer);
+			if (offer.primeResidue === null) return this.#onStored(now, offer.exponent);
+			offer.isStored = true;
+			this.fetcher.check(now, offer);
 		});
 	}
 
@@ -123,6 +214,7 @@ export class ProofRelay {
 	#onFailure(now: number, exponent: number): void {
 		const offer = this.#running.get(exponent)!;
 		this.#running.delete(exponent);
+		offer.isStored = false;
 		offer.retryAt = now + Math.min(RETRY.firstMs * 2 ** offer.failures++, RETRY.maxMs);
 	}
 }

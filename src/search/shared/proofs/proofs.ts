@@ -27,6 +27,8 @@ interface Dependencies extends Omit<
 	"activeTrustedCount" | "ask" | "hash" | "isFactor" | "options" | "shareDone" | "sign"
 > {
 	readonly evidence: Evidence;
+	/** Whether this node searches a range with an end, and has found nothing in it to test. */
+	readonly isOutOfWork: () => boolean;
 }
 
 /**
@@ -45,10 +47,10 @@ const FIRST_PARTNER_TIMEOUT_MS = 60_000;
 
 interface Job {
 	/**
-	 * turn: it is this node's turn. begun: the proof would save the rest of a long test. Otherwise the
-	 * reason for the check that this job replaces.
+	 * turn: it is this node's turn. begun: the proof would save the rest of a long test. export: the
+	 * owner wants the file. Otherwise the reason for the check that this job replaces.
 	 */
-	readonly reason: CheckReason | "begun" | "turn";
+	readonly reason: CheckReason | "begun" | "export" | "turn";
 	/** The proof that is being downloaded or checked; null while the job waits. */
 	readonly started: Offer | null;
 }
@@ -83,6 +85,39 @@ export class Proofs {
 		const isSoon = (offer: Offer): boolean =>
 			this.#isTurnAt(now + QUICK_TURN_MS, offer) && offer.failedDownloads < LOST.downloads;
 		return this.#jobs.size > 0 || [...this.#offers.all].some(isSoon);
+	}
+
+	get holdsFiles(): boolean {
+		return this.own.isProver || [...this.#offers.all].some((offer) => this.#isResolvedHere(offer));
+	}
+
+	/** Whether the proof of a prime is being checked, or is about to be. */
+	hasUrgentWork(now: number): boolean {
+		return [...this.#offers.all].some((offer) => {
+			if (!isResidueOfPrime("PRP", offer.res64) || !this.#offers.needsCheck(offer)) return false;
+			const isDue = offer.failedDownloads === 0 && this.#isTurnAt(now + QUICK_TURN_MS, offer);
+			return isDue || this.#jobs.get(offer.exponent)?.started === offer;
+		});
+	}
+
+	/** An exponent whose proof this node needs in order to finish its range, and may still get. */
+	get awaited(): number | undefined {
+		if (!this.#dependencies.isOutOfWork()) return undefined;
+		return [...this.#offers.all].find((offer) => offer.failedDownloads === 0 && this.#holdsUpRange(offer))?.exponent;
+	}
+
+	isFetching(exponent: number): boolean {
+		return this.#jobs.has(exponent);
+	}
+
+	/** Downloads and checks the proof now, whoever else has checked it. */
+	download(now: number, notice: Notice): void {
+		const offer = this.#offers.read(now, notice, { isAnyPower: true });
+		if (offer === undefined || this.#jobs.has(offer.exponent)) return;
+		if (this.fetcher.awaitingVerdict.has(offer.exponent)) return;
+		if ([...this.#jobs.values()].some(({ started }) => started?.hash === offer.hash)) return;
+		this.#jobs.set(offer.exponent, { reason: "export", started: offer });
+		this.fetcher.start(now, offer);
 	}
 
 	/** Whether several attempts to download a proof of the exponent have failed. */
@@ -189,8 +224,8 @@ export class Proofs {
 		if (this.failedBefore.has(exponent) && !this.#offers.hasTrusted(exponent)) return false;
 		const job = this.#jobs.get(exponent);
 		// The other reasons can end at another key's will, and they return by themselves.
-		const isDoubleCheck = job?.reason === "double-check";
-		this.#jobs.set(exponent, { reason: isDoubleCheck ? job.reason : reason, started: job?.started ?? null });
+		const isKept = job?.reason === "double-check" || job?.reason === "export";
+		this.#jobs.set(exponent, { reason: isKept ? job.reason : reason, started: job?.started ?? null });
 		return true;
 	}
 
@@ -218,6 +253,7 @@ export class Proofs {
 		const slowTurns = this.#slowTurns(now);
 		for (const offer of this.#offers.all) {
 			if (offer.turnAt === "unscheduled" && knowsPeers) offer.turnAt = now + this.#turns.waitMs(offer);
+			if (offer.failedDownloads === 0 && this.#holdsUpRange(offer)) offer.turnAt = now;
 			if (this.#isTurnAt(now, offer) && !this.#jobs.has(offer.exponent)) this.#takeTurn(now, offer, slowTurns);
 		}
 		this.own.onTick();
@@ -238,6 +274,7 @@ export class Proofs {
 		if (job === undefined || job.started === null) return;
 		const { started: offer, reason } = job;
 		if (verdict.type === "wrong-file") return this.fetcher.onWrongFile(now, exponent);
+		if (verdict.type === "failed" && reason === "export") return this.#endJob(exponent);
 		if (verdict.type === "failed") {
 			// A malformed file fails too, which must not let any key make this node run a test.
 			const isUnsolicited = reason === "turn" && !this.#dependencies.evidence.trust.isTrusted(offer.journal.number);
@@ -259,7 +296,7 @@ export class Proofs {
 			this.#untrustedPausedUntil =
 				Math.max(now, this.#untrustedPausedUntil) + PAUSE_FACTOR * Math.min(checkMs, this.#turns.checkMs(offer));
 		}
-		if (proved === offer.res64) this.#endJob(exponent);
+		if (proved === offer.res64 || reason === "export") this.#endJob(exponent);
 		else this.#drop(offer);
 		return this.#dependencies.evidence.onProofChecked(now, offer.journal, exponent, offer.res64, proved);
 	}
@@ -276,6 +313,22 @@ export class Proofs {
 		this.#offers.add(offer);
 	}
 
+	/**
+	 * Whether only this proof can resolve an exponent that keeps an idle node from finishing. It then
+	 * waits for nobody, because those who have the file are about to exit.
+	 */
+	#holdsUpRange(offer: Offer): boolean {
+		const { evidence, isOutOfWork } = this.#dependencies;
+		const { exponent, turnAt } = offer;
+		if (typeof turnAt !== "number" || !isOutOfWork()) return false;
+		const isOpen = evidence.knowledge.isInRange(exponent) && !evidence.isResolved(exponent);
+		return isOpen && this.#offers.needsCheck(offer) && !evidence.checks.isTooFarAhead(exponent, 2 ** -offer.power);
+	}
+
+	#leftToOthersMs(now: number, offer: Offer): number {
+		return this.#holdsUpRange(offer) ? 0 : this.#turns.leftToOthersMs(now, offer);
+	}
+
 	/** A long check waits until the search comes near its exponent. */
 	#isTurnAt(time: number, { exponent, power, turnAt }: Offer): boolean {
 		if (typeof turnAt !== "number" || turnAt > time) return false;
@@ -289,7 +342,7 @@ export class Proofs {
 			offer.turnAt = "never";
 			return this.fetcher.discard(offer.hash);
 		}
-		const leftMs = this.#turns.leftToOthersMs(now, offer);
+		const leftMs = this.#leftToOthersMs(now, offer);
 		if (leftMs > 0) {
 			offer.turnAt = now + leftMs + this.#turns.waitMs(offer);
 			return;
@@ -342,7 +395,8 @@ export class Proofs {
 	}
 
 	#isNeeded(now: number, offer: Offer, reason: Job["reason"]): boolean {
-		if (reason === "turn") return this.#offers.needsCheck(offer) && this.#turns.leftToOthersMs(now, offer) <= 0;
+		if (reason === "turn") return this.#offers.needsCheck(offer) && this.#leftToOthersMs(now, offer) <= 0;
+		if (reason === "export") return true;
 		const { disputes, knowledge } = this.#dependencies.evidence;
 		if (reason === "dispute" && !disputes.has(offer.exponent)) return false;
 		return knowledge.needsResidue(offer.exponent) && !this.#isResolvedHere(offer);
@@ -404,6 +458,7 @@ export class Proofs {
 		const { hasBeenOnline, secondsPerTest, unixMs } = this.#dependencies;
 		const { reason, started } = this.#jobs.get(exponent)!;
 		const offer = started!;
+		if (reason === "export") return this.#endJob(exponent);
 		if (receivedBytes > offer.reachedBytes) Object.assign(offer, { reachedBytes: receivedBytes, failedDownloads: 0 });
 		offer.turnAt = now + Math.min(RETRY.firstMs * 2 ** offer.failedDownloads, RETRY.maxMs);
 		// An attempt without any partner says nothing about the file, unless none may ever come.

@@ -2,6 +2,7 @@
 // Short tests are requested in advance, to keep it busy. While a long test is among them, a test is
 // added only for an idle worker, because an urgent check of another node's result would wait behind
 // queued ones.
+import { MIN_SHARED_EXPONENT } from "../../limits.ts";
 import { event } from "../events.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import type { Test } from "../stored-agenda.ts";
@@ -45,8 +46,10 @@ export class RunningTests {
 		return this.#tests.size;
 	}
 
+	/** The oldest test that will add to this node's journal, whether the search or the protocol runs it. */
 	get oldest(): number | undefined {
-		return this.#tests.keys().next().value;
+		const claims = this.#dependencies.options.workers > 0 ? this.#claimTests : [];
+		return this.#tests.keys().next().value ?? [...claims].find((exponent) => exponent >= MIN_SHARED_EXPONENT);
 	}
 
 	reasonOf(exponent: number): Test["reason"] | undefined {

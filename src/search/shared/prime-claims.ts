@@ -1,0 +1,49 @@
+// The primes that journals claim, as plain data for the node's reports. A claim is listed from the
+// moment it arrives until this node has refuted it, so that no member can overlook a discovery.
+import { isKnownMersenne } from "../exponents.ts";
+import { isPrimeEntry } from "../knowledge/evaluation.ts";
+import { isByProof } from "../knowledge/table.ts";
+import { OWN } from "./checks/trust.ts";
+import type { SharedSearch } from "./shared-search.ts";
+
+/** Anybody can make keys that claim primes. Those of trusted keys come first. */
+const MAX_CLAIMANTS = 256;
+
+export interface PrimeClaim {
+	readonly exponent: number;
+	/** The key that is credited with it; null if only checks of its proof have arrived. */
+	readonly finder: string | null;
+	/** False for a Mersenne prime that was known before. */
+	readonly isNew: boolean;
+	/** Whether this node has run the test, or checked a proof. */
+	readonly isVerifiedHere: boolean;
+	/** Whether a key that is not rejected calls the number composite. */
+	readonly isContradicted: boolean;
+}
+
+/** Known primes are listed only in the node's range. The order is unspecified. */
+export function primeClaims({ evidence, finders, journals }: SharedSearch): PrimeClaim[] {
+	const { knowledge, trust } = evidence;
+	const isTrusted = (key: number): boolean => key === OWN || trust.isTrusted(key);
+	const claimants = [...knowledge.claimedPrimes.keys()]
+		.filter((key) => !trust.isRejected(key))
+		.sort((a, b) => Number(isTrusted(b)) - Number(isTrusted(a)))
+		.slice(0, MAX_CLAIMANTS);
+	const exponents = new Set(claimants.flatMap((key) => [...knowledge.claimedPrimes.get(key)!]));
+	return [...exponents].flatMap((exponent) => {
+		const isNew = !isKnownMersenne(exponent);
+		if (!knowledge.needsResidue(exponent) || !(isNew || knowledge.isInRange(exponent))) return [];
+		// The table has the latest result first.
+		const entries = knowledge.table.of(exponent).filter(({ key }) => !trust.isRejected(key));
+		const { claims = [], denials = [] } = Object.groupBy(entries.toReversed(), (entry) =>
+			isPrimeEntry(entry) ? "claims" : "denials",
+		);
+		const testers = claims.filter((entry) => !isByProof(entry)).map(({ key }) => journals.table.get(key).key);
+		const [finder = null] = testers
+			.map((key) => ({ key, score: finders.scoreOf(exponent, key) }))
+			.sort((a, b) => b.score - a.score)
+			.map(({ key }) => key);
+		const isVerifiedHere = claims.some(({ key }) => key === OWN);
+		return { exponent, finder, isNew, isVerifiedHere, isContradicted: denials.length > 0 };
+	});
+}

@@ -1,0 +1,85 @@
+// A claimed prime is named at once, and counts as verified only after this node's own check.
+import { describe, expect, it } from "vitest";
+import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { checked, LIE, ll, OPEN, proof, prp, WRONG } from "../../node/scripted-peers.ts";
+
+const [NEW, OTHER] = OPEN as [number, number];
+const ONE = "0000000000000001";
+
+function withClaim(options: Options) {
+	const node = new ScriptedNode({ from: NEW, to: OTHER, secondsPerTest: 1_000, searches: false, ...options });
+	node.carrier.serveProofs([NEW, OTHER]);
+	const ben = node.author("ben");
+	ben.publish(prp(NEW, ONE), proof(NEW));
+	/** Answers the relay's question whether it has a file already. */
+	const pass = (ms: number, bytes = ""): void => {
+		for (let left = ms; left > 0; left -= SECOND) {
+			node.pass(SECOND);
+			for (const { id } of node.of("read-piece")) node.feed({ type: "piece-read", id, bytes });
+		}
+	};
+	return { node, ben, pass };
+}
+
+describe.for([0, 1])("a node with %i workers", (workers) => {
+	it("names a new prime and its finder, and confirms it only by checking the proof", () => {
+		const { node, ben, pass } = withClaim({ workers });
+		for (const name of ["cleo", "dan"]) node.author(name).publish(checked(NEW, ONE));
+		pass(20 * SECOND);
+		const claim = { exponent: NEW, finder: ben.key, isNew: true, isContradicted: false };
+		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: false }]);
+		expect(node.of("check-proof")).toEqual([{ type: "check-proof", exponent: NEW, hash: proof(NEW)[4] }]);
+		expect(node.events("prime-confirmed")).toEqual([]);
+		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: ONE } });
+		expect(node.events("prime-confirmed")).toMatchObject([{ exponent: NEW }]);
+		node.restart();
+		pass(20 * SECOND);
+		expect([node.core.primeClaims(), node.of("check-proof")]).toEqual([[{ ...claim, isVerifiedHere: true }], []]);
+	});
+
+	it("forgets a claim whose proof is false, and rejects its key", () => {
+		const { node, ben, pass } = withClaim({ workers });
+		pass(20 * SECOND);
+		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "false" } });
+		expect([node.core.primeClaims(), ben.trust, node.events("prime-confirmed")]).toEqual([[], "rejected", []]);
+		expect(node.of("drop-proof")).toHaveLength(1);
+	});
+
+	it("keeps a claim that others contradict, but not one of a liar", () => {
+		const { node, ben } = withClaim({ workers });
+		for (const name of ["cleo", "dan"]) node.author(name).publish(ll(NEW, WRONG));
+		expect(node.core.primeClaims()).toMatchObject([{ isContradicted: true, isVerifiedHere: false }]);
+		ben.publish(LIE);
+		expect(node.core.primeClaims()).toEqual([]);
+	});
+});
+
+describe("a node without workers", () => {
+	it("checks a file that an earlier release has stored, even if its finder has gone", () => {
+		const { node, pass } = withClaim({ workers: 0 });
+		node.restart();
+		pass(2 * SECOND, "AAAA");
+		expect(node.of("check-proof")).toMatchObject([{ exponent: NEW }]);
+	});
+
+	it("does not exit before it has checked the proof", () => {
+		const { node, pass } = withClaim({ workers: 0, to: NEW });
+		pass(5 * MINUTE);
+		expect(node.core.isDone).toBe(false);
+		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: ONE } });
+		expect(node.msUntil(() => node.core.isDone, HOUR)).toBeLessThan(MINUTE);
+	});
+
+	it("checks one claim at a time, and pauses after a false one for 11 times as long as that took", () => {
+		const { node, pass } = withClaim({ workers: 0 });
+		node.author("eve").publish(prp(OTHER, ONE), proof(OTHER));
+		pass(10 * SECOND);
+		const [first, ...others] = node.of("check-proof");
+		expect(others).toEqual([]);
+		node.feed({ type: "proof-checked", exponent: first!.exponent, verdict: { type: "false" } });
+		pass(60 * SECOND);
+		expect(node.of("check-proof")).toHaveLength(1);
+		pass(70 * SECOND);
+		expect(node.of("check-proof")).toHaveLength(2);
+	});
+});
