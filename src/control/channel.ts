@@ -26,6 +26,14 @@ export type Request =
 	| { readonly command: "explain"; readonly exponent: number }
 	/** `target` is an exponent, or the name of a member. */
 	| { readonly command: "take-over"; readonly target: number | string }
+	/** Starts to fetch a key's proof from the peers. Refused if there is none. */
+	| {
+			readonly command: "download-proof";
+			readonly key: string;
+			readonly proof: Readonly<Record<"exponent" | "power" | "bytes", number> & { hash: string }>;
+	  }
+	/** Refused unless the node is still fetching or checking a proof for the exponent. */
+	| { readonly command: "is-fetching"; readonly exponent: number }
 	| { readonly command: "drop"; readonly exponent: number; readonly undo: boolean };
 
 export interface Answer {

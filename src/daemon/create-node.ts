@@ -24,6 +24,8 @@ import { guarded, withReloading } from "../teaching/respond/respond-file.ts";
 import { type Computation, createComputation, type Engines } from "./create-computation.ts";
 import { createStorage } from "./create-storage.ts";
 import { coreOptions, transportOptions } from "./node-options.ts";
+import { SoleCopies } from "./sole-copies.ts";
+import { ClubResults } from "./status/club-results.ts";
 import { OwnResults } from "./status/own-results.ts";
 import { createVerifier } from "./verifier.ts";
 
@@ -108,6 +110,12 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		database,
 		recorder,
 		ownResults,
+		soleCopies: new SoleCopies(
+			{ clock, core, database, proofs: computing.proofs },
+			identity.publicKey,
+			nodeFolder(config),
+		),
+		clubResults: new ClubResults({ core, database }, identity.publicKey, nodeFolder(config)),
 		programs: searchEngine.programs,
 		secondsPerTest: (exponent: number) => searchEngine.estimateSeconds(exponent),
 		/** Whether the DHT or a link has shown that another running node has the same key. */

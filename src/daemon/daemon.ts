@@ -221,6 +221,11 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);
+	// The owner of a node that has never had company knows where its results are.
+	const isMember = (): boolean => {
+		const isInvited = config.join !== null || config["network-key"] !== null || config.peers.length > 0;
+		return isInvited || (core.sharedStatus(node.clock.now())?.keys.length ?? 0) > 1;
+	};
 	const waitUntil = (condition: () => boolean, forMs: number): Promise<void> =>
 		pollUntil(condition, forMs, driver, timers);
 	return {
@@ -231,9 +236,15 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		 * Resolves when the search has finished its range and, if it is shared, has waited up to a
 		 * minute for its peers (search/shared/termination.ts). Its results must be stored.
 		 */
-		done: () => waitUntil(() => core.isDone && !core.isLeaving, DONE_DELAY_MS),
+		done: () =>
+			waitUntil(() => core.isDone && !core.isLeaving, DONE_DELAY_MS).then(() =>
+				isMember() ? warnOfSoleCopies(node) : undefined,
+			),
 		/** Resolves when the node has finished its begun tests after `gimps-node leave`. */
-		left: () => waitUntil(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS).then(() => control.onLeft()),
+		left: () =>
+			waitUntil(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS)
+				.then(() => warnOfSoleCopies(node))
+				.then(() => control.onLeft()),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => waitUntil(() => core.needsNewKey || node.hasTwin(), 0),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
@@ -279,9 +290,15 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 	driver.feed({ type: "loaded" });
 }
 
+async function warnOfSoleCopies({ recorder, soleCopies }: DaemonNode): Promise<void> {
+	const undelivered = await soleCopies.find();
+	if (undelivered !== null) recorder.write("only-copy", { ...undelivered, hint: soleCopies.remedy });
+}
+
 /** The core stores its last results when it receives "stop", so the database is closed last. */
 async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: string): Promise<void> {
 	node.lists.stop();
+	node.soleCopies.save();
 	node.driver.feed({ type: "stop" });
 	await new Promise((resolve) => setImmediate(resolve));
 	const linksClosed = node.stop();
@@ -301,7 +318,7 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: stri
 }
 
 function maintain(
-	{ core, clock, driver, engines, database, tests, proofs, recorder, workDone }: DaemonNode,
+	{ core, clock, driver, engines, database, tests, proofs, recorder, soleCopies, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
@@ -314,6 +331,7 @@ function maintain(
 	if (core.unpublishedRecords === 0 && !driver.isStorageFailing) {
 		void proofs.removeNew((exponent) => core.isSuperseded(exponent));
 	}
+	soleCopies.save();
 	// These addresses only help to find peers faster after a restart, so a failure does not matter.
 	database.write({ peers: core.addressesToStore() }, { durable: false }).catch(() => {});
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);

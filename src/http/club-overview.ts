@@ -1,4 +1,4 @@
-// What an overview (overview.ts) says about the club as a whole: its primes, how far its range is,
+// What an overview (overview.ts) says about the club as a whole: how far its range is,
 // and what its members are doing.
 import type { Activity, ClubMember } from "./contract.ts";
 import {
@@ -15,23 +15,6 @@ import { formatShare, type ShownState } from "./reading.ts";
 const MAX_RESERVATION_ROWS = 20;
 const TONES: Partial<Record<Activity, Tone>> = { working: "good", relaying: "good", rejected: "bad" };
 
-export interface PrimeBanner {
-	readonly title: string;
-	readonly exponent: number;
-	readonly text: string;
-}
-
-export function primeBanners({ hunt }: ShownState): PrimeBanner[] {
-	return (hunt?.primes ?? [])
-		.toSorted((a, b) => b - a)
-		.slice(0, 1)
-		.map((exponent) => ({
-			title: "Prime found",
-			exponent,
-			text: `It has ${formatCount(Math.floor(exponent * Math.log10(2)) + 1)} digits and has passed its test, which this node has verified.`,
-		}));
-}
-
 export function clubSummary(state: ShownState, now: number | null) {
 	const { left, is_left_exact: isExact, settled, listed, on_others_word: unverified } = state.search;
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
@@ -46,6 +29,7 @@ export function clubSummary(state: ShownState, now: number | null) {
 		Done: `${formatCount(done)} (${kinds.join(", ")})`,
 		Left: left === null ? null : `${isExact ? "" : "about "}${formatCount(left)}`,
 		Disputed: disputed === 0 ? null : formatCount(disputed),
+		"Not yet reported": describeUnreported(state),
 		"Expected end": left === null ? null : describeEnd(state, now),
 	};
 	return {
@@ -60,6 +44,13 @@ export function clubSummary(state: ShownState, now: number | null) {
 			...(listed === null ? [] : [`Imported lists: ${listed}.`]),
 		],
 	};
+}
+
+/** This node cannot know what other members have reported on their own. */
+function describeUnreported({ hunt }: ShownState): string | null {
+	if (hunt === undefined || hunt.unreported === 0) return null;
+	const count = `${formatCount(hunt.unreported)} result${hunt.unreported === 1 ? "" : "s"}`;
+	return `${count}, from this node (gimps-node results --export FOLDER --all)`;
 }
 
 function describeRange({ from, to }: NonNullable<ClubMember["other_range"]>): string {

@@ -295,6 +295,17 @@ const HUNT_STATE = {
 	results: [{ exponent: 0, outcome: "composite" as "factor" | "composite" | "prime", value: "", timestamp: TIME }],
 	/** The recent primes of its range that it has verified itself, by a test or by a proof. */
 	primes: [0],
+	/**
+	 * The primes that members claim and that this node has not refuted: at most 16, new ones first.
+	 * Known primes are listed only in its range. finder: null if that journal has not arrived.
+	 * is_verified: by a test or a proof check of this node, whatever others say.
+	 */
+	claims: [
+		{ exponent: 0, finder: nullable(""), is_own: false, is_new: false, is_verified: false, is_contradicted: false },
+	],
+	claims_omitted: 0,
+	/** How many exponents have a result of a member that `results --export` has not written on this node. */
+	unreported: 0,
 	/** The problems that it has now, each with its cause. */
 	warnings: [""],
 };

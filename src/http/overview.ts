@@ -1,16 +1,20 @@
 // The statements of a club's overview: first the club (club-overview.ts), then this node.
 // `gimps-node status` and the page only lay them out, so they cannot disagree.
-import { clubSummary, memberTable, primeBanners, reservationTable } from "./club-overview.ts";
+import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { type HuntState, LATEST_RESULTS } from "./contract.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
+import { primeBanners } from "./prime-banners.ts";
 import { describeStage, formatShare, type ShownState, type ShownTest } from "./reading.ts";
 
 /** A worker runs several short tests side by side. */
 const MAX_TEST_ROWS = 16;
+/** A false claim of a smaller prime is an exercise, and must not change the page of a class. */
+const MIN_RECORD_EXPONENT = 100_000_000;
 
 /** Whether the node is shown by an overview. Those of a learner's network are shown by their links and messages. */
 export function isClubMember({ club, hunt, search }: ShownState): boolean {
 	if (club == null) return false;
+	if (hunt?.claims.some(({ is_new: isNew, exponent }) => isNew && exponent > MIN_RECORD_EXPONENT) === true) return true;
 	return club.is_private || hunt?.has_long_tests === true || search.from > 2 || search.to !== null;
 }
 

@@ -45,6 +45,8 @@ interface DaemonEvents {
 	readonly "test-taken-over": { readonly exponent: number; readonly member: string };
 	/** After `gimps-node leave`, the begun tests are finished. The node stops next. */
 	readonly left: NoFields;
+	/** The node exits, and no peer is known to have these results and proofs. `what` names them. */
+	readonly "only-copy": Hint & { readonly results: number; readonly proofs: number; readonly what: string };
 	readonly "open-to-all": Hint & { readonly host: string };
 	/** A process on another host has locked the node's folder, and shows no sign of life. */
 	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };

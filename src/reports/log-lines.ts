@@ -199,6 +199,7 @@ export const LOG_LINES = {
 		"folder-locked": {
 			sentence: "takes its folder over in {seconds_to_go}, unless {holder} shows a sign of life",
 		},
+		"only-copy": { sentence: "exits, and no peer is known to have {what}: {hint}" },
 		"tests-left-behind": { sentence: "is a new node, and no node is running the tests in {folder}: {hint}" },
 		"range-apart": { sentence: "searches from {from}, far from all other nodes, which work near {others}: {hint}" },
 		"club-moved-on": { isRateLimited: true, sentence: "has finished its range, but {member} searches {range}: {hint}" },

@@ -50,6 +50,22 @@ test("a member without workers exports what a member who has gone would have exp
 	expect(await exportTo(ofClub, annaDir, "--all", "--user=club")).toContain("added 0 results and 0 proofs");
 });
 
+test("an export has the running node fetch the proofs that it lacks", async () => {
+	const [annaDir, out] = [bed.folder(), bed.folder()];
+	const range = ["--from", "9700", "--to", "9800", "--prove-above", "0", "--name=Dan"];
+	const dan = await bed.node([...range, "--workers", "1"]);
+	await dan.logged("range settled");
+	// With --quiet a node fetches no proofs of its own accord.
+	const anna = await bed.node([...range, "--data-dir", annaDir, "--quiet", `--peers=${dan.port}`]);
+	await anna.logged("range settled");
+	const { hunt } = await anna.state();
+	expect(hunt!.unreported).toBeGreaterThan(0);
+	expect(await exportTo(out, annaDir, "--all")).not.toContain("left out");
+	expect(linesIn(out)).toHaveLength(hunt!.unreported);
+	expect(proofsIn(join(out, "proof")).length).toBe(linesIn(out).filter(({ status }) => status === "C").length);
+	expect((await anna.state()).hunt!.unreported).toBe(0);
+});
+
 test("only what is verified is exported, each result once, and never under a wrong name", async () => {
 	const [dataDir, out] = [bed.folder(), bed.folder()];
 	const node = join(dataDir, "node-5001");

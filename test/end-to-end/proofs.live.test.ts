@@ -60,7 +60,7 @@ test("a proof that another node has checked counts as a second test, and both no
 	expect(proved.filter(({ verified }) => verified === true).length).toBeGreaterThan(exponents.size / 2);
 	for (const node of [port, port + 1]) {
 		const files = readdirSync(join(folder, `node-${node}`, "proofs"));
-		expect(files.filter((name) => !/\.(proof|own|verified)$/.test(name))).toEqual([]);
+		expect(files.filter((name) => !/\.(proof|own|verified|sent)$/.test(name))).toEqual([]);
 		expect(files.filter((name) => name.endsWith(".proof")).length).toBeGreaterThan(exponents.size / 2);
 	}
 });

@@ -1,6 +1,6 @@
 // Provides `results --export --all` with verified proofs of other members. A proof that the node has
 // verified is not checked again. Any other is checked here, which takes hours for a record exponent
-// and continues after an interruption.
+// and continues after an interruption. If a file is missing, the running node fetches it.
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { createEngine } from "../../engine/create-engine.ts";
@@ -9,10 +9,15 @@ import { md5IfIntact, type StoredProof } from "../../gimps/export-folder.ts";
 import { looksLikeProofOf } from "../../hunting/proofs/proof-header.ts";
 import { markerOf } from "../../hunting/proofs/prune-proofs.ts";
 import type { ResidueRecord } from "../../search/record.ts";
+import { isInUse } from "../../storage/idle-folders.ts";
+import { ask } from "../local-nodes.ts";
 import { progressLine } from "../progress.ts";
 
 /** no-node: the file is missing, and no node runs that could fetch it. */
 export type ProofProblem = "no-node" | "missing" | "damaged" | "false" | "failed";
+
+/** A link carries about a megabyte a second. */
+const LARGE_PROOF_BYTES = 5_000_000;
 
 interface Options {
 	readonly nodeFolder: string;
@@ -27,15 +32,18 @@ export class ProofSource {
 	readonly #options: Options;
 	readonly #progress = progressLine({ stream: process.stderr });
 	#engine: Engine | undefined;
+	/** Set once it is clear that no missing file can be fetched. */
+	#obstacle: ProofProblem | undefined;
 
 	constructor(options: Options) {
 		this.#options = options;
 	}
 
 	/** Null if the file is on this machine and proves the residue. Rejects when the signal is aborted. */
-	async verify(_key: string, { exponent, res64 }: ResidueRecord, proof: StoredProof): Promise<ProofProblem | null> {
+	async verify(key: string, { exponent, res64 }: ResidueRecord, proof: StoredProof): Promise<ProofProblem | null> {
 		this.#options.signal.throwIfAborted();
-		if (!existsSync(proof.file)) return "missing";
+		const notFetched = existsSync(proof.file) ? null : await this.#fetch(key, exponent, proof);
+		if (notFetched !== null) return notFetched;
 		if ((await md5IfIntact(proof)) === undefined) return "damaged";
 		if (!(await looksLikeProofOf(exponent, proof.file))) return "false";
 		const marker = markerOf(proof.file, "verified");
@@ -49,6 +57,19 @@ export class ProofSource {
 
 	async close(): Promise<void> {
 		await this.#engine?.close();
+	}
+
+	async #fetch(key: string, exponent: number, { file, power, bytes, hash }: StoredProof): Promise<ProofProblem | null> {
+		const { nodeFolder, signal } = this.#options;
+		this.#obstacle ??= isInUse(nodeFolder) ? undefined : "no-node";
+		if (this.#obstacle !== undefined) return this.#obstacle;
+		const isFetching = async (): Promise<boolean> =>
+			(await ask(nodeFolder, { command: "is-fetching", exponent })).isRefused !== true;
+		const answer = await ask(nodeFolder, { command: "download-proof", key, proof: { exponent, power, bytes, hash } });
+		if (answer.isRefused === true) return (this.#obstacle = "missing");
+		if (bytes > LARGE_PROOF_BYTES) this.#progress.log(`M${exponent}: waiting until the node has fetched its proof`);
+		while (!existsSync(file) && (await isFetching())) signal.throwIfAborted();
+		return existsSync(file) ? null : "missing";
 	}
 
 	async #check(file: string, res64: string): Promise<ProofProblem | null> {

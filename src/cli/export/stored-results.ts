@@ -1,6 +1,6 @@
 // Reads the results that can be reported to GIMPS from a node's database: its own, and those of the
 // other members. Nothing is verified here.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
@@ -87,6 +87,13 @@ function detailsWithoutFile({ record, proof, provenance }: StoredResult): Export
 	return marker === BY_PROGRAM ? { programLine: "" } : undefined;
 }
 
+/** The copy of a prime's proof outlasts the limit of --proof-disk. */
+function proofFile(nodeFolder: string, exponent: number, hash: string): string {
+	const file = join(nodeFolder, "proofs", `${hash}.proof`);
+	const copy = join(nodeFolder, "proofs", "primes", `M${exponent}.proof`);
+	return existsSync(copy) && !existsSync(file) ? copy : file;
+}
+
 function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, isWanted: (key: string) => boolean) {
 	const last = to ?? Number.MAX_SAFE_INTEGER;
 	const computed: { key: string; record: ResultRecord; time: Date }[] = [];
@@ -105,7 +112,7 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 				else if (record.kind === "PRP" && key === ownKey) proved.set(record.exponent, record.res64);
 			}
 			for (const { exponent, ...proof } of proofsOf(batch)) {
-				proofs.set(`${key} ${exponent}`, { ...proof, file: join(nodeFolder, "proofs", `${proof.hash}.proof`) });
+				proofs.set(`${key} ${exponent}`, { ...proof, file: proofFile(nodeFolder, exponent, proof.hash) });
 			}
 			for (const record of batch.records) {
 				const provenance = provenanceIn(record);

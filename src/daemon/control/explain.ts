@@ -57,5 +57,9 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 		);
 	}
 	if (isOpen && reasons.length === 0) reasons.push("this node knows of nobody who has begun it");
-	return [`M${exponent} ${STATES[state]}`, ...reasons.map((reason) => `  ${reason}`)];
+	const isHearsay = state === "double-checked" && !status.isVerifiedHere;
+	return [
+		`M${exponent} ${isHearsay ? "is composite, according to several other nodes" : STATES[state]}`,
+		...reasons.map((reason) => `  ${reason}`),
+	];
 }

@@ -105,6 +105,14 @@ export class OwnerControl {
 				return this.#drop(request.exponent, !request.undo);
 			case "take-over":
 				return this.#takeOver(request.target, club);
+			case "download-proof":
+				if (this.#node.core.status().links.length === 0) return refuse("no peer is connected");
+				this.#node.feed({ type: "download-proof", key: request.key, proof: request.proof });
+				return say();
+			case "is-fetching":
+				return this.#node.core.isFetchingProof(request.exponent)
+					? say()
+					: refuse("the node is not fetching that proof");
 			case "explain":
 				return this.#explain(request.exponent, readNodeState());
 			default:
@@ -112,7 +120,7 @@ export class OwnerControl {
 		}
 	}
 
-	#leave(isLeaving: boolean): Answer {
+	async #leave(isLeaving: boolean): Promise<Answer> {
 		const { clock, core, feed } = this.#node;
 		if (!this.#isShared) return NOT_SHARED;
 		if (!isLeaving && !core.isLeaving) return say("the node was not leaving");
@@ -120,14 +128,25 @@ export class OwnerControl {
 		feed({ type: "leave", isLeaving });
 		if (!isLeaving) return say("the node stays");
 		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
-		if (begun.length === 0) {
-			return say("the node takes no new tests, has none to finish, and exits after offering its results to its peers");
-		}
+		const copies = await this.#describeSoleCopies();
+		if (begun.length === 0) return say("the node takes no new tests, has none to finish, and exits", ...copies);
 		return say(
 			`the node takes no new tests, and exits after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
 			...(this.pauseReason === null ? [] : [`it is paused now: ${this.pauseReason}`]),
 			"gimps-node drop EXPONENT ends a test at once",
+			...copies,
 		);
+	}
+
+	async #describeSoleCopies(): Promise<string[]> {
+		const { core, soleCopies } = this.#node;
+		const undelivered = await soleCopies.find();
+		if (undelivered === null) return ["its peers have all results that it has computed so far"];
+		const outlook =
+			core.status().links.length === 0
+				? `no peer is connected: ${soleCopies.remedy}`
+				: 'it first offers them to its peers; keep its folder if its log ends with the warning "only copy"';
+		return [`warning: no peer is known to have ${undelivered.what}`, outlook];
 	}
 
 	#drop(exponent: number, isDropped: boolean): Answer {

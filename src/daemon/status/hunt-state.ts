@@ -46,6 +46,7 @@ export function huntState(
 		})),
 		results: ownResults.latest,
 		primes: [...new Set(candidates)].filter(isVerifiedPrime),
+		...node.clubResults.state(),
 		warnings: warningsOf({
 			now: performance.now(),
 			recent,

@@ -7,8 +7,9 @@
 //   <hash>.proof              complete, and offered to peers: our own, verified, or passed on without workers
 //   <hash>.own                marks a proof of this node, and says whether another program made it
 //   <hash>.verified           the residue that the proof was found to prove
+//   <hash>.sent               empty; a peer has fetched this proof of ours
 //   <hash>.exported           empty; `results --export` has copied the proof
-//   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested; never deleted
+//   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested or verified; never deleted
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
 import { link, mkdir, readdir, stat } from "node:fs/promises";
@@ -28,9 +29,10 @@ import { isSystemError } from "../../platform/file-error.ts";
 import { copyFile, open, rename, rm, writeFile } from "../../platform/retrying-files.ts";
 import { PROOF_PIECE_BYTES } from "../../search/limits.ts";
 import type { Proof } from "../../search/payloads.ts";
+import { isResidueOfPrime } from "../../search/record.ts";
 import type { KeepOutcome, PartialDownload, ProofVerdict } from "../../search/shared/events.ts";
-import { looksLikeProofOf, readBytes } from "./proof-header.ts";
-import { BY_PROGRAM, type PruneOptions, pruneProofs, removeProof } from "./prune-proofs.ts";
+import { looksLikeProofOf, readBytes, readHeader } from "./proof-header.ts";
+import { BY_PROGRAM, type Marker, type PruneOptions, pruneProofs, removeProof } from "./prune-proofs.ts";
 
 interface ProofFilesOptions extends Partial<Pick<PruneOptions, "isChecked" | "emit">> {
 	/** A folder in the data folder of the engine that runs the tests. */
@@ -153,7 +155,28 @@ export class ProofFiles {
 	readPiece(id: number, hash: string, offset: number): void {
 		void readBytes(this.#path(hash, "proof"), offset, PROOF_PIECE_BYTES)
 			.catch(() => Buffer.alloc(0))
-			.then((piece) => this.#options.feed({ type: "piece-read", id, bytes: piece.toString("base64url") }));
+			.then(async (piece) => {
+				if (piece.length > 0) await this.#markIfSent(hash, offset + piece.length).catch(() => {});
+				return this.#options.feed({ type: "piece-read", id, bytes: piece.toString("base64url") });
+			});
+	}
+
+	/** The exponents of this node's own proofs that no peer has fetched, ascending. */
+	async unsent(): Promise<number[]> {
+		const names = new Set(await readdir(this.#options.folder).catch(() => []));
+		const exponents: number[] = [];
+		for (const hash of [...names].flatMap((name) => /^(.+)\.own$/.exec(name)?.[1] ?? [])) {
+			if (names.has(`${hash}.sent`)) continue;
+			const header = await readHeader(this.#path(hash, "proof")).catch(() => null);
+			if (header !== null) exponents.push(header.exponent);
+		}
+		return exponents.sort((a, b) => a - b);
+	}
+
+	/** If the marker cannot be written, the proof counts as one that no peer has. */
+	async #markIfSent(hash: string, sentBytes: number): Promise<void> {
+		if (!existsSync(this.#path(hash, "own")) || sentBytes < (await stat(this.#path(hash, "proof"))).size) return;
+		await writeFile(this.#path(hash, "sent"), "");
 	}
 
 	storePiece(hash: string, offset: number, base64url: string): void {
@@ -169,8 +192,8 @@ export class ProofFiles {
 	}
 
 	/**
-	 * Verifies a complete download, and keeps it if it is valid. Answers with the input
-	 * "proof-checked".
+	 * Verifies a complete download, or else the stored file, and keeps it if it is valid. Answers with
+	 * the input "proof-checked".
 	 */
 	check(exponent: number, hash: string): void {
 		void this.#verify(exponent, hash)
@@ -211,9 +234,10 @@ export class ProofFiles {
 	}
 
 	async #verify(exponent: number, hash: string): Promise<ProofVerdict> {
-		const problem = await this.#problemWith(hash);
+		const isDownload = this.#downloads.has(hash);
+		const path = this.#path(hash, isDownload ? "part" : "proof");
+		const problem = await this.#problemWith(hash, path);
 		if (problem !== null) return { type: problem };
-		const path = this.#path(hash, "part");
 		if (!(await looksLikeProofOf(exponent, path))) return { type: "false" };
 		const { base, refusal, res64 } = await this.#options.engine
 			.verifyProof(path, { onProgress: (progress) => this.#progress.set(hash, progress) })
@@ -222,15 +246,18 @@ export class ProofFiles {
 		if (base !== 3 || refusal !== null) return { type: "false" };
 		// Without the marker, an export verifies the proof again.
 		await writeFile(this.#path(hash, "verified"), res64).catch((error: unknown) => this.#report(error));
-		await this.#offer(hash);
+		if (isResidueOfPrime("PRP", res64)) {
+			await this.#keepForever(path, exponent).catch((error: unknown) => this.#report(error));
+		}
+		if (isDownload) await this.#offer(hash);
 		return { type: "holds", res64 };
 	}
 
 	/** Null if the download is on the disk and has this hash. */
-	async #problemWith(hash: string): Promise<"failed" | "wrong-file" | null> {
+	async #problemWith(hash: string, path = this.#path(hash, "part")): Promise<"failed" | "wrong-file" | null> {
 		await this.#queue;
 		if (this.#incomplete.has(hash)) return "failed";
-		return (await hashFile(this.#path(hash, "part"))) === hash ? null : "wrong-file";
+		return (await hashFile(path)) === hash ? null : "wrong-file";
 	}
 
 	/** Makes a download available to peers. */
@@ -255,7 +282,7 @@ export class ProofFiles {
 		return this.#queue;
 	}
 
-	#path(hash: string, extension: "part" | "proof" | "own" | "verified"): string {
+	#path(hash: string, extension: "part" | "proof" | Marker): string {
 		return join(this.#options.folder, `${hash}.${extension}`);
 	}
 

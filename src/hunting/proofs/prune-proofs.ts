@@ -16,6 +16,8 @@ export const EXPORT_HINT = "run gimps-node results --export FOLDER regularly, or
 const CLUB_HINT =
 	"if you report for all members, run gimps-node results --export FOLDER --all more often, or raise --proof-disk";
 const MAX_SHARE_OF_FREE_DISK = 0.9;
+const MARKERS = ["own", "exported", "verified", "sent"] as const;
+export type Marker = (typeof MARKERS)[number];
 /** Lower ranks are deleted first. */
 const RANK = { finished: 0, foreign: 1, exported: 2, unexported: 3 };
 
@@ -67,7 +69,7 @@ export async function pruneProofs(
 
 /** Removes a proof with its markers, or a partial download. */
 export async function removeProof(path: string): Promise<void> {
-	for (const each of new Set([path, markerOf(path, "own"), markerOf(path, "exported"), markerOf(path, "verified")])) {
+	for (const each of new Set([path, ...MARKERS.map((marker) => markerOf(path, marker))])) {
 		await rm(each, { force: true });
 	}
 }
@@ -92,6 +94,6 @@ async function listProofs(
 	return proofs.sort((a, b) => b.rank - a.rank || b.mtimeMs - a.mtimeMs);
 }
 
-export function markerOf(path: string, marker: "own" | "exported" | "verified"): string {
+export function markerOf(path: string, marker: Marker): string {
 	return path.replace(/\.proof$/, `.${marker}`);
 }

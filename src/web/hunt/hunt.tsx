@@ -1,6 +1,6 @@
 // The view "Overview", on which the page of a club's member opens. http/overview.ts decides what it
 // says.
-import { primeBanners } from "../../http/club-overview.ts";
+import { primeBanners } from "../../http/prime-banners.ts";
 import type { OverviewTable, Tone } from "../../http/overview-parts.ts";
 import { overviewOf } from "../../http/overview.ts";
 import type { ShownState } from "../../http/reading.ts";

@@ -1,0 +1,105 @@
+// Finds the results and proofs of this node that no peer has, so that an owner who leaves does not
+// delete their only copy. delivered.json remembers how much of the journal has reached a peer, and
+// proof-files.ts marks the proofs that one has fetched.
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { isCount } from "../common/json-values.ts";
+import { isComputedByOthers } from "../gimps/result.ts";
+import type { ProofFiles } from "../hunting/proofs/proof-files.ts";
+import type { Core } from "../node/core.ts";
+import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { recordsOf } from "../search/batch.ts";
+import { MAX_BATCHES_PER_WANT } from "../search/limits.ts";
+import { claimsPrime, type ResultRecord } from "../search/record.ts";
+import type { NodeDatabase } from "../storage/node-database.ts";
+
+const MAX_NAMED = 10;
+
+interface Dependencies {
+	readonly clock: { readonly now: () => number };
+	readonly core: Core;
+	readonly database: Pick<NodeDatabase, "batches">;
+	readonly proofs: Pick<ProofFiles, "unsent">;
+}
+
+export interface Undelivered {
+	readonly results: number;
+	readonly proofs: number;
+	/** The same for users, such as "2 results (the prime M9689, M9697) and 1 proof (M9689)". */
+	readonly what: string;
+}
+
+export class SoleCopies {
+	readonly #node: Dependencies;
+	readonly #key: string;
+	readonly #folder: string;
+	readonly #file: string;
+	/** The last batch that a peer has had, according to the file. */
+	#storedSeq: number;
+
+	constructor(node: Dependencies, key: string, folder: string) {
+		this.#node = node;
+		this.#key = key;
+		this.#folder = folder;
+		this.#file = join(folder, "delivered.json");
+		const seq: unknown = attempt(() => JSON.parse(readFileSync(this.#file, "utf8"))[key], 0);
+		this.#storedSeq = isCount(seq) ? seq : 0;
+	}
+
+	get remedy(): string {
+		return `keep ${resolve(this.#folder)} until the node has run together with another member, or report them with gimps-node results --export FOLDER`;
+	}
+
+	/** If this fails, a later run names too many results, and never too few. */
+	save(): void {
+		const seq = this.#node.core.deliveredSeq;
+		if (seq <= this.#storedSeq) return;
+		this.#storedSeq = seq;
+		attempt(() => writeAtomicallySync(this.#file, Buffer.from(JSON.stringify({ [this.#key]: seq }))), undefined);
+	}
+
+	/** Null if peers have everything. */
+	async find(): Promise<Undelivered | null> {
+		const results = await this.#results();
+		const proofs = (await this.#node.proofs.unsent()).filter((exponent) => !this.#isConfirmed(exponent));
+		const primes = results.filter(claimsPrime).map(({ exponent }) => `the prime M${exponent}`);
+		const others = results.filter((record) => !claimsPrime(record)).map(({ exponent }) => `M${exponent}`);
+		const parts = [
+			...describe("result", results.length, [...new Set([...primes, ...others])]),
+			...describe(
+				"proof",
+				proofs.length,
+				proofs.map((exponent) => `M${exponent}`),
+			),
+		];
+		return parts.length === 0 ? null : { results: results.length, proofs: proofs.length, what: parts.join(" and ") };
+	}
+
+	async #results(): Promise<ResultRecord[]> {
+		const { core, database } = this.#node;
+		const results: ResultRecord[] = [];
+		let seq = Math.max(this.#storedSeq, core.deliveredSeq) + 1;
+		while (seq <= core.ownBatchCount) {
+			// The database reports its own failures.
+			const read = await database.batches([[this.#key, seq, MAX_BATCHES_PER_WANT]]).catch(() => null);
+			if (read === null || read.batches.length === 0) break;
+			results.push(...read.batches.flatMap(recordsOf).filter((record) => !isComputedByOthers(record)));
+			seq += read.batches.length;
+		}
+		return [...results, ...core.unpublishedResults.filter((record) => !isComputedByOthers(record))];
+	}
+
+	/** Whether another key has checked the proof or repeated the test, or has found a factor. */
+	#isConfirmed(exponent: number): boolean {
+		const { results = [] } = this.#node.core.exponentStatus(this.#node.clock.now(), exponent) ?? {};
+		const own = results.find(({ key, kind }) => key === this.#key && kind === "PRP");
+		return results.some(({ key, kind, res64 }) => kind === "factor" || (key !== this.#key && res64 === own?.res64));
+	}
+}
+
+function describe(noun: string, count: number, names: readonly string[]): string[] {
+	if (count === 0) return [];
+	const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "";
+	return [`${count} ${noun}${count === 1 ? "" : "s"} (${names.slice(0, MAX_NAMED).join(", ")}${more})`];
+}
