@@ -40,7 +40,7 @@ export interface ProcessOptions {
 	 * Further environment variables. Those that are options of a node are removed from the test's own
 	 * environment.
 	 */
-	readonly env?: Readonly<Record<string, string>>;
+	readonly env?: Readonly<Record<string, string | undefined>>;
 	/**
 	 * Whether the process is tied to the test by an IPC channel, and so ends with it. Otherwise it
 	 * runs in its own session, like a command in a terminal.

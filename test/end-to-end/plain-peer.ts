@@ -22,6 +22,7 @@ export class PlainPeer {
 	readonly received: Wire[] = [];
 	/** Whether it answers PINGs. */
 	answers = true;
+	onMessage: (message: Wire) => void = () => {};
 	#messageId: number;
 
 	static async dial(port: number, id: number, firstMessageId = 0): Promise<PlainPeer> {
@@ -37,6 +38,7 @@ export class PlainPeer {
 		socket.on("error", () => {});
 		socket.pipe(parse()).on("data", (message: Wire) => {
 			this.received.push(message);
+			this.onMessage(message);
 			if (message.msg_type === "PING" && this.answers) this.send("PONG");
 		});
 	}
