@@ -26,10 +26,15 @@ const ENTRY_POINTS = [
 const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", "library/simulation.ts"];
 /**
  * How bundles are split. Node needs a millisecond for each file, so modules that at least four
- * commands use share one file.
+ * commands use share a file: one for those that every node loads, and one for the others.
  */
 const SPLITTING = {
-	"cli/main.ts": { groups: [{ name: "common", minShareCount: 4 }] },
+	"cli/main.ts": {
+		groups: [
+			{ debugName: "common", name: (id, graph) => (loadedByNode(graph).has(id) ? "common" : null), minShareCount: 4 },
+			{ name: "tools", minShareCount: 4 },
+		],
+	},
 	"engine/process/compute-main.ts": true,
 	[LIBRARY[0]]: true,
 };
@@ -37,7 +42,7 @@ const SPLITTING = {
  * Packages that are included in the bundles, with their dependencies. Node would need ten
  * milliseconds to find the files of a small package.
  */
-const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "postal-mime", "yargs"];
+const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "ndjson", "pino", "postal-mime", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
 const OUTPUT_OF_OTHER_STEPS = /^(\..*|kernels|python|page|standalone|types)$/;
 
@@ -50,6 +55,7 @@ const stubStringWidth = {
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
 };
 
+const nodeModules = new Set();
 for (const name of readdirSync("dist")) {
 	if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
 }
@@ -58,6 +64,18 @@ writeFileSync(
 	"dist/LICENSES",
 	licensesOf(bundles.flatMap(({ output }) => output.flatMap(({ moduleIds = [] }) => moduleIds))),
 );
+
+/** The modules that the command `run` loads whatever its options. */
+function loadedByNode(graph) {
+	if (nodeModules.size > 0) return nodeModules;
+	for (const file of ["cli/main.ts", "cli/run.ts", "daemon/running-node.ts", "reports/log.ts"]) {
+		nodeModules.add(resolve("src", file));
+	}
+	for (const id of nodeModules) {
+		for (const imported of graph.getModuleInfo(id)?.importedIds ?? []) nodeModules.add(imported);
+	}
+	return nodeModules;
+}
 
 /** Makes dist/a/b.js from src/a/b.ts. Further files must be in the same folder. */
 function bundle(file, ...others) {
@@ -85,6 +103,8 @@ function bundle(file, ...others) {
 			chunkFileNames: "[name].js",
 			codeSplitting: SPLITTING[file] ?? false,
 			keepNames: true,
+			// They are a fifth of the text that Node must scan. The source maps have them.
+			comments: { jsdoc: false },
 			sourcemap: true,
 		},
 	});

@@ -3,7 +3,6 @@
 // computation, storage and the check of signatures. daemon.ts starts and stops the result.
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import type { DhtPackage } from "hyperdht";
 import type { NodeConfig } from "../config/options.ts";
 import { secondsPerCheck } from "../hunting/engine-adapter.ts";
 import type { Core } from "../node/core.ts";
@@ -20,10 +19,11 @@ import { dividesMersenne, failsQuickCheck } from "../search/exponents.ts";
 import type { Identity } from "../storage/identity.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
 import { hashText } from "../storage/signatures.ts";
-import { guarded, withReloading } from "../teaching/respond/respond-file.ts";
+import { Conditions } from "./conditions.ts";
 import { type Computation, createComputation, type Engines } from "./create-computation.ts";
 import { createStorage } from "./create-storage.ts";
 import { coreOptions, transportOptions } from "./node-options.ts";
+import type { CreateSwarm } from "./optional-parts.ts";
 import { SoleCopies } from "./sole-copies.ts";
 import { ClubResults } from "./status/club-results.ts";
 import { OwnResults } from "./status/own-results.ts";
@@ -32,13 +32,12 @@ import { createVerifier } from "./verifier.ts";
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */
 export interface Resources extends Engines {
 	readonly emit: Emit;
+	/** See EventBus. */
+	readonly emitsMessages: boolean;
 	readonly database: NodeDatabase;
 	readonly identity: Identity;
-	/**
-	 * The library for the distributed hash table (DHT) in which nodes find each other over the
-	 * internet; null without --join.
-	 */
-	readonly dht: DhtPackage | null;
+	/** Finds peers over the internet; null without --join. */
+	readonly swarm: CreateSwarm | null;
 	/** The user's own function for answering messages (--respond). */
 	readonly respond: Respond | undefined;
 }
@@ -53,12 +52,14 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	const feed = (input: Input): void => peer.feed(input);
 
 	// 1. The recorder observes the node, for `status`, the metrics and the page.
-	const recorder = new EventRecorder(emit, clock.now);
+	const recorder = new EventRecorder(emit, clock.now, {
+		keepsMessages: config.http !== null,
+		emitsMessages: resources.emitsMessages,
+	});
 	recorder.messageLog.restore(database.restored.primes, unixSeconds(clock.now()));
 
 	// 2. The core is the protocol and the search, as one state machine without I/O.
-	const respond = protectedRespond(config, resources.respond, recorder, isStopping);
-	const core = buildCore(config, id, { ...resources, respond }, () => computation);
+	const core = buildCore(config, id, resources, () => computation);
 
 	// 3. The computation runs tests and checks proofs.
 	const computation: Computation = createComputation(config, {
@@ -88,7 +89,11 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 
 	// 5. The peer runs the core on the network, and hands the other outputs to these parts.
 	let hasTwin = false;
-	const network = transportOptions(config, { ...resources, feed, onTwinFound: () => (hasTwin = true) });
+	const onTwinFound = (): void => {
+		hasTwin = true;
+		conditions.check();
+	};
+	const network = { ...transportOptions(config), swarm: resources.swarm?.({ identity, emit, feed, onTwinFound }) };
 	const peer: Peer<Input, Output> = createPeer<Input, Output>(network, {
 		core,
 		clock,
@@ -100,7 +105,9 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		},
 		storage,
 		observer: recorder,
+		afterInput: () => conditions.check(),
 	});
+	const conditions = new Conditions(peer.driver);
 
 	return {
 		...peer,
@@ -108,6 +115,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		core,
 		clock,
 		database,
+		conditions,
 		recorder,
 		ownResults,
 		soleCopies: new SoleCopies(
@@ -150,17 +158,4 @@ function buildCore(config: NodeConfig, id: number, resources: Resources, computa
 		clockLagMs,
 		...(respond && { respond }),
 	});
-}
-
-/** Keeps errors in the user's function from ending the node, and reloads its file when that changes. */
-function protectedRespond(
-	config: NodeConfig,
-	respond: Respond | undefined,
-	recorder: EventRecorder,
-	isStopping: () => boolean,
-): Respond | undefined {
-	if (respond === undefined) return undefined;
-	if (config.respond !== null) return withReloading(respond, config.respond, recorder, isStopping, config.given);
-	// A caller of the library may give a function that has no file.
-	return guarded(respond, "the option respond", (problem) => recorder.write("respond-failed", problem));
 }

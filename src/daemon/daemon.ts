@@ -9,8 +9,6 @@ import type { NodeConfig } from "../config/options.ts";
 import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import type { KernelReport, OnWarning } from "../engine/engine.ts";
-import { loadDht } from "../net/swarm/dht.ts";
-import type { CoreDriver } from "../node/create-driver.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
@@ -38,6 +36,7 @@ import { OWN_STATUS_INTERVAL_MS, OwnStatus } from "./status/own-status.ts";
 import { createProgressLog } from "../reports/progress-log.ts";
 import type { RecentEvents } from "../reports/recent-events.ts";
 import { SAMPLE_INTERVAL_MS } from "../reports/search-rate.ts";
+import { loadSwarm, protectRespond } from "./optional-parts.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
 
@@ -54,7 +53,6 @@ const MAINTENANCE_INTERVAL_MS = 60_000;
 const DONE_DELAY_MS = 250;
 /** An idle node leaves this late, so that the command can still read its answer. */
 const LEAVE_DELAY_MS = 2_000;
-const POLL_INTERVAL_MS = 100;
 
 export interface Dependencies {
 	readonly events: EventBus;
@@ -88,7 +86,7 @@ export async function startDaemon(config: NodeConfig, dependencies: Dependencies
 async function openAndStart(given: NodeConfig, dependencies: Dependencies): Promise<Daemon> {
 	const { events, respond } = dependencies;
 	const { emit } = events;
-	const dht = given.join === null ? null : await loadDht();
+	const swarm = await loadSwarm(given);
 	const folder = nodeFolder(given);
 	const onLog: OnWarning = (line, kind) => emit("engine", { engine: line, ...(kind && { kind }) });
 	const onReport = (line: string): void => emit("ledger", { ledger: line });
@@ -126,7 +124,15 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 		const engines = { searchEngine, checkEngine, proofEngine };
 		// From here on, a program counts as a worker.
 		const withPrograms = { ...config, workers: workers + config.program.length };
-		return await startNode(withPrograms, dependencies, { emit, database, identity, ...engines, dht, respond });
+		return await startNode(withPrograms, dependencies, {
+			emit,
+			emitsMessages: events.wantsMessages,
+			database,
+			identity,
+			...engines,
+			swarm,
+			respond,
+		});
 	} catch (error) {
 		await database.close();
 		throw error;
@@ -151,15 +157,18 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const name = config.name ?? (config.join === null ? undefined : computerName()) ?? defaultName(id);
 	dependencies.events.nodeId = id;
 	let stopping: Promise<void> | null = null;
+	const isStopping = (): boolean => stopping !== null;
+	const respond = await protectRespond(config, resources.respond, resources.emit, isStopping);
 	const gate = new PauseGate();
 	const pausable = { searchEngine: gate.guard(resources.searchEngine), proofEngine: gate.guard(resources.proofEngine) };
-	const node = createNode(config, id, { ...resources, ...pausable }, () => stopping !== null);
+	const node = createNode(config, id, { ...resources, ...pausable, respond }, isStopping);
 	const control = new OwnerControl(config, node, gate, dependencies.recent);
-	const { core, driver, transport, recorder } = node;
+	const { core, driver, transport, recorder, conditions } = node;
 	const httpServers = new HttpServers(config, node);
 	const timers: NodeJS.Timeout[] = [];
 	const stop = (): Promise<void> => {
 		timers.forEach(clearInterval);
+		conditions.stop();
 		control.stop();
 		stopping ??= shutDown(node, httpServers, nodeFolder(config));
 		return stopping;
@@ -226,8 +235,6 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		const isInvited = config.join !== null || config["network-key"] !== null || config.peers.length > 0;
 		return isInvited || (core.sharedStatus(node.clock.now())?.keys.length ?? 0) > 1;
 	};
-	const waitUntil = (condition: () => boolean, forMs: number): Promise<void> =>
-		pollUntil(condition, forMs, driver, timers);
 	return {
 		addresses,
 		/** Plain data: the answer to GET /state. */
@@ -237,18 +244,19 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		 * minute for its peers (search/shared/termination.ts). Its results must be stored.
 		 */
 		done: () =>
-			waitUntil(() => core.isDone && !core.isLeaving, DONE_DELAY_MS).then(() =>
-				isMember() ? warnOfSoleCopies(node) : undefined,
-			),
+			conditions
+				.until(() => core.isDone && !core.isLeaving, DONE_DELAY_MS)
+				.then(() => (isMember() ? warnOfSoleCopies(node) : undefined)),
 		/** Resolves when the node has finished its begun tests after `gimps-node leave`. */
 		left: () =>
-			waitUntil(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS)
+			conditions
+				.until(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS)
 				.then(() => warnOfSoleCopies(node))
 				.then(() => control.onLeft()),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => waitUntil(() => core.needsNewKey || node.hasTwin(), 0),
+		keySpent: () => conditions.until(() => core.needsNewKey || node.hasTwin(), 0),
 		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
-		gaveUp: () => waitUntil(() => core.hasGivenUp, 0),
+		gaveUp: () => conditions.until(() => core.hasGivenUp, 0),
 		/**
 		 * Handles a message from the cluster that started this node. `sendToCluster` is used for all
 		 * later messages in the other direction.
@@ -340,27 +348,6 @@ function maintain(
 	for (const { exponent, done, to_go } of proofs.running()) {
 		recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
 	}
-}
-
-/**
- * Polls the condition, and resolves once it has been true at every poll for `durationMs`, and the
- * driver has written what the core had stored when it became true. Adds its timer to `timers`.
- */
-function pollUntil(
-	condition: () => boolean,
-	durationMs: number,
-	driver: CoreDriver,
-	timers: NodeJS.Timeout[],
-): Promise<void> {
-	let since: { readonly at: number; readonly isStored: () => boolean } | null = null;
-	return new Promise((resolve) => {
-		const poll = (): void => {
-			since = condition() ? (since ?? { at: performance.now(), isStored: driver.checkpoint() }) : null;
-			if (since === null || performance.now() - since.at < durationMs) return;
-			if (since.isStored() && !driver.isStorageFailing) resolve();
-		};
-		timers.push(setInterval(poll, POLL_INTERVAL_MS).unref());
-	});
 }
 
 /**

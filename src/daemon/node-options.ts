@@ -1,14 +1,10 @@
 // Translates the options of a user into those of the core and of the transport.
-import type { DhtPackage } from "hyperdht";
-import { formatAddress, isLoopback, parseAddress } from "../common/address.ts";
-import { type NodeConfig, PUBLIC_NETWORK } from "../config/options.ts";
-import type { SwarmOptions } from "../net/swarm/swarm.ts";
+import { formatAddress, isLoopback } from "../common/address.ts";
+import type { NodeConfig } from "../config/options.ts";
 import type { TransportOptions } from "../net/transport.ts";
 import type { CoreOptions } from "../node/create-core.ts";
-import type { Input } from "../node/events.ts";
 import { TIMING } from "../protocol/base/routines.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
-import type { Emit } from "../reports/events.ts";
 import type { Identity } from "../storage/identity.ts";
 
 /**
@@ -58,15 +54,7 @@ export function coreOptions(
 	};
 }
 
-interface SwarmDependencies {
-	readonly dht: DhtPackage | null;
-	readonly identity: Identity;
-	readonly emit: Emit;
-	readonly feed: (input: Input) => void;
-	readonly onTwinFound: () => void;
-}
-
-export function transportOptions(config: NodeConfig, dependencies: SwarmDependencies): TransportOptions {
+export function transportOptions(config: NodeConfig): TransportOptions {
 	return {
 		host: config.host,
 		port: config.port,
@@ -78,35 +66,5 @@ export function transportOptions(config: NodeConfig, dependencies: SwarmDependen
 			linkQueueLimitBytes: config["max-queue-kib"] * 1_024,
 		},
 		networkKey: config["network-key"] ?? undefined,
-		swarm: swarmOptions(config, dependencies),
-	};
-}
-
-/**
- * The options for finding peers over the internet, in the DHT ("table"). Undefined without --join.
- */
-function swarmOptions(
-	config: NodeConfig,
-	{ dht, identity, emit, feed, onTwinFound }: SwarmDependencies,
-): SwarmOptions | undefined {
-	const { join: name, quiet } = config;
-	if (name === null || dht === null) return undefined;
-	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
-	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered
-	// connections.
-	const isRelay = config.relay ?? (isPublicNetwork && !quiet);
-	const hint = "nodes find each other only with the same --join name and the same network key (--network-key)";
-	return {
-		package: dht,
-		name,
-		seed: identity.seed(),
-		bootstrap: config["dht-bootstrap"]?.flatMap((address) => parseAddress(address) ?? []) ?? null,
-		links: quiet ? QUIET_DHT_LINKS : DHT_LINKS,
-		isQuiet: quiet,
-		onRelaying: isRelay ? () => emit("relaying", { hint: "--relay false ends that" }) : null,
-		onFound: (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack }),
-		onDhtReachable: (isReachable) => emit(isReachable ? "table-reached" : "table-missed", { join: name }),
-		onTwinFound,
-		onNobodyFound: () => emit("nobody-found", { join: name, hint }),
 	};
 }

@@ -8,7 +8,6 @@ import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
 import { alertOnPrimes } from "../hunting/prime-alert.ts";
 import { RecentEvents } from "../reports/recent-events.ts";
 import type { LeaseOptions } from "../storage/folder-lease.ts";
-import { readRespond } from "../teaching/respond/respond-file.ts";
 
 /**
  * Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after
@@ -39,7 +38,11 @@ export function runNode(
 	dependencies: Omit<Dependencies, "recent" | "lease" | "signal">,
 ): RunningNode {
 	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
-	const respond = config.respond === null ? dependencies.respond : readRespond(config.respond);
+	const file = config.respond;
+	const respond =
+		file === null
+			? dependencies.respond
+			: import("../teaching/respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);

@@ -18,8 +18,9 @@ export interface OverviewTable {
 	readonly notes: readonly string[];
 }
 
-const TIME_FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
-const DAY_FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium" });
+// Options rather than formatters: creating the first of those would delay the start of every node.
+const TIME_FORMAT = { dateStyle: "medium", timeStyle: "short" } as const;
+const DAY_FORMAT = { dateStyle: "medium" } as const;
 /** An estimate that lies further ahead is given without a time of day. */
 const MAX_PRECISE_SECONDS = 2 * 86_400;
 
@@ -28,7 +29,7 @@ export const formatCount = (count: number): string => count.toLocaleString("en")
 /** Another node may state any number as a time. */
 export function formatTime(unixSeconds: number): string {
 	const date = new Date(1_000 * unixSeconds);
-	return Number.isNaN(date.getTime()) ? "unknown" : TIME_FORMAT.format(date);
+	return Number.isNaN(date.getTime()) ? "unknown" : date.toLocaleString("en-GB", TIME_FORMAT);
 }
 
 /** Returns "about 31 Jan 2027", or null if the time is beyond the calendar. */
@@ -36,7 +37,7 @@ export function formatEstimate(unixSeconds: number, now: number, { isDayOnly = f
 	const date = new Date(1_000 * unixSeconds);
 	if (Number.isNaN(date.getTime())) return null;
 	const format = isDayOnly || unixSeconds - now > MAX_PRECISE_SECONDS ? DAY_FORMAT : TIME_FORMAT;
-	return `about ${format.format(date)}`;
+	return `about ${date.toLocaleString("en-GB", format)}`;
 }
 
 /** The note below a list that is cut, if it is. */

@@ -15,7 +15,7 @@ import { type ConnectorDependencies, Tcp } from "./tcp.ts";
 import type { NetworkKey } from "./network-key.ts";
 import { outboundLine, type Traffic } from "./send-queue.ts";
 import type { ByteFault } from "./line-splitter.ts";
-import { Swarm, type SwarmOptions } from "./swarm/swarm.ts";
+import type { Swarm } from "./swarm/swarm.ts";
 import { ReadScheduler } from "./read-scheduler.ts";
 
 /** Port 0 means any free port. */
@@ -27,10 +27,10 @@ export interface TransportOptions extends Address {
 	 */
 	readonly networkKey?: NetworkKey | undefined;
 	/**
-	 * Options for finding and reaching nodes through the DHT (distributed hash table); undefined: do
-	 * not use it.
+	 * Creates the part that finds and reaches nodes through the DHT (distributed hash table);
+	 * undefined: do not use it.
 	 */
-	readonly swarm?: SwarmOptions | undefined;
+	readonly swarm?: ((dependencies: ConnectorDependencies) => Swarm) | undefined;
 }
 
 interface TransportEvents extends Pick<ConnectorDependencies, "dialFailed" | "refused"> {
@@ -75,7 +75,7 @@ export class Transport {
 			this.#admit(isPrivate ? { ...connection, isMember: true } : connection);
 		const dependencies = { ...events, limits, networkKey, gate: this.#gate, connected };
 		this.#tcp = new Tcp(dependencies);
-		this.#swarm = swarm && new Swarm(swarm, dependencies);
+		this.#swarm = swarm?.(dependencies);
 	}
 
 	/**

@@ -84,6 +84,8 @@ interface Dependencies<Output extends AnyOutput> {
 	/** For all other outputs. One without a handler is ignored. */
 	readonly handlers: Partial<Handlers<Output>>;
 	readonly observer: Observer<Output>;
+	/** Called when the outputs for an input have been performed. */
+	readonly afterInput?: (() => void) | undefined;
 }
 
 /** A write usually fails because the disk is full, and nobody frees space faster than this. */
@@ -146,12 +148,13 @@ export class Driver<Input, Output extends AnyOutput> {
 
 	feed(input: Input | OwnInput): void {
 		if (this.#isStopped) return;
-		const { clock, observer } = this.#dependencies;
+		const { clock, observer, afterInput } = this.#dependencies;
 		const now = clock.now();
 		const outputs = this.#core.handle(now, input);
 		observer.decided?.(outputs, now);
 		for (const output of outputs) this.#perform(output, now);
 		clock.setTimer(this.#core.timerAt(), this.#onTimer);
+		afterInput?.();
 	}
 
 	/**

@@ -28,6 +28,7 @@ export interface PeerDependencies<Input, Output extends AnyOutput> {
 	/** Without storage, the peer forgets its primes when it stops. */
 	readonly storage?: Storage;
 	readonly observer?: Observer<Output>;
+	readonly afterInput?: () => void;
 }
 
 /** For metrics and the web page. It never influences the peer. */
@@ -52,7 +53,7 @@ export interface Peer<Input, Output extends AnyOutput> {
 
 export function createPeer<Input, Output extends AnyOutput>(
 	options: TransportOptions,
-	{ core, clock, log, handlers, storage, observer }: PeerDependencies<Input, Output>,
+	{ core, clock, log, handlers, storage, observer, afterInput }: PeerDependencies<Input, Output>,
 ): Peer<Input, Output> {
 	// Others can connect between listen() and start(). Until then, their inputs wait here.
 	let early: (Input | PeerInput)[] | null = [];
@@ -108,6 +109,7 @@ export function createPeer<Input, Output extends AnyOutput>(
 		},
 		handlers,
 		storage,
+		afterInput,
 		observer: {
 			decided: (outputs, now) => gossipLog.decided(outputs, now),
 			performed: (output, at) => {

@@ -35,10 +35,11 @@ export class SystemClock implements Clock {
 	readonly now = (): number => performance.timeOrigin + performance.now();
 
 	/**
-	 * Replaces the previous timer. The driver calls this after every input, so the real timer is set
-	 * only once per turn of the event loop.
+	 * Replaces the previous timer. The driver calls this after every input, mostly with the same
+	 * time. So the real timer is set only if that changes, and once per turn of the event loop.
 	 */
 	setTimer(time: number, wake: () => void): void {
+		if (this.#deadline?.time === time && this.#deadline.wake === wake) return;
 		this.#deadline = { time, wake };
 		this.#scheduleRearm();
 	}
@@ -71,11 +72,18 @@ export class SystemClock implements Clock {
 	#rearm(): void {
 		this.#pendingRearm = undefined;
 		if (this.#deadline === undefined) return;
-		const { time, wake } = this.#deadline;
-		const waitMs = Math.max(Math.min(time - this.now(), MAX_TIMER_MS), 0);
+		// Node cuts off the fraction, and a timer that fires early would have to be set again.
+		const waitMs = Math.max(Math.min(Math.ceil(this.#deadline.time - this.now()), MAX_TIMER_MS), 0);
 		clearTimeout(this.#timer);
 		// Node runs timers before it reads sockets. setImmediate() lets it read them first, so that no
 		// peer looks silent whose message has already arrived.
-		this.#timer = setTimeout(() => setImmediate(() => !this.#isStopped && !this.#isHeld && wake()), waitMs);
+		this.#timer = setTimeout(() => setImmediate(() => this.#fire()), waitMs);
+	}
+
+	#fire(): void {
+		const deadline = this.#deadline;
+		if (deadline === undefined || this.#isStopped || this.#isHeld) return;
+		this.#deadline = undefined;
+		deadline.wake();
 	}
 }

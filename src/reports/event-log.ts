@@ -44,7 +44,10 @@ export function logEvents(
 		closeExpiredWindows();
 		const { level, text, isRateLimited } = LOG_LINES[name];
 		const nameFields = names.fieldsFor(name, fields);
-		if (isRateLimited && countLine(name) > MAX_LINES_PER_MINUTE) linesWithheld++;
+		const lines = isRateLimited ? countLine(name) : 0;
+		// A quiet node may have no further event for minutes, at which it would report what it left out.
+		if (lines === MAX_LINES_PER_MINUTE + 1) setTimeout(closeExpiredWindows, 61_000).unref();
+		if (lines > MAX_LINES_PER_MINUTE) linesWithheld++;
 		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields }, text);
 	});
 	return { linesWithheld: () => linesWithheld };

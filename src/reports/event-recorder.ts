@@ -7,6 +7,7 @@ import { dropOldest } from "../common/drop-oldest.ts";
 import type { MessageEntry } from "../http/contract.ts";
 import { KEY_REASONS } from "../net/handshake.ts";
 import type { Output } from "../node/events.ts";
+import type { Recipient } from "../protocol/events.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Emit } from "./events.ts";
 import { clockLagMs, unixSeconds } from "../peer/system-clock.ts";
@@ -21,16 +22,28 @@ import { SearchRate } from "./search-rate.ts";
 const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
 const MAX_WRONG_KEY_HOSTS = 1_024;
 
+/** Single messages are only counted, unless somebody can see them. */
+interface Options {
+	/** Whether they go into the message log, which only the HTTP API shows. */
+	readonly keepsMessages: boolean;
+	/** Whether each is an event. */
+	readonly emitsMessages: boolean;
+}
+
+const EVERYTHING: Options = { keepsMessages: true, emitsMessages: true };
+
 export class EventRecorder {
 	readonly messageLog = new MessageLog();
 	readonly searchRate = new SearchRate();
 	/** Emits an event. */
 	readonly write: Emit;
 	readonly #now: () => number;
+	readonly #options: Options;
 	/** When we last warned about each host with the wrong network key, oldest first. */
 	readonly #wrongKeyWarnings = new Map<string, number>();
 
-	constructor(emit: Emit, now: () => number) {
+	constructor(emit: Emit, now: () => number, options: Options = EVERYTHING) {
+		this.#options = options;
 		this.write = emit;
 		this.#now = now;
 	}
@@ -39,27 +52,10 @@ export class EventRecorder {
 	performed(output: Output, at: number): void {
 		const { messageLog } = this;
 		switch (output.type) {
-			case "message-received": {
-				const { message, duplicate } = output;
-				const summary = summarize(message);
-				const peer = message.msg_forwarder;
-				messageLog.add({
-					...summary,
-					timestamp: unixSeconds(at),
-					received: true,
-					peer,
-					...(duplicate && { duplicate }),
-				});
-				return this.write("message-received", { peer, duplicate, ...summary });
-			}
-			case "send": {
-				const summary = summarize(output.message);
-				for (const { peer } of output.to) {
-					messageLog.add({ ...summary, timestamp: unixSeconds(at), peer });
-					this.write("message-sent", { peer, ...summary });
-				}
-				return;
-			}
+			case "message-received":
+				return this.#onReceived(output.message, output.duplicate, unixSeconds(at));
+			case "send":
+				return this.#onSent(output.message, output.to, at);
 			// The node has accepted a prime, or a better claim to have found it.
 			case "record":
 				return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: unixSeconds(at) });
@@ -75,6 +71,24 @@ export class EventRecorder {
 				return this.#recordEvent(output, unixSeconds(at));
 			default:
 				return;
+		}
+	}
+
+	#onReceived(message: AnyMessage, duplicate: boolean, timestamp: number): void {
+		const { keepsMessages, emitsMessages } = this.#options;
+		const peer = message.msg_forwarder;
+		if (keepsMessages) {
+			this.messageLog.add({ ...summarize(message), timestamp, received: true, peer, ...(duplicate && { duplicate }) });
+		} else this.messageLog.countReceived(peer, message.msg_type, duplicate, timestamp);
+		if (emitsMessages) this.write("message-received", { peer, duplicate, ...summarize(message) });
+	}
+
+	#onSent(message: AnyMessage, to: readonly Recipient[], at: number): void {
+		const { keepsMessages, emitsMessages } = this.#options;
+		for (const { peer } of to) {
+			if (keepsMessages) this.messageLog.add({ ...summarize(message), timestamp: unixSeconds(at), peer });
+			else this.messageLog.countSent(peer, message.msg_type);
+			if (emitsMessages) this.write("message-sent", { peer, ...summarize(message) });
 		}
 	}
 

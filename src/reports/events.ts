@@ -136,6 +136,8 @@ export type Emit = <Name extends EventName>(name: Name, fields: NodeEvents[Name]
 export class EventBus {
 	/** With --join the id comes from the node's key, so it changes when a key is read or replaced. */
 	nodeId: number;
+	/** False if no subscriber wants an event for each message, which would slow the node down. */
+	wantsMessages = true;
 	readonly #subscribers: Emit[] = [];
 
 	constructor(nodeId: number) {

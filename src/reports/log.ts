@@ -33,6 +33,7 @@ export function openLog(events: EventBus, { level, show }: LogOptions) {
 		},
 		{ write: (line) => output.write(show === undefined ? line : `${show(line.trimEnd())}\n`) },
 	);
+	events.wantsMessages = logger.isLevelEnabled("debug");
 	return {
 		...logEvents(events, logger),
 		/** Lines that were dropped because stdout was not read, or the disk was full. */

@@ -59,11 +59,10 @@ export class MessageLog {
 	readonly counts = countersAtStart();
 
 	add(entry: LogEntry): void {
-		this.peers.add(entry);
-		if ("msg_type" in entry) {
-			increment(entry.received === true ? this.counts.messages_received : this.counts.messages_sent, entry.msg_type);
-			if (entry.duplicate === true) this.counts.duplicates++;
-		}
+		if ("error" in entry) this.peers.addViolation(entry.peer ?? null, entry.error, entry.timestamp);
+		else if (entry.received === true) {
+			this.countReceived(entry.peer, entry.msg_type, entry.duplicate === true, entry.timestamp);
+		} else this.countSent(entry.peer, entry.msg_type);
 		if (isPrimeMessage(entry)) this.#addToFinds(entry);
 		const displaced = pushBounded(this.#latest, entry, MAX_ENTRIES);
 		if (displaced !== undefined && isPrimeMessage(displaced)) {
@@ -71,6 +70,18 @@ export class MessageLog {
 		}
 		this.#sequence++;
 		for (const listener of this.#listeners) listener(entry);
+	}
+
+	/** These two count a message without keeping it. */
+	countReceived(peer: number, type: string, isDuplicate: boolean, timestamp: number): void {
+		this.peers.countReceived(peer, timestamp);
+		increment(this.counts.messages_received, type);
+		if (isDuplicate) this.counts.duplicates++;
+	}
+
+	countSent(peer: number, type: string): void {
+		this.peers.countSent(peer);
+		increment(this.counts.messages_sent, type);
 	}
 
 	/**

@@ -1,7 +1,7 @@
 // Statistics for up to 64 nodes that this node has talked to. For each: messages exchanged, when it
-// was last seen, and its protocol violations ("faults"). message-log.ts passes each log entry here,
+// was last seen, and its protocol violations ("faults"). message-log.ts counts each message here,
 // and GET /state reports the result as "acquaintances".
-import type { Acquaintance, LogEntry } from "../http/contract.ts";
+import type { Acquaintance } from "../http/contract.ts";
 
 const MAX_PEERS = 64;
 const MAX_VIOLATION_KINDS = 16;
@@ -16,13 +16,18 @@ export class PeerHistory {
 	 */
 	readonly #peers = new Map<number | null, PeerRecord>();
 
-	add(entry: LogEntry): void {
-		const record = this.#recordOf(entry.peer ?? null);
-		if ("error" in entry) addViolation(record.faults, entry.error, entry.timestamp);
-		else if (entry.received === true) {
-			record.messages_received++;
-			record.heard = entry.timestamp;
-		} else record.messages_sent++;
+	countReceived(peer: number, timestamp: number): void {
+		const record = this.#recordOf(peer);
+		record.messages_received++;
+		record.heard = timestamp;
+	}
+
+	countSent(peer: number): void {
+		this.#recordOf(peer).messages_sent++;
+	}
+
+	addViolation(peer: number | null, error: string, timestamp: number): void {
+		addViolation(this.#recordOf(peer).faults, error, timestamp);
 	}
 
 	/** `at` is null if the peer has returned. Ignored for nodes of which there is no record. */

@@ -11,6 +11,7 @@ import { PING_INTERVAL_MS } from "../../src/protocol/base/limits.ts";
 import { DHT_LINKS } from "../../src/protocol/limits.ts";
 import { AddressBook } from "../../src/protocol/links/address-book.ts";
 import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
+import { Swarm } from "../../src/net/swarm/swarm.ts";
 import { Transport } from "../../src/net/transport.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 
@@ -49,7 +50,7 @@ class Pinger {
 			onNobodyFound: () => {},
 		};
 		this.transport = new Transport(
-			{ host: "127.0.0.1", port: 0, swarm },
+			{ host: "127.0.0.1", port: 0, swarm: (connector) => new Swarm(swarm, connector) },
 			{
 				opened: ({ link, swarmKey }) => {
 					this.transport.trust(link);

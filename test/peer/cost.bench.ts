@@ -42,7 +42,12 @@ async function withNode<Result>(clone: string, use: (pid: number, port: number) 
 	const cwd = mkdtempSync(join(tmpdir(), "peer-cost-"));
 	const port = await freePorts(1);
 	const program = [process.execPath, join(clone, "bin/gimps-node.js")] as const;
-	const node = new DaemonProcess(["--port", String(port), "--workers", "0"], { program, cwd, tied: false, env: { GIMPS_NODE_NICE: undefined } });
+	const node = new DaemonProcess(["--port", String(port), "--workers", "0"], {
+		program,
+		cwd,
+		tied: false,
+		env: { GIMPS_NODE_NICE: undefined },
+	});
 	try {
 		await new Promise((done, fail) => {
 			node.child.stdout!.on("data", () => node.stdout.includes('"listening"') && done(null));
@@ -72,14 +77,14 @@ async function relay(pid: number, port: number, atOnce: number): Promise<number>
 	for (let group = 0; group < GROUPS; group++) {
 		const ids = Array.from({ length: 1 + RECEIVERS }, (_, index) => 100_000 + 10 * group + index);
 		const peers = await Promise.all(ids.map((id) => PlainPeer.dial(port, id)));
-		const [sender, last] = [peers[0]!, peers.at(-1)!];
+		const [sender, last] = [peers[0]!, peers[RECEIVERS]!];
 		await Promise.all(peers.map((peer) => peer.ping()));
 		const before = usageOf(pid);
 		for (let sent = 0; sent < PRIMES_PER_GROUP; sent += atOnce) {
 			sender.socket.cork();
 			const primes = Array.from({ length: atOnce }, () => sender.send("PRIME", { ttl: 2, data: 127 }));
 			sender.socket.uncork();
-			await arrivalOf(primes.at(-1)!, last);
+			await arrivalOf(primes[atOnce - 1]!, last);
 		}
 		ms += usageOf(pid).ms - before.ms;
 		for (const peer of peers) peer.close();
@@ -100,12 +105,13 @@ function arrivalOf({ msg_originator, msg_id }: Wire, peer: PlainPeer): Promise<v
 
 type Figures = Readonly<Record<string, number>>;
 
-const MEASUREMENTS: Readonly<Record<string, { rounds: number; run: (pid: number, port: number) => Promise<Figures> }>> = {
-	listen: { rounds: 9, run: (pid) => Promise.resolve({ "to listen, ms": usageOf(pid).ms }) },
-	idle: { rounds: 1, run: idle },
-	relay: { rounds: 3, run: async (pid, port) => ({ "a PRIME alone, us": await relay(pid, port, 1) }) },
-	burst: { rounds: 3, run: async (pid, port) => ({ "a PRIME among 50, us": await relay(pid, port, 50) }) },
-};
+const MEASUREMENTS: Readonly<Record<string, { rounds: number; run: (pid: number, port: number) => Promise<Figures> }>> =
+	{
+		listen: { rounds: 9, run: (pid) => Promise.resolve({ "to listen, ms": usageOf(pid).ms }) },
+		idle: { rounds: 1, run: idle },
+		relay: { rounds: 3, run: async (pid, port) => ({ "a PRIME alone, us": await relay(pid, port, 1) }) },
+		burst: { rounds: 3, run: async (pid, port) => ({ "a PRIME among 50, us": await relay(pid, port, 50) }) },
+	};
 
 const { positionals, values } = parseArgs({ allowPositionals: true, options: { only: { type: "string" } } });
 const clones = [ROOT, ...positionals.slice(0, 1).map((path) => resolve(process.env["INIT_CWD"] ?? "", path))];
@@ -121,6 +127,9 @@ for (const [name, measurement] of Object.entries(MEASUREMENTS)) {
 	for (const figure of Object.keys(results[0]![0]!)) {
 		const medians = results.map((all) => all.map((one) => one[figure]!).toSorted((a, b) => a - b)[all.length >> 1]!);
 		const ratio = medians.length > 1 ? [medians[0]! / medians[1]!] : [];
-		print(figure, [...medians, ...ratio].map((value) => value.toFixed(2)));
+		print(
+			figure,
+			[...medians, ...ratio].map((value) => value.toFixed(2)),
+		);
 	}
 }

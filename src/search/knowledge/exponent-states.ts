@@ -305,7 +305,15 @@ function sieve(start: number): Uint8Array {
 }
 
 /** The odd primes up to the square root of the end of the last chunk. */
-const ODD_PRIMES: readonly number[] = Array.from(
-	{ length: Math.sqrt(LARGEST_EXPONENT + CHUNK_WIDTH) / 2 },
-	(_, index) => 2 * index + 3,
-).filter(isPrime);
+const ODD_PRIMES: readonly number[] = oddPrimesUpTo(Math.ceil(Math.sqrt(LARGEST_EXPONENT + CHUNK_WIDTH)));
+
+function oddPrimesUpTo(limit: number): number[] {
+	const isComposite = new Uint8Array(limit + 1);
+	const primes: number[] = [];
+	for (let number = 3; number <= limit; number += 2) {
+		if (isComposite[number] === 1) continue;
+		primes.push(number);
+		for (let multiple = number * number; multiple <= limit; multiple += 2 * number) isComposite[multiple] = 1;
+	}
+	return primes;
+}

@@ -1,0 +1,68 @@
+// Waits for states of a node, such as "the search is done". They change only with an input of the
+// core, so they are checked after each, and a timer runs only while one of them holds.
+import type { CoreDriver } from "../node/create-driver.ts";
+
+/** While a condition holds, this is how often we look whether it has lasted, and is stored. */
+const POLL_INTERVAL_MS = 100;
+
+interface Wait {
+	readonly condition: () => boolean;
+	readonly durationMs: number;
+	readonly resolve: () => void;
+	/** Null while the condition is false. */
+	since: { readonly at: number; readonly isStored: () => boolean } | null;
+}
+
+type Writes = Pick<CoreDriver, "checkpoint" | "isStorageFailing">;
+
+export class Conditions {
+	readonly #driver: Writes;
+	readonly #waits = new Set<Wait>();
+	#timer: NodeJS.Timeout | undefined;
+	#isStopped = false;
+
+	constructor(driver: Writes) {
+		this.#driver = driver;
+	}
+
+	/**
+	 * Resolves once the condition has been true at every poll for `durationMs`, and the driver has
+	 * written what the core had stored when it became true.
+	 */
+	until(condition: () => boolean, durationMs: number): Promise<void> {
+		return new Promise((resolve) => {
+			this.#waits.add({ condition, durationMs, resolve, since: null });
+			this.check();
+		});
+	}
+
+	/** Call this whenever a condition may have become true. */
+	check(): void {
+		if (this.#timer !== undefined || this.#isStopped) return;
+		for (const { condition } of this.#waits) {
+			if (condition()) this.#timer ??= setTimeout(() => this.#poll(), POLL_INTERVAL_MS).unref();
+		}
+	}
+
+	/** No promise resolves afterwards. */
+	stop(): void {
+		this.#isStopped = true;
+		clearTimeout(this.#timer);
+	}
+
+	#poll(): void {
+		this.#timer = undefined;
+		for (const wait of this.#waits) {
+			if (!wait.condition()) {
+				wait.since = null;
+				continue;
+			}
+			wait.since ??= { at: performance.now(), isStored: this.#driver.checkpoint() };
+			const hasLasted = performance.now() - wait.since.at >= wait.durationMs;
+			if (!hasLasted || !wait.since.isStored() || this.#driver.isStorageFailing) continue;
+			this.#waits.delete(wait);
+			wait.resolve();
+		}
+		this.check();
+	}
+}

@@ -1,0 +1,73 @@
+// Loads the parts of a daemon that only some options need, so that other nodes start without them.
+import type { DhtPackage } from "hyperdht";
+import { parseAddress } from "../common/address.ts";
+import { type NodeConfig, PUBLIC_NETWORK } from "../config/options.ts";
+import type { SwarmOptions } from "../net/swarm/swarm.ts";
+import type { TransportOptions } from "../net/transport.ts";
+import type { Input } from "../node/events.ts";
+import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
+import type { Respond } from "../protocol/respond.ts";
+import type { Emit } from "../reports/events.ts";
+import type { Identity } from "../storage/identity.ts";
+
+interface SwarmDependencies {
+	readonly identity: Identity;
+	readonly emit: Emit;
+	readonly feed: (input: Input) => void;
+	readonly onTwinFound: () => void;
+}
+
+export type CreateSwarm = (dependencies: SwarmDependencies) => TransportOptions["swarm"];
+
+/**
+ * With --join, nodes find each other over the internet, in a distributed hash table (DHT). Null
+ * without that option.
+ */
+export async function loadSwarm(config: NodeConfig): Promise<CreateSwarm | null> {
+	const { join: name } = config;
+	if (name === null) return null;
+	const [{ loadDht }, { Swarm }] = await Promise.all([import("../net/swarm/dht.ts"), import("../net/swarm/swarm.ts")]);
+	const dht = await loadDht();
+	return (dependencies) => (connector) => new Swarm(swarmOptions(config, name, dht, dependencies), connector);
+}
+
+function swarmOptions(
+	config: NodeConfig,
+	name: string,
+	dht: DhtPackage,
+	{ identity, emit, feed, onTwinFound }: SwarmDependencies,
+): SwarmOptions {
+	const { quiet } = config;
+	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
+	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered
+	// connections.
+	const isRelay = config.relay ?? (isPublicNetwork && !quiet);
+	const hint = "nodes find each other only with the same --join name and the same network key (--network-key)";
+	return {
+		package: dht,
+		name,
+		seed: identity.seed(),
+		bootstrap: config["dht-bootstrap"]?.flatMap((address) => parseAddress(address) ?? []) ?? null,
+		links: quiet ? QUIET_DHT_LINKS : DHT_LINKS,
+		isQuiet: quiet,
+		onRelaying: isRelay ? () => emit("relaying", { hint: "--relay false ends that" }) : null,
+		onFound: (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack }),
+		onDhtReachable: (isReachable) => emit(isReachable ? "table-reached" : "table-missed", { join: name }),
+		onTwinFound,
+		onNobodyFound: () => emit("nobody-found", { join: name, hint }),
+	};
+}
+
+/** Keeps errors in the user's function from ending the node, and reloads its file when that changes. */
+export async function protectRespond(
+	config: NodeConfig,
+	respond: Respond | undefined,
+	emit: Emit,
+	isStopping: () => boolean,
+): Promise<Respond | undefined> {
+	if (respond === undefined) return undefined;
+	const { guarded, withReloading } = await import("../teaching/respond/respond-file.ts");
+	if (config.respond !== null) return withReloading(respond, config.respond, { write: emit }, isStopping, config.given);
+	// A caller of the library may give a function that has no file.
+	return guarded(respond, "the option respond", (problem) => emit("respond-failed", problem));
+}
