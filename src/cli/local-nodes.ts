@@ -4,10 +4,11 @@ import { basename, resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { integer, path } from "../config/values.ts";
 import { type Answer, askNode, hasChannel, refuse, type Request } from "../control/channel.ts";
-import { explainFileError, isSystemError } from "../platform/file-error.ts";
+import { explainFileError, isDiskFull, isSystemError } from "../platform/file-error.ts";
 import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { lockHolder } from "../storage/data-folder.ts";
+import { isSilent, remoteHolder } from "../storage/folder-lease.ts";
 import { isInUse, nodeFoldersIn } from "../storage/idle-folders.ts";
 import { folderOfService } from "./service/managers.ts";
 
@@ -26,11 +27,13 @@ export interface NodeChoice {
 	readonly node: number | null;
 }
 
-/** The folders of the chosen nodes that are running. */
-export function runningNodes({ "data-dir": dataDir, node }: NodeChoice): string[] {
-	return nodeFoldersIn(dataDir).filter(
-		(folder) => (node === null || basename(folder) === `node-${node}`) && isInUse(folder),
-	);
+export function chosenFolders({ "data-dir": dataDir, node }: NodeChoice): string[] {
+	return nodeFoldersIn(dataDir).filter((folder) => node === null || basename(folder) === `node-${node}`);
+}
+
+/** The folders of the chosen nodes that are running, or that another host has locked. */
+export function runningNodes(choice: NodeChoice): string[] {
+	return chosenFolders(choice).filter(isInUse);
 }
 
 export function describeNoNode({ "data-dir": dataDir, node }: NodeChoice): string {
@@ -74,18 +77,30 @@ export function textOfAnswers(answers: readonly Answer[]): string {
 /** Asks the process that has locked the folder. `subject` names it if it cannot be asked. */
 export async function ask(folder: string, request: Request, subject = `the node in ${folder}`): Promise<Answer> {
 	const fail = (problem: string): Answer => refuse(`${subject} ${problem}`);
+	const host = remoteHolder(folder)?.host;
 	const pid = lockHolder(folder);
-	if (processStat(pid)?.isStopped === true) return fail(`is suspended: continue it with fg, or with kill -CONT ${pid}`);
+	if (host === undefined && processStat(pid)?.isStopped === true) {
+		return fail(`is suspended: continue it with fg, or with kill -CONT ${pid}`);
+	}
 	if (!hasChannel(folder)) {
 		return fail("takes no commands: it is starting or stopping, part of a cluster, or an older release");
 	}
+	const [silence, answered] = [new AbortController(), new AbortController()];
+	if (host !== undefined) void isSilent(folder, answered.signal).then((isGone) => isGone && silence.abort());
 	try {
-		const answer = await askNode(folder, request);
-		return (
-			answer ?? fail(hasChannel(folder) && isInUse(folder) ? "does not answer: it may be suspended" : "has stopped")
-		);
+		const answer = await askNode(folder, request, silence.signal);
+		if (answer !== null) return answer;
+		if (silence.signal.aborted) return fail(`shows no sign of life: it ran on ${host}`);
+		return fail(hasChannel(folder) && isInUse(folder) ? "does not answer: it may be suspended" : "has stopped");
 	} catch (error) {
 		if (!isSystemError(error)) throw error;
-		return fail(error.code === "EACCES" ? OTHER_USER : `cannot be asked: ${explainFileError(error)}`);
+		if (error.code === "EACCES") return fail(OTHER_USER);
+		if (error.code === "ENOENT") return fail("has stopped");
+		if (host !== undefined && isDiskFull(error)) {
+			return fail(`cannot be asked from this host while the disk is full: run the command on ${host}`);
+		}
+		return fail(`cannot be asked: ${explainFileError(error)}`);
+	} finally {
+		answered.abort();
 	}
 }

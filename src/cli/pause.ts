@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { type Answer, hasChannel, say } from "../control/channel.ts";
 import { hasMarker, setMarker } from "../control/markers.ts";
+import { CommandError } from "../platform/shutdown.ts";
 import { isInUse } from "../storage/idle-folders.ts";
 import { type Command, defineCommand } from "./command.ts";
 import { ask, askNodes, describeNoNode, LOCAL_NODE_OPTIONS, runningNodes, textOfAnswers } from "./local-nodes.ts";
@@ -32,7 +33,10 @@ function define(command: "pause" | "resume", describe: string): Command {
 			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(choice)));
 			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
 			const text = textOfAnswers(answers);
-			if (!isNodeNamed) setMarker(join(dir, DATA_DIR), "paused", command === "pause");
+			const refusal = isNodeNamed ? undefined : setMarker(join(dir, DATA_DIR), "paused", command === "pause");
+			// If nothing runs, the marker is all that this command does.
+			const isAnswered = hasNodes || isInUse(join(dir, DATA_DIR));
+			if (refusal !== undefined && !isAnswered) throw new CommandError(refusal);
 			process.stderr.write(text);
 		},
 	});

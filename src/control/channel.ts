@@ -1,24 +1,16 @@
-// How commands reach a running node: through files in its folder `control`, which only its owner
-// can open. A command writes ID.request, and the node replaces that with ID.answer. Unlike a socket,
-// this works alike on every system, with paths of any length, and in a folder that gets copied.
-import { randomUUID } from "node:crypto";
-import {
-	closeSync,
-	existsSync,
-	fchmodSync,
-	mkdirSync,
-	openSync,
-	readdirSync,
-	readFileSync,
-	writeFileSync,
-} from "node:fs";
+// How commands reach a running node. Its folder `control`, which only its owner can open, leads to
+// two ways: a socket for commands on the same host (local-socket.ts), which works on a full disk, and
+// files for all others (request-files.ts).
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import type { NodeState } from "../http/contract.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
-import { renameSync, rmSync } from "../platform/retrying-files.ts";
+import { rmSync } from "../platform/retrying-files.ts";
+import { HEARTBEAT_MS, remoteHolder } from "../storage/folder-lease.ts";
 import { StorageError } from "../storage/types.ts";
+import { askBySocket, serveSocket } from "./local-socket.ts";
+import { askByFile, type Handler, serveFiles } from "./request-files.ts";
 
 export type Request =
 	| { readonly command: "state" | "pause" | "resume" }
@@ -42,14 +34,12 @@ export interface Answer {
 	readonly state?: NodeState;
 }
 
-/** `expiresAt` is in Unix milliseconds. */
+/** `expiresAt` is in Unix milliseconds, on the node's clock. */
 type SentRequest = Request & { readonly expiresAt: number };
 
 export const say = (...lines: readonly string[]): Answer => ({ lines });
 export const refuse = (line: string): Answer => ({ lines: [line], isRefused: true });
 
-const NODE_POLL_MS = 250;
-const COMMAND_POLL_MS = 25;
 const ANSWER_TIMEOUT_MS = 20_000;
 
 const channelOf = (folder: string): string => join(folder, "control");
@@ -76,54 +66,32 @@ export function serveChannel(
 		onFailure(describeFileError(error));
 		return () => {};
 	}
-	const serve = async (file: string): Promise<void> => {
-		const request = attempt(() => take(file) as SentRequest | null, null);
+	const handle: Handler = async (value) => {
+		if (typeof value !== "object" || value === null) return undefined;
+		const request = value as SentRequest;
 		// A command that was interrupted has left its request, which a suspended node finds much later.
-		if (request === null || Date.now() > request.expiresAt) return;
-		const reply = await answer(request).catch((error: unknown) => refuse(describeFileError(error)));
-		// If this fails, the command reports that it got no answer.
-		attempt(() => put(file.replace(/request$/, "answer"), reply), undefined);
+		if (Date.now() > request.expiresAt) return undefined;
+		return answer(request).catch((error: unknown) => refuse(describeFileError(error)));
 	};
-	const timer = setInterval(() => {
-		for (const name of attempt(() => readdirSync(channel), [])) {
-			if (name.endsWith(".request")) void serve(join(channel, name));
-		}
-	}, NODE_POLL_MS).unref();
+	const servers = [serveSocket(channel, handle), serveFiles(channel, handle)];
 	return () => {
-		clearInterval(timer);
+		for (const close of servers) close();
 		attempt(remove, undefined);
 	};
 }
 
-/** Null if the node does not answer in time. The request is then withdrawn. */
-export async function askNode(folder: string, request: Request): Promise<Answer | null> {
-	const path = join(channelOf(folder), randomUUID());
-	put(`${path}.request`, { ...request, expiresAt: Date.now() + ANSWER_TIMEOUT_MS });
-	const deadline = performance.now() + ANSWER_TIMEOUT_MS;
-	while (performance.now() < deadline && hasChannel(folder)) {
-		await sleep(COMMAND_POLL_MS);
-		if (existsSync(`${path}.answer`)) return take(`${path}.answer`) as Answer;
-	}
-	rmSync(`${path}.request`, { force: true });
-	return null;
-}
-
-function put(file: string, value: SentRequest | Answer): void {
-	const descriptor = openSync(`${file}.part`, "wx");
-	try {
-		// The folder keeps others out. The node must be able to read a request of root, whatever its umask.
-		attempt(() => fchmodSync(descriptor, 0o644), undefined);
-		writeFileSync(descriptor, JSON.stringify(value));
-	} finally {
-		closeSync(descriptor);
-	}
-	renameSync(`${file}.part`, file);
-}
-
-function take(file: string): unknown {
-	const text = readFileSync(file, "utf8");
-	rmSync(file, { force: true });
-	return JSON.parse(text);
+/** Null if the node does not answer in time, or `cancel` aborts first. Throws the system's errors. */
+export async function askNode(folder: string, request: Request, cancel?: AbortSignal): Promise<Answer | null> {
+	const channel = channelOf(folder);
+	const timeout = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+	const signal = cancel === undefined ? timeout : AbortSignal.any([timeout, cancel]);
+	// The clock of another host may differ from ours, and its last heartbeat tells what it shows.
+	const remote = remoteHolder(folder);
+	const now = remote === undefined ? Date.now() : remote.time + HEARTBEAT_MS;
+	const sent: SentRequest = { ...request, expiresAt: now + ANSWER_TIMEOUT_MS };
+	let answer = remote === undefined ? await askBySocket(channel, sent, signal) : undefined;
+	if (answer === undefined) answer = await askByFile(channel, sent, signal);
+	return answer as Answer | null;
 }
 
 /** Any other error is a bug, and is rethrown. */

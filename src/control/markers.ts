@@ -1,8 +1,10 @@
 // A wish of the user that must survive a restart is an empty file in the data folder.
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { rmSync } from "../platform/retrying-files.ts";
+import { explainFileError, isSystemError } from "../platform/file-error.ts";
+import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 import { makeFolder } from "../storage/data-folder.ts";
+import { StorageError } from "../storage/types.ts";
 
 type Marker = "paused" | "leaving";
 
@@ -10,8 +12,18 @@ export function hasMarker(folder: string, marker: Marker): boolean {
 	return existsSync(join(folder, marker));
 }
 
-export function setMarker(folder: string, marker: Marker, isSet: boolean): void {
-	if (!isSet) return rmSync(join(folder, marker), { force: true });
-	makeFolder(folder);
-	writeFileSync(join(folder, marker), "");
+/** Returns the reason if the disk refuses. */
+export function setMarker(folder: string, marker: Marker, isSet: boolean): string | undefined {
+	if (hasMarker(folder, marker) === isSet) return undefined;
+	try {
+		if (isSet) {
+			makeFolder(folder);
+			writeFileSync(join(folder, marker), "");
+		} else rmSync(join(folder, marker), { force: true });
+		return undefined;
+	} catch (error) {
+		if (error instanceof StorageError) return error.message;
+		if (isSystemError(error)) return explainFileError(error);
+		throw error;
+	}
 }

@@ -6,14 +6,10 @@ import type { PAUSE_OPTIONS } from "../config/pauses.ts";
 import { hasMarker, setMarker } from "./markers.ts";
 import { type MachineProbes, machineProbes } from "../platform/machine-probes.ts";
 import { slurmJob } from "../platform/slurm.ts";
+import { watchFolder } from "../platform/watch-folder.ts";
 
-/** How soon a pause by the user takes effect. */
-const CHECK_INTERVAL_MS = 1_000;
-/**
- * The other reasons for a pause are more expensive to check, so they are checked at every tenth
- * tick, and when the user pauses or resumes.
- */
-const TICKS_PER_FULL_CHECK = 10;
+/** How often the options for pauses are checked, if any is given. */
+const CHECK_INTERVAL_MS = 10_000;
 /** How long the answer to the command pause waits for the work to be saved. */
 const SAVE_WAIT_MS = 5_000;
 
@@ -53,13 +49,19 @@ export function createPauses(
 	let timer: NodeJS.Timeout | undefined;
 	/** Whether the user's pause was in effect at the last check(). */
 	let isUserPause = false;
-	/** Slurm's usual warning before a time limit is SIGUSR1. The pause that it starts must end with the job. */
-	let isPausedForJob = false;
-	const isPausedByUser = (): boolean => isPausedForJob || hasMarker(dataDir, "paused");
 	let pauseCount = 0;
 	/** Resolves with the reason if the latest pause could not save the work. */
 	let saving = Promise.resolve<string | undefined>(undefined);
-	let ticks = 0;
+	let stopWatching: (() => void) | undefined;
+	/** The user's wish, if the disk refuses to store it or it must end with this process. */
+	let unstoredWish: boolean | undefined;
+	const isPauseWanted = (): boolean => unstoredWish ?? hasMarker(dataDir, "paused");
+	/** Returns the reason if the wish will not outlast this process. */
+	const storeWish = (isPause: boolean): string | undefined => {
+		const refusal = setMarker(dataDir, "paused", isPause);
+		unstoredWish = refusal === undefined ? undefined : isPause;
+		return refusal;
+	};
 
 	const findReason = (): string | undefined => {
 		if (isUserPause) return `until ${resumedBy}`;
@@ -89,7 +91,7 @@ export function createPauses(
 		}
 	};
 	const check = (): void => {
-		isUserPause = isPausedByUser();
+		isUserPause = isPauseWanted();
 		const previous = reason;
 		reason = findReason();
 		if (reason !== undefined && previous === undefined) {
@@ -108,35 +110,40 @@ export function createPauses(
 		check,
 		start: (): void => {
 			check();
-			timer = setInterval(() => {
-				ticks = (ticks + 1) % TICKS_PER_FULL_CHECK;
-				if (ticks === 0 || isPausedByUser() !== isUserPause) check();
-			}, CHECK_INTERVAL_MS);
+			const hasOptions = hours !== null || busyLoad !== null || onBattery || programs.length > 0;
+			if (hasOptions) timer = setInterval(check, CHECK_INTERVAL_MS);
+			// A command that cannot reach this process leaves the marker instead.
+			stopWatching = watchFolder(dataDir, "paused", () => {
+				if (isPauseWanted() !== isUserPause) check();
+			});
 		},
-		stop: (): void => clearInterval(timer),
+		stop: (): void => {
+			clearInterval(timer);
+			stopWatching?.();
+		},
 		/** Carries out a command of the user. Returns the outcome, as a sentence without its subject. */
 		obey: async (command: "pause" | "resume"): Promise<string> => {
 			const wasPaused = reason !== undefined;
-			setMarker(dataDir, "paused", command === "pause");
-			isPausedForJob = false;
+			const refusal = storeWish(command === "pause");
+			const caveat = refusal === undefined ? "" : `; a restart undoes that, because ${refusal}`;
 			check();
-			if (reason === undefined) return wasPaused ? "continues" : "was not paused";
+			if (reason === undefined) return `${wasPaused ? "continues" : "was not paused"}${caveat}`;
 			if (command === "resume") return `stays paused by one of its options: ${reason}`;
 			const outcome = await Promise.race([
 				saving.then((failure) => `has paused${failure === undefined ? "" : `, but could not save (${failure})`}`),
 				sleep(SAVE_WAIT_MS, "pauses once its tests are saved", { ref: false }),
 			]);
+			if (refusal !== undefined) return `${outcome}${caveat}`;
 			return `${outcome}; it stays paused, also after a restart, until gimps-node resume`;
 		},
 		/** Starts or ends the user's pause. */
 		toggle: (): void => {
-			const isPausing = !isPausedByUser();
-			isPausedForJob = isPausing && slurmJob() !== undefined;
-			try {
-				setMarker(dataDir, "paused", isPausing && !isPausedForJob);
-			} catch (error) {
-				log(`cannot save whether to pause: ${error instanceof Error ? error.message : String(error)}`);
-			}
+			const isPausing = !isPauseWanted();
+			// Slurm's usual warning before a time limit is SIGUSR1. The pause that it starts must end with the job.
+			const isForThisJob = isPausing && slurmJob() !== undefined;
+			if (isForThisJob) unstoredWish = true;
+			const refusal = isForThisJob ? undefined : storeWish(isPausing);
+			if (refusal !== undefined) log(`cannot save whether to pause: ${refusal}`);
 			check();
 		},
 	};

@@ -22,7 +22,7 @@ import { StorageError } from "./types.ts";
 
 export const HEARTBEAT_MS = 5_000;
 /** A holder that has missed two heartbeats has probably ended. */
-export const SILENCE_MS = 2.5 * HEARTBEAT_MS;
+const SILENCE_MS = 2.5 * HEARTBEAT_MS;
 /** Long enough for a busy host, and shorter than a scheduler takes to requeue a job. */
 const LEASE_MS = 30_000;
 /**
@@ -116,6 +116,13 @@ export function remoteHolder(folder: string): Holder | undefined {
 	}, undefined);
 }
 
+/** Resolves with false at the next heartbeat, or with true if the holder has probably ended. */
+export async function isSilent(folder: string, signal?: AbortSignal): Promise<boolean> {
+	const text = attempt(() => readLease(folder), undefined);
+	if (text === undefined) return false;
+	return (await watchLease(folder, text, SILENCE_MS, signal).catch(() => undefined)) === text;
+}
+
 /**
  * Whether the holder could be running although the system's lock is free here. If not, its lease was
  * left by a crash or a power cut of this host, or came with a copy of the folder.
@@ -141,7 +148,7 @@ function placeOf(folder: string): Place {
 }
 
 /** Returns the text of the lease as soon as it differs from `text`, or after `forMs`. */
-export async function watchLease(folder: string, text: string, forMs: number, signal?: AbortSignal) {
+async function watchLease(folder: string, text: string, forMs: number, signal?: AbortSignal) {
 	const deadline = performance.now() + forMs;
 	let latest: string | undefined = text;
 	while (latest === text && performance.now() < deadline) {
@@ -221,7 +228,7 @@ function replace(file: string, self: Holder): void {
 }
 
 /** Undefined if there is none. Opening the file makes NFS ask its server, which stat() would not. */
-export function readLease(folder: string): string | undefined {
+function readLease(folder: string): string | undefined {
 	try {
 		return readFileSync(leaseFileIn(folder), "utf8");
 	} catch (error) {

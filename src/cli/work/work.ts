@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { type Config, UsageError } from "../../config/reading.ts";
 import { refuse, say, serveChannel } from "../../control/channel.ts";
 import { createPauses } from "../../control/pauses.ts";
+import { noteJob } from "../../control/slurm-queue.ts";
 import { runOnPrime } from "../../hunting/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
@@ -168,6 +169,7 @@ async function work(
 	const pauses = createPauses(config, { dataDir, ownLoad, onPause, log });
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);
 	pauses.start();
+	noteJob(dataDir);
 	const closeChannel = serveChannel(
 		dataDir,
 		async ({ command }) => {

@@ -1,5 +1,6 @@
 // Carries out the commands of a node's owner (channel.ts), and its rules for pauses (pauses.ts).
 // Each answer describes the state that the node is in after the command.
+import { setTimeout as sleep } from "node:timers/promises";
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../http/contract.ts";
 import { memberNames } from "../../http/member-names.ts";
@@ -12,10 +13,16 @@ import { hasMarker, setMarker } from "../../control/markers.ts";
 import { takeOver } from "./take-over.ts";
 import type { PauseGate } from "./pause-gate.ts";
 import { createPauses, type Pauses } from "../../control/pauses.ts";
+import { noteJob } from "../../control/slurm-queue.ts";
 
 const NOT_SHARED = refuse(
 	"this node has --search alone, and so no reservations: stop it with Ctrl-C, which saves its tests",
 );
+
+const CANNOT_STORE =
+	"the node cannot write to its database now: until it can, it stores and announces no change, and does not exit by itself";
+/** Shorter than an idle node takes to leave. */
+const WRITE_WAIT_MS = 1_000;
 
 export class OwnerControl {
 	readonly #node: DaemonNode;
@@ -64,6 +71,7 @@ export class OwnerControl {
 	 * on commands are accepted, and wait for listen().
 	 */
 	restore(): void {
+		noteJob(this.#folder);
 		this.#pauses.start();
 		if (hasMarker(this.#folder, "leaving")) this.#node.feed({ type: "leave", isLeaving: true });
 		// The nodes of a cluster are controlled through its dashboard.
@@ -100,9 +108,9 @@ export class OwnerControl {
 			case "resume":
 				return say(`the node ${await this.#pauses.obey(request.command)}`);
 			case "leave":
-				return this.#leave(!request.undo);
+				return this.#onceStored(await this.#leave(!request.undo));
 			case "drop":
-				return this.#drop(request.exponent, !request.undo);
+				return this.#onceStored(this.#drop(request.exponent, !request.undo));
 			case "take-over":
 				return this.#takeOver(request.target, club);
 			case "download-proof":
@@ -120,21 +128,36 @@ export class OwnerControl {
 		}
 	}
 
+	/** Waits a moment for the write that a command has caused, so that the answer can tell if it fails. */
+	async #onceStored(answer: Answer): Promise<Answer> {
+		const { driver } = this.#node;
+		const isStored = driver.checkpoint();
+		for (let waitedMs = 0; waitedMs < WRITE_WAIT_MS && !isStored() && !driver.isStorageFailing; waitedMs += 10) {
+			await sleep(10);
+		}
+		if (answer.isRefused === true || !driver.isStorageFailing) return answer;
+		return say(...answer.lines, CANNOT_STORE);
+	}
+
 	async #leave(isLeaving: boolean): Promise<Answer> {
 		const { clock, core, feed } = this.#node;
 		if (!this.#isShared) return NOT_SHARED;
 		if (!isLeaving && !core.isLeaving) return say("the node was not leaving");
-		setMarker(this.#folder, "leaving", isLeaving);
+		const refusal = setMarker(this.#folder, "leaving", isLeaving);
+		const caveats = refusal === undefined ? [] : [`a restart undoes that, because ${refusal}`];
 		feed({ type: "leave", isLeaving });
-		if (!isLeaving) return say("the node stays");
+		if (!isLeaving) return say("the node stays", ...caveats);
 		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
 		const copies = await this.#describeSoleCopies();
-		if (begun.length === 0) return say("the node takes no new tests, has none to finish, and exits", ...copies);
+		if (begun.length === 0) {
+			return say("the node takes no new tests, has none to finish, and exits", ...copies, ...caveats);
+		}
 		return say(
 			`the node takes no new tests, and exits after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
 			...(this.pauseReason === null ? [] : [`it is paused now: ${this.pauseReason}`]),
 			"gimps-node drop EXPONENT ends a test at once",
 			...copies,
+			...caveats,
 		);
 	}
 

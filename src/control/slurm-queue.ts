@@ -1,0 +1,58 @@
+// Tells a folder whose Slurm job waits in the queue from one whose job is gone. A job notes in its
+// folder which job it is, and `status` looks for that note in the answer of squeue.
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { attempt } from "../common/attempt.ts";
+import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { rmSync } from "../platform/retrying-files.ts";
+
+const JOB_FILE = "job.json";
+const SQUEUE_TIMEOUT_MS = 10_000;
+
+export interface Job {
+	/** That of the whole array, if the job is part of one. */
+	readonly id: string;
+	/** The job's place in its array. */
+	readonly index: string | null;
+	readonly workDir: string;
+}
+
+/** Call this with the folder locked. Without the note `status` says less, so a failure is ignored. */
+export function noteJob(folder: string): void {
+	const { SLURM_JOB_ID, SLURM_ARRAY_JOB_ID, SLURM_ARRAY_TASK_ID: index = null } = process.env;
+	const id = SLURM_ARRAY_JOB_ID ?? SLURM_JOB_ID;
+	const file = join(folder, JOB_FILE);
+	attempt(() => {
+		if (id === undefined) return rmSync(file, { force: true });
+		const job: Job = { id, index, workDir: process.cwd() };
+		writeAtomicallySync(file, `${JSON.stringify(job)}\n`, { isDurable: false });
+	}, undefined);
+}
+
+/** The job that used the folder last; undefined if that was not a job. */
+export function lastJobIn(folder: string): Job | undefined {
+	const job: Job = Object(attempt(() => JSON.parse(readFileSync(join(folder, JOB_FILE), "utf8")), undefined));
+	return typeof job.id === "string" ? job : undefined;
+}
+
+/** This user's jobs that wait or run. Undefined if Slurm cannot be asked from here. */
+export async function queuedJobs(): Promise<Job[] | undefined> {
+	const args = ["--me", "--noheader", "--array", "--states=PD,R,S,CF,RQ", "--format=%F|%K|%Z"];
+	const options = { timeout: SQUEUE_TIMEOUT_MS, maxBuffer: 2 ** 26 };
+	const answer = await promisify(execFile)("squeue", args, options).catch(() => undefined);
+	return answer?.stdout
+		.split("\n")
+		.filter((line) => line !== "")
+		.map((line) => {
+			const [id = "", index = "", ...workDir] = line.split("|");
+			return { id, index: /^\d+$/.test(index) ? index : null, workDir: workDir.join("|") };
+		});
+}
+
+/** A requeued job keeps its id. An array that was submitted again has a new one, but the same directory. */
+export function continues(queued: Job, last: Job): boolean {
+	if (queued.index !== last.index) return false;
+	return queued.id === last.id || (last.index !== null && queued.workDir === last.workDir);
+}
