@@ -4,16 +4,18 @@
 import { join } from "node:path";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { path } from "../config/values.ts";
+import { lastJobIn } from "../control/slurm-queue.ts";
 import { AutoPrimeNet } from "../gimps/autoprimenet.ts";
 import { ExportFolder, parseResult } from "../gimps/export-folder.ts";
 import { noteExported } from "../gimps/exported-list.ts";
 import { notAccepted, REJECTED_FILE, uploadFrom, uploadState } from "../gimps/upload-state.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
+import { largestFirst } from "../storage/merged-reader.ts";
 import { sanitize } from "../common/printable-name.ts";
 import { computerOf, MembersExport } from "./export/members-export.ts";
 import { ProofSource } from "./export/proof-source.ts";
-import { readStoredResults, type StoredResult, type StoredResults } from "./export/stored-results.ts";
+import { readStoredResults, type StoredResult, type StoredResults, withSiblings } from "./export/stored-results.ts";
 import { plural } from "./terminal/format.ts";
 import { type Credit, creditFor } from "./work/credit.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./work/options.ts";
@@ -52,24 +54,29 @@ const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const describe = (results: number, proofs: number): string =>
 	`${plural(results, "result")} and ${plural(proofs, "proof")}`;
 
-/** `nodeFolder` contains the node's database, and `folder` is the value of --export. */
-export async function exportForGimps(nodeFolder: string, folder: string, config: ExportConfig): Promise<void> {
+/** `nodeFolders` contain the databases of the own nodes, and `folder` is the value of --export. */
+export async function exportForGimps(
+	nodeFolders: readonly string[],
+	folder: string,
+	config: ExportConfig,
+): Promise<void> {
 	if (config.primenet && config.user === null) {
 		throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
 	}
 	const credit = creditFor(config, log);
 	try {
-		const stored = await resultsToExport(nodeFolder, config);
+		// The other members' results come from a hunt's always-on member, or else from the largest database.
+		const isJob = (each: string): number => Number(lastJobIn(each) !== undefined);
+		const [nodeFolder = "", ...siblings] = largestFirst(nodeFolders).toSorted((a, b) => isJob(a) - isJob(b));
+		const stored = await resultsToExport(nodeFolder, siblings, config);
 		const target = new ExportFolder(folder, credit, log);
 		await target.correctUser([...stored.own, ...stored.others]);
 		let isComplete = true;
 		if (config.all) isComplete = await exportAll(nodeFolder, stored, target, credit);
 		else await exportOwn(stored.own, target);
 		const exported = [...stored.own, ...stored.others].filter(({ record }) => target.has(record));
-		noteExported(
-			nodeFolder,
-			exported.map(({ record }) => record.exponent),
-		);
+		const exponents = exported.map(({ record }) => record.exponent);
+		for (const each of nodeFolders) noteExported(each, exponents);
 		log(`added ${describe(target.added.results.length, target.added.proofs)} to ${folder}`);
 		if (config.all) logMembers(target.added.results);
 		if (isComplete) await upload(folder, credit, config);
@@ -84,8 +91,12 @@ function lowestToUpload({ from, given }: ExportConfig): number {
 	return given.has("from") ? Math.min(from, MIN_USEFUL_EXPONENT) : MIN_USEFUL_EXPONENT;
 }
 
-async function resultsToExport(nodeFolder: string, config: ExportConfig): Promise<StoredResults> {
-	const stored = await readStoredResults(nodeFolder, config);
+async function resultsToExport(
+	nodeFolder: string,
+	siblings: readonly string[],
+	config: ExportConfig,
+): Promise<StoredResults> {
+	const stored = await withSiblings(await readStoredResults(nodeFolder, config), siblings, config);
 	const lowest = config.primenet ? lowestToUpload(config) : 0;
 	const isWanted = ({ record }: StoredResult): boolean => record.exponent >= lowest;
 	const unwanted = [...stored.own, ...stored.others].filter((result) => !isWanted(result));

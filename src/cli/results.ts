@@ -1,5 +1,5 @@
-// The command results: prints the results in a node's database as GIMPS JSON lines. It can be used
-// while the node is running. Results are stored in batches, each signed with the key of the node
+// The command results: prints the results in a node's database, or in those of all nodes of a hunt, as
+// GIMPS JSON lines. It can be used while they run. Results are stored in batches, each signed with the key of the node
 // that published it. By default a batch is printed only if its key is our own or trusted.
 // Each line says whether its result was verified here, or rests on another node's word.
 import { once } from "node:events";
@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
+import { lastJobIn } from "../control/slurm-queue.ts";
 import { shortKey } from "../reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
 import { readRunDetails } from "../gimps/run-details.ts";
@@ -18,7 +19,8 @@ import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import { type Batch, recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";
 import { readPublicKey } from "../storage/identity.ts";
-import { DatabaseReader, type BatchRange } from "../storage/reader.ts";
+import { MergedReader } from "../storage/merged-reader.ts";
+import type { BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
 import { namesIn } from "./export/stored-results.ts";
 import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
@@ -28,7 +30,7 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 		...SHARED_OPTIONS["data-dir"],
 		help: "the node's data folder, or the folder in it that contains ledger.sqlite",
 	},
-	port: { ...NODE_OPTIONS.port, help: "port of the node; needed only if several nodes use the data folder" },
+	port: { ...NODE_OPTIONS.port, help: "port of one node, if several use the data folder" },
 	id: { ...NODE_OPTIONS.id, help: "id of the node, if it was started with --id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to print" },
@@ -63,31 +65,42 @@ export const resultsCommand = defineCommand(
 			if (config.export !== null && config.all && config.mine) {
 				throw new UsageError("--export takes either --all or --mine: leave out one of them");
 			}
-			const folder = findDatabaseFolder(config, isNodeSpecified);
-			await (config.export === null ? print(config, folder) : exportForGimps(folder, config.export, config));
+			const folders = findDatabaseFolders(config, isNodeSpecified);
+			await (config.export === null ? print(config, folders) : exportForGimps(folders, config.export, config));
 		},
 	},
 );
 
-async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Promise<void> {
-	const { from, to } = config;
-	const range = { from, ...(to === null ? {} : { to }), ...(config.mine ? { key: readPublicKey(folder) } : {}) };
-	const reader = new DatabaseReader(folder);
+async function print(config: Config<typeof RESULTS_OPTIONS>, folders: readonly string[]): Promise<void> {
+	const { from, to, mine } = config;
+	const range = { from, ...(to === null ? {} : { to }) };
+	const reader = new MergedReader(folders);
+	for (const { message } of reader.problems) process.stderr.write(`a folder is left out: ${message}\n`);
+	if (reader.problems.length > 0) process.exitCode = 1;
 	try {
-		const exclusionReason = config.all || config.mine ? () => null : excludeUntrusted(reader, folder);
-		const { batches, repeatedExponents, excluded } = scan(reader, range, exclusionReason);
+		// Throws if a key is missing, without which we cannot tell the node's own results.
+		if (folders.length === 1 && (mine || !config.all)) readPublicKey(folders[0]!);
+		const batches = (): Iterable<Batch> => reader.batches(range).filter(({ key }) => !mine || reader.ownKeys.has(key));
+		const exclusionReason = config.all || mine ? () => null : excludeUntrusted(reader);
+		const selection = { ...range, mine };
+		const { repeatedExponents, excluded } = scan(batches(), selection, exclusionReason);
 		const reasons = [...excluded].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
 		if (reasons.length > 0) {
 			process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
 		}
-		const isVerifiedHere = verifierOf(reader, range, folder);
+		const isVerifiedHere = verifierOf(reader, range);
 		const nameOf = namesIn(reader);
-		const detailsOf = await readRunDetails(folder);
+		const details: Awaited<ReturnType<typeof readRunDetails>>[] = [];
+		for (const folder of folders) details.push(await readRunDetails(folder));
+		const detailsOf = (record: ResultRecord) =>
+			details
+				.values()
+				.map((ofFolder) => ofFolder(record))
+				.find((found) => found !== undefined);
 		let printed = 0;
-		// Batches that the node has added since scan() are not printed.
-		for (const batch of reader.batches(range).take(batches)) {
+		for (const batch of batches()) {
 			if (exclusionReason(batch.key) !== null) continue;
-			for (const record of recordsIn(batch, range)) {
+			for (const record of recordsIn(batch, selection)) {
 				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
 				const key = repeatedExponents.has(record.exponent) ? shortKey(batch.key) : undefined;
 				// The node that has imported a factor has not found it.
@@ -99,28 +112,29 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, folder: string): Pr
 				if (!process.stdout.write(`${JSON.stringify(line)}\n`)) await once(process.stdout, "drain");
 			}
 		}
-		if (printed === 0 && reasons.length === 0) process.stderr.write(`no results in ${folder}: ${NOT_STORED}\n`);
+		const place = folders.length === 1 ? folders[0] : config["data-dir"];
+		if (printed === 0 && reasons.length === 0) process.stderr.write(`no results in ${place}: ${NOT_STORED}\n`);
 	} finally {
 		reader.close();
 	}
 }
 
 /**
- * A factor is verified by division. A residue is verified if this node has obtained the same one, by
+ * A factor is verified by division. A residue is verified if an own node has obtained the same one, by
  * a test or by checking a proof, with a key that it has not given up for a wrong result.
  */
-function verifierOf(reader: DatabaseReader, range: BatchRange, folder: string): (record: ResultRecord) => boolean {
+function verifierOf(reader: MergedReader, range: BatchRange): (record: ResultRecord) => boolean {
 	const textOf = ({ exponent, kind, res64 }: ResidueRecord): string => `${exponent} ${kind} ${res64}`;
-	// With --all, a copy of the database alone can be read.
-	const key = attempt(() => readPublicKey(folder), "");
-	const isMistaken = reader.values().agenda?.mistakes.some((mistake) => mistake.key === key) === true;
 	const ownResidues = new Set<string>();
-	for (const batch of isMistaken ? [] : reader.batches({ ...range, key })) {
+	for (const batch of reader.batches(range)) {
+		if (!reader.ownKeys.has(batch.key) || reader.mistakenKeys.has(batch.key)) continue;
 		for (const record of recordsOf(batch)) if (record.kind !== "factor") ownResidues.add(textOf(record));
 	}
 	return (record) =>
 		record.kind === "factor" ? dividesMersenne(record.exponent, record.factor) : ownResidues.has(textOf(record));
 }
+
+type Selection = BatchRange & { readonly mine: boolean };
 
 /** Returns why the results of a key are left out, or null if they are printed. */
 type ExclusionReason = (key: string) => string | null;
@@ -129,49 +143,45 @@ type ExclusionReason = (key: string) => string | null;
  * Leaves out the results of keys that are not trusted yet, that published a false result, or that
  * signed two versions of one batch ("forked").
  */
-function excludeUntrusted(reader: DatabaseReader, folder: string): ExclusionReason {
-	const { standing, forks } = reader.values();
-	const trusted = new Set(standing.known).add(readPublicKey(folder));
-	const rejected = new Set(standing.wrong);
-	const forked = new Set(forks.map(({ key }) => key));
+function excludeUntrusted({ forkedKeys, rejectedKeys, trustedKeys, ownKeys }: MergedReader): ExclusionReason {
 	return (key) => {
-		if (forked.has(key)) return "forked";
-		if (rejected.has(key)) return "rejected";
-		return trusted.has(key) || standing.trustsAllKeys === true ? null : "untrusted";
+		if (forkedKeys.has(key)) return "forked";
+		if (rejectedKeys.has(key)) return "rejected";
+		return trustedKeys.has(key) || ownKeys.has(key) ? null : "untrusted";
 	};
 }
 
 /**
- * If there is no id and no --port on the command line, and the data folder has only one node, that
- * node is used.
+ * Without --port and --id, all nodes of the data folder are used. The exception is one on the default
+ * port, which has always been chosen then, unless the others are jobs of a cluster.
  */
-function findDatabaseFolder(
+function findDatabaseFolders(
 	{ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIONS>,
 	isNodeSpecified: boolean,
-): string {
-	if (existsSync(databasePath(dataDir))) return dataDir;
+): string[] {
+	if (existsSync(databasePath(dataDir))) return [dataDir];
 	const folder = join(dataDir, `node-${id ?? port}`);
-	if (existsSync(databasePath(folder))) return folder;
-	const names = attempt(() => readdirSync(dataDir), []).filter((name) => name.startsWith("node-"));
-	const [only, ...others] = names.map((name) => join(dataDir, name)).filter((path) => existsSync(databasePath(path)));
-	if (!isNodeSpecified && only !== undefined && others.length === 0) return only;
+	const names = isNodeSpecified
+		? []
+		: attempt(() => readdirSync(dataDir), []).filter((name) => name.startsWith("node-"));
+	const all = names.map((name) => join(dataDir, name)).filter((path) => existsSync(databasePath(path)));
+	if (existsSync(databasePath(folder)) && all.every((path) => lastJobIn(path) === undefined)) return [folder];
+	if (all.length > 0) return all;
 	throw new CommandError(
 		`there is no database in ${folder}: give the data folder with --data-dir, and the node with --port or --id`,
 	);
 }
 
 /**
- * The first of two passes. Counts the batches and, for each reason, the results that are left out,
- * and finds the exponents that have several results.
+ * The first of two passes. Counts the results that are left out for each reason, and
+ * finds the exponents that have several results.
  */
-function scan(reader: DatabaseReader, range: BatchRange, exclusionReason: ExclusionReason) {
+function scan(batches: Iterable<Batch>, selection: Selection, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();
 	const repeatedExponents = new Set<number>();
 	const excluded = new Map<string, { records: number; readonly keys: Set<string> }>();
-	let batches = 0;
-	for (const batch of reader.batches(range)) {
-		batches++;
-		const records = recordsIn(batch, range);
+	for (const batch of batches) {
+		const records = recordsIn(batch, selection);
 		const reason = exclusionReason(batch.key);
 		if (reason === null) {
 			for (const { exponent } of records) (seen.has(exponent) ? repeatedExponents : seen).add(exponent);
@@ -180,14 +190,14 @@ function scan(reader: DatabaseReader, range: BatchRange, exclusionReason: Exclus
 			excluded.set(reason, { records: total.records + records.length, keys: total.keys.add(batch.key) });
 		}
 	}
-	return { batches, repeatedExponents, excluded };
+	return { repeatedExponents, excluded };
 }
 
 /**
- * Returns the results in a batch that belong to the range. With a key (--mine), imported factors
+ * Returns the results in a batch that belong to the range. With --mine, imported factors
  * and verified proofs are left out: others computed them.
  */
-function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange) {
+function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, mine }: Selection) {
 	const inRange = recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= to);
-	return key === undefined ? inRange : inRange.filter((record) => !isComputedByOthers(record));
+	return mine ? inRange.filter((record) => !isComputedByOthers(record)) : inRange;
 }

@@ -1,5 +1,5 @@
 // The command status: asks running nodes for their state, through their data folder or over HTTP,
-// and prints it as text or as JSON.
+// and prints it as text or as JSON, followed by the folders in which work waits (hunt-folders.ts).
 // For a folder of `gimps-node work`, it prints the progress there instead
 // (work/folder-report.ts).
 import { resolve } from "node:path";
@@ -12,6 +12,7 @@ import { hasChannel } from "../control/channel.ts";
 import { fieldsOf, textOf } from "../http/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
+import { huntFoldersReport } from "./hunt-folders.ts";
 import {
 	ask,
 	askNodes,
@@ -111,8 +112,20 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		const shown = { folder: namedFolder && resolve(namedFolder), isJson: argv.json };
 		const render = (maxWidth: number): Promise<string> =>
 			isRemote ? renderState(maxWidth) : withServiceProblems(renderState(maxWidth), shown);
-		if (argv.watch) await watch(render);
-		else process.stdout.write(await render(process.stdout.columns || Number.POSITIVE_INFINITY));
+		const showsFolders = exponent === null && argv.dir === undefined && !config.given.has("http");
+		const reportFolders = async (): Promise<string> => (showsFolders ? huntFoldersReport(config) : "");
+		if (argv.watch) {
+			await watch(async (maxWidth) => {
+				const nodes = render(maxWidth).catch(ifNoAnswer((message) => `${message}\n`));
+				return (await Promise.all([nodes, argv.json ? "" : reportFolders()])).join("");
+			});
+		}
+		const folders = reportFolders();
+		try {
+			process.stdout.write(await render(process.stdout.columns || Number.POSITIVE_INFINITY));
+		} finally {
+			(argv.json ? process.stderr : process.stdout).write(await folders);
+		}
 	},
 });
 
@@ -184,9 +197,7 @@ async function watch(render: (maxWidth: number) => Promise<string>): Promise<nev
 	const screen = canUseFullScreen() ? openScreen({ onRedraw: draw, onQuit: () => process.exit(0) }) : undefined;
 	onStopSignal(() => process.exit(0));
 	for (;;) {
-		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY).catch(
-			ifNoAnswer((message) => `${message}\n`),
-		);
+		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY);
 		if (screen === undefined) process.stdout.write(text);
 		else draw();
 		await sleep(WATCH_INTERVAL_MS);

@@ -1,9 +1,17 @@
 // Reads a node's database for `gimps-node results`. It does not lock the data folder and only
-// reads, so it also works while the node is running.
-import { existsSync } from "node:fs";
+// reads, so it also works while the node is running. On a disk that other hosts may use it reads a
+// copy, since even a reader on another host would disturb the node (database-copy.ts).
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
+import { attempt } from "../common/attempt.ts";
+import { atExit } from "../platform/at-exit.ts";
+import { isOnLocalDisk } from "../platform/local-disk.ts";
 import type { Batch } from "../search/batch.ts";
 import { databasePath, openForReading } from "./database.ts";
+import { copyDatabase } from "./database-copy.ts";
+import { remoteHolder } from "./folder-lease.ts";
 import { StorageError, type StoredState } from "./types.ts";
 import { readSmallTables } from "./schema.ts";
 import { query, toStorageError } from "./sqlite.ts";
@@ -25,12 +33,20 @@ type Row = [id: number, key: string, seq: number, sum: string, sig: string, text
 export class DatabaseReader {
 	readonly #path: string;
 	readonly #database: DatabaseSync;
+	#removeCopy = (): void => {};
 
 	/** Throws StorageError if the folder contains no database that this version can read. */
 	constructor(folder: string) {
 		this.#path = databasePath(folder);
 		if (!existsSync(this.#path)) throw new StorageError("unusable", `there is no database in ${folder}`);
-		this.#database = openForReading(this.#path);
+		const mayBeShared = remoteHolder(folder) !== undefined || (process.platform === "linux" && !isOnLocalDisk(folder));
+		try {
+			this.#database = openForReading(mayBeShared ? this.#makeCopy() : this.#path);
+		} catch (error) {
+			this.#removeCopy();
+			const { code, message } = toStorageError(error, this.#path);
+			throw new StorageError(code, message.includes(this.#path) ? message : `${this.#path}: ${message}`);
+		}
 	}
 
 	/**
@@ -56,8 +72,26 @@ export class DatabaseReader {
 		return readSmallTables((table) => this.#query(`SELECT * FROM ${table}`));
 	}
 
+	/** The number of the last batch of each key. Throws StorageError. */
+	journalEnds(): [key: string, seq: number][] {
+		return this.#query("SELECT key, seq FROM journals");
+	}
+
 	close(): void {
 		if (this.#database.isOpen) this.#database.close();
+		this.#removeCopy();
+	}
+
+	#makeCopy(): string {
+		const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
+		const remove = (): void => attempt(() => rmSync(folder, { recursive: true, force: true }), undefined);
+		const cancelAtExit = atExit(remove);
+		this.#removeCopy = () => {
+			cancelAtExit();
+			remove();
+		};
+		copyDatabase(this.#path, databasePath(folder));
+		return databasePath(folder);
 	}
 
 	#query<Result>(sql: string, ...values: (number | string | null)[]): Result[] {

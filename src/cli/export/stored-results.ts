@@ -40,7 +40,7 @@ interface Selection {
 	readonly all: boolean;
 }
 
-export function namesIn(reader: DatabaseReader): (key: string) => string {
+export function namesIn(reader: Pick<DatabaseReader, "batches">): (key: string) => string {
 	const names = new Map<string, string>();
 	for (const { key, name } of reader.batches({ from: NAME_EXPONENT, to: NAME_EXPONENT }).map(summarize)) {
 		if (name !== undefined) names.set(key, name);
@@ -76,6 +76,19 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 		proved: rejected.has(ownKey) ? new Map() : proved,
 		listedFactors: listed.size,
 	};
+}
+
+/** Adds the own results of the user's other nodes, such as the jobs of a hunt, with the proofs in their folders. */
+export async function withSiblings(
+	stored: StoredResults,
+	siblings: readonly string[],
+	{ from, to }: Selection,
+): Promise<StoredResults> {
+	let { own } = stored;
+	for (const folder of siblings) own = own.concat((await readStoredResults(folder, { from, to, all: false })).own);
+	const idOf = ({ key, record }: StoredResult): string => `${key} ${record.exponent} ${record.kind}`;
+	const ownIds = new Set(own.map(idOf));
+	return { ...stored, own, others: stored.others.filter((result) => !ownIds.has(idOf(result))) };
 }
 
 /** For an own result that runs.jsonl lacks. An empty `programLine` says that the test is not ours. */

@@ -1,0 +1,89 @@
+// Reads the databases of several nodes as one, such as those of the jobs of a hunt. They mostly have
+// the same batches, so each part of a journal is read from only one of them.
+import { statSync } from "node:fs";
+import { attempt } from "../common/attempt.ts";
+import type { Batch } from "../search/batch.ts";
+import { databasePath } from "./database.ts";
+import { readPublicKey } from "./identity.ts";
+import { type BatchRange, DatabaseReader } from "./reader.ts";
+import { StorageError } from "./types.ts";
+
+interface Source {
+	readonly reader: DatabaseReader;
+	/** By key: this database supplies the batches with `after` < seq <= `last`. */
+	readonly parts: ReadonlyMap<string, { readonly after: number; readonly last: number }>;
+}
+
+/** Sorts the folders of nodes by the size of their databases. */
+export function largestFirst(folders: readonly string[]): string[] {
+	const sizeOf = (file: string): number => attempt(() => statSync(file).size, 0);
+	const sizes = new Map(folders.map((folder) => [folder, sizeOf(databasePath(folder))]));
+	return folders.toSorted((a, b) => sizes.get(b)! - sizes.get(a)!);
+}
+
+export class MergedReader {
+	/** The keys of the nodes themselves, and those among them that have made a mistake. */
+	readonly ownKeys = new Set<string>();
+	readonly mistakenKeys = new Set<string>();
+	/** The keys that any of the nodes trusts, has rejected, or has seen a fork of. */
+	readonly trustedKeys = new Set<string>();
+	readonly rejectedKeys = new Set<string>();
+	readonly forkedKeys = new Set<string>();
+	/** Why databases were left out. */
+	readonly problems: StorageError[] = [];
+	readonly #sources: Source[] = [];
+	readonly #lastSeqs = new Map<string, number>();
+
+	/** Batches that are stored later are not seen. Throws StorageError if no database can be read. */
+	constructor(folders: readonly string[]) {
+		// In this order few of the later ones have anything to add, and stay open.
+		for (const folder of largestFirst(folders)) {
+			try {
+				this.#add(folder);
+			} catch (error) {
+				if (!(error instanceof StorageError)) throw error;
+				this.problems.push(error);
+			}
+		}
+		if (this.problems.length === folders.length) throw this.problems[0];
+	}
+
+	/** Yields each batch once. Throws StorageError. */
+	*batches(range: BatchRange): Generator<Batch> {
+		for (const { reader, parts } of this.#sources) {
+			for (const batch of reader.batches(range)) {
+				const part = parts.get(batch.key);
+				if (part !== undefined && batch.seq > part.after && batch.seq <= part.last) yield batch;
+			}
+		}
+	}
+
+	close(): void {
+		for (const { reader } of this.#sources) reader.close();
+	}
+
+	#add(folder: string): void {
+		const reader = new DatabaseReader(folder);
+		const parts = new Map<string, { after: number; last: number }>();
+		try {
+			const { standing, forks, agenda } = reader.values();
+			for (const [key, last] of reader.journalEnds()) {
+				if (standing.trustsAllKeys === true) this.trustedKeys.add(key);
+				const after = this.#lastSeqs.get(key) ?? 0;
+				if (last <= after) continue;
+				parts.set(key, { after, last });
+				this.#lastSeqs.set(key, last);
+			}
+			// A copy of the database alone has no key.
+			const ownKey = attempt(() => readPublicKey(folder), undefined);
+			if (ownKey !== undefined) this.ownKeys.add(ownKey);
+			for (const { key } of agenda?.mistakes ?? []) this.mistakenKeys.add(key);
+			for (const key of standing.known) this.trustedKeys.add(key);
+			for (const key of standing.wrong) this.rejectedKeys.add(key);
+			for (const { key } of forks) this.forkedKeys.add(key);
+		} finally {
+			if (parts.size > 0) this.#sources.push({ reader, parts });
+			else reader.close();
+		}
+	}
+}
