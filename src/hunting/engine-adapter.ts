@@ -187,6 +187,10 @@ export class EngineAdapter {
 					result.programLine !== undefined,
 				);
 			}
+			// Other nodes would take a card's result, which has no shift, for one whose proof was checked.
+			if ("programLine" in result && proof === undefined) {
+				throw new Error(`the result of M${exponent} is withheld until its proof can be stored`);
+			}
 			// Storing a proof takes seconds at record size.
 			if (checksumOfResult(result) !== checksum) throw new Error(`M${exponent}: its result has changed in memory`);
 		} catch (error) {

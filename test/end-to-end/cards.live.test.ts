@@ -1,5 +1,5 @@
 // A real node with --program, and a stand-in for PrMers.
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { formatInvitation } from "../../src/cli/club/invitation.ts";
@@ -31,9 +31,9 @@ async function prepare() {
 	const command = async (...args: string[]): Promise<string> => {
 		const started = bed.run([...args, "--data-dir", dataDir]);
 		expect((await started.ended).code, started.stderr).toBe(0);
-		return started.stdout;
+		return args[0] === "resume" ? started.stderr : started.stdout;
 	};
-	return { standIn, command, start: () => bed.node([...options, ...RANGE]) };
+	return { standIn, dataDir, command, start: () => bed.node([...options, ...RANGE]) };
 }
 
 it("a test survives a pause and two kills, and is exported in the program's name", async ({ skip }) => {
@@ -84,6 +84,26 @@ it("wrong proofs are not published, and the node says why it pauses the program"
 	expect((await node.state()).hunt!.warnings).toContainEqual(expect.stringContaining("PrMers is paused"));
 	await node.end("SIGTERM");
 	expect(await command("results")).not.toContain(`${PRIME}`);
+});
+
+it("resume tries a paused program, and a result waits until its proof can be stored", async () => {
+	const { standIn, dataDir, command, start } = await prepare();
+	standIn.setFault("no device");
+	const node = await start();
+	await node.logged("program paused");
+	expect(await command("resume")).toBe("the node tries PrMers again\n");
+
+	const nodeFolder = readdirSync(dataDir).find((name) => name.startsWith("node-"))!;
+	const proofs = join(dataDir, nodeFolder, "proofs");
+	rmSync(proofs, { recursive: true, force: true });
+	writeFileSync(proofs, "not a folder");
+	standIn.setFault("");
+	await until("the result is withheld", () => node.stdout.includes("withheld until its proof can be stored"));
+	expect((await node.state()).biggest_prime).not.toBe(PRIME);
+	rmSync(proofs);
+	mkdirSync(proofs);
+	await node.logged("second run agrees", { exponent: PRIME });
+	expect(standIn.events.filter((event) => event === `began ${PRIME}`)).toHaveLength(1);
 });
 
 function joinWith(additions: object, args: readonly string[]) {

@@ -99,13 +99,23 @@ export class OwnerControl {
 		this.#node.recorder.write("left", {});
 	}
 
+	/** Also ends the waits after failures of a --program. */
+	async #resume(): Promise<Answer> {
+		const wasPaused = this.pauseReason !== null;
+		const outcome = `the node ${await this.#pauses.obey("resume")}`;
+		const retried = this.pauseReason === null ? (this.#node.programs?.resume() ?? []) : [];
+		if (retried.length === 0) return say(outcome);
+		return say(...(wasPaused ? [outcome] : []), `the node tries ${retried.join(", ")} again`);
+	}
+
 	async #answer(request: Request): Promise<Answer> {
 		const { readNodeState, club } = await this.#loaded.promise;
 		switch (request.command) {
 			case "state":
 				return { lines: [], state: readNodeState() };
-			case "pause":
 			case "resume":
+				return this.#resume();
+			case "pause":
 				return say(`the node ${await this.#pauses.obey(request.command)}`);
 			case "leave":
 				return this.#onceStored(await this.#leave(!request.undo));
