@@ -64,7 +64,7 @@ export class AddressBook {
 	learnedFrom(address: string): Reach | null {
 		if (this.dht.entries.has(address)) return "public";
 		const entry = this.tcp.entries.get(address);
-		return entry === undefined || entry.isConfigured ? null : entry.learnedFrom;
+		return entry === undefined || entry.kind === "configured" ? null : entry.learnedFrom;
 	}
 
 	/**
@@ -140,9 +140,9 @@ export class AddressBook {
 	 */
 	addressesToStore(): { readonly address: string; readonly id: number }[] {
 		const entries = [...this.tcp.entries.values()];
-		const isOnline = entries.some(({ hasAnswered }) => hasAnswered);
+		const wanted = entries.some(({ contact }) => contact === "answered") ? "answered" : "outdated";
 		return entries
-			.filter(({ hasAnswered, hasEverAnswered }) => (isOnline ? hasAnswered : hasEverAnswered))
+			.filter(({ contact }) => contact === wanted)
 			.filter(({ address }) => this.learnedFrom(address) !== "public" || !isName(parseAddress(address)?.host ?? ""))
 			.flatMap(({ address, id }) => (id === null ? [] : { address, id }));
 	}

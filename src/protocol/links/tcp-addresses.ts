@@ -39,9 +39,30 @@ export const GIVE_UP_MS = 600_000;
  */
 const FIRST_ROTATION_INTERVAL_MS = 2_000;
 
+/**
+ * What is going on at an address. A failed dial and a closed link both lead back to "idle":
+ *
+ *     idle --takeDue()--> dialling --onOpened()--> open
+ */
+type State = "idle" | "dialling" | "open";
+
+/** The best evidence that a node is at an address. */
+type Contact =
+	/** The address was configured, guessed or named by a peer, and its node was never connected. */
+	| "none"
+	/** Its node has been connected, but not through a dial to this address. */
+	| "indirect"
+	/** A node answered a dial here, but before a restart, or it has since answered elsewhere. */
+	| "outdated"
+	/** A node has answered a dial here, and `id` is what it sent. */
+	| "answered";
+
+/** What a peer or a guess says about an address. wasLinked: its node is or was connected. */
+type Learned = Pick<Entry, "id" | "learnedFrom"> & { readonly wasLinked: boolean };
+
 class Entry {
 	readonly address: string;
-	readonly isConfigured: boolean;
+	readonly kind: "configured" | "learned";
 	/** The id of the node that has answered here, or is said to be here. */
 	id: number | null = null;
 	/**
@@ -49,16 +70,8 @@ class Entry {
 	 * internet. A host name must not resolve to anything nearer.
 	 */
 	learnedFrom: Reach = "public";
-	/** Whether a node has answered a dial to this address since this node started. */
-	hasAnswered = false;
-	/** The same, but an answer before a restart counts too. */
-	hasEverAnswered = false;
-	/**
-	 * Whether the node at this address was ever connected. Unlike the two flags above, this includes
-	 * links that it dialled.
-	 */
-	wasLinked = false;
-	state: "idle" | "dialling" | "open" = "idle";
+	contact: Contact = "none";
+	state: State = "idle";
 	/** When an idle address may be dialled next. */
 	dueAt: number;
 	absentSince: number;
@@ -72,9 +85,9 @@ class Entry {
 	/** During a rotation: the address whose link is closed once a node answers here. */
 	replaces: string | null = null;
 
-	constructor(now: number, address: string, isConfigured: boolean) {
+	constructor(now: number, address: string, kind: Entry["kind"]) {
 		this.address = address;
-		this.isConfigured = isConfigured;
+		this.kind = kind;
 		this.dueAt = now;
 		this.absentSince = now;
 	}
@@ -95,7 +108,7 @@ export class TcpAddresses {
 	}
 
 	addConfigured(now: number, address: string): void {
-		if (!this.entries.has(address)) this.entries.set(address, new Entry(now, address, true));
+		if (!this.entries.has(address)) this.entries.set(address, new Entry(now, address, "configured"));
 		this.#updateNextDue();
 	}
 
@@ -106,26 +119,29 @@ export class TcpAddresses {
 	addRestored(now: number, address: string, id: number): void {
 		if (this.entries.size >= MAX_LEARNED_ADDRESSES) return;
 		this.addLearned(now, address, { id, wasLinked: true, learnedFrom: "private" });
-		this.entries.get(address)!.hasEverAnswered = true;
+		const entry = this.entries.get(address)!;
+		if (entry.contact !== "answered") entry.contact = "outdated";
 	}
 
 	/**
 	 * Adds an address that a peer supplied or that was guessed. If the address is known and was given
 	 * up, it is tried again soon.
 	 */
-	addLearned(now: number, address: string, learned: Pick<Entry, "id" | "wasLinked" | "learnedFrom">): void {
-		const entry = this.entries.get(address);
-		if (entry !== undefined) {
-			entry.learnedFrom = nearer(entry.learnedFrom, learned.learnedFrom);
-			entry.wasLinked ||= learned.wasLinked;
-			// A configured address is not dialled while its node is linked. So what peers say about that
-			// node counts only if its id is the port, as usual.
-			if (!entry.hasAnswered && (!entry.isConfigured || address.endsWith(`:${learned.id}`))) entry.id = learned.id;
-			const retryAt = Math.max(now, entry.dialledAt + REDIAL_CAP.maxMs);
-			if (entry.state !== "idle" || entry.dueAt <= retryAt) return;
-			entry.dueAt = retryAt;
-		} else if (this.#makeRoom()) this.entries.set(address, Object.assign(new Entry(now, address, false), learned));
-		this.#updateNextDue();
+	addLearned(now: number, address: string, { id, learnedFrom, wasLinked }: Learned): void {
+		if (!this.entries.has(address)) {
+			if (!this.#makeRoom()) return;
+			this.entries.set(address, new Entry(now, address, "learned"));
+		}
+		const entry = this.entries.get(address)!;
+		entry.learnedFrom = nearer(entry.learnedFrom, learnedFrom);
+		if (wasLinked && entry.contact === "none") entry.contact = "indirect";
+		// A configured address is not dialled while its node is linked. So what peers say about that
+		// node counts only if its id is the port, as usual.
+		const isCredible = entry.kind === "learned" || address.endsWith(`:${id}`);
+		if (isCredible && entry.contact !== "answered") entry.id = id;
+		if (entry.state !== "idle") return;
+		entry.dueAt = Math.min(entry.dueAt, Math.max(now, entry.dialledAt + REDIAL_CAP.maxMs));
+		this.nextDueAt = Math.min(this.nextDueAt, entry.dueAt);
 	}
 
 	/**
@@ -133,10 +149,10 @@ export class TcpAddresses {
 	 * one that is due last. False if none is idle.
 	 */
 	#makeRoom(): boolean {
-		const learned = this.#where(({ isConfigured }) => !isConfigured);
+		const learned = this.#where(({ kind }) => kind === "learned");
 		if (learned.length < MAX_LEARNED_ADDRESSES) return true;
 		const idle = learned.filter(({ state }) => state === "idle");
-		const [leastUseful] = idle.sort((a, b) => Number(a.hasAnswered) - Number(b.hasAnswered) || b.dueAt - a.dueAt);
+		const [leastUseful] = idle.sort((a, b) => Number(a.contact === "answered") - Number(b.contact === "answered") || b.dueAt - a.dueAt);
 		return leastUseful !== undefined && this.entries.delete(leastUseful.address);
 	}
 
@@ -145,8 +161,8 @@ export class TcpAddresses {
 	 * address-book.ts) are dropped if they are idle and never answered.
 	 */
 	dropGuesses(id: number, advertised: string): void {
-		for (const entry of this.#where((other) => other.id === id && !other.isConfigured)) {
-			if (entry.address !== advertised && !entry.hasAnswered && entry.state === "idle") {
+		for (const entry of this.#where((other) => other.id === id && other.kind === "learned")) {
+			if (entry.address !== advertised && entry.contact !== "answered" && entry.state === "idle") {
 				this.entries.delete(entry.address);
 			}
 		}
@@ -167,8 +183,8 @@ export class TcpAddresses {
 	 * one by now, as when two machines have swapped their addresses.
 	 */
 	#setId(entry: Entry, id: number): void {
-		for (const other of this.#where((each) => each.id === id && each.isConfigured && each.state !== "open")) {
-			other.hasAnswered = false;
+		for (const other of this.#where((each) => each.id === id && each.kind === "configured" && each.state !== "open")) {
+			if (other.contact === "answered") other.contact = "outdated";
 		}
 		entry.id = id;
 	}
@@ -179,7 +195,7 @@ export class TcpAddresses {
 	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);
-		if (entry?.isConfigured === true) entry.dueAt = now + GIVE_UP_MS;
+		if (entry?.kind === "configured") entry.dueAt = now + GIVE_UP_MS;
 		else this.entries.delete(address);
 		this.#updateNextDue();
 	}
@@ -189,8 +205,8 @@ export class TcpAddresses {
 	 * those dials are still to come.
 	 */
 	clear(): void {
-		for (const { address, isConfigured, state } of this.entries.values()) {
-			if (!isConfigured || state !== "dialling") this.entries.delete(address);
+		for (const { address, kind, state } of this.entries.values()) {
+			if (kind === "learned" || state !== "dialling") this.entries.delete(address);
 		}
 		this.#rotation = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS };
 		this.#updateNextDue();
@@ -212,7 +228,7 @@ export class TcpAddresses {
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
 		// What others say about the node at a configured address may be false, so it expires.
 		for (const entry of due) {
-			if (entry.isConfigured && !entry.hasAnswered && now - entry.dialledAt >= GIVE_UP_MS) entry.id = null;
+			if (entry.kind === "configured" && entry.contact !== "answered" && now - entry.dialledAt >= GIVE_UP_MS) entry.id = null;
 		}
 		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) =>
 			isLinked(id, address) ? "linked" : "unlinked",
@@ -234,25 +250,25 @@ export class TcpAddresses {
 		const addresses: string[] = [];
 		const active = this.#where(({ state }) => state !== "idle");
 		const activeIds = new Set(active.map(({ id }) => id));
-		const configuredIds = new Set(active.filter(({ isConfigured }) => isConfigured).map(({ id }) => id));
+		const configuredIds = new Set(active.filter(({ kind }) => kind === "configured").map(({ id }) => id));
 		// A redial after a failure does not count as a link, so that a node whose own peers are
 		// unreachable looks for others.
 		const linkCount = active.filter(({ failures }) => failures === 0).length;
 		const rotation = active.length === wantedLinks ? this.#planRotation(now, candidates, active) : null;
-		for (const entry of candidates.toSorted(
-			(a, b) => Number(b.isConfigured) - Number(a.isConfigured) || a.dueAt - b.dueAt,
-		)) {
-			if (entry.id !== null && (entry.isConfigured ? configuredIds : activeIds).has(entry.id)) continue;
+		const { configured = [], learned = [] } = Object.groupBy(candidates.toSorted((a, b) => a.dueAt - b.dueAt), ({ kind }) => kind);
+		for (const entry of [...configured, ...learned]) {
+			if (entry.id !== null && (entry.kind === "configured" ? configuredIds : activeIds).has(entry.id)) continue;
 			const isRotation = entry === rotation?.to;
-			if (!entry.isConfigured) {
+			if (entry.kind === "learned") {
 				if (!isRotation && linkCount + addresses.length >= wantedLinks) continue;
-				if (!entry.hasEverAnswered && !this.#allowUnprovenDial(now)) continue;
+				const isUnproven = entry.contact === "none" || entry.contact === "indirect";
+				if (isUnproven && !this.#allowUnprovenDial(now)) continue;
 			}
 			entry.replaces = isRotation ? rotation.from.address : null;
 			entry.state = "dialling";
 			entry.dialledAt = now;
 			activeIds.add(entry.id);
-			if (entry.isConfigured) configuredIds.add(entry.id);
+			if (entry.kind === "configured") configuredIds.add(entry.id);
 			addresses.push(entry.address);
 		}
 		return addresses;
@@ -265,7 +281,7 @@ export class TcpAddresses {
 		active: readonly Entry[],
 	): { readonly from: Entry; readonly to: Entry } | null {
 		const oldest = oldestLearned(active);
-		const learned = candidates.filter(({ isConfigured }) => !isConfigured);
+		const learned = candidates.filter(({ kind }) => kind === "learned");
 		const { nextAt, intervalMs } = this.#rotation;
 		if (now < nextAt || oldest === undefined || learned.length === 0) return null;
 		this.#rotation = { nextAt: now + intervalMs, intervalMs: 2 * intervalMs };
@@ -298,15 +314,12 @@ export class TcpAddresses {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return null;
 		this.#setId(entry, id);
-		entry.hasAnswered = true;
-		entry.hasEverAnswered = true;
-		entry.wasLinked = true;
+		entry.contact = "answered";
 		entry.failures = 0;
+		if (entry.replaces !== null) return entry.replaces;
 		const answered = this.#where(({ state, failures }) => state === "open" && failures === 0);
-		const isSurplus = !entry.isConfigured && answered.length > this.#wantedLinks;
-		return (
-			entry.replaces ?? (isSurplus ? oldestLearned(answered.filter((other) => other !== entry))?.address : null) ?? null
-		);
+		if (entry.kind === "configured" || answered.length <= this.#wantedLinks) return null;
+		return oldestLearned(answered.filter((other) => other !== entry))?.address ?? null;
 	}
 
 	/**
@@ -319,13 +332,13 @@ export class TcpAddresses {
 		if (entry.state === "open" && now - entry.openedAt >= STABLE_LINK_MS) entry.absentSince = now;
 		entry.state = "idle";
 		entry.failures++;
-		const isHopeless = entry.wasLinked ? now - entry.absentSince >= GIVE_UP_MS : entry.failures >= MAX_FAILURES;
-		if (isHopeless && !entry.isConfigured) {
+		const isHopeless = entry.contact === "none" ? entry.failures >= MAX_FAILURES : now - entry.absentSince >= GIVE_UP_MS;
+		if (isHopeless && entry.kind === "learned") {
 			entry.dueAt = now + GIVE_UP_MS;
 			entry.failures = 0;
 		} else entry.dueAt = now + this.#random() * redialCapMs(now, entry);
 		this.#updateNextDue();
-		return entry.isConfigured && entry.failures === 1;
+		return entry.kind === "configured" && entry.failures === 1;
 	}
 
 	#where(predicate: (entry: Entry) => boolean): Entry[] {
@@ -341,7 +354,7 @@ export class TcpAddresses {
 }
 
 function oldestLearned(entries: readonly Entry[]): Entry | undefined {
-	const learned = entries.filter(({ isConfigured, state }) => !isConfigured && state === "open");
+	const learned = entries.filter(({ kind, state }) => kind === "learned" && state === "open");
 	return learned.sort((a, b) => a.openedAt - b.openedAt)[0];
 }
 
@@ -349,8 +362,9 @@ function oldestLearned(entries: readonly Entry[]): Entry | undefined {
  * See REDIAL_CAP. The cap of a learned address whose node was never connected grows faster,
  * fourfold with each failure.
  */
-function redialCapMs(now: number, { isConfigured, wasLinked, absentSince, failures }: Entry): number {
+function redialCapMs(now: number, { kind, contact, absentSince, failures }: Entry): number {
 	const { fractionOfAbsence, minMs, maxMs } = REDIAL_CAP;
-	const capMs = isConfigured || wasLinked ? (now - absentSince) * fractionOfAbsence : minMs * 4 ** failures;
+	const isDoubtful = kind === "learned" && contact === "none";
+	const capMs = isDoubtful ? minMs * 4 ** failures : (now - absentSince) * fractionOfAbsence;
 	return Math.min(Math.max(capMs, minMs), maxMs);
 }
