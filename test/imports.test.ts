@@ -177,6 +177,15 @@ describe("each folder uses only those below it", () => {
 	});
 });
 
+/** The boxes of the diagram. The daemon and its interfaces, which use all of them, have none. */
+const PARTS: Readonly<Record<string, readonly string[]>> = {
+	"The peer": ["peer", "protocol", "net"],
+	"The shared search": ["node", "search", "storage"],
+	"The arithmetic": ["engine"],
+	"GIMPS tools": ["hunting", "gimps"],
+	"Teaching tools": ["teaching", "teaching/respond", "teaching/python", "simulation"],
+};
+
 describe("the diagram in docs/ARCHITECTURE.md", () => {
 	const drawn = Object.keys(ALLOWED_IMPORTS).filter((folder) => !["common", "platform"].includes(folder));
 	const usedBy = (folder: string): string[] => ALLOWED_IMPORTS[folder]!.filter((other) => drawn.includes(other));
@@ -199,6 +208,7 @@ describe("the diagram in docs/ARCHITECTURE.md", () => {
 		const importers = drawn.toReversed().filter((folder) => usedBy(folder).length > 0);
 		const diagram = [
 			"flowchart TD",
+			...Object.entries(PARTS).map(([title, folders], index) => `  subgraph part${index} ["${title}"]\n    ${folders.join("; ")}\n  end`),
 			...importers.map((folder) => `  ${folder} --> ${arrowsFrom(folder).join(" & ")}`),
 			"  classDef pure fill:#dde,color:#000",
 			`  class ${PURE.filter((folder) => drawn.includes(folder)).join()} pure`,
@@ -248,7 +258,7 @@ describe("the peer", () => {
 		]);
 	});
 
-	it("is what the daemon runs: nothing else joins the transport to a driver", () => {
+	it("is what the daemon runs, and only simulations and browsers have another driver", () => {
 		expect(files.filter((file) => /new Driver\(/.test(read(file))).toSorted()).toEqual([
 			"node/create-driver.ts",
 			"peer/peer.ts",
