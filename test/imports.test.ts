@@ -208,7 +208,9 @@ describe("the diagram in docs/ARCHITECTURE.md", () => {
 		const importers = drawn.toReversed().filter((folder) => usedBy(folder).length > 0);
 		const diagram = [
 			"flowchart TD",
-			...Object.entries(PARTS).map(([title, folders], index) => `  subgraph part${index} ["${title}"]\n    ${folders.join("; ")}\n  end`),
+			...Object.entries(PARTS).map(
+				([title, folders], index) => `  subgraph part${index} ["${title}"]\n    ${folders.join("; ")}\n  end`,
+			),
 			...importers.map((folder) => `  ${folder} --> ${arrowsFrom(folder).join(" & ")}`),
 			"  classDef pure fill:#dde,color:#000",
 			`  class ${PURE.filter((folder) => drawn.includes(folder)).join()} pure`,

@@ -152,7 +152,9 @@ export class TcpAddresses {
 		const learned = this.#where(({ kind }) => kind === "learned");
 		if (learned.length < MAX_LEARNED_ADDRESSES) return true;
 		const idle = learned.filter(({ state }) => state === "idle");
-		const [leastUseful] = idle.sort((a, b) => Number(a.contact === "answered") - Number(b.contact === "answered") || b.dueAt - a.dueAt);
+		const [leastUseful] = idle.sort(
+			(a, b) => Number(a.contact === "answered") - Number(b.contact === "answered") || b.dueAt - a.dueAt,
+		);
 		return leastUseful !== undefined && this.entries.delete(leastUseful.address);
 	}
 
@@ -228,7 +230,8 @@ export class TcpAddresses {
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
 		// What others say about the node at a configured address may be false, so it expires.
 		for (const entry of due) {
-			if (entry.kind === "configured" && entry.contact !== "answered" && now - entry.dialledAt >= GIVE_UP_MS) entry.id = null;
+			if (entry.kind === "configured" && entry.contact !== "answered" && now - entry.dialledAt >= GIVE_UP_MS)
+				entry.id = null;
 		}
 		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) =>
 			isLinked(id, address) ? "linked" : "unlinked",
@@ -255,7 +258,10 @@ export class TcpAddresses {
 		// unreachable looks for others.
 		const linkCount = active.filter(({ failures }) => failures === 0).length;
 		const rotation = active.length === wantedLinks ? this.#planRotation(now, candidates, active) : null;
-		const { configured = [], learned = [] } = Object.groupBy(candidates.toSorted((a, b) => a.dueAt - b.dueAt), ({ kind }) => kind);
+		const { configured = [], learned = [] } = Object.groupBy(
+			candidates.toSorted((a, b) => a.dueAt - b.dueAt),
+			({ kind }) => kind,
+		);
 		for (const entry of [...configured, ...learned]) {
 			if (entry.id !== null && (entry.kind === "configured" ? configuredIds : activeIds).has(entry.id)) continue;
 			const isRotation = entry === rotation?.to;
@@ -332,7 +338,8 @@ export class TcpAddresses {
 		if (entry.state === "open" && now - entry.openedAt >= STABLE_LINK_MS) entry.absentSince = now;
 		entry.state = "idle";
 		entry.failures++;
-		const isHopeless = entry.contact === "none" ? entry.failures >= MAX_FAILURES : now - entry.absentSince >= GIVE_UP_MS;
+		const isHopeless =
+			entry.contact === "none" ? entry.failures >= MAX_FAILURES : now - entry.absentSince >= GIVE_UP_MS;
 		if (isHopeless && entry.kind === "learned") {
 			entry.dueAt = now + GIVE_UP_MS;
 			entry.failures = 0;
