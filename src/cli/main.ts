@@ -5,7 +5,7 @@
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
-import { hasOptionVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
+import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
 import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { installProcessHandlers } from "../platform/shutdown.ts";
@@ -36,8 +36,10 @@ const args = process.argv.slice(2).map(decodeArgument);
  */
 const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
-// A GIMPS_NODE_ variable may be an option of any command, so all of them are loaded to check it.
-const commands = await loadCommands(hasOptionVariables(process.env) ? undefined : guessCommand());
+const guessed = await loadCommands(guessCommand());
+const guessedOptions = guessed.flatMap((command) => Object.keys(command.options));
+// Another GIMPS_NODE_ variable may be an option of any command, so all of them are loaded to check it.
+const commands = hasOtherVariables(process.env, guessedOptions) ? await loadCommands(undefined) : guessed;
 const options = commands.flatMap((command) => Object.entries(command.options));
 const optionNames = options.map(([name]) => name);
 // The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the

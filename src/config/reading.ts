@@ -165,8 +165,10 @@ const SERVICE_VARIABLE = /(^|_)(SERVICE_(HOST|PORT)(_\w+)?|PORT_\d+_(TCP|UDP|SCT
 /** Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, which does not mean --port. */
 const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
 
-export function hasOptionVariables(environment: NodeJS.ProcessEnv): boolean {
-	return Object.keys(environment).some((name) => name.startsWith(PREFIX));
+/** Whether there is a GIMPS_NODE_ variable that is none of these options. */
+export function hasOtherVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): boolean {
+	const variables = new Set(optionNames.map(environmentName));
+	return Object.keys(environment).some((name) => name.startsWith(PREFIX) && !variables.has(name));
 }
 
 function fromEnvironment(environment: NodeJS.ProcessEnv, option: string): string | undefined {

@@ -17,11 +17,11 @@ test.skipIf(!hasJq)("the command of docs/LOGS.md follows a PRIME through four no
 	const section = readFileSync(`${ROOT}docs/LOGS.md`, "utf8").split("## Follow a PRIME")[1]!;
 	const [, command, , shown] = section.split("```\n");
 	const firstPort = await freePorts(4);
-	const start = (index: number, args: readonly string[]) =>
-		bed.node([
-			...["--port", String(firstPort + index), "--id", String(5_001 + index), "--links", "0"],
-			...["--stale-after", "600", ...(index < 3 ? ["--peers", String(firstPort + index + 1)] : []), ...args],
-		]);
+	const start = (index: number, args: readonly string[]) => {
+		const identity = ["--port", String(firstPort + index), "--id", String(5_001 + index)];
+		const next = index < 3 ? ["--peers", String(firstPort + index + 1)] : [];
+		return bed.node([...identity, ...next, "--links", "0", "--stale-after", "600", ...args]);
+	};
 	const [last, third, second] = [await start(3, []), await start(2, []), await start(1, [])];
 	await Promise.all([third.logged("link opened", { peer: 5_004 }), second.logged("link opened", { peer: 5_003 })]);
 	// 2^13 - 1 is the fifth prime, so the finder has its link by then.

@@ -230,8 +230,9 @@ export class TcpAddresses {
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
 		// What others say about the node at a configured address may be false, so it expires.
 		for (const entry of due) {
-			if (entry.kind === "configured" && entry.contact !== "answered" && now - entry.dialledAt >= GIVE_UP_MS)
+			if (entry.kind === "configured" && entry.contact !== "answered" && now - entry.dialledAt >= GIVE_UP_MS) {
 				entry.id = null;
+			}
 		}
 		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) =>
 			isLinked(id, address) ? "linked" : "unlinked",
