@@ -44,8 +44,8 @@ export interface ServiceManager {
 	describeStart(): string;
 	/** Completes the sentence "The service ..." if the system will not start it as it should. */
 	findStartProblem?(): string | undefined;
-	/** Undefined if the system does not tell. */
-	isMainProcess?(pid: number): boolean | undefined;
+	/** The id of its process: 0 if it has none, and undefined if the system does not tell. */
+	mainPid?(): number | undefined;
 	/** Called by the service itself, once it has started. */
 	lowerPriority?(): void;
 }

@@ -54,7 +54,8 @@ function findProblems(folder: string | undefined): string[] {
 function describeState(kind: ServiceKind, manager: ServiceManager, report: Report): string | undefined {
 	const { state, error, version, folder } = report;
 	// After a boot, another process may have the id of the report.
-	const isUp = isAlive(report) && manager.isMainProcess?.(report.pid) !== false;
+	const pid = manager.mainPid?.() ?? (isAlive(report) ? report.pid : 0);
+	const isUp = pid === report.pid;
 	const lostPath = report.paths?.find((path) => !existsSync(path));
 	const lost = lostPath && `${lostPath} is missing: mount its disk, or repeat its command with --service`;
 	if (isUp && state === "running") {
@@ -67,6 +68,7 @@ function describeState(kind: ServiceKind, manager: ServiceManager, report: Repor
 	const missingData = findMissingData(kind, report);
 	if (missingData !== undefined) return `is not running, because ${missingData}: ${MISSING_DATA_REMEDY}`;
 	if (lost !== undefined) return `is not running, because ${lost}`;
+	if (!isUp && pid !== 0) return `is starting, or cannot write its state to ${manager.reportFile}`;
 	if (folder !== undefined && isFull(folder)) return `is not running, and the disk of ${folder} is full`;
 	if (isUp && state === "starting") return error === undefined ? "is starting" : `is starting again after: ${error}`;
 	if (state === "failed") return `has failed: ${error}`;

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../common/attempt.ts";
 import { onStopSignal } from "../../platform/shutdown.ts";
@@ -38,7 +38,8 @@ export function restartAfterUpgrade(): void {
 
 /** npm gives all files of a package the same date, and a clone changes without a new version. */
 function installedBuild(): string | undefined {
-	const root = join(dirname(process.argv[1]!), "..");
+	// This file is bundled into dist/cli.
+	const root = join(import.meta.dirname, "../..");
 	return attempt(() => {
 		const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 		return `${version} ${statSync(join(root, "dist/cli/main.js")).mtimeMs}`;

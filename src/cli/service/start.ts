@@ -28,9 +28,9 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	const variables = Object.keys(neededVariables(process.env, { hasCards }));
 	// The file of --config may name another folder by now.
 	let mark = earlier !== undefined && earlier.folder === folder ? recordedMark(earlier) : undefined;
-	const paths = [process.execPath, resolve(process.argv[1]!), process.cwd(), ...(service.files ?? [])].filter((path) =>
-		existsSync(path),
-	);
+	// Unlike execPath, argv0 is the link to Node that the service's definition may name.
+	const needed = [process.argv0, resolve(process.argv[1]!), process.cwd(), ...(service.files ?? [])];
+	const paths = needed.filter((path) => existsSync(path));
 	let lastState: Report["state"];
 	const report = (state: Report["state"], error?: string): Report => {
 		const current = { pid: process.pid, state, error, folder, mark, paths, hasCards, variables, version: VERSION };

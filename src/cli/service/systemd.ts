@@ -80,9 +80,9 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			return `It runs only while you are logged in. To start it at boot, run: ${ENABLE_LINGER} ${uid}`;
 		},
 		findStartProblem,
-		isMainProcess(pid) {
+		mainPid() {
 			const main = attempt(() => systemctl("show", "--value", "--property=MainPID", unit), "");
-			return main === "" ? undefined : Number(main) === pid;
+			return main === "" ? undefined : Number(main);
 		},
 		lowerPriority: () => void systemctl("set-property", "--runtime", unit, "CPUWeight=1"),
 	};
