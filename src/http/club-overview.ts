@@ -1,4 +1,4 @@
-// What an overview (overview.ts) says about the club as a whole: how far its range is,
+// What an overview (overview.ts) says about the club as a whole: its primes, how far its range is,
 // and what its members are doing.
 import type { Activity, ClubMember } from "./contract.ts";
 import {
@@ -13,44 +13,62 @@ import {
 import { formatShare, type ShownState } from "./reading.ts";
 
 const MAX_RESERVATION_ROWS = 20;
+const MAX_NAMED_PRIMES = 3;
 const TONES: Partial<Record<Activity, Tone>> = { working: "good", relaying: "good", rejected: "bad" };
+
+/** `detail` is a less important remark. */
+export interface Fact {
+	readonly label: string;
+	readonly text: string;
+	readonly detail?: string;
+}
 
 export function clubSummary(state: ShownState, now: number | null) {
 	const { left, is_left_exact: isExact, settled, listed, on_others_word: unverified } = state.search;
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
 	const done = factored + tested + twice + primes;
-	const kinds = [
-		`${formatCount(factored)} factored`,
-		`${formatCount(tested + twice)} composite`,
-		`${formatCount(primes)} prime`,
-	];
-	const facts = {
-		Primes: primes === 0 ? "none" : formatCount(primes),
-		Done: `${formatCount(done)} (${kinds.join(", ")})`,
-		Left: left === null ? null : `${isExact ? "" : "about "}${formatCount(left)}`,
-		Disputed: disputed === 0 ? null : formatCount(disputed),
-		"Not yet reported": describeUnreported(state),
-		"Expected end": left === null ? null : describeEnd(state, now),
-	};
-	return {
-		title: `Exponents ${describeRange(state.search)}`,
-		/** Null if the range has no end. */
-		share: left === null ? null : left === 0 ? 1 : done / (done + left),
-		facts: Object.entries(facts).flatMap(([label, text]) => (text === null ? [] : { label, text })),
-		notes: [
-			...(unverified > 0
-				? [`For ${formatCount(unverified)} of the results, this node has only the word of others.`]
-				: []),
-			...(listed === null ? [] : [`Imported lists: ${listed}.`]),
-		],
-	};
+	const kinds = `${formatCount(factored)} factored, ${formatCount(tested + twice)} composite, ${formatCount(primes)} prime`;
+	const facts: Fact[] = [primesFact(state), { label: "Done", text: formatCount(done), detail: kinds }];
+	if (left !== null) facts.push({ label: "Left", text: `${isExact ? "" : "about "}${formatCount(left)}` });
+	if (disputed > 0) facts.push({ label: "Disputed", text: formatCount(disputed) });
+	if (left !== null) facts.push({ label: "Expected end", text: describeEnd(state, now) });
+	facts.push(unreportedFact(state));
+	const notes: string[] = [];
+	if (unverified > 0)
+		notes.push(`For ${formatCount(unverified)} of the results, this node has only the word of others.`);
+	if (listed !== null) notes.push(`Imported lists: ${listed}.`);
+	return { title: `Exponents ${describeRange(state.search)}`, share: shareDone(done, left), facts, notes };
+}
+
+/** Null if the range has no end. */
+function shareDone(done: number, left: number | null): number | null {
+	if (left === null) return null;
+	return left === 0 ? 1 : done / (done + left);
+}
+
+/** The largest primes of the range, each with its finder. */
+function primesFact({ hunt, search }: ShownState): Fact {
+	const { claims = [], primes: verified = [] } = hunt ?? {};
+	const named = new Map(verified.map((exponent) => [exponent, ""]));
+	for (const { exponent, finder, is_verified: isVerified } of claims) {
+		if (exponent < search.from || exponent > (search.to ?? exponent)) continue;
+		const remarks = [...(finder === null ? [] : [finder]), ...(isVerified ? [] : ["not verified here"])];
+		named.set(exponent, remarks.length === 0 ? "" : ` (${remarks.join(", ")})`);
+	}
+	const shown = [...named].sort(([a], [b]) => b - a).slice(0, MAX_NAMED_PRIMES);
+	const count = Math.max(named.size, search.settled.primes);
+	if (shown.length === 0) return { label: "Primes", text: count === 0 ? "none" : formatCount(count) };
+	const list = shown.map(([exponent, remarks]) => `M${exponent}${remarks}`).join(", ");
+	return { label: "Primes", text: count > shown.length ? `${list} and ${count - shown.length} more` : list };
 }
 
 /** This node cannot know what other members have reported on their own. */
-function describeUnreported({ hunt }: ShownState): string | null {
-	if (hunt === undefined || hunt.unreported === 0) return null;
-	const count = `${formatCount(hunt.unreported)} result${hunt.unreported === 1 ? "" : "s"}`;
-	return `${count}, from this node (gimps-node results --export FOLDER --all)`;
+function unreportedFact({ hunt }: ShownState): Fact {
+	const label = "Not yet reported";
+	const count = hunt?.unreported ?? 0;
+	if (count === 0) return { label, text: "none" };
+	const text = `${formatCount(count)} result${count === 1 ? "" : "s"}`;
+	return { label, text, detail: "by this node: gimps-node results --export FOLDER --all" };
 }
 
 function describeRange({ from, to }: NonNullable<ClubMember["other_range"]>): string {
@@ -101,9 +119,10 @@ function describeContact(member: ClubMember, startedAt: number, now: number | nu
 	return `${formatTime(lastContact)}${lastContact < startedAt ? " or later" : ""}`;
 }
 
-export function reservationTable({ club }: ShownState): OverviewTable {
+export function reservationTable({ club, search }: ShownState): OverviewTable {
 	const { reservations = [], reservations_omitted: omitted = 0 } = club ?? {};
 	const shown = reservations.slice(0, MAX_RESERVATION_ROWS);
+	const place = search.workers > 0 ? "here" : "on a machine with workers";
 	const abandoned = reservations.find(({ activity }) => activity === "silent");
 	return {
 		title: "Reserved by others",
@@ -121,7 +140,7 @@ export function reservationTable({ club }: ShownState): OverviewTable {
 			...(abandoned === undefined
 				? []
 				: [
-						`If a member has gone for good, gimps-node drop ${abandoned.exponent} --take-over tests its exponent here.`,
+						`If a member has gone for good, gimps-node drop ${abandoned.exponent} --take-over tests its exponent ${place}.`,
 					]),
 		],
 	};

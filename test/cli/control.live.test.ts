@@ -171,7 +171,7 @@ it.skipIf(noBrowser)("the page says all well only while the node and its peer an
 	await bob.stop();
 	await page.getByText("No peer is connected").waitFor();
 	expect(await page.locator("body").innerText()).not.toMatch(
-		/all well|Largest prime|per second|Reset|Exercise|Prime found/,
+		/all well|Largest prime|per second|Reset|Exercise|New prime/,
 	);
 	expect(await page.getByRole("region", { name: "Members" }).innerText()).not.toContain("connected");
 	expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
@@ -185,10 +185,13 @@ it.skipIf(noBrowser)("the page says all well only while the node and its peer an
 
 	// No test can wait for a prime of this size, so a copy of the state gets one.
 	const state = await ada.state();
-	const finder = new FakeNode(5_001, { ...state, hunt: { ...state.hunt!, primes: [EXPONENT], warnings: [] } });
+	const claims = [
+		{ exponent: EXPONENT, finder: "Bob", is_own: false, is_new: true, is_verified: true, is_contradicted: false },
+	];
+	const finder = new FakeNode(5_001, { ...state, hunt: { ...state.hunt!, claims, warnings: [] } });
 	const http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: finder, control: finder });
 	onTestFinished(() => http.close());
 	const { page: wide } = await openPage(browser, http.url, { viewport: { width: 1_280, height: 720 } });
-	await wide.getByText(/Prime found.*41,024,320 digits/).waitFor();
+	await wide.getByText(/New prime found.*by Bob.*41,024,320 digits/).waitFor();
 	expect(await wide.getByRole("status").innerText()).not.toContain("all well");
 });

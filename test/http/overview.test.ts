@@ -92,11 +92,23 @@ it.each([
 	expect(club.facts.find(({ label }) => label === "Expected end")?.text).toBe(text);
 });
 
-it("announces no prime on the word of others", () => {
+it("announces a new prime with its finder, and calls it found only if this node has verified it", () => {
+	const claim = { exponent: TEST.exponent, finder: "Bob", is_new: true };
 	expect(overview({ biggest_prime: TEST.exponent }, { settled: { primes: 1 } }).primes).toEqual([]);
-	expect(overview({ hunt: { primes: [9_689, TEST.exponent] } }).primes).toMatchObject([
-		{ exponent: TEST.exponent, text: expect.stringContaining("48,164,918 digits") },
+	expect(overview({ hunt: { claims: [claim, { ...claim, is_verified: true }] } }).primes).toMatchObject([
+		{ title: "New prime claimed", text: expect.stringMatching(/by Bob.*48,164,918 digits.*not verified/) },
+		{ title: "New prime found", text: expect.stringMatching(/by Bob.*has verified/) },
 	]);
+});
+
+it("lists the known primes of the range with the club's figures, not in a banner", () => {
+	const claims = [
+		{ exponent: 9_689, finder: "Bob", is_verified: true },
+		{ exponent: 9_941, finder: "Cleo" },
+	];
+	const { club, primes } = overview({ hunt: { claims, primes: [2_281, 3_217, 9_689] } }, { settled: { primes: 21 } });
+	expect(primes).toEqual([]);
+	expect(club.facts[0]!.text).toBe("M9941 (Cleo, not verified here), M9689 (Bob), M3217 and 18 more");
 });
 
 it("shows the saved progress of a test that a pause has kept from starting", () => {
@@ -129,14 +141,14 @@ it("is green only while the node computes without a warning", () => {
 });
 
 it("mentions disputes, the word of others and lists only if there are any", () => {
-	expect(overview().club).toMatchObject({ title: "Exponents from 2 upwards", facts: { length: 2 }, notes: [] });
+	expect(overview().club).toMatchObject({ title: "Exponents from 2 upwards", facts: { length: 3 }, notes: [] });
 	const settled = { factored: 1_000, tested: 2, double_checked: 3, primes: 0, disputed: 4 };
 	const search = { to: 9_000, left: 5, settled, on_others_word: 2, listed: { factors: 6 } };
 	const { title, facts, notes } = overview({}, search).club;
 	expect(title).toBe("Exponents from 2 to 9,000");
 	expect(facts.slice(0, 4).map(({ label, text }) => `${label}: ${text}`)).toEqual([
 		"Primes: none",
-		"Done: 1,005 (1,000 factored, 5 composite, 0 prime)",
+		"Done: 1,005",
 		"Left: about 5",
 		"Disputed: 4",
 	]);

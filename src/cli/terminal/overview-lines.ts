@@ -28,7 +28,9 @@ export function clubLines(state: ShownState): string[] {
 	const { club, warnings, members, reserved } = current(state);
 	return [
 		club.title,
-		...aligned(club.facts.map(({ label, text }) => [label, text])),
+		...aligned(
+			club.facts.map(({ label, text, detail }) => [label, detail === undefined ? text : `${text} (${detail})`]),
+		),
 		...club.notes.map(indented),
 		...(warnings.length === 0 ? [] : ["", ...warnings.map(asWarning)]),
 		...[members, reserved].filter(({ rows }) => rows.length > 0).flatMap(tableLines),

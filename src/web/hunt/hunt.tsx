@@ -32,10 +32,11 @@ export function Hunt({ state, isCurrent }: { readonly state: ShownState; readonl
 			<section aria-label="Progress">
 				{club.share !== null && <Bar share={club.share} tone={isCurrent ? "good" : "idle"} />}
 				<dl class="hunt-facts">
-					{club.facts.map(({ label, text }) => (
+					{club.facts.map(({ label, text, detail }) => (
 						<div key={label}>
 							<dt class="small">{label}</dt>
 							<dd>{text}</dd>
+							{detail !== undefined && <dd class="small">{detail}</dd>}
 						</div>
 					))}
 				</dl>
