@@ -27,3 +27,8 @@ export function withoutComments({ code, language }: Code): string {
 export function lineAt(code: string, index: number): number {
 	return code.slice(0, index).split("\n").length;
 }
+
+export function uncomment(line: string, language: Language): string {
+	// An even number of spaces after the mark is the indentation of the code.
+	return line.replace(new RegExp(`${COMMENT[language]}( (?=(  )*[^ ]))?`), "");
+}

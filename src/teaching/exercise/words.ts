@@ -56,3 +56,7 @@ export function describeActions({ actions, error }: CallRecord): string {
 	if (evicted.length > 0) parts.push(`evicted ${namesOf(evicted)}`);
 	return parts.join("; ") || "did nothing";
 }
+
+export function formatCount(count: number): string {
+	return count.toLocaleString("en");
+}

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatInt } from "../common/format.ts";
-import { type Score, TARGETS } from "./challenge.ts";
+import { type Score, TARGETS } from "../../teaching/exercise/challenge.ts";
 import type { Language } from "../../teaching/exercise/languages.ts";
 import { firstFailing, HARD_RULES, type Rule, RULES, type Statuses } from "../../teaching/exercise/rules.ts";
 

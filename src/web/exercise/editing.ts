@@ -1,6 +1,6 @@
 // What the editor's keys do to the text: Enter, Tab, Backspace and Ctrl+/. Each function returns an
 // edit, which editor.tsx carries out.
-import { COMMENT, type Language } from "../../teaching/exercise/languages.ts";
+import { COMMENT, type Language, uncomment } from "../../teaching/exercise/languages.ts";
 
 export interface Selection {
 	readonly text: string;
@@ -59,11 +59,6 @@ export function toggleComment(selection: Selection, language: Language): Edit {
 		}
 		return lines.map((line) => uncomment(line, language));
 	});
-}
-
-export function uncomment(line: string, language: Language): string {
-	// An even number of spaces after the mark is the indentation of the code.
-	return line.replace(new RegExp(`${COMMENT[language]}( (?=(  )*[^ ]))?`), "");
 }
 
 /** The smallest single edit that turns one text into the other. */

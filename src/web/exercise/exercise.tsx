@@ -5,12 +5,12 @@
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { classes, useRedraw } from "../common/ui.tsx";
-import { reachesAll } from "./challenge.ts";
+import { reachesAll } from "../../teaching/exercise/challenge.ts";
 import { Rules, SaveFunction, Targets } from "./checklist.tsx";
 import { drafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
-import type { Outcome, Result } from "./evaluate.ts";
-import { describeFailure, type Feedback, feedbackOn, type Offer } from "./feedback.ts";
+import type { Outcome, Result } from "../../teaching/exercise/evaluate.ts";
+import { describeFailure, type Feedback, feedbackOn, type Offer } from "../../teaching/exercise/feedback.ts";
 import { examplesOf, startOf, type Task, withRoutines } from "../../teaching/exercise/functions.ts";
 import { headlineOf } from "./headline.ts";
 import { Introduction } from "./introduction.tsx";

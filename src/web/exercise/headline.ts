@@ -1,8 +1,8 @@
 // The headline of the exercise: what the student's code did to the network.
 import { formatInt, plural, sum } from "../common/format.ts";
 import { CHURN } from "../../teaching/exercise/base-network.ts";
-import { CHALLENGE } from "./challenge.ts";
-import type { Outcome, Result } from "./evaluate.ts";
+import { CHALLENGE } from "../../teaching/exercise/challenge.ts";
+import type { Outcome, Result } from "../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
 import { meetsOriginal } from "../../teaching/exercise/rules.ts";
 import {

@@ -1,7 +1,7 @@
 // The panel of feedback above the editor. feedback.ts decides what it says.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
-import type { Feedback, Offer, Row } from "./feedback.ts";
+import type { Feedback, Offer, Row } from "../../teaching/exercise/feedback.ts";
 import { LANGUAGES } from "../../teaching/exercise/languages.ts";
 import type { Answer } from "../../teaching/exercise/questions.ts";
 

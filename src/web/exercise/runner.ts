@@ -4,7 +4,7 @@
 // A worker that falls silent is terminated, but that alone proves nothing: the device may be busy.
 // So the code is run a second time, and now the worker reports the start and the end of each call
 // from its last heartbeat on. Only if it falls silent again, within a call, does that call hang.
-import type { Outcome } from "./evaluate.ts";
+import type { Outcome } from "../../teaching/exercise/evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
 import type { Language } from "../../teaching/exercise/languages.ts";

@@ -6,7 +6,7 @@ import { fieldsOf } from "../../http/schema.ts";
 import { linkKey, network } from "../model/network.ts";
 import { drafts } from "./drafts.ts";
 import { FunctionWorker } from "./function-worker.ts";
-import { describeFailure } from "./feedback.ts";
+import { describeFailure } from "../../teaching/exercise/feedback.ts";
 import { loadInterpreter } from "./python-files.ts";
 import type { Settings } from "./rumour-network.ts";
 import { describeInput } from "../../teaching/exercise/words.ts";

@@ -1,6 +1,6 @@
 // Runs the code in the editor whenever it changes, and keeps the outcome for the page.
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Outcome } from "./evaluate.ts";
+import type { Outcome } from "../../teaching/exercise/evaluate.ts";
 import { type Attempt, Runner } from "./runner.ts";
 import type { Trace } from "../../teaching/exercise/trace.ts";
 

@@ -1,7 +1,7 @@
 // The Web Worker in which the student's code runs, so that the page can terminate it if the code
 // hangs (function-worker.ts). It has two jobs: it evaluates the code for the exercise ("try"), and
 // it simulates the network in which the visitor tries to stop a rumour (the other commands).
-import { evaluate, loadFailureOf, type Outcome } from "./evaluate.ts";
+import { evaluate, loadFailureOf, type Outcome } from "../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
 import { loadFunction, type Source } from "./load-function.ts";
 import type { LoadedFunction } from "../../teaching/exercise/loaded-function.ts";

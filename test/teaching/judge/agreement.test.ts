@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { answering } from "../../../src/teaching/judge/levels/messages.ts";
 import { evicting, learning, pinging } from "../../../src/teaching/judge/levels/peers.ts";
 import { gossiping, handingOver } from "../../../src/teaching/judge/levels/primes.ts";
-import type { Result } from "../../../src/web/exercise/evaluate.ts";
+import type { Result } from "../../../src/teaching/exercise/evaluate.ts";
 import { examplesOf } from "../../../src/teaching/exercise/functions.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
 import { ALL_RULES } from "../../../src/teaching/exercise/rules.ts";

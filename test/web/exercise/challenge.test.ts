@@ -3,9 +3,9 @@
 // behaviour has an equal score in both languages.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { runChallenge } from "../../../src/web/exercise/challenge-network.ts";
-import { TARGETS } from "../../../src/web/exercise/challenge.ts";
-import type { ChallengeResult } from "../../../src/web/exercise/evaluate.ts";
+import { runChallenge } from "../../../src/teaching/exercise/challenge-network.ts";
+import { TARGETS } from "../../../src/teaching/exercise/challenge.ts";
+import type { ChallengeResult } from "../../../src/teaching/exercise/evaluate.ts";
 import { startOf } from "../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";

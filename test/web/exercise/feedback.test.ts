@@ -7,7 +7,7 @@ import { headlineOf } from "../../../src/web/exercise/headline.ts";
 import { BLANK } from "../../../src/teaching/exercise/blanks.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
 import { viewOfNode } from "../../../src/teaching/exercise/trace.ts";
-import type { Result } from "../../../src/web/exercise/evaluate.ts";
+import type { Result } from "../../../src/teaching/exercise/evaluate.ts";
 import { checkRules } from "../../../src/teaching/exercise/check-rules.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
 import { STYLES } from "../../teaching/python/styles.ts";

@@ -7,9 +7,9 @@ import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
 import { Clock } from "../../simulation/clock.ts";
 import { SeededRandom } from "../../simulation/random.ts";
 import { CHALLENGE, type Score } from "./challenge.ts";
-import { ModelNode } from "../../teaching/exercise/model-node.ts";
-import type { Program } from "../../teaching/exercise/program.ts";
-import { emptyTrace, FIRST_ID, isOffline, type Trace } from "../../teaching/exercise/trace.ts";
+import { ModelNode } from "./model-node.ts";
+import type { Program } from "./program.ts";
+import { emptyTrace, FIRST_ID, isOffline, type Trace } from "./trace.ts";
 
 /** Slow enough for the student to see a message travel. */
 const DELAY_RANGE_MS = [200, 600] as const;

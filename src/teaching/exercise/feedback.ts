@@ -1,22 +1,20 @@
 // Decides what the panel of feedback (panel.tsx) says. It says one thing at a time: the question
 // of an open blank, or else the error, or else the first rule that fails, or else what to do next.
 // Unasked, it says only what the page has observed; hints (hints.ts) come on request.
-import { formatInt } from "../common/format.ts";
-import { BLANK } from "../../teaching/exercise/blanks.ts";
-import { situationOf } from "../../teaching/exercise/cases.ts";
+import { BLANK } from "./blanks.ts";
+import { situationOf } from "./cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
-import type { Evidence } from "../../teaching/exercise/check-rules.ts";
-import { uncomment } from "./editing.ts";
-import { explainError, splitError } from "../../teaching/exercise/errors.ts";
+import type { Evidence } from "./check-rules.ts";
+import { explainError, splitError } from "./errors.ts";
 import type { ChallengeResult, Failure, Outcome, Result } from "./evaluate.ts";
-import { commentedLines, stepFor } from "../../teaching/exercise/functions.ts";
-import { hintsFor } from "../../teaching/exercise/hints.ts";
-import { type Code, COMMENT, type Language, LANGUAGES } from "../../teaching/exercise/languages.ts";
-import type { CallInput, CallRecord, CodeError } from "../../teaching/exercise/program.ts";
-import { type Answer, type Question, questionOn, withCondition } from "../../teaching/exercise/questions.ts";
-import { ALL_RULES, HARD_RULES, type RuleId, RULES } from "../../teaching/exercise/rules.ts";
-import { FIRST_ID } from "../../teaching/exercise/trace.ts";
-import { describeActions, describeInput, fieldsOf, listOf, nameOf } from "../../teaching/exercise/words.ts";
+import { commentedLines, stepFor } from "./functions.ts";
+import { hintsFor } from "./hints.ts";
+import { type Code, COMMENT, type Language, LANGUAGES, uncomment } from "./languages.ts";
+import type { CallInput, CallRecord, CodeError } from "./program.ts";
+import { type Answer, type Question, questionOn, withCondition } from "./questions.ts";
+import { ALL_RULES, HARD_RULES, type RuleId, RULES } from "./rules.ts";
+import { FIRST_ID } from "./trace.ts";
+import { describeActions, describeInput, fieldsOf, formatCount, listOf, nameOf } from "./words.ts";
 
 export interface Feedback {
 	readonly tone: "error" | "open" | "done";
@@ -252,11 +250,11 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 
 function onScore({ score, trace }: ChallengeResult): Feedback {
 	if (trace.floodedAt !== null) {
-		const title = `Stopped after ${formatInt(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s.`;
+		const title = `Stopped after ${formatCount(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s.`;
 		return { tone: "open", title, advice: "Pass a prime on only if it is new to the node, and send little in tick." };
 	}
 	const next = TARGETS.find(({ isMet }) => !isMet(score));
-	const cost = `${formatInt(score.messagesPerPrime)} messages per prime`;
+	const cost = `${formatCount(score.messagesPerPrime)} messages per prime`;
 	const rows = [{ label: "Reached", text: `${listOf(score.reached)} nodes with the ${score.reached.length} primes.` }];
 	const techniques = techniquesOf(score);
 	if (techniques.length > 0) rows.push({ label: "You found", text: techniques.join(" ") });

@@ -1,14 +1,14 @@
 // Runs one version of the student's file: through the rules and in the exercise's network, or in
 // the challenge. This is all that the worker (worker.ts) does for the exercise, and it needs no
 // browser.
-import { simulateNetwork } from "../../teaching/exercise/base-network.ts";
-import { openBlanks } from "../../teaching/exercise/blanks.ts";
+import { simulateNetwork } from "./base-network.ts";
+import { openBlanks } from "./blanks.ts";
 import { runChallenge } from "./challenge-network.ts";
 import type { Score } from "./challenge.ts";
-import { checkRules, type Verdict } from "../../teaching/exercise/check-rules.ts";
-import { commentedLines, type Task } from "../../teaching/exercise/functions.ts";
-import type { Code } from "../../teaching/exercise/languages.ts";
-import { isTimeout, type LoadedFunction } from "../../teaching/exercise/loaded-function.ts";
+import { checkRules, type Verdict } from "./check-rules.ts";
+import { commentedLines, type Task } from "./functions.ts";
+import type { Code } from "./languages.ts";
+import { isTimeout, type LoadedFunction } from "./loaded-function.ts";
 import {
 	type CallInput,
 	type CallObserver,
@@ -16,10 +16,10 @@ import {
 	type CodeError,
 	codeErrorOf,
 	Program,
-} from "../../teaching/exercise/program.ts";
-import { findRepair, type Repair } from "../../teaching/exercise/repair.ts";
-import { type Grade, gradeOf } from "../../teaching/exercise/rules.ts";
-import type { Trace } from "../../teaching/exercise/trace.ts";
+} from "./program.ts";
+import { findRepair, type Repair } from "./repair.ts";
+import { type Grade, gradeOf } from "./rules.ts";
+import type { Trace } from "./trace.ts";
 
 interface Run {
 	readonly trace: Trace;

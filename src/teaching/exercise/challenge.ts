@@ -1,7 +1,7 @@
 // The terms of the challenge, after the broadcast challenges of Gossip Glomers
 // (https://fly.io/dist-sys/): bring each new prime to all nodes, over links that fail, in as few
 // messages as possible. challenge-network.ts simulates it. Flooding misses all three targets.
-import { formatInt } from "../common/format.ts";
+import { formatCount } from "./words.ts";
 
 export const CHALLENGE = {
 	nodes: 100,
@@ -52,11 +52,11 @@ export const reachesAll = (score: Score): boolean => averageReach(score) === CHA
 
 export const TARGETS: readonly Target[] = [
 	{
-		text: `Reach ${MOST_NODES} nodes, with at most ${formatInt(BUDGET)} messages per prime.`,
+		text: `Reach ${MOST_NODES} nodes, with at most ${formatCount(BUDGET)} messages per prime.`,
 		isMet: (score) => averageReach(score) >= MOST_NODES && score.messagesPerPrime <= BUDGET,
 	},
 	{
-		text: `Reach all ${CHALLENGE.nodes}, with at most ${formatInt(BUDGET)}.`,
+		text: `Reach all ${CHALLENGE.nodes}, with at most ${formatCount(BUDGET)}.`,
 		isMet: (score) => reachesAll(score) && score.messagesPerPrime <= BUDGET,
 	},
 	{
