@@ -115,7 +115,10 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"search",
 		"simulation",
 		"storage",
+		"teaching/python",
+		"teaching/respond",
 		"node:",
+		"package",
 	],
 	web: [
 		"peer",

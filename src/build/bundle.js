@@ -19,6 +19,7 @@ const ENTRY_POINTS = [
 	"engine/transform/team-thread.ts",
 	"protocol/respond.ts",
 	"storage/database-thread.ts",
+	"teaching/grading/grading-thread.ts",
 ];
 /**
  * The entry points of the package. They are bundled together, so that they share their common code.
@@ -42,7 +43,7 @@ const SPLITTING = {
  * Packages that are included in the bundles, with their dependencies. Node would need ten
  * milliseconds to find the files of a small package.
  */
-const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "ndjson", "pino", "postal-mime", "yargs"];
+const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "ndjson", "pino", "postal-mime", "sucrase", "yargs"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
 const OUTPUT_OF_OTHER_STEPS = /^(\..*|kernels|python|page|standalone|types)$/;
 

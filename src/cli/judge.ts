@@ -1,6 +1,7 @@
 // The command judge: runs a conformance test (teaching/judge/) on a node that a user has written, and
 // prints the report on stdout. The checks are grouped into levels of increasing difficulty. The
-// exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started.
+// exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started. Given files
+// instead of a command, it grades their functions (judge-files.ts).
 import { sanitize } from "../common/printable-name.ts";
 import { NODE_OPTIONS } from "../config/options.ts";
 import { closestMatch } from "../common/closest-match.ts";
@@ -61,6 +62,8 @@ const JUDGE_OPTIONS = {
 	}),
 };
 
+const PROGRAM_OPTIONS = [...Object.keys(JUDGE_OPTIONS), "network"].map((name) => `--${name}`);
+
 /** A level with several parts stands for its last part: 5 means 5b. */
 function parseLevel(text: string): Part {
 	const part = PARTS.findLast((candidate) => candidate === text || String(Number.parseInt(candidate)) === text);
@@ -80,18 +83,26 @@ function parseCheck(text: string): CheckId {
 }
 
 export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
-	command: "judge",
-	describe: "Test a node of your own against the protocol: judge [options] -- COMMAND ARGS",
+	command: "judge [files..]",
+	describe: "Grade files with a function respond, or test a whole node against the protocol",
 	builder: (yargs) =>
 		yargs
+			.positional("files", {
+				type: "string",
+				array: true,
+				describe: "Python, TypeScript or JavaScript files, or folders of them",
+			})
+			.option("csv", switchOption("with files: print the report as CSV"))
 			.option("json", switchOption("print the report as one JSON object"))
 			.option(
 				"network",
 				switchOption("run 25 copies of the node instead, and measure how well they work as a network (levels 8 to 11)"),
 			)
 			.usage(
-				"$0 judge [options] -- COMMAND ARGS\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
+				"$0 judge [--csv | --json] FILE...\n$0 judge [options] -- COMMAND ARGS\n\nFiles are checked by the rules of the exercise. This is no sandbox: they run with your rights.\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
 			)
+			.example("$0 judge respond.py", "the rules that hold, and advice on the next one")
+			.example("$0 judge --csv submissions", "a row for each submission in a folder")
 			.example(`$0 judge --level 1 -- ${EXAMPLE_COMMAND}`, "test only whether it answers PING")
 			.example(`$0 judge --check redials -- ${EXAMPLE_COMMAND}`, "run a single check")
 			.example(
@@ -101,7 +112,21 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			.example('$0 judge -- ./node --port "{port}" --peers "{peers}"', "test levels 1 to 6"),
 	handler: async (config, argv) => {
 		const command = nodeCommand(argv);
-		if (command.length === 0) throw new UsageError(`judge: ${NODE_COMMAND_HINT}`);
+		const { files = [] } = argv;
+		if (files.length > 0) {
+			const programOption = command.length > 0 ? "-- COMMAND" : PROGRAM_OPTIONS.find((name) => argv[name.slice(2)]);
+			if (programOption !== undefined) {
+				throw new UsageError(`judge: ${NODE_COMMAND_HINT}; ${programOption} is not for files`);
+			}
+			if (argv.csv && argv.json) throw new UsageError("judge: give either --csv or --json");
+			const { judgeFiles } = await import("./judge-files.ts");
+			const format = (["csv", "json"] as const).find((name) => argv[name]) ?? "text";
+			return judgeFiles(files, format, paint);
+		}
+		if (command.length === 0) {
+			throw new UsageError(`judge: give a file with a function respond, or ${NODE_COMMAND_HINT}`);
+		}
+		if (argv.csv) throw new UsageError("judge: --csv is for files; for a whole program there is --json");
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
 		const startedAt = performance.now();

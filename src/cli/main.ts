@@ -10,7 +10,7 @@ import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { installProcessHandlers } from "../platform/shutdown.ts";
 import { VERSION } from "../platform/version.ts";
-import { isNpmStart, NODE_COMMAND_HINT } from "./command.ts";
+import { isNpmStart } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
 import { decodeArgument } from "./service/encoded-argument.ts";
 
@@ -194,7 +194,6 @@ function describeUnknownName(): string | undefined {
 	if (command !== undefined && !ALL_COMMANDS.includes(command)) {
 		return `unknown command ${command}${didYouMean(closestMatch(command, ALL_COMMANDS))}`;
 	}
-	if (command === "judge" && argv._.length > 1) return `judge: ${NODE_COMMAND_HINT}`;
 	const known = Object.keys(aliases);
 	const option = Object.keys(argv).find((name) => !["_", "$0", "--", ...known].includes(name));
 	if (option === undefined) return undefined;

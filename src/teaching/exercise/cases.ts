@@ -54,11 +54,22 @@ const PRIME = simplest("accept", prime());
 const DUPLICATE = simplest("duplicate", prime(), { earlier: [prime()] });
 const STALE = simplest("evict", "evict_stale_peers", { silences: [3, 60, 3] });
 
-/** A new message on its own, and then after another one for which a wrong key mistakes it. */
-function newAfter(earlier: Message, input: Message, likeness: string): Case[] {
+/** Some mistakes show only in a node that has run for a while. */
+const LONG_CONVERSATION = Array.from({ length: 24 }, (_, index) =>
+	index % 4 === 0
+		? prime({ msg_id: 100 + index, msg_originator: B, data: 3, ttl: 0 })
+		: ping(A + (index % 3), 100 + index),
+);
+
+/** A new message on its own, and then after others. `what` completes "but not after ...". */
+function newAfterAll(earlier: readonly Message[], input: Message, what: string): Case[] {
 	const alone = simplest(input.msg_type === "PING" ? "pong" : "forward", input);
-	const text = `if this message comes alone, but not after one ${likeness}`;
-	return [alone, unlike(alone, text, { rule: "duplicate", earlier: [earlier] })];
+	return [alone, unlike(alone, `if this message comes alone, but not after ${what}`, { rule: "duplicate", earlier })];
+}
+
+/** A new message after one for which a wrong key mistakes it. */
+function newAfter(earlier: Message, input: Message, likeness: string): Case[] {
+	return newAfterAll([earlier], input, `one ${likeness}`);
 }
 
 export const CASES: readonly Case[] = [
@@ -109,6 +120,7 @@ export const CASES: readonly Case[] = [
 	...newAfter(ping(A, B), ping(B, A), "with msg_originator and msg_id swapped"),
 	...newAfter(prime({ msg_id: 8, data: 61 }), prime(), "of the same node with a higher msg_id"),
 	...newAfter(prime(), prime({ msg_id: 8 }), "with the same data"),
+	...newAfterAll(LONG_CONVERSATION, prime(), `${LONG_CONVERSATION.length} others`),
 	simplest("not-back", prime({ msg_originator: YOU, ttl: 1 }), { largest: { exponent: 31, finder: YOU } }),
 
 	simplest("ping", "send_pings_to_everyone"),
@@ -130,10 +142,10 @@ export function situationOf(testCase: Case): string {
 	if (input === "evict_stale_peers") {
 		return `Silent: ${peers.map((peer, index) => `${nameOf(peer)} for ${silences[index]!} s`).join(", ")}`;
 	}
-	const [first] = earlier;
+	const previous = earlier.at(-1);
 	if (isDuplicate(input, testCase)) return "It gets this message for the second time";
-	if (first !== undefined) {
-		return `It is new: the message before it had msg_originator ${first.msg_originator} and msg_id ${first.msg_id}`;
+	if (previous !== undefined) {
+		return `It is new: the message before it had msg_originator ${previous.msg_originator} and msg_id ${previous.msg_id}`;
 	}
 	if (input.msg_originator === id) return `${nameOf(id)} found this prime, and has told all its peers`;
 	return input.msg_type === "PRIME" ? `Its largest prime is ${largest.exponent}; its peers are ${namesOf(peers)}` : "";

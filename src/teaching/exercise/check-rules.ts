@@ -4,7 +4,7 @@ import type { State } from "../../protocol/respond.ts";
 import { formatValue } from "../../protocol/valid-actions.ts";
 import { SeededRandom } from "../../simulation/random.ts";
 import { type Case, CASES } from "./cases.ts";
-import { type Violation, violationsOf } from "./expectations.ts";
+import { type Violation, violationsOf, violationsOfValues } from "./expectations.ts";
 import type { Language } from "./languages.ts";
 import { ModelNode } from "./model-node.ts";
 import type { CallRecord, Program } from "./program.ts";
@@ -92,7 +92,8 @@ export function runCase(testCase: Case, program: Program, language: Language): T
 	else program.respond(state, input);
 	const call = program.last!;
 	const assigned = [...snapshotOf(state)].flatMap(([name, value]) => (value === before.get(name) ? [] : name));
-	return { testCase, call, violations: violationsOf(testCase, call.actions), assigned };
+	const violations = [...violationsOfValues(call, NOW), ...violationsOf(testCase, call.actions)];
+	return { testCase, call, violations, assigned };
 }
 
 function snapshotOf({ memory: _memory, ...fields }: State): Map<string, string> {

@@ -5,7 +5,7 @@ const EXPLANATIONS: readonly (readonly [reason: RegExp, explanation: string])[] 
 	[/^TabError/, "Indent either with tabs or with spaces, not with both."],
 	[
 		/^IndentationError/,
-		"The lines of a block must start in the same column. Tab and Shift+Tab move the selected lines.",
+		"The lines of a block must start in the same column. In most editors, Tab and Shift+Tab move the selected lines.",
 	],
 	[
 		/changed size during iteration/,

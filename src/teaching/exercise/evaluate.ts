@@ -1,6 +1,6 @@
 // Runs one version of the student's file: through the rules and in the exercise's network, or in
-// the challenge. This is all that the worker (worker.ts) does for the exercise, and it needs no
-// browser.
+// the challenge. This is the only checker of functions: the page's editor calls it, and so does
+// the grading of files (grade-submission.ts). It needs neither a browser nor Node.
 import { simulateNetwork } from "./base-network.ts";
 import { openBlanks } from "./blanks.ts";
 import { runChallenge } from "./challenge-network.ts";
@@ -9,17 +9,10 @@ import { checkRules, type Verdict } from "./check-rules.ts";
 import { commentedLines, type Task } from "./functions.ts";
 import type { Code } from "./languages.ts";
 import { isTimeout, type LoadedFunction } from "./loaded-function.ts";
-import {
-	type CallInput,
-	type CallObserver,
-	type CallRecord,
-	type CodeError,
-	codeErrorOf,
-	Program,
-} from "./program.ts";
+import { type CallInput, type CallObserver, type CallRecord, type CodeError, codeErrorOf, Program } from "./program.ts";
 import { findRepair, type Repair } from "./repair.ts";
 import { type Grade, gradeOf } from "./rules.ts";
-import type { Trace } from "./trace.ts";
+import { emptyTrace, type Trace } from "./trace.ts";
 
 interface Run {
 	readonly trace: Trace;
@@ -60,9 +53,11 @@ export interface Evaluation extends Code {
 	/** Loads the student's file, or a changed copy of it. */
 	readonly load: (code: string) => Promise<LoadedFunction>;
 	readonly observer: CallObserver;
+	/** The two slow parts can be left out. Neither has any effect on the rules' statuses. */
+	readonly skips?: readonly ("simulation" | "repair")[];
 }
 
-export async function evaluate({ task, load, observer, ...source }: Evaluation): Promise<Outcome> {
+export async function evaluate({ task, load, observer, skips = [], ...source }: Evaluation): Promise<Outcome> {
 	let loaded: LoadedFunction;
 	try {
 		loaded = await load(source.code);
@@ -77,9 +72,9 @@ export async function evaluate({ task, load, observer, ...source }: Evaluation):
 		result = { type: "score", ...runChallenge(program), failed: program.firstFailed, printedAtLoad };
 	} else {
 		const verdict = checkRules(program, source.language);
-		const trace = simulateNetwork(program);
+		const trace = skips.includes("simulation") ? emptyTrace(0, 0) : simulateNetwork(program);
 		const loadCopy = async (code: string): Promise<Program> => new Program(await load(code), observer);
-		const isWorthRepairing = program.timedOut === null && isAttempted(source, verdict);
+		const isWorthRepairing = !skips.includes("repair") && program.timedOut === null && isAttempted(source, verdict);
 		result = {
 			type: "result",
 			...verdict,

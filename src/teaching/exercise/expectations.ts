@@ -19,6 +19,8 @@ type Effects = ReturnType<typeof effectsOf>;
 
 const STALE_AFTER_SECONDS = 10;
 const IDENTITY = "Two messages are the same exactly if both msg_originator and msg_id are equal.";
+const COPY_REMINDER =
+	"The msg_forwarder of a copy is your node. Its msg_originator, msg_id and data stay, or others could not recognise it.";
 
 const broken = (rule: RuleId, should: string, reminder: string): Violation => ({ rule, should, reminder });
 
@@ -51,6 +53,24 @@ export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Vi
 	if (effects.sent.length > 0) return [];
 	const should = input.msg_type === "PING" ? `send a PONG to ${nameOf(input.msg_forwarder)}` : "forward it";
 	return [broken("duplicate", `${should}, since it is not a duplicate`, IDENTITY)];
+}
+
+/** What is wrong with the values that Python code has stored or sent. `now` is in seconds. */
+export function violationsOfValues({ message, wrongValues }: CallRecord, now: number): Violation[] {
+	return wrongValues.map((wrong) => {
+		if (wrong.kind === "msg_id") {
+			return broken("copy", `give the copy msg_id ${message!.msg_id}, not ${wrong.value}`, COPY_REMINDER);
+		}
+		if (wrong.kind === "removed") {
+			const reminder = "A message changes only the entries of its forwarder and originator. All other peers stay.";
+			return broken("alive", `keep ${nameOf(wrong.peer)} as a peer`, reminder);
+		}
+		return broken(
+			wrong.peer === message!.msg_forwarder ? "alive" : "learn",
+			`store the current time in seconds, ${now}, for ${nameOf(wrong.peer)}, not ${wrong.value}`,
+			`A peer is evicted once time.time() is more than ${STALE_AFTER_SECONDS} above the value that is stored for it.`,
+		);
+	});
 }
 
 function effectsOf(actions: CallRecord["actions"]) {
@@ -193,11 +213,7 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects
 		const expected = { ...message, msg_forwarder: id };
 		for (const field of ["msg_type", "msg_originator", "data", "msg_id", "msg_forwarder"] as const) {
 			if (copy[field] === expected[field]) continue;
-			yield broken(
-				"copy",
-				`give the copy ${field} ${expected[field]}, not ${copy[field]}`,
-				"The msg_forwarder of a copy is your node. Its msg_originator, msg_id and data stay, or others could not recognise it.",
-			);
+			yield broken("copy", `give the copy ${field} ${expected[field]}, not ${copy[field]}`, COPY_REMINDER);
 		}
 	}
 }

@@ -1,6 +1,6 @@
-// Decides what the panel of feedback (panel.tsx) says. It says one thing at a time: the question
+// Decides what a student is told, in the page's panel, the terminal and the dashboard. It says one thing at a time: the question
 // of an open blank, or else the error, or else the first rule that fails, or else what to do next.
-// Unasked, it says only what the page has observed; hints (hints.ts) come on request.
+// Unasked, it says only what the checker has observed; hints (hints.ts) come on request.
 import { BLANK } from "./blanks.ts";
 import { situationOf } from "./cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
@@ -73,7 +73,7 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 	const question = evidence && questionOn(source);
 	if (question !== null) return onQuestion(question, source);
 	const repair = outcome.type === "result" ? outcome.repair : null;
-	const hints = evidence === null ? [] : hintsFor(evidence, repair, source.language);
+	const hints = evidence === null ? [] : hintsFor(evidence, repair, source);
 	if (evidence?.call.error != null) return { ...onError(evidence.call, evidence, source), hints };
 	if (outcome.failed !== null) return onError(outcome.failed, null, source);
 	const feedback = evidence === null ? onSuccess(outcome, source) : { ...onRule(evidence, source), hints };
@@ -157,7 +157,7 @@ function adviceOnError({ reason, line }: CodeError, source: Code): Advice {
 
 function titleOf(rule: RuleId): string {
 	const { text, isOurs, routine } = ALL_RULES.find(({ id }) => id === rule)!;
-	if (isOurs === true) return `Your network works. One more rule, of our own: ${text}`;
+	if (isOurs === true) return `Finished. A bonus rule, of our own: ${text}`;
 	return `${routine === undefined ? "Next rule" : "Hard mode"}: ${text}`;
 }
 
@@ -244,8 +244,8 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 			advice: 'Write "export" at the start of its first line.',
 		};
 	}
-	const advice = `So far the page has done the rest of a node's work. In hard mode you write ${listOf(missing)} yourself.`;
-	return { tone: "done", title: "All rules for respond hold.", advice, offer: { type: "hard mode" } };
+	const advice = `Hard mode is a bonus: write ${listOf(missing)} yourself, in the same file.`;
+	return { tone: "done", title: "Finished. All rules for respond hold.", advice, offer: { type: "hard mode" } };
 }
 
 function onScore({ score, trace }: ChallengeResult): Feedback {

@@ -1,7 +1,7 @@
 // The hints that a student can ask for, the mildest first: what the protocol says; then where the
 // mistake is, if an experiment has found it (repair.ts); and last what to write.
 import type { Evidence } from "./check-rules.ts";
-import type { Language } from "./languages.ts";
+import { type Code, type Language, withoutComments } from "./languages.ts";
 import type { Repair } from "./repair.ts";
 import type { RuleId } from "./rules.ts";
 
@@ -56,18 +56,47 @@ const WAYS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
 	keep: EVICTION,
 };
 
-export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, language: Language): string[] {
+const EVICTION_WRITTEN = { js: /"evict"/, py: /del.*STATE|\.pop\(/ };
+
+/**
+ * Finds the main part of each way in code without spaces. To a student who has written it, the way
+ * would say nothing new.
+ */
+const WRITTEN: Readonly<Record<RuleId, Readonly<Record<Language, RegExp>>>> = {
+	alive: { js: /peer:[\w.]*msg_forwarder/, py: /update_last_heard_from\((peer=)?msg_forwarder\)/ },
+	pong: { js: /msg_type["']?:["']PONG/, py: /msg_type["']?[:=]["']?PONG/ },
+	accept: { js: /["']believe["']/, py: /\[["']biggest_prime_sender["']\]=msg_originator/ },
+	learn: { js: /peer:[\w.]*msg_originator/, py: /update_last_heard_from\((peer=)?msg_originator\)/ },
+	forward: { js: /state\.peers.*["']send["']|["']send["'].*state\.peers/, py: /send_message_to\(.*?True\)/ },
+	ttl: { js: /^(?=.*ttl>0)(?=.*ttl-1)/, py: /^(?=.*ttl>0)(?=.*ttl-1)/ },
+	copy: { js: /\.\.\.\w+,.*msg_forwarder:state\.id,ttl/, py: /msg_originator["']\]?[:=]msg_originator/ },
+	duplicate: {
+		js: /^(?=.*hasSeen\()(?=.*["']remember["'])/,
+		py: /^(?=.*inRECEIVED_MESSAGES)(?=.*\.add\(\(msg_(originator,msg_id|id,msg_originator)\)\))/,
+	},
+	"not-back": { js: /\.filter\(/, py: /(peer|\bp)(!=|==|notin|in)[([{]?msg_(forwarder|originator)/ },
+	ping: { js: /msg_type["']?:["']PING/, py: /msg_type["']?[:=]["']?PING/ },
+	evict: EVICTION_WRITTEN,
+	keep: EVICTION_WRITTEN,
+};
+
+export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, source: Code): string[] {
 	// An error may come from the code for any rule, so only an experiment can say more about it.
 	if (call.error !== null) return repair === null ? [] : describeRepair(repair, "the error is gone");
 	const { reminder } = violations.find((violation) => violation.rule === rule)!;
-	if (repair === null) return [reminder, `One way is to ${WAYS[rule][language]}.`];
-	return [reminder, ...describeRepair(repair, "this rule holds")];
+	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule holds")];
+	const isWritten = WRITTEN[rule][source.language].test(withoutComments(source).replaceAll(/\s/g, ""));
+	if (!isWritten) return [reminder, `One way is to ${WAYS[rule][source.language]}.`];
+	return [
+		reminder,
+		"Follow this call through your code, line by line: which lines run, and with which values? What your code prints is shown here.",
+	];
 }
 
 function describeRepair({ line, from, to, meaning }: Repair, success: string): string[] {
-	const change = meaning === "" ? `With \`${to}\` in place of \`${from}\`` : `Without \`${from}\``;
+	const change = meaning === "" && to !== "" ? `With \`${to}\` in place of \`${from}\`` : `Without \`${from.trim()}\``;
 	return [
-		`Look at line ${line}. The page has tried a small change there, and then ${success}.`,
+		`Look at line ${line}. The checker has tried a small change there, and then ${success}.`,
 		`${change}, ${success}. ${meaning}`.trim(),
 	];
 }

@@ -1,11 +1,14 @@
-// What the page knows of a visitor's code once it is loaded (load-function.ts), in either language:
+// What the checker knows of a student's code once it is loaded (load-code.ts), in either language:
 // its functions, what it prints, and where its errors are.
 import type { UserRespond } from "../../protocol/custom-respond.ts";
+import type { WrongValue } from "../python/python-respond.ts";
 
 export interface LoadedFunction {
 	readonly respond: UserRespond;
 	/** Returns the lines that the code has printed since the last call of this function. */
 	readonly takePrinted: () => string[];
+	/** The same for the wrong values that Python code has stored or sent. */
+	readonly takeWrongValues: () => WrongValue[];
 }
 
 /** The names of the code in stack traces. */
@@ -17,6 +20,12 @@ const MAX_LINE_LENGTH = 1_000;
 
 const printed: string[] = [];
 export const takePrinted = (): string[] => printed.splice(0);
+const wrongValues: WrongValue[] = [];
+export const takeWrongValues = (): WrongValue[] => wrongValues.splice(0);
+
+export function noteWrongValue(value: WrongValue): void {
+	if (wrongValues.length < MAX_PRINTED_LINES) wrongValues.push(value);
+}
 
 /**
  * Whether the code was stopped because it did not end. Only Python can do that without ending the

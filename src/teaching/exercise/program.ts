@@ -3,6 +3,7 @@
 import type { UserRespond } from "../../protocol/custom-respond.ts";
 import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
 import { type Call, wrapCalls } from "../../protocol/valid-actions.ts";
+import type { WrongValue } from "../python/python-respond.ts";
 import { isTimeout, lineOfError, type LoadedFunction } from "./loaded-function.ts";
 import { FIRST_ID, type Trace } from "./trace.ts";
 
@@ -15,6 +16,7 @@ export interface CallInput {
 
 export interface CallRecord extends CallInput {
 	readonly actions: readonly (Action | RoutineAction)[];
+	readonly wrongValues: readonly WrongValue[];
 	readonly printed: readonly string[];
 	readonly error: CodeError | null;
 }
@@ -75,7 +77,8 @@ export class Program {
 			}
 			this.#observer.onReturn();
 			const error = thrown === undefined ? null : codeErrorOf(thrown.error);
-			this.last = { ...input, actions: actions as CallRecord["actions"], printed: this.#loaded.takePrinted(), error };
+			const observed = { printed: this.#loaded.takePrinted(), wrongValues: this.#loaded.takeWrongValues() };
+			this.last = { ...input, ...observed, actions: actions as CallRecord["actions"], error };
 			if (error !== null) this.firstFailed ??= this.last;
 			if (isTimeout(thrown?.error)) this.timedOut = this.last;
 			onRecord(this.last, call);

@@ -42,6 +42,9 @@ const COMMON_SLIPS: readonly Slip[] = [
 	slip(/["'](?:ping|pong|prime)["']/gi, '"PING"', '"PONG"', '"PRIME"'),
 	slip(/([\w)\]]+ ?)[<>]=?/g, "$1>", "$1<", "$1>=", "$1<="),
 	slip(/\+ ?1\b/g, "- 1"),
+	// A term or a condition too many.
+	slip(/(?<=[\w)\]]) ?[-+*/] ?\d[\d_.]*/g, ""),
+	slip(/ (?:&&|and) [\w.]+ (?:[<>]=?|[!=]==?) (?:[\w.]|\[[^\]]*\])+/g, ""),
 	slip(/\b\d+\b/g, "0", "1"),
 	// Elsewhere a larger number would only move a wrong limit beyond the cases.
 	{ ...slip(/\b\d+\b/g, "10"), appliesTo: ({ rule }) => rule === "evict" || rule === "keep" },
@@ -136,6 +139,26 @@ const SLIPS: Readonly<Record<Language, readonly Slip[]>> = {
 	],
 };
 
+const NAME_OR_ID = String.raw`(?:\w+\.)?(?:msg_(?:type|id|forwarder|originator)|MY_PORT|id|peer|p)\b`;
+/** Code with which the rules may hold, but that nobody would write on purpose. */
+const NONSENSE: readonly RegExp[] = [
+	// A term without effect.
+	/[-+] ?0(?![\w.])|[*/] ?1(?![\w.])/g,
+	// A condition that is always true, or never.
+	/\bttl["']?\]? ?(?:>=|<) ?0\b|\bdata ?(?:[<>]=?|[!=]==?) ?[01]\b|\bif \(?(?:True|False)\b/g,
+	// The same name on both sides of a comparison, or twice in a list.
+	/(?<![\w.])([\w.]+)(?: ?(?:[<>]=?|[!=]==?|,) ?| is (?:not )?)\1(?![\w.[(:])/g,
+	// Types and ids have no order.
+	new RegExp(String.raw`\b${NAME_OR_ID} ?[<>]|[^=][<>]=? ?${NAME_OR_ID}`, "g"),
+	// A second condition makes the check of the type pointless.
+	/(?:PING|PONG|PRIME)["']? (?:\|\||or) (?![\w.]*msg_type)/g,
+];
+
+function countNonsense(source: Code): number {
+	const bare = withoutComments(source);
+	return NONSENSE.reduce((count, pattern) => count + [...bare.matchAll(pattern)].length, 0);
+}
+
 /** Of the changes that repair the verdict's rule, returns the one with which most rules hold. */
 export async function findRepair(
 	source: Code,
@@ -175,6 +198,7 @@ function* candidates(source: Code, evidence: Evidence): Generator<Repair> {
 	const changeable = bare.replaceAll(/\bfor ?\([^;\n]*;[^;\n]*;[^)\n]*|\bdef [^)\n]*/g, (text) =>
 		" ".repeat(text.length),
 	);
+	const nonsense = countNonsense(source);
 	for (const { pattern, meant, appliesTo, meaning = "" } of SLIPS[language]) {
 		if (appliesTo?.(evidence) === false) continue;
 		for (const match of changeable.matchAll(pattern)) {
@@ -182,7 +206,8 @@ function* candidates(source: Code, evidence: Evidence): Generator<Repair> {
 			for (const template of meant) {
 				const to = template.replaceAll(/\$(\d)/g, (_, group: string) => match[Number(group)]!);
 				const changed = code.slice(0, index) + to + code.slice(index + from.length);
-				if (to !== from) yield { line: lineAt(code, index), from, to, code: changed, meaning };
+				const isSensible = to !== from && countNonsense({ code: changed, language }) <= nonsense;
+				if (isSensible) yield { line: lineAt(code, index), from, to, code: changed, meaning };
 			}
 		}
 	}

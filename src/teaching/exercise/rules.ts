@@ -97,6 +97,8 @@ export const HARD_RULES: readonly Rule[] = [
 ];
 
 export const ALL_RULES = [...RULES, ...HARD_RULES];
+/** They are the first of ALL_RULES. */
+export const REQUIRED_RULES = RULES.filter(({ isOurs }) => isOurs !== true);
 
 /** "waits": a rule that it needs does not hold. "absent": the file does not have its routine. */
 export type Status = "holds" | "fails" | "waits" | "absent";
@@ -110,9 +112,17 @@ export function firstFailing(statuses: Statuses): Rule | undefined {
 	return failing.find(({ isOurs }) => isOurs !== true) ?? failing[0];
 }
 
-/** Whether all rules of the original exercise hold, as far as they apply. */
-export function meetsOriginal(statuses: Statuses): boolean {
-	return ALL_RULES.every(({ id, isOurs }) => isOurs === true || statuses[id] === "holds" || statuses[id] === "absent");
+/**
+ * The one meaning of "finished": the original's rules for `respond` hold. Our own rule and hard
+ * mode are a bonus.
+ */
+export function isFinished(statuses: Statuses): boolean {
+	return REQUIRED_RULES.every(({ id }) => statuses[id] === "holds");
+}
+
+/** The same for the `rules` of a Grade. */
+export function isFinishedList(rules: readonly boolean[]): boolean {
+	return REQUIRED_RULES.every((_, index) => rules[index] === true);
 }
 
 /** How far a student has come, as a class shows it. */

@@ -39,9 +39,15 @@ export function fieldsOf({ msg_id, msg_forwarder, msg_originator, ttl, data }: M
 }
 
 /** Completes "Your function ...". */
-export function describeActions({ actions, error }: CallRecord): string {
+export function describeActions({ actions, wrongValues, error }: CallRecord): string {
 	if (error !== null) return "failed";
 	const alive = new Set(actions.flatMap((action) => (action.do === "hear" ? action.peer : [])));
+	const wrongParts = new Set<string>();
+	for (const wrong of wrongValues) {
+		if (wrong.kind === "msg_id") wrongParts.add(`gave the copy msg_id ${wrong.value}`);
+		else if (wrong.kind === "removed") wrongParts.add(`removed the peer ${nameOf(wrong.peer)}`);
+		else if (alive.delete(wrong.peer)) wrongParts.add(`stored ${wrong.value} for ${nameOf(wrong.peer)}`);
+	}
 	const evicted = actions.flatMap((action) => (action.do === "evict" ? action.peer : []));
 	const recipients = new Map<string, number[]>();
 	const parts = alive.size > 0 ? [`marked ${namesOf([...alive])} as alive`] : [];
@@ -54,7 +60,7 @@ export function describeActions({ actions, error }: CallRecord): string {
 	}
 	for (const [what, to] of recipients) parts.push(`sent ${what} to ${namesOf(to)}`);
 	if (evicted.length > 0) parts.push(`evicted ${namesOf(evicted)}`);
-	return parts.join("; ") || "did nothing";
+	return [...parts, ...wrongParts].join("; ") || "did nothing";
 }
 
 export function formatCount(count: number): string {

@@ -23,10 +23,20 @@ interface Dependencies {
 	readonly print: (line: string) => void;
 	/** Called often while Python runs, until its time is up. */
 	readonly onBusy?: () => void;
+	readonly onWrongValue?: (value: WrongValue) => void;
 }
 
-/** The folder of a file on disk, from which it may import modules. */
-interface Folder {
+/**
+ * A mistake of `respond` that its actions do not show, since the node keeps its own timestamps and
+ * peers, and gives a copy the right msg_id. `value` is what the code stored or sent.
+ */
+export type WrongValue =
+	| { readonly kind: "timestamp"; readonly peer: number; readonly value: string }
+	| { readonly kind: "removed"; readonly peer: number }
+	| { readonly kind: "msg_id"; readonly value: string };
+
+/** The folder of a file, from which it may import modules. */
+export interface Folder {
 	/** In the interpreter's file system. */
 	readonly path: string;
 	/** Called before a module is read, with its path relative to the folder. */
@@ -38,6 +48,8 @@ type Definitions = Readonly<Record<"functions" | "emptyFunctions", readonly stri
 
 interface ProgramModule {
 	install(draw: () => number): void;
+	restore_modules(): void;
+	write_folder(path: string, files: string): void;
 	Program(source: string, file: string, folder?: Folder): Program;
 }
 
@@ -67,6 +79,7 @@ interface Effects {
 	readonly isRemembered: boolean;
 	readonly largest: readonly [exponent: number, sender: number] | null;
 	readonly evicted: readonly number[];
+	readonly wrongValues: readonly WrongValue[];
 	/** `fields` is SentFields as JSON. */
 	readonly sent: readonly (readonly [peer: number, fields: string])[];
 }
@@ -105,6 +118,7 @@ export class Python {
 	readonly #timeLimit: TimeLimit;
 	#random: State["random"] = () => 0;
 	#isRunning = false;
+	#folderCount = 0;
 	/** The page loads the same code many times, and it is compiled only once. */
 	#latest:
 		| { readonly source: string; readonly file: string; readonly program: Program; readonly answer: string }
@@ -150,7 +164,8 @@ export class Python {
 			return { ...effects, sends: toSends(effects.sent, state, message, primes) };
 		};
 		const respond: Respond = (state, message) => {
-			const { heard, isRemembered, largest, sends } = call("respond", state, message);
+			const { heard, isRemembered, largest, sends, wrongValues } = call("respond", state, message);
+			for (const value of wrongValues) this.#dependencies.onWrongValue?.(value);
 			const actions: Action[] = heard.map((peer) => ({ do: "hear", peer }));
 			if (isRemembered) actions.push({ do: "remember" });
 			if (largest !== null) actions.push({ do: "believe", exponent: largest[0], sender: largest[1] });
@@ -166,6 +181,19 @@ export class Python {
 			(name) => [name, routineOf(name)] as const,
 		);
 		return Object.assign(respond, { routines: Object.fromEntries(routines), emptyFunctions });
+	}
+
+	/**
+	 * Prepares the interpreter for another author's code: restores the modules that all files share,
+	 * and returns a new folder in memory with these files, by their paths.
+	 */
+	startAfresh(files: Readonly<Record<string, string>>): Folder {
+		const path = `/submission-${++this.#folderCount}`;
+		this.#run(Infinity, () => {
+			this.#module.restore_modules();
+			this.#module.write_folder(path, JSON.stringify(files));
+		});
+		return { path, onImport: () => {} };
 	}
 
 	#compile(source: string, file: string, folder?: Folder): Definitions & { readonly program: Program } {

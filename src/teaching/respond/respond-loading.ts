@@ -2,12 +2,12 @@
 // loading is given up after LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
 import { readFileSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { createContext, runInContext, type Context } from "node:vm";
-import { waitForBuiltFile } from "../../platform/built-files.ts";
+import { decodeSource } from "../../common/text-encoding.ts";
 import type { UserRespond } from "../../protocol/custom-respond.ts";
 import { functionsOf } from "../../protocol/user-functions.ts";
-import { LOAD_TIMEOUT_MS, PYODIDE_OPTIONS, Python } from "../python/python-respond.ts";
+import { LOAD_TIMEOUT_MS, Python } from "../python/python-respond.ts";
+import { startInterpreter } from "./interpreter.ts";
 import { importAfresh } from "./respond-import.ts";
 import { Mounts } from "./respond-mounts.ts";
 import type { SourceFiles } from "./respond-sources.ts";
@@ -16,8 +16,6 @@ import type { SourceFiles } from "./respond-sources.ts";
 export type LoadedRespond = UserRespond & { readonly emptyFunctions?: readonly string[] };
 type Interpreter = Python & { readonly mounts: Mounts };
 
-/** The path works from both src/daemon and dist/cli. */
-const PYTHON_LIBRARY = new URL("../../../dist/python/python_stdlib.zip", import.meta.url);
 /**
  * Python stops its own code in time, and tells the line. Only a loop in C needs to be terminated,
  * this much later.
@@ -41,7 +39,7 @@ export async function loadRespond(path: string, sources: SourceFiles): Promise<L
 		path: interpreter.mounts.pathInPython(dirname(path)),
 		onImport: (module: string) => sources.add(join(dirname(path), module)),
 	};
-	const load = () => interpreter.load(readFileSync(path, "utf8"), basename(path), folder);
+	const load = () => interpreter.load(decodeSource(readFileSync(path)), basename(path), folder);
 	return terminateAfter(LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
 }
 
@@ -74,21 +72,8 @@ async function startPython(): Promise<Interpreter> {
 }
 
 async function createPython(): Promise<Interpreter> {
-	// With the name in a variable, the program can be compiled without this optional package.
-	const name: string = "pyodide";
-	const { loadPyodide } = await import(name).catch(() => {
-		throw new Error(`Python needs the optional package ${name}: install it with npm install --include=optional`);
-	});
-	if (!(await waitForBuiltFile(PYTHON_LIBRARY))) {
-		throw new Error("Python is not built yet: run `npm run build` in the project's folder");
-	}
 	// What the user's code prints goes to stderr, because stdout carries the log.
 	const print = (line: string): void => void process.stderr.write(`${line}\n`);
-	const interpreter = await loadPyodide({
-		...PYODIDE_OPTIONS,
-		stdLibURL: fileURLToPath(PYTHON_LIBRARY),
-		stdout: print,
-		stderr: print,
-	});
+	const interpreter = await startInterpreter(print);
 	return Object.assign(new Python(interpreter, { now: Date.now, print }), { mounts: new Mounts(interpreter.FS) });
 }

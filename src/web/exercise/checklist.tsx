@@ -17,7 +17,7 @@ export function Rules({ statuses, onHardMode }: RulesProps) {
 	const current = statuses && firstFailing(statuses);
 	const item = ({ id, text, isOurs, routine }: Rule) => (
 		<Item key={id} isMet={statuses?.[id] === "holds"} isCurrent={id === current?.id}>
-			{isOurs && <b title="This rule is not in the original exercise.">Ours: </b>}
+			{isOurs && <b title="This rule is not in the original exercise.">Bonus: </b>}
 			{routine !== undefined && <code>{routine}: </code>}
 			{text}
 		</Item>
@@ -30,7 +30,7 @@ export function Rules({ statuses, onHardMode }: RulesProps) {
 				{RULES.map(item)}
 			</fieldset>
 			<fieldset class="rules">
-				<legend>Hard mode</legend>
+				<legend>Hard mode (bonus)</legend>
 				{written.map(item)}
 				{written.length < HARD_RULES.length && (
 					<p class="soft">
@@ -88,9 +88,9 @@ export function SaveFunction({ code, language }: { readonly code: string; readon
 				<button class="plain" onClick={() => copy(code)}>
 					{isCopied ? "copied" : "copy it"}
 				</button>
-				, and join the network of <code>npm start</code>:
+				, and run four real nodes on it:
 			</p>
-			<code>{`node bin/gimps-node.js --port 5050 --peers 5001 --respond ${file}`}</code>
+			<code>{`npm run assignment -- --respond ${file}`}</code>
 		</>
 	);
 }

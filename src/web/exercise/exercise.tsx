@@ -18,7 +18,7 @@ import { type Language, LANGUAGES } from "../../teaching/exercise/languages.ts";
 import { Panel } from "./panel.tsx";
 import { Player } from "./player.tsx";
 import { Reference } from "./reference.tsx";
-import { meetsOriginal } from "../../teaching/exercise/rules.ts";
+import { isFinished } from "../../teaching/exercise/rules.ts";
 import type { Attempt } from "./runner.ts";
 import { useRun } from "./use-run.ts";
 import "./exercise.css";
@@ -86,7 +86,7 @@ export function Exercise(props: ExerciseProps) {
 	const feedback = outcome === null ? LOADING[language] : feedbackOn(outcome, shown!.attempt);
 	const [title, caption] = headlineOf(outcome, task);
 	const statuses = outcome?.type === "result" ? outcome.statuses : null;
-	const isSolved = statuses !== null && meetsOriginal(statuses) && feedback.tone !== "error";
+	const isSolved = statuses !== null && isFinished(statuses);
 	const hasTrace = outcome !== null && "trace" in outcome;
 	return (
 		<main class={classes("exercise", (isBusy || !hasTrace) && "outdated")} aria-busy={isBusy}>

@@ -4,7 +4,7 @@ import { CHURN } from "../../teaching/exercise/base-network.ts";
 import { CHALLENGE } from "../../teaching/exercise/challenge.ts";
 import type { Outcome, Result } from "../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
-import { meetsOriginal } from "../../teaching/exercise/rules.ts";
+import { firstFailing, isFinished } from "../../teaching/exercise/rules.ts";
 import {
 	connectedCount,
 	FIRST_ID,
@@ -63,10 +63,11 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	const { reached = 0, messages = 0 } = typicalSpread(primes) ?? {};
 	const cost = `It takes ${formatInt(messages)} messages to tell ${reached} others about a prime.`;
 	if (trace.outages.length > 0) {
-		const title = meetsOriginal(statuses) ? "Your network survives change." : "They gossip, but not by all rules.";
+		const keepsHardRules = isFinished(statuses) && firstFailing(statuses)?.routine === undefined;
+		const title = keepsHardRules ? "Your network survives change." : "They gossip, but not by all rules.";
 		return [title, `${DEAD} left and were evicted, and ${NEWCOMER} joined. ${cost}`];
 	}
-	if (meetsOriginal(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
+	if (isFinished(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 	const others = NODE_COUNT - 1;
 	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
 	if (reached < others - 1) {

@@ -1,10 +1,7 @@
-// Turns the code that a visitor wrote, in JavaScript or Python, into callable functions. Runs in a
-// worker. In both languages the code's clock and randomness are those of the node that calls it, so
-// that a simulation is reproducible, and what it prints is collected for the page.
-import { Python } from "../../teaching/python/python-respond.ts";
-import { loadWithBlanks } from "../../teaching/exercise/blanks.ts";
-import { loadJavaScript } from "../../teaching/exercise/load-javascript.ts";
-import { type LoadedFunction, print, PYTHON_FILE, takePrinted } from "../../teaching/exercise/loaded-function.ts";
+// Loads a visitor's code in a worker, and starts Python when it is first needed.
+import { createPython, loadCode } from "../../teaching/exercise/load-code.ts";
+import type { LoadedFunction } from "../../teaching/exercise/loaded-function.ts";
+import type { Python } from "../../teaching/python/python-respond.ts";
 import { InterpreterError, type PythonFiles } from "./python-files.ts";
 import { startPyodide } from "./start-pyodide.ts";
 
@@ -32,12 +29,7 @@ export async function loadFunction(
 	const interpreter = files && (await usablePython(files));
 	sendHeartbeat = onHeartbeat;
 	onHeartbeat();
-	takePrinted();
-	const respond =
-		interpreter === null
-			? await loadWithBlanks({ code, language: "js" }, loadJavaScript)
-			: await loadWithBlanks({ code, language: "py" }, (text) => interpreter.load(text, PYTHON_FILE));
-	return { respond, takePrinted };
+	return loadCode(code, interpreter === null ? { language: "js" } : { language: "py", python: interpreter });
 }
 
 async function usablePython(files: PythonFiles): Promise<Python> {
@@ -58,5 +50,5 @@ async function startPython(files: PythonFiles): Promise<Python> {
 		heartbeatAt = Date.now();
 		sendHeartbeat();
 	};
-	return new Python(await startPyodide(files), { now: Date.now, print, onBusy });
+	return createPython(await startPyodide(files), onBusy);
 }

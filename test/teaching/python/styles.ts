@@ -110,13 +110,9 @@ export const STYLES: Readonly<Record<string, string>> = {
 		hear: 'STATE["peers"][PEER] = time()',
 	}),
 	"timestamps in whole seconds": solution({ hear: 'STATE["peers"][PEER] = int(time.time())' }),
-	"timestamps as datetime": solution({
-		top: "from datetime import datetime",
-		hear: 'STATE["peers"].update({PEER: datetime.now()})',
-	}),
 	"another name for the peers": solution({
 		top: 'TABLE = STATE["peers"]',
-		hear: "TABLE[PEER] = time.monotonic()",
+		hear: "TABLE[PEER] = time.time()",
 		peers: "sorted(TABLE)",
 	}),
 	unpacking: solution({ peers: '[*STATE["peers"]]', copy: `{**${PLAIN.copy}, "msg_id": msg_id}` }),

@@ -1,19 +1,13 @@
 // Evaluates a student's code as the page's worker does, without a browser.
 import { fileURLToPath } from "node:url";
 import { loadPyodide } from "pyodide";
-import { PYODIDE_OPTIONS, Python } from "../../../src/teaching/python/python-respond.ts";
-import { loadWithBlanks } from "../../../src/teaching/exercise/blanks.ts";
+import { PYODIDE_OPTIONS, type Python } from "../../../src/teaching/python/python-respond.ts";
 import { evaluate, type Outcome } from "../../../src/teaching/exercise/evaluate.ts";
 import { type Feedback, feedbackOn } from "../../../src/teaching/exercise/feedback.ts";
 import type { Task } from "../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
-import { loadJavaScript } from "../../../src/teaching/exercise/load-javascript.ts";
-import {
-	type LoadedFunction,
-	print,
-	PYTHON_FILE,
-	takePrinted,
-} from "../../../src/teaching/exercise/loaded-function.ts";
+import { createPython, loadCode } from "../../../src/teaching/exercise/load-code.ts";
+import type { LoadedFunction } from "../../../src/teaching/exercise/loaded-function.ts";
 import { isLong } from "../../long.ts";
 
 /** Python takes many times as long. */
@@ -24,11 +18,7 @@ let pyodide: ReturnType<typeof loadPyodide> | undefined;
 let python: Promise<Python> | undefined;
 
 export async function load(code: string, language: Language): Promise<LoadedFunction> {
-	takePrinted();
-	const respond = await loadWithBlanks({ code, language }, async (text) =>
-		language === "js" ? loadJavaScript(text) : (await (python ??= startPython())).load(text, PYTHON_FILE),
-	);
-	return { respond, takePrinted };
+	return loadCode(code, language === "js" ? { language } : { language, python: await (python ??= startPython()) });
 }
 
 export function interpreter(): ReturnType<typeof loadPyodide> {
@@ -37,7 +27,7 @@ export function interpreter(): ReturnType<typeof loadPyodide> {
 }
 
 async function startPython(): Promise<Python> {
-	const started = new Python(await interpreter(), { now: Date.now, print });
+	const started = createPython(await interpreter());
 	// A busy machine must not make a call look endless.
 	started.timeoutMs = 60_000;
 	return started;

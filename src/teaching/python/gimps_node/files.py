@@ -4,7 +4,9 @@ import builtins
 import contextlib
 import importlib
 import io
+import json
 import os
+import pathlib
 import sys
 import weakref
 from importlib.machinery import NamespaceLoader, SourceFileLoader
@@ -21,8 +23,18 @@ def use_folder(new):
     global folder
     folder = new
     # The folder comes last, so that an unrelated random.py in it does no harm.
-    if new is not None and new.path not in sys.path:
+    if new is None:
+        sys.path[:] = STANDARD_PATH
+    elif new.path not in sys.path:
         sys.path[:] = [*STANDARD_PATH, new.path]
+
+
+def write_folder(path, text):
+    """Creates a folder in memory. `text` is a JSON object with the content of each file by its path."""
+    for name, content in json.loads(text).items():
+        file = pathlib.Path(path, name)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(content, encoding="utf-8")
 
 
 def is_users(module_globals):

@@ -14,7 +14,7 @@ import sys
 import time
 import types
 
-from . import files, libraries, runtime
+from . import files, libraries, runtime, values
 
 MESSAGE_TYPES = ("PING", "PONG", "PRIME")
 CONTAINERS = {set, dict, list, collections.deque, collections.OrderedDict, collections.defaultdict}
@@ -48,6 +48,7 @@ class Node:
         # The file's own send_message_to can reach other nodes only through requests.
         if "requests" not in program.imports:
             self.globals["send_message_to"] = provided["send_message_to"]
+        self.globals["send_message_to"] = values.noting_ids(self.globals["send_message_to"])
         for name in ("log_message", "log_error"):
             if self.globals[name] is not provided[name]:
                 self.globals[name] = also_printing(self.globals[name], provided[name])
@@ -74,7 +75,8 @@ class Node:
         self.last_heard.update(dict.fromkeys(heard, state["now"]))
         largest = [self.state["biggest_prime"], self.state["biggest_prime_sender"]]
         is_changed = largest != [state["biggest_prime"], state["biggest_prime_sender"]]
-        return {"heard": heard, "isRemembered": is_remembered, "largest": largest if is_changed else None}
+        wrong_values = values.wrong_values(self.globals, peers_before, heard, state["now"], message)
+        return {"heard": heard, "isRemembered": is_remembered, "largest": largest if is_changed else None, "wrongValues": wrong_values}
 
     def call(self, name, now, *args):
         result = self.globals[name](*args)
@@ -145,13 +147,13 @@ class Node:
                 container.pop(key) if isinstance(container, dict) else container.remove(key)
 
 
-def fill_placeholders(values, provided):
+def fill_placeholders(variables, provided):
     """A file may define a provided name only to satisfy an editor, as in `STATE = None`."""
     for name, value in provided.items():
-        own = values.get(name)
+        own = variables.get(name)
         is_empty_text = isinstance(own, str) and not own
         if own is None or own is ... or is_empty_text or (isinstance(value, dict) and not hasattr(own, "items")):
-            values[name] = value
+            variables[name] = value
 
 
 def is_key_of(key, originator, msg_id):
@@ -207,9 +209,9 @@ def also_printing(log, show):
     """node.py logs into a list for its dashboard. What the student logs there is printed as well."""
 
     def log_and_show(*args, **kwargs):
-        values = [*args, *kwargs.values()]
-        if values and sys._getframe(1).f_code.co_name not in ("send_message_to", "log_error"):
-            show(kwargs.get("message", values[0]))
+        logged = [*args, *kwargs.values()]
+        if logged and sys._getframe(1).f_code.co_name not in ("send_message_to", "log_error"):
+            show(kwargs.get("message", logged[0]))
         return log(*args, **kwargs)
 
     return log_and_show

@@ -8,9 +8,12 @@ import ast
 import json
 import os
 import random
+import sys
 import traceback
+import types
 
 from . import files, interrupt, libraries, runtime
+from .files import write_folder  # For JavaScript.
 from .node import Node
 
 PARAMETERS = "msg_type, msg_id, msg_forwarder, msg_originator, ttl, data"
@@ -21,6 +24,8 @@ MAX_ARGUMENTS = 4
 
 # Returns the next random number of the real node that is calling.
 draw = None
+# Each module of the start by its name, with its variables and a copy of those that it had then.
+original_modules = {}
 
 
 def install(draw_random):
@@ -28,6 +33,25 @@ def install(draw_random):
     draw = draw_random
     for module in (runtime, libraries, files, interrupt):
         module.install()
+    for name, module in sys.modules.items():
+        if type(module) is types.ModuleType:
+            original_modules[name] = module, vars(module), dict(vars(module))
+
+
+def restore_modules():
+    """Undoes what earlier files have done to modules that all share, as in `time.time = my_clock`."""
+    # This loop needs no built-in function, since those may have been replaced too.
+    for name, (module, variables, original) in original_modules.items():
+        sys.modules[name] = module
+        variables.update(original)
+    for name, (_, variables, original) in original_modules.items():
+        for added in variables.keys() - original.keys():
+            # Importing a submodule adds its name to its package.
+            if f"{name}.{added}" not in sys.modules:
+                del variables[added]
+    for name, module in list(sys.modules.items()):
+        if type(module) is types.ModuleType and files.is_users(vars(module)):
+            del sys.modules[name]
 
 
 class Program:

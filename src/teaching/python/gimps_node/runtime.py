@@ -33,6 +33,9 @@ class Call:
         self.clock_reads = 0
         # (peer, message as JSON) pairs.
         self.sent = []
+        # For values.py: the forwarded messages with the msg_id that each had, and the readings of time.monotonic().
+        self.given_ids = []
+        self.uptimes = []
 
 
 call = Call(time.time())
@@ -63,6 +66,11 @@ def read_clock():
     # The sum is a new object each time, by which node.py recognizes a renewed timestamp.
     call.now = call.now + (0.001 if call.clock_reads > EXACT_CLOCK_READS else 0.0)
     return call.now
+
+
+def read_uptime():
+    call.uptimes = [*call.uptimes[-EXACT_CLOCK_READS:], read_clock()]
+    return call.uptimes[-1]
 
 
 def sleep(seconds):
@@ -148,7 +156,8 @@ def install():
     sys.stdout = sys.stderr = output
     # Students print Mersenne numbers.
     sys.set_int_max_str_digits(0)
-    time.time = time.monotonic = time.perf_counter = read_clock
+    time.time = read_clock
+    time.monotonic = time.perf_counter = read_uptime
     time.time_ns = time.monotonic_ns = time.perf_counter_ns = lambda: int(read_clock() * 1e9)
     time.sleep = sleep
     datetime.datetime = Datetime

@@ -1,4 +1,4 @@
-// The complete respond function of the course. Students start with docs/course/starters/respond.ts.
+// The complete respond function of the course.
 import type { Action, Message, State } from "gimps-node/respond";
 
 export default function respond(state: State, message: Message): Action[] {

@@ -1,0 +1,35 @@
+// Renders the report on a student's file for the terminal: for `judge FILE` and `cluster --respond`.
+import { sanitize } from "../../common/printable-name.ts";
+import { ALL_RULES, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
+import { headingOf, type Report, verdictOf } from "../../teaching/grading/report.ts";
+import type { Paint } from "./style.ts";
+
+const LABEL_COLUMNS = 11;
+
+/** The verdict, and a line for each rule that applies. */
+export function ruleLines(report: Report, paint: Paint): string[] {
+	const marks: Readonly<Record<Status, string>> = {
+		holds: paint.green("ok  "),
+		fails: paint.tone.error("FAIL"),
+		waits: paint.dim("--  "),
+		absent: "",
+	};
+	const lines = ALL_RULES.flatMap((rule, index) => {
+		const status = report.statuses[rule.id];
+		const label = REQUIRED_RULES.includes(rule) ? `${index + 1}.` : "Bonus:";
+		return status === "absent" ? [] : `  ${marks[status]} ${label} ${rule.text}`;
+	});
+	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...lines];
+}
+
+/** The problem to work on next. The first hint is a fact of the protocol; the others give more away. */
+export function adviceLines(report: Report, paint: Paint, hintCount: number): string[] {
+	const heading = sanitize(headingOf(report));
+	const hints = report.hints.slice(0, hintCount).map((text) => ({ label: "Hint", text }));
+	const details = [...report.details, ...hints].flatMap(({ label, text }) =>
+		text
+			.split("\n")
+			.map((line, index) => `  ${paint.dim((index === 0 ? label : "").padEnd(LABEL_COLUMNS))}${sanitize(line)}`),
+	);
+	return [report.isError ? paint.tone.error(heading) : paint.bold(heading), ...details];
+}

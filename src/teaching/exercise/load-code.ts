@@ -1,0 +1,36 @@
+// Turns a student's code, in any of the languages, into callable functions. The code's clock and
+// randomness are those of the node that calls it, so that every run is reproducible, and what it
+// prints is collected.
+import { type Folder, type Pyodide, Python } from "../python/python-respond.ts";
+import { loadWithBlanks } from "./blanks.ts";
+import { type Helpers, loadJavaScript } from "./load-javascript.ts";
+import {
+	type LoadedFunction,
+	noteWrongValue,
+	print,
+	PYTHON_FILE,
+	takePrinted,
+	takeWrongValues,
+} from "./loaded-function.ts";
+
+/** What runs the code, with the other files that it may import. */
+export type Runtime =
+	| { readonly language: "js"; readonly helpers?: Helpers }
+	| { readonly language: "py"; readonly python: Python; readonly folder?: Folder };
+
+/** `onBusy` is called often while Python runs, until its time is up. */
+export function createPython(interpreter: Pyodide, onBusy = (): void => {}): Python {
+	return new Python(interpreter, { now: Date.now, print, onBusy, onWrongValue: noteWrongValue });
+}
+
+/** Rejects if the code has a syntax error, throws while it is loaded, or defines no function. */
+export async function loadCode(code: string, runtime: Runtime): Promise<LoadedFunction> {
+	takePrinted();
+	takeWrongValues();
+	const respond = await loadWithBlanks({ code, language: runtime.language }, (text) =>
+		runtime.language === "js"
+			? loadJavaScript(text, runtime.helpers)
+			: runtime.python.load(text, PYTHON_FILE, runtime.folder),
+	);
+	return { respond, takePrinted, takeWrongValues };
+}

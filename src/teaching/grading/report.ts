@@ -1,0 +1,77 @@
+// The report on one file: which rules hold, and the advice that the page would give. It is plain
+// data, from which the terminal, the dashboard, the page's table and the CSV are all made.
+import { parseLike, NUMBER } from "../../http/schema.ts";
+import { formatCsv } from "../classroom/csv.ts";
+import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";
+
+/** The example is the schema: see parseLike(). */
+const ADVICE = {
+	/** The file does not load, throws or hangs. The title is then the error. */
+	isError: false,
+	title: "",
+	/** The line of the error, in the main file. */
+	line: NUMBER,
+	/** The call that shows the problem, and what to do. */
+	details: [{ label: "", text: "" }],
+	/** The mildest first. */
+	hints: [""],
+};
+const STATUSES: readonly Status[] = ["holds", "fails", "waits", "absent"];
+
+export type Findings = typeof ADVICE & { readonly statuses: Statuses };
+export type Report = Findings & { readonly file: string };
+
+/** The findings come from a thread in which the student's code has run, so any input is accepted. */
+export function parseReport(file: string, findings: unknown): Report {
+	const { statuses: given } = parseLike(
+		{ statuses: Object.fromEntries(ALL_RULES.map(({ id }) => [id, ""])) },
+		findings,
+	);
+	const statuses = ALL_RULES.map(({ id, routine }) => {
+		const unchecked = routine === undefined ? "waits" : "absent";
+		return [id, STATUSES.find((status) => status === given[id]) ?? unchecked];
+	});
+	return { file, ...parseLike(ADVICE, findings), statuses: Object.fromEntries(statuses) as Statuses };
+}
+
+/** The report on a file whose rules could not be checked. */
+export function failureReport(file: string, title: string): Report {
+	return parseReport(file, { isError: true, title });
+}
+
+export function countHeld({ statuses }: Report): { readonly required: number; readonly bonus: number } {
+	const held = ALL_RULES.filter(({ id }) => statuses[id] === "holds");
+	const required = held.filter((rule) => REQUIRED_RULES.includes(rule)).length;
+	return { required, bonus: held.length - required };
+}
+
+export const BONUS_COUNT = ALL_RULES.length - REQUIRED_RULES.length;
+
+/** For example "finished" or "3 of 8 rules hold". */
+export function verdictOf(report: Report): string {
+	return isFinished(report.statuses)
+		? "finished"
+		: `${countHeld(report).required} of ${REQUIRED_RULES.length} rules hold`;
+}
+
+/** The title, with the file before an error, as in "respond.py:7: NameError ...". */
+export function headingOf({ file, isError, title, line }: Report): string {
+	return isError ? `${file}${line === null ? "" : `:${line}`}: ${title}` : title;
+}
+
+/** What is left to do, in one line; "" if every rule that applies holds. */
+export function remarkOf({ statuses, isError, title, line }: Report): string {
+	if (isError) return line === null ? title : `Line ${line}: ${title}`;
+	return Object.values(statuses).includes("fails") ? title : "";
+}
+
+/** One row for each file. A rule's column has 1 if it holds, so that a spreadsheet can weigh them. */
+export function formatReportsAsCsv(reports: readonly Report[]): string {
+	const rows = reports.map((report) => {
+		const { file, statuses } = report;
+		const { required, bonus } = countHeld(report);
+		const ticks = ALL_RULES.map(({ id }) => Number(statuses[id] === "holds"));
+		return [file, isFinished(statuses) ? "yes" : "no", required, bonus, ...ticks, remarkOf(report)];
+	});
+	return formatCsv([["file", "finished", "rules", "bonus", ...ALL_RULES.map(({ id }) => id), "remark"], ...rows]);
+}
