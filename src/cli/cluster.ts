@@ -14,6 +14,7 @@ import { gatherOptions, UsageError } from "../config/reading.ts";
 import type { WatchedNodes } from "../http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../http/serve.ts";
 import type { Host, VisitorsOptions } from "../http/visitors.ts";
+import { Assignment } from "../teaching/cluster/assignment.ts";
 import { Cluster, type ClusterOutput, type Slot } from "../teaching/cluster/cluster.ts";
 import { type Member, type NodeEvents, type NodeProcess, startOwnNode } from "../teaching/cluster/node-process.ts";
 import type { Classroom } from "../teaching/classroom/classroom.ts";
@@ -24,6 +25,7 @@ import { createPortAllocator } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { defaultName } from "../common/node-names.ts";
 import { CommandError, ignoreOutputErrors, onStopSignal } from "../platform/shutdown.ts";
+import { assignmentLines, prepareAssignment, printAssignment } from "./cluster-assignment.ts";
 import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, suggestBasePort, nodeCommand } from "./command.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
@@ -53,6 +55,10 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	builder: (yargs) =>
 		yargs
 			.example("$0 cluster", "four nodes on the ports 5001 to 5004")
+			.example(
+				"$0 cluster --respond respond.py",
+				"the assignment: four nodes run your function, and load it at each save",
+			)
 			.example("$0 cluster --nodes 8 --log-level debug", "eight nodes that log every message")
 			.example(`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of a node of your own, in any language")
 			.example(
@@ -66,6 +72,9 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		if (config.visitors !== null && nodeCommand(argv).length > 0) {
 			throw new UsageError("--visitors needs this program's own nodes: leave out -- COMMAND, or use gimps-node class");
 		}
+		if (config.respond !== null && (nodeCommand(argv).length > 0 || config.visitors !== null)) {
+			throw new UsageError("--respond runs one function in all nodes: leave out -- COMMAND and --visitors");
+		}
 		// The nodes get their options as text, and parse them again.
 		const nodeOptions = new Map<string, string>([["log-level", config["log-level"]]]);
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
@@ -77,6 +86,8 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		if (nodeOptions.get("workers") === "all") {
 			nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
 		}
+		const assignmentOptions = config.respond === null ? {} : prepareAssignment(config.respond);
+		for (const [name, text] of Object.entries<string>(assignmentOptions)) nodeOptions.set(name, text);
 		await runCluster(config, nodeOptions, nodeCommand(argv));
 	},
 });
@@ -100,7 +111,10 @@ export async function runCluster(
 	//    relay, which lets the dashboard see their messages.
 	const programs = command.length === 0 ? null : await openPrograms(config, (text) => warn(text));
 	const startNode = (member: Member, events: NodeEvents): NodeProcess => {
-		if (programs === null) return startOwnNode(member, config, nodeOptions, events);
+		if (programs === null) {
+			const onRespond: NodeEvents["onRespond"] = (report) => assignment?.onNodeReport(member.port, report);
+			return startOwnNode(member, config, nodeOptions, { ...events, onRespond });
+		}
 		const { port: id, peers, isOurs: isBuiltIn } = member;
 		programs.makeReachable(id);
 		const studentProgram = classroom?.start(id, peers, events);
@@ -116,10 +130,11 @@ export async function runCluster(
 		onNodeAdded: (node) => dashboard.nodes.add(node),
 		onAllDone: requestStop,
 	});
+	const assignment = config.respond === null ? null : new Assignment(config.respond, cluster);
 	const classroom = programs === null ? undefined : await lesson?.open(cluster, programs);
 
 	// 2. Start the web servers and the output on the terminal.
-	const dashboard = await startDashboard(config, cluster);
+	const dashboard = await startDashboard(config, cluster, nodeOptions.get("data-dir") ?? config["data-dir"]);
 	const ports = lesson?.visitorsPorts ?? (config.visitors === null ? [] : [config.visitors]);
 	const visitors = await openVisitors(config, ports, {
 		cluster,
@@ -134,7 +149,7 @@ export async function runCluster(
 	if (visitors !== undefined) dashboard.visitors = visitors.list;
 	dashboard.visitorsPort = visitors?.port ?? null;
 	lesson?.onReady(dashboard.visitorsPort);
-	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop });
+	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop }, assignment);
 	warn = (text) => output.report(text, "warn");
 
 	// 3. Prepare the shutdown, and start the nodes.
@@ -154,10 +169,13 @@ export async function runCluster(
 	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after
 	// head has exited.
 	ignoreOutputErrors();
+	void assignment?.watch();
 	await cluster.run(output).catch(async (error: unknown) => {
 		await close();
 		throw error;
 	});
+	// On a slow machine, the first nodes may have evicted their peers before those had started.
+	assignment?.resetNodes();
 	classroom?.admitStudents(() => dashboard.history.all.finds);
 }
 
@@ -191,29 +209,39 @@ async function openPrograms(config: ClusterConfig, warn: (text: string) => void)
 async function openOutput(
 	config: ClusterConfig,
 	view: Pick<LiveViewOptions, "cluster" | "dashboard" | "onQuit">,
+	assignment: Assignment | null,
 ): Promise<ClusterOutput> {
 	const dashboardUrl = view.dashboard.url.replace("127.0.0.1", "localhost");
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const paint = createPaint(style === "coloured");
 	if (style !== "json" && canUseFullScreen()) {
 		const { openLiveView } = await import("./terminal/live-view.ts");
-		return openLiveView({ ...view, dashboardUrl, paint, staleAfterSeconds: config["stale-after"] / 1_000 });
+		const lines = assignment === null ? undefined : (rows: number) => assignmentLines(assignment, paint, rows);
+		return openLiveView({
+			...view,
+			dashboardUrl,
+			paint,
+			assignmentLines: lines,
+			staleAfterSeconds: config["stale-after"] / 1_000,
+		});
 	}
 	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
 	process.stderr.write(`dashboard: ${dashboardUrl}\n`);
 	if (config.visitors !== null) {
 		process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
 	}
+	const report = (line: string): void => void process.stderr.write(`${line}\n`);
+	if (assignment !== null) printAssignment(assignment, { report });
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
-		report: (line) => void process.stderr.write(`${line}\n`),
+		report,
 		onStopping: () => {},
 		close: () => {},
 	};
 }
 
-function startDashboard(config: ClusterConfig, cluster: Cluster): Promise<Dashboard> {
-	const findsFile = join(config["data-dir"], "finds.jsonl");
+function startDashboard(config: ClusterConfig, cluster: Cluster, dataFolder: string): Promise<Dashboard> {
+	const findsFile = join(dataFolder, "finds.jsonl");
 	const options = {
 		host: config["http-host"],
 		allowedHosts: config["http-allow"],

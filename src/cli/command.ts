@@ -88,11 +88,16 @@ export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly s
  * program was started by `npm start`.
  */
 export function asTyped(options: string): string {
+	if (isNpmScript("assignment")) return `npm run assignment -- ${options}`;
 	return isNpmStart() ? `npm start -- ${options}` : options;
 }
 
 export function isNpmStart(): boolean {
-	return process.env["npm_lifecycle_event"] === "start" && process.env["npm_package_name"] === "gimps-node";
+	return isNpmScript("start");
+}
+
+function isNpmScript(name: string): boolean {
+	return process.env["npm_lifecycle_event"] === name && process.env["npm_package_name"] === "gimps-node";
 }
 
 /**

@@ -259,6 +259,10 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 		help: "approximate number of connections per node; default: each connects to up to 8 others",
 		read: linkCount,
 	},
+	respond: {
+		help: "Python, TypeScript or JavaScript file with the function that all nodes run; a starter is written if it is missing",
+		read: parse.path,
+	},
 	ours: { help: "with -- COMMAND: how many nodes run this program instead of COMMAND", fallback: "0", read: nodeCount },
 	"base-port": {
 		help: "port of the first node; the other nodes take the ports after it",

@@ -529,6 +529,39 @@ export interface ClusterState {
 	readonly cut: readonly (readonly [number, number])[];
 	/** Only in a class: a cluster whose nodes are the programs of students. */
 	readonly lesson?: Lesson;
+	/** Only with --respond. */
+	readonly assignment?: AssignmentState;
+}
+
+/** The file that all nodes of a cluster run. */
+export interface AssignmentState {
+	readonly file: string;
+	/** What the exercise's checker says of the saved version; null while that is being checked. */
+	readonly report: {
+		/** The rules of the original exercise hold. */
+		readonly finished: boolean;
+		/** For example "3 of 8 rules hold". */
+		readonly verdict: string;
+		/** `status` is "holds", "fails", or "waits" for a rule that cannot be checked yet. */
+		readonly rules: readonly {
+			readonly id: string;
+			readonly text: string;
+			readonly status: string;
+			readonly is_bonus: boolean;
+		}[];
+		/** The error with its file and line, or else the rule to work on next. */
+		readonly heading: string;
+		readonly is_error: boolean;
+		readonly details: readonly { readonly label: string; readonly text: string }[];
+		readonly hints: readonly string[];
+	} | null;
+	/** What the nodes have met since they last read the file. `at` is FILE:LINE, or only FILE. */
+	readonly errors: readonly {
+		readonly at: string;
+		readonly reason: string;
+		readonly is_at_load: boolean;
+		readonly nodes: readonly number[];
+	}[];
 }
 
 export interface Lesson {

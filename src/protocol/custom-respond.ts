@@ -17,6 +17,11 @@ export type RoutineName = (typeof ROUTINE_NAMES)[number];
 /** A user's respond function, together with the routines that the same file defines. */
 export interface UserRespond extends Respond {
 	readonly routines?: { readonly [Name in RoutineName]?: Routine };
+	/**
+	 * As in the original exercise, only this function adds peers and keeps them. The node does not
+	 * count a connection as a contact, introduces nobody, and dials only nodes on its peer list.
+	 */
+	readonly isInCharge?: boolean;
 }
 
 const REPLACED_BY: { readonly [Name in BaseRoutine]?: RoutineName } = {

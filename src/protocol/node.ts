@@ -277,7 +277,7 @@ export class Node {
 		this.#replyLink = link;
 		this.#toBase(now, { type: "linked", peer: link.peer! });
 		this.#replyLink = null;
-		this.#outbox.greet(link, first);
+		if (!this.#isRespondInCharge) this.#outbox.greet(link, first);
 		this.#emit({ type: "linked", partner: link.recipient });
 		// Among the held messages is the peer's first HAVE, which it does not repeat.
 		this.#releaseHeld(now, link);
@@ -301,6 +301,11 @@ export class Node {
 		else runCustomRespond(respond, this.#keys.withoutDoubtfulSignature(message), this.#forUser(now));
 		this.#replyLink = null;
 		this.#decideClaims(now);
+	}
+
+	/** See UserRespond. */
+	get #isRespondInCharge(): boolean {
+		return this.#dependencies.respond?.isInCharge === true;
 	}
 
 	/** What the user's functions work on. */
@@ -411,7 +416,7 @@ export class Node {
 		for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent)) {
 			this.#toBase(now, { type: "verdict", claim, verdict: "known" });
 		}
-		this.#outbox.introduceNewPeers(now);
+		if (!this.#isRespondInCharge) this.#outbox.introduceNewPeers(now);
 	}
 
 	/** Keeps the other layers in step with what the base protocol reports. */
@@ -419,6 +424,10 @@ export class Node {
 		if (output.event === "awake") {
 			// Links that were opened while the node was asleep never got an answer.
 			for (const link of this.links.values()) if (link.peer === null) this.links.close(now, link, "slept");
+		} else if (output.event === "peer-joined" && this.#isRespondInCharge) {
+			// The link may be older than the entry, which only the user's function makes.
+			const { peer } = output.facts;
+			this.base.peers.get(peer)!.isLinked = this.links.linkTo(peer) !== undefined;
 		} else if (output.event === "peer-evicted") {
 			const { peer } = output.facts;
 			this.#keys.peerKeys.delete(peer);

@@ -14,6 +14,7 @@ import { Hunt, PrimeBanners } from "./hunt/hunt.tsx";
 import { followServer } from "./model/event-stream.ts";
 import { type Condition, network } from "./model/network.ts";
 import type { NodeRecord } from "./model/node-record.ts";
+import { Assignment } from "./nodes/assignment.tsx";
 import { Nodes } from "./nodes/nodes.tsx";
 import { Search } from "./search/search.tsx";
 import "./common/base.css";
@@ -49,6 +50,7 @@ function App() {
 	// yet, or has no such page.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
+	const assignment = network.cluster?.assignment;
 	const reporter = hunter ?? bestInformed(network.states);
 	return (
 		<>
@@ -69,6 +71,7 @@ function App() {
 			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
 			<main class={classes(!isClass && "room-last", isClass && view === "gossip" && "projector")}>
 				{reporter !== undefined && <PrimeBanners state={reporter} />}
+				{assignment != null && view !== "search" && <Assignment {...assignment} />}
 				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}
 				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
 				{view === "gossip" && !isClass && <Gossip />}
@@ -154,6 +157,11 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const others = nodesThatAre("awake").filter((node) => nodes.length === 1 || !isolated.includes(node));
 	const warnings = others.flatMap(({ state }) => state?.hunt?.warnings ?? []);
 	if (warnings.length > 0) notes.push(hunterState() === null ? warnings[0]! : plural(warnings.length, "warning"));
+	const { file, report, errors = [] } = cluster?.assignment ?? {};
+	if (file !== undefined) {
+		const hasError = errors.length > 0 || report?.is_error === true;
+		notes.push(hasError ? `${file} has an error` : `${file}: ${report?.verdict ?? "being checked"}`);
+	}
 	if (cluster?.cut.length) notes.push(`${plural(cluster.cut.length, "link")} cut`);
 	if (cluster?.is_paused) notes.push("all messages held");
 

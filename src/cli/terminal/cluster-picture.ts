@@ -3,6 +3,7 @@
 // with a problem, and the latest events. Pure. The line of a prime looks like this:
 //
 //   12:00:00  2^127 - 1  Cole  Robinson ●  Riesel ◐  Hurwitz ○  1 of 3 agree
+import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
@@ -31,6 +32,8 @@ export interface ClusterView {
 	readonly staleAfterSeconds: number;
 	/** Shown in the upper right corner: how to stop the cluster, or that it is stopping. */
 	readonly hint: string;
+	/** With --respond: the lines on the student's file. */
+	readonly assignment?: readonly string[] | undefined;
 }
 
 /**
@@ -71,10 +74,17 @@ export function clusterPicture(view: ClusterView, frame: Frame): string[] {
 		.map(paint.tone.gone);
 	const tests =
 		members.length > MAX_NODES_WITH_TESTS ? [] : members.flatMap((member) => lineFor(member, describeLongTest(member)));
+	const assignment =
+		view.assignment === undefined ? [] : [...view.assignment.flatMap((line) => wrap(line, columns)), ""];
 	const rowsForPrimes =
-		rows - FIXED_LINES - problems.length - tests.length - Math.min(log.events.length, MIN_EVENT_LINES);
+		rows -
+		FIXED_LINES -
+		assignment.length -
+		problems.length -
+		tests.length -
+		Math.min(log.events.length, MIN_EVENT_LINES);
 	const primes = primeLines(view, frame).slice(-Math.max(1, rowsForPrimes));
-	const top = [titleLine(view, problems.length, frame), "", ...primes, ...tests, ...problems];
+	const top = [titleLine(view, problems.length, frame), "", ...assignment, ...primes, ...tests, ...problems];
 	const rowsForEvents = rows - top.length - 1;
 	const events =
 		rowsForEvents > 0 ? log.events.slice(-rowsForEvents).map((event) => formatEvent(event, log.names, paint)) : [];
@@ -99,12 +109,15 @@ export function summary(
 
 /** Leaves out the less important parts if the terminal is narrow. */
 function titleLine(
-	{ members, dashboardUrl, hint }: ClusterView,
+	{ members, dashboardUrl, hint, assignment }: ClusterView,
 	problemCount: number,
 	{ columns, paint }: Frame,
 ): string {
 	const isStarting = members.every(({ pid, state }) => pid !== null && state === null);
-	const health = problemCount === 0 ? "all well" : `${members.length - problemCount} well`;
+	let health = problemCount === 0 ? "all well" : `${members.length - problemCount} well`;
+	if (assignment !== undefined) {
+		health = `${members.filter(({ state }) => Object.keys(state?.peers ?? {}).length > 0).length} with peers`;
+	}
 	const status = `${plural(members.length, "node")}, ${isStarting ? "starting" : health}`;
 	const titles = [describeSpeed(members), ""].map((speed) => [status, speed, dashboardUrl].filter(Boolean).join(" · "));
 	const title = titles.find((text) => text.length + GAP.length + hint.length <= columns) ?? dashboardUrl;
@@ -232,6 +245,12 @@ function timeOf({ found }: Find, now: number): string {
 
 function mersenne({ exponent }: { readonly exponent: number }): string {
 	return `2^${exponent} - 1`;
+}
+
+/** Advice is of no use if it is cut off. */
+function wrap(line: string, columns: number): string[] {
+	const count = Math.ceil(stringWidth(line) / columns);
+	return Array.from({ length: count }, (_, index) => sliceAnsi(line, index * columns, (index + 1) * columns));
 }
 
 function widest(texts: readonly string[]): number {

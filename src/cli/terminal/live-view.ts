@@ -26,6 +26,8 @@ export interface LiveViewOptions {
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
 	readonly onQuit: () => void;
+	/** With --respond: the lines on the student's file, for a terminal with this many rows. */
+	readonly assignmentLines?: ((rows: number) => string[]) | undefined;
 }
 
 export function openLiveView({
@@ -35,6 +37,7 @@ export function openLiveView({
 	staleAfterSeconds,
 	paint,
 	onQuit,
+	assignmentLines,
 }: LiveViewOptions): ClusterOutput {
 	const startedAt = Date.now();
 	const log = new EventLog();
@@ -63,7 +66,12 @@ export function openLiveView({
 	const draw = (): void => {
 		clearTimeout(drawTimer);
 		drawTimer = undefined;
-		screen.draw(clusterPicture(view(), { ...screen.size, paint, now: Date.now() }));
+		screen.draw(
+			clusterPicture(
+				{ ...view(), assignment: assignmentLines?.(screen.size.rows) },
+				{ ...screen.size, paint, now: Date.now() },
+			),
+		);
 	};
 	const drawSoon = (): void => void (drawTimer ??= setTimeout(draw, DRAW_DELAY_MS));
 

@@ -22,6 +22,14 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...lines];
 }
 
+/** The same in one line, as in "respond.py: 2 of 8 rules hold  1 ok  2 ok  3 no ...". */
+export function ruleSummary(report: Report, paint: Paint): string {
+	const marks = REQUIRED_RULES.map(({ id }, index) =>
+		report.statuses[id] === "holds" ? paint.green(`${index + 1} ok`) : paint.dim(`${index + 1} no`),
+	);
+	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...marks].join("  ");
+}
+
 /** The problem to work on next. The first hint is a fact of the protocol; the others give more away. */
 export function adviceLines(report: Report, paint: Paint, hintCount: number): string[] {
 	const heading = sanitize(headingOf(report));

@@ -35,7 +35,7 @@ import type { Prover } from "./key-proof.ts";
 import { PeerLink } from "./peer-link.ts";
 import { type Fault, PenaltyScores } from "./penalty-scores.ts";
 
-interface LinksDependencies extends Pick<NodeDependencies, "random" | "challenge" | "sign"> {
+interface LinksDependencies extends Pick<NodeDependencies, "random" | "challenge" | "sign" | "respond"> {
 	/** The base protocol (PING, PONG and PRIME), which has the list of peers. */
 	readonly base: BaseNode;
 	readonly keys: Keys;
@@ -58,6 +58,8 @@ export class Links extends Map<number, PeerLink> {
 	readonly #toBase: LinksDependencies["toBase"];
 	readonly #emit: LinksDependencies["emit"];
 	readonly #duplicates: DuplicateLinks;
+	/** See UserRespond. */
+	readonly #isRespondInCharge: boolean;
 	readonly #penalties = new PenaltyScores();
 	/**
 	 * A configured peer on this machine starts out on the peer list with its port as a placeholder
@@ -75,6 +77,7 @@ export class Links extends Map<number, PeerLink> {
 		this.#keys = keys;
 		this.#toBase = toBase;
 		this.#emit = emit;
+		this.#isRespondInCharge = dependencies.respond?.isInCharge === true;
 		this.addressBook = new AddressBook(options, dependencies);
 		this.#duplicates = new DuplicateLinks(id, (now, link, reason) => this.close(now, link, reason));
 	}
@@ -109,7 +112,10 @@ export class Links extends Map<number, PeerLink> {
 	// 1. Opening
 
 	dialDue(now: number): void {
-		for (const address of this.addressBook.takeDueAddresses(now, this.#isLinked.bind(this))) {
+		const isUnwanted = (id: number | null, address: string): boolean =>
+			this.#isLinked(id, address) ||
+			(this.#isRespondInCharge && !this.#base.peers.has(id ?? parseAddress(address)?.port ?? 0));
+		for (const address of this.addressBook.takeDueAddresses(now, isUnwanted)) {
 			this.#emit({ type: "dial", address, learnedFrom: this.addressBook.learnedFrom(address) });
 		}
 	}
@@ -213,7 +219,7 @@ export class Links extends Map<number, PeerLink> {
 		const { address, direction, swarmKey } = link.opened;
 		link.peer = id;
 		link.markSeen(now);
-		this.#toBase(now, { type: "connected", peer: id });
+		if (!this.#isRespondInCharge) this.#toBase(now, { type: "connected", peer: id });
 		if (link.provedKey !== null) this.#keys.peerKeys.set(id, link.provedKey);
 		this.#emit({ type: "trust", link: link.opened.link });
 

@@ -4,7 +4,7 @@
 // node, or the relay for a user's program, applies them to the node's messages
 // (peer/link-conditioner.ts).
 import type { ConditionerMessage } from "../../peer/link-conditioner.ts";
-import { type ClusterState, MAX_DELAY_MS, type Lesson } from "../../http/contract.ts";
+import { type AssignmentState, type ClusterState, MAX_DELAY_MS, type Lesson } from "../../http/contract.ts";
 import type { NodeAddress } from "../../http/nodes.ts";
 import type { Member } from "./node-process.ts";
 
@@ -16,11 +16,17 @@ export abstract class ClusterConditions {
 	 * of the class: how to join, and each student's progress.
 	 */
 	lesson: (() => Lesson) | null = null;
+	/** Null without --respond. Returns what the page shows of the student's file. */
+	assignment: (() => AssignmentState) | null = null;
 	/** `cut` lists the pairs of nodes whose link is cut. */
 	#conditions: Pick<ClusterState, "delay_ms" | "is_paused" | "cut"> = { delay_ms: 0, is_paused: false, cut: [] };
 
 	get addresses(): NodeAddress[] {
 		return this.members.map(addressOf);
+	}
+
+	get running(): Member[] {
+		return this.members.filter(({ process }) => process !== null);
 	}
 
 	state(): ClusterState {
@@ -33,7 +39,16 @@ export abstract class ClusterConditions {
 			...(process === null && stderrTail !== "" && { last_words: stderrTail }),
 		}));
 		const lesson = this.lesson === null ? {} : { lesson: this.lesson() };
-		return { nodes, delay_ms, is_paused, under_way: is_paused ? this.#countHeldMessages() : null, cut, ...lesson };
+		const assignment = this.assignment === null ? {} : { assignment: this.assignment() };
+		return {
+			nodes,
+			delay_ms,
+			is_paused,
+			under_way: is_paused ? this.#countHeldMessages() : null,
+			cut,
+			...lesson,
+			...assignment,
+		};
 	}
 
 	/** Calls the subscriber whenever state() changes. Returns a function that unsubscribes. */

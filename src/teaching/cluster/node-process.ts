@@ -7,6 +7,7 @@ import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../config/options.ts
 import { environmentName } from "../../config/reading.ts";
 import type { CheckAnswer, CheckRequest } from "../../hunting/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../../peer/link-conditioner.ts";
+import { ASSIGNMENT_VARIABLE, type RespondReport } from "../respond/assignment-node.ts";
 
 /** A node of the cluster, whether it is running or not. */
 export interface Member {
@@ -82,6 +83,8 @@ export interface NodeEvents {
 	 * send().
 	 */
 	readonly onCheck: (request: CheckRequest) => void;
+	/** With --respond: the node has loaded the file, or has had an error with it. */
+	readonly onRespond?: (report: RespondReport) => void;
 }
 
 const IS_WINDOWS = process.platform === "win32";
@@ -119,15 +122,25 @@ export function startOwnNode(
 		// Otherwise closing the console window would kill the node before it can save its work.
 		detached: IS_WINDOWS,
 		execArgv: [...process.execArgv, ...LOW_MEMORY.flags, ...(config.throttle < 100 ? THROTTLED_FLAGS : [])],
-		env: { ...LOW_MEMORY.environment, ...Object.fromEntries(environment), [IN_CLUSTER_VARIABLE]: "yes" },
+		env: {
+			...LOW_MEMORY.environment,
+			...Object.fromEntries(environment),
+			[IN_CLUSTER_VARIABLE]: "yes",
+			...(config.respond !== null && { [ASSIGNMENT_VARIABLE]: "yes" }),
+		},
 	});
 	createInterface({ input: child.stdout! }).on("line", events.onLog);
+	// What a student's Python prints goes to stderr.
+	if (config.respond !== null) {
+		createInterface({ input: child.stderr! }).on("line", (line) => events.onLog(`node ${port}: ${line}`));
+	}
 	const ended = waitForExit(child);
 	const listening = Promise.withResolvers<boolean>();
 	void ended.then(() => listening.resolve(false));
-	child.on("message", (message: StartReport | HeldReport | CheckRequest) => {
+	child.on("message", (message: StartReport | HeldReport | CheckRequest | RespondReport) => {
 		if (message.type === "ready") listening.resolve(true);
 		else if (message.type === "held") events.onHeld(message.count);
+		else if (message.type === "respond") events.onRespond?.(message);
 		else events.onCheck(message);
 	});
 	return {

@@ -9,6 +9,7 @@ import { ROUTINE_NAMES, type RoutineName, type UserRespond } from "../../protoco
 import { replaceable } from "../../protocol/user-functions.ts";
 import { formatValue, wrapCalls } from "../../protocol/valid-actions.ts";
 import type { EventRecorder } from "../../reports/event-recorder.ts";
+import { isAssignmentNode, reportToCluster } from "./assignment-node.ts";
 import { callWithin, type LoadedRespond, loadRespond } from "./respond-loading.ts";
 import { SourceFiles } from "./respond-sources.ts";
 
@@ -50,15 +51,28 @@ const sourcesOf = new WeakMap<UserRespond, SourceFiles>();
 
 /**
  * The function that the file exports as its default or as "respond", with its routines. Throws
- * RespondFileError.
+ * RespondFileError. A node of an assignment instead starts with a function that does nothing.
  */
-export async function readRespond(file: string, sources = new SourceFiles()): Promise<LoadedRespond> {
+export async function readRespond(file: string): Promise<LoadedRespond> {
+	const sources = new SourceFiles();
+	try {
+		return await readVersion(file, sources);
+	} catch (error) {
+		if (!(error instanceof RespondFileError) || !isAssignmentNode()) throw error;
+		reportToCluster({ type: "respond", event: "load-failed", ...error.problem });
+		const idle: UserRespond = () => [];
+		sourcesOf.set(idle, sources);
+		return idle;
+	}
+}
+
+async function readVersion(file: string, sources: SourceFiles): Promise<LoadedRespond> {
 	const path = resolve(file);
 	// Checked here because the error of import() would name one of our own files, which confuses
 	// users.
+	sources.add(path);
 	const stats = statSync(path, { throwIfNoEntry: false });
 	if (stats?.isFile() !== true) throw new RespondFileError({ at: file, reason: "there is no such file" });
-	sources.add(path);
 	try {
 		const version = await loadRespond(path, sources);
 		sourcesOf.set(version, sources);
@@ -79,11 +93,14 @@ export function withReloading(
 	isStopping: () => boolean,
 	givenOptions: ReadonlySet<string> = new Set(),
 ): UserRespond {
-	const onProblem = (problem: RespondProblem): void => recorder.write("respond-failed", problem);
+	const onProblem = (event: "load-failed" | "call-failed", problem: RespondProblem): void => {
+		recorder.write("respond-failed", problem);
+		reportToCluster({ type: "respond", event, ...problem });
+	};
 	const sources = sourcesOf.get(first)!;
 	let hasHadRoutines = false;
 	const prepare = (version: LoadedRespond): UserRespond => {
-		const safe = guarded(version, file, onProblem);
+		const safe = guarded(version, file, (problem) => onProblem("call-failed", problem));
 		const whyUnused = unusedRoutines(version, givenOptions);
 		const defined = Object.entries(safe.routines ?? {});
 		const routines = Object.fromEntries(defined.filter(([name]) => !whyUnused.has(name)));
@@ -101,13 +118,14 @@ export function withReloading(
 	const { respond, replace } = replaceable(prepare(latestVersions.get(first) ?? first));
 	const reload = async (): Promise<void> => {
 		try {
-			const version = await readRespond(file, sources);
+			const version = await readVersion(file, sources);
 			latestVersions.set(first, version);
 			replace(prepare(version));
 			recorder.write("respond-reloaded", {});
+			reportToCluster({ type: "respond", event: "loaded" });
 		} catch (error) {
 			if (!(error instanceof RespondFileError)) throw error;
-			onProblem(error.problem);
+			onProblem("load-failed", error.problem);
 		}
 	};
 	// One load at a time, so that a slow one cannot replace a newer version.
@@ -116,7 +134,7 @@ export function withReloading(
 		if (isStopping()) clearInterval(timer);
 		else if (sources.hasChanged()) loading = loading.then(reload);
 	}, WATCH_INTERVAL_MS).unref();
-	return respond;
+	return Object.assign(respond, { isInCharge: isAssignmentNode() });
 }
 
 /** The routines of the file that are empty or would overrule an option, each with that reason. */

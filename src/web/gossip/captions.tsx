@@ -272,6 +272,10 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
 	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
 	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
+	// A cluster runs a short test once, for all nodes that ask (hunting/shared-checks.ts).
+	if (network.cluster !== null) {
+		detail = `No node accepts it unchecked, and ${count} agree. The nodes of this cluster share their short tests.`;
+	}
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
 		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
 	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger)) {

@@ -10,7 +10,7 @@ import { findKey, readFind } from "../../http/finds.ts";
 import type { PaceSample } from "../../http/history.ts";
 import type { Find } from "../../http/merge-finds.ts";
 import { type LogLine, nameOfPeer, type ShownState } from "../../http/reading.ts";
-import { fieldsOf, listOf, NUMBER, numberOf, parseLike, textOf } from "../../http/schema.ts";
+import { fieldsOf, listOf, nullable, NUMBER, numberOf, parseLike, textOf } from "../../http/schema.ts";
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
 
@@ -38,9 +38,23 @@ const CLUSTER = {
 			{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", rules: [false], score: 0, last_words: "" },
 		],
 	},
+	/** null unless all nodes run one file of the user's. */
+	assignment: nullable({
+		file: "",
+		report: nullable({
+			verdict: "",
+			rules: [{ id: "", text: "", status: "", is_bonus: false }],
+			heading: "",
+			is_error: false,
+			details: [{ label: "", text: "" }],
+			hints: [""],
+		}),
+		errors: [{ at: "", reason: "", is_at_load: false, nodes: [0] }],
+	}),
 } satisfies Partial<Record<keyof ClusterState, unknown>>;
 
 export type ShownStudent = (typeof CLUSTER)["lesson"]["students"][number];
+export type ShownAssignment = NonNullable<(typeof CLUSTER)["assignment"]>;
 export type Condition = "awake" | "asleep" | "starting" | "stopped" | "unknown";
 
 /** A connection between the nodes with the ids a and b, where a < b. */

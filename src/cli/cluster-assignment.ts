@@ -1,0 +1,52 @@
+// What `gimps-node cluster --respond FILE` adds to the command cluster: the starter, the options of
+// its nodes, and what the terminal shows of the student's file.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { sanitize } from "../common/printable-name.ts";
+import { UsageError } from "../config/reading.ts";
+import { atExit } from "../platform/at-exit.ts";
+import { type Assignment, writeStarter } from "../teaching/cluster/assignment.ts";
+import type { ClusterOutput } from "../teaching/cluster/cluster.ts";
+import { adviceLines, ruleLines, ruleSummary } from "./terminal/report-lines.ts";
+import { createPaint, type Paint } from "./terminal/style.ts";
+
+const MIN_ROWS_FOR_RULES = 32;
+
+/**
+ * Returns the options that the nodes get in addition. Their data is temporary: with the primes of
+ * an earlier run they would need minutes for the next one, and have nothing to gossip about.
+ */
+export function prepareAssignment(file: string): Readonly<Record<"respond" | "search" | "data-dir", string>> {
+	if (!/\.(py|[cm]?[jt]s)$/i.test(file)) {
+		throw new UsageError(`--respond ${file} must end in .py, .ts or .js, as in --respond respond.py`);
+	}
+	if (writeStarter(file)) process.stderr.write(`wrote a starter to ${file}: edit it, and save it\n`);
+	const folder = mkdtempSync(join(tmpdir(), "gimps-node-assignment-"));
+	atExit(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
+	return { respond: file, search: "alone", "data-dir": folder };
+}
+
+/** Without a live view, each report and each new error is printed once. */
+export function printAssignment(assignment: Assignment, { report: print }: Pick<ClusterOutput, "report">): void {
+	const paint = createPaint(false);
+	assignment.onReport = (report) => print([...ruleLines(report, paint), ...adviceLines(report, paint, 1)].join("\n"));
+	assignment.onError = (error) => print(errorLine(error));
+}
+
+/** For the live view. On a small terminal the rules take one line, so that the advice fits. */
+export function assignmentLines({ file, report, errors }: Assignment, paint: Paint, rows: number): string[] {
+	const checked =
+		report === null
+			? [paint.bold(`${sanitize(file)}: being checked`)]
+			: [
+					...(rows >= MIN_ROWS_FOR_RULES ? ruleLines(report, paint) : [ruleSummary(report, paint)]),
+					...adviceLines(report, paint, 1),
+				];
+	return [...checked, ...errors.map((error) => paint.tone.error(errorLine(error)))];
+}
+
+function errorLine({ at, reason, nodes, is_at_load: isAtLoad }: Assignment["errors"][number]): string {
+	const who = `${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")}`;
+	return sanitize(`${at}: ${reason} (${isAtLoad ? "not loaded by" : "in"} ${who})`);
+}

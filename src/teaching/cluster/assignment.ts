@@ -1,0 +1,133 @@
+// Follows the student's file in `gimps-node cluster --respond FILE`. It checks each saved version
+// with the page's checker, and collects the errors that the real nodes have with it. The nodes load
+// the file themselves (../respond/). Once all have done so, they are reset together: a node never
+// dials a peer that it has evicted, so nothing else would let them meet again.
+import { writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { AssignmentState } from "../../http/contract.ts";
+import { explainFileError } from "../../platform/file-error.ts";
+import { CommandError } from "../../platform/shutdown.ts";
+import { starterOf } from "../exercise/functions.ts";
+import { ALL_RULES, isFinished, REQUIRED_RULES } from "../exercise/rules.ts";
+import { readSubmissionFile } from "../grading/disk-submissions.ts";
+import { failureReport, headingOf, type Report, verdictOf } from "../grading/report.ts";
+import { GradingError } from "../grading/supervise.ts";
+import { ThreadGrader } from "../grading/thread-grader.ts";
+import type { RespondReport } from "../respond/assignment-node.ts";
+import type { Cluster } from "./cluster.ts";
+import { addressOf } from "./conditions.ts";
+
+const WATCH_INTERVAL_MS = 500;
+const MAX_ERRORS = 5;
+/** A node that is stuck in the student's function answers after this time at the latest. */
+const RESET_TIMEOUT_MS = 20_000;
+
+type NodeError = AssignmentState["errors"][number];
+
+/** Writes the starter unless the file exists, and returns whether it did. Throws CommandError. */
+export function writeStarter(file: string): boolean {
+	try {
+		writeFileSync(file, starterOf(file), { flag: "wx" });
+		return true;
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
+		throw new CommandError(`--respond: ${explainFileError(error, file)}`);
+	}
+}
+
+export class Assignment {
+	readonly file: string;
+	/** null while the latest version is being checked. */
+	report: Report | null = null;
+	/** Called for each new report, and for each error that no node has had with this version yet. */
+	onReport: (report: Report) => void = () => {};
+	onError: (error: NodeError) => void = () => {};
+	readonly #cluster: Cluster;
+	readonly #grader = new ThreadGrader();
+	/** For each node, its errors since it last read the file. */
+	readonly #errors = new Map<number, Omit<NodeError, "nodes">[]>();
+	/** The nodes that have loaded a version since the last reset. */
+	readonly #reloaded = new Set<number>();
+
+	constructor(file: string, cluster: Cluster) {
+		this.file = file;
+		this.#cluster = cluster;
+		cluster.assignment = () => this.#state();
+	}
+
+	/** Each error of the real nodes once, with the nodes that have had it. */
+	get errors(): NodeError[] {
+		const all = [...this.#errors].flatMap(([node, errors]) => errors.map((error) => ({ ...error, node })));
+		// The same mistake has other numbers and messages at each node.
+		const groups = Map.groupBy(all, ({ at, reason }) => `${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`);
+		return [...groups.values()].slice(0, MAX_ERRORS).map((group) => {
+			const { node: _node, ...error } = group[0]!;
+			return { ...error, nodes: [...new Set(group.map(({ node }) => node))].toSorted((a, b) => a - b) };
+		});
+	}
+
+	/** Checks the file now, and again whenever it or a file that it imports has changed. */
+	async watch(): Promise<never> {
+		let checked = "";
+		for (;;) {
+			const submission = await readSubmissionFile(this.file);
+			const version = JSON.stringify(submission);
+			if (version !== checked) {
+				checked = version;
+				this.report = null;
+				this.#cluster.notify();
+				this.report = await this.#grader.grade(submission, /* wantsHints */ true).catch((error: unknown) => {
+					if (!(error instanceof GradingError)) throw error;
+					return failureReport(this.file, error.message);
+				});
+				this.#cluster.notify();
+				this.onReport(this.report);
+			}
+			await sleep(WATCH_INTERVAL_MS, undefined, { ref: false });
+		}
+	}
+
+	onNodeReport(node: number, report: RespondReport): void {
+		const earlier = report.event === "call-failed" ? (this.#errors.get(node) ?? []) : [];
+		if (report.event === "loaded") {
+			this.#errors.delete(node);
+			this.#reloaded.add(node);
+			if (this.#cluster.running.every(({ port }) => this.#reloaded.has(port))) this.resetNodes();
+		} else {
+			const countBefore = this.errors.length;
+			const { at, reason } = report;
+			this.#errors.set(node, [...earlier, { at, reason, is_at_load: report.event === "load-failed" }]);
+			if (this.errors.length > countBefore) {
+				this.onError(this.errors.find((error) => error.at === at) ?? this.errors[0]!);
+			}
+		}
+		this.#cluster.notify();
+	}
+
+	/** Each node forgets its peers and its largest prime, and dials the peers that it started with. */
+	resetNodes(): void {
+		this.#reloaded.clear();
+		for (const member of this.#cluster.running) {
+			const signal = AbortSignal.timeout(RESET_TIMEOUT_MS);
+			// A node that does not answer is shown as such, and one that restarts begins afresh anyway.
+			fetch(`${addressOf(member).url}/reset`, { method: "POST", signal }).then(
+				(response) => response.body?.cancel(),
+				() => {},
+			);
+		}
+	}
+
+	#state(): AssignmentState {
+		const { file, report, errors } = this;
+		if (report === null) return { file, report, errors };
+		const { statuses, isError, details, hints } = report;
+		const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent").map((rule) => ({
+			id: rule.id,
+			text: rule.text,
+			status: statuses[rule.id],
+			is_bonus: !REQUIRED_RULES.includes(rule),
+		}));
+		const advice = { is_error: isError, heading: headingOf(report), details, hints };
+		return { file, report: { finished: isFinished(statuses), verdict: verdictOf(report), rules, ...advice }, errors };
+	}
+}
