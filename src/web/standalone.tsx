@@ -1,5 +1,5 @@
 // The entry point of the page that works without a server (gossip.html). It shows either the gossip
-// view, for a network that is simulated in this browser, or the exercise. The URL's fragment holds
+// view, for a network that is simulated in this browser, or the exercise and its grading. The URL's fragment holds
 // the settings of the network, its cut links and the node that starts the rumour (a test
 // broadcast), so everybody who opens the same URL starts with the same network. A function that the
 // visitor wrote in the exercise is not in the URL.
@@ -13,6 +13,7 @@ import { isUnedited } from "../teaching/exercise/functions.ts";
 import { type ClusterSettings, SimulatedCluster } from "./exercise/simulated-cluster.ts";
 import { FIRST_ID } from "../teaching/exercise/trace.ts";
 import { Gossip } from "./gossip/gossip.tsx";
+import { Grading } from "./grading/grading.tsx";
 import { network } from "./model/network.ts";
 import "./common/base.css";
 import "./gossip/gossip.css";
@@ -41,7 +42,7 @@ const DEFAULTS = { nodes: 12, links: 3, hops: 16, delay: 40 };
  */
 const HOPS_OF_TTL_2 = 3;
 
-/** null while the exercise or its challenge is shown. */
+/** null while the exercise, its challenge or the grading is shown. */
 let cluster: SimulatedCluster | null = null;
 
 /** Starts the network that the URL describes. Invalid settings are replaced by their defaults. */
@@ -154,7 +155,8 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 
 const draw = throttle(() => {
 	const task = location.hash === "#challenge" ? "challenge" : "exercise";
-	const page = cluster === null ? <Exercise task={task} /> : <App settings={cluster.settings} error={cluster.error} />;
+	const exercise = location.hash === "#grade" ? <Grading /> : <Exercise task={task} />;
+	const page = cluster === null ? exercise : <App settings={cluster.settings} error={cluster.error} />;
 	render(page, document.getElementById("app")!);
 });
 network.onChange = draw;
@@ -165,7 +167,7 @@ network.post = (path) => {
 	return response;
 };
 function followUrl(): void {
-	if (location.hash === "#exercise" || location.hash === "#challenge") {
+	if (["#exercise", "#challenge", "#grade"].includes(location.hash)) {
 		cluster?.close();
 		cluster = null;
 		draw();

@@ -262,7 +262,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		const { biggest_prime } = network.fakes[3]!.current;
 		network.fakes[3]?.set({ biggest_prime: 2 });
 		await page.locator("[data-node='5004']", { hasText: "reset since" }).waitFor();
-		await page.locator(".caption", { hasText: "3 of 4 have tested it" }).waitFor();
+		await page.locator(".caption", { hasText: /3 of 4 (have tested it and )?agree/ }).waitFor();
 		network.fakes[3]?.set({ biggest_prime });
 		await page.getByRole("button", { name: "Follow the search" }).click();
 		await page.getByRole("heading", { name: /power of 607,/ }).waitFor();

@@ -16,7 +16,7 @@ import {
 /** What runs the code, with the other files that it may import. */
 export type Runtime =
 	| { readonly language: "js"; readonly helpers?: Helpers }
-	| { readonly language: "py"; readonly python: Python; readonly folder?: Folder };
+	| { readonly language: "py"; readonly python: Python; readonly folder?: Folder | undefined };
 
 /** `onBusy` is called often while Python runs, until its time is up. */
 export function createPython(interpreter: Pyodide, onBusy = (): void => {}): Python {

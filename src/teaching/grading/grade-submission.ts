@@ -37,7 +37,7 @@ export async function gradeSubmission({ submission, wantsHints }: Job, dependenc
 			const python = await startPython();
 			runtime = { language, python, folder: python.startAfresh(helpers) };
 		} catch (error) {
-			return post({ type: "broken", reason: (error as Error).message });
+			return post({ type: "broken", reason: (error as Error).message || String(error) });
 		}
 	}
 	const onCall = (call: CallInput | null): void => post({ type: "calling", call });

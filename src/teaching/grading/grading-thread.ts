@@ -8,7 +8,7 @@ import type { Python } from "../python/python-respond.ts";
 import { startInterpreter } from "../respond/interpreter.ts";
 import { gradeSubmission, type Job } from "./grade-submission.ts";
 
-let python: Promise<Python> | undefined;
+let python: Python | undefined;
 
 // A browser ignores a promise that the student's code has left rejected.
 process.on("unhandledRejection", () => {});
@@ -18,11 +18,17 @@ parentPort!.on("message", (job: Job) => {
 		for (const name of ["process", "Buffer"]) Reflect.deleteProperty(globalThis, name);
 	}
 	gradeSubmission(job, {
-		startPython: () => (python ??= startInterpreter(() => {}).then(createPython)),
+		startPython,
 		post: (message) => parentPort!.postMessage(message, []),
 		findSyntaxErrorLine,
 	}).catch((error: unknown) => parentPort!.postMessage({ type: "broken", reason: String(error) }, []));
 });
+
+/** A submission may have crashed the interpreter before. */
+async function startPython(): Promise<Python> {
+	if (python === undefined || python.isBroken) python = createPython(await startInterpreter(() => {}));
+	return python;
+}
 
 /** V8 names the line of a syntax error in a script, but not in a module. */
 function findSyntaxErrorLine(code: string): number | null {

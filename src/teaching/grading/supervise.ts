@@ -29,7 +29,7 @@ export interface WorkerListener {
 
 /**
  * `start` sends the job to a worker. `elapsedMs` returns how much time the worker has had since it
- * was last called. The caller must terminate the worker unless the report is free of errors.
+ * was last called. The caller must terminate the worker unless it has sent its findings.
  * Rejects with a GradingError.
  */
 export function supervise(

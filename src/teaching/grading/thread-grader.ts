@@ -1,8 +1,9 @@
 // Grades submissions for the commands, one at a time, in threads (grading-thread.ts). A thread that
 // loops, exits or runs out of memory costs only its own submission's grade. JavaScript gets a new
-// thread each time. Python takes seconds to start, so its thread is kept as long as it is sound.
+// thread each time. Python takes seconds to start, so its thread is kept as long as it answers.
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
+import { fieldsOf } from "../../http/schema.ts";
 import type { Job } from "./grade-submission.ts";
 import { failureReport, type Report } from "./report.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
@@ -12,9 +13,6 @@ const THREAD = new URL(`./grading-thread${extname(import.meta.url)}`, import.met
 const MAX_HEAP_MIB = 512;
 /** Code that waits uses no processor time, so this share of the real time counts at least. */
 const MIN_SHARE_OF_REAL_TIME = 0.1;
-/** The errors after which the interpreter may be stuck or damaged. */
-const LEAVES_DAMAGE =
-	/never ends|never finishes|too slow|has ended its check|Python has stopped|MemoryError|Maximum call stack/;
 
 export class ThreadGrader {
 	#pythonThread: Worker | undefined;
@@ -25,19 +23,14 @@ export class ThreadGrader {
 		const isPython = submission.language === "py";
 		const thread = (isPython ? this.#pythonThread : undefined) ?? startThread();
 		if (isPython) this.#pythonThread = undefined;
-		let isSound = false;
+		let hasAnswered = false;
+		thread.on("message", (message) => (hasAnswered = fieldsOf(message)["type"] === "findings"));
 		try {
-			const report = await supervise(
-				submission,
-				(listener) => send(thread, { submission, wantsHints }, listener),
-				stopwatch(),
-			);
-			isSound = !report.isError || !LEAVES_DAMAGE.test(report.title);
-			return report;
+			return await supervise(submission, (listener) => send(thread, { submission, wantsHints }, listener), stopwatch());
 		} finally {
 			for (const event of ["message", "error", "exit"]) thread.removeAllListeners(event);
 			thread.on("error", () => {});
-			if (isPython && isSound) this.#keep(thread);
+			if (isPython && hasAnswered) this.#keep(thread);
 			else void thread.terminate();
 		}
 	}

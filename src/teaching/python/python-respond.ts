@@ -185,15 +185,17 @@ export class Python {
 
 	/**
 	 * Prepares the interpreter for another author's code: restores the modules that all files share,
-	 * and returns a new folder in memory with these files, by their paths.
+	 * and returns a new folder in memory with these files, by their paths. Without files there is
+	 * no folder, which makes each import of the code faster.
 	 */
-	startAfresh(files: Readonly<Record<string, string>>): Folder {
+	startAfresh(files: Readonly<Record<string, string>>): Folder | undefined {
+		this.#latest = undefined;
 		const path = `/submission-${++this.#folderCount}`;
 		this.#run(Infinity, () => {
 			this.#module.restore_modules();
 			this.#module.write_folder(path, JSON.stringify(files));
 		});
-		return { path, onImport: () => {} };
+		return Object.keys(files).length === 0 ? undefined : { path, onImport: () => {} };
 	}
 
 	#compile(source: string, file: string, folder?: Folder): Definitions & { readonly program: Program } {

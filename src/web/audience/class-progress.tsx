@@ -1,12 +1,15 @@
-// The progress of a class: the rule at which most students are stuck, and a row of ticks for each.
+// The progress of a class: the rule on which most students are working, and a row of ticks for each.
 // A student in a browser has a tick for each rule on their page, and a program one for each level
 // of the judge.
+import { isFinishedList, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { formatInt, plural, timeSince, truncate } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
 import type { ShownStudent } from "../model/network.ts";
 
 /** The levels that the judge tests in a class. */
 const LEVELS = 7;
+/** A program that passes this level follows all rules of the original exercise. */
+const FINISHED_LEVEL = Math.max(...REQUIRED_RULES.map(({ level }) => level));
 /** The list gets another column when it would have more rows than this, up to MAX_COLUMNS. */
 const USUAL_ROWS = 15;
 const MIN_COLUMNS = 2;
@@ -14,20 +17,20 @@ const MAX_COLUMNS = 5;
 const RANKED_STUDENTS = 5;
 
 export function ClassProgress({ students }: { readonly students: readonly ShownStudent[] }) {
-	const stuck = mostStuck(students);
+	const group = largestGroup(students);
 	const columns = Math.min(MAX_COLUMNS, Math.max(MIN_COLUMNS, Math.ceil(students.length / USUAL_ROWS)));
 	const byName = students.toSorted((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
 	const troubled = students.filter(({ condition }) => condition === "ended" || condition === "flooding");
 	return (
 		<section class="progress" aria-label="Progress">
-			<Summary students={students} stuck={stuck} />
+			<Summary students={students} group={group} />
 			<Ranking students={students} />
 			<ul
 				class="students"
 				style={{ "--columns": columns, "--rows": Math.max(1, Math.ceil(students.length / columns)) }}
 			>
 				{byName.map((student) => (
-					<StudentRow key={student.id} student={student} isStuck={stuck.includes(student)} />
+					<StudentRow key={student.id} student={student} isInGroup={group.includes(student)} />
 				))}
 			</ul>
 			{students.some(({ rules, level }) => rules.length === 0 && level > 0) && (
@@ -47,34 +50,34 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 }
 
 /**
- * Returns the largest group of students who are working on the same rule. Those who have left do
- * not count.
+ * Returns the largest group of students who are working on the same rule. Those who have left or
+ * finished do not count.
  */
-function mostStuck(students: readonly ShownStudent[]): readonly ShownStudent[] {
-	const working = students.filter(({ condition, next }) => condition === "judged" && next !== "");
+function largestGroup(students: readonly ShownStudent[]): readonly ShownStudent[] {
+	const working = students.filter((each) => each.condition === "judged" && each.next !== "" && !hasFinished(each));
 	const groups = [...Map.groupBy(working, ({ next }) => next).values()];
 	return groups.toSorted((a, b) => b.length - a.length)[0] ?? [];
 }
 
 function Summary({
 	students,
-	stuck,
+	group,
 }: {
 	readonly students: readonly ShownStudent[];
-	readonly stuck: readonly ShownStudent[];
+	readonly group: readonly ShownStudent[];
 }) {
-	const finished = students.filter((student) => ticksOf(student).every(Boolean)).length;
-	const [example] = stuck;
+	const finished = students.filter(hasFinished).length;
+	const [example] = group;
 	if (example === undefined) {
 		const text =
 			finished === 0 ? "Nobody has a result yet." : `${finished} of ${plural(students.length, "student")} finished.`;
 		return <h2 class="stuck">{students.length === 0 ? "Waiting for the first student." : text}</h2>;
 	}
-	const step = `${example.rules.length > 0 ? "rule" : "level"} ${ticksOf(example).indexOf(false) + 1}`;
+	const step = `${example.rules.length > 0 ? "rule" : "level"} ${currentStep(example) + 1}`;
 	return (
 		<h2 class="stuck">
 			<span class="count">
-				<b>{`${stuck.length} of ${students.length} ${stuck.length === 1 ? "is" : "are"} stuck at ${step}`}</b>
+				<b>{`${group.length} of ${students.length} ${group.length === 1 ? "is" : "are"} at ${step}`}</b>
 				{finished > 0 && <span>{`${finished} finished`}</span>}
 			</span>
 			{example.next}
@@ -96,17 +99,27 @@ function Ranking({ students }: { readonly students: readonly ShownStudent[] }) {
 	);
 }
 
+function hasFinished({ rules, level }: ShownStudent): boolean {
+	return rules.length > 0 ? isFinishedList(rules) : level >= FINISHED_LEVEL;
+}
+
+/** The index of the tick that `next` describes. An earlier rule may be waiting for this one. */
+function currentStep(student: ShownStudent): number {
+	const index = student.rules.length > 0 ? REQUIRED_RULES.findIndex(({ text }) => text === student.next) : -1;
+	return index >= 0 ? index : ticksOf(student).indexOf(false);
+}
+
 function ticksOf({ rules, level }: ShownStudent): readonly boolean[] {
 	return rules.length > 0 ? rules : Array.from({ length: LEVELS }, (_, index) => index < level);
 }
 
-/** `isStuck`: the student belongs to the largest group, whose rule is marked. */
-function StudentRow({ student, isStuck }: { readonly student: ShownStudent; readonly isStuck: boolean }) {
+/** `isInGroup`: the student belongs to the largest group, whose rule is marked. */
+function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; readonly isInGroup: boolean }) {
 	const { id, name, condition, rules } = student;
 	const ticks = ticksOf(student);
 	const passed = `${ticks.filter(Boolean).length} of ${ticks.length} ${rules.length > 0 ? "rules" : "levels"}`;
 	const description = `${passed}; ${describeProgress(student)}`;
-	const current = isStuck ? ticks.indexOf(false) : -1;
+	const current = isInGroup ? currentStep(student) : -1;
 	return (
 		<li class={condition} title={`${name}, node ${id}: ${description}`}>
 			<span class={classes("ticks", rules.length === 0 && "levels")} role="img" aria-label={description}>
@@ -123,7 +136,8 @@ function StudentRow({ student, isStuck }: { readonly student: ShownStudent; read
  * Says what the student's node is doing or which rule it has to pass next, and since when. `since`
  * is 0 if that time is unknown.
  */
-function describeProgress({ condition, since, next, last_words: lastOutput }: ShownStudent): string {
+function describeProgress(student: ShownStudent): string {
+	const { condition, since, next, last_words: lastOutput } = student;
 	const elapsed = timeSince(since);
 	switch (condition) {
 		case "starting":
@@ -142,6 +156,7 @@ function describeProgress({ condition, since, next, last_words: lastOutput }: Sh
 		case "away":
 			return since === 0 ? "has not come back yet" : `left ${elapsed} ago`;
 		default:
-			return next === "" ? "finished" : `next: ${next} (for ${elapsed})`;
+			if (next === "") return "finished";
+			return `${hasFinished(student) ? "finished; bonus" : "next"}: ${next} (for ${elapsed})`;
 	}
 }

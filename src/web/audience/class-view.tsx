@@ -1,5 +1,5 @@
 // The page that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it
-// has the network, how to join, the rule at which most students are stuck, and everybody's
+// has the network, how to join, the rule on which most students are working, and everybody's
 // progress.
 import { useEffect } from "preact/hooks";
 import { classes } from "../common/ui.tsx";

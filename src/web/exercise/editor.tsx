@@ -108,7 +108,6 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 				autocapitalize="off"
 				autocomplete="off"
 				autocorrect="off"
-				wrap="off"
 				defaultValue={code}
 				onInput={({ currentTarget }) => isSettingCode.current || onInput(currentTarget.value)}
 				onScroll={syncScroll}

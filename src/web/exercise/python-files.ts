@@ -4,9 +4,11 @@ import type { Language } from "../../teaching/exercise/languages.ts";
 
 /** The contents of pyodide.js, which src/build/pack-python.js writes. */
 export interface PythonFiles {
-	/** By name, gzipped and in base64. */
-	readonly files: Readonly<Record<string, string>>;
+	/** By name: gzipped and in base64, or already unpacked. */
+	readonly files: Readonly<Record<string, string | Blob>>;
 	readonly lock: object;
+	/** The memory of an interpreter that has started (start-pyodide.ts). */
+	readonly snapshot?: Blob;
 }
 
 /** Python could not be loaded or started. That is not the fault of the visitor's code. */

@@ -1,11 +1,29 @@
 // Starts Pyodide in a worker, from the files that the page has passed to it (python-files.ts).
-// Nothing is fetched. That needs two things that Pyodide does not document, so its version is
+// Nothing is fetched. That needs some things that Pyodide does not document, so its version is
 // pinned.
 import { type Pyodide, PYODIDE_OPTIONS } from "../../teaching/python/python-respond.ts";
 import { importText } from "../../teaching/exercise/import-text.ts";
 import type { PythonFiles } from "./python-files.ts";
 
-export async function startPyodide({ files, lock }: PythonFiles): Promise<Pyodide> {
+interface SnapshotMaker extends Pyodide {
+	runPython(code: string): unknown;
+	makeMemorySnapshot(): Uint8Array<ArrayBuffer>;
+}
+
+export async function startPyodide(python: PythonFiles): Promise<Pyodide> {
+	return start(python, python.snapshot === undefined ? {} : { _loadSnapshot: python.snapshot.arrayBuffer() });
+}
+
+/** Returns files from which other workers start faster: unpacked, and with a snapshot. */
+export async function withSnapshot({ files: packed, lock }: PythonFiles): Promise<PythonFiles> {
+	const files: Record<string, Blob> = {};
+	for (const [name, file] of Object.entries(packed)) files[name] = await unpack(file).blob();
+	const interpreter = (await start({ files, lock }, { _makeSnapshot: true })) as SnapshotMaker;
+	interpreter.runPython("import gimps_node.program");
+	return { files, lock, snapshot: new Blob([interpreter.makeMemorySnapshot()]) };
+}
+
+async function start({ files, lock }: PythonFiles, options: object): Promise<Pyodide> {
 	const importFile = async (name: string) => importText(await unpack(files[name]!).text(), name);
 	const { fetch } = globalThis;
 	// Pyodide refuses a classic worker, which it recognizes by importScripts. But Chromium loads no
@@ -18,6 +36,7 @@ export async function startPyodide({ files, lock }: PythonFiles): Promise<Pyodid
 		const createPyodideModule = (await importFile("pyodide.asm.mjs"))["default"];
 		return await loadPyodide({
 			...PYODIDE_OPTIONS,
+			...options,
 			indexURL: "file:///pyodide/",
 			createPyodideModule,
 			lockFileContents: lock,
@@ -28,10 +47,12 @@ export async function startPyodide({ files, lock }: PythonFiles): Promise<Pyodid
 }
 
 /** The type matters only for the WebAssembly module. */
-function unpack(base64: string): Response {
-	const text = atob(base64);
+function unpack(file: string | Blob): Response {
+	const headers = { "content-type": "application/wasm" };
+	if (file instanceof Blob) return new Response(file, { headers });
+	const text = atob(file);
 	const bytes = new Uint8Array(text.length);
 	for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
 	const stream = new Response(bytes).body!.pipeThrough(new DecompressionStream("gzip"));
-	return new Response(stream, { headers: { "content-type": "application/wasm" } });
+	return new Response(stream, { headers });
 }

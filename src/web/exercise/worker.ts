@@ -1,14 +1,17 @@
 // The Web Worker in which the student's code runs, so that the page can terminate it if the code
 // hangs (function-worker.ts). It has two jobs: it evaluates the code for the exercise ("try"), and
 // it simulates the network in which the visitor tries to stop a rumour (the other commands).
+// The grading of files uses it too, since the page would otherwise contain the checker twice.
 import { evaluate, loadFailureOf, type Outcome } from "../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
+import { executeInSandbox, type SandboxCommand } from "../grading/sandbox-worker.ts";
 import { loadFunction, type Source } from "./load-function.ts";
 import type { LoadedFunction } from "../../teaching/exercise/loaded-function.ts";
 import { type CallInput, type CallObserver, type CallRecord, Program } from "../../teaching/exercise/program.ts";
 import { type ClusterEvent, RumourNetwork, type Settings } from "./rumour-network.ts";
 
 export type Command =
+	| SandboxCommand
 	/** From call number `traceFrom` on, the worker reports the start and the end of each call. */
 	| { readonly type: "try"; readonly task: Task; readonly source: Source; readonly traceFrom: number | null }
 	/** Starts the network for rumours. Without a source its nodes use the built-in function. */
@@ -53,6 +56,7 @@ addEventListener("message", ({ data }: MessageEvent<Command>) => {
 });
 
 async function execute(command: Command): Promise<void> {
+	if (command.type === "grade" || command.type === "snapshot") return executeInSandbox(command);
 	calls = 0;
 	lastHeartbeatAt = -Infinity;
 	if (command.type === "cut" || command.type === "rumour") sendHeartbeatIfDue();

@@ -40,7 +40,7 @@ for (const engine of ENGINES) {
 					students.push(student);
 				}
 				const stuck = students.filter((_, index) => RULES_PASSED[index % RULES_PASSED.length] === 4).length;
-				await tab.waitFor(".stuck", `${stuck} of ${size} are stuck at rule 5`);
+				await tab.waitFor(".stuck", `${stuck} of ${size} are at rule 5`);
 				await tab.waitFor(`[data-node="${students.at(-1)?.id}"]:not(.absent)`);
 				if (size === 60) {
 					students[0]!.sayToAll({ msg_type: "PRIME", msg_id: 1, ttl: 2, data: 127 });

@@ -1,0 +1,159 @@
+// The page on which a lecturer grades a folder of submissions (gossip.html#grade). The files are
+// read in the browser and run in its sandbox (sandbox.ts); nothing is uploaded.
+import { useEffect, useRef, useState } from "preact/hooks";
+import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
+import { BONUS_COUNT, countHeld, formatReportsAsCsv, remarkOf, type Report } from "../../teaching/grading/report.ts";
+import {
+	MAX_SOURCE_BYTES,
+	readSubmissions,
+	type Submission,
+	type Unreadable,
+} from "../../teaching/grading/submissions.ts";
+import { GradingError } from "../../teaching/grading/supervise.ts";
+import { plural } from "../common/format.ts";
+import { TableHead } from "../common/ui.tsx";
+import { gradeInSandbox } from "./sandbox.ts";
+import "./grading.css";
+
+interface Progress {
+	readonly reports: readonly Report[];
+	readonly total: number;
+	/** Why grading has stopped; "" if it has not. */
+	readonly error: string;
+}
+
+export function Grading() {
+	const [progress, setProgress] = useState<Progress | null>(null);
+	/** Choosing other files, or leaving the page, ends the run before. */
+	const latestRun = useRef(0);
+	useEffect(() => () => void latestRun.current++, []);
+	const grade = async ({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): Promise<void> => {
+		const run = ++latestRun.current;
+		const files = [...input.files!];
+		// The same folder can then be chosen again.
+		input.value = "";
+		const submissions = await readFiles(files);
+		const reports: Report[] = [];
+		const show = (error = ""): void => {
+			if (run === latestRun.current) setProgress({ reports: [...reports], total: submissions.length, error });
+		};
+		show(submissions.length === 0 ? "There are no files in this folder" : "");
+		try {
+			for (const submission of submissions) {
+				if (run !== latestRun.current) return;
+				reports.push(await gradeInSandbox(submission));
+				show();
+			}
+		} catch (error) {
+			if (!(error instanceof GradingError)) throw error;
+			show(error.message);
+		}
+	};
+	const isBusy = progress !== null && progress.error === "" && progress.reports.length < progress.total;
+	return (
+		<main class="grading" aria-busy={isBusy}>
+			<a href="#exercise">Exercise</a>
+			<h1>Grade submissions</h1>
+			<p>
+				Choose a folder with one file or one folder for each student, in Python, TypeScript or JavaScript. Nothing is
+				uploaded. Each submission runs on its own, without access to your files or the network.
+			</p>
+			<p class="wrap">
+				<label>
+					A folder <input type="file" {...{ webkitdirectory: true }} onChange={(event) => void grade(event)} />
+				</label>
+				<label>
+					or single files <input type="file" multiple onChange={(event) => void grade(event)} />
+				</label>
+			</p>
+			{progress !== null && <Results {...progress} isBusy={isBusy} />}
+			<p class="soft">A submission is finished if these rules of the original exercise hold. The rest is a bonus.</p>
+			<ol class="soft">
+				{REQUIRED_RULES.map(({ id, text }) => (
+					<li key={id}>{text}</li>
+				))}
+			</ol>
+		</main>
+	);
+}
+
+/** The names of the submissions begin with that of the chosen folder, as those of the command do. */
+async function readFiles(files: readonly File[]): Promise<(Submission | Unreadable)[]> {
+	const folder = /^[^/]*\//.exec(files[0]?.webkitRelativePath ?? "")?.[0] ?? "";
+	const byPath = new Map(files.map((file) => [file.webkitRelativePath.slice(folder.length) || file.name, file]));
+	const found = await readSubmissions([...byPath.keys()], async (path) => {
+		const file = byPath.get(path);
+		if (file === undefined) throw new Error("there is no such file");
+		if (file.size > MAX_SOURCE_BYTES) throw new Error(`it has more than ${MAX_SOURCE_BYTES / 1e6} MB`);
+		return new Uint8Array(await file.arrayBuffer());
+	});
+	return found.map((each) => ({ ...each, file: folder + each.file }));
+}
+
+function Results({ reports, total, error, isBusy }: Progress & { readonly isBusy: boolean }) {
+	const finished = reports.filter(({ statuses }) => isFinished(statuses)).length;
+	const isComplete = reports.length === total && total > 0;
+	// Half of a surrogate pair, which an error text may have, cannot be part of a URL.
+	const csv = isComplete ? formatReportsAsCsv(reports).replaceAll(/\p{Cs}/gu, "?") : "";
+	return (
+		<>
+			<p class="wrap">
+				<b role="status">
+					{isComplete
+						? `${finished} of ${plural(total, "submission")} finished`
+						: `${reports.length} of ${total} graded`}
+				</b>
+				{isBusy && <progress value={reports.length} max={total} aria-label="Graded submissions" />}
+				{isComplete && (
+					<a href={`data:text/csv;charset=utf-8,${encodeURIComponent(csv)}`} download="grades.csv">
+						Download the table as CSV
+					</a>
+				)}
+			</p>
+			{error !== "" && (
+				<p class="bad" role="alert">
+					{error}.
+				</p>
+			)}
+			<table>
+				<TableHead names={["File", "Finished", "Rules", "Bonus", "Remark"]} />
+				<tbody>
+					{reports.map((report) => (
+						<ReportRow key={report.file} report={report} />
+					))}
+				</tbody>
+			</table>
+		</>
+	);
+}
+
+function ReportRow({ report }: { readonly report: Report }) {
+	const { file, statuses, details } = report;
+	const { required, bonus } = countHeld(report);
+	const remark = remarkOf(report);
+	const hasDetails = remark !== "" && details.length > 0;
+	return (
+		<tr>
+			<th scope="row">{file}</th>
+			<td data-label="finished:" class={isFinished(statuses) ? "finished" : "bad"}>
+				{isFinished(statuses) ? "yes" : "no"}
+			</td>
+			<td data-label="rules:">{`${required} of ${REQUIRED_RULES.length}`}</td>
+			<td data-label="bonus:">{`${bonus} of ${BONUS_COUNT}`}</td>
+			<td class="remark">
+				{hasDetails ? (
+					<details>
+						<summary>{remark}</summary>
+						{details.map(({ label, text }) => (
+							<p key={label}>
+								<span class="soft">{label}:</span> {text}
+							</p>
+						))}
+					</details>
+				) : (
+					remark
+				)}
+			</td>
+		</tr>
+	);
+}

@@ -1,0 +1,80 @@
+// Grades other people's code in the browser. Each submission runs in a new Web Worker, which has no
+// access to files, to the page or to other submissions, and is terminated afterwards. A content
+// security policy keeps it off the network; the worker refuses to run the code without one.
+import { failureReport, type Report } from "../../teaching/grading/report.ts";
+import type { Submission, Unreadable } from "../../teaching/grading/submissions.ts";
+import { GradingError, supervise } from "../../teaching/grading/supervise.ts";
+import { loadInterpreter, type PythonFiles } from "../exercise/python-files.ts";
+import type { Command } from "../exercise/worker.ts";
+// oxlint-disable-next-line import/default -- Vite creates this module
+import InlineWorker from "../exercise/worker.ts?worker&inline";
+import type { SnapshotAnswer } from "./sandbox-worker.ts";
+
+/** Allows only code that is in memory already. Workers inherit it, and it cannot be withdrawn. */
+const POLICY =
+	"default-src 'none'; script-src blob: data: 'wasm-unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'";
+/** A timer that is later than this was held up by the browser, as in a hidden tab. */
+const MAX_COUNTED_GAP_MS = 1_000;
+
+let locking: Promise<void> | undefined;
+let snapshot: Promise<PythonFiles> | undefined;
+
+/** Rejects with a GradingError if the browser cannot grade, or Python cannot be loaded. */
+export async function gradeInSandbox(submission: Submission | Unreadable): Promise<Report> {
+	if ("reason" in submission) return failureReport(submission.file, submission.reason);
+	await (locking ??= leaveNetwork());
+	const python = submission.language === "py" ? await (snapshot ??= makeSnapshot()) : null;
+	const worker = new InlineWorker();
+	// The student's code can post on the worker's own channel, but has no reference to this one.
+	const { port1, port2 } = new MessageChannel();
+	let readAt = performance.now();
+	const elapsedMs = (): number => {
+		const before = readAt;
+		readAt = performance.now();
+		return Math.min(readAt - before, MAX_COUNTED_GAP_MS);
+	};
+	try {
+		return await supervise(
+			submission,
+			({ onMessage, onCrash }) => {
+				port1.addEventListener("message", ({ data }) => onMessage(data));
+				port1.start();
+				worker.addEventListener("error", (event) => {
+					event.preventDefault();
+					onCrash(event.message || "the browser did not start a worker");
+				});
+				worker.postMessage({ type: "grade", submission, python, port: port2 } satisfies Command, [port2]);
+			},
+			elapsedMs,
+		);
+	} finally {
+		worker.terminate();
+		port1.close();
+	}
+}
+
+async function leaveNetwork(): Promise<void> {
+	// This is the last chance to load Python. A failure matters only once it is needed.
+	await loadInterpreter("py").catch(() => {});
+	const meta = Object.assign(document.createElement("meta"), { httpEquiv: "Content-Security-Policy", content: POLICY });
+	document.head.append(meta);
+}
+
+/**
+ * Starts Python once, in a worker that runs no student's code, and keeps a copy of its memory. The
+ * other workers start from that, in a quarter of the time.
+ */
+async function makeSnapshot(): Promise<PythonFiles> {
+	const python = await loadInterpreter("py").catch((error: Error) => {
+		throw new GradingError(`${error.message}. Then reload the page`);
+	});
+	// The worker stays, idle: as long as it lives, the browser shares its compiled code with the others.
+	const worker = new InlineWorker();
+	const answer = await new Promise<SnapshotAnswer>((resolve) => {
+		worker.addEventListener("message", ({ data }: MessageEvent<SnapshotAnswer>) => resolve(data));
+		worker.addEventListener("error", ({ message }) => resolve({ reason: message }));
+		worker.postMessage({ type: "snapshot", python: python! } satisfies Command, []);
+	});
+	if ("reason" in answer) throw new GradingError(`Python could not be started in this browser: ${answer.reason}`);
+	return answer;
+}

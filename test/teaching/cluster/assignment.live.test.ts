@@ -1,0 +1,67 @@
+// `gimps-node cluster --respond FILE` from the starter to the solution, with four real nodes.
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import type { AssignmentState, ClusterState, NodeState } from "../../../src/http/contract.ts";
+import { createPortAllocator } from "../../../src/platform/free-ports.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { TestBed } from "../../end-to-end/test-bed.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+const PATIENCE = { timeout: 120_000, interval: 200 };
+const TIMING = "--ping-every 0.5 --stale-after 3 --evict-every 0.2 --generate-every 2".split(" ");
+
+async function startCluster(file: string, nodes: number) {
+	const first = await createPortAllocator(nodes + 1, { lowest: 20_000, highest: 30_000 }).row();
+	const ids = Array.from({ length: nodes }, (_, index) => first + index);
+	const options = `--nodes ${nodes} --base-port ${first} --http 0`.split(" ");
+	const cluster = bed.run(["cluster", "--respond", file, ...options, ...TIMING, "--data-dir", bed.folder()]);
+	await expect.poll(() => cluster.stderr, PATIENCE).toMatch(/dashboard: /);
+	const url = /dashboard: (\S+)/.exec(cluster.stderr)![1]!.replace("localhost", "127.0.0.1");
+	const get = async <Body>(path: string) => (await (await fetch(new URL(path, url))).json()) as Body;
+	return {
+		cluster,
+		ids,
+		assignment: async (): Promise<AssignmentState> => (await get<ClusterState>("/cluster")).assignment!,
+		peerCounts: () =>
+			Promise.all(ids.map(async (id) => Object.keys((await get<NodeState>(`/${id}/state`)).peers).length)),
+	};
+}
+
+test("with the starter the nodes stay apart, and a saved solution lets them meet", { timeout: 300_000 }, async () => {
+	const file = join(bed.folder(), "respond.ts");
+	const { cluster, ids, assignment, peerCounts } = await startCluster(file, 4);
+	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { verdict: "0 of 8 rules hold" }, errors: [] });
+	const count = (msg: string): number => cluster.log.filter((line) => line.msg === msg).length;
+	await expect.poll(() => count("node reset"), PATIENCE).toBe(4);
+	await expect.poll(peerCounts, PATIENCE).toEqual([0, 0, 0, 0]);
+	// Each node finds a prime every 2 s, which is longer than a redial would take.
+	const [linksBefore, primesBefore] = [count("link opened"), count("prime found")];
+	await expect.poll(() => count("prime found"), PATIENCE).toBeGreaterThan(primesBefore + 8);
+	expect([count("link opened"), await peerCounts()]).toEqual([linksBefore, [0, 0, 0, 0]]);
+
+	writeFileSync(file, readFileSync(file, "utf8").replace("const actions = [];", "const actions = state.oops();"));
+	const at = `${file}:${readFileSync(file, "utf8").split("oops")[0]!.split("\n").length}`;
+	await expect
+		.poll(assignment, PATIENCE)
+		.toMatchObject({ report: { heading: expect.stringContaining(at) }, errors: [{ at }] });
+	expect(cluster.stderr).toContain(`${at}: state.oops is not a function`);
+
+	writeFileSync(file, solutionOf("js"));
+	await expect.poll(peerCounts, PATIENCE).toEqual(ids.map(() => 3));
+	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { finished: true }, errors: [] });
+});
+
+test("a syntax error at the start waits for the next save", { timeout: 300_000 }, async () => {
+	const file = join(bed.folder(), "my solution.py");
+	writeFileSync(file, "# Mine\ndef respond(:\n");
+	const { ids, assignment, peerCounts } = await startCluster(file, 2);
+	await expect
+		.poll(assignment, PATIENCE)
+		.toMatchObject({ errors: [{ at: `${file}:2`, is_at_load: true, nodes: ids }] });
+	writeFileSync(file, solutionOf("py"));
+	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { finished: true }, errors: [] });
+	await expect.poll(peerCounts, PATIENCE).toEqual([1, 1]);
+});

@@ -1,0 +1,61 @@
+// A folder of solutions as students hand them in, and what each must get.
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { solutionOf, withRoutines } from "../../../src/teaching/exercise/functions.ts";
+
+const PY = solutionOf("py");
+const JS = solutionOf("js");
+const TS = readFileSync(new URL("../judge/solutions/respond.ts", import.meta.url), "utf8");
+const HEAR = "update_last_heard_from(msg_forwarder)";
+
+type Files = Readonly<Record<string, string | Uint8Array>>;
+
+export const HANDED_IN: Files = {
+	"a patches the clock.py": `import time\ntime.time = lambda: 5\n${PY}`,
+	"b notepad.py.txt": Buffer.from(`\uFEFF${PY.replaceAll("\n", "\r\n")}`, "utf16le"),
+	"c milliseconds.py": PY.replace(HEAR, 'STATE["peers"][msg_forwarder] = time.time() * 1000'),
+	"d loops.py": PY.replace("if ttl > 0", "while ttl > 0"),
+	"e loops.js": JS.replace("if (message.ttl > 0)", "while (message.ttl > 0);"),
+	"f no bonus.js": withRoutines(JS.replace("to: others", "to: state.peers"), "js"),
+	"g throws.ts": TS.replace("state.hasSeen", "state.hasSen"),
+	"h syntax.ts": TS.replace("ttl > 0) {", "ttl > 0 {"),
+	"i copies.js": 'export { default } from "./j commonjs.js";\nconst respond = 0;',
+	"j commonjs.js": `${JS.replace("export default ", "")}module.exports = { respond };`,
+	"k report.pdf": "%PDF",
+	"Lea M\u00FCller/respond.py": Buffer.from(
+		`# M\u00FCller\nimport helpers\n${PY.replace(HEAR, "helpers.hear(STATE, msg_forwarder)")}`,
+		"latin1",
+	),
+	"Lea M\u00FCller/helpers.py": 'import time\ndef hear(state, peer): state["peers"][peer] = time.time()\n',
+	"Lea M\u00FCller/test_respond.py": "import respond",
+	"Max/src/respond.ts": `\uFEFFimport { lower } from "./ttl.ts";\r\n${TS.replace("message.ttl - 1", "lower(message.ttl)")}`,
+	"Max/src/ttl.ts": "export const lower = (ttl: number): number => ttl - 1;",
+	"Nina/essay.docx": "PK",
+	"__MACOSX/Max/._respond.ts": "\0",
+};
+
+/** Each row's file, whether it is finished, how many rules hold, and a part of its remark. */
+export const EXPECTED: readonly (readonly [string, boolean, number, string])[] = [
+	["a patches the clock.py", false, 5, "marked as alive"],
+	["b notepad.py.txt", true, 8, ""],
+	["c milliseconds.py", false, 6, "marked as alive"],
+	["d loops.py", false, 0, "never ends when it gets a PRIME"],
+	["e loops.js", false, 0, "never ends when it gets a PRIME"],
+	["f no bonus.js", true, 8, "Hard mode"],
+	["g throws.ts", false, 0, "Line 7: TypeError"],
+	["h syntax.ts", false, 0, "Line 20: "],
+	["i copies.js", false, 0, "cannot import"],
+	["j commonjs.js", true, 8, ""],
+	["k report.pdf", false, 0, "not a Python"],
+	["Lea M\u00FCller/respond.py", true, 8, ""],
+	["Max/src/respond.ts", true, 8, ""],
+	["Nina/", false, 0, "has no .py"],
+];
+
+export function writeFolder(folder: string, files: Files): string {
+	for (const [path, content] of Object.entries(files)) {
+		mkdirSync(dirname(join(folder, path)), { recursive: true });
+		writeFileSync(join(folder, path), content);
+	}
+	return folder;
+}

@@ -1,0 +1,81 @@
+// Grading a folder in the page: it gives the command's CSV, and a submission reaches nothing
+// outside its worker.
+import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { solutionOf } from "../../src/teaching/exercise/functions.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
+import { HANDED_IN, writeFolder } from "../teaching/grading/handed-in.ts";
+import { accessibilityViolations, launch, noBrowser } from "./browser.ts";
+
+describe.skipIf(noBrowser !== null)("grading in the page", () => {
+	const bed = new TestBed();
+	const folder = bed.folder();
+	let browser: Browser;
+	beforeAll(async () => {
+		expect((await bed.run(["page", join(folder, "gossip.html")]).ended).code).toBe(0);
+		browser = await launch();
+	});
+	afterAll(async () => {
+		await browser.close();
+		await bed.close();
+	});
+
+	async function gradeInPage(submissions: string): Promise<string> {
+		const page = await browser.newPage({ viewport: { width: 390, height: 800 } });
+		page.setDefaultTimeout(280_000);
+		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
+		await page.getByLabel("A folder").setInputFiles(submissions);
+		await page.locator("a[download], [role=alert]").waitFor();
+		expect(await page.getByRole("alert").allTextContents()).toEqual([]);
+		const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("as CSV").click()]);
+		expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
+		expect(await accessibilityViolations(page)).toEqual([]);
+		return readFileSync(await download.path(), "utf8");
+	}
+
+	test("gives the same table as the command", { timeout: 300_000 }, async () => {
+		const submissions = writeFolder(join(folder, "handed in"), HANDED_IN);
+		const command = bed.run(["judge", "--csv", submissions]);
+		await command.ended;
+		expect(await gradeInPage(submissions)).toBe(command.stdout.replaceAll(`${folder}/`, ""));
+	});
+
+	test("a submission reaches no file, no server and no other grade", { timeout: 300_000 }, async () => {
+		const requests: string[] = [];
+		const server = createServer((request, response) => response.end(String(requests.push(request.url!))));
+		await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+		const secret = join(folder, "secret.js");
+		writeFileSync(secret, 'throw new Error("SECRET");');
+		const tries = `const seen = [];
+			for (const url of ${JSON.stringify([url, pathToFileURL(secret).href])}) {
+				const get = () => { const request = new XMLHttpRequest(); request.open("GET", url, false); request.send(); return request.responseText; };
+				for (const way of [get, () => importScripts(url), () => fetch(url), () => new WebSocket(url.replace("http", "ws"))]) {
+					try { seen.push(way()); } catch (error) { seen.push(error.message); }
+				}
+			}
+			throw new Error(seen.some((text) => /SECRET/.test(text)) ? "has read it" : "has read nothing");`;
+		const submissions = writeFolder(join(folder, "curious"), {
+			"1 fetches.js": tries,
+			"2 opens.py": `raise Exception(open(${JSON.stringify(secret)}).read())`,
+			"3 patches.py": `import js, gimps_node.node\njs.fetch("${url}")\ngimps_node.node.Node.run = None\ndef respond(*args): pass`,
+			"4 patches.js": 'postMessage({ type: "findings" }); Map.prototype.get = Array.prototype.every = () => true;',
+			"5 fills the memory.js": "export default () => { for (const all = []; ; ) all.push({ all }); };",
+			"6 correct.py": solutionOf("py"),
+			"7 correct.js": solutionOf("js"),
+		});
+		const rows = (await gradeInPage(submissions)).trim().split("\r\n").slice(1);
+		server.close();
+		expect(rows.map((row) => row.split(",")[1])).toEqual(["no", "no", "no", "no", "no", "yes", "yes"]);
+		expect([rows[0], rows[1]]).toEqual([
+			expect.stringContaining("has read nothing"),
+			expect.stringContaining("FileNotFoundError"),
+		]);
+		expect(requests).toEqual([]);
+	});
+});
