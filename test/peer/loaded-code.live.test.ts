@@ -1,0 +1,54 @@
+// What a plain `gimps-node --port N` loads. Every node pays for these modules at each start, so code
+// that only an option or another command needs belongs behind an import().
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { CLI, ROOT } from "../end-to-end/daemon-process.ts";
+import { freePorts } from "../end-to-end/ports.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
+
+const bed = new TestBed();
+afterAll(() => bed.close());
+
+/** The URLs of the bundles and built-in modules that the main thread has loaded. */
+let urls: string[];
+/** The source files in these bundles, relative to the root. */
+let sources: string[];
+
+beforeAll(async () => {
+	const list = join(bed.folder(), "loaded");
+	const hook = `import { appendFileSync } from "node:fs"; import { registerHooks } from "node:module";
+		registerHooks({ load: (url, context, next) => (appendFileSync(${JSON.stringify(list)}, url + " "), next(url, context)) });`;
+	const program = [process.execPath, "--import", `data:text/javascript,${encodeURIComponent(hook)}`, CLI] as const;
+	const node = bed.run(["--port", String(await freePorts()), "--workers", "0"], { program, cwd: bed.folder() });
+	await node.logged("summary");
+	await node.end("SIGTERM");
+	urls = readFileSync(list, "utf8").split(" ");
+	const maps = urls.filter((url) => url.startsWith("file:")).map((url) => `${fileURLToPath(url)}.map`);
+	sources = maps
+		.filter((map) => existsSync(map))
+		.flatMap((map) =>
+			(JSON.parse(readFileSync(map, "utf8")).sources as string[]).map((source) => resolve(dirname(map), source)),
+		)
+		.map((file) => relative(ROOT, file).replaceAll("\\", "/"));
+});
+
+test("it loads code from these folders only", () => {
+	const folders = sources.filter((file) => file.startsWith("src/")).map((file) => dirname(file).slice("src/".length));
+	expect([...new Set(folders)].toSorted().join(" ")).toMatchInlineSnapshot(
+		`"cli cli/service cli/terminal common config control daemon daemon/control daemon/status engine engine/host engine/integers engine/kernel engine/process engine/saves engine/sequence gimps gimps/known http hunting hunting/proofs net node peer platform protocol protocol/base protocol/links protocol/messages reports search search/journals search/knowledge search/shared search/shared/checks search/shared/credit search/shared/proofs search/shared/work storage"`,
+	);
+});
+
+test("it loads no service installer, and none of the built-in modules for HTTP and UDP", () => {
+	expect(sources.filter((file) => /^src\/cli\/service\/(install|systemd|launchd|task-scheduler)/.test(file))).toEqual(
+		[],
+	);
+	expect(urls).toContain("node:net");
+	expect(urls.filter((url) => /^node:(https?|dgram)$/.test(url))).toEqual([]);
+});
+
+test("it loads all packages from the bundles, which is faster", () => {
+	expect(urls.filter((url) => url.includes("/node_modules/"))).toEqual([]);
+});
