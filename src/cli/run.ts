@@ -71,6 +71,8 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 		// Under a flood of messages V8 would let the heap grow to three times its live size. The flag
 		// is set this late because it would slow the start.
 		setFlagsFromString("--memory-saver-mode");
+		// When a node falls idle, V8's second full collection costs as much as a minute of idling.
+		setFlagsFromString("--memory-reducer-gc-count=1");
 		sendToCluster({ type: "ready" });
 		onState("running");
 	});

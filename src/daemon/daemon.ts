@@ -225,11 +225,11 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	sampleSpeed();
 	const logProgress = createProgressLog(recorder, node.clock.now());
 	timers.push(
-		setInterval(() => members.update(), MEMBERS_INTERVAL_MS).unref(),
-		setInterval(() => ownStatus.publish(), OWN_STATUS_INTERVAL_MS).unref(),
+		setInterval(() => members.onTimer(), MEMBERS_INTERVAL_MS).unref(),
 		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);
+	if (ownStatus.isPublished) timers.push(setInterval(() => ownStatus.publish(), OWN_STATUS_INTERVAL_MS).unref());
 	// The owner of a node that has never had company knows where its results are.
 	const isMember = (): boolean => {
 		const isInvited = config.join !== null || config["network-key"] !== null || config.peers.length > 0;

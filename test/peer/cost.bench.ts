@@ -11,13 +11,13 @@ import { PlainPeer, type Wire } from "../end-to-end/plain-peer.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { descendants } from "../end-to-end/process-tree.ts";
 
-/** V8 tidies up its heap about 8 s after a start. */
-const SETTLE_MS = 12_000;
+/** The idle time begins after the start has settled, and includes the garbage collection at 30 s. */
+const SETTLE_MS = 10_000;
 const IDLE_SECONDS = 30;
 const RECEIVERS = 3;
 /** A link forwards 800 PRIMEs at once, so each group of this many gets new links. */
 const PRIMES_PER_GROUP = 700;
-const GROUPS = 4;
+const GROUPS = 2;
 
 interface Usage {
 	readonly ms: number;

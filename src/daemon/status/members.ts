@@ -30,6 +30,9 @@ export class Members {
 		{ readonly state: Omit<MemberState, "is_connected">; readonly peer: number | null; readonly label: string }
 	>();
 	#hasWarned = false;
+	/** Whether onTimer() has left an update to list(). */
+	#isStale = false;
+	#linkChanges = 0;
 
 	constructor(node: DaemonNode, config: NodeConfig, club: Club) {
 		this.#node = node;
@@ -39,11 +42,22 @@ export class Members {
 
 	/** The counts are those of the last update. A connection that has ended since is not reported. */
 	list(links: readonly LinkStatus[]): MemberState[] {
+		if (this.#isStale) this.update();
 		const connected = new Set(links.map(({ provedKey }) => provedKey));
 		return Array.from(this.#members, ([key, { state }]) => ({ ...state, is_connected: connected.has(key) }));
 	}
 
+	/** Only peers cause the events about members, so a lone node updates its list when that is read. */
+	onTimer(): void {
+		const { links_opened: opened, links_closed: closed } = this.#node.recorder.messageLog.counts;
+		const isAlone = this.#node.transport.stats().links === 0 && opened + closed === this.#linkChanges;
+		this.#linkChanges = opened + closed;
+		if (isAlone) this.#isStale = true;
+		else this.update();
+	}
+
 	update(): void {
+		this.#isStale = false;
 		const observed = this.#club.observe();
 		if (observed === null) return;
 		const { machines, shared } = observed;

@@ -36,10 +36,14 @@ export class OwnStatus {
 		return { activity: this.#activity, role: this.#role, from, to };
 	}
 
+	get isPublished(): boolean {
+		const { search, name, "network-key": networkKey } = this.#config;
+		return search === "shared" && (name !== null || networkKey !== null);
+	}
+
 	/** Call this only after the stored results are loaded. */
 	publish(): void {
-		const { search, name, "network-key": networkKey } = this.#config;
-		if (search !== "shared" || (name === null && networkKey === null)) return;
+		if (!this.isPublished) return;
 		const { clock, database, feed, key } = this.#dependencies;
 		const status = this.current;
 		if (isDeepStrictEqual(status, this.#published ?? database.summaries.get(key)?.status)) return;
