@@ -122,9 +122,10 @@ export class ResidueStore {
 		return content.subarray(bytes.length).equals(hash("sha256", bytes, "buffer")) ? bytes : undefined;
 	}
 
-	/** Lowers the power until this residue is not needed. */
+	/** Lowers the power by at least one, until this residue is not needed. */
 	giveUp(iteration: number): void {
-		while (this.#points.includes(iteration)) this.#setPower(this.#power - 1);
+		do this.#setPower(this.#power - 1);
+		while (this.#points.includes(iteration));
 	}
 
 	async remove(): Promise<void> {

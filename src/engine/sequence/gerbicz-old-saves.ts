@@ -51,14 +51,14 @@ export async function recoverOldVerified(
 	throw new DamagedStateError("its save fails the error check", { isInSave: true });
 }
 
-/** Returns the final point with a checksum, if squaring it leads to the verified point after it. */
-export async function confirmOldFinal(final: Point, verified: Point, squarer: Squarer, pause: Pause): Promise<Point> {
+/** Returns the final point with a checksum, if squaring it leads to the current one. */
+export async function confirmOldFinal(final: Point, current: Point, squarer: Squarer, pause: Pause): Promise<Point> {
 	const confirmed = withChecksum(final);
 	squarer.load(final.residue);
-	for (let iteration = final.iteration; iteration < verified.iteration; iteration++) {
+	for (let iteration = final.iteration; iteration < current.iteration; iteration++) {
 		squarer.square(1);
 		await pause();
 	}
-	if (Buffer.compare(squarer.readBytes(), verified.residue) === 0) return confirmed;
+	if (Buffer.compare(squarer.readBytes(), current.residue) === 0) return confirmed;
 	throw new DamagedStateError("the final residue in its save is wrong", { isInSave: true });
 }

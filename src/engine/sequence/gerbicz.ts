@@ -79,20 +79,16 @@ export abstract class GerbiczSequence extends Sequence {
 	}
 
 	override get finished(): boolean {
-		return this.#isPastLastCheck && !this.checkDue;
+		return this.#final !== undefined && this.verified.iteration >= this.iterations && !this.checkDue;
 	}
 
 	get checkDue(): boolean {
 		return this.#isCheckDue || this.#hasOldFinal;
 	}
 
-	get #isPastLastCheck(): boolean {
-		return this.#final !== undefined && this.verified.iteration >= this.iterations;
-	}
-
-	/** Whether only the result is left to be checked, because an earlier version saved it without a checksum. */
+	/** Whether an earlier version has saved the result, without a checksum. That is checked first. */
 	get #hasOldFinal(): boolean {
-		return this.#isPastLastCheck && this.#final?.checksum === undefined;
+		return this.#final !== undefined && this.#final.checksum === undefined;
 	}
 
 	advance(count: number): number {
@@ -118,8 +114,11 @@ export abstract class GerbiczSequence extends Sequence {
 		const point = this.point();
 		this.#pointUnderCheck = point;
 		try {
-			if (this.#hasOldFinal) this.#final = await confirmOldFinal(this.#final!, point, this.squarer, pause);
-			else if (!(await this.#equationHolds(point, pause))) return false;
+			if (this.#hasOldFinal) {
+				this.#final = await confirmOldFinal(this.#final!, point, this.squarer, pause);
+				return true;
+			}
+			if (!(await this.#equationHolds(point, pause))) return false;
 		} finally {
 			this.squarer.load(point.residue);
 			this.#pointUnderCheck = undefined;

@@ -138,8 +138,11 @@ export class LaneSequences {
 
 	#assertCountersAgree(): void {
 		const { iteration } = this;
-		const agrees = (start: Point, i: number): boolean =>
-			shiftsAgree(start, { iteration, shift: this.#shifts[i]! }, this.#squarer.exponents[i]!);
+		const agrees = (start: Point, i: number): boolean => {
+			const exponent = this.#squarer.exponents[i]!;
+			const hasRightEnd = this.#iterationCounts[i] === fullTestIterations(exponent, this.#kind);
+			return hasRightEnd && shiftsAgree(start, { iteration, shift: this.#shifts[i]! }, exponent);
+		};
 		const maxBlockLength = this.#kind === "LL" ? Infinity : Math.max(...this.#iterationCounts);
 		if (!this.#starts.every(agrees) || this.#blockLength < 1 || this.#blockLength > maxBlockLength) {
 			throw new DamagedStateError("an iteration or a shift has changed in memory");

@@ -105,7 +105,7 @@ export async function runSequence(sequence: Sequence, context: RunContext): Prom
 		const { transformLength } = sequence.squarer;
 		return { last, history: run.history(), transformLength, save: () => run.save() };
 	} catch (error) {
-		if (error instanceof DamagedStateError && error.isInSave) await context.store?.refuseLatest?.();
+		if (error instanceof DamagedStateError && error.isInSave) await run.refuseSaves();
 		throw error;
 	} finally {
 		sequence.squarer.close();
@@ -120,6 +120,7 @@ class SequenceRun {
 	/** These include the work of earlier processes. */
 	readonly #totals: { errors: number; failedChecks: number; roundOff: number };
 	#errorsInARow = 0;
+	#hasSaved = false;
 	#squaringsPerStep: number;
 	/** A moving average. It is unknown at the start and after an error. */
 	#msPerIteration: number | undefined;
@@ -189,6 +190,13 @@ class SequenceRun {
 		const refusal = await explainIfRefused(writing);
 		if (refusal !== undefined) onWarning?.(`M${exponent}: cannot save: ${refusal}`, "save-failed");
 		this.#saveTimer.recordSave(at);
+		this.#hasSaved = true;
+	}
+
+	/** Moves aside the save from which this run was resumed, and those that it has made from it. */
+	async refuseSaves(): Promise<void> {
+		await this.#context.store?.refuseLatest?.();
+		if (this.#hasSaved) await this.#context.store?.refuseLatest?.();
 	}
 
 	history(): History {

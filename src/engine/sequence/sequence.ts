@@ -103,7 +103,9 @@ export abstract class Sequence {
 	assertCountersAgree(): void {
 		const { iteration, shift, exponent } = this;
 		const agree =
-			iteration + this.#remaining === this.iterations && shiftsAgree(this.verified, { iteration, shift }, exponent);
+			exponent === this.squarer.exponent &&
+			iteration + this.#remaining === this.iterations &&
+			shiftsAgree(this.verified, { iteration, shift }, exponent);
 		if (!agree) throw new DamagedStateError("the iteration or the shift has changed in memory");
 	}
 

@@ -1,0 +1,157 @@
+/** @module-tag long */
+// A test whose proof fails has no result until the error is found, and repeats only what it must.
+// Also: a test with a proof gets to its end in jobs that are each too short for any of its stages.
+import { hash } from "node:crypto";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { withChecksum } from "../../../src/engine/checksums.ts";
+import { EngineError, type ResidueResult } from "../../../src/engine/engine.ts";
+import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
+import { Factoring } from "../../../src/engine/factoring/factoring.ts";
+import { CostModel } from "../../../src/engine/host/cost-model.ts";
+import { proofPoints } from "../../../src/engine/proof/residue-store.ts";
+import { encodeSave } from "../../../src/engine/saves/save-file.ts";
+import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
+import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
+import { residueBytes } from "../reference.ts";
+import { referenceAccepts } from "./reference-proof.ts";
+import { squarers } from "./verify-in-process.ts";
+
+/** A prime. */
+const EXPONENT = 4_423;
+const POWER = 5;
+const MODULUS = (1n << BigInt(EXPONENT)) - 1n;
+const POINTS = proofPoints(EXPONENT, POWER);
+
+let dataDir = "";
+let log: string[] = [];
+let squarings = 0;
+beforeEach(async () => {
+	dataDir = await mkdtemp(join(tmpdir(), "failed-proof-"));
+	log = [];
+	squarings = 0;
+});
+afterEach(async () => {
+	vi.restoreAllMocks();
+	await rm(dataDir, { recursive: true });
+});
+
+const residuePath = (iteration: number): string =>
+	join(dataDir, "tests", `M${EXPONENT}-prp-residues`, `${iteration}.residue`);
+
+function runTest({ hasProof = true, abort = new AbortController(), stopsAt = /$^/ } = {}): Promise<ResidueResult> {
+	const onWarning = (line: string): void => {
+		log.push(line);
+		if (stopsAt.test(line)) abort.abort();
+	};
+	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning });
+	const proof = hasProof ? { proof: { power: POWER, file: join(dataDir, "test.proof") } } : {};
+	const callbacks = { onProgress: () => {}, onSquarings: (count: number) => void (squarings += count), onWarning };
+	return new ExponentTest(
+		{ exponent: EXPONENT, kind: "PRP", factorFirst: false, confirm: false, ...proof },
+		{ dataDir, saveIntervalMs: 1e6, signal: abort.signal, squarers, factoring, ...callbacks },
+	).test();
+}
+
+async function expectPrimeWithProof(result: ResidueResult): Promise<void> {
+	expect(result).toMatchObject({ prime: true, res64: "0000000000000001", proof: { power: POWER } });
+	const number = { number: `M${EXPONENT}`, modulus: MODULUS, squarings: EXPONENT, power: POWER };
+	expect(referenceAccepts(await readFile(join(dataDir, "test.proof")), number)).toBe(true);
+}
+
+async function storeResidue(iteration: number, residue: Uint8Array): Promise<void> {
+	await mkdir(dirname(residuePath(iteration)), { recursive: true });
+	await writeFile(residuePath(iteration), [residue, hash("sha256", residue, "buffer")]);
+}
+
+/**
+ * Leaves the files of a test shortly before its end. `errorAt`: a bit flipped at that iteration and
+ * was never noticed, as could happen in version 1.1.0.
+ */
+async function leaveTest({ errorAt = -1 } = {}): Promise<void> {
+	const end = EXPONENT - 10;
+	let value = 3n;
+	for (let iteration = 1; iteration <= end; iteration++) {
+		value = ((value * value) % MODULUS) ^ (iteration === errorAt ? 4n : 0n);
+		if (POINTS.includes(iteration)) await storeResidue(iteration, residueBytes(value, EXPONENT));
+	}
+	const point = withChecksum({ iteration: end, shift: 0, residue: residueBytes(value, EXPONENT) });
+	const state = { kind: "PRP", exponent: EXPONENT, current: point, verified: point } as const;
+	const save = { iterations: EXPONENT, state, history: { seconds: 1, errors: 0, roundOff: 0 } };
+	await writeFile(join(dataDir, "tests", `M${EXPONENT}-prp.save`), encodeSave(save));
+}
+
+it.each([0, 13, 30])("a test that went wrong after its stored residue %d continues from there", async (index) => {
+	await leaveTest({ errorAt: POINTS[index]! + 5 });
+	const result = await runTest();
+	await expectPrimeWithProof(result);
+	expect(result.failedChecks).toBe(1);
+	expect(log.at(-1)).toContain(`right up to iteration ${POINTS[index + 1]} of`);
+});
+
+it("wrong stored residues are computed again, and the test is not", async () => {
+	await leaveTest();
+	const wrong = [POINTS[2]!, POINTS[15]!];
+	for (const iteration of wrong) await storeResidue(iteration, residueBytes(5n, EXPONENT));
+	await expectPrimeWithProof(await runTest());
+	expect(log.slice(1)).toEqual([
+		...wrong.map((iteration) => expect.stringContaining(`iteration ${iteration} was computed again`)),
+		expect.stringContaining(`right up to iteration ${EXPONENT} of`),
+	]);
+});
+
+it("a residue that the disk has damaged costs neither the proof nor its power", async () => {
+	await leaveTest();
+	const path = residuePath(POINTS[15]!);
+	await writeFile(
+		path,
+		(await readFile(path)).map((byte, i) => byte ^ Number(i === 99)),
+	);
+	await expectPrimeWithProof(await runTest());
+	expect(squarings).toBeLessThan(EXPONENT / 5);
+});
+
+it("a test that has lost its saves continues from its stored residues", async () => {
+	await leaveTest();
+	await rm(join(dataDir, "tests", `M${EXPONENT}-prp.save`));
+	await expectPrimeWithProof(await runTest());
+	expect(squarings).toBeLessThan(EXPONENT / 4);
+});
+
+it("after a failed proof, not even a request without a proof gets the wrong result", async () => {
+	await leaveTest({ errorAt: 2_000 });
+	await expect(runTest({ stopsAt: /its proof failed/ })).rejects.toThrow("aborted");
+	expect(await runTest({ hasProof: false })).toMatchObject({ prime: true });
+});
+
+it("a machine on which every proof fails gives no result", async () => {
+	// Only proofs multiply by a slot.
+	vi.spyOn(TransformSquarer.prototype, "keep").mockImplementation(() => {});
+	const failure = await runTest().catch((error: unknown) => error);
+	expect(failure).toBeInstanceOf(EngineError);
+	expect(String(failure)).toContain("M4423: its result is withheld, because 3 proofs of it failed");
+	expect(await readdir(dataDir)).toEqual(["tests"]);
+});
+
+it.each([-1, 2_000])("short jobs complete a test and its proof, with an error at %d", async (errorAt) => {
+	// Building the proof takes 26 powers of about 64 squarings, and folding it takes 10.
+	const squaringsPerJob = 150;
+	await leaveTest({ errorAt });
+	const { square } = Object.getPrototypeOf(TransformSquarer.prototype) as TransformSquarer;
+	let job = { abort: new AbortController(), left: squaringsPerJob };
+	vi.spyOn(TransformSquarer.prototype, "square").mockImplementation(function (this: TransformSquarer, count) {
+		job.left -= count;
+		if (job.left <= 0) job.abort.abort();
+		square.call(this, count);
+	});
+	for (let jobs = 1; ; jobs++) {
+		expect(jobs).toBeLessThan(100);
+		job = { abort: new AbortController(), left: squaringsPerJob };
+		const result = await runTest(job).catch((error: unknown) => void expect(error).toBe(job.abort.signal.reason));
+		if (result === undefined) continue;
+		expect(jobs).toBeGreaterThan(10);
+		return expectPrimeWithProof(result);
+	}
+});
