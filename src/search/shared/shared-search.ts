@@ -154,12 +154,9 @@ export class SharedSearch {
 			leases: this.scheduler.leases,
 			isTestedHere: (exponent) => this.evidence.isTestedHere(exponent),
 		});
-		this.proofs = new Proofs({
-			...common,
-			evidence: this.evidence,
-			isOutOfWork: () =>
-				to !== null && this.isSearching && this.takesNewTests && this.tests.size === 0 && this.scheduler.own.isEmpty,
-		});
+		const isOutOfWork = (): boolean =>
+			to !== null && this.isSearching && this.takesNewTests && this.tests.size === 0 && this.scheduler.own.isEmpty;
+		this.proofs = new Proofs({ ...common, evidence: this.evidence, isOutOfWork });
 		this.#relay = new ProofRelay({ ...common, evidence: this.evidence });
 		this.#proofTaker = options.workers > 0 ? this.proofs : this.#relay;
 		this.#republish = (batches) =>
@@ -190,6 +187,7 @@ export class SharedSearch {
 			small: this.small,
 			tests: this.tests,
 			isLeaving: () => this.isLeaving,
+			isOutOfWork,
 			isStopped: () => this.#mode === "stopped",
 		});
 	}

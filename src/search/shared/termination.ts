@@ -32,6 +32,8 @@ interface Dependencies extends Pick<PartDependencies, "journals" | "options"> {
 	readonly scheduler: Scheduler;
 	readonly small: SoloSearch;
 	readonly tests: RunningTests;
+	/** Whether this node has found nothing to test in its range. */
+	readonly isOutOfWork: () => boolean;
 	/** Whether the search has yet to begin, or is asleep. */
 	readonly isStopped: () => boolean;
 	/** Whether the user wants the node to exit after its begun tests. */
@@ -78,7 +80,7 @@ export class Termination {
 	 * the range, but only once.
 	 */
 	update(now: number): SharedEventOutput[] {
-		const { evidence, isLeaving, isStopped, journals, options, proofs, scheduler, tests } = this.#dependencies;
+		const { evidence, isLeaving, isStopped, journals, options, scheduler, tests } = this.#dependencies;
 		const { from, to } = options;
 		// The timeout starts even while other checks run. Otherwise a liar could keep this node here
 		// forever, by provoking one after another.
@@ -90,7 +92,7 @@ export class Termination {
 		if (to === null) return [];
 		const isResolved = this.#isResolved;
 		if (!isResolved && !scheduler.own.isEmpty) return [];
-		const owed = isResolved ? evidence.checks.doubleChecks.owedFinal : proofs.awaited;
+		const owed = isResolved ? evidence.checks.doubleChecks.owedFinal : this.#awaitedCheck(now);
 		const checking = isStopped() ? undefined : (tests.oldest ?? owed);
 		if (checking !== undefined) scheduler.own.holdForCheck(now, checking);
 		if (!this.isFinished) return [];
@@ -104,6 +106,15 @@ export class Termination {
 		if (this.#isReported || from > to) return [];
 		this.#isReported = true;
 		return [event("range-settled", { from, to })];
+	}
+
+	/** An open exponent for which this idle node is going to check another key's result. */
+	#awaitedCheck(now: number): number | undefined {
+		const { evidence, isOutOfWork, proofs } = this.#dependencies;
+		if (!isOutOfWork()) return undefined;
+		const isOpen = (exponent: number): boolean =>
+			evidence.knowledge.isInRange(exponent) && !evidence.isResolved(exponent);
+		return proofs.awaited ?? evidence.checks.rounds.upcoming(now, isOpen);
 	}
 
 	/**

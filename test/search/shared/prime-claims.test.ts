@@ -54,6 +54,12 @@ describe.for([0, 1])("a node with %i workers", (workers) => {
 	});
 });
 
+it.for([true, false])("a prime far above a node's range is checked only in a club (%s)", (isPrivate) => {
+	const { node, pass } = withClaim({ from: 5_000, to: 5_000, secondsPerTest: 10_000, isPrivate });
+	pass(20 * SECOND);
+	expect([node.core.primeClaims().length, node.of("check-proof").length]).toEqual([1, Number(isPrivate)]);
+});
+
 describe("a node without workers", () => {
 	it("checks a file that an earlier release has stored, even if its finder has gone", () => {
 		const { node, pass } = withClaim({ workers: 0 });

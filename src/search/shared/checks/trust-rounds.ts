@@ -30,6 +30,8 @@ const NODES_PER_ROUND = 2;
  * once.
  */
 const MIN_ROUND_PROBABILITY = 1 / 50;
+/** Bounds the work of upcoming(), which an idle node calls after each input. */
+const MAX_UPCOMING_KEYS = 16;
 
 export class TrustRounds {
 	readonly #dependencies: Dependencies;
@@ -58,6 +60,20 @@ export class TrustRounds {
 		const isRoundDue = this.#samples.size > 0 && now >= (this.#nextRoundAt ?? now);
 		if (isRoundDue && !this.#round.some(isOwed) && gate.isOpen(now, "untrusted")) this.#startRound(now);
 		return this.#round.filter(isOwed);
+	}
+
+	/** An exponent that a coming round may check, among those that pass the filter. */
+	upcoming(now: number, isWanted: (exponent: number) => boolean): number | undefined {
+		const { gate, trust } = this.#dependencies;
+		if (!gate.isOpen(now, "untrusted")) return undefined;
+		let count = 0;
+		for (const key of this.#samples.keys()) {
+			if (++count > MAX_UPCOMING_KEYS) break;
+			const exponents = this.#unconfirmed(key);
+			const wanted = exponents.find(isWanted);
+			if (wanted !== undefined && trust.confirmed(key) + exponents.length >= CONFIRMATIONS_FOR_TRUST) return wanted;
+		}
+		return undefined;
 	}
 
 	/** A begun test is finished in any case (../work/begun-tests.ts). */

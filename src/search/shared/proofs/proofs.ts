@@ -24,7 +24,7 @@ import type { CheckReason } from "../stored-agenda.ts";
 
 interface Dependencies extends Omit<
 	PartDependencies,
-	"activeTrustedCount" | "ask" | "hash" | "isFactor" | "options" | "shareDone" | "sign"
+	"activeTrustedCount" | "ask" | "hash" | "isFactor" | "shareDone" | "sign"
 > {
 	readonly evidence: Evidence;
 	/** Whether this node searches a range with an end, and has found nothing in it to test. */
@@ -102,7 +102,6 @@ export class Proofs {
 
 	/** An exponent whose proof this node needs in order to finish its range, and may still get. */
 	get awaited(): number | undefined {
-		if (!this.#dependencies.isOutOfWork()) return undefined;
 		return [...this.#offers.all].find((offer) => offer.failedDownloads === 0 && this.#holdsUpRange(offer))?.exponent;
 	}
 
@@ -329,9 +328,10 @@ export class Proofs {
 		return this.#holdsUpRange(offer) ? 0 : this.#turns.leftToOthersMs(now, offer);
 	}
 
-	/** A long check waits until the search comes near its exponent. */
-	#isTurnAt(time: number, { exponent, power, turnAt }: Offer): boolean {
+	/** A long check waits until the search comes near its exponent, unless it is that of a club's prime. */
+	#isTurnAt(time: number, { exponent, power, res64, turnAt }: Offer): boolean {
 		if (typeof turnAt !== "number" || turnAt > time) return false;
+		if (this.#dependencies.options.isPrivate === true && isResidueOfPrime("PRP", res64)) return true;
 		return !this.#dependencies.evidence.checks.isTooFarAhead(exponent, 2 ** -power);
 	}
 
