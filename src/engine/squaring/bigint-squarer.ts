@@ -119,8 +119,10 @@ export class BigIntSquarer implements Squarer {
 		}
 	}
 
+	/** Nothing is rounded. But a modulus that has changed in memory must be reported like an error. */
 	takeRoundOff(): number {
-		return 0;
+		const isDamaged = this.#isMersenne && this.#modulus + 1n !== 1n << BigInt(this.exponent);
+		return isDamaged ? 0.5 : 0;
 	}
 
 	close(): void {}

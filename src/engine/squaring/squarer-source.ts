@@ -150,11 +150,11 @@ export class SquarerSource {
 	/**
 	 * Returns a squarer with which to repeat the work after an error. A rounding error needs a longer
 	 * transform. After a failed check it tries a fresh copy first, then another kernel, then longer
-	 * transforms. BigInt is the last resort for small exponents, and is never replaced.
+	 * transforms. BigInt is the last resort for small exponents, and is replaced only if it is damaged.
 	 */
 	safer(failed: Squarer, { cause, errorsInARow }: RunError): Squarer {
 		const { exponent, transformLength: length, slots, coefficients } = failed;
-		if (length === 0) return failed;
+		if (length === 0) return failed.takeRoundOff() === 0 ? failed : new BigIntSquarer(exponent, slots);
 		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT) {
 			return new BigIntSquarer(exponent, slots);
 		}

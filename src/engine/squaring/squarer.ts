@@ -103,7 +103,7 @@ export interface Squarer {
 	sumProducts(sums: readonly Sum[]): void;
 	/**
 	 * Returns and resets the largest rounding error that was measured: the distance of a result from
-	 * an integer, 0 to 0.5. It is 0 for BigInt.
+	 * an integer, 0 to 0.5. It is 0 for BigInt, unless the squarer is damaged.
 	 */
 	takeRoundOff(): number;
 	/** Ends the helper threads, if any. It may be called more than once. */

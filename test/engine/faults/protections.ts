@@ -151,6 +151,13 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		message: /its final residue has changed/,
 		removal: ["proof/verify-proof.ts", "!== expected || !isIntact(final)", "< 0"],
 	},
+	"modulus-of-bigint": {
+		scenario: "PRP of M523",
+		from: WHILE_SQUARING,
+		target: /^BigIntSquarer.modulus/,
+		message: /round-off/,
+		removal: ["squaring/bigint-squarer.ts", "isDamaged ? 0.5 : 0", "0"],
+	},
 	"exponent-of-p-1": {
 		scenario: "first stage of P-1",
 		from: /after StageOne.square$/,
