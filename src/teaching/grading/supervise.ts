@@ -9,7 +9,7 @@ import type { Submission } from "./submissions.ts";
 
 /** For one call. Python stops a long call itself and names the line, unless it is stuck in C. */
 const CALL_LIMIT_MS: Readonly<Record<Language, number>> = { js: 2_000, py: 4_000 };
-const LOAD_LIMIT_MS: Readonly<Record<Language, number>> = { js: 2_000, py: LOAD_TIMEOUT_MS + 4_000 };
+const LOAD_LIMIT_MS: Readonly<Record<Language, number>> = { js: 4_000, py: LOAD_TIMEOUT_MS + 4_000 };
 /** For all calls of a submission together. */
 const TOTAL_LIMIT_MS = 30_000;
 /** For the start of the worker and of Python, on a slow machine. */

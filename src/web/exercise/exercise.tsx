@@ -166,7 +166,7 @@ function Navigation({ task }: { readonly task: Task }) {
 				Challenge
 			</a>
 			<a href="#function=own">Try to stop a rumour</a>
-			<a href="#grade">Grade files</a>
+			<a href="#grade">Grade</a>
 		</nav>
 	);
 }

@@ -24,6 +24,13 @@ export async function gradeInSandbox(submission: Submission | Unreadable): Promi
 	if ("reason" in submission) return failureReport(submission.file, submission.reason);
 	await (locking ??= leaveNetwork());
 	const python = submission.language === "py" ? await (snapshot ??= makeSnapshot()) : null;
+	const report = await gradeInWorker(submission, python);
+	// A browser does not tell processor time, so a busy machine may make any code look endless once.
+	const seemsEndless = report.isError && /never (ends|finishes)/.test(report.title);
+	return seemsEndless ? gradeInWorker(submission, python) : report;
+}
+
+async function gradeInWorker(submission: Submission, python: PythonFiles | null): Promise<Report> {
 	const worker = new InlineWorker();
 	// The student's code can post on the worker's own channel, but has no reference to this one.
 	const { port1, port2 } = new MessageChannel();

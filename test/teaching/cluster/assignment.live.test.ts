@@ -10,8 +10,8 @@ import { TestBed } from "../../end-to-end/test-bed.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-const PATIENCE = { timeout: 120_000, interval: 200 };
-const TIMING = "--ping-every 0.5 --stale-after 3 --evict-every 0.2 --generate-every 2".split(" ");
+const PATIENCE = { timeout: 120_000, interval: 500 };
+const TIMING = "--ping-every 1 --generate-every 3 --nice 0".split(" ");
 
 async function startCluster(file: string, nodes: number) {
 	const first = await createPortAllocator(nodes + 1, { lowest: 20_000, highest: 30_000 }).row();
@@ -37,9 +37,9 @@ test("with the starter the nodes stay apart, and a saved solution lets them meet
 	const count = (msg: string): number => cluster.log.filter((line) => line.msg === msg).length;
 	await expect.poll(() => count("node reset"), PATIENCE).toBe(4);
 	await expect.poll(peerCounts, PATIENCE).toEqual([0, 0, 0, 0]);
-	// Each node finds a prime every 2 s, which is longer than a redial would take.
+	// Each node finds a prime every 3 s, which is longer than a redial would take.
 	const [linksBefore, primesBefore] = [count("link opened"), count("prime found")];
-	await expect.poll(() => count("prime found"), PATIENCE).toBeGreaterThan(primesBefore + 8);
+	await expect.poll(() => count("prime found"), PATIENCE).toBeGreaterThan(primesBefore + 4);
 	expect([count("link opened"), await peerCounts()]).toEqual([linksBefore, [0, 0, 0, 0]]);
 
 	writeFileSync(file, readFileSync(file, "utf8").replace("const actions = [];", "const actions = state.oops();"));

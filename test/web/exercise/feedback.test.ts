@@ -292,3 +292,32 @@ test.each([
 	expect(feedback.tone).not.toBe("done");
 	expect(text).not.toContain("in place of");
 });
+
+test.each([
+	["a term that it must not have", ["ttl: message.ttl - 1", "ttl: message.ttl - 1, msg_id: message.msg_id + 1"], "+ 1"],
+	["a condition that it must not have", ['=== "PRIME"', '=== "PRIME" && message.ttl > 0'], "&& message.ttl > 0"],
+] as const)("a hint removes %s, instead of making it pointless", async (_, mistake, part) => {
+	expect((await tryCode(change(solutionOf("js"), mistake), "js")).text).toContain(`Without \`${part}\``);
+});
+
+test("no hint asks for what is already written", async () => {
+	const { text } = await tryCode(change(solutionOf("js"), [JS_HEAR, `${JS_HEAR}\nactions.pop();`]), "js");
+	expect(text).toMatch(/^Next rule: The sender/);
+	expect(text).not.toContain("One way is to");
+});
+
+test.each([
+	["time.time() * 1000", /stored 1000000000.0 for Robinson/],
+	["True", /stored True/],
+	['__import__("datetime").datetime.now()', /stored .*atetime/],
+	["time.monotonic()", /since the computer started/],
+])("%s is no timestamp for the original's eviction", { tags: "long" }, async (value, says) => {
+	const code = change(solutionOf("py"), [PY_HEAR, `STATE["peers"][msg_forwarder] = ${value}`]);
+	const { outcome, text } = await tryCode(code, "py");
+	expect([(outcome as Result).statuses.alive, text]).toEqual(["fails", expect.stringMatching(says)]);
+});
+
+test("a copy with another msg_id breaks the rule in Python, too", { tags: "long" }, async () => {
+	const { text } = await tryCode(change(solutionOf("py"), ['"data": data', '"data": data, "msg_id": 0']), "py");
+	expect(text).toContain("give the copy msg_id 7, not 0");
+});
