@@ -1,13 +1,21 @@
-// `npm run bench:fleet -- JOBS [MINUTES] [SEED]` runs fleet.ts, and prints how much of the jobs' time
-// was useful, and what the always-on member needed.
+// `npm run bench:fleet -- JOBS [MINUTES] [PROCESSOR_SECONDS]` runs fleet.ts for that many virtual
+// minutes, or until the processor time is used up. It prints how much of the jobs' time was useful,
+// and what the always-on member needed.
 import { runFleet } from "./fleet.ts";
 
-const [jobs = 200, minutes = 35, seed = 1] = process.argv.slice(2).map(Number);
-const { clock, keeper, starts, useful, results, repeated, resultsAtKeeper, links, bytesPerSecond } = runFleet({
-	jobs,
-	minutes,
-	seed,
-});
+const [jobs = 200, minutes = 8, maxCpuSeconds = 600] = process.argv.slice(2).map(Number);
+
+function cpuSeconds(): number {
+	const { user, system } = process.cpuUsage();
+	return Math.round((user + system) / 1e6);
+}
+
+function isOutOfTime(virtualMs: number): boolean {
+	if (virtualMs % 10_000 === 0) console.error(`${virtualMs / 1_000} virtual seconds after ${cpuSeconds()} s`);
+	return cpuSeconds() >= maxCpuSeconds;
+}
+
+const { clock, keeper, bytesPerSecond, ...fleet } = runFleet({ jobs, minutes, seed: 1, isOutOfTime });
 
 function heapBytes(): number {
 	// Pending events may refer to a core that has ended.
@@ -27,9 +35,9 @@ function coreBytes(): number {
 }
 
 const kb = (bytes: number): string => (bytes / 1_000).toFixed(1);
-const { user, system } = process.cpuUsage();
-console.log(`${jobs} jobs, ${minutes} virtual minutes, ${starts} starts: ${(100 * useful).toFixed(1)} % useful`);
-console.log(`${results} results, ${repeated} tests repeated; the always-on member has ${resultsAtKeeper}`);
-console.log(`its links: ${links}; the memory of its core: ${kb(coreBytes())} kB`);
+const useful = `${(100 * fleet.useful).toFixed(1)} % useful`;
+console.log(`${jobs} jobs, ${(fleet.seconds / 60).toFixed(1)} virtual minutes, ${fleet.starts} starts: ${useful}`);
+console.log(`${fleet.results} results, ${fleet.repeated} repeated; the always-on member has ${fleet.resultsAtKeeper}`);
+console.log(`its links: ${fleet.links}; the memory of its core: ${kb(coreBytes())} kB`);
 console.log(`its traffic: ${kb(bytesPerSecond.other)} kB/s, and ${kb(bytesPerSecond.proofs)} kB/s of proofs`);
-console.log(`processor time: ${Math.round((user + system) / 1e6)} s`);
+console.log(`processor time: ${cpuSeconds()} s`);

@@ -13,13 +13,15 @@ export interface FleetSize {
 	readonly jobs: number;
 	readonly minutes: number;
 	readonly seed: number;
+	/** Called after each virtual second. Returns true to end the run early. */
+	readonly isOutOfTime?: (virtualMs: number) => boolean;
 }
 
 const MINUTE_MS = 60_000;
-const TEST_SECONDS = 12 * 60;
+const TEST_SECONDS = 5 * 60;
 /** The shortest and the longest time, in minutes. */
-const RUN = [1, 6] as const;
-const QUEUE = [0.25, 1.5] as const;
+const RUN = [1.5, 4.5] as const;
+const QUEUE = [0.25, 1] as const;
 /** This share of the runs ends with a host that fails without a word. */
 const CRASH_SHARE = 1 / 20;
 const KEEPER_PORT = 5_001;
@@ -94,7 +96,7 @@ class Job {
 	}
 }
 
-export function runFleet({ jobs: count, minutes, seed }: FleetSize) {
+export function runFleet({ jobs: count, minutes, seed, isOutOfTime = () => false }: FleetSize) {
 	const clock = new Clock();
 	const random = new SeededRandom(seed);
 	const connections = Object.assign(new Connections(clock, random, true), { maxLinks: MAX_MEMBER_LINKS });
@@ -115,8 +117,9 @@ export function runFleet({ jobs: count, minutes, seed }: FleetSize) {
 		});
 	};
 	keeper.up();
-	for (const job of jobs) clock.after(random.between(0, 10_000), () => run(job));
-	clock.runUntil(minutes * MINUTE_MS);
+	for (const job of jobs) clock.after(random.between(0, MINUTE_MS), () => run(job));
+	while (clock.now < minutes * MINUTE_MS && !isOutOfTime(clock.now)) clock.runUntil(clock.now + 1_000);
+	const seconds = clock.now / 1_000;
 
 	// The jobs vanish, so that the always-on member keeps its links for a measurement of its memory.
 	isOver = true;
@@ -128,6 +131,7 @@ export function runFleet({ jobs: count, minutes, seed }: FleetSize) {
 	const results = [...new Set(finished)];
 	return {
 		clock,
+		seconds,
 		keeper,
 		starts: jobs.reduce((sum, { starts }) => sum + starts, 0),
 		useful: usefulMs(jobs) / jobs.reduce((sum, { allottedMs }) => sum + allottedMs, 0),
@@ -135,7 +139,7 @@ export function runFleet({ jobs: count, minutes, seed }: FleetSize) {
 		repeated: finished.length - results.length,
 		resultsAtKeeper: results.filter((exponent) => knowledge.records(exponent).length > 0).length,
 		links,
-		bytesPerSecond: { proofs: traffic.proofs / (60 * minutes), other: traffic.other / (60 * minutes) },
+		bytesPerSecond: { proofs: traffic.proofs / seconds, other: traffic.other / seconds },
 	};
 }
 
