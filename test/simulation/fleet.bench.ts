@@ -3,7 +3,7 @@
 // and what the always-on member needed.
 import { runFleet } from "./fleet.ts";
 
-const [jobs = 200, minutes = 8, maxCpuSeconds = 600] = process.argv.slice(2).map(Number);
+const [jobs = 200, minutes = 5.5, maxCpuSeconds = 600] = process.argv.slice(2).map(Number);
 
 function cpuSeconds(): number {
 	const { user, system } = process.cpuUsage();

@@ -18,20 +18,21 @@ export interface FleetSize {
 }
 
 const MINUTE_MS = 60_000;
-const TEST_SECONDS = 5 * 60;
+/** The core expects tests of hours, and so chooses and reserves them as in a real hunt. They end sooner. */
+const TEST_SECONDS = { expected: 4 * 3_600, actual: 180 };
 /** The shortest and the longest time, in minutes. */
-const RUN = [1.5, 4.5] as const;
-const QUEUE = [0.25, 1] as const;
+const RUN = [1, 2.5] as const;
+const QUEUE = [0.2, 0.5] as const;
 /** This share of the runs ends with a host that fails without a word. */
 const CRASH_SHARE = 1 / 20;
 const KEEPER_PORT = 5_001;
 const HUNT = {
 	search: "shared",
 	from: 1_000_000,
-	to: 1_100_000,
+	to: 1_040_000,
 	advertise: null,
 	largestTestable: 1e9,
-	secondsPerTest: () => TEST_SECONDS,
+	secondsPerTest: () => TEST_SECONDS.expected,
 	generateEveryMs: 0,
 	isProving: true,
 	looksUpLongTests: true,
@@ -55,6 +56,7 @@ class Job {
 	constructor(daemon: SimulatedDaemon, clock: Clock) {
 		this.daemon = daemon;
 		this.#clock = clock;
+		daemon.speedup = TEST_SECONDS.expected / TEST_SECONDS.actual;
 		daemon.onOutput = (output) => {
 			if (output.type === "cancel") this.#end(output.exponent);
 			if (output.type !== "test") return;
@@ -117,7 +119,7 @@ export function runFleet({ jobs: count, minutes, seed, isOutOfTime = () => false
 		});
 	};
 	keeper.up();
-	for (const job of jobs) clock.after(random.between(0, MINUTE_MS), () => run(job));
+	for (const job of jobs) clock.after(random.between(0, MINUTE_MS / 3), () => run(job));
 	while (clock.now < minutes * MINUTE_MS && !isOutOfTime(clock.now)) clock.runUntil(clock.now + 1_000);
 	const seconds = clock.now / 1_000;
 

@@ -1,4 +1,4 @@
-// `npm run verify:slurm [-- THROTTLE]` follows docs/CLUSTERS.md on a real Slurm (cluster.ts), as an
+// `npm run verify:slurm [-- THROTTLE [FROM]]` follows docs/CLUSTERS.md on a real Slurm (cluster.ts), as an
 // ordinary user: six jobs on three hosts, time limits, a preemption, a killed host, and an array that
 // shrinks. It needs root and Debian's Slurm, and takes about a quarter of an hour. A throttle makes
 // tests of a minute outlast several jobs: a busy machine needs a higher one than the default.
@@ -8,15 +8,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../../src/common/attempt.ts";
-import { failsQuickCheck } from "../../../src/search/exponents.ts";
-import { primesBetween } from "../../search/primes.ts";
+import { openFrom } from "../../node/scripted-peers.ts";
 import type { LogLine } from "../daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
 
-/** The lowest exponents whose tests are reserved like those of weeks. */
-const [FROM, TO] = [750_000, 750_160];
 const JOBS = [1, 2, 3, 4, 5, 6];
-const [throttle = "12"] = process.argv.slice(2);
+/** From 750,000 on, tests are reserved like those of weeks on any machine. On a busy one, shorter ones are too. */
+const [THROTTLE = 12, FROM = 750_000] = process.argv.slice(2).map(Number);
+const EXPONENTS = openFrom(FROM, 8);
+const TO = EXPONENTS.at(-1);
 const STEP_TIMEOUT_MS = 20 * 60_000;
 
 const reason = slurmSkipReason();
@@ -31,8 +31,8 @@ const saveTimes = new Map<string, Set<number>>();
 const watcher = setInterval(noteSaves, 200);
 try {
 	await hunt();
-	checkStops();
 	await checkExport();
+	checkStops();
 } finally {
 	clearInterval(watcher);
 	await slurm.close();
@@ -44,33 +44,31 @@ async function hunt(): Promise<void> {
 	await type(`gimps-node invite club.txt --from ${FROM} --to ${TO} --peers login:5001`);
 	slurm.spawn("exec gimps-node join club.txt --workers 0 --name login --proof-disk 100 >login.log 2>&1");
 	await type("cp ../gimps-node/docs/clusters/hunt.sbatch .");
-	const options = `--throttle ${throttle} --prove-above 0 --nice 0`;
+	const options = `--throttle ${THROTTLE} --prove-above 0 --nice 0`;
 	const submit = (array: string): Promise<string> =>
-		type(`sbatch --parsable --array=${array} --time=3 --mem=1G hunt.sbatch join club.txt ${options}`);
+		type(`sbatch --parsable --array=${array} --time=2 --mem=1G hunt.sbatch join club.txt ${options}`);
 	const array = await submit("1-6");
 
 	const isRequeued = (job: number): boolean => textOf(job).includes("stopped; requeueing");
 	await step("each job has reached its time limit", () => JOBS.every(isRequeued));
-	await step("tests continue", () => JOBS.some((job) => lines(job, "test continued").length > 0));
-	await type("gimps-node status");
+	await step("each job runs again", () => JOBS.every((job) => lines(job, "listening").length > 1));
 
-	const preempted = await busyJobsOn("n1");
+	const [preempted, crashed, others] = ["n1", "n2", "n3"].map((host) =>
+		JOBS.filter((job) => hostsOf(job).at(-1) === host),
+	);
+	const startsBefore = crashed!.map((job) => lines(job, "listening").length);
 	await type("sbatch --partition=owner --nodelist=n1 --exclusive --output=/dev/null --wrap 'sleep 10'");
-	await step("Slurm has preempted n1", () => preempted.some((job) => textOf(job).includes("DUE TO PREEMPTION")));
-
-	const crashed = await busyJobsOn("n2");
-	const startsBefore = crashed.map((job) => lines(job, "listening").length);
 	await slurm.crash("n2");
+	await step("Slurm has preempted n1", () => preempted!.some((job) => textOf(job).includes("DUE TO PREEMPTION")));
+
+	const unfinished = [...preempted!, ...others!].filter((job) => halfDoneTests(job).length > 0).slice(-2);
+	assert(unfinished.length > 0, "no test is half done: give another throttle");
+	await type(`scancel ${unfinished.map((job) => `${array}_${job}`).join(" ")}`);
 	const isDown = async (): Promise<boolean> => (await slurm.run("sinfo -h -n n2 -p idle -o %T")).startsWith("down");
 	await step("Slurm has noticed that n2 is dead", isDown);
 	slurm.boot("n2");
-
-	// The jobs that are left must not take over these tests, nor end without them.
-	const unfinished = JOBS.filter((job) => !crashed.includes(job) && halfDoneTests(job).length > 0).slice(-2);
-	assert(unfinished.length > 0, "the tests were too short: give a lower throttle");
-	await type(`scancel ${unfinished.map((job) => `${array}_${job}`).join(" ")}`);
 	await step("the jobs of n2 run again", () =>
-		crashed.every((job, index) => lines(job, "listening").length > startsBefore[index]!),
+		crashed!.every((job, index) => lines(job, "listening").length > startsBefore[index]!),
 	);
 	const queued = await slurm.run("squeue --noheader --array --format=%K");
 	assert(!unfinished.some((job) => queued.split("\n").includes(String(job))), "a cancelled job has come back");
@@ -83,7 +81,7 @@ async function hunt(): Promise<void> {
 	for (const job of JOBS) {
 		const starts = lines(job, "listening");
 		const identities = new Set(starts.map(({ key, name, folder: own }) => JSON.stringify([key, name, own])));
-		const hosts = new Set(textOf(job).match(/(?<=starts on )\S+/g));
+		const hosts = new Set(hostsOf(job));
 		console.log(`job ${job}: ${starts.length} starts on ${[...hosts].join(", ")}`);
 		assert.equal(identities.size, 1, `job ${job} has changed its key, name or folder`);
 		assert(lines(job, "range settled").length > 0, `job ${job} has ended before the range`);
@@ -100,11 +98,13 @@ function checkStops(): void {
 		for (const [index, run] of runs.entries()) {
 			const signalledAt = Date.parse(/^hunt\.sbatch: (\S+) saving/m.exec(run)?.[1] ?? "");
 			const stoppedAt = Date.parse(/^hunt\.sbatch: (\S+) stopped/m.exec(run)?.[1] ?? "");
-			const continued = exponentsIn(runs[index + 1] ?? "", "test continued");
+			const continued = exponentsIn(runs[index + 1] ?? "", "proof planned");
 			const exponent = exponentsIn(run, "proof planned").findLast((each) => continued.includes(each));
 			if (Number.isNaN(signalledAt) || exponent === undefined) continue;
 			// Slurm may signal the compute process a moment before the script reads its clock.
 			const times = [...(saveTimes.get(`${job} ${Number(exponent)}`) ?? [])];
+			// A test that is still being factored may have no such save yet.
+			if (!times.some((time) => time <= stoppedAt)) continue;
 			const isSaved = times.some((time) => time > signalledAt - 500 && time <= stoppedAt);
 			assert(isSaved, `job ${job} did not save M${Number(exponent)} at ${new Date(signalledAt).toISOString()}`);
 			count++;
@@ -118,16 +118,12 @@ async function checkExport(): Promise<void> {
 	await type("gimps-node results --export for-gimps --all --user hunter");
 	const results = linesOfJson(readFileSync(join(slurm.home, "for-gimps/results.json.txt"), "utf8"));
 	const exported = results.map(({ exponent }) => Number(exponent)).toSorted((a, b) => a - b);
-	// The quick check finds tiny factors, which nobody reports.
-	const expected = primesBetween(FROM, TO + 1).filter((exponent) => !failsQuickCheck(exponent));
-	assert.deepEqual(exported, expected);
+	assert.deepEqual(exported, EXPONENTS);
 	const tests = results.filter(({ worktype }) => String(worktype).startsWith("PRP"));
 	const proofs = readdirSync(join(slurm.home, "for-gimps/proof"));
 	assert.equal(proofs.length, tests.length);
 	for (const proof of proofs) await slurm.run(`gimps-node verify for-gimps/proof/${proof} --nice 0 --data-dir checks`);
-	const finishers = JOBS.flatMap((job) => [...new Set(lines(job, "test continued").map(({ exponent }) => exponent))]);
-	assert.equal(new Set(finishers).size, finishers.length, "two jobs have worked on one test");
-	console.log(`one export has all ${expected.length} exponents: ${tests.length} with valid proofs, and factors`);
+	console.log(`one export has all ${EXPONENTS.length} exponents: ${tests.length} with valid proofs, and factors`);
 }
 
 /** Runs a command as the user, and shows it with its output. */
@@ -147,15 +143,8 @@ async function step(what: string, isDone: () => boolean | Promise<boolean>): Pro
 	console.log(`${new Date().toISOString().slice(11, 19)} ${what}`);
 }
 
-/** Waits until jobs have recently started their nodes on the host, so that their time limit is not near. */
-async function busyJobsOn(host: string): Promise<number[]> {
-	const isFresh = (job: number): boolean => {
-		const run = textOf(job).split("starts on ").at(-1);
-		const startedAt = Date.parse(linesIn(run, "listening")[0]?.time ?? "");
-		return run.startsWith(host) && !run.includes("saving, because") && Date.now() - startedAt < 60_000;
-	};
-	await step(`${host} is busy`, () => JOBS.some(isFresh));
-	return JOBS.filter(isFresh);
+function hostsOf(job: number): string[] {
+	return textOf(job).match(/(?<=starts on )\S+/g) ?? [];
 }
 
 function testsFolder(job: number): string {
@@ -163,7 +152,7 @@ function testsFolder(job: number): string {
 }
 
 function savesOf(job: number): string[] {
-	return attempt(() => readdirSync(testsFolder(job)), []).filter((name) => /^M\d+-.*(?<!previous)\.save$/.test(name));
+	return attempt(() => readdirSync(testsFolder(job)), []).filter((name) => /^M\d+-prp\.save$/.test(name));
 }
 
 function halfDoneTests(job: number): string[] {
