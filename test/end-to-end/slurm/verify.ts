@@ -99,8 +99,9 @@ function checkStops(): void {
 			const signalledAt = Date.parse(/^hunt\.sbatch: (\S+) saving/m.exec(run)?.[1] ?? "");
 			const stoppedAt = Date.parse(/^hunt\.sbatch: (\S+) stopped/m.exec(run)?.[1] ?? "");
 			const continued = exponentsIn(runs[index + 1] ?? "", "proof planned");
-			const exponent = exponentsIn(run, "proof planned").findLast((each) => continued.includes(each));
-			if (Number.isNaN(signalledAt) || exponent === undefined) continue;
+			const givenUp = exponentsIn(run, "test given up");
+			const exponent = exponentsIn(run, "proof planned").find((each) => !givenUp.includes(each));
+			if (Number.isNaN(signalledAt) || !continued.includes(exponent)) continue;
 			// Slurm may signal the compute process a moment before the script reads its clock.
 			const times = [...(saveTimes.get(`${job} ${Number(exponent)}`) ?? [])];
 			// A test that is still being factored may have no such save yet.
