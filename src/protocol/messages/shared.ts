@@ -119,7 +119,7 @@ export interface Batch {
 
 /**
  * The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C
- * (finders), N (name), and those of search/notices.ts.
+ * (finders), N (name), S (status), and those of search/notices.ts.
  */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
