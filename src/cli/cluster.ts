@@ -67,7 +67,11 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 			),
 	handler: async (parsed, argv) => {
 		const { nodes, searchers } = parsed;
-		const config = searchers === null ? parsed : { ...parsed, listeners: Math.max(0, nodes - searchers) };
+		const listeners = searchers === null ? parsed.listeners : Math.max(0, nodes - searchers);
+		// The nodes of an assignment learn of each other only from new primes. At the lowest priority,
+		// a busy machine would delay those by many seconds.
+		const nice = parsed.respond === null || parsed.given.has("nice") ? parsed.nice : 0;
+		const config = { ...parsed, listeners, nice };
 		checkCluster(config);
 		if (config.visitors !== null && nodeCommand(argv).length > 0) {
 			throw new UsageError("--visitors needs this program's own nodes: leave out -- COMMAND, or use gimps-node class");
@@ -86,7 +90,8 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		if (nodeOptions.get("workers") === "all") {
 			nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
 		}
-		const assignmentOptions = config.respond === null ? {} : prepareAssignment(config.respond);
+		const assignmentOptions =
+			config.respond === null ? {} : { ...prepareAssignment(config.respond), nice: String(nice) };
 		for (const [name, text] of Object.entries<string>(assignmentOptions)) nodeOptions.set(name, text);
 		await runCluster(config, nodeOptions, nodeCommand(argv));
 	},

@@ -33,7 +33,8 @@ export async function judgeFiles(
 	try {
 		for (const submission of submissions) {
 			if (showsProgress) process.stderr.write(`\r${reports.length} of ${submissions.length} `);
-			reports.push(await grader.grade(submission, isDetailed));
+			const report = await grader.grade(submission);
+			reports.push(isDetailed ? await grader.withHints(submission, report) : report);
 		}
 	} catch (error) {
 		throw error instanceof GradingError ? new CommandError(error.message) : error;

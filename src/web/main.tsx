@@ -57,7 +57,9 @@ function App() {
 			<header class="top">
 				<b>gimps-node</b>
 				<Health />
-				{visitorsUrl !== undefined && !isClass && view !== "overview" && <PhoneInvitation url={visitorsUrl} />}
+				{visitorsUrl !== undefined && !isClass && assignment == null && view !== "overview" && (
+					<PhoneInvitation url={visitorsUrl} />
+				)}
 				<nav aria-label="Views">
 					{Object.entries(hunter === null ? VIEW_TITLES : HUNTER_VIEW_TITLES).map(([name, title]) => (
 						<a key={name} href={`#${name}`} aria-current={name === view ? "page" : undefined}>

@@ -11,6 +11,7 @@ import { starterOf } from "../exercise/functions.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES } from "../exercise/rules.ts";
 import { readSubmissionFile } from "../grading/disk-submissions.ts";
 import { failureReport, headingOf, type Report, verdictOf } from "../grading/report.ts";
+import type { Submission, Unreadable } from "../grading/submissions.ts";
 import { GradingError } from "../grading/supervise.ts";
 import { ThreadGrader } from "../grading/thread-grader.ts";
 import type { RespondReport } from "../respond/assignment-node.ts";
@@ -74,17 +75,27 @@ export class Assignment {
 			const version = JSON.stringify(submission);
 			if (version !== checked) {
 				checked = version;
-				this.report = null;
-				this.#cluster.notify();
-				this.report = await this.#grader.grade(submission, /* wantsHints */ true).catch((error: unknown) => {
-					if (!(error instanceof GradingError)) throw error;
-					return failureReport(this.file, error.message);
-				});
-				this.#cluster.notify();
-				this.onReport(this.report);
+				await this.#check(submission);
 			}
 			await sleep(WATCH_INTERVAL_MS, undefined, { ref: false });
 		}
+	}
+
+	async #check(submission: Submission | Unreadable): Promise<void> {
+		const show = (report: Report | null): void => {
+			this.report = report;
+			this.#cluster.notify();
+		};
+		show(null);
+		try {
+			const report = await this.#grader.grade(submission);
+			show(report);
+			show(await this.#grader.withHints(submission, report));
+		} catch (error) {
+			if (!(error instanceof GradingError)) throw error;
+			show(this.report ?? failureReport(this.file, error.message));
+		}
+		this.onReport(this.report!);
 	}
 
 	onNodeReport(node: number, report: RespondReport): void {

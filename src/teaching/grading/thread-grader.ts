@@ -18,7 +18,20 @@ export class ThreadGrader {
 	#pythonThread: Worker | undefined;
 
 	/** One call at a time. Rejects with a GradingError. */
-	async grade(submission: Submission | Unreadable, wantsHints: boolean): Promise<Report> {
+	grade(submission: Submission | Unreadable): Promise<Report> {
+		return this.#run(submission, /* wantsHints */ false);
+	}
+
+	/**
+	 * Hints come from experiments on changed copies of the code, which are slow and may hang. So they
+	 * get a run of their own, which cannot change the verdict.
+	 */
+	async withHints(submission: Submission | Unreadable, report: Report): Promise<Report> {
+		if (!Object.values(report.statuses).includes("fails")) return report;
+		return { ...report, hints: (await this.#run(submission, /* wantsHints */ true)).hints };
+	}
+
+	async #run(submission: Submission | Unreadable, wantsHints: boolean): Promise<Report> {
 		if ("reason" in submission) return failureReport(submission.file, submission.reason);
 		const isPython = submission.language === "py";
 		const thread = (isPython ? this.#pythonThread : undefined) ?? startThread();

@@ -47,7 +47,7 @@ test("with the starter the nodes stay apart, and a saved solution lets them meet
 	await expect
 		.poll(assignment, PATIENCE)
 		.toMatchObject({ report: { heading: expect.stringContaining(at) }, errors: [{ at }] });
-	expect(cluster.stderr).toContain(`${at}: state.oops is not a function`);
+	await expect.poll(() => cluster.stderr, PATIENCE).toContain(`${at}: state.oops is not a function`);
 
 	writeFileSync(file, solutionOf("js"));
 	await expect.poll(peerCounts, PATIENCE).toEqual(ids.map(() => 3));
