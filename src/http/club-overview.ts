@@ -34,8 +34,9 @@ export function clubSummary(state: ShownState, now: number | null) {
 	if (left !== null) facts.push({ label: "Expected end", text: describeEnd(state, now) });
 	facts.push(unreportedFact(state));
 	const notes: string[] = [];
-	if (unverified > 0)
+	if (unverified > 0) {
 		notes.push(`For ${formatCount(unverified)} of the results, this node has only the word of others.`);
+	}
 	if (listed !== null) notes.push(`Imported lists: ${listed}.`);
 	return { title: `Exponents ${describeRange(state.search)}`, share: shareDone(done, left), facts, notes };
 }
