@@ -45,7 +45,6 @@ async function withNode<Result>(clone: string, use: (pid: number, port: number) 
 	const node = new DaemonProcess(["--port", String(port), "--workers", "0"], {
 		program,
 		cwd,
-		tied: false,
 		env: { GIMPS_NODE_NICE: undefined },
 	});
 	try {
