@@ -1,6 +1,7 @@
 // `gimps-node results --export`: writes the results that a node computed itself, with their proofs,
 // into a folder for GIMPS; with --all, those of the other members too. With --primenet it also has
 // AutoPrimeNet upload that folder.
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { path } from "../config/values.ts";
@@ -11,6 +12,7 @@ import { noteExported } from "../gimps/exported-list.ts";
 import { notAccepted, REJECTED_FILE, uploadFrom, uploadState } from "../gimps/upload-state.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
+import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
 import { largestFirst } from "../storage/merged-reader.ts";
 import { sanitize } from "../common/printable-name.ts";
 import { computerOf, MembersExport } from "./export/members-export.ts";
@@ -64,7 +66,11 @@ export async function exportForGimps(
 		throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
 	}
 	const credit = creditFor(config, log);
+	let lock: FolderLock | undefined;
 	try {
+		mkdirSync(folder, { recursive: true });
+		// Two exports at once would add the same results, and upload them twice.
+		lock = await lockFolder(join(folder, DATA_DIR, "export"), { protects: folder });
 		// The other members' results come from a hunt's always-on member, or else from the largest database.
 		const isJob = (each: string): number => Number(lastJobIn(each) !== undefined);
 		const [nodeFolder = "", ...siblings] = largestFirst(nodeFolders).toSorted((a, b) => isJob(a) - isJob(b));
@@ -84,6 +90,8 @@ export async function exportForGimps(
 	} catch (error) {
 		if (!isSystemError(error)) throw error;
 		throw new CommandError(`--export: ${explainFileError(error)}`);
+	} finally {
+		lock?.release();
 	}
 }
 
