@@ -8,7 +8,7 @@ import { descendants } from "./process-tree.ts";
 import { diskSkipReason } from "./small-disk.ts";
 
 /** Debian installs the library in /usr/lib/MACHINE/faketime. */
-const FAKETIME = (existsSync("/usr/lib") ? readdirSync("/usr/lib") : [])
+export const FAKETIME = (existsSync("/usr/lib") ? readdirSync("/usr/lib") : [])
 	.map((name) => `/usr/lib/${name}/faketime/libfaketime.so.1`)
 	.find((path) => existsSync(path));
 
