@@ -1,6 +1,6 @@
 // `results --export --all`: one member reports the results of a whole club.
 import { hash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { WireRecord } from "../../src/search/record.ts";
@@ -55,9 +55,11 @@ test("an export has the running node fetch the proofs that it lacks", async () =
 	const range = ["--from", "9700", "--to", "9800", "--prove-above", "0", "--name=Dan"];
 	const dan = await bed.node([...range, "--workers", "1"]);
 	await dan.logged("range settled");
-	// With --quiet a node fetches no proofs of its own accord.
-	const anna = await bed.node([...range, "--data-dir", annaDir, "--quiet", `--peers=${dan.port}`]);
+	const anna = await bed.node([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
 	await anna.logged("range settled");
+	const stored = join(annaDir, `node-${anna.port}`, "proofs");
+	await expect.poll(() => proofsIn(stored).length).toBe((await dan.state()).search.settled.tested);
+	for (const name of proofsIn(stored)) rmSync(join(stored, name));
 	const { hunt } = await anna.state();
 	expect(hunt!.unreported).toBeGreaterThan(0);
 	expect(await exportTo(out, annaDir, "--all")).not.toContain("left out");
