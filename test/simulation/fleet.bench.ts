@@ -15,29 +15,12 @@ function isOutOfTime(virtualMs: number): boolean {
 	return cpuSeconds() >= maxCpuSeconds;
 }
 
-const { clock, keeper, bytesPerSecond, ...fleet } = runFleet({ jobs, minutes, seed: 1, isOutOfTime });
-
-function heapBytes(): number {
-	// Pending events may refer to a core that has ended.
-	clock.runUntil(clock.now + 2_000);
-	gc!();
-	const { heapUsed, arrayBuffers } = process.memoryUsage();
-	return heapUsed + arrayBuffers;
-}
-
-/** What a restart as a node without a shared search frees. */
-function coreBytes(): number {
-	const before = heapBytes();
-	keeper.down(false);
-	keeper.options = { ...keeper.options, search: "alone" };
-	keeper.up();
-	return before - heapBytes();
-}
+const { bytesPerSecond, ...fleet } = runFleet({ jobs, minutes, seed: 1, isOutOfTime });
 
 const kb = (bytes: number): string => (bytes / 1_000).toFixed(1);
 const useful = `${(100 * fleet.useful).toFixed(1)} % useful`;
 console.log(`${jobs} jobs, ${(fleet.seconds / 60).toFixed(1)} virtual minutes, ${fleet.starts} starts: ${useful}`);
 console.log(`${fleet.results} results, ${fleet.repeated} repeated; the always-on member has ${fleet.resultsAtKeeper}`);
-console.log(`its links: ${fleet.links}; the memory of its core: ${kb(coreBytes())} kB`);
+console.log(`its links: ${fleet.links}`);
 console.log(`its traffic: ${kb(bytesPerSecond.other)} kB/s, and ${kb(bytesPerSecond.proofs)} kB/s of proofs`);
 console.log(`processor time: ${cpuSeconds()} s`);

@@ -109,9 +109,7 @@ export function runFleet({ jobs: count, minutes, seed, isOutOfTime = () => false
 		const options = { ...HUNT, id: KEEPER_PORT + 1 + index, peers: [`127.0.0.1:${KEEPER_PORT}`] };
 		return new Job(new SimulatedDaemon(options, simulation), clock);
 	});
-	let isOver = false;
 	const run = (job: Job): void => {
-		if (isOver) return;
 		job.start();
 		clock.after(MINUTE_MS * random.between(...RUN), () => {
 			job.stop({ isCrash: random.happens(CRASH_SHARE) });
@@ -123,18 +121,13 @@ export function runFleet({ jobs: count, minutes, seed, isOutOfTime = () => false
 	while (clock.now < minutes * MINUTE_MS && !isOutOfTime(clock.now)) clock.runUntil(clock.now + 1_000);
 	const seconds = clock.now / 1_000;
 
-	// The jobs vanish, so that the always-on member keeps its links for a measurement of its memory.
-	isOver = true;
 	for (const job of jobs) job.closeAccount({ isCrash: false });
-	for (const job of jobs) job.daemon.down(false);
 	const links = keeper.openLinks;
 	const finished = jobs.flatMap((job) => [...job.finished]);
 	const { knowledge } = keeper.core.shared!.evidence;
 	const results = [...new Set(finished)];
 	return {
-		clock,
 		seconds,
-		keeper,
 		starts: jobs.reduce((sum, { starts }) => sum + starts, 0),
 		useful: usefulMs(jobs) / jobs.reduce((sum, { allottedMs }) => sum + allottedMs, 0),
 		results: results.length,
