@@ -5,6 +5,7 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { SaveStore } from "../../src/engine/saves/saves.ts";
+import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { STEADY_SEARCH } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 import { TestBed } from "./test-bed.ts";
@@ -97,7 +98,8 @@ test("a proof survives a crash that loses the record of its result", async () =>
 	}
 });
 
-test("a node finds out that a long test had a wrong result, and continues with a new key", async () => {
+/** Starts three nodes, of which the first has a wrong result, and waits until that one finds out. */
+async function provokeMistake(earlierMistakes: number) {
 	const [port, folder] = [await freePorts(3), bed.folder()];
 	// No factor ends its test.
 	const exponent = 10_061;
@@ -115,16 +117,37 @@ test("a node finds out that a long test had a wrong result, and continues with a
 			await start(index, exponent, exponent, ["--exit-when-done"])
 		).ended;
 	}
+	if (earlierMistakes > 0) await addMistakes(join(folder, `node-${port}`), earlierMistakes);
 	const faulty = await start(0, 10_100, 10_600, []);
 	const others = await Promise.all([1, 2].map((index) => start(index, 10_100, 10_600, ["--peers", String(port)])));
 	const { key } = await faulty.logged("listening");
 	const mistake = await faulty.logged("own mistake", { exponent });
 	expect(mistake).toMatchObject({ level: "error", key, hint: expect.stringContaining("torture") });
+	return { faulty, others, key };
+}
+
+test("a node finds out that a long test had a wrong result, and continues with a new key", async () => {
+	const { faulty, others, key } = await provokeMistake(0);
 	await until("it has a new key", () => faulty.log.some((line) => line.msg === "listening" && line["key"] !== key));
 	for (const node of [faulty, ...others]) {
 		expect(node.log.filter((line) => line["fault"] === "false-residue" && line["key"] !== key)).toEqual([]);
 	}
 });
+
+test("a node stops searching at its third wrong result, and its status says so", async () => {
+	const { faulty } = await provokeMistake(2);
+	await faulty.logged("search abandoned");
+	expect((await faulty.state()).hunt!.warnings).toContainEqual(expect.stringContaining("The search has stopped"));
+});
+
+/** As if the node had made them today, with earlier keys. */
+async function addMistakes(folder: string, count: number): Promise<void> {
+	const database = await openNodeDatabase({ folder, onReport: expect.unreachable, hasThread: false });
+	const mistakes = Array.from({ length: count }, (_, i) => ({ key: `${i}`.padEnd(43, "A"), at: Date.now() }));
+	const empty = { tests: [], lostShare: 0, checks: [], disputes: [] };
+	await database.write({ agenda: { ...empty, ...database.restored.agenda, mistakes } });
+	await database.close();
+}
 
 /** The last save of a Lucas-Lehmer test that took 100 s and has a wrong result. */
 async function writeWrongSave(folder: string, exponent: number): Promise<void> {

@@ -33,7 +33,7 @@ async function prepare() {
 		expect((await started.ended).code, started.stderr).toBe(0);
 		return args[0] === "resume" ? started.stderr : started.stdout;
 	};
-	return { standIn, dataDir, command, start: () => bed.node([...options, ...RANGE]) };
+	return { standIn, dataDir, command, start: (args = RANGE) => bed.node([...options, ...args]) };
 }
 
 it("a test survives a pause and two kills, and is exported in the program's name", async ({ skip }) => {
@@ -104,6 +104,16 @@ it("resume tries a paused program, and a result waits until its proof can be sto
 	mkdirSync(proofs);
 	await node.logged("second run agrees", { exponent: PRIME });
 	expect(standIn.events.filter((event) => event === `began ${PRIME}`)).toHaveLength(1);
+});
+
+it("warns when the proofs of a program exceed --proof-disk", async () => {
+	const { start } = await prepare();
+	// Room for one test, or for the proofs of a few.
+	const node = await start(["--from", "9950", "--to", "10600", "--proof-disk", "0.000008"]);
+	await node.logged("proofs over limit");
+	await expect
+		.poll(async () => (await node.state()).hunt!.warnings, { timeout: 60_000 })
+		.toContainEqual(expect.stringContaining("exceeded --proof-disk"));
 });
 
 function joinWith(additions: object, args: readonly string[]) {
