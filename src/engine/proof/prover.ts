@@ -9,6 +9,7 @@ import { existsSync } from "node:fs";
 import { copyFile, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
 	NotAProofError,
@@ -67,7 +68,7 @@ interface Claim {
 }
 
 export class Prover {
-	readonly #exponent: number;
+	readonly #givenExponent: number;
 	readonly #options: ProofOptions;
 	readonly #context: WorkContext & { readonly dataDir: string };
 	readonly #folder: string;
@@ -77,7 +78,7 @@ export class Prover {
 	#recomputedCount = 0;
 
 	constructor(exponent: number, options: ProofOptions, context: WorkContext & { readonly dataDir: string }) {
-		this.#exponent = exponent;
+		this.#givenExponent = exponent;
 		this.#options = options;
 		this.#context = context;
 		this.#folder = residueFolder(context.dataDir, exponent);
@@ -147,6 +148,12 @@ export class Prover {
 				retryMs *= 2;
 			}
 		}
+	}
+
+	/** The folder's name has a second copy. With a changed exponent, a repair could compute for months. */
+	get #exponent(): number {
+		if (residueFolder(this.#context.dataDir, this.#givenExponent) === this.#folder) return this.#givenExponent;
+		throw new DamagedStateError("the exponent of the proof has changed in memory");
 	}
 
 	#openStore(resumedAt: number): ResidueStore {
