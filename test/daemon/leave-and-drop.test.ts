@@ -32,7 +32,7 @@ function startClub(options: Partial<SharedNetworkOptions> = {}) {
 it("a dropped test is released to the others, and its node takes another", () => {
 	const { network, ada, bob, exponent, explain } = startClub();
 	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  this node has begun to test it`);
-	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  reserved by Ada, who last reported 0.00 %`);
+	expect(explain(bob)).toMatch(/no accepted result; {2}reserved by Ada, who last reported 0.00 %; that expires on /);
 	ada.feed({ type: "drop-test", exponent, isDropped: true });
 	network.run(60_000);
 	expect(explain(bob)).not.toContain("reserved by");

@@ -65,12 +65,8 @@ describe("the quick check", () => {
 		for (const exponent of [67, 101, 137]) expect(failsQuickCheck(exponent)).toBe(false);
 	});
 
-	it("handles the largest prime below 2^53, which takes longest, and prints the time", () => {
-		const startedAt = performance.now();
-		for (let count = 0; count < 100; count++) expect(failsQuickCheck(9_007_199_254_740_881)).toBe(false);
-		process.stderr.write(
-			`quick check of the largest exponent: ${((performance.now() - startedAt) / 100).toFixed(2)} ms\n`,
-		);
+	it("handles the largest prime below 2^53", () => {
+		expect(failsQuickCheck(9_007_199_254_740_881)).toBe(false);
 	});
 });
 

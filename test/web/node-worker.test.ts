@@ -2,6 +2,7 @@
 // node's core and the engine are stand-ins.
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { FromEngine, ToEngine } from "../../src/engine/browser-messages.ts";
+import { checksumOfResult } from "../../src/engine/checksums.ts";
 import type { DriverDependencies } from "../../src/node/create-driver.ts";
 import type { Input } from "../../src/node/events.ts";
 
@@ -57,9 +58,9 @@ async function perform(...types: readonly ("test" | "check" | "cancel")[]): Prom
 	await vi.advanceTimersByTimeAsync(1);
 }
 
-async function answer(
-	data: FromEngine = { type: "tested", exponent, prime: true, res64: outcome.res64, shift: 0, seconds: 1 },
-) {
+const RESULT = { type: "tested", exponent, prime: true, res64: outcome.res64, shift: 0, seconds: 1 } as const;
+
+async function answer(data: FromEngine = { ...RESULT, checksum: checksumOfResult(RESULT) }) {
 	engine.dispatchEvent(new MessageEvent("message", { data }));
 	await vi.advanceTimersByTimeAsync(1);
 }

@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../end-to-end/daemon-process.ts";
-import { TUNED } from "../../hunting/cards/stand-in.ts";
+import {} from "../../hunting/cards/stand-in.ts";
+import { TUNED } from "../../hunting/cards/tuned.ts";
 import { SystemdMachine, systemdSkipReason } from "../../end-to-end/systemd-machine.ts";
 
 /** The whole range. Its test takes long, and no factor ends it, since the number is prime. */

@@ -17,7 +17,7 @@ afterEach(() => vi.restoreAllMocks());
 /** Repeats the work, and stops it each time at its first save. */
 async function inShortJobs(work: (euclid: Euclid) => Promise<bigint>): Promise<bigint> {
 	const dataDir = await mkdtemp(join(tmpdir(), "euclid-"));
-	const { write } = StageSave.prototype;
+	const write = Reflect.get(StageSave.prototype, "write");
 	let abort = new AbortController();
 	vi.spyOn(StageSave.prototype, "write").mockImplementation(function (this: StageSave<bigint>, state) {
 		abort.abort();

@@ -61,8 +61,9 @@ async function injectAimed(): Promise<boolean> {
 		if (removed !== undefined && protection !== removed) continue;
 		const scenario = SCENARIOS.find((each) => each.name === protection.scenario)!;
 		const outcomes = [];
-		for (let seed = 1; seed <= (protection.runs ?? 3); seed++)
+		for (let seed = 1; seed <= (protection.runs ?? 3); seed++) {
 			outcomes.push(await runs.runAimed(scenario, protection, seed));
+		}
 		const bad = outcomes.find(({ end }) => end === "wrong" || end === "withheld");
 		const isNoticed = outcomes.some(({ details }) => protection.message.test(details));
 		let failure = isNoticed ? undefined : "no run has noticed its fault";

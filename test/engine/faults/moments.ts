@@ -117,8 +117,9 @@ function* targetsIn(name: string, value: unknown, seen: Set<unknown>, depth: num
 /** Returns undefined for objects, paths, and fractions, which are only times and statistics. */
 function flipperFor(value: unknown): ((random: () => number) => unknown) | undefined {
 	if (typeof value === "boolean") return () => !value;
-	if (typeof value === "bigint")
+	if (typeof value === "bigint") {
 		return (random) => value ^ (1n << BigInt(Math.floor(random() * value.toString(2).length)));
+	}
 	// Low bits are more likely here, because their flips are harder to notice.
 	if (typeof value === "number" && Number.isInteger(value)) return (random) => value ^ (1 << (31 * random() ** 2));
 	// With a changed path, the engine would write and remove files outside the test's folder.

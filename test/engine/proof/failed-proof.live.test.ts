@@ -139,7 +139,7 @@ it.each([-1, 2_000])("short jobs complete a test and its proof, with an error at
 	// Building the proof takes 26 powers of about 64 squarings, and folding it takes 10.
 	const squaringsPerJob = 150;
 	await leaveTest({ errorAt });
-	const { square } = Object.getPrototypeOf(TransformSquarer.prototype) as TransformSquarer;
+	const square = Reflect.get(Object.getPrototypeOf(TransformSquarer.prototype) as TransformSquarer, "square");
 	let job = { abort: new AbortController(), left: squaringsPerJob };
 	vi.spyOn(TransformSquarer.prototype, "square").mockImplementation(function (this: TransformSquarer, count) {
 		job.left -= count;

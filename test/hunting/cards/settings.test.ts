@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it } from "vitest";
 import { prmersSettings, prpllSettings, type Run } from "../../../src/hunting/cards/settings.ts";
-import { TUNED } from "./stand-in.ts";
+import { TUNED } from "./tuned.ts";
 
 const RECORD = 160_000_003;
 let home: string;

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { attempt } from "../../../src/common/attempt.ts";
 import { writeAtomicallySync } from "../../../src/platform/atomic-file.ts";
 import { until } from "../../end-to-end/until.ts";
+import { TUNED } from "./tuned.ts";
 
 export type Imitated = "PRPLL" | "PrMers" | "mprime";
 /**
@@ -14,11 +15,6 @@ export type Imitated = "PRPLL" | "PrMers" | "mprime";
 export type Fault = "" | "slow" | "hang" | "no device" | "no exit" | "false line" | "flood" | Setback | BadProof;
 type Setback = "failed check" | "failing checks" | "crash";
 type BadProof = "no proof" | "half a proof" | "wrong proof" | "garbage";
-
-export const TUNED = {
-	transforms: " 410.0  512:8:512:202 # 76815000\n 930.0   1K:9:512:202 # 171039000\n",
-	config: "\n# Found by tuning.\n   -use TAIL_KERNELS=3,PAD=256\n\n  -log 1000000\n\n#  -workers 2\n",
-};
 
 export class StandIn {
 	readonly home: string;

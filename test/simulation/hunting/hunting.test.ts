@@ -300,12 +300,13 @@ describe("a proof", () => {
 		const world = new Volunteers(1);
 		start(world, SINGLE);
 		world.run(MINUTE_MS);
-		const others = Array.from({ length: 5 }, () => start(world, SINGLE));
+		// They have other work. Nodes that only this proof keeps from finishing would all check it at once.
+		const others = Array.from({ length: 5 }, () => start(world, { ...WIDE, from: ONLY }));
 		while (others.every(({ receivedPieces }) => receivedPieces < 200)) world.clock.step();
 		world.run(10 * MINUTE_MS);
 		others.find(({ receivedPieces }) => receivedPieces >= 200)!.crash();
 		world.run(DAY_MS);
-		expect(others.flatMap(({ checked }) => checked)).toHaveLength(1);
+		expect(others.flatMap(({ checked }) => checked).filter(({ exponent }) => exponent === ONLY)).toHaveLength(1);
 	});
 
 	it("of a prime is published after the first run, and the second run follows, also after a restart", () => {
@@ -314,8 +315,10 @@ describe("a proof", () => {
 		const events = eventsOf(finder);
 		const prime = { kind: "PRP", res64: "0000000000000001", shift: 1 } as const;
 		finder.outcomeOf = () => (finder.tested.length === 1 ? { ...prime, isUnconfirmed: true } : prime);
+		listener.provedResidueOf = () => prime.res64;
 		world.run(WIDE.testMs + HOUR_MS);
 		expect(listener.search.evidence.knowledge.state(ONLY)).toBe("prime");
+		expect(listener.checked).toHaveLength(1);
 		expect([events.includes("prime-proved"), finder.search.isDone]).toEqual([true, false]);
 		restart(world, finder, 40 * DAY_MS);
 		world.run(WIDE.testMs);

@@ -101,6 +101,8 @@ export class Machine {
 	engine: MachineEngine | undefined;
 	/** Replaces the outcome of a test, unless it returns undefined. */
 	outcomeOf: (exponent: number) => TestOutcome | undefined = () => undefined;
+	/** What a proof shows. A test can replace this to make an exponent that of a prime. */
+	provedResidueOf: (exponent: number) => string = prpResidueOf;
 	onEvent: (output: SharedEventOutput) => void = () => {};
 
 	constructor(world: World, options: MachineOptions) {
@@ -329,7 +331,8 @@ export class Machine {
 		this.#later(testMs / 2 ** power, () => {
 			this.checked.push({ exponent, at: this.#world.clock.now });
 			this.#keepProof(exponent);
-			this.feed({ type: "proof-checked", exponent, verdict: { type: "holds", res64: prpResidueOf(exponent) } });
+			const res64 = this.provedResidueOf(exponent);
+			this.feed({ type: "proof-checked", exponent, verdict: { type: "holds", res64 } });
 		});
 	}
 }
