@@ -2,7 +2,6 @@
 import { readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../end-to-end/daemon-process.ts";
-import {} from "../../hunting/cards/stand-in.ts";
 import { TUNED } from "../../hunting/cards/tuned.ts";
 import { SystemdMachine, systemdSkipReason } from "../../end-to-end/systemd-machine.ts";
 
