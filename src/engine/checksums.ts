@@ -15,7 +15,7 @@ export interface Point {
 	readonly shift: number;
 	/** ceil(exponent / 8) bytes, little-endian. */
 	readonly residue: Uint8Array;
-	/** Of the other three fields. Points from earlier versions have none. */
+	/** Covers the other three fields. Points from earlier versions have none. */
 	readonly checksum?: number | undefined;
 }
 

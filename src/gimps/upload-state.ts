@@ -25,7 +25,7 @@ export interface UploadState {
 	readonly proofs: number;
 }
 
-/** Only of the exponents from `lowest` on. */
+/** Leaves out the exponents below `lowest`. */
 export function uploadState(folder: string, lowest = 0): UploadState {
 	const results = linesOf(folder, RESULTS_FILE).filter((line) => !(exponentOfLine(line) < lowest));
 	const [sent, reasons] = [new Set(linesOf(folder, SENT_FILE)), refusals(folder)];

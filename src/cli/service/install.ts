@@ -74,7 +74,7 @@ function printWhatIsLeftBehind({ kind, folder }: Service, earlier: Report): void
 		return print(`The new service uses ${folder}, so it does not continue the tests in ${earlier.folder}.`);
 	}
 	const missing = findMissingData(kind, earlier);
-	if (missing !== undefined) print(`The service starts anew, because ${missing}.`);
+	if (missing !== undefined) print(`The service starts afresh, because ${missing}.`);
 }
 
 /** The system empties its temporary folder, and npx replaces the packages in its cache. */

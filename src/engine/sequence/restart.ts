@@ -12,7 +12,7 @@ interface RestartContext {
 }
 
 /**
- * Calls `compute` until it ends without DamagedStateError. It must read its save anew each time.
+ * Calls `compute` until it ends without DamagedStateError. It must read its save again each time.
  * Rejects with EngineError if the damage keeps returning.
  */
 export async function restartAfterDamage<Result>(

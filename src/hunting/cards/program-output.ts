@@ -3,9 +3,9 @@ import { closeSync, fstatSync, openSync, readSync, truncateSync } from "node:fs"
 import { stripVTControlCharacters } from "node:util";
 import { attempt } from "../../common/attempt.ts";
 
-/** Of a longer line only the end is kept. */
+/** Only the end of a longer line is kept. */
 const MAX_LINE_CHARACTERS = 1_000;
-/** Of a file, only this much of its end is read at a time. */
+/** Only this much of the end of a file is read at a time. */
 const MAX_READ_BYTES = 65_536;
 /** The log of a whole test of record size has about one megabyte. */
 const MAX_LOG_BYTES = 16 * 1_048_576;

@@ -195,7 +195,7 @@ export class ProgramWorker {
 		let first: { readonly iteration: number; readonly at: number } | undefined;
 		const onIteration = (iteration: number): void => {
 			const at = performance.now();
-			// The speed is measured anew after the program has gone back.
+			// The speed is measured again after the program has gone back.
 			if (first === undefined || iteration / exponent < current.done) first = { iteration, at };
 			furthest = Math.max(furthest, iteration);
 			this.squarings += Math.max(0, iteration - Math.round(current.done * exponent));
