@@ -86,6 +86,17 @@ it("wrong proofs are not published, and the node says why it pauses the program"
 	expect(await command("results")).not.toContain(`${PRIME}`);
 });
 
+it("names a test at which the program crashes, and how to drop it", async () => {
+	const { standIn, start } = await prepare();
+	standIn.setFault("crash");
+	const node = await start();
+	const warning = new RegExp(`^M${PRIME} waits after .*gimps-node drop ${PRIME}`, "m");
+	await until("it warns", async () => warning.test((await node.state()).hunt!.warnings.join("\n")));
+	standIn.setFault("");
+	await node.logged("second run agrees", { exponent: PRIME });
+	expect((await node.state()).hunt!.warnings.join("\n")).not.toMatch(warning);
+});
+
 it("resume tries a paused program, and a result waits until its proof can be stored", async () => {
 	const { standIn, dataDir, command, start } = await prepare();
 	standIn.setFault("no device");
