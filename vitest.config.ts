@@ -3,12 +3,9 @@
 import { globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
-import { BaseSequencer, disableDefaultColors, type TestSpecification } from "vitest/node";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 const root = import.meta.dirname;
-
-// Vitest would write colour codes to files and pipes, too.
-if (!process.stdout.isTTY) disableDefaultColors();
 
 /** These files use processes, sockets, browsers or real time (test/setup/kinds.test.ts). */
 const LIVE = ["test/**/*.live.test.ts"];

@@ -60,6 +60,8 @@ function applyEnvDefaults([first = "", ...words]) {
 function runCommand([command, ...args]) {
 	if (command === undefined) return;
 	const script = command === "node" ? [] : [command === "gimps-node" ? "bin/gimps-node.js" : scriptOf(command)];
+	// Vitest would write colour codes to files and pipes, too. The programs under test ignore an empty value.
+	if (command === "vitest" && !process.stdout.isTTY) process.env.NO_COLOR ??= "";
 	// On Windows, passSignal() asks the child to exit by closing this channel.
 	const channel = process.platform === "win32" ? ["ipc"] : [];
 	const child = spawn(node, [...script, ...args], { stdio: ["inherit", "inherit", "inherit", ...channel] });
