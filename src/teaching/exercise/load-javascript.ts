@@ -102,8 +102,14 @@ async function link(code: string, helpers: Helpers): Promise<() => UserRespond> 
 
 async function compile(code: string, file: string): Promise<ModuleBody> {
 	// The inner function lets the file declare these three names itself.
-	const wrapped = `export default (module, exports, require) => (() => {${toCommonJs(code)}\n})()`;
-	return (await importText(wrapped, file))["default"] as ModuleBody;
+	const body = toCommonJs(code);
+	const importAs = (kind: "" | "async") =>
+		importText(`export default (module, exports, require) => (${kind} () => {${body}\n})()`, file);
+	const module = await importAs("").catch(async () => {
+		await importAs("async");
+		throw new Error('the checker cannot run "await" outside a function');
+	});
+	return module["default"] as ModuleBody;
 }
 
 /** During the call, Math.random() and Date.now() are the node's. */
