@@ -134,7 +134,8 @@ it("makes a proof even if an earlier request has left a save without one", async
 it("rejects, with the result as the cause, if the proof cannot be made", async () => {
 	const folder = residueFolder(dataDir, 127);
 	mkdirSync(folder, { recursive: true });
-	symlinkSync(devNull, join(folder, "127.residue"));
+	// A single lost residue would be computed again.
+	for (let iteration = 1; iteration <= 127; iteration++) symlinkSync(devNull, join(folder, `${iteration}.residue`));
 	await expect(engine.test(127, { proof: proofIn("none.proof") })).rejects.toMatchObject({ cause: { prime: true } });
 });
 

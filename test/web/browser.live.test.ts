@@ -129,7 +129,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 			else direction = direction === "Older" ? "Newer" : "Older";
 			return false;
 		});
-		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
+		await page.locator(".caption", { hasText: "all 4 agree" }).waitFor();
 	});
 
 	test("shows as many messages of a rumour as the nodes logged, and a rumour does not count as a prime", async () => {

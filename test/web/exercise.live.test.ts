@@ -332,7 +332,6 @@ if __name__ == "__main__":
 			page = await open({}, `${server.url}/gossip.html`);
 			expect(await write(SOLUTION)).toBe(9);
 			expect(problemsByPage.flat()).toEqual([]);
-			const fetchNodes = 'try { await fetch("/nodes"); } catch { throw new Error("no way out"); }';
 			await page.route("**/pyodide.js", (route) => route.abort());
 			await page.getByRole("button", { name: "Python" }).click();
 			await page.getByText("needs the file pyodide.js").waitFor();
@@ -345,10 +344,11 @@ if __name__ == "__main__":
 			await page.getByRole("button", { name: "JavaScript" }).click();
 			expect(await countPassedRules()).toBe(9);
 			expect(problemsByPage.flat()).toEqual([]);
-			await write(
-				`const address = self.location.origin;\n${fetchNodes.replace('"/nodes"', "`${address}/nodes`")}\n${SOLUTION}`,
-			);
+			const request = `const request = new XMLHttpRequest(); request.open("GET", "${server.url}/nodes", false);`;
+			await write(`${request}\ntry { request.send(); } catch { throw new Error("no way out"); }\n${SOLUTION}`);
 			expect(await page.locator("#code-error").innerText()).toContain("no way out");
+			await write(`await null;\n${SOLUTION}`);
+			expect(await page.locator("#code-error").innerText()).toContain('cannot run "await" outside a function');
 		} finally {
 			await server.close();
 		}

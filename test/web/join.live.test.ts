@@ -99,7 +99,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		expect(await projector.page.locator(".space-time .missed").count()).toBe(0);
 		await projector.page.getByRole("button", { name: "Back to the primes" }).click();
-		await projector.page.getByText("all 3 have tested").first().waitFor();
+		await projector.page.getByText("all 3 agree").first().waitFor();
 		expect(await accessibilityViolations(projector.page)).toEqual([]);
 		expect(await accessibilityViolations(anna.page)).toEqual([]);
 		expect([...anna.problems, ...ben.problems, ...projector.problems]).toEqual([]);

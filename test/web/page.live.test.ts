@@ -254,7 +254,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await page.getByRole("heading", { name: "Riesel found the prime two to the power of 607, minus 1" }).waitFor();
 		const caption = page.locator(".caption");
 		expect(await caption.innerText()).not.toContain("all 0");
-		await expect.poll(() => caption.innerText()).toContain("all 4 have tested");
+		await expect.poll(() => caption.innerText()).toContain("all 4 agree");
 		await expect.poll(() => page.locator(".ring .node.informed:not(.unconfirmed)").count()).toBe(4);
 		await page.getByRole("button", { name: "Older" }).click();
 		await page.getByRole("heading", { name: /power of 521,/ }).waitFor();
@@ -541,9 +541,9 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		await show("gossip");
 		await page.getByRole("heading", { name: /power of 3,/ }).waitFor();
 		await page.getByRole("button", { name: "Older" }).click();
-		await page.locator(".caption", { hasText: "all 4 have tested" }).waitFor();
+		await page.locator(".caption", { hasText: "all 4 agree" }).waitFor();
 		await page.getByRole("button", { name: "Newer" }).click();
-		await page.locator(".caption", { hasText: /1 of 4 have tested.* larger prime/ }).waitFor();
+		await page.locator(".caption", { hasText: /1 of 4 agree.* larger prime/ }).waitFor();
 		await expect.poll(() => page.locator(".ring .node.unconfirmed").count()).toBe(3);
 		await show("search");
 		await page.getByRole("heading", { name: "12 results per second" }).waitFor();

@@ -70,7 +70,8 @@ test("an ordinary user follows HUNTING, hunts after a boot, and stays away after
 	expect(await outputOf("member", "find .config gimps-data -name '*.service' -o -name '*.pem'")).toBe(
 		"gimps-data/node-5001/identity.pem\n",
 	);
-	expect(commands).toEqual([]);
+	// end-to-end/club-life.live.test.ts covers the commands that need other members.
+	expect(commands.filter((command) => !/--network-key|--take-over/.test(command))).toEqual([]);
 });
 
 test("the command reports a service that fails or cannot start at boot", async () => {
