@@ -43,7 +43,12 @@ const SPLITTING = {
  * Packages that are included in the bundles, with their dependencies. Node would need ten
  * milliseconds to find the files of a small package.
  */
-const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "ndjson", "pino", "postal-mime", "sucrase", "yargs"];
+const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "postal-mime", "sucrase", "yargs"];
+/**
+ * These are included everywhere but in the library. They need require(), and with it the code that
+ * the library's entry points share would no longer run in browsers.
+ */
+const COMMON_JS_PACKAGES = ["ndjson", "pino"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
 const OUTPUT_OF_OTHER_STEPS = /^(\..*|kernels|python|page|standalone|types)$/;
 
@@ -81,6 +86,7 @@ function loadedByNode(graph) {
 /** Makes dist/a/b.js from src/a/b.ts. Further files must be in the same folder. */
 function bundle(file, ...others) {
 	const folder = dirname(file);
+	const included = LIBRARY.includes(file) ? BUNDLED_PACKAGES : [...BUNDLED_PACKAGES, ...COMMON_JS_PACKAGES];
 	return build({
 		input: [file, ...others].map((name) => join("src", name)),
 		platform: "node",
@@ -90,7 +96,7 @@ function bundle(file, ...others) {
 			!id.startsWith(".") &&
 			!id.startsWith("@oxc-project/runtime") &&
 			!isAbsolute(id) &&
-			!BUNDLED_PACKAGES.includes(id) &&
+			!included.includes(id) &&
 			!importer.includes("node_modules"),
 		plugins: [
 			{
