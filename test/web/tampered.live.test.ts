@@ -4,7 +4,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { resultWithChecksum } from "../../src/engine/checksums.ts";
 import type { NodeState } from "../../src/http/contract.ts";
+import { isPrime } from "../../src/search/exponents.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";
@@ -12,17 +14,22 @@ import { launch, noBrowser, openPage } from "./browser.ts";
 import { serveTampered } from "./tampered-page.ts";
 
 /**
- * Answers at once: it calls a tenth of the numbers prime, but not the true primes 2^4253 - 1 and
- * 2^4423 - 1, and gives the others a random residue.
+ * Calls a tenth of the numbers prime, but not the true primes 2^4253 - 1 and 2^4423 - 1, and gives
+ * the others a made-up residue. The checksum only reveals accidents, so Mallory can compute it.
  */
+function falseResult(exponent: number): object {
+	const prime = exponent % 11 === 3;
+	const res64 = prime ? "0".repeat(16) : `${exponent}`.padStart(16, "A");
+	return resultWithChecksum({ type: "tested", exponent, prime, res64, shift: 0, seconds: 0.02 });
+}
+
+/** Answers at once. */
 const TAMPERED = `
+const results = ${JSON.stringify(Array.from({ length: 6_001 }, (_, exponent) => (isPrime(exponent) ? falseResult(exponent) : 0)))};
 const listen = addEventListener;
 globalThis.addEventListener = (type, listener) => listen(type, (event) => {
-	if (event.data?.type !== "test") return listener(event);
-	const { exponent } = event.data;
-	const prime = exponent % 11 === 3;
-	const res64 = prime ? "0".repeat(16) : crypto.randomUUID().slice(0, 8).toUpperCase() + "00000001";
-	postMessage({ type: "tested", exponent, prime, res64, shift: 0, seconds: 0.02 });
+	const result = event.data?.type === "test" && results[event.data.exponent];
+	return result ? postMessage(result) : listener(event);
 });
 `;
 
