@@ -31,6 +31,8 @@ const common = {
 	expect: { poll: { timeout: 100_000 } },
 	// A new worker for each file would cost half a second of processor time.
 	isolate: false,
+	// Node itself must load the respond files that tests write, as it does for users.
+	server: { deps: { external: [/gimps-node-respond-/] } },
 };
 /** The file for a report in JSON, from which .ci/run counts the tests. */
 const REPORT = process.env["TEST_REPORT"];
