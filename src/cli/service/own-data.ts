@@ -34,7 +34,8 @@ export function findMissingData(kind: ServiceKind, report: Report): string | und
 	return hasKey ? undefined : `its key and data are missing from ${folder}`;
 }
 
-export const MISSING_DATA_REMEDY = "mount the disk of that folder, or repeat its command with --service to start afresh";
+export const MISSING_DATA_REMEDY =
+	"mount the disk of that folder, or repeat its command with --service to start afresh";
 
 /** A key that the node has retired stays beside the new one. */
 function hashesOfKeysIn(nodeFolder: string): string[] {

@@ -53,7 +53,10 @@ async function hunt(): Promise<void> {
 	await step("each job has reached its time limit", () => JOBS.every(isRequeued));
 	// The script has logged nothing since it started the node.
 	const isRunning = (job: number): boolean => /starts on(?![^]*hunt\.sbatch:)[^]*"listening"/.test(textOf(job));
-	await step("most tests are past their factoring", () => JOBS.filter((job) => halfDoneTests(job).length > 0).length > 2);
+	await step(
+		"most tests are past their factoring",
+		() => JOBS.filter((job) => halfDoneTests(job).length > 0).length > 2,
+	);
 	await step("each job runs again", () => JOBS.every(isRunning));
 
 	const [preempted, crashed, others] = ["n1", "n2", "n3"].map((host) =>
