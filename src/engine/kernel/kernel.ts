@@ -38,6 +38,7 @@ export const FIELDS = {
 	bands: "number of bands, which is the radix of the first stage",
 	oddRadix: "number of chunks in a band",
 	hasOddTwiddles: "1 if the odd stage needs twiddles, 0 if its radix is coprime to the number of bands",
+	coprimeStages: "number of odd stages without twiddles",
 	chunks: "bands * oddRadix; each chunk has 4^columnStages rows",
 	columnStages: "number of radix-4 stages in the column pass",
 	rowStages: "number of radix-4 stages in the row pass",
@@ -239,6 +240,10 @@ export const COUNTERS = { arrived: 0, generation: 64, items: 128, bytes: 192 } a
  * ahead, which is then the next group.
  */
 export const NARROW_GROUP_BYTES = 512;
+/** The stage with the carry takes longer than the others, and prefetches this many times as much. */
+export const TURN_PREFETCH_SHARES = 2;
+/** The prefetched rows are counted with this many bits after the binary point. */
+export const PREFETCH_FRACTION_BITS = 16;
 
 /**
  * Whether vectors have the 8 lanes of AVX-512, which can select lanes by masks and permute them

@@ -34,9 +34,12 @@ export const COPRIME_STAGES: ReadonlyMap<number, readonly number[]> = new Map([
 	[5, [5]],
 	[7, [7]],
 	[9, [9]],
+	[15, [15]],
 	[25, [25]],
+	[33, [3, 11]],
 	[35, [5, 7]],
 	[63, [7, 9]],
+	[65, [5, 13]],
 	[75, [3, 25]],
 ]);
 

@@ -20,7 +20,7 @@ import {
 	POLYNOMIAL_PIECE_BYTES,
 	SUBTRACTION,
 } from "../kernel/kernel.ts";
-import { hasOddTwiddles } from "../kernel/points.ts";
+import { COPRIME_STAGES, hasOddTwiddles } from "../kernel/points.ts";
 import { rowPairs, specialRowsOf } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
 import { mapTables } from "./table-views.ts";
@@ -168,6 +168,7 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 	if (area === undefined) throw new RangeError("a transform needs a thread");
 	// Rows are squared in pairs, except for one or two "special" ones.
 	const specialRows = specialRowsOf(shape);
+	const isTwiddled = hasOddTwiddles(shape.points, shape.oddRadix);
 	return {
 		...shape,
 		...layout,
@@ -176,7 +177,8 @@ export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 		// The ranges of rows into which the first stage of the FFT splits the matrix.
 		bands: shape.points,
 		subtrahend: 0,
-		hasOddTwiddles: Number(hasOddTwiddles(shape.points, shape.oddRadix)),
+		hasOddTwiddles: Number(isTwiddled),
+		coprimeStages: isTwiddled ? 0 : (COPRIME_STAGES.get(shape.oddRadix)?.length ?? 0),
 		pairCount: rowPairs(shape).length,
 		specialRows: specialRows.length,
 		secondSpecialRow: specialRows[1] ?? 0,

@@ -8,8 +8,6 @@
 //   odd stages       radix 3   ->   12 "chunks" of 16 rows
 //   radix-4 stages   radix 4   ->   48 nodes of 4 rows
 //                    radix 4   ->  192 single rows
-import { NARROW_GROUP_BYTES } from "../kernel.ts";
-import { rowsPerBand } from "./groups.ts";
 import { COMPLEX_BYTES, PROCESSOR, TWIDDLES_BYTES } from "./target.ts";
 
 /** `start` is the address of the group in row 0. Rows are g_pitch bytes apart. */
@@ -54,19 +52,7 @@ function forwardChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, wi
 	if (PROCESSOR.hasRadix16 && finalRows == 16) {
 		const outer = twiddlesOf(chunk, nodes);
 		const inner = twiddlesOf(chunk, 4 * nodes);
-		const step = prefetchStep(pitch, width);
-		// The stage also prefetches rows of the next group: see middleRow().
-		const prefetchRow: i32 = middleRow() + ((chunk * chunkRows) >> 2);
-		columnForwardStage16(
-			data,
-			nodes,
-			pitch,
-			width,
-			outer,
-			inner,
-			start + prefetchRow * step + NARROW_GROUP_BYTES,
-			step,
-		);
+		columnForwardStage16(data, nodes, pitch, width, outer, inner);
 	}
 }
 
@@ -79,9 +65,7 @@ function inverseChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, wi
 		nodes = nodes >> 2;
 		const outer = twiddlesOf(chunk, nodes);
 		const inner = twiddlesOf(chunk, 4 * nodes);
-		const step = prefetchStep(pitch, width);
-		const prefetchRow: i32 = middleRow() + ((chunk * chunkRows + g_rows) >> 2);
-		columnInverseStage16(data, nodes, pitch, width, outer, inner, start + prefetchRow * step, step);
+		columnInverseStage16(data, nodes, pitch, width, outer, inner);
 		nodes = nodes >> 2;
 		partRows = 16;
 	}
@@ -100,24 +84,6 @@ const EVEN_BITS = 0x55555555;
  */
 function twiddlesOf(chunk: i32, nodes: i32): usize {
 	return g_columnRoots + (g_chunks * ((nodes - 1) & EVEN_BITS) + chunk * nodes) * TWIDDLES_BYTES;
-}
-
-/**
- * Long transforms have narrow groups, whose rows are prefetched at an even pace, in three parts:
- *
- *   up to middleRow()   during the carry of the group before it
- *   the third quarter   during the forward stages of radix 16 of the group before it
- *   the last quarter    during its own inverse stages of radix 16
- *
- * So these stages prefetch one row for every four that they transform.
- */
-function middleRow(): i32 {
-	return ((g_bands + 1) >> 1) * rowsPerBand();
-}
-
-/** Other groups need no prefetching, so their prefetch address stands still. */
-function prefetchStep(pitch: usize, width: usize): usize {
-	return width == NARROW_GROUP_BYTES ? pitch : 0;
 }
 
 // The generated stages. Each works on `width` bytes of rows that are `pitch` bytes apart.
@@ -144,7 +110,5 @@ export declare function columnForwardStage16(
 	width: usize,
 	outerTwiddles: usize,
 	innerTwiddles: usize,
-	prefetch: usize,
-	prefetchStep: usize,
 ): void;
 export declare const columnInverseStage16: typeof columnForwardStage16;

@@ -27,6 +27,7 @@ import {
 	groupAddress,
 } from "./groups.ts";
 import { subtractTwo } from "./minus-two.ts";
+import { prefetchGroupAfter, stopPrefetching } from "./next-group.ts";
 import { COLUMN_WEIGHTS_BYTES, COMPLEX_BYTES, I32_BYTES, PROCESSOR, VECTOR_BYTES } from "./target.ts";
 import {
 	loadColumns,
@@ -90,6 +91,10 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 		const bandBytes = bytesPerBand();
 		const flagPitch = flagBytesPerRow();
 		columnInverse(start);
+		if (PROCESSOR.prefetchesColumns) {
+			if (group + 1 < endGroup) prefetchGroupAfter(start);
+			else stopPrefetching();
+		}
 		// The "- 2" of a Lucas-Lehmer step, if it falls into this group.
 		subtractTwo(group, start, pitch, bandBytes);
 

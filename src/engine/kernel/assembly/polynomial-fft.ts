@@ -10,8 +10,6 @@ import { DOUBLE_BYTES, PROCESSOR, TWIDDLES_BYTES } from "./target.ts";
 
 /** The size of one twiddle factor. A node of radix r has r - 1 of them, and the FFT count - 1. */
 const ROOT_BYTES = 2 * DOUBLE_BYTES;
-/** The stages of radix 16 can prefetch. With this step they stay at one address. */
-const NO_PREFETCH = 0;
 
 export function transformPolynomial(area: usize, count: i32, firstRadix: i32, lineBytes: usize, width: usize): void {
 	// After each stage, there are `nodes` nodes of `lines` lines each.
@@ -24,7 +22,7 @@ export function transformPolynomial(area: usize, count: i32, firstRadix: i32, li
 		if (PROCESSOR.hasRadix16 && lines == 16) {
 			// The last two stages at once.
 			const lastTwiddles = twiddles + nodes * TWIDDLES_BYTES;
-			columnForwardStage16(area, nodes, lineBytes, width, twiddles, lastTwiddles, area, NO_PREFETCH);
+			columnForwardStage16(area, nodes, lineBytes, width, twiddles, lastTwiddles);
 			return;
 		}
 		lines = lines >> 2;
@@ -49,7 +47,7 @@ export function inverseTransformPolynomial(
 	if (PROCESSOR.hasRadix16 && nodes >= 4 * firstRadix) {
 		const lastTwiddles: usize = twiddles - nodes * TWIDDLES_BYTES;
 		twiddles = lastTwiddles - (nodes >> 2) * TWIDDLES_BYTES;
-		columnInverseStage16(area, nodes >> 2, lineBytes, width, twiddles, lastTwiddles, area, NO_PREFETCH);
+		columnInverseStage16(area, nodes >> 2, lineBytes, width, twiddles, lastTwiddles);
 		lines = 16;
 		nodes = nodes >> 4;
 	}

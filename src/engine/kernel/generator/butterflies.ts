@@ -46,9 +46,7 @@ export function transformAt(
 	const values = addresses.map((address) => e.loadComplex(address));
 	const transform = (): void =>
 		transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z));
-	// Four points fit the registers anyway.
-	if (values.length > 4 && e.processor.storesEarly) e.withEarlyStores(transform);
-	else transform();
+	e.withEarlyStores(transform);
 }
 
 /**

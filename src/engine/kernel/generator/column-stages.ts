@@ -8,7 +8,6 @@
 //       butterfly of the `radix` vectors that are one part apart
 //
 // With radix 4 and a node of 8 rows, the butterflies take the rows 0 2 4 6, and then 1 3 5 7.
-import { NARROW_GROUP_BYTES } from "../kernel.ts";
 import { COPRIME_STAGES, MAX_ODD_RADIX_OF_LANES, POLYNOMIAL_RADICES, TWIDDLED_RADICES } from "../points.ts";
 import {
 	type Direction,
@@ -18,7 +17,9 @@ import {
 	transformSixteen,
 	TWIDDLES_BYTES,
 } from "./butterflies.ts";
-import { type Complex, type Emitter, PREFETCH_ITERATIONS, range } from "./emitter.ts";
+import { nextGroupPrefetcher, type Prefetcher, withLaterInputs } from "./column-prefetch.ts";
+import { type Complex, type Emitter, range } from "./emitter.ts";
+import { PRIME_RADICES, primeDftAt } from "./prime-dft.ts";
 
 export function emitColumnStages(e: Emitter): void {
 	// Products of polynomials use these stages too, with some further radices.
@@ -45,18 +46,21 @@ function emitStage(e: Emitter, direction: Direction, radix: number, { hasTwiddle
 	const twiddleCount = hasTwiddles ? radix - 1 : 0;
 	// Short transforms use the odd stages with twiddles, and would be a tenth slower with prefetches.
 	const prefetches = e.processor.prefetchesColumns && (radix === 4 || !hasTwiddles);
+	const isSplit = !hasTwiddles && PRIME_RADICES.includes(radix) && radix >= e.processor.minSplitRadix;
 	e.function(`${name}(node: usize, nodes: i32, partRows: i32, pitch: usize, width: usize, twiddles: usize)`, () => {
 		e.line("const partBytes: usize = partRows * pitch;");
 		const inputsAt = e.stridedAddresses("partBytes", radix);
 		// Rows without a gap between them are processed as one.
 		e.line("if (width == pitch) { width = partBytes; partRows = 1; }");
-		const prefetch = prefetches ? prefetcher(e, radix, inputsAt) : undefined;
+		const inputs = { inputsAt, width: "width", toNextRow: `partRows > 1 ? pitch : ${radix} * partBytes` };
+		const prefetcher = prefetches ? withLaterInputs(e, nextGroupPrefetcher(e, radix), inputs) : undefined;
 		const emitNode = (): void => {
 			const twiddles = broadcastTwiddles(e, "twiddles", 0, twiddleCount);
-			const emitButterfly = (): void => transformAt(e, direction, inputsAt("data"), twiddles);
+			const emitButterfly = (): void =>
+				isSplit ? primeDftAt(e, direction, inputsAt("data")) : transformAt(e, direction, inputsAt("data"), twiddles);
 			e.pointers({ row: "node" });
 			e.repeat("r", "partRows", () => {
-				forEachColumn(e, "row", () => e.withPrefetches(prefetch, emitButterfly));
+				forEachColumn(e, "row", prefetcher, emitButterfly);
 				e.advance({ row: "pitch" });
 			});
 			e.advance({ node: `${radix} * partBytes`, twiddles: twiddleCount * ROOT_BYTES });
@@ -66,25 +70,17 @@ function emitStage(e: Emitter, direction: Direction, radix: number, { hasTwiddle
 }
 
 /** Emits a loop in which the pointer `data` goes through `width` bytes of a row. */
-function forEachColumn(e: Emitter, row: string, emit: () => void): void {
+function forEachColumn(e: Emitter, row: string, prefetcher: Prefetcher | undefined, emit: () => void): void {
+	prefetcher?.beforeRow(row);
 	e.pointers({ end: `${row} + width` });
-	e.block(`for (let data: usize = ${row}; data < end; data += ${e.complexBytes})`, emit);
+	e.block(`for (let data: usize = ${row}; data < end; data += ${e.complexBytes})`, () =>
+		e.withPrefetches(prefetcher?.inButterfly, emit),
+	);
 }
 
 /** Loads `count` complex numbers of a table, each into all lanes of a vector. */
 function broadcastTwiddles(e: Emitter, table: string, first: number, count: number): Complex[] {
 	return range(count).map((k) => e.broadcastComplex(table, 2 * (first + k)));
-}
-
-/** Returns a function that prefetches the inputs of a later butterfly. */
-function prefetcher(e: Emitter, radix: number, inputsAt: (pointer: string) => string[]): () => void {
-	const inSameRow = PREFETCH_ITERATIONS * e.complexBytes;
-	const inNextRowOrNode = `partRows > 1 ? pitch : ${radix} * partBytes`;
-	e.line(`const ahead: usize = width > ${NARROW_GROUP_BYTES} ? ${inSameRow} : (${inNextRowOrNode});`);
-	return () => {
-		e.pointers({ later: "data + ahead" });
-		for (const address of inputsAt("later")) e.prefetch(address, 0, e.complexBytes);
-	};
 }
 
 /**
@@ -104,15 +100,16 @@ function emitOddStages(e: Emitter, direction: Direction): void {
 		});
 		e.block("else switch (g_oddRadix)", () => {
 			for (const [oddRadix, factors] of coprime) {
-				// For 35: one node of radix 5, then five nodes of radix 7. The inverse can keep this order.
-				e.line(`case ${oddRadix}:`);
+				// For 35: one node of radix 5, then five nodes of radix 7. The inverse could keep this order,
+				// but is faster if the stage on neighbouring rows is the one that waits for the cache.
+				const calls: string[] = [];
 				let nodes = 1;
 				for (const radix of factors) {
 					const name = stageName(direction, radix, { hasTwiddles: false });
-					e.line(`${name}(data, ${nodes}, chunkRows * ${oddRadix / nodes / radix}, g_pitch, width, 0);`);
+					calls.push(`${name}(data, ${nodes}, chunkRows * ${oddRadix / nodes / radix}, g_pitch, width, 0);`);
 					nodes *= radix;
 				}
-				e.line("break;");
+				e.line(`case ${oddRadix}:`, ...(direction === "forward" ? calls : calls.toReversed()), "break;");
 			}
 		});
 	});
@@ -120,24 +117,19 @@ function emitOddStages(e: Emitter, direction: Direction): void {
 
 /**
  * Emits two radix-4 stages as one, for nodes of 16 rows. `outer` points to the twiddle factors of
- * the nodes, and `inner` to those of their quarters. Each butterfly also prefetches at `next`, which
- * then advances by `step`.
+ * the nodes, and `inner` to those of their quarters.
  */
 function emitRadix16Stage(e: Emitter, direction: Direction): void {
-	const parameters =
-		"node: usize, nodes: i32, pitch: usize, width: usize, outer: usize, inner: usize, next: usize, step: usize";
+	const parameters = "node: usize, nodes: i32, pitch: usize, width: usize, outer: usize, inner: usize";
 	const innerTwiddlesOf = (quarter: number): Complex[] => broadcastTwiddles(e, "inner", 3 * quarter, 3);
 	e.function(`${stageName(direction, 16)}(${parameters})`, () => {
 		const fourRowsAt = e.stridedAddresses("pitch", 4);
+		const prefetcher = e.processor.prefetchesColumns ? nextGroupPrefetcher(e, 16) : undefined;
 		e.repeat("n", "nodes", () => {
-			forEachColumn(e, "node", () => {
+			forEachColumn(e, "node", prefetcher, () => {
 				e.pointers({ row4: "data + 4 * pitch", row8: "data + 8 * pitch", row12: "row4 + 8 * pitch" });
 				const inputs = ["data", "row4", "row8", "row12"].flatMap(fourRowsAt);
-				e.withPrefetches(
-					() => e.prefetch("next", 0, NARROW_GROUP_BYTES),
-					() => transformSixteen(e, direction, inputs, broadcastTwiddles(e, "outer", 0, 3), innerTwiddlesOf),
-				);
-				e.advance({ next: "step" });
+				transformSixteen(e, direction, inputs, broadcastTwiddles(e, "outer", 0, 3), innerTwiddlesOf);
 			});
 			e.advance({ node: "16 * pitch", outer: TWIDDLES_BYTES, inner: 4 * TWIDDLES_BYTES });
 		});

@@ -143,6 +143,7 @@ export class Emitter {
 	 * frees the register. `emit` must have loaded all of its inputs by then.
 	 */
 	withEarlyStores(emit: () => void): void {
+		if (!this.processor.storesEarly) return emit();
 		const { items } = this.#capture(emit);
 		this.#items.push(...storesMovedUp(items));
 	}

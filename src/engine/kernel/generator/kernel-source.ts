@@ -44,6 +44,7 @@ function emitColumnPass(e: Emitter): void {
 	emitColumnStages(e);
 	emitWrapCarries(e);
 	include(e, "groups.ts");
+	if (e.processor.prefetchesColumns) include(e, "next-group.ts");
 	include(e, "column-fft.ts");
 	include(e, "column-pass.ts", { MAX_SHORT_WORDS: maxLengthWithWeightTable(e) });
 }

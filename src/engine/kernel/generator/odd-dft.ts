@@ -1,9 +1,9 @@
 // Generates discrete Fourier transforms (DFTs) of T complex vectors in registers, where T is odd or
 // twice an odd number. Output q, or "bin" q, is the sum of a[k] exp(2 pi i k q / T) over all inputs k.
 //
-//   T = 3, 5, 7          from this definition, using the symmetry of the sine and the cosine
-//   T = 9, 25            as two stages with twiddle factors (Cooley and Tukey)
-//   T = 6, 10, 14, 21    as two stages without them (the prime-factor algorithm)
+//   T = 3, 5, 7              from this definition, using the symmetry of the sine and the cosine
+//   T = 9, 25                as two stages with twiddle factors (Cooley and Tukey)
+//   T = 6, 10, 14, 15, 21    as two stages without them (the prime-factor algorithm)
 import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, scaled, swapParts } from "./complex.ts";
 import { at, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";

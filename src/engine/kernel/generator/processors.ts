@@ -22,8 +22,10 @@ export interface Processor {
 	readonly maxInterleaved: number;
 	/** Whether a butterfly absorbs the multiplication before it (complex.ts). */
 	readonly fusesButterflies: boolean;
-	/** Whether a large DFT stores each result as soon as it is known, which frees a register. */
+	/** Whether a DFT stores each result as soon as it is known, which frees a register. */
 	readonly storesEarly: boolean;
+	/** From this radix on, a DFT of prime radix computes the real parts first (prime-dft.ts). */
+	readonly minSplitRadix: number;
 	/** Whether 16 complex vectors nearly fit the registers, so that two radix-4 stages can be one. */
 	readonly hasRadix16: boolean;
 
@@ -55,6 +57,7 @@ const WEB_ASSEMBLY: Processor = {
 	maxInterleaved: 1,
 	fusesButterflies: false,
 	storesEarly: false,
+	minSplitRadix: 11,
 	hasRadix16: false,
 	firstRadices: POINT_COUNTS,
 	prefetchesColumns: false,
@@ -76,6 +79,7 @@ const AVX2: Processor = {
 	maxInterleaved: 4,
 	fusesButterflies: true,
 	storesEarly: true,
+	minSplitRadix: 5,
 	prefetchesColumns: true,
 	hasShortColumnPass: true,
 	hasTunedRows: true,
@@ -85,6 +89,7 @@ const AVX512: Processor = {
 	...AVX2,
 	name: "avx512",
 	maxInterleaved: Number.POSITIVE_INFINITY,
+	minSplitRadix: 11,
 	hasRadix16: true,
 	firstRadices: [...POINT_COUNTS, ...WIDE_POINT_COUNTS],
 	hasRowsOfFour: true,

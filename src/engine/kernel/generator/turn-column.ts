@@ -71,7 +71,8 @@ export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, address
 	const inputs = addresses.map((address) => e.loadComplex(address));
 	switch (turn.mode) {
 		case "turn":
-			return inverseAndForward(e, inputs, convert, store);
+			if (turn.hasWeightTable) return inverseAndForward(e, inputs, convert, store);
+			return e.withEarlyStores(() => inverseAndForward(e, inputs, convert, store));
 		case "suspend":
 		case "read":
 			return inverse(e, inputs).map(convert).forEach(store);

@@ -15,7 +15,7 @@
 // also "modes" that do only a part of the turn, "checked" functions that measure every word's
 // round-off error, and "tabled" ones for short transforms, whose words have their weights in a table.
 // For example, turnColumnsChecked() calls turn8CheckedTabled() for a short transform with 8 bands.
-import { NARROW_GROUP_BYTES } from "../kernel.ts";
+import { TURN_PREFETCH_SHARES } from "../kernel.ts";
 import {
 	columnWeightDoubles,
 	CONSTANTS,
@@ -25,7 +25,8 @@ import {
 	WORD_WEIGHT_VECTORS,
 } from "../tables.ts";
 import { loadCarryConstants } from "./carry.ts";
-import { at, BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
+import { nextGroupPrefetcher, type Prefetcher, withLaterInputs } from "./column-prefetch.ts";
+import { BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
 import { emitShortTurn } from "./short-turn.ts";
 import { emitColumn, type Mode, MODES, type Turn, type TurnVectors } from "./turn-column.ts";
 
@@ -96,14 +97,14 @@ function emitTurn(e: Emitter, turn: Turn): void {
 		const factor = isChecked ? loadOneOrThree(e) : undefined;
 		e.line("const rows = rowsPerBand();");
 		const inEachBand = e.stridedAddresses("bandBytes", bands);
-		const prefetch = prefetches ? prefetcher(e, inEachBand) : undefined;
+		const prefetcher = prefetches ? turnPrefetcher(e, bands, inEachBand) : undefined;
 		e.pointers({ flagTable: "g_flagTable", rowCarries: "carries", rowWeights: "g_rowWeights" });
 		const emitRow = (): void => {
 			// The mode "suspend" begins without carries. `magic` stands for a carry of 0 (carry.ts).
 			const loadCarry = (band: number): Vector =>
 				e.variable(mode === "suspend" ? constants.magic : e.load("rowCarries", band * e.lanes));
 			const carries = MODES[mode].carries ? range(bands).map(loadCarry) : [];
-			emitColumnLoop(e, turn, { constants, roundOff, factor, carries }, inEachBand, prefetch);
+			emitColumnLoop(e, turn, { constants, roundOff, factor, carries }, inEachBand, prefetcher);
 			carries.forEach((carry, band) => e.store("rowCarries", carry, band * e.lanes));
 			e.advance({
 				start: "pitch",
@@ -127,16 +128,17 @@ function emitColumnLoop(
 	turn: Turn,
 	vectors: TurnVectors,
 	inEachBand: InEachBand,
-	prefetch?: () => void,
+	prefetcher?: Prefetcher,
 ): void {
 	const { bands, hasWeightTable } = turn;
 	const weightBytes = WORD_WEIGHT_VECTORS * e.vectorBytes;
 	e.pointers({ data: "start", columnWeights: "firstColumnWeights", flags: "rowFlags" });
 	// The table of complete weights has the same order as the flags.
 	if (hasWeightTable) e.pointers({ wordWeights: `g_wordWeights + (rowFlags - g_flags) * ${weightBytes / FLAG_BYTES}` });
+	prefetcher?.beforeRow("start");
 	e.repeat("column", "columns", () => {
 		const addresses = inEachBand("data");
-		e.withPrefetches(prefetch, () => emitColumn(e, turn, vectors, addresses));
+		e.withPrefetches(prefetcher?.inButterfly, () => emitColumn(e, turn, vectors, addresses));
 		e.advance({
 			data: e.complexBytes,
 			columnWeights: columnWeightDoubles(e) * BYTES_PER_DOUBLE,
@@ -146,33 +148,7 @@ function emitColumnLoop(
 	});
 }
 
-/**
- * Returns a function that emits the prefetches of one iteration. They affect only the speed. A long
- * transform is turned in "groups" of columns, NARROW_GROUP_BYTES wide, and each band prefetches:
- *
- *   1. the same column of the next group, from memory
- *   2. `next`, the vector of the next iteration, from the L2 cache
- *
- * With AVX-512 (hasRadix16), the memory cannot deliver the next group that fast. So the second half of
- * the bands prefetches only one address, `later`. That is `next` if other stages of the FFT prefetch
- * the next group (`stagesPrefetch`, see ../assembly/column-fft.ts), and otherwise in the next group.
- */
-function prefetcher(e: Emitter, inEachBand: InEachBand): () => void {
-	const { hasRadix16 } = e.processor;
-	const isNarrow = `g_groupColumns * ${e.complexBytes} == ${NARROW_GROUP_BYTES}`;
-	const hasTwoStagesOrMore = "g_columnStages >> 1";
-	if (hasRadix16) e.line(`const stagesPrefetch: i32 = ${isNarrow} ? ${hasTwoStagesOrMore} : 0;`);
-	return () => {
-		e.pointers({ next: `column + 1 < columns ? data + ${e.complexBytes} : start + pitch` });
-		if (hasRadix16) e.pointers({ later: `stagesPrefetch != 0 ? next : data + ${NARROW_GROUP_BYTES}` });
-		const addresses = inEachBand("data");
-		for (const [band, address] of addresses.entries()) {
-			if (hasRadix16 && band >= addresses.length / 2) {
-				e.prefetch(at(inEachBand("later"), band), 0, e.complexBytes);
-			} else {
-				e.prefetch(address, NARROW_GROUP_BYTES, e.complexBytes);
-				e.prefetch(at(inEachBand("next"), band), 0, e.complexBytes);
-			}
-		}
-	};
+function turnPrefetcher(e: Emitter, bands: number, inEachBand: InEachBand): Prefetcher {
+	const inputs = { inputsAt: inEachBand, width: `g_groupColumns * ${e.complexBytes}`, toNextRow: "pitch" };
+	return withLaterInputs(e, nextGroupPrefetcher(e, bands, TURN_PREFETCH_SHARES), inputs);
 }
