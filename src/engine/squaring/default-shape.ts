@@ -106,7 +106,7 @@ function preferencesOf(kernel: KernelName | LaneKernelName): Preferences {
 function bestRowStages(shape: Shape, preferences: Preferences, fitsCache: boolean): number {
 	const stages = shape.columnStages + shape.rowStages;
 	// Separate odd stages run along the columns too. A radix of 25 counts as much as two stages.
-	const oddStages = hasSeparateOddStages(shape) ? Math.floor(Math.log2(shape.oddRadix) / 2) : 0;
+	const oddStages = hasSeparateOddStages(shape) || shape.oddRadix >= 25 ? Math.floor(Math.log2(shape.oddRadix) / 2) : 0;
 	const wanted = stages + oddStages - preferences.columnStages;
 	const min = shape.oddRadix > 1 ? preferences.minRowStages.withOddStage : preferences.minRowStages.without;
 	const max = fitsCache ? MAX_ROW_STAGES : preferences.maxUncachedRowStages;

@@ -13,6 +13,8 @@ import { explainIfRefused } from "../../platform/file-error.ts";
 /** The result of tune() for one length and number of threads, as it is stored in the file. */
 export interface PlanEntry {
 	readonly length: number;
+	/** The shortest length that was tried, if `length` was faster. The entry is stored under this one. */
+	readonly replaces?: number;
 	readonly kernel: KernelName;
 	readonly threads: number;
 	/** These three identify the shape (isSameShape()). */
@@ -49,8 +51,15 @@ export class PlanFile {
 		this.#key = planKey(options.workers ?? 1, options.kernel);
 	}
 
-	find(length: number, threads: number): PlanEntry | undefined {
-		return this.#plan.find((entry) => entry.length === length && entry.threads === threads);
+	/** The fastest way to square with at least this many words. */
+	find(minLength: number, threads: number): PlanEntry | undefined {
+		return this.#plan.find((entry) => minLengthOf(entry) === minLength && entry.threads === threads);
+	}
+
+	/** The fastest way with exactly this many. */
+	findExactly(length: number, threads: number): PlanEntry | undefined {
+		const entries = this.#plan.filter((entry) => entry.length === length && entry.threads === threads);
+		return entries.findLast(({ isSettled }) => isSettled) ?? entries.at(-1);
 	}
 
 	async read(): Promise<void> {
@@ -81,14 +90,19 @@ export class PlanFile {
  * of threads.
  */
 function withEntry(plan: Plan, entry: PlanEntry): Plan {
-	return [...plan.filter(({ length, threads }) => length !== entry.length || threads !== entry.threads), entry];
+	const others = plan.filter((other) => minLengthOf(other) !== minLengthOf(entry) || other.threads !== entry.threads);
+	return [...others, entry];
+}
+
+function minLengthOf({ length, replaces }: PlanEntry): number {
+	return replaces ?? length;
 }
 
 /**
  * Increased when a change to the kernels makes other shapes the fastest. Older measurements stay in
  * the file, unused.
  */
-const KERNELS_VERSION = "kernels 6";
+const KERNELS_VERSION = "kernels 7";
 
 /**
  * The file has a separate plan for each combination of things that affect the speed, because a data

@@ -3,8 +3,8 @@
 // prime.
 //
 // A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and
-// its shape (arrangement of the data). For long work, the factory first measures which kernel and
-// shape are the fastest. It falls back on BigInt for small exponents and if no kernel works.
+// its shape (arrangement of the data). For long work, the factory first measures which of
+// them are the fastest. It falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -13,7 +13,7 @@ import { MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import { layOut } from "../transform/layout.ts";
 import { isSameShape, LENGTHS, MAX_LENGTH, shapesFor } from "../transform/shape.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
-import { largestExponent, lengthFor, lengthForCheckedTest, nextLength, supportsLength } from "./lengths.ts";
+import { candidateLengths, type LengthChoice, lengthFor, nextLength, supportsLength } from "./lengths.ts";
 import { defaultShape, usefulThreads } from "./default-shape.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type Squarer } from "./squarer.ts";
 import { SquaringTimer } from "./squaring-timer.ts";
@@ -97,10 +97,14 @@ export class SquarerSource {
 		{ isChecked = false, iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse,
 	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
-		const length = this.#lengthFor(exponent, coefficients, isChecked);
-		// The measurement derives the length from its exponent, with the usual margin.
-		const measuredExponent = Math.min(exponent, largestExponent(length, this.#options.kernels.first));
-		await this.#tuning.prepareFor(iterations, measuredExponent, length, pause);
+		const { kernels, plans, threads } = this.#options;
+		const usual = this.#lengthFor(exponent, coefficients);
+		// slotsFor() has planned the memory of many slots for the usual length.
+		const lengths: LengthChoice =
+			slots > 1 || coefficients > 0 ? [usual] : candidateLengths(exponent, kernels.first, isChecked);
+		await this.#tuning.prepareFor(iterations, exponent, lengths, pause);
+		const measured = plans.find(Math.min(...lengths), threads);
+		const length = lengths.find((each) => each === measured?.length) ?? lengths[0];
 		return this.#create(exponent, { length, slots, coefficients });
 	}
 
@@ -109,7 +113,8 @@ export class SquarerSource {
 	 */
 	msPerIteration(exponent: number): number {
 		const length = this.#lengthFor(exponent);
-		const known = this.#options.plans.find(length, this.#options.threads);
+		const { plans, threads } = this.#options;
+		const known = plans.find(length, threads) ?? plans.findExactly(length, threads);
 		if (known !== undefined) return known.msPerIteration;
 		const squarer = this.#create(exponent, { length, slots: 0 });
 		const ms = new SquaringTimer(squarer, QUICK_TIMING_MS).fastest();
@@ -184,11 +189,11 @@ export class SquarerSource {
 		return exponent < MIN_TRANSFORM_EXPONENT || this.#options.kernels.first === undefined;
 	}
 
-	#lengthFor(exponent: number, coefficients = 0, isChecked = false): number {
+	#lengthFor(exponent: number, coefficients = 0): number {
 		const kernel = this.#options.kernels.first;
 		const products = Math.max(1, PRODUCTS_PER_COEFFICIENT * coefficients);
 		try {
-			return isChecked ? lengthForCheckedTest(exponent, kernel) : lengthFor(exponent, kernel, products);
+			return lengthFor(exponent, kernel, products);
 		} catch (error) {
 			throw error instanceof RangeError ? new EngineError(error.message) : error;
 		}
@@ -200,7 +205,7 @@ export class SquarerSource {
 	 */
 	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: SquarerSpec) {
 		const { kernels, plans } = this.#options;
-		const measured = coefficients > 0 ? undefined : plans.find(length, this.#options.threads);
+		const measured = coefficients > 0 ? undefined : plans.findExactly(length, this.#options.threads);
 		const measuredKernel = kernels.usable.find((kernel) => kernel === measured?.kernel);
 		const defaultKernel = kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
 		const kernel = requestedKernel ?? measuredKernel ?? defaultKernel;

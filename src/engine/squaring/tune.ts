@@ -1,9 +1,9 @@
-// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing the candidates: each
-// kernel (build of the Fourier transform) with each of a few shapes (arrangements of its data).
-// plan.ts stores the results.
+// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing the candidates: first the
+// lengths of the Fourier transform that fit, and then at the fastest one each kernel (build of the
+// code) with each of a few shapes (arrangements of its data). plan.ts stores the results.
 import type { KernelName } from "../kernel/variants.ts";
 import { availableKernels } from "./kernels.ts";
-import { supportedLength, lengthFor } from "./lengths.ts";
+import { candidateLengths, largestExponent, type LengthChoice, supportedLength, supportsLength } from "./lengths.ts";
 import { candidateShapes, usefulThreads } from "./default-shape.ts";
 import { isSameShape, type Shape } from "../transform/shape.ts";
 import type { PlanEntry } from "./plan.ts";
@@ -16,6 +16,8 @@ export const TUNE_MODULE: string = import.meta.url;
 interface TuneOptions {
 	readonly threads?: number;
 	readonly kernels?: readonly KernelName[];
+	/** Default: those that fit any kind of test. */
+	readonly lengths?: LengthChoice;
 	/**
 	 * Milliseconds of measurement for each candidate, not including the warm-up. At least one
 	 * squaring is timed. Default: 20.
@@ -57,10 +59,12 @@ interface Contestant extends Candidate {
  */
 export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { threads = 1, kernels = availableKernels(), msPerCandidate = 20, known } = options;
-	const isKnown = ({ kernel, shape }: Candidate): boolean => kernel === known?.kernel && isSameShape(shape, known);
-	const [first, ...others] = listCandidates(exponent, kernels, threads).toSorted(
-		(a, b) => Number(isKnown(b)) - Number(isKnown(a)),
-	);
+	const { lengths = candidateLengths(exponent, kernels[0]) } = options;
+	const isKnown = ({ kernel, shape }: Candidate): boolean =>
+		kernel === known?.kernel && shape.length === known.length && isSameShape(shape, known);
+	const byLength = lengths.map((length) => listCandidates(exponent, length, kernels, threads));
+	const defaults = byLength.flatMap((candidates) => candidates.slice(0, 1));
+	const first = byLength.flat().find(isKnown) ?? defaults[0];
 	if (first === undefined) throw new RangeError("no kernel to time");
 	const totals = { wallMs: 0, cpuMs: 0 };
 	const open = (candidate: Candidate): Contestant => {
@@ -68,14 +72,20 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 		return { ...candidate, squarer, timer: new SquaringTimer(squarer, msPerCandidate, totals) };
 	};
 	const hopeless = new Set<KernelName>();
-	const best = others.reduce(
-		(leader: Contestant, next) => (hopeless.has(next.kernel) ? leader : keepFaster(leader, open(next), hopeless)),
-		open(first),
-	);
+	const challenge = (leader: Contestant, next: Candidate): Contestant =>
+		hopeless.has(next.kernel) ? leader : keepFaster(leader, open(next), hopeless);
+	const otherLengths = defaults.filter(({ shape }) => shape.length !== first.shape.length);
+	const winner = otherLengths.reduce(challenge, open(first));
+	const otherShapes = byLength
+		.flat()
+		.filter(({ shape }) => shape.length === winner.shape.length && shape !== winner.shape);
+	const best = otherShapes.reduce(challenge, winner);
 	const { length, points, columnStages, groupColumns } = best.shape;
 	const msPerIteration = best.timer.fastest();
 	best.squarer.close();
-	const entry = { length, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
+	const shortest = Math.min(...lengths);
+	const size = length === shortest ? { length } : { length, replaces: shortest };
+	const entry = { ...size, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
 	if (totals.cpuMs < MIN_CPU_SHARE * best.threads * totals.wallMs) return { ...entry, wasBusy: true };
 	// A choice is settled, and not measured again, once two undisturbed measurements in a row agree.
 	return isKnown(best) && known?.wasBusy !== true ? { ...entry, isSettled: true } : entry;
@@ -98,12 +108,18 @@ function keepFaster(leader: Contestant, rival: Contestant, hopeless: Set<KernelN
 }
 
 /** The first one is the default. */
-function listCandidates(exponent: number, kernels: readonly KernelName[], wantedThreads: number): Candidate[] {
+function listCandidates(
+	exponent: number,
+	wantedLength: number,
+	kernels: readonly KernelName[],
+	wantedThreads: number,
+): Candidate[] {
+	// The length was chosen for the first kernel. Others may be too inaccurate for it.
+	const bits = Math.min(exponent, largestExponent(wantedLength, kernels[0]));
 	return kernels.flatMap((kernel) => {
-		const length = supportedLength(lengthFor(exponent, kernel), kernel);
-		// The result is stored for one length, so a kernel that needs another length for this exponent
-		// is left out.
-		if (kernels.length > 1 && length !== lengthFor(exponent, kernels[0])) return [];
+		const isSuitable = supportsLength(kernel, wantedLength) && largestExponent(wantedLength, kernel) >= bits;
+		if (kernels.length > 1 && !isSuitable) return [];
+		const length = supportedLength(wantedLength, kernel);
 		const threads = usefulThreads(length, wantedThreads);
 		return candidateShapes(length, kernel, threads).map((shape) => ({ kernel, shape, threads }));
 	});

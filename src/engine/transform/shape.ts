@@ -64,8 +64,13 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
  */
 const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
 	[7, 5],
-	...[5, 7, 9, 25, 35, 63, 75].flatMap((oddRadix) => [4, 8].map((points) => [points, oddRadix] as const)),
+	[7, 75],
+	[14, 75],
+	...[5, 7, 9, 15, 25, 33, 35, 63, 65, 75].flatMap((oddRadix) => [4, 8].map((points) => [points, oddRadix] as const)),
 ];
+
+/** Further pairs for AVX-512. */
+const WIDE_RADIX_PAIRS: typeof RADIX_PAIRS = [...WIDE_POINT_COUNTS.map((points) => [points, 1] as const), [21, 25]];
 
 const MIN_GROUP_COLUMNS = 4;
 
@@ -101,8 +106,7 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 
 function radixPairsFor(lanes: number, independentLanes: boolean): typeof RADIX_PAIRS {
 	if (independentLanes) return RADIX_PAIRS;
-	const widePairs = isWide(lanes) ? WIDE_POINT_COUNTS.map((points) => [points, 1] as const) : [];
-	return [...widePairs, ...RADIX_PAIRS, ...LONG_RADIX_PAIRS];
+	return [...(isWide(lanes) ? WIDE_RADIX_PAIRS : []), ...RADIX_PAIRS, ...LONG_RADIX_PAIRS];
 }
 
 type ShapeIdentity = Pick<Shape, "points" | "columnStages" | "groupColumns">;
@@ -116,16 +120,36 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 export const MAX_LENGTH = 2 ** 24;
 
 /**
- * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21, 25, 35, 63 and 75.
- * Shorter ones are no faster than the next longer length.
+ * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21, 25 and further odd
+ * numbers. Shorter ones are no faster than the next longer length.
  */
-const SHORTEST_OF_ODD_PARTS = [128, 96, 160, 224, 1152, 30_720, 5376, 12_800, 35 * 2 ** 17, 63 * 2 ** 16, 75 * 2 ** 16];
+const SHORTEST_OF_ODD_PARTS = [
+	128,
+	96,
+	160,
+	224,
+	1152,
+	30_720,
+	5376,
+	12_800,
+	33 * 2 ** 18,
+	35 * 2 ** 17,
+	63 * 2 ** 16,
+	65 * 2 ** 17,
+	75 * 2 ** 16,
+];
 
 /**
- * All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks
+ * The usual lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks
  * four of the shortest.
  */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
 }).toSorted((a, b) => a - b);
+
+/**
+ * Further lengths, which are used only where a measurement finds them the fastest. 8400K words suit
+ * AVX-512, but are far slower than the next length with AVX2.
+ */
+export const OPTIONAL_LENGTHS: readonly number[] = [525 * 2 ** 14];

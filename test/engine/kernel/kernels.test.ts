@@ -53,7 +53,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 	test(`${name}: does the same with the large odd radices of long transforms`, () => {
 		const seed = SEED;
 		const random = seeded(seed);
-		for (const oddRadix of isLong ? [9, 25, 35, 63, 75] : [9, 25, 35]) {
+		for (const oddRadix of isLong ? [9, 15, 25, 33, 35, 63, 65, 75] : [9, 15, 25, 33, 35]) {
 			for (const powerOfTwo of isLong ? [4, 8, 64] : [4]) {
 				const length = 8 * lanes * powerOfTwo * oddRadix;
 				const shape = shapesFor(length, lanes).findLast((each) => each.oddRadix === oddRadix)!;
