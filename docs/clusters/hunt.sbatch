@@ -97,4 +97,7 @@ elif [[ $state =~ JobState=(COMPLETING|CANCELLED) && ! $state =~ Reason=TimeLimi
 	exit 0
 fi
 note "stopped; requeueing"
-scontrol requeue "$job" || refuse "Slurm did not requeue this job: submit it again with --array=$index"
+# "incomplete" keeps this from undoing a scancel that has come in the meantime.
+only=
+[[ ! $state =~ JobState=RUNNING || $state =~ PreemptTime=[0-9] ]] || only=incomplete
+scontrol requeue $only "$job" || refuse "Slurm did not requeue this job: submit it again with --array=$index"

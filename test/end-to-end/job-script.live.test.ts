@@ -29,7 +29,7 @@ beforeEach(() => {
 	folder = bed.folder();
 	mkdirSync(join(folder, "bin"));
 	install("gimps-node", `exec "${process.execPath}" "${CLI}" "$@"`);
-	install("scontrol", 'if [ "$1" = requeue ]; then echo "$2" >>requeued; else echo "$JOB_STATE"; fi');
+	install("scontrol", 'if [ "$1" = requeue ]; then shift; echo "$*" >>requeued; else echo "$JOB_STATE"; fi');
 });
 afterEach(() => bed.close());
 
@@ -91,7 +91,7 @@ describe.skipIf(process.platform !== "linux")("the job script", () => {
 		expect(await first.end("SIGUSR1")).toEqual({ code: 0, signal: null });
 		expect(first.log.at(-1)?.msg).toBe("node stopped");
 		// The plain id of this job would requeue the whole array.
-		expect(requeued()).toEqual(["70_3"]);
+		expect(requeued()).toEqual(["incomplete 70_3"]);
 		const saved = await savedShare("gimps-data/node-3");
 		expect(saved).toBeGreaterThan(0);
 
@@ -104,7 +104,7 @@ describe.skipIf(process.platform !== "linux")("the job script", () => {
 		terminateAll(second);
 		await second.ended;
 		expect(await savedShare("gimps-data/node-3")).toBeGreaterThan(saved);
-		expect(requeued()).toEqual(["70_3"]);
+		expect(requeued()).toEqual(["incomplete 70_3"]);
 		expect(readdirSync(join(folder, "gimps-data"))).toEqual(["node-3"]);
 	});
 

@@ -1,9 +1,8 @@
-// `npm run verify:slurm [-- THROTTLE [FROM]]` follows docs/CLUSTERS.md on a real Slurm (cluster.ts), as an
-// ordinary user: six jobs on three hosts, time limits, a preemption, a killed host, and an array that
-// shrinks. It needs root and Debian's Slurm, and takes about a quarter of an hour. A throttle makes
-// tests of a minute outlast several jobs: a busy machine needs a higher one than the default.
+// `npm run verify:slurm` follows docs/CLUSTERS.md on a real Slurm (cluster.ts), as an ordinary user:
+// six jobs on three hosts, time limits, a preemption, a killed host, and an array that shrinks. It needs
+// root and Debian's Slurm, and takes about a quarter of an hour.
 import { strict as assert } from "node:assert";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,11 +12,13 @@ import type { LogLine } from "../daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
 
 const JOBS = [1, 2, 3, 4, 5, 6];
-/** From 750,000 on, tests are reserved like those of weeks on any machine. On a busy one, shorter ones are too. */
-const [THROTTLE = 12, FROM = 750_000] = process.argv.slice(2).map(Number);
+/** From 750,000 on, tests are reserved like those of weeks on any machine. */
+const FROM = 750_000;
+/** Until all faults have happened, this throttle makes tests of a minute outlast several jobs. */
+const THROTTLE = 15;
 const EXPONENTS = openFrom(FROM, 8);
 const TO = EXPONENTS.at(-1);
-const STEP_TIMEOUT_MS = 20 * 60_000;
+const STEP_TIMEOUT_MS = 40 * 60_000;
 
 const reason = slurmSkipReason();
 if (reason !== undefined) {
@@ -44,9 +45,10 @@ async function hunt(): Promise<void> {
 	await type(`gimps-node invite club.txt --from ${FROM} --to ${TO} --peers login:5001`);
 	slurm.spawn("exec gimps-node join club.txt --workers 0 --name login --proof-disk 100 >login.log 2>&1");
 	await type("cp ../gimps-node/docs/clusters/hunt.sbatch .");
-	const options = `--throttle ${THROTTLE} --prove-above 0 --nice 0`;
+	setThrottle(THROTTLE);
+	const script = "hunt.sbatch join club.txt --prove-above 0 --nice 0";
 	const submit = (array: string): Promise<string> =>
-		type(`sbatch --parsable --array=${array} --time=2 --mem=1G hunt.sbatch join club.txt ${options}`);
+		type(`BASH_ENV=$HOME/throttle.sh sbatch --parsable --array=${array} --time=2 --mem=1G ${script}`);
 	const array = await submit("1-6");
 
 	const isRequeued = (job: number): boolean => textOf(job).includes("stopped; requeueing");
@@ -68,7 +70,7 @@ async function hunt(): Promise<void> {
 	await step("Slurm has preempted n1", () => preempted!.some((job) => textOf(job).includes("DUE TO PREEMPTION")));
 
 	const unfinished = [...preempted!, ...others!].filter((job) => halfDoneTests(job).length > 0).slice(-2);
-	assert(unfinished.length > 0, "no test is half done: give another throttle");
+	assert(unfinished.length > 0, "no test is half done: this machine needs a lower THROTTLE");
 	await type(`scancel ${unfinished.map((job) => `${array}_${job}`).join(" ")}`);
 	const isDown = async (): Promise<boolean> => (await slurm.run("sinfo -h -n n2 -p idle -o %T")).startsWith("down");
 	await step("Slurm has noticed that n2 is dead", isDown);
@@ -81,6 +83,7 @@ async function hunt(): Promise<void> {
 	const status = (await type("gimps-node status")).replaceAll(",", "");
 	const unnamed = unfinished.flatMap(halfDoneTests).filter((exponent) => !status.includes(exponent));
 
+	setThrottle(100);
 	await submit(unfinished.join(","));
 	await step("the queue is empty", async () => (await slurm.run("squeue --noheader")) === "");
 	assert.deepEqual(unnamed, [], "status did not name these half-done tests");
@@ -93,6 +96,11 @@ async function hunt(): Promise<void> {
 		assert(lines(job, "range settled").length > 0, `job ${job} has ended before the range`);
 		assert(lines(job, "cores divided").every(({ workers }) => workers === 1));
 	}
+}
+
+/** A requeued job keeps its arguments, but its shell reads this file again. */
+function setThrottle(percent: number): void {
+	writeFileSync(join(slurm.home, "throttle.sh"), `export GIMPS_NODE_THROTTLE=${percent}\n`);
 }
 
 /** A test that ran when Slurm's signal came, and that a later job continued, was saved after the signal. */
