@@ -78,6 +78,8 @@ export class FakeLink {
 	/** The lines that the node has sent on this link. */
 	readonly received: Entry[] = [];
 	closedAt: number | null = null;
+	/** The unanswered PINGs of send(). A PONG does not say which PING it answers, so they are counted. */
+	owedPongs = 0;
 	readonly #connection: Connection;
 	readonly #peer: FakePeer;
 	/** The bytes of a line that has not ended yet. */
@@ -136,6 +138,12 @@ export class FakeLink {
 
 	/** Sends the peer's next message, and returns its entry in the transcript. */
 	send(msg_type: string, fields?: Fields): Entry {
+		if (msg_type === "PING") this.owedPongs++;
+		return this.sendUnanswerable(msg_type, fields);
+	}
+
+	/** Like send(), but the node owes no answer, even to a PING. */
+	sendUnanswerable(msg_type: string, fields?: Fields): Entry {
 		const text = JSON.stringify(this.createMessage(msg_type, fields));
 		return this.write(`${text}\n`, text);
 	}
@@ -172,6 +180,7 @@ export class FakeLink {
 			isUtf8 ? parseMessage(text) : { kind: "fault", fault: { code: "invalid-utf8" } },
 		);
 		this.received.push(entry);
+		if (messageOf(entry)?.msg_type === "PONG" && this.owedPongs > 0) this.owedPongs--;
 		if (messageOf(entry)?.msg_type === "PING" && this.answersPings && this.#peer.answersPings) this.send("PONG");
 	}
 

@@ -155,22 +155,26 @@ export class Trial {
 	}
 
 	/**
-	 * Gives the node time to process what was sent on the link: sends a PING, waits briefly for the
+	 * Gives the node time to process what was sent on the link: sends a PING, waits for its
 	 * PONG, and then waits for QUIET_MS.
 	 */
 	async sync(link: FakeLink): Promise<void> {
-		const earlierPongs = link.messages("PONG").length;
 		link.send("PING");
-		await this.poll(() => !link.isOpen || link.messages("PONG").length > earlierPongs, RESPONSE_MS / 3);
+		await this.waitForPongs(link);
 		await this.wait(QUIET_MS);
+	}
+
+	/** Waits until the node has answered all PINGs on the link, or its time for that is over. */
+	async waitForPongs(link: FakeLink): Promise<void> {
+		await this.poll(() => !link.isOpen || link.owedPongs === 0, RESPONSE_MS);
 	}
 
 	/**
 	 * Fails the current check if the node answers the message that has just been sent on the link.
-	 * One PONG is expected, for the PING of sync().
+	 * It may still send the PONGs that it owes, and one for the PING of sync().
 	 */
 	async assertUnanswered(link: FakeLink, reason: string, ...evidence: Evidence[]): Promise<void> {
-		const earlierPongs = link.messages("PONG").length;
+		const earlierPongs = link.messages("PONG").length + link.owedPongs;
 		await this.sync(link);
 		const pongs = link.messages("PONG").slice(earlierPongs);
 		assert(pongs.length <= 1, reason, ...evidence, pongs[0]);

@@ -6,15 +6,17 @@ import { type CheckId, TRIALS } from "../../../src/teaching/judge/checks.ts";
 import { answering } from "../../../src/teaching/judge/levels/messages.ts";
 import * as peers from "../../../src/teaching/judge/levels/peers.ts";
 import { catchingUp, gossiping, handingOver } from "../../../src/teaching/judge/levels/primes.ts";
-import { judgeFunction } from "./simulated.ts";
+import { RESPONSE_MS } from "../../../src/teaching/judge/trial.ts";
+import { SeededRandom } from "../../../src/simulation/random.ts";
+import { judgeFunction, type Lag } from "./simulated.ts";
 import type { Action, Message, Respond, State } from "../../../src/protocol/respond.ts";
 import solution from "./solutions/respond.ts";
 
 const TRIAL_RUNS = { answering, ...peers, gossiping, handingOver, catchingUp };
 
 /** Returns the checks that did not pass, by their outcome. */
-async function failures(respond: Respond | undefined): Promise<Record<"failed" | "not reached", CheckId[]>> {
-	const outcomes = await judgeFunction(respond, Object.values(TRIAL_RUNS));
+async function failures(respond: Respond | undefined, lag?: Lag): Promise<Record<"failed" | "not reached", CheckId[]>> {
+	const outcomes = await judgeFunction(respond, Object.values(TRIAL_RUNS), lag);
 	const ids = (Object.keys(TRIAL_RUNS) as (keyof typeof TRIAL_RUNS)[]).flatMap(
 		(name) => Object.keys(TRIALS[name]) as CheckId[],
 	);
@@ -31,6 +33,31 @@ test.each([
 	["a correct function", solution],
 ])("%s passes", async (_, respond) => {
 	expect(await failures(respond)).toEqual({ failed: [], "not reached": [] });
+});
+
+const MAX_LAG_MS = RESPONSE_MS - 200;
+
+test.each([MAX_LAG_MS / 2, MAX_LAG_MS])("a correct node that reads everything %i ms late passes", async (ms) => {
+	expect(await failures(undefined, () => ms)).toEqual({ failed: [], "not reached": [] });
+});
+
+test.each([0, 1, 2, 3, 4, 5, 6])("a correct node that is slow at times passes (%i)", async (seed) => {
+	const random = new SeededRandom(seed);
+	const inBursts: Lag = (now) => MAX_LAG_MS - ((now + seed * 400) % MAX_LAG_MS);
+	const rarely: Lag = () => (random.next() < 0.2 ? MAX_LAG_MS : 0);
+	for (const lag of [inBursts, rarely]) {
+		expect(await failures(undefined, lag)).toEqual({ failed: [], "not reached": [] });
+	}
+});
+
+test("a slow node that answers PONGs and duplicates still fails", async () => {
+	const answersAll: Respond = (state, message) =>
+		solution(
+			{ ...state, hasSeen: () => false },
+			message.msg_type === "PONG" ? { ...message, msg_type: "PING" } : message,
+		);
+	const { failed } = await failures(answersAll, () => MAX_LAG_MS);
+	expect(failed).toEqual(expect.arrayContaining(["pong-nothing", "ping-once"]));
 });
 
 /** Returns the correct function with some of its actions replaced. */

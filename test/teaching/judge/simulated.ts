@@ -47,6 +47,9 @@ const PERIODS = {
 type FakeHost = Host & { openLinks: number };
 type Listener<T> = (value: T) => void;
 
+/** Makes a node slow: returns how long it leaves a message unread that arrives at this time. */
+export type Lag = (now: number) => number;
+
 export interface SimulatedOutcome {
 	readonly outcome: Outcome;
 	/** The id of the node under test. */
@@ -59,7 +62,7 @@ export interface SimulatedOutcome {
  * connections carry whole messages, so scenarios that send partial lines or invalid bytes cannot be
  * used.
  */
-export async function judgeFunction(respond: Respond | undefined, scenarios: readonly Scenario[]) {
+export async function judgeFunction(respond: Respond | undefined, scenarios: readonly Scenario[], lag?: Lag) {
 	const outcomes = new Map<CheckId, SimulatedOutcome>();
 	const clock = new Clock();
 	const machine = onSimulatedMachine(clock, respond);
@@ -68,7 +71,7 @@ export async function judgeFunction(respond: Respond | undefined, scenarios: rea
 		const onOutcome = (id: CheckId, outcome: Outcome): void => void outcomes.set(id, { outcome, id: trial.id });
 		const trial: Trial = new Trial(
 			{ periods: PERIODS, startWithinMs: 1_000, firstPort, onSlowStart: () => {}, onOutcome },
-			machine,
+			lag === undefined ? machine : withLag(machine, clock, lag),
 		);
 		try {
 			await scenario(trial);
@@ -79,6 +82,27 @@ export async function judgeFunction(respond: Respond | undefined, scenarios: rea
 	});
 	await runClockUntil(clock, Promise.all(trials));
 	return outcomes;
+}
+
+/** Delays what the fake peers send. Each connection keeps its order. */
+function withLag(machine: TrialDependencies, clock: Clock, lag: Lag): TrialDependencies {
+	const delayed = (connection: Connection): Connection => {
+		let queue = Promise.resolve();
+		const enqueue = (action: () => void): void => {
+			const due = machine.sleep(lag(clock.now));
+			queue = queue.then(() => due).then(action);
+		};
+		return {
+			...connection,
+			write: (bytes) => enqueue(() => connection.write(bytes)),
+			close: () => enqueue(() => connection.close()),
+		};
+	};
+	return {
+		...machine,
+		connect: async (port) => delayed(await machine.connect(port)),
+		listen: (port, onConnection) => machine.listen(port, (connection) => onConnection(delayed(connection))),
+	};
 }
 
 /**

@@ -41,7 +41,7 @@ export async function pinging(trial: Trial): Promise<void> {
 		const otherId = trial.newId();
 		link.send("PING");
 		await trial.sync(link);
-		const ping = link.send("PING", { msg_forwarder: otherId, msg_originator: otherId });
+		const ping = link.sendUnanswerable("PING", { msg_forwarder: otherId, msg_originator: otherId });
 		await trial.assertUnanswered(link, "the node answered a message with another forwarder", ping);
 	});
 	await trial.check("pings-in-time", async () => {
@@ -102,9 +102,12 @@ export async function evicting(trial: Trial): Promise<void> {
 	const duplicateSender = await trial.join();
 	const { link } = silent;
 	const lastMessage = link.send("PING");
-	for (const peer of [silent, unknownTypeSender, duplicateSender]) peer.answersPings = false;
+	silent.answersPings = false;
+	// For the node the silence begins when it reads the message, which may be just before it answers.
+	await trial.waitForPongs(link);
+	const evictedBy = trial.conversation.now() + trial.evictWithinMs;
+	for (const peer of [unknownTypeSender, duplicateSender]) peer.answersPings = false;
 	const duplicate = { msg_id: duplicateSender.nextMessageId++, data: 3 };
-	const evictedBy = lastMessage.at + trial.evictWithinMs;
 	const deadline = evictedBy + pingEveryMs * PERIOD_FACTOR.max;
 	const sending = inBackground(
 		keepSending(trial, deadline, () => {
@@ -228,8 +231,7 @@ export async function linking(trial: Trial): Promise<void> {
 	const higherPeer = await trial.createPeer().listen();
 	const lowerPeer = await trial.createPeer(trial.newLowerId()).listen();
 	await trial.start([higherPeer.id, lowerPeer.id]);
-	const silent = await trial.join();
-	silent.answersPings = false;
+	const silent = await joinAndFallSilent(trial);
 	const silentLinkCheck = inBackground(checkSilentLink(trial, silent));
 	await trial.check("simultaneous-lower", async () => {
 		const { byNode, byPeer } = await dialEachOther(trial, higherPeer);
@@ -255,8 +257,9 @@ export async function linking(trial: Trial): Promise<void> {
 	});
 	await trial.check("dialled-twice", async () => {
 		const peer = trial.createPeer(trial.newLowerId());
-		const earlier = await addLink(trial, peer);
+		const earlier = await peer.dial(trial.id);
 		earlier.answersPings = false;
+		await trial.sync(earlier);
 		const later = await addLink(trial, peer);
 		const since = trial.conversation.now();
 		await trial.poll(
@@ -295,6 +298,14 @@ async function addLink(trial: Trial, peer: FakePeer): Promise<FakeLink> {
 	const link = await peer.dial(trial.id);
 	await trial.sync(link);
 	return link;
+}
+
+/** Returns a peer whose only message the node has read, so that its silence has begun for both. */
+async function joinAndFallSilent(trial: Trial): Promise<FakePeer> {
+	const peer = trial.createPeer();
+	peer.answersPings = false;
+	await addLink(trial, peer);
+	return peer;
 }
 
 /**
@@ -369,8 +380,7 @@ export async function returning(trial: Trial): Promise<void> {
 		);
 	});
 	await checkPeerRestart(trial);
-	const evicted = await trial.join();
-	evicted.answersPings = false;
+	const evicted = await joinAndFallSilent(trial);
 	configured.close();
 	await trial.wait(trial.evictWithinMs);
 	const earlierLinks = configured.links.length;

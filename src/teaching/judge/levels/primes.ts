@@ -64,7 +64,7 @@ export async function gossiping(trial: Trial): Promise<void> {
 		const msg_id = receiver.nextMessageId++;
 		const ping = link.send("PING", { msg_id });
 		await trial.sync(link);
-		await trial.assertUnanswered(link, "both are answered", ping, link.send("PING", { msg_id }));
+		await trial.assertUnanswered(link, "both are answered", ping, link.sendUnanswerable("PING", { msg_id }));
 	});
 	// Each remaining check sends one more PRIME. They come from several peers, since a node may limit
 	// how many unverified claims it accepts from each.
