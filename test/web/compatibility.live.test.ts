@@ -24,6 +24,11 @@ test("the served pages and their workers", () => {
 	expect(files.flatMap((file) => check(file).map((feature) => `${file}: ${feature}`))).toEqual([]);
 });
 
+test("no worker starts another one, which can hang in Firefox", () => {
+	const workers = readdirSync(`${ROOT}dist/page/assets`).filter((file) => file.includes("worker-"));
+	expect(workers.filter((file) => read(`dist/page/assets/${file}`).includes("new Worker("))).toEqual([]);
+});
+
 test("gossip.html and its worker", () => {
 	const page = read("dist/standalone/standalone.html");
 	const script = gunzipSync(Buffer.from(/atob\("([^"]+)"\)/.exec(page)![1]!, "base64")).toString();

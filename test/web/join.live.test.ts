@@ -157,6 +157,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 	test.for([
 		["its node", "**/node-worker-*.js", 'Promise.reject(new Error("out of luck"))', "out of luck"],
 		["its tests, whose kernel is damaged", "**/kernel.wasm", "", "(kernel|WebAssembly)"],
+		["its tests, whose download is broken", "**/worker-*.js", "import './missing.js'", "tests could not be loaded"],
 		["a broken download", "**/node-worker-*.js", "import './missing.js'", "could not be loaded"],
 	] as const)("an error in the worker of %s is shown", async ([, script, addition, shown]) => {
 		const context = await browser.newContext(PHONE);
@@ -168,6 +169,17 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await expect
 			.poll(() => page.locator("main").innerText())
 			.toMatch(new RegExp(`Your node has stopped.*not yours.*${shown}`, "s"));
+	});
+
+	test("a node that is slow to start says so, and then joins", { tags: "long" }, async () => {
+		const context = await browser.newContext(PHONE);
+		const download = Promise.withResolvers<void>();
+		await context.route("**/node-worker-*.js", (route) => download.promise.then(() => route.continue()));
+		const page = await context.newPage();
+		await page.goto(`http://127.0.0.1:${visitors}/?name=Joy`, { waitUntil: "commit" });
+		await expect.poll(() => page.locator("h1").innerText()).toBe("Your node has not started yet");
+		download.resolve();
+		await expect.poll(() => page.locator(".caption").innerText()).toContain("Its neighbours");
 	});
 
 	test("a browser that is too old is told so, on each page", async () => {

@@ -26,6 +26,7 @@ beforeEach(async () => {
 	vi.resetModules();
 	vi.doMock("../../src/web/join/runtime.ts", () => ({
 		engine,
+		connectEngine: () => {},
 		clock: {},
 		UNUSED_LINK_HANDLERS: {},
 		sendToEngine: (message: ToEngine) => toEngine.push(message),

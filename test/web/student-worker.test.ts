@@ -8,13 +8,9 @@ afterEach(() => {
 test("a heartbeat is sent before the student's code runs, so that the page notices if it hangs", async () => {
 	const page = new EventTarget();
 	const postMessage = vi.fn();
-	class EngineWorker extends EventTarget {
-		postMessage(): void {}
-	}
 	vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
 	vi.stubGlobal("postMessage", postMessage);
 	vi.stubGlobal("reportError", postMessage);
-	vi.stubGlobal("Worker", EngineWorker);
 	// A static import would run before the stand-ins exist.
 	await vi.importActual("../../src/web/join/student-worker.ts");
 	// Loading JavaScript redirects the console.

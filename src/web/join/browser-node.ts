@@ -3,6 +3,7 @@
 // neighbours, and pauses the tests while the page is hidden or the battery is low.
 import type { NetworkInfo } from "../../http/visitors.ts";
 import { TIMED_EXPONENT } from "../audience/records.tsx";
+import { EngineWorker } from "./engine-worker.ts";
 import { INITIAL_STATUS, type NodeStatus } from "./node-status.ts";
 import type { ToNode } from "./node-worker.ts";
 
@@ -21,6 +22,8 @@ const REQUEST_TIMEOUT_MS = 10_000;
  * refused.
  */
 const REFUSED_AFTER_MS = 20_000;
+/** After this time the visitor is told that the node has not started. A frozen tab may hold its database. */
+const SLOW_START_MS = 15_000;
 
 export async function fetchNetworkInfo(): Promise<NetworkInfo> {
 	return (await (await fetch("network", { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })).json()) as NetworkInfo;
@@ -38,7 +41,7 @@ export class BrowserNode {
 	/** Whether this browser tells the page when the battery is low. */
 	knowsBattery = false;
 	/** Why the node has no neighbours. It means nothing while it has some. */
-	isolation: "connecting" | "server gone" | "refused" = "connecting";
+	isolation: "connecting" | "not started" | "server gone" | "refused" = "connecting";
 	/** The error that has ended the node's worker, if any. */
 	crash: string | null = null;
 	onChange: () => void = () => {};
@@ -46,6 +49,7 @@ export class BrowserNode {
 	#network: NetworkInfo;
 	#namesRequestedAt = 0;
 	readonly #worker = new Worker(new URL("./node-worker.ts", import.meta.url), { type: "module" });
+	readonly #engine = new EngineWorker((reason) => this.#onCrash(reason));
 
 	/** The kernel is the WebAssembly code for the tests. */
 	constructor(name: string, network: NetworkInfo, kernel: ArrayBuffer) {
@@ -54,22 +58,24 @@ export class BrowserNode {
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<NodeStatus>) => {
 			this.status = data;
 			if (data.peers.length > 0) this.isolation = "connecting";
-			if (data.hasMoved) this.#worker.terminate();
+			if (data.hasMoved) this.#stop();
 			this.onChange();
 		});
-		this.#worker.addEventListener("error", ({ message }) => {
-			this.crash ??= message || "its script could not be loaded";
-			this.#worker.terminate();
-			this.onChange();
-		});
+		this.#worker.addEventListener("error", ({ message }) => this.#onCrash(message || "its script could not be loaded"));
 		// WebKit freezes the workers of a page that it keeps for the Back button. One that is frozen in a
 		// transaction would block the database for the next page.
-		addEventListener("pagehide", () => this.#worker.terminate());
+		addEventListener("pagehide", () => this.#stop());
 		addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 		const shuffled = network.nodes.map(({ id }) => ({ id, rank: Math.random() })).toSorted((a, b) => a.rank - b.rank);
 		const peers = shuffled.slice(0, LINK_COUNT).map(({ id }) => id);
 		const url = new URL(".", location.href).href;
-		this.#send({ type: "join", options: { url, name, network, peers, kernel, benchmarkExponent: TIMED_EXPONENT } });
+		const enginePort = this.#engine.port;
+		const options = { url, name, network, peers, kernel, enginePort, benchmarkExponent: TIMED_EXPONENT };
+		this.#send({ type: "join", options }, [enginePort]);
+		setTimeout(() => {
+			if (this.status.id === null) this.isolation = "not started";
+			this.onChange();
+		}, SLOW_START_MS);
 		void this.#watchVisibilityAndBattery();
 		void this.#watchServer(peers);
 	}
@@ -131,8 +137,19 @@ export class BrowserNode {
 		}
 	}
 
-	#send(message: ToNode): void {
-		this.#worker.postMessage(message, []);
+	#send(message: ToNode, transfer: Transferable[] = []): void {
+		this.#worker.postMessage(message, transfer);
+	}
+
+	#onCrash(reason: string): void {
+		this.crash ??= reason;
+		this.#stop();
+		this.onChange();
+	}
+
+	#stop(): void {
+		this.#worker.terminate();
+		this.#engine.terminate();
 	}
 
 	async #watchVisibilityAndBattery(): Promise<void> {

@@ -16,7 +16,15 @@ import { FailurePause } from "../../search/failure-pause.ts";
 import { leaseText } from "../../search/payloads.ts";
 import { INITIAL_STATUS, type NodeStatus } from "./node-status.ts";
 import { BroadcastTracker } from "./passing-broadcast.ts";
-import { clock, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_LINK_HANDLERS } from "./runtime.ts";
+import {
+	clock,
+	connectEngine,
+	feed,
+	feedLater,
+	sendToEngine,
+	startBrowserNode,
+	UNUSED_LINK_HANDLERS,
+} from "./runtime.ts";
 import { hashText, identityOf, verifyText } from "./signatures.ts";
 import { BrowserStorage } from "./storage.ts";
 import { benchmark, Tester } from "./tester.ts";
@@ -31,6 +39,7 @@ interface JoinOptions {
 	readonly peers: readonly number[];
 	/** The WebAssembly code for the tests. */
 	readonly kernel: ArrayBuffer;
+	readonly enginePort: MessagePort;
 	readonly benchmarkExponent: number;
 }
 
@@ -70,7 +79,8 @@ function updateStatus(changes: Partial<NodeStatus>): void {
 	postMessage(status);
 }
 
-async function join({ url, name, network, peers, kernel, benchmarkExponent }: JoinOptions): Promise<void> {
+async function join({ url, name, network, peers, kernel, enginePort, benchmarkExponent }: JoinOptions): Promise<void> {
+	connectEngine(enginePort);
 	const storage = await BrowserStorage.open();
 	void storage.untilTakenOver().then(() => updateStatus({ hasMoved: true }));
 	const { publicKey, sign } = identityOf(storage.seed);

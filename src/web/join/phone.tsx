@@ -103,6 +103,9 @@ function useIsRecent(key: string | undefined, durationMs: number): boolean {
 
 function greetingOf(node: BrowserNode): readonly [title: string, caption: string] {
 	const { peers, isStorageFailing } = node.status;
+	if (node.isolation === "not started") {
+		return ["Your node has not started yet", "If this lasts, close other tabs with this page, and reload it."];
+	}
 	if (peers.length === 0 && node.isolation === "server gone") {
 		return [
 			"The server is gone",

@@ -1,5 +1,5 @@
 // What the two kinds of node in a browser (node-worker.ts and student-worker.ts) have in common: a
-// clock, a second worker with the engine that runs the primality tests, and the functions that pass
+// clock, the connection to the engine that runs the primality tests, and the functions that pass
 // inputs to the node. Each worker runs one node, so this module holds that node's driver.
 import type { ToEngine } from "../../engine/browser-messages.ts";
 import { startNode } from "../../node/create-core.ts";
@@ -22,10 +22,13 @@ export const clock: Clock = {
 	after: (delayMs, callback) => void setTimeout(callback, delayMs),
 };
 
-export const engine = new Worker(new URL("../../engine/browser/worker.ts", import.meta.url), { type: "module" });
-engine.addEventListener("error", ({ message }) =>
-	reportError(new Error(message || "the script of the tests could not be loaded")),
-);
+/** Leads to the engine's worker (engine-worker.ts), once connectEngine() has been called. */
+export let engine: MessagePort;
+
+export function connectEngine(port: MessagePort): void {
+	engine = port;
+	engine.start();
+}
 
 export function sendToEngine(message: ToEngine): void {
 	engine.postMessage(message, []);

@@ -14,6 +14,7 @@ import {
 } from "../../teaching/classroom/messages.ts";
 import type { Source } from "../exercise/load-function.ts";
 import { Watchdog } from "../exercise/watchdog.ts";
+import { EngineWorker } from "./engine-worker.ts";
 import type { FromStudentNode, ToStudentNode } from "./student-worker.ts";
 
 interface StudentFunction extends Source {
@@ -46,6 +47,7 @@ export class StudentNode {
 	#bestScore: number | null = null;
 	#socket: WebSocket | null = null;
 	#worker: Worker | null = null;
+	#engine: EngineWorker | null = null;
 	#welcome: Extract<TeacherMessage, { readonly type: "welcome" }> | null = null;
 	#function: StudentFunction | null = null;
 	/** Why the student's code could not be run; "" if that has not happened. */
@@ -174,23 +176,30 @@ export class StudentNode {
 			// The student's code has no file on the server. An error in a timer of theirs does not stop
 			// the node.
 			if (filename && !filename.startsWith("http")) return;
-			this.#stopWorker();
-			const reason = message || "its script could not be loaded";
-			this.error = `your node has stopped through a fault of the page or the browser, not of your code (${reason}); reload the page`;
-			this.#sendToClass({ type: "ends", words: `the page has failed: ${reason}` });
-			this.onChange();
+			this.#onCrash(message || "its script could not be loaded");
 		});
+		this.#engine = new EngineWorker((reason) => this.#onCrash(reason));
+		const enginePort = this.#engine.port;
 		this.#sendToNode({ type: "function", ...this.#function });
-		this.#sendToNode({ type: "start", id, caller, kernel: this.#kernel });
+		this.#sendToNode({ type: "start", id, caller, kernel: this.#kernel, enginePort }, [enginePort]);
 		this.#sendToNode({ type: "peers", peers });
 		this.#sendToClass({ type: "listens", isJudged: true });
 		this.#sendToClass({ type: "passes", ...this.#function.grade });
+	}
+
+	#onCrash(reason: string): void {
+		this.#stopWorker();
+		this.error = `your node has stopped through a fault of the page or the browser, not of your code (${reason}); reload the page`;
+		this.#sendToClass({ type: "ends", words: `the page has failed: ${reason}` });
+		this.onChange();
 	}
 
 	#stopWorker(): void {
 		this.#watchdog.stop();
 		this.#worker?.terminate();
 		this.#worker = null;
+		this.#engine?.terminate();
+		this.#engine = null;
 		for (const [link, to] of this.#links) this.#sendToClass({ type: "hangs up", link, from: this.id!, to });
 		this.#links.clear();
 	}
@@ -200,8 +209,8 @@ export class StudentNode {
 		else if (type === "hangs up") this.#links.delete(link);
 	}
 
-	#sendToNode(message: ToStudentNode): void {
-		this.#worker?.postMessage(message, []);
+	#sendToNode(message: ToStudentNode, transfer: Transferable[] = []): void {
+		this.#worker?.postMessage(message, transfer);
 	}
 
 	#sendHeartbeat(): void {

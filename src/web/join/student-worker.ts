@@ -18,7 +18,16 @@ import { replaceable } from "../../protocol/user-functions.ts";
 import { wrapCalls } from "../../protocol/valid-actions.ts";
 import { isKnownMersenne, failsQuickCheck } from "../../search/exponents.ts";
 import { loadFunction, type Source } from "../exercise/load-function.ts";
-import { clock, engine, feed, feedLater, sendToEngine, startBrowserNode, UNUSED_LINK_HANDLERS } from "./runtime.ts";
+import {
+	clock,
+	connectEngine,
+	engine,
+	feed,
+	feedLater,
+	sendToEngine,
+	startBrowserNode,
+	UNUSED_LINK_HANDLERS,
+} from "./runtime.ts";
 
 interface Start {
 	readonly type: "start";
@@ -29,6 +38,7 @@ interface Start {
 	readonly caller: number;
 	/** The WebAssembly code for the tests. */
 	readonly kernel: ArrayBuffer;
+	readonly enginePort: MessagePort;
 }
 
 /** "function" replaces the student's function. */
@@ -106,10 +116,11 @@ async function load(source: Source, grade: Progress): Promise<void> {
 	isLoading = false;
 }
 
-function start({ id, caller, kernel }: Start): void {
+function start({ id, caller, kernel, enginePort }: Start): void {
 	ownId = id;
 	// The random start keeps a restarted worker from reusing the numbers of its earlier links.
 	lastLink = id * LINK_RANGE_SIZE + Math.floor(Math.random() * (LINK_RANGE_SIZE / 2));
+	connectEngine(enginePort);
 	sendToEngine({ type: "kernel", bytes: kernel });
 	startBrowserNode(
 		{
