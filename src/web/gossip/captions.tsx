@@ -270,6 +270,10 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	const total = confirmed.length + unconfirmed.length;
 	const count = unconfirmed.length === 0 ? `all ${total}` : `${confirmed.length} of ${total}`;
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
+	// The nodes of an assignment each find the same primes while they are apart. That is no agreement.
+	if (network.cluster?.assignment !== undefined && transmissions.length === 0) {
+		return { headline, detail: "It has told nobody. A node without peers has to find each prime itself." };
+	}
 	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
 	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
 	// A cluster runs a short test once, for all nodes that ask (hunting/shared-checks.ts).
