@@ -4,11 +4,11 @@ import type { Language } from "../../teaching/exercise/languages.ts";
 
 /** The contents of pyodide.js, which src/build/pack-python.js writes. */
 export interface PythonFiles {
-	/** By name: gzipped and in base64, or already unpacked. */
-	readonly files: Readonly<Record<string, string | Blob>>;
+	/** By name: gzipped and in base64, or already unpacked. No Blobs: in WebKit, a worker of a page from the disk cannot read them. */
+	readonly files: Readonly<Record<string, string | ArrayBuffer>>;
 	readonly lock: object;
 	/** The memory of an interpreter that has started (start-pyodide.ts). */
-	readonly snapshot?: Blob;
+	readonly snapshot?: Uint8Array;
 }
 
 /** Python could not be loaded or started. That is not the fault of the visitor's code. */

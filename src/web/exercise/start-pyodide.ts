@@ -11,16 +11,16 @@ interface SnapshotMaker extends Pyodide {
 }
 
 export async function startPyodide(python: PythonFiles): Promise<Pyodide> {
-	return start(python, python.snapshot === undefined ? {} : { _loadSnapshot: python.snapshot.arrayBuffer() });
+	return start(python, python.snapshot === undefined ? {} : { _loadSnapshot: python.snapshot });
 }
 
 /** Returns files from which other workers start faster: unpacked, and with a snapshot. */
 export async function withSnapshot({ files: packed, lock }: PythonFiles): Promise<PythonFiles> {
-	const files: Record<string, Blob> = {};
-	for (const [name, file] of Object.entries(packed)) files[name] = await unpack(file).blob();
+	const files: Record<string, ArrayBuffer> = {};
+	for (const [name, file] of Object.entries(packed)) files[name] = await unpack(file).arrayBuffer();
 	const interpreter = (await start({ files, lock }, { _makeSnapshot: true })) as SnapshotMaker;
 	interpreter.runPython("import gimps_node.program");
-	return { files, lock, snapshot: new Blob([interpreter.makeMemorySnapshot()]) };
+	return { files, lock, snapshot: interpreter.makeMemorySnapshot() };
 }
 
 async function start({ files, lock }: PythonFiles, options: object): Promise<Pyodide> {
@@ -47,9 +47,9 @@ async function start({ files, lock }: PythonFiles, options: object): Promise<Pyo
 }
 
 /** The type matters only for the WebAssembly module. */
-function unpack(file: string | Blob): Response {
+function unpack(file: string | ArrayBuffer): Response {
 	const headers = { "content-type": "application/wasm" };
-	if (file instanceof Blob) return new Response(file, { headers });
+	if (typeof file !== "string") return new Response(file, { headers });
 	const text = atob(file);
 	const bytes = new Uint8Array(text.length);
 	for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);

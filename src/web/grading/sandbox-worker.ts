@@ -35,7 +35,7 @@ export async function executeInSandbox(command: SandboxCommand): Promise<void> {
 
 /** The policy forbids every URL. One in memory shows that it is in force, without any traffic. */
 function canFetch(): Promise<boolean> {
-	return fetch(URL.createObjectURL(new Blob())).then(
+	return fetch("data:,").then(
 		() => true,
 		() => false,
 	);
