@@ -18,9 +18,9 @@ import { dirname } from "node:path";
 import { sync } from "../../platform/atomic-file.ts";
 import { open, rm } from "../../platform/retrying-files.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
-import { type StageContext, StageSave } from "../saves/stage-save.ts";
-import type { Digits, Squarer } from "../squaring/squarer.ts";
-import { loadPower } from "./powers.ts";
+import { plainBytes, type StageContext, StageSave } from "../saves/stage-save.ts";
+import type { Squarer } from "../squaring/squarer.ts";
+import { loadPower, multiplyBy } from "./powers.ts";
 import { Challenge, encodeHeader } from "./proof-file.ts";
 
 interface ProofSource {
@@ -44,7 +44,7 @@ export async function buildProof(path: string, source: ProofSource, context: Sta
 	const { power, residue, squarer } = source;
 	const header = Buffer.from(encodeHeader(power, `M${squarer.exponent}`));
 	const length = Math.ceil(squarer.exponent / 8);
-	const save = new StageSave(savePathOf(path), squarer, context);
+	const save = new StageSave(savePathOf(path), plainBytes(squarer.exponent), context);
 	await mkdir(dirname(path), { recursive: true });
 	await using file = await open(path, constants.O_RDWR | constants.O_CREAT);
 	if (!header.equals(await readAt(file, 0, header.length))) {
@@ -85,7 +85,7 @@ function savePathOf(path: string): string {
 async function computeMiddle(
 	{ power, residue, squarer, onProgress }: ProofSource,
 	challenges: readonly bigint[],
-	save: StageSave<Digits>,
+	save: StageSave<Uint8Array>,
 	signal: AbortSignal,
 ): Promise<Uint8Array> {
 	const level = challenges.length;
@@ -95,23 +95,26 @@ async function computeMiddle(
 	await save.runSteps(state, async () => {
 		const depth = depths.at(-1);
 		if (depth !== undefined && depth === depths.at(-2)) {
-			const [left, right] = values.slice(-2) as [Digits, Digits];
+			const [left, right] = values.slice(-2) as [Uint8Array, Uint8Array];
 			await loadPower(squarer, left, challenges.at(-1 - depth)!, pauseUnlessAborted(signal));
-			squarer.multiply(right);
-			values.splice(-2, 2, squarer.save(left));
+			multiplyBy(squarer, right);
+			values.splice(-2, 2, squarer.readBytes());
 			depths.splice(-2, 2, depth + 1);
 		} else {
 			const used = depths.reduce((sum, each) => sum + 2 ** each, 0);
-			values.push(squarer.digitsOf(await residue(points[used]!)));
+			values.push(await residue(points[used]!));
 			depths.push(0);
 			onProgress?.((2 ** level + used + 1) / 2 ** power);
 		}
 		return depths[0] !== level;
 	});
-	return squarer.bytesOf(values[0]!);
+	return values[0]!;
 }
 
-async function savedBrackets(save: StageSave<Digits>, level: number): Promise<{ depths: number[]; values: Digits[] }> {
+async function savedBrackets(
+	save: StageSave<Uint8Array>,
+	level: number,
+): Promise<{ depths: number[]; values: Uint8Array[] }> {
 	const { position: [savedLevel, ...depths] = [], values = [] } = (await save.read()) ?? {};
 	return savedLevel === level ? { depths, values: [...values] } : { depths: [], values: [] };
 }

@@ -5,13 +5,15 @@
 // Fermat's little theorem gives final * base^c = base. For N = 2^p - 1 and base 3, that means
 // final = 9. If factors of N are known, with the product f, the number under test is N' = N / f, and
 // the equation is final * base^c = base^f modulo N'.
+//
+// Residues stay bytes where possible: at record size, BigInts would double the memory of a check.
 import type { ProofVerdict } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
 import { primesUpTo } from "../integers/primes.ts";
-import { bigIntToBytes } from "../integers/residue-bytes.ts";
+import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { res64 } from "../sequence/residue-result.ts";
-import type { Squarer } from "../squaring/squarer.ts";
-import { loadPower } from "./powers.ts";
+import type { Residue, Squarer } from "../squaring/squarer.ts";
+import { loadPower, multiplyBy } from "./powers.ts";
 import type { ProofHeader } from "./proof-file.ts";
 import { InvalidProofError, type ProvedNumber } from "./proved-number.ts";
 
@@ -31,21 +33,21 @@ interface VerdictOptions {
 
 export async function fermatVerdict(
 	{ number, base }: ProofHeader,
-	final: bigint,
+	final: Uint8Array,
 	{ squarer, pause, isOwn }: VerdictOptions,
 ): Promise<Outcome> {
-	const powerOf = async (value: bigint, exponent: bigint): Promise<bigint> => {
-		await loadPower(squarer, squarer.digitsOf(value), exponent, pause);
-		return squarer.read();
+	const powerOf = async (value: Residue, exponent: bigint): Promise<Uint8Array> => {
+		await loadPower(squarer, value, exponent, pause);
+		return squarer.readBytes();
 	};
 	// Both sides of the equation are divided by the smaller power of the base, so that no exponent is
 	// negative.
 	const c = BigInt(number.c);
 	const smaller = c < number.factors ? c : number.factors;
 	const right = await powerOf(BigInt(base), number.factors - smaller);
-	await loadPower(squarer, squarer.digitsOf(BigInt(base)), c - smaller, pause);
-	squarer.multiply(squarer.digitsOf(final));
-	const left = squarer.read();
+	await loadPower(squarer, BigInt(base), c - smaller, pause);
+	multiplyBy(squarer, final);
+	const left = squarer.readBytes();
 	const prime = areCongruent(left, right, number);
 	const claim = { prime, ...reportedResidue(number, base, final) };
 	if (prime || isOwn) return { ...claim, refusal: null };
@@ -55,28 +57,40 @@ export async function fermatVerdict(
 }
 
 /** Whether x = y modulo N / f, where f is the product of the known factors. */
-export function areCongruent(
-	x: bigint,
-	y: bigint,
-	{ factors, modulus }: Pick<ProvedNumber, "factors" | "modulus">,
-): boolean {
-	return x === y || (factors > 1n && ((x - y) * factors) % modulus === 0n);
+export function areCongruent(x: Uint8Array, y: Uint8Array, number: ProvedNumber): boolean {
+	if (number.factors === 1n) return Buffer.compare(x, y) === 0;
+	return ((bytesToBigInt(x) - bytesToBigInt(y)) * number.factors) % number.modulus === 0n;
 }
 
 /** The lowest 64 bits of base^(N - 1) if c is 1 or -1, and otherwise of `final`, as GIMPS reports them. */
 function reportedResidue(
-	{ c, factors, modulus }: ProvedNumber,
+	number: ProvedNumber,
 	base: number,
-	final: bigint,
+	final: Uint8Array,
 ): Pick<Outcome, "res64" | "residueType"> {
+	const { c, factors } = number;
 	const residueType = factors === 1n ? RESIDUE_TYPE.fermat : RESIDUE_TYPE.cofactor;
-	const res64Of = (residue: bigint): string => res64(bigIntToBytes(BigInt.asUintN(64, residue), 8));
-	if (c === 1) return { res64: res64Of(final), residueType };
-	if (c !== -1) return { res64: res64Of(final), residueType: RESIDUE_TYPE.final };
+	if (c === 1) return { res64: res64(final), residueType };
+	if (c !== -1) return { res64: res64(final), residueType: RESIDUE_TYPE.final };
+	// Divides by base^2 modulo N, by choosing t so that final + t * N is divisible by it. The lowest 64
+	// bits of the quotient depend only on that sum modulo base^2 * 2^64.
 	const divisor = BigInt(base) ** 2n;
-	// Divides by base^2 modulo N, by choosing t so that final + t * N is divisible by it.
-	const t = ((divisor - (final % divisor)) * modularInverse(modulus % divisor, divisor)) % divisor;
-	return { res64: res64Of(((final + t * modulus) / divisor) % modulus), residueType };
+	const range = divisor << 64n;
+	const rest = remainder(final, range);
+	const t = ((divisor - (rest % divisor)) * modularInverse(number.modulo(divisor), divisor)) % divisor;
+	const quotient = ((rest + t * number.modulo(range)) % range) / divisor;
+	return { res64: res64(bigIntToBytes(quotient, 8)), residueType };
+}
+
+const PIECE_BYTES = 1_024;
+
+function remainder(bytes: Uint8Array, divisor: bigint): bigint {
+	let rest = 0n;
+	for (let end = bytes.length; end > 0; end -= PIECE_BYTES) {
+		const piece = bytes.subarray(Math.max(0, end - PIECE_BYTES), end);
+		rest = ((rest << BigInt(8 * piece.length)) | bytesToBigInt(piece)) % divisor;
+	}
+	return rest;
 }
 
 /** The x with value * x = 1 modulo `modulus`, by the extended Euclidean algorithm. */

@@ -1,9 +1,9 @@
 // Modular exponentiation by square-and-multiply, for building and verifying proofs. It pauses
 // regularly, because the numbers may have millions of bits.
 import type { Pause } from "../host/thread-task.ts";
-import type { Digits, Squarer } from "../squaring/squarer.ts";
+import type { Residue, Squarer } from "../squaring/squarer.ts";
 
-/** Number of the squarer's slots that loadPower() uses. */
+/** Number of the squarer's slots that these functions use. */
 export const POWER_SLOTS = 1;
 /**
  * There is a pause whenever this many bits have been squared in total, which typically takes about
@@ -12,15 +12,25 @@ export const POWER_SLOTS = 1;
 const STEP_BITS = 2e8;
 
 /** Sets the squarer's current value to base^exponent. This overwrites its slot 0. */
-export async function loadPower(squarer: Squarer, base: Digits, exponent: bigint, pause: Pause): Promise<void> {
+export async function loadPower(squarer: Squarer, base: Residue, exponent: bigint, pause: Pause): Promise<void> {
 	const step = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
-	squarer.restore(base);
+	// Unlike load(), this reduces a base that exceeds a tiny modulus.
+	squarer.restore(squarer.digitsOf(exponent === 0n ? 1n : base));
 	squarer.keep(0);
-	squarer.load(1n);
-	const bits = exponent.toString(2);
+	const bits = exponent.toString(2).slice(1);
 	for (let i = 0; i < bits.length; i++) {
-		if (i > 0) squarer.square(1);
+		squarer.square(1);
 		if (bits[i] === "1") squarer.multiplyByKept(0);
 		if (i % step === 0) await pause();
 	}
+}
+
+/**
+ * Multiplies the current value by `factor`. This overwrites slot 0, whereas Squarer.multiply() would
+ * take as much memory again.
+ */
+export function multiplyBy(squarer: Squarer, factor: Residue): void {
+	squarer.keep(0);
+	squarer.load(factor);
+	squarer.multiplyByKept(0);
 }

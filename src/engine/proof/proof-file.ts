@@ -5,7 +5,7 @@
 // pieces, and only if its length matches its header.
 import { createHash } from "node:crypto";
 import { EngineError } from "../engine.ts";
-import { bytesToBigInt } from "../integers/residue-bytes.ts";
+import { bytesToBigInt, isResidue, isZero } from "../integers/residue-bytes.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { open } from "../../platform/retrying-files.ts";
 import { InvalidProofError, ProvedNumber } from "./proved-number.ts";
@@ -90,9 +90,10 @@ export async function openProof(path: string) {
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
 			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);
 			if (content.length !== bytes) throw new InvalidProofError("it was truncated while it was being read");
-			const value = bytesToBigInt(content);
+			// At record size, a BigInt would take several times the memory.
+			const isReduced = number.isMersenne ? isResidue(content, number.n) : bytesToBigInt(content) < number.modulus;
 			// A residue of zero would satisfy every equation.
-			if (value === 0n || value >= number.modulus) {
+			if (isZero(content) || !isReduced) {
 				throw new InvalidProofError("it contains a value that is not a residue of its number");
 			}
 			return content;

@@ -9,8 +9,8 @@ import { EngineError } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { SaveTimer } from "../saves/save-timer.ts";
 import { type SaveStore, saveStoreFor, testsFolder, VERIFICATION_PREFIX } from "../saves/saves.ts";
-import { type StageContext, StageSave } from "../saves/stage-save.ts";
-import type { Digits, Squarer } from "../squaring/squarer.ts";
+import { plainBytes, type StageContext, StageSave } from "../saves/stage-save.ts";
+import type { Squarer } from "../squaring/squarer.ts";
 
 export interface SaveContext extends StageContext {
 	/** Without it, nothing is saved. */
@@ -38,7 +38,7 @@ export class VerificationSaves {
 	readonly #context: SaveContext;
 	// Folds and runs are numbered, because a proof that fails may be verified again, and that attempt
 	// must not inherit an error of the first.
-	readonly #folds: StageSave<Digits>[] = [];
+	readonly #folds: StageSave<Uint8Array>[] = [];
 	readonly #stores: SaveStore[] = [];
 
 	/** `number` is the text of the number whose test the proof is for, and `md5` is that of its file. */
@@ -48,10 +48,11 @@ export class VerificationSaves {
 		this.#context = context;
 	}
 
-	nextFold(squarer: Squarer): StageSave<Digits> {
+	nextFold(exponent: number): StageSave<Uint8Array> {
 		const { dataDir = null } = this.#context;
 		const name = `${VERIFICATION_PREFIX}${this.#md5}-${this.#folds.length}.stage`;
-		const save = new StageSave(dataDir === null ? undefined : join(testsFolder(dataDir), name), squarer, this.#context);
+		const path = dataDir === null ? undefined : join(testsFolder(dataDir), name);
+		const save = new StageSave(path, plainBytes(exponent), this.#context);
 		this.#folds.push(save);
 		return save;
 	}

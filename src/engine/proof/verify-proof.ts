@@ -18,9 +18,9 @@ import { isZero } from "../integers/residue-bytes.ts";
 import type { StageSave } from "../saves/stage-save.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import { BigIntSquarer } from "../squaring/bigint-squarer.ts";
-import { type Digits, ROUND_OFF_LIMIT, type Squarer } from "../squaring/squarer.ts";
+import { ROUND_OFF_LIMIT, type Squarer } from "../squaring/squarer.ts";
 import { areCongruent, fermatVerdict, type Outcome, RESIDUE_TYPE } from "./fermat-verdict.ts";
-import { loadPower, POWER_SLOTS } from "./powers.ts";
+import { loadPower, multiplyBy, POWER_SLOTS } from "./powers.ts";
 import { Challenge, openProof, PROOF_VERSION, type ProofFile, type ProofHeader } from "./proof-file.ts";
 import { InvalidProofError } from "./proved-number.ts";
 import { type Folded, type SaveContext, VerificationSaves } from "./verification-saves.ts";
@@ -97,17 +97,18 @@ async function verifyWithRetry(
 ): Promise<Outcome> {
 	const { number, multiplicity } = file.header;
 	const iterations = squaringsAfterFolding(file.header) * multiplicity;
-	const squarer = number.isMersenne
-		? await context.squarers.fastest(number.n, {
-				iterations,
-				pause: pauseUnlessAborted(context.signal),
-				slots: POWER_SLOTS,
-			})
-		: new BigIntSquarer(number.modulus.toString(2).length, POWER_SLOTS, number.modulus);
-	const first = await new Attempt(file, squarer, saves, context).run().finally(() => squarer.close());
-	if (first.refusal === null || squarer.transformLength === 0) return first;
-	const longer = context.squarers.different(number.n, squarer.transformLength, POWER_SLOTS);
-	const second = await new Attempt(file, longer, saves, context).run().finally(() => longer.close());
+	let transformLength = 0;
+	// No variable here holds the first squarer, so that its memory is free for the second.
+	const attemptWith = (squarer: Squarer): Promise<Outcome> => {
+		transformLength = squarer.transformLength;
+		return new Attempt(file, squarer, saves, context).run().finally(() => squarer.close());
+	};
+	const use = { iterations, pause: pauseUnlessAborted(context.signal), slots: POWER_SLOTS };
+	const first = await (number.isMersenne
+		? context.squarers.fastest(number.n, use).then(attemptWith)
+		: attemptWith(new BigIntSquarer(number.modulus.toString(2).length, POWER_SLOTS, number.modulus)));
+	if (first.refusal === null || transformLength === 0) return first;
+	const second = await attemptWith(context.squarers.different(number.n, transformLength, POWER_SLOTS));
 	if (second.refusal !== first.refusal) context.onWarning(`${path}: one run says ${first.refusal}, another does not`);
 	return second;
 }
@@ -143,7 +144,7 @@ class Attempt {
 			const folded = await fold(
 				{ file, proof, start, final: final.residue },
 				squarer,
-				this.#saves.nextFold(squarer),
+				this.#saves.nextFold(squarer.exponent),
 				pause,
 			);
 			this.#costSoFar += 2 * power * POWER_SQUARINGS;
@@ -153,17 +154,14 @@ class Attempt {
 			if (isZero(folded.a)) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
 			const reached = await this.#square(folded, squaringsAfterFolding(file.header));
 			if (reached === undefined) return INCONCLUSIVE;
-			squarer.load(folded.b);
-			if (!areCongruent(reached, squarer.read(), number)) {
+			if (!areCongruent(reached, folded.b, number)) {
 				refusal = "the squarings do not lead from the start to the residue";
 			}
 			// This proof's B is the start of the next one.
 			start = final.residue;
 		}
-		const interpret = (skipsCheat: boolean): Promise<Outcome> => {
-			squarer.load(final.residue);
-			return fermatVerdict(file.header, squarer.read(), { squarer, pause, isOwn: skipsCheat });
-		};
+		const interpret = (skipsCheat: boolean): Promise<Outcome> =>
+			fermatVerdict(file.header, final.residue, { squarer, pause, isOwn: skipsCheat });
 		// No equation covers this last step, so it is done twice.
 		const expected = checksumOfResult(await interpret(true));
 		const outcome = await interpret(isOwn);
@@ -173,7 +171,7 @@ class Attempt {
 	}
 
 	/** Squares A in short steps, from a save if there is one. Returns undefined after a rounding error. */
-	async #square(folded: Folded, squarings: number): Promise<bigint | undefined> {
+	async #square(folded: Folded, squarings: number): Promise<Uint8Array | undefined> {
 		const squarer = this.#squarer;
 		const stepLength = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
 		const run = await this.#saves.nextRun(squarer, folded, squarings);
@@ -191,7 +189,7 @@ class Attempt {
 			await run.onStep(done + count);
 			this.#context.signal.throwIfAborted();
 		}
-		return squarer.read();
+		return squarer.readBytes();
 	}
 
 	#isRoundOffSafe(): boolean {
@@ -226,7 +224,7 @@ async function startValue(
 	squarer: Squarer,
 	pause: Pause,
 ): Promise<Uint8Array> {
-	await loadPower(squarer, squarer.digitsOf(BigInt(base)), BigInt(number.k), pause);
+	await loadPower(squarer, BigInt(base), BigInt(number.k), pause);
 	squarer.square(number.n % multiplicity);
 	return squarer.readBytes();
 }
@@ -243,7 +241,7 @@ interface Part {
 async function fold(
 	{ file, proof, start, final }: Part,
 	squarer: Squarer,
-	save: StageSave<Digits>,
+	save: StageSave<Uint8Array>,
 	pause: Pause,
 ): Promise<Folded> {
 	const { power, hashSize } = file.header;
@@ -251,42 +249,41 @@ async function fold(
 	const challenges: bigint[] = [];
 	const saved = await save.read();
 	let [steps = 0] = saved?.position ?? [];
-	let [a = squarer.digitsOf(start), b = squarer.digitsOf(final)] = saved?.values ?? [];
-	let middle: Digits = new Int32Array();
+	let [a = start, b = final] = saved?.values ?? [];
+	let middle: Uint8Array = new Uint8Array();
 	await save.runSteps(
 		() => ({ position: [steps], values: [a, b] }),
 		async () => {
 			const level = Math.floor(steps / 2);
 			if (level === power) return false;
 			while (challenges.length <= level) {
-				const bytes = await file.residue(proof, challenges.length + 1);
-				challenges.push(challenge.next(bytes));
-				middle = squarer.digitsOf(bytes);
+				middle = await file.residue(proof, challenges.length + 1);
+				challenges.push(challenge.next(middle));
 			}
 			if (steps % 2 === 0) {
 				// B := M^h B
 				await loadPower(squarer, middle, challenges[level]!, pause);
-				squarer.multiply(b);
+				multiplyBy(squarer, b);
 				// An odd number of squarings cannot be halved, so the claim is first extended by one, which
 				// squares B.
-				if (Math.ceil(squaringsPerProof(file.header) / 2 ** level) % 2 === 1) squarer.multiply(b);
-				b = squarer.save(b);
+				if (Math.ceil(squaringsPerProof(file.header) / 2 ** level) % 2 === 1) multiplyBy(squarer, b);
+				b = squarer.readBytes();
 			} else {
 				// A := A^h M
 				await loadPower(squarer, a, challenges[level]!, pause);
-				squarer.multiply(middle);
-				a = squarer.save(a);
+				multiplyBy(squarer, middle);
+				a = squarer.readBytes();
 			}
 			steps++;
 			return true;
 		},
 	);
-	return foldedFrom(squarer.bytesOf(a), squarer.bytesOf(b), steps, squarer, save);
+	return foldedFrom(a, b, steps, save);
 }
 
 /** This is a separate function so that its result does not keep the variables of fold() in memory. */
-function foldedFrom(a: Uint8Array, b: Uint8Array, steps: number, squarer: Squarer, save: StageSave<Digits>): Folded {
-	return { a, b, save: () => save.write({ position: [steps], values: [squarer.digitsOf(a), squarer.digitsOf(b)] }) };
+function foldedFrom(a: Uint8Array, b: Uint8Array, steps: number, save: StageSave<Uint8Array>): Folded {
+	return { a, b, save: () => save.write({ position: [steps], values: [a, b] }) };
 }
 
 async function md5Of(path: string): Promise<string> {

@@ -28,6 +28,11 @@ export interface ValueFormat<Value> {
 	digitsOf(bytes: Uint8Array): Value;
 }
 
+/** For values that are held as bytes, which take about half the memory of a squarer's digits. */
+export function plainBytes(exponent: number): ValueFormat<Uint8Array> {
+	return { exponent, bytesOf: (bytes) => bytes, digitsOf: (bytes) => bytes };
+}
+
 export interface StageContext extends SaveLimits {
 	readonly signal: AbortSignal;
 	readonly onWarning: OnWarning;
