@@ -30,6 +30,12 @@ export function residentBytes(pid: number): number {
 	return Number(kibibytes) * 1_024;
 }
 
+/** Returns the most memory that a process has had. */
+export function peakMemoryMb(pid: number): number {
+	const kibibytes = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
+	return Math.round((Number(kibibytes) * 1_024) / 1e6);
+}
+
 function collect(parent: number, children: ReadonlyMap<number, readonly number[]>, found: number[]): void {
 	for (const child of children.get(parent) ?? []) {
 		found.push(child);

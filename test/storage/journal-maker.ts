@@ -19,13 +19,22 @@ export class JournalMaker {
 		this.#privateKey = privateKey;
 	}
 
+	/** The private key, as a node stores it. */
+	get pem(): string {
+		return this.#privateKey.export({ format: "pem", type: "pkcs8" });
+	}
+
+	sign(text: string): string {
+		return sign(null, Buffer.from(text), this.#privateKey).toString("base64url");
+	}
+
 	/** Returns the next batch. */
-	batch(records: readonly WireRecord[]): HashedBatch {
-		const unsigned = { key: this.key, seq: ++this.#seq, prev: this.#hash, time: 1_800_000_000 + this.#seq, records };
+	batch(records: readonly WireRecord[], time: number = 1_800_000_001 + this.#seq): HashedBatch {
+		const unsigned = { key: this.key, seq: ++this.#seq, prev: this.#hash, time, records };
 		const text = batchText(unsigned);
 		this.#hash = createHash("sha256").update(text).digest("base64url");
 		return {
-			batch: { ...unsigned, sig: sign(null, Buffer.from(text), this.#privateKey).toString("base64url") },
+			batch: { ...unsigned, sig: this.sign(text) },
 			hash: this.#hash,
 		};
 	}
