@@ -32,7 +32,8 @@ export async function formats(): Promise<string[]> {
 	try {
 		writeFileSync(join(folder, "worktodo.txt"), WORKTODO);
 		await run("work --exit-when-done --nice 0 --user ada --computer lab7 --proof-power 2 --dir", folder);
-		const search = "--from 9680 --to 9700 --prove-above 0 --exit-when-done --nice 0";
+		// A busy machine factors deeper, so one composite number might leave no test.
+		const search = "--from 9680 --to 9735 --prove-above 0 --exit-when-done --nice 0";
 		const log = await run(`--port ${await freePorts()} ${search} --data-dir`, folder);
 		await run("results --user ada --from 9680 --data-dir", folder, "--export", join(folder, "export"));
 		const outputs = {

@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
 import type { Options } from "../../src/config/reading.ts";
+import { logicalCores } from "../../src/platform/resources.ts";
 import { LOG_LINES } from "../../src/reports/log-lines.ts";
 import { CLUSTER_COMMANDS, NODE_ENDPOINTS } from "../../src/http/contract.ts";
 import { createNodeMetrics } from "../../src/http/metrics.ts";
@@ -59,7 +60,10 @@ export async function surface(): Promise<Surface> {
 		options[name] = Object.fromEntries(
 			Object.entries(table).map(([option, { fallback = null, read }]) => [
 				option,
-				{ default: fallback, takes: TEXTS.filter((text) => takes(read, text)).join(" ") },
+				{
+					default: portableDefault(name, option, fallback),
+					takes: TEXTS.filter((text) => takes(read, text)).join(" "),
+				},
 			]),
 		);
 		words[name] = [...new Set([...help.matchAll(/--[a-z][\w-]*|[<[][a-z]\w*[>\]]/g)].map(([word]) => word))]
@@ -114,6 +118,11 @@ function withParameterPatterns(command: string): string {
 
 interface Internals {
 	getCommandInstance(): { getCommands(): readonly string[] };
+}
+
+/** The table must be the same on every machine. */
+function portableDefault(command: string, option: string, fallback: string | null): string | null {
+	return command === "torture" && option === "workers" && fallback === String(logicalCores()) ? "all" : fallback;
 }
 
 function takes(read: Options[string]["read"], text: string): boolean {
