@@ -88,6 +88,9 @@ code=$?
 [[ $is_stopping ]] || exit "$code"
 while kill -0 "$node" 2>/dev/null; do wait "$node"; done
 
+# A scancel, and the requeueing itself, send TERM to every process of the job. scontrol must outlive it.
+trap '' TERM
+
 # Slurm never requeues a job at its time limit, and at a preemption only on some sites.
 state=$(scontrol --oneliner show job "$job")
 if [[ $state =~ JobState=(PENDING|REQUEUE) ]]; then

@@ -29,7 +29,11 @@ beforeEach(() => {
 	folder = bed.folder();
 	mkdirSync(join(folder, "bin"));
 	install("gimps-node", `exec "${process.execPath}" "${CLI}" "$@"`);
-	install("scontrol", 'if [ "$1" = requeue ]; then shift; echo "$*" >>requeued; else echo "$JOB_STATE"; fi');
+	// Slurm's signal to the whole job may come at any time, and then reaches scontrol too.
+	install(
+		"scontrol",
+		'kill -TERM $$; if [ "$1" = requeue ]; then shift; echo "$*" >>requeued; else echo "$JOB_STATE"; fi',
+	);
 });
 afterEach(() => bed.close());
 

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../../src/common/attempt.ts";
+import { VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
 import { openFrom } from "../../node/scripted-peers.ts";
 import type { LogLine } from "../daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
@@ -175,13 +176,20 @@ function halfDoneTests(job: number): string[] {
 	return exponents.filter((exponent) => attempt(() => statSync(`${testsFolder(job)}/M${exponent}-prp-residues`), null));
 }
 
-/** Remembers when each job has written a save of each exponent. */
+/**
+ * Remembers when each job has written a save of each exponent. After a test's last squaring, those are
+ * the saves of building and checking its proof.
+ */
 function noteSaves(): void {
 	for (const job of JOBS) {
+		const files = attempt(() => readdirSync(testsFolder(job), { recursive: true, encoding: "utf8" }), []);
+		const ofProof = files.filter((name) => name.endsWith(".stage") || name.startsWith(VERIFICATION_PREFIX));
 		for (const name of savesOf(job)) {
 			const key = `${job} ${Number.parseInt(name.slice(1), 10)}`;
-			const time = attempt(() => statSync(join(testsFolder(job), name)).mtimeMs, 0);
-			saveTimes.set(key, (saveTimes.get(key) ?? new Set<number>()).add(time));
+			const times = [name, ...ofProof].flatMap((file) =>
+				attempt(() => [statSync(join(testsFolder(job), file)).mtimeMs], []),
+			);
+			saveTimes.set(key, new Set([...(saveTimes.get(key) ?? []), ...times]));
 		}
 	}
 }
