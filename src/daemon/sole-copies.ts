@@ -1,7 +1,6 @@
 // Finds the results and proofs of this node that no peer has, so that an owner who leaves does not
 // delete their only copy. delivered.json remembers how much of the journal has reached a peer, and
 // proof-files.ts marks the proofs that one has fetched.
-import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { isCount } from "../common/json-values.ts";
@@ -9,6 +8,7 @@ import { isComputedByOthers } from "../gimps/result.ts";
 import type { ProofFiles } from "../hunting/proofs/proof-files.ts";
 import type { Core } from "../node/core.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { readTextSync } from "../platform/locked-files.ts";
 import { recordsOf } from "../search/batch.ts";
 import { MAX_BATCHES_PER_WANT } from "../search/limits.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
@@ -43,7 +43,7 @@ export class SoleCopies {
 		this.#key = key;
 		this.#folder = folder;
 		this.#file = join(folder, "delivered.json");
-		const seq: unknown = attempt(() => JSON.parse(readFileSync(this.#file, "utf8"))[key], 0);
+		const seq: unknown = attempt(() => JSON.parse(readTextSync(this.#file))[key], 0);
 		this.#storedSeq = isCount(seq) ? seq : 0;
 	}
 

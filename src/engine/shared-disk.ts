@@ -3,11 +3,11 @@
 // about what is left. Each folder therefore lists its plans in a file, and the others subtract what
 // is still to be written. Jobs that have not planned yet are left an equal part. This needs no lock,
 // and counts jobs that wait in a queue like those that run.
-import { readFileSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { readTextSync } from "../platform/locked-files.ts";
 import { slurmJob } from "../platform/slurm.ts";
 import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
@@ -54,7 +54,7 @@ export async function otherJobs(dataDir: string): Promise<OtherJobs> {
 
 /** A missing or damaged file has none. */
 export function readPlans(dataDir: string): Plan[] {
-	const stored: unknown = attempt(() => JSON.parse(readFileSync(join(dataDir, PLANS_FILE), "utf8")), []);
+	const stored: unknown = attempt(() => JSON.parse(readTextSync(join(dataDir, PLANS_FILE))), []);
 	const isPlan = (plan: Partial<Plan> | null): plan is Plan =>
 		Number.isInteger(plan?.exponent) && Number.isInteger(plan?.bytes);
 	return Array.isArray(stored) ? stored.filter(isPlan) : [];

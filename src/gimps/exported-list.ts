@@ -1,15 +1,16 @@
 // The exponents whose results have been exported from a node's folder, one a line in exported.txt.
 // `results --export` writes the file, and the node reads it to count what is still to be reported.
-import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { readTextSync } from "../platform/locked-files.ts";
+import { appendFileSync } from "../platform/retrying-files.ts";
 
 export function exportedListPath(nodeFolder: string): string {
 	return join(nodeFolder, "exported.txt");
 }
 
 export function readExported(nodeFolder: string): Set<number> {
-	const text = attempt(() => readFileSync(exportedListPath(nodeFolder), "latin1"), "");
+	const text = attempt(() => readTextSync(exportedListPath(nodeFolder)), "");
 	return new Set(text.match(/\d+/g)?.map(Number));
 }
 

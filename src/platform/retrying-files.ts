@@ -1,17 +1,11 @@
-// Wrappers of Node's functions that open, read, write, rename and remove files. On Windows a virus
-// scanner, an indexer or a backup program can lock a file for a moment, which makes these
-// operations fail; there they are retried for a few seconds. On other systems they are not retried.
+// Wrappers of Node's functions that open, read, write, rename and remove files. On Windows they are
+// retried for a few seconds while their file is locked (locked-files.ts).
 // Those that change a file also refuse to do so in a folder that was lost (write-fence.ts).
 import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
-import { setTimeout as sleep } from "node:timers/promises";
+import { IS_WINDOWS, withRetries, withRetriesSync } from "./locked-files.ts";
 import { checkFences } from "./write-fence.ts";
 
-/** Below the 5 s after which Windows kills a process whose window was closed. */
-const RETRY_TIMEOUT_MS = 3_000;
-const RETRY_INTERVAL_MS = 20;
-
-const IS_WINDOWS = process.platform === "win32";
 const readBytesSync = (path: string) => fs.readFileSync(path);
 const readBytes = (path: string) => promises.readFile(path);
 
@@ -77,47 +71,6 @@ function readUpTo(path: string, maxMib: number): Buffer {
 	} finally {
 		fs.closeSync(file);
 	}
-}
-
-/**
- * Returns a function that repeats the action while its file is locked. After the timeout it throws
- * the last error.
- */
-export function withRetries<Args extends unknown[], Result>(action: (...args: Args) => Promise<Result>) {
-	return async (...args: Args): Promise<Result> => {
-		const deadline = performance.now() + RETRY_TIMEOUT_MS;
-		for (;;) {
-			try {
-				return await action(...args);
-			} catch (error) {
-				if (!isLocked(error) || performance.now() > deadline) throw error;
-				await sleep(RETRY_INTERVAL_MS);
-			}
-		}
-	};
-}
-
-export function withRetriesSync<Args extends unknown[], Result>(action: (...args: Args) => Result) {
-	return (...args: Args): Result => {
-		const deadline = performance.now() + RETRY_TIMEOUT_MS;
-		for (;;) {
-			try {
-				return action(...args);
-			} catch (error) {
-				if (!isLocked(error) || performance.now() > deadline) throw error;
-				// Sleeps synchronously, by waiting for a change that never comes.
-				Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_INTERVAL_MS);
-			}
-		}
-	};
-}
-
-/**
- * The codes that Windows reports for a file that is locked or about to be deleted. A permission
- * that is really missing looks the same.
- */
-function isLocked(error: unknown): boolean {
-	return /^(EACCES|EBUSY|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");
 }
 
 /**

@@ -2,9 +2,9 @@
 // (storage/folder-lease.ts) is a file with a random token of its holder. Before each write, the
 // functions of retrying-files.ts read that file, and fail if the token is gone. No clock is asked,
 // because none can be trusted to show that the process or its machine was suspended.
-import { readFileSync } from "node:fs";
 import { resolve, sep } from "node:path";
 import { isSystemError } from "./file-error.ts";
+import { readTextSync } from "./locked-files.ts";
 
 /** Plain data, so that a child process can obey the fences of its parent. The paths are absolute. */
 export interface Fence {
@@ -45,7 +45,7 @@ export function checkFences(path: string): void {
 /** A missing lease is lost, too: another host may have taken the folder, and released it since. */
 export function hasToken({ leaseFile, token }: Fence): boolean {
 	try {
-		return readFileSync(leaseFile, "utf8").includes(token);
+		return readTextSync(leaseFile).includes(token);
 	} catch (error) {
 		if (isSystemError(error) && (error.code === "ENOENT" || error.code === "ENOTDIR")) return false;
 		throw error;

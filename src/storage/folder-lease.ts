@@ -16,6 +16,7 @@ import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { isOnLocalDisk } from "../platform/local-disk.ts";
+import { readTextSync } from "../platform/locked-files.ts";
 import { renameSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 import { addFence, type Fence, hasToken, removeFence } from "../platform/write-fence.ts";
 import { StorageError } from "./types.ts";
@@ -230,7 +231,7 @@ function replace(file: string, self: Holder): void {
 /** Undefined if there is none. Opening the file makes NFS ask its server, which stat() would not. */
 function readLease(folder: string): string | undefined {
 	try {
-		return readFileSync(leaseFileIn(folder), "utf8");
+		return readTextSync(leaseFileIn(folder));
 	} catch (error) {
 		if (isSystemError(error) && error.code === "ENOENT") return undefined;
 		throw error;

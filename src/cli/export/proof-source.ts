@@ -1,13 +1,14 @@
 // Provides `results --export --all` with verified proofs of other members. A proof that the node has
 // verified is not checked again. Any other is checked here, which takes hours for a record exponent
 // and continues after an interruption. If a file is missing, the running node fetches it.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { createEngine } from "../../engine/create-engine.ts";
 import { type Engine, EngineError } from "../../engine/engine.ts";
 import { md5IfIntact, type StoredProof } from "../../gimps/export-folder.ts";
 import { looksLikeProofOf } from "../../hunting/proofs/proof-header.ts";
 import { markerOf } from "../../hunting/proofs/prune-proofs.ts";
+import { readTextSync } from "../../platform/locked-files.ts";
 import type { ResidueRecord } from "../../search/record.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
 import { ask } from "../local-nodes.ts";
@@ -47,7 +48,7 @@ export class ProofSource {
 		if ((await md5IfIntact(proof)) === undefined) return "damaged";
 		if (!(await looksLikeProofOf(exponent, proof.file))) return "false";
 		const marker = markerOf(proof.file, "verified");
-		const earlier = attempt(() => readFileSync(marker, "utf8"), this.#options.proved.get(exponent));
+		const earlier = attempt(() => readTextSync(marker), this.#options.proved.get(exponent));
 		if (earlier === res64) return null;
 		const problem = await this.#check(proof.file, res64);
 		// The node's folder may be read-only for this user.

@@ -1,6 +1,6 @@
 // Reads the results that can be reported to GIMPS from a node's database: its own, and those of the
 // other members. Nothing is verified here.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
@@ -8,6 +8,7 @@ import { isComputedByOthers } from "../../gimps/result.ts";
 import { readRunDetails } from "../../gimps/run-details.ts";
 import { memberNames } from "../../http/member-names.ts";
 import { BY_PROGRAM, markerOf } from "../../hunting/proofs/prune-proofs.ts";
+import { readTextSync } from "../../platform/locked-files.ts";
 import { recordsOf } from "../../search/batch.ts";
 import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
 import { proofsOf } from "../../search/payloads.ts";
@@ -96,7 +97,7 @@ function detailsWithoutFile({ record, proof, provenance }: StoredResult): Export
 	if (provenance !== undefined) return provenance;
 	// Our own tests always have a shift.
 	if (record.kind === "PRP" && record.shift === 0) return { programLine: "" };
-	const marker = proof && attempt(() => readFileSync(markerOf(proof.file, "own"), "utf8"), "");
+	const marker = proof && attempt(() => readTextSync(markerOf(proof.file, "own")), "");
 	return marker === BY_PROGRAM ? { programLine: "" } : undefined;
 }
 

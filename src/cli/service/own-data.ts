@@ -1,9 +1,10 @@
 // Recognises the data with which a service has run. If its disk is not mounted, the folder is missing
 // or empty, or holds other data, and the service would start over there as a new node.
 import { hash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { readFileSync } from "../../platform/retrying-files.ts";
 import { nodeFoldersIn } from "../../storage/idle-folders.ts";
 import { DATA_DIR } from "../work/options.ts";
 import type { ServiceKind } from "./manager.ts";

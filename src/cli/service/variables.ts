@@ -1,9 +1,9 @@
 // A service does not inherit the shell's environment. So the variables that a card's driver or a
 // proxy needs are stored at its installation, and set at each start. The address of a proxy may hold
 // a password, so they are in a file that only its owner can read, and not in the service's definition.
-import { readFileSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
+import { readTextSync } from "../../platform/locked-files.ts";
 import { rmSync } from "../../platform/retrying-files.ts";
 import { OWNER_ONLY } from "./manager.ts";
 import type { Report } from "./report.ts";
@@ -56,7 +56,7 @@ export function storeVariables(file: string, variables: Variables): void {
 
 /** A variable that the service manager has set stays. This program itself always sets no_proxy. */
 export function restoreVariables(file: string): void {
-	const stored: Variables = attempt(() => Object(JSON.parse(readFileSync(file, "utf8"))), {});
+	const stored: Variables = attempt(() => Object(JSON.parse(readTextSync(file))), {});
 	for (const [name, value] of Object.entries(stored)) {
 		if (process.env[name] === undefined || PROXY_EXCEPTIONS.test(name)) process.env[name] = value;
 	}

@@ -22,7 +22,9 @@ const [folder, seconds] = process.argv.slice(2);
 let held = 0;
 for (const end = performance.now() + Number(seconds) * 1_000; performance.now() < end; await sleep(HOLD_MS / 3)) {
 	const files = readdirSync(folder, { withFileTypes: true, recursive: true }).filter((entry) => entry.isFile());
-	const file = files[Math.floor(Math.random() * files.length)];
+	// A real scanner opens the lease after each heartbeat, and every write depends on that file.
+	const lease = Math.random() < 0.3 ? files.find(({ name }) => name === "lock.lease") : undefined;
+	const file = lease ?? files[Math.floor(Math.random() * files.length)];
 	// SQLite's files are open all the time.
 	if (file === undefined || file.name.includes("sqlite")) continue;
 	const handle = open(

@@ -1,7 +1,7 @@
 // Files that another program has locked for a moment, as happens on Windows.
 // `npm run verify:windows` tests this there with real files.
 import { describe, expect, it } from "vitest";
-import { withRetries, withRetriesSync } from "../../src/platform/retrying-files.ts";
+import { withRetries, withRetriesSync } from "../../src/platform/locked-files.ts";
 
 /** Returns a function that fails with these errors, one at each call, before it succeeds. */
 function failingWith(...codes: string[]): (name: string) => string {
