@@ -184,7 +184,10 @@ test("an owner takes over the long test of a member, but only once that has gone
 	await dan.join(invitation, 1, "--throttle=3");
 	await expect.poll(async () => (await anna.node.state()).club!.reservations, PATIENT).toHaveLength(1);
 	await anna.join(invitation, 1, "--throttle=3");
-	await expect.poll(async () => (await anna.node.state()).club!.reservations[0]?.activity, PATIENT).toBe("working");
+	// His name may come a batch later than his reservation.
+	await expect
+		.poll(async () => (await anna.node.state()).club!.reservations, PATIENT)
+		.toMatchObject([{ member: dan.name, activity: "working" }]);
 	const takeOver = () => runGimpsNode(["drop", dan.name, "--take-over"], { dataDir: anna.dataDir });
 	expect(await takeOver()).toMatchObject({ code: 1, stderr: expect.stringContaining("who is connected") });
 
