@@ -24,8 +24,12 @@ const warningsOf = async (node: RunningNode): Promise<string> => (await node.sta
 const untilWarns = (node: RunningNode, text: RegExp): Promise<boolean> =>
 	until(`it warns ${text}`, async () => text.test(await warningsOf(node)));
 const untilCalm = (node: RunningNode): Promise<boolean> => untilWarns(node, /^$/);
+/** The field `done` is above 0 sooner: during factoring and set-up, when a pause may have nothing to save. */
 const untilSquaring = (node: RunningNode): Promise<boolean> =>
-	until("it squares", async () => (await node.state()).search.testing[0]!.done > 0);
+	until("it squares", async () => {
+		const { stage, iteration } = (await node.state()).search.testing[0]!;
+		return stage === "LL" && iteration > 0;
+	});
 const folderOf = async (node: RunningNode): Promise<string> => String((await node.logged("listening"))["folder"]);
 
 async function command(node: RunningNode, name: string): Promise<string> {
