@@ -66,10 +66,16 @@ describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk"
 		const { dir, disk, node, run } = setUp(context);
 		const first = node(await disk.host("n1", "+2h"), "--from 9680 --to 9700 --generate-every 0");
 		const { key } = await first.logged("listening");
-		await first.logged("prime found", { exponent: 9_689 });
-		await first.logged("range settled");
-		await first.end("SIGKILL");
 		const hosts = await Promise.all(["n2", "n3", "n4"].map((name) => disk.host(name)));
+		const results = async (): Promise<string> => {
+			const command = run(hosts[0]!, `results --data-dir ${dir}`);
+			await command.ended;
+			return command.stdout + command.stderr;
+		};
+		await first.logged("range settled");
+		// The log can be ahead of the disk, and a test as short as this has no save.
+		await until("the result is stored", async () => (await results()).includes('"exponent":9689'));
+		await first.end("SIGKILL");
 		const [impatient, ...rivals] = hosts.map((host) => node(host));
 		await impatient!.logged("folder locked", { holder: `process ${first.pid} on n1` });
 		context.expect(await impatient!.end("SIGTERM")).toMatchObject({ code: 0 });
@@ -79,9 +85,7 @@ describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk"
 		await winner.logged("listening", { key });
 		await winner.end("SIGTERM");
 		context.expect(winner.log.filter(({ msg }) => msg === "ledger")).toEqual([]);
-		const results = run(hosts[0]!, `results --data-dir ${dir}`);
-		await results.ended;
-		context.expect(results.stdout).toContain('"exponent":9689');
+		context.expect(await results()).toContain('"exponent":9689');
 	});
 
 	test("is not written to by a node that wakes up after it has lost it", async (context) => {
