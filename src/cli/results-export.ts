@@ -85,6 +85,7 @@ export async function exportForGimps(
 		for (const each of nodeFolders) noteExported(each, exponents);
 		log(`added ${describe(target.added.results.length, target.added.proofs)} to ${folder}`);
 		if (config.all) logMembers(target.added.results);
+		else if (stored.own.length === 0) log("only this node's own results count; --all adds those of the other members");
 		if (isComplete) await upload(folder, credit, config);
 		else log("interrupted; the same command continues");
 	} catch (error) {
