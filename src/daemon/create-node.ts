@@ -108,6 +108,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		afterInput: () => conditions.check(),
 	});
 	const conditions = new Conditions(peer.driver);
+	const clubResults = new ClubResults({ core, database }, identity.publicKey, nodeFolder(config));
 
 	return {
 		...peer,
@@ -119,11 +120,11 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		recorder,
 		ownResults,
 		soleCopies: new SoleCopies(
-			{ clock, core, database, proofs: computing.proofs },
+			{ clock, clubResults, core, database, proofs: computing.proofs },
 			identity.publicKey,
 			nodeFolder(config),
 		),
-		clubResults: new ClubResults({ core, database }, identity.publicKey, nodeFolder(config)),
+		clubResults,
 		programs: searchEngine.programs,
 		secondsPerTest: (exponent: number) => searchEngine.estimateSeconds(exponent),
 		/** Whether the DHT or a link has shown that another running node has the same key. */

@@ -252,6 +252,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 			conditions
 				.until(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS)
 				.then(() => warnOfSoleCopies(node))
+				.then(() => warnOfCopiesOfClub(node, club))
 				.then(() => control.onLeft()),
 		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
 		keySpent: () => conditions.until(() => core.needsNewKey || node.hasTwin(), 0),
@@ -301,6 +302,11 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 async function warnOfSoleCopies({ recorder, soleCopies }: DaemonNode): Promise<void> {
 	const undelivered = await soleCopies.find();
 	if (undelivered !== null) recorder.write("only-copy", { ...undelivered, hint: soleCopies.remedy });
+}
+
+async function warnOfCopiesOfClub({ recorder, soleCopies }: DaemonNode, club: Club): Promise<void> {
+	const kept = await soleCopies.findOfClub(club.invitedMachines());
+	if (kept !== null) recorder.write("only-copy", { ...kept, hint: soleCopies.clubRemedy });
 }
 
 /** The core stores its last results when it receives "stop", so the database is closed last. */

@@ -1,6 +1,7 @@
 // Finds the results and proofs of this node that no peer has, so that an owner who leaves does not
 // delete their only copy. delivered.json remembers how much of the journal has reached a peer, and
-// proof-files.ts marks the proofs that one has fetched.
+// proof-files.ts marks the proofs that one has fetched. In a club the peers that had a copy may have
+// gone since, so the members who remain count too.
 import { join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { isCount } from "../common/json-values.ts";
@@ -13,6 +14,8 @@ import { recordsOf } from "../search/batch.ts";
 import { MAX_BATCHES_PER_WANT } from "../search/limits.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
+import type { ClubResults } from "./status/club-results.ts";
+import type { Machine } from "./status/roster.ts";
 
 const MAX_NAMED = 10;
 
@@ -20,7 +23,8 @@ interface Dependencies {
 	readonly clock: { readonly now: () => number };
 	readonly core: Core;
 	readonly database: Pick<NodeDatabase, "batches">;
-	readonly proofs: Pick<ProofFiles, "unsent">;
+	readonly proofs: Pick<ProofFiles, "unexported" | "unsent">;
+	readonly clubResults: Pick<ClubResults, "unreported">;
 }
 
 export interface Undelivered {
@@ -51,6 +55,10 @@ export class SoleCopies {
 		return `keep ${resolve(this.#folder)} until the node has run together with another member, or report them with gimps-node results --export FOLDER`;
 	}
 
+	get clubRemedy(): string {
+		return `keep ${resolve(this.#folder)}, or report them with gimps-node results --export FOLDER --all`;
+	}
+
 	/** If this fails, a later run names too many results, and never too few. */
 	save(): void {
 		const seq = this.#node.core.deliveredSeq;
@@ -65,15 +73,33 @@ export class SoleCopies {
 		const proofs = (await this.#node.proofs.unsent()).filter((exponent) => !this.#isConfirmed(exponent));
 		const primes = results.filter(claimsPrime).map(({ exponent }) => `the prime M${exponent}`);
 		const others = results.filter((record) => !claimsPrime(record)).map(({ exponent }) => `M${exponent}`);
-		const parts = [
-			...describe("result", results.length, [...new Set([...primes, ...others])]),
-			...describe(
-				"proof",
-				proofs.length,
-				proofs.map((exponent) => `M${exponent}`),
-			),
-		];
-		return parts.length === 0 ? null : { results: results.length, proofs: proofs.length, what: parts.join(" and ") };
+		return summarize(results.length, [...new Set([...primes, ...others])], proofs);
+	}
+
+	/**
+	 * What this node keeps for its club and has not exported, if those who had it too have gone or are
+	 * leaving. Null if there is no such thing.
+	 */
+	async findOfClub(machines: readonly Machine[]): Promise<Undelivered | null> {
+		const { clock, clubResults, core, proofs } = this.#node;
+		const others = machines.filter(({ trust }) => trust !== "own");
+		const isLeaving = ({ status }: Machine): boolean => status?.activity === "leaving";
+		const remaining = others.filter((machine) => machine.isPresent && !isLeaving(machine));
+		// A node without workers collects all results and proofs.
+		if (others.length === 0 || remaining.some(({ status }) => status?.role === "relay")) return null;
+		const isAlone = remaining.length === 0;
+		const hasOnlyOwnResults = others.every(({ tests, factors }) => tests + factors === 0);
+		// find() covers this case, since a member who is merely switched off keeps what it was sent.
+		if (isAlone && hasOnlyOwnResults && !others.every(isLeaving)) return null;
+		const holders = new Set(remaining.map(({ key }) => key));
+		const isKeptElsewhere = (exponent: number): boolean => {
+			const { results = [] } = core.exponentStatus(clock.now(), exponent) ?? {};
+			return results.some(({ key, kind }) => kind === "factor" || (kind === "PRP" && holders.has(key)));
+		};
+		const unexported = await proofs.unexported();
+		const unsent = new Set(await proofs.unsent());
+		const keptProofs = unexported.filter((exponent) => !unsent.has(exponent) && !isKeptElsewhere(exponent));
+		return summarize(isAlone ? clubResults.unreported : 0, ["all that were not exported"], keptProofs);
 	}
 
 	async #results(): Promise<ResultRecord[]> {
@@ -96,6 +122,12 @@ export class SoleCopies {
 		const own = results.find(({ key, kind }) => key === this.#key && kind === "PRP");
 		return results.some(({ key, kind, res64 }) => kind === "factor" || (key !== this.#key && res64 === own?.res64));
 	}
+}
+
+function summarize(results: number, resultNames: readonly string[], proofs: readonly number[]): Undelivered | null {
+	const proofNames = proofs.map((exponent) => `M${exponent}`);
+	const parts = [...describe("result", results, resultNames), ...describe("proof", proofs.length, proofNames)];
+	return parts.length === 0 ? null : { results, proofs: proofs.length, what: parts.join(" and ") };
 }
 
 function describe(noun: string, count: number, names: readonly string[]): string[] {

@@ -1,4 +1,6 @@
 // A member that leaves is told which of its results and proofs no peer has.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
@@ -6,6 +8,9 @@ import { runGimpsNode } from "./gimps-node.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
+
+const proofCount = (dataDir: string, port: number): number =>
+	readdirSync(join(dataDir, `node-${port}`, "proofs")).filter((name) => name.endsWith(".proof")).length;
 
 test("leave warns until a peer has had everything, also after a restart", async () => {
 	const dataDir = bed.folder();
@@ -32,4 +37,31 @@ test("leave warns until a peer has had everything, also after a restart", async 
 
 	await (await start()).logged("range settled");
 	expect(await leave()).toContain("its peers have all results");
+});
+
+test("the last member of a club is told that it keeps the results of one who has gone", async () => {
+	const [dataDir, invitation, port] = [bed.folder(), join(bed.folder(), "club.txt"), await freePorts()];
+	const run = async (...args: string[]): Promise<string> => (await runGimpsNode(args, { dataDir })).stderr;
+	await run("invite", invitation, "--from=9700", "--to=9750", `--peers=${port}`);
+	const startAnna = () => bed.node(["join", invitation, "--port", `${port}`, "--data-dir", dataDir]);
+	const anna = await startAnna();
+	const danDir = bed.folder();
+	const dan = await bed.node(["join", invitation, "--workers", "1", "--prove-above=0", "--data-dir", danDir]);
+	await Promise.all([dan.logged("range settled"), anna.logged("range settled")]);
+	const proofs = proofCount(danDir, dan.port);
+	await expect.poll(() => proofCount(dataDir, port)).toBe(proofs);
+	await dan.end("SIGKILL");
+	await expect
+		.poll(async () => (await anna.state()).club!.members[1]!.machines)
+		.toEqual([{ activity: "silent", count: 1 }]);
+
+	expect(await run("leave")).toMatch(/may have the last copy of \d results .* and \d proofs? \(M97.*\nkeep .* --all/);
+	expect(await anna.logged("only copy")).toMatchObject({ proofs });
+	expect(await anna.ended).toEqual({ code: 0, signal: null });
+
+	const out = bed.folder();
+	expect(await run("results", "--export", out)).toMatch(/added 0 results.*\n.*--all adds/);
+	await run("results", "--export", out, "--all");
+	await (await startAnna()).logged("range settled");
+	expect(await run("leave")).not.toContain("warning");
 });

@@ -118,7 +118,7 @@ export class OwnerControl {
 			case "pause":
 				return say(`the node ${await this.#pauses.obey(request.command)}`);
 			case "leave":
-				return this.#onceStored(await this.#leave(!request.undo));
+				return this.#onceStored(await this.#leave(!request.undo, club));
 			case "drop":
 				return this.#onceStored(this.#drop(request.exponent, !request.undo));
 			case "take-over":
@@ -149,7 +149,7 @@ export class OwnerControl {
 		return say(...answer.lines, CANNOT_STORE);
 	}
 
-	async #leave(isLeaving: boolean): Promise<Answer> {
+	async #leave(isLeaving: boolean, club: Club): Promise<Answer> {
 		const { clock, core, feed } = this.#node;
 		if (!this.#isShared) return NOT_SHARED;
 		if (!isLeaving && !core.isLeaving) return say("the node was not leaving");
@@ -158,7 +158,7 @@ export class OwnerControl {
 		feed({ type: "leave", isLeaving });
 		if (!isLeaving) return say("the node stays", ...caveats);
 		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
-		const copies = await this.#describeSoleCopies();
+		const copies = [...(await this.#describeSoleCopies()), ...(await this.#describeCopiesOfClub(club))];
 		if (begun.length === 0) {
 			return say("the node takes no new tests, has none to finish, and exits", ...copies, ...caveats);
 		}
@@ -180,6 +180,16 @@ export class OwnerControl {
 				? `no peer is connected: ${soleCopies.remedy}`
 				: 'it first offers them to its peers; keep its folder if its log ends with the warning "only copy"';
 		return [`warning: no peer is known to have ${undelivered.what}`, outlook];
+	}
+
+	async #describeCopiesOfClub(club: Club): Promise<string[]> {
+		const { soleCopies } = this.#node;
+		const kept = await soleCopies.findOfClub(club.invitedMachines());
+		if (kept === null) return [];
+		return [
+			`warning: other members have gone, so this node may have the last copy of ${kept.what}`,
+			soleCopies.clubRemedy,
+		];
 	}
 
 	#drop(exponent: number, isDropped: boolean): Answer {

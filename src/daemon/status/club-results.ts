@@ -44,8 +44,13 @@ export class ClubResults {
 				is_contradicted: isContradicted,
 			})),
 			claims_omitted: Math.max(0, claims.length - MAX_CLAIMS),
-			unreported: Math.max(0, database.summaries.resultCount - this.#exportedCount()),
+			unreported: this.unreported,
 		};
+	}
+
+	/** How many exponents have a result that has not been exported from this node's folder. */
+	get unreported(): number {
+		return Math.max(0, this.#node.database.summaries.resultCount - this.#exportedCount());
 	}
 
 	#exportedCount(): number {

@@ -60,6 +60,11 @@ export class Club {
 		return { shared, machines: this.#machines(shared), range: { from, to, left } };
 	}
 
+	/** The machines that have this node's network key; none if it has no such key. */
+	invitedMachines(): readonly Machine[] {
+		return this.#config["network-key"] === null ? [] : (this.observe()?.machines ?? []);
+	}
+
 	/** Logs the members that are in another range, each once. */
 	report({ machines, range }: ClubView): void {
 		const { recorder } = this.#node;

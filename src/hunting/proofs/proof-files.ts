@@ -162,11 +162,20 @@ export class ProofFiles {
 	}
 
 	/** The exponents of this node's own proofs that no peer has fetched, ascending. */
-	async unsent(): Promise<number[]> {
+	unsent(): Promise<number[]> {
+		return this.#exponentsWith((has) => has("own") && !has("sent"));
+	}
+
+	/** The same for the stored proofs that have not been exported, whoever made them. */
+	unexported(): Promise<number[]> {
+		return this.#exponentsWith((has) => !has("exported"));
+	}
+
+	async #exponentsWith(isWanted: (has: (marker: Marker) => boolean) => boolean): Promise<number[]> {
 		const names = new Set(await readdir(this.#options.folder).catch(() => []));
 		const exponents: number[] = [];
-		for (const hash of [...names].flatMap((name) => /^(.+)\.own$/.exec(name)?.[1] ?? [])) {
-			if (names.has(`${hash}.sent`)) continue;
+		for (const hash of [...names].flatMap((name) => /^(.+)\.proof$/.exec(name)?.[1] ?? [])) {
+			if (!isWanted((marker) => names.has(`${hash}.${marker}`))) continue;
 			const header = await readHeader(this.#path(hash, "proof")).catch(() => null);
 			if (header !== null) exponents.push(header.exponent);
 		}
