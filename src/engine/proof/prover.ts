@@ -4,7 +4,8 @@
 // final place. A damaged residue is computed again. If more were lost or the disk is full, the proof
 // gets a lower power. Other errors of the disk are waited out for a while. If no proof can be made,
 // that is logged and the test still has its result. But if a proof is made and fails, the test has no
-// result until residue-audit.ts has found the error.
+// result until residue-audit.ts has found the error. Nor has it one if the proof's check stays
+// inconclusive.
 import { existsSync } from "node:fs";
 import { copyFile, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -50,6 +51,9 @@ const MAX_RECOMPUTED_SHARE = 1 / 64;
 class FailedProofError extends Error {
 	override readonly name = "FailedProofError";
 }
+
+/** The proof was built, but this machine has not managed to check it. It may well be false. */
+class UnverifiedProofError extends EngineError {}
 
 class DamagedResidueError extends Error {
 	override readonly name = "DamagedResidueError";
@@ -119,7 +123,8 @@ export class Prover {
 
 	/**
 	 * Returns a new proof, or the existing one. If none can be made, logs why and returns undefined.
-	 * If the proof does not confirm the result, returns why.
+	 * If the proof does not confirm the result, returns why. Rejects with EngineError if its check
+	 * never reaches a verdict.
 	 */
 	async prove(claim: Claim): Promise<ProofSummary | { readonly failure: string } | undefined> {
 		const { signal } = this.#context;
@@ -141,6 +146,11 @@ export class Prover {
 					isWaiting = true;
 					await this.#waitForDiskSpace();
 					continue;
+				}
+				if (isLastTry && error instanceof UnverifiedProofError) {
+					throw new EngineError(
+						`M${this.#exponent}: its result is withheld, because its proof cannot be verified: ${error.message}`,
+					);
 				}
 				if (isLastTry) return this.#log(`no proof in ${file}: ${error.message}`);
 				if (retryMs === FIRST_RETRY_MS) this.#log(`cannot make the proof now, and will try again: ${error.message}`);
@@ -233,7 +243,8 @@ export class Prover {
 		const target = this.#pathFor(store.power);
 		const verdict = await verifyProof(this.#unverifiedPath, { ...this.#context, isOwn: true }).catch(
 			(error: unknown) => {
-				throw error instanceof NotAProofError ? new FailedProofError(error.message) : error;
+				if (error instanceof NotAProofError) throw new FailedProofError(error.message);
+				throw error instanceof EngineError ? new UnverifiedProofError(error.message) : error;
 			},
 		);
 		if (verdict.refusal !== null) throw new FailedProofError(verdict.refusal);

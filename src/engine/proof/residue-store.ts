@@ -26,6 +26,8 @@ interface ResidueStoreOptions {
 	readonly resumedAt: number;
 	/** Called with one line for the user, once for each problem. */
 	readonly onWarning: OnWarning;
+	/** Once this is aborted, flush() is the last chance to write the residues that wait in memory. */
+	readonly signal?: AbortSignal;
 }
 
 export class ResidueStore {
@@ -93,6 +95,11 @@ export class ResidueStore {
 		this.#writePending();
 		// A residue that is only in memory is lost at the next stop, which may cost the whole proof.
 		while (isDiskFull(this.#writeError) && this.makeRoom()) this.#writePending();
+		const { exponent, signal, onWarning } = this.#options;
+		if (signal?.aborted === true && this.#writeError !== undefined) {
+			const reason = explainFileError(this.#writeError);
+			onWarning(`M${exponent}: cannot save the residues for its proof: ${reason}`, "save-failed");
+		}
 		const syncFile = async (iteration: number): Promise<void> => {
 			await using file = await open(this.#path(iteration), "r+");
 			await sync(file);

@@ -28,7 +28,9 @@ export async function restartAfterDamage<Result>(
 			if (restarts === MAX_RESTARTS) {
 				throw new EngineError(`M${exponent}: its result is withheld, because ${error.message}: ${UNRELIABLE}`);
 			}
-			onWarning?.(`M${exponent}: check failed: ${error.message}, back to the last good state on disk`);
+			// At a stop, the damage has prevented the save.
+			const kind = signal.aborted ? "save-failed" : undefined;
+			onWarning?.(`M${exponent}: check failed: ${error.message}, back to the last good state on disk`, kind);
 			signal.throwIfAborted();
 		}
 	}

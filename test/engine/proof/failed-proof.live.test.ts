@@ -1,18 +1,21 @@
 /** @module-tag long */
 // A test whose proof fails has no result until the error is found, and repeats only what it must.
-// Also: a test with a proof gets to its end in jobs that are each too short for any of its stages.
+// Also: a stop reports what it could not save, and a test with a proof gets to its end in jobs that
+// are each too short for any of its stages.
 import { hash } from "node:crypto";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { withChecksum } from "../../../src/engine/checksums.ts";
-import { EngineError, type ResidueResult } from "../../../src/engine/engine.ts";
+import { EngineError, type OnWarning, type ResidueResult } from "../../../src/engine/engine.ts";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { proofPoints } from "../../../src/engine/proof/residue-store.ts";
 import { encodeSave } from "../../../src/engine/saves/save-file.ts";
+import { SaveStore } from "../../../src/engine/saves/saves.ts";
+import { ProbablePrime } from "../../../src/engine/sequence/prp.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
 import { residueBytes } from "../reference.ts";
@@ -27,10 +30,12 @@ const POINTS = proofPoints(EXPONENT, POWER);
 
 let dataDir = "";
 let log: string[] = [];
+let failedSaves: string[] = [];
 let squarings = 0;
 beforeEach(async () => {
 	dataDir = await mkdtemp(join(tmpdir(), "failed-proof-"));
 	log = [];
+	failedSaves = [];
 	squarings = 0;
 });
 afterEach(async () => {
@@ -42,8 +47,9 @@ const residuePath = (iteration: number): string =>
 	join(dataDir, "tests", `M${EXPONENT}-prp-residues`, `${iteration}.residue`);
 
 function runTest({ hasProof = true, abort = new AbortController(), stopsAt = /$^/ } = {}): Promise<ResidueResult> {
-	const onWarning = (line: string): void => {
+	const onWarning: OnWarning = (line, kind) => {
 		log.push(line);
+		if (kind === "save-failed") failedSaves.push(line);
 		if (stopsAt.test(line)) abort.abort();
 	};
 	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning });
@@ -133,6 +139,38 @@ it("a machine on which every proof fails gives no result", async () => {
 	expect(failure).toBeInstanceOf(EngineError);
 	expect(String(failure)).toContain("M4423: its result is withheld, because 3 proofs of it failed");
 	expect(await readdir(dataDir)).toEqual(["tests"]);
+});
+
+it("a proof that is built but cannot be verified gives no result", async () => {
+	await leaveTest();
+	// Only the squarers of proofs have slots.
+	const roundOff = vi.spyOn(TransformSquarer.prototype, "takeRoundOff");
+	roundOff.mockImplementation(function (this: TransformSquarer) {
+		return this.slots > 0 ? 0.5 : 0;
+	});
+	await expect(runTest()).rejects.toThrow("M4423: its result is withheld, because its proof cannot be verified");
+	roundOff.mockRestore();
+	await expectPrimeWithProof(await runTest());
+});
+
+it("a stop counts as a failed save if it loses residues that wait in memory", async () => {
+	await mkdir(join(dataDir, "tests"));
+	await writeFile(dirname(residuePath(0)), "a file in place of the folder");
+	await expect(runTest({ stopsAt: /wait in memory/ })).rejects.toThrow("aborted");
+	expect(failedSaves.at(-1)).toContain("M4423: cannot save the residues for its proof");
+});
+
+it("a stop counts as a failed save if it finds the last verified residue damaged", async () => {
+	await leaveTest();
+	const abort = new AbortController();
+	const read = vi.spyOn(SaveStore.prototype, "read");
+	vi.spyOn(ProbablePrime.prototype, "advance").mockImplementation(() => {
+		read.mock.settledResults[0]!.value.state.verified.residue[7] ^= 1;
+		abort.abort();
+		return 0;
+	});
+	await expect(runTest({ abort })).rejects.toThrow("aborted");
+	expect(failedSaves).toEqual([expect.stringContaining("the last verified residue has changed in memory")]);
 });
 
 it.each([-1, 2_000])("short jobs complete a test and its proof, with an error at %d", async (errorAt) => {
