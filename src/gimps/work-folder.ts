@@ -6,11 +6,13 @@
 // removed. The process may be killed in between, and no result may be lost or written twice. So the
 // intended changes (a Recording) are first saved in a write-ahead log, recordings.json, which
 // recover() replays at the next start. Calls of read() and record() are queued and run one at a
-// time. On a full disk they wait until there is space (disk-reserve.ts).
+// time. On a full disk they wait until there is space (disk-reserve.ts). That can take days, so a
+// recording has a checksum. A damaged one is dropped, which leaves its line and its saves in place.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import type { TestKind } from "../engine/engine.ts";
+import { checksumOf } from "../engine/checksums.ts";
+import { EngineError, type TestKind } from "../engine/engine.ts";
 import { importUnfinishedTest, logUnsupportedWork } from "../engine/prime95-import.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { rmSync } from "../platform/retrying-files.ts";
@@ -58,7 +60,7 @@ interface Recording {
 	 * Step 1: the text to append to the results file. `offset` is that file's length before the first
 	 * try; a replay looks for the text from there on.
 	 */
-	readonly result: { line: ByteString; offset: number | null } | null;
+	readonly result: { readonly line: ByteString; readonly offset: number | null } | null;
 	/** Step 2: a text that identifies the assignment's line in worktodo.txt (see keyOf). */
 	readonly key: string;
 	/**
@@ -70,7 +72,7 @@ interface Recording {
 	 * Step 2: how many lines matched the key when this step was first reached. If a replay finds
 	 * another number, it assumes that the step is done.
 	 */
-	count: number | null;
+	readonly count: number | null;
 	/** Step 3: the line to add to the list of unconfirmed primes. */
 	readonly unconfirmed?: string | undefined;
 	/** Step 4: the exponent of a finished test, whose save files are deleted. */
@@ -80,6 +82,8 @@ interface Recording {
 	 * deleted. Earlier versions stored null for none.
 	 */
 	readonly used?: string | null | undefined;
+	/** Covers the other fields, which only #update() changes. Earlier versions stored none. */
+	checksum?: number;
 }
 
 export class WorkFolder {
@@ -122,8 +126,13 @@ export class WorkFolder {
 			const logged = [oldLog, this.#paths.recordings].flatMap(
 				(path) => (readJson(path) ?? []) as Recording | Recording[],
 			);
-			for (const recording of logged) this.#pendingRecordings.add(recording);
-			for (const recording of logged) await this.#apply(recording);
+			const intact = logged.filter(isIntact);
+			for (const recording of intact) this.#pendingRecordings.add(recording);
+			if (intact.length < logged.length) {
+				log(`${this.#paths.recordings} has a damaged result, which is withheld: its line is done again`);
+				attempt(() => this.#saveRecordings(), undefined);
+			}
+			for (const recording of intact) await this.#apply(recording);
 			rmSync(oldLog, { force: true });
 			await this.#worktodo.withLock(this.#worktodo.resumeMerge);
 			removeTemporaryFiles(folder, dataDir);
@@ -150,7 +159,8 @@ export class WorkFolder {
 
 	/**
 	 * Writes the result, if any, and then removes or updates its line. Returns the result as written,
-	 * with the assignment id that the line has by then.
+	 * with the assignment id that the line has by then. Rejects with EngineError if the result was
+	 * damaged while it waited.
 	 */
 	record(assignment: Assignment, result: GimpsResult | null, options: RecordOptions = {}): Promise<GimpsResult | null> {
 		const { factoringDone, onWait, isUnconfirmed = false } = options;
@@ -164,6 +174,7 @@ export class WorkFolder {
 			result: result && { line: encodeResult(result), offset: null },
 			count: null,
 		};
+		recording.checksum = checksumOfRecording(recording);
 		this.#pendingRecordings.add(recording);
 		if (this.#reserve.isFull()) onWait?.();
 		return this.#enqueue(async () => {
@@ -231,11 +242,13 @@ export class WorkFolder {
 			//    the same order, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
 			if (result !== null) {
-				await withFileLock(this.#results.path, lockOptions, () => this.#appendResult(result, line && serverId(line)));
+				await withFileLock(this.#results.path, lockOptions, () =>
+					this.#appendResult(recording, line && serverId(line)),
+				);
 			}
 			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users
 			//    may edit the file while a full disk delays that step.
-			recording.count ??= matches.length;
+			this.#update(recording, { count: recording.count ?? matches.length });
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
 			this.#worktodo.replace(key, updatedLine(recording, line));
@@ -257,16 +270,31 @@ export class WorkFolder {
 	 * Appends a result to the results file, unless an earlier attempt did. aid: the id that its
 	 * assignment has now, which may be new.
 	 */
-	#appendResult(result: NonNullable<Recording["result"]>, aid: string | undefined): void {
-		if (result.offset === null) {
-			const { offset, isTerminated } = this.#results.end;
-			if (aid !== undefined) result.line = encodeResult({ ...decodeResult(result.line), aid });
+	#appendResult(recording: Recording, aid: string | undefined): void {
+		this.#assertIntact(recording);
+		let { line, offset } = recording.result!;
+		if (offset === null) {
+			const { end } = this.#results;
+			if (aid !== undefined) line = encodeResult({ ...decodeResult(line), aid });
 			// If another program left an unterminated line, the result starts on a new one.
-			if (!isTerminated) result.line = `\n${result.line}`;
-			result.offset = offset;
+			if (!end.isTerminated) line = `\n${line}`;
+			offset = end.offset;
+			this.#update(recording, { result: { line, offset } });
 		}
 		this.#saveRecordings();
-		this.#results.appendOnce(result.line, result.offset);
+		this.#results.appendOnce(line, offset);
+	}
+
+	#update(recording: Recording, change: Partial<Recording>): void {
+		this.#assertIntact(recording);
+		Object.assign(recording, change);
+		recording.checksum = checksumOfRecording(recording);
+	}
+
+	#assertIntact(recording: Recording): void {
+		if (isIntact(recording)) return;
+		this.#pendingRecordings.delete(recording);
+		throw new EngineError("its result has changed in memory while it waited to be written, and is withheld");
 	}
 
 	#saveRecordings(): void {
@@ -293,6 +321,14 @@ export class WorkFolder {
 		this.#queueTail = result.catch(() => {});
 		return result;
 	}
+}
+
+function checksumOfRecording(recording: Recording): number {
+	return checksumOf(JSON.stringify({ ...recording, checksum: undefined }));
+}
+
+function isIntact(recording: Recording): boolean {
+	return recording.checksum === undefined || recording.checksum === checksumOfRecording(recording);
 }
 
 /** Returns undefined if the line is to be removed. */

@@ -367,6 +367,29 @@ describe("a folder with work", () => {
 		},
 	);
 
+	it("withholds a result in which a bit has flipped while it waited in the write-ahead log", async () => {
+		await put("worktodo.txt", "Test=61\n");
+		const stop = new AbortController();
+		const work = open(stop.signal);
+		const [first] = (await work.read()).assignments;
+		await put("results.json.txt.lck", "");
+		const recorded = work.record(first!, { status: "P", exponent: 61, res64: "0000" });
+		await until("the result is in the write-ahead log", async () =>
+			(await text("gimps-data/recordings.json")).includes("res64"),
+		);
+		stop.abort(new Error("enough"));
+		await expect(recorded).rejects.toThrow("enough");
+		await rm(join(folder, "results.json.txt.lck"));
+		await put("gimps-data/recordings.json", (await text("gimps-data/recordings.json")).replace("0000", "0010"));
+		const logged: string[] = [];
+		const log = (line: string): void => void logged.push(line);
+		await new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), ...dependencies, log }).recover();
+		expect(logged).toEqual([expect.stringContaining("recordings.json has a damaged result")]);
+		expect([await text("worktodo.txt"), deletedSaves]).toEqual(["Test=61\n", []]);
+		expect(await readdir(folder)).not.toContain("results.json.txt");
+		expect(await readdir(join(folder, "gimps-data"))).toEqual(["reserve"]);
+	});
+
 	it.each([
 		["added", "Test=61\n", "Test=61\nTest=61\n", "Test=61\n"],
 		["removed", "Test=61\nTest=61\n", "Test=61\n", ""],
