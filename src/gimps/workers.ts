@@ -28,6 +28,8 @@ interface WorkersOptions extends JobDependencies {
 	readonly onProgress: (worker: number, progress: FactorProgress) => void;
 	readonly onStep?: (worker: number, progress: StepProgress) => void;
 	readonly onResult: (worker: number, result: GimpsResult) => void;
+	/** Called with the line of the log that says why an assignment cannot be done. */
+	readonly onFailure?: (cause: string) => void;
 	/** Called about once a second while a worker waits for a line, except during a pause. */
 	readonly onIdle?: () => void;
 }
@@ -173,7 +175,9 @@ export class Workers {
 			}
 			if (!(error instanceof EngineError) || error instanceof NoProcessError) throw error;
 			this.#lines.markFailed(attemptId, assignment.exponent);
-			this.#options.log(`${nameOf(assignment)}: cannot be done, the line is left alone: ${error.message}`);
+			const cause = `${nameOf(assignment)}: cannot be done, the line is left alone: ${error.message}`;
+			this.#options.log(cause);
+			this.#options.onFailure?.(cause);
 		} finally {
 			this.#jobsByWorker.delete(worker);
 		}

@@ -53,10 +53,12 @@ export function workReport(folder: string, isJson: boolean): string {
 		factored: withStatus("F").length,
 		unsent: { results: upload.unsent.length, proofs: upload.proofs },
 		rejected: upload.rejected.size,
+		// The status of an earlier version has none.
+		warnings: status?.warnings ?? [],
 	};
 	if (isJson) return `${JSON.stringify(report)}\n`;
 
-	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected } = report;
+	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected, warnings } = report;
 	return [
 		`folder   ${folder}: ${running ? (paused ?? "working") : "not running; start it again with: gimps-node work"}`,
 		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker)}`),
@@ -64,6 +66,7 @@ export function workReport(folder: string, isJson: boolean): string {
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}`,
 		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: ${REJECTED_FILE} has the server's reasons`] : []),
+		...warnings.map((warning) => `warning  ${warning}`),
 		"",
 	].join("\n");
 }

@@ -15,6 +15,11 @@ export const STATUS_FILE = "status.json";
 const WRITE_INTERVAL_MS = 5_000;
 /** A status of this age was left by a process that no longer runs. */
 const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;
+/** As in a node. A lasting failure of the saves recurs within this time, and so stays visible. */
+const FAILURE_SHOWN_MS = 3_600_000;
+
+/** The latest failure of each kind, with its time of performance.now(). */
+export type Failures = Map<"A save" | "An assignment", { readonly at: number; readonly cause: string }>;
 
 interface StatusFileOptions {
 	readonly files: readonly string[];
@@ -22,6 +27,7 @@ interface StatusFileOptions {
 	readonly progress: WorkProgress;
 	readonly pauses: { readonly reason: string | undefined };
 	readonly resultCount: () => number;
+	readonly failures: Failures;
 	readonly log: (line: string) => void;
 }
 
@@ -34,8 +40,11 @@ export type WorkStatus = ReturnType<typeof statusOf>;
 export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => void {
 	/** Repeated failures are reported only once. */
 	let hasFailed = false;
+	let hasEnded = false;
 	const write = (isRunning: boolean): void => {
-		if (!isRunning) clearInterval(timer);
+		if (hasEnded) return;
+		hasEnded = !isRunning;
+		if (hasEnded) clearInterval(timer);
 		const text = `${JSON.stringify(statusOf(options, isRunning))}\n`;
 		try {
 			for (const file of options.files) writeAtomicallySync(file, text, { isDurable: false });
@@ -77,7 +86,7 @@ function processExists(pid: number): boolean {
 	}
 }
 
-function statusOf({ workers, progress, pauses, resultCount }: StatusFileOptions, running: boolean) {
+function statusOf({ workers, progress, pauses, resultCount, failures }: StatusFileOptions, running: boolean) {
 	return {
 		program: { name: "gimps-node", version: VERSION },
 		pid: process.pid,
@@ -87,6 +96,9 @@ function statusOf({ workers, progress, pauses, resultCount }: StatusFileOptions,
 		paused: pauses.reason ?? null,
 		results: resultCount(),
 		secondsToGo: progress.secondsToGo() ?? null,
+		warnings: [...failures]
+			.filter(([, { at }]) => performance.now() - at < FAILURE_SHOWN_MS)
+			.map(([what, { cause }]) => `${what} failed within the last hour: ${cause}`),
 		workers: Array.from({ length: workers }, (_, i) => ({
 			worker: i + 1,
 			...describe(running ? progress.latest(i + 1) : undefined, progress.latestSquarings(i + 1)),

@@ -26,7 +26,7 @@ import { withCores } from "./cores.ts";
 import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
-import { startStatusFile, STATUS_FILE } from "./status-file.ts";
+import { type Failures, startStatusFile, STATUS_FILE } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 
 /**
@@ -36,8 +36,8 @@ import { workProgress, type WorkProgress } from "./work-progress.ts";
 const MIN_ACCEPTED_POWER = 5;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
-/** The engine's latest line about work that was not saved. */
-type Saves = { failure: string | undefined };
+/** `unsaved` is the engine's latest line about work that was not saved since a pause began. */
+type Problems = { unsaved: string | undefined; readonly failures: Failures };
 type Log = (line: string) => void;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
@@ -72,9 +72,10 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	const credit = creditFor(config, progress.log);
 	const { workers, threads, nice, memory } = config;
 	const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
-	const saves: Saves = { failure: undefined };
+	const problems: Problems = { unsaved: undefined, failures: new Map() };
 	const onLog: OnWarning = (line, kind) => {
-		if (kind === "save-failed" || kind === "process-died") saves.failure = line;
+		if (kind === "save-failed" || kind === "process-died") problems.unsaved = line;
+		if (kind === "save-failed") problems.failures.set("A save", { at: performance.now(), cause: line });
 		progress.log(line);
 	};
 	/** Undefined if the user interrupted the work. */
@@ -87,7 +88,7 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 			keepsTrying: !config["exit-when-done"],
 			onLog,
 		},
-		(engine, signal) => work(config, credit, progress, engine, saves, signal, onState),
+		(engine, signal) => work(config, credit, progress, engine, problems, signal, onState),
 	);
 	progress.clearAll();
 	if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
@@ -107,7 +108,7 @@ async function work(
 	credit: Credit,
 	progress: WorkProgress,
 	engine: Engine,
-	saves: Saves,
+	problems: Problems,
 	signal: AbortSignal,
 	onState: OnState,
 ): Promise<boolean> {
@@ -143,6 +144,7 @@ async function work(
 			writeMlucasProgress(dir, step);
 		},
 		onStep: progress.show,
+		onFailure: (cause) => problems.failures.set("An assignment", { at: performance.now(), cause }),
 		onIdle: () => client?.requestWork(),
 		onResult: (worker, result) => {
 			resultCount++;
@@ -162,9 +164,9 @@ async function work(
 	// 3. Start watching for reasons to pause, and writing the status file.
 	const ownLoad = (): number => workers.queue.running.size * threads;
 	const onPause = async (): Promise<string | undefined> => {
-		saves.failure = undefined;
+		problems.unsaved = undefined;
 		await workers.pause();
-		return saves.failure;
+		return problems.unsaved;
 	};
 	const pauses = createPauses(config, { dataDir, ownLoad, onPause, log });
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);
@@ -174,9 +176,12 @@ async function work(
 		dataDir,
 		async ({ command }) => {
 			if (command !== "pause" && command !== "resume") return refuse("the work can only pause and resume");
-			const outcome = pauses.obey(command);
+			const obeying = pauses.obey(command);
 			writeStatus(true);
-			return say(`the work ${await outcome}`);
+			const outcome = await obeying;
+			// By now the status may have a warning about the save.
+			writeStatus(true);
+			return say(`the work ${outcome}`);
 		},
 		(reason) => log(`pause and resume will get no answer: ${reason}`),
 	);
@@ -187,6 +192,7 @@ async function work(
 		progress,
 		pauses,
 		resultCount: () => resultCount,
+		failures: problems.failures,
 		log,
 	});
 

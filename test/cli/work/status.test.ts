@@ -27,6 +27,7 @@ describe("the status of a work folder", () => {
 			progress,
 			pauses: { reason: undefined },
 			resultCount: () => 0,
+			failures: new Map(),
 			log: expect.unreachable,
 		})(false);
 		return (JSON.parse(readFileSync(files[0]!, "utf8")) as { pidScope: string }).pidScope;
@@ -91,6 +92,10 @@ describe("the status of a work folder", () => {
 			progress,
 			pauses: { reason: "it rains" },
 			resultCount: () => 3,
+			failures: new Map([
+				["A save", { at: performance.now(), cause: "no room" }],
+				["An assignment", { at: performance.now() - 3_600_001, cause: "long ago" }],
+			]),
 			log: expect.unreachable,
 		});
 		const written = (): unknown[] => files.map((file) => JSON.parse(readFileSync(file, "utf8")));
@@ -100,6 +105,7 @@ describe("the status of a work folder", () => {
 			running: true,
 			paused: "it rains",
 			results: 3,
+			warnings: ["A save failed within the last hour: no room"],
 			workers: [shown, { worker: 2 }],
 		};
 		expect(written()).toMatchObject([expected, expected]);

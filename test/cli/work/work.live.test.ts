@@ -38,7 +38,7 @@ describe("the command work", () => {
 	});
 
 	function start(args: readonly string[], command = "work"): Work {
-		const folderArgs = ["work", "pause", "resume"].includes(command)
+		const folderArgs = ["work", "pause", "resume", "status"].includes(command)
 			? ["--dir", folder]
 			: ["--data-dir", join(folder, "gimps-data")];
 		const child = spawn(process.execPath, [...ON_TERMINAL, CLI, command, ...args, ...folderArgs], { env: ENVIRONMENT });
@@ -292,6 +292,14 @@ describe("the command work", () => {
 		expect(work.stderr()).toContain("paused, but the work since the last save is lost");
 		const pause = start([], "pause");
 		expect([await pause.ended, pause.stderr()]).toEqual([0, expect.stringContaining("has paused, but could not save")]);
+		const status = async (): Promise<string> => {
+			const command = start([], "status");
+			await command.ended;
+			return command.out();
+		};
+		await until("status shows the save", async () => /A save failed.*M1257787: cannot save/.test(await status()));
+		await start([], "resume").ended;
+		await until("status shows the line", async () => /An assignment failed.*cannot read/.test(await status()));
 	});
 
 	it("runs the command of --on-prime for a prime only", async () => {
