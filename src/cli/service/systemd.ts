@@ -1,8 +1,8 @@
 // A service on Linux. Root gets a system unit. An ordinary user gets a user unit, which starts at boot
 // only if the user "lingers", that is, has a service manager even without being logged in.
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
@@ -39,6 +39,20 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 		return `will not start after a boot, because your home folder is encrypted and lingering is on: run loginctl disable-linger ${uid}`;
 	};
 	const answers = (): boolean => attempt(() => systemctl("show-environment"), null) !== null;
+	/**
+	 * A system unit requires the mount of its working folder. If that fails at boot, systemd does not
+	 * try the unit again, so the mount has to start it. `systemctl add-wants` refuses a mount from fstab.
+	 */
+	const startWithMounts = (): void => {
+		const required = systemctl("show", "--value", "--property=Requires", unit).split(" ");
+		const names = required.map((name) => (name.startsWith('"') ? (JSON.parse(name) as string) : name));
+		for (const mount of names.filter((name) => name.endsWith(".mount") && name !== "-.mount")) {
+			const link = join(dirname(definitionFile), `${mount}.wants`, unit);
+			mkdirSync(dirname(link), { recursive: true });
+			rmSync(link, { force: true });
+			symlinkSync(definitionFile, link);
+		}
+	};
 	return {
 		definitionFile,
 		encoding: "utf8",
@@ -59,6 +73,7 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 		},
 		register() {
 			systemctl("enable", definitionFile);
+			if (isRoot) startWithMounts();
 			systemctl("start", unit);
 		},
 		remove() {

@@ -129,6 +129,23 @@ test("a service as version 1.1.0 has left it waits for its disk, and continues w
 	expect(await outputOf("root", "cat gimps-data/node-5001/identity.pem")).toBe(key);
 });
 
+test("a system service starts when the disk of its folder is mounted, though that failed at boot", async () => {
+	const unit = String.raw`'my\x2ddisk.mount'`;
+	const mount =
+		"[Unit]\nAssertPathExists=/run/plugged-in\n[Mount]\nWhat=/var/disk\nWhere=/my-disk\nType=none\nOptions=bind";
+	await outputOf("root", `mkdir /my-disk /var/disk; echo '${mount}' >/etc/systemd/system/${unit}`);
+	await outputOf("root", `touch /run/plugged-in; systemctl daemon-reload; systemctl start ${unit}`);
+	await outputOf("root", "cd /my-disk; gimps-node --workers 0 --service");
+	await machine.reboot();
+	await eventually("systemctl is-active multi-user.target || true").toBe("active\n");
+	expect(await outputOf("root", "systemctl show --value --property=ActiveState gimps-node")).toBe("inactive\n");
+	expect(await outputOf("root", "gimps-node status", 1)).toContain("mount the disk");
+	await outputOf("root", "mount --bind /var/disk /my-disk");
+	await eventually("cd /my-disk; gimps-node status || true").not.toMatch(/The service|no node/);
+	await outputOf("root", "gimps-node remove-service");
+	expect(await outputOf("root", "find /etc -name 'gimps*'")).toBe("");
+});
+
 test("a tuned card lives through a late disk, a late driver, a full disk and an upgrade", async () => {
 	// The stand-in has no device without its variable.
 	const wrapper = `#!/bin/sh
