@@ -25,7 +25,7 @@ export function closestMatch(word: string, candidates: readonly string[]): strin
  * Whether the Damerau-Levenshtein distance is at most `edits`. An edit deletes, inserts or changes
  * a letter, or swaps two neighbours.
  */
-function isWithinEditDistance(edits: number, a: string, b: string): boolean {
+export function isWithinEditDistance(edits: number, a: string, b: string): boolean {
 	if (a === b) return true;
 	if (a[0] === b[0]) return isWithinEditDistance(edits, a.slice(1), b.slice(1));
 	if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;

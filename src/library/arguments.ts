@@ -1,12 +1,13 @@
 // Checks of the arguments that programs pass to the library, since JavaScript callers have no types.
 // A reader returns the value in the one form that the code behind it expects, or throws a RangeError
 // that names the argument and what it must be. Nothing here needs Node.
-import { closestMatch } from "../common/closest-match.ts";
+import { attempt } from "../common/attempt.ts";
+import { closestMatch, isWithinEditDistance } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
 import { excerpt } from "../common/printable-name.ts";
 
 export type Reader<Value> = (name: string, given: unknown) => Value;
-type Readers = Readonly<Record<string, Reader<unknown>>>;
+type Readers = Readonly<Record<string, Reader<unknown> & { readonly isUndeclared?: true }>>;
 type Values<Table extends Readers> = { [Name in keyof Table]: ReturnType<Table[Name]> };
 
 export function refuse(name: string, expected: string, given: unknown): never {
@@ -31,9 +32,9 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 		const known = Object.keys(table);
 		if (!isOptionsObject(given)) return refuse(name, `an object such as { ${known[0]}: ... }`, given);
 		const prefix = name === "options" ? "" : `${name}.`;
-		const unset = known.filter((key) => given[key] === undefined);
-		for (const key of Object.keys(given)) {
-			const meant = known.includes(key) || given[key] === undefined ? undefined : nearMissOf(key, unset);
+		const unset = known.filter((key) => given[key] === undefined && table[key]!.isUndeclared !== true);
+		for (const [key, value] of Object.entries(given)) {
+			const meant = known.includes(key) || value === undefined ? undefined : nearMissOf(key, value, unset, table);
 			if (meant !== undefined) {
 				throw new RangeError(`${prefix}${excerpt(key)} is not an option here (did you mean "${meant}"?)`);
 			}
@@ -48,12 +49,24 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 	};
 }
 
-/** The option that `key` misspells: "memory" stands for memoryMib, but "data" is too short for dataDir. */
-function nearMissOf(key: string, options: readonly string[]): string | undefined {
+/**
+ * The option that `key` misspells: "memory" stands for memoryMib, but "data" is too short for dataDir.
+ * Beyond a single typo the value must suit the option too, so `progress: 0.5` is not taken for onProgress.
+ */
+function nearMissOf(key: string, value: unknown, options: readonly string[], table: Readers): string | undefined {
+	const word = key.toLowerCase();
 	const similar = options.filter((option) => key.length >= (2 / 3) * option.length);
 	const inLowerCase = similar.map((option) => option.toLowerCase());
-	const match = closestMatch(key.toLowerCase(), inLowerCase);
-	return match === undefined ? undefined : similar[inLowerCase.indexOf(match)];
+	const match = closestMatch(word, inLowerCase);
+	if (match === undefined) return undefined;
+	const option = similar[inLowerCase.indexOf(match)]!;
+	if (isWithinEditDistance(1, word, match)) return option;
+	return attempt(() => table[option]!(option, value), undefined) === undefined ? undefined : option;
+}
+
+/** Marks an option that is accepted, but is not in the types or the manual, so nobody can misspell it. */
+export function undeclared<Value>(read: Reader<Value>): Reader<Value> {
+	return Object.assign((name: string, given: unknown) => read(name, given), { isUndeclared: true });
 }
 
 export function wholeNumber(min: number, max: number = Number.MAX_SAFE_INTEGER): Reader<number> {

@@ -8,7 +8,17 @@ import type { EngineOptions, FactorSearch, ProofOptions, TestOptions } from "../
 import * as limits from "../engine/limits.ts";
 import { MAX_PROOF_POWER, maxPower } from "../engine/proof-power.ts";
 import { explainFileError } from "../platform/file-error.ts";
-import { boolean, callback, number, oneOf, optionsOf, type Reader, refuse, wholeNumber } from "./arguments.ts";
+import {
+	boolean,
+	callback,
+	number,
+	oneOf,
+	optionsOf,
+	type Reader,
+	refuse,
+	undeclared,
+	wholeNumber,
+} from "./arguments.ts";
 
 /** More than any machine has cores, and few enough that a slip does not exhaust its memory at once. */
 const MAX_PARALLELISM = 1_024;
@@ -35,13 +45,13 @@ const ENGINE_OPTIONS = {
 	memoryMib: number(0, Number.POSITIVE_INFINITY),
 	nice: wholeNumber(-20, 19),
 	onLog: callback,
-	kernel: oneOf(limits.KERNEL_CHOICES),
-	throttle: number(1, 100),
-	idleSeconds: number(0, DAY_SECONDS),
-	saveEverySeconds: number(0),
-	saveBytesPerDay: number(1),
-	keepsTrying: boolean,
-	onReady: callback,
+	kernel: undeclared(oneOf(limits.KERNEL_CHOICES)),
+	throttle: undeclared(number(1, 100)),
+	idleSeconds: undeclared(number(0, DAY_SECONDS)),
+	saveEverySeconds: undeclared(number(0)),
+	saveBytesPerDay: undeclared(number(1)),
+	keepsTrying: undeclared(boolean),
+	onReady: undeclared(callback),
 };
 const WORK_OPTIONS = { signal, onProgress: callback, onStep: callback };
 const PROOF_OPTIONS = { power: wholeNumber(1, MAX_PROOF_POWER), file: readPath, waitsForDiskSpace: boolean };
@@ -50,10 +60,10 @@ const TEST_OPTIONS = {
 	factorFirst: boolean,
 	proof: optionsOf(PROOF_OPTIONS, ["power", "file"]),
 	...WORK_OPTIONS,
-	onOverall: callback,
-	confirm: boolean,
-	iterations: wholeNumber(1),
-	triedElsewhere: optionsOf({ bits: number(0, 200), b1: number(0), b2: number(0) }, ["bits", "b1", "b2"]),
+	onOverall: undeclared(callback),
+	confirm: undeclared(boolean),
+	iterations: undeclared(wholeNumber(1)),
+	triedElsewhere: undeclared(optionsOf({ bits: number(0, 200), b1: number(0), b2: number(0) }, ["bits", "b1", "b2"])),
 };
 const method = oneOf(["TF", "P-1"]);
 const TRIAL_SEARCH = { method, bits: number(0), from: number(0) };

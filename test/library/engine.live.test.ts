@@ -96,6 +96,11 @@ it("accepts what people naturally write", async () => {
 	expect(await engine.factor(67n, { b1: 2_677 })).toMatchObject({ method: "P-1", factor: "193707721" });
 });
 
+it("ignores the fields of a caller's own object, also those that resemble an option", async () => {
+	const job = { exponent: 127, progress: 0.5, config: {}, signed: true, confirmed: false, iteration: 0 };
+	expect(await engine.test(job.exponent, job as never)).toMatchObject({ prime: true });
+});
+
 it.each<[RegExp, () => Promise<unknown>]>([
 	[/^exponent must be a whole number from 2 .*not 1$/, () => engine.test(1)],
 	[/^exponent must be at most 280000000/, () => engine.test(2 ** 31 - 1)],
@@ -107,6 +112,8 @@ it.each<[RegExp, () => Promise<unknown>]>([
 	[/^search.bits must be at most 63/, () => engine.factor(1_009, { bits: 80 })],
 	[/^search.bits is not an option/, () => engine.factor(67, { bits: 30, b1: 100 })],
 	[/did you mean "workers"/, () => createEngine({ worker: 2 } as never)],
+	[/did you mean "memoryMib"/, () => createEngine({ memory: 512 } as never)],
+	[/did you mean "onProgress"/, () => engine.test(127, { progress: () => {} } as never)],
 	[/^nice must/, () => createEngine({ nice: 20 })],
 	[/^dataDir must be writable/, () => createEngine({ dataDir: import.meta.filename })],
 ])("refuses with %s", async (message, call) => {
