@@ -27,7 +27,7 @@ import { statusTable } from "./terminal/status-table.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
 import { truncate, openScreen } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
-import { checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
+import { askWork, checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
 
 /**
  * Longer than a dashboard waits for a node that does not answer, so that the other nodes are still
@@ -105,7 +105,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			const explain = (message: string): string =>
 				argv.json || runningNodes(config).length === 0 ? "" : `${message}\n`;
 			const nodes = isFolderGuessed ? await reportNodes(maxWidth).catch(ifNoAnswer(explain)) : "";
-			return workReport(dir, argv.json) + nodes;
+			return workReport(dir, argv.json, await askWork(dir)) + nodes;
 		};
 		const namedFolder = argv.dir ?? (argv["data-dir"] === undefined ? undefined : config["data-dir"]);
 		const isRemote = config.given.has("http") && !/^\d+$/.test(argv.address ?? "");

@@ -32,6 +32,8 @@ export interface Answer {
 	readonly lines: readonly string[];
 	readonly isRefused?: boolean;
 	readonly state?: NodeState;
+	/** What `gimps-node work` gives in place of a state. */
+	readonly work?: unknown;
 }
 
 /** `expiresAt` is in Unix milliseconds, on the node's clock. */

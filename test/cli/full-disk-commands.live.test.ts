@@ -51,6 +51,21 @@ it.skipIf(skipReason !== undefined)("status, pause, drop and leave work on a ful
 	expect(await node.ended).toMatchObject({ code: 0 });
 });
 
+it.skipIf(skipReason !== undefined)("status shows work that cannot write its status file", async () => {
+	const [small, onDisk] = await openDisk();
+	const work = bed.run(["work", "--nice", "0"], onDisk);
+	await until("it waits for assignments", () => work.stderr.includes("worktodo.txt"));
+	small.fill();
+	expect(await command("pause", onDisk)).toMatch(/^0 the work /);
+	const shown = await until("status names the cause", async () => {
+		const text = await command("status --dir .", onDisk);
+		if (/cannot write the status: .*full/.test(text)) return text;
+		// A status file that was being replaced while the disk filled up has freed a block.
+		small.fill();
+	});
+	expect(shown).toMatch(/^0 folder +\.: until gimps-node resume/);
+});
+
 it.skipIf(skipReason !== undefined)("a pause that cannot be stored holds, and the answer says how long", async () => {
 	const [small, onDisk] = await openDisk();
 	const node = await bed.node(["--data-dir", join(small.folder, "gimps-data")], onDisk);

@@ -1,14 +1,19 @@
 // The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the
-// files in the folder, so it also works while `gimps-node work` is not running.
+// files in the folder, so it also works while `gimps-node work` is not running. Work that runs on
+// this host is also asked, since on a full disk its status file goes stale.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { UsageError } from "../../config/reading.ts";
+import { hasChannel } from "../../control/channel.ts";
 import { fromByteString } from "../../gimps/byte-string.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { REJECTED_FILE, uploadState } from "../../gimps/upload-state.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
+import { remoteHolder } from "../../storage/folder-lease.ts";
+import { isInUse } from "../../storage/idle-folders.ts";
+import { ask } from "../local-nodes.ts";
 import { duration, plural } from "../terminal/format.ts";
 import { DATA_DIR } from "./options.ts";
 import { isStillRunning, STATUS_FILE, type WorkStatus } from "./status-file.ts";
@@ -32,10 +37,17 @@ export function currentStatus(folder: string): WorkStatus | undefined {
 	return status !== null && Array.isArray(status.workers) && isStillRunning(status) ? status : undefined;
 }
 
-export function workReport(folder: string, isJson: boolean): string {
+/** Undefined unless work runs in this folder on this host, and answers. Version 1.1.0 does not. */
+export async function askWork(folder: string): Promise<WorkStatus | undefined> {
+	const dataDir = join(folder, DATA_DIR);
+	if (!hasChannel(dataDir) || remoteHolder(dataDir) !== undefined || !isInUse(dataDir)) return undefined;
+	return (await ask(dataDir, { command: "state" })).work as WorkStatus | undefined;
+}
+
+export function workReport(folder: string, isJson: boolean, live?: WorkStatus): string {
 	const read = (...names: readonly string[]): string =>
 		fromByteString(attempt(() => readText(join(folder, ...names)), ""));
-	const status = currentStatus(folder);
+	const status = live ?? currentStatus(folder);
 	const running = status !== undefined;
 	const results = read("results.json.txt").split("\n").filter(Boolean);
 	// The status of a result is P for a prime, and F if a factor was found.

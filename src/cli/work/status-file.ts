@@ -34,24 +34,27 @@ interface StatusFileOptions {
 export type WorkStatus = ReturnType<typeof statusOf>;
 
 /**
- * Writes the files atomically every few seconds, and whenever the returned function is called.
- * Calling it with false writes them a last time.
+ * Writes the files atomically every few seconds, and whenever the returned function is called, which
+ * also returns the status. Calling it with false writes them a last time.
  */
-export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => void {
+export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => WorkStatus {
 	/** Repeated failures are reported only once. */
 	let hasFailed = false;
 	let hasEnded = false;
-	const write = (isRunning: boolean): void => {
-		if (hasEnded) return;
+	const write = (isRunning: boolean): WorkStatus => {
+		const status = statusOf(options, isRunning);
+		if (hasEnded) return status;
 		hasEnded = !isRunning;
 		if (hasEnded) clearInterval(timer);
-		const text = `${JSON.stringify(statusOf(options, isRunning))}\n`;
 		try {
-			for (const file of options.files) writeAtomicallySync(file, text, { isDurable: false });
+			for (const file of options.files) writeAtomicallySync(file, `${JSON.stringify(status)}\n`, { isDurable: false });
 			hasFailed = false;
+			return status;
 		} catch (error) {
-			if (!hasFailed) options.log(`cannot write the status: ${explainFileError(error)}`);
+			const failure = `cannot write the status: ${explainFileError(error)}`;
+			if (!hasFailed) options.log(failure);
 			hasFailed = true;
+			return { ...status, warnings: [...status.warnings, failure] };
 		}
 	};
 	const timer = setInterval(() => write(true), WRITE_INTERVAL_MS).unref();

@@ -175,6 +175,7 @@ async function work(
 	const closeChannel = serveChannel(
 		dataDir,
 		async ({ command }) => {
+			if (command === "state") return { lines: [], work: writeStatus(true) };
 			if (command !== "pause" && command !== "resume") return refuse("the work can only pause and resume");
 			const obeying = pauses.obey(command);
 			writeStatus(true);
