@@ -131,6 +131,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"simulation",
 		"teaching",
 		"teaching/python",
+		"teaching/respond",
 		"node:",
 		"package",
 	],

@@ -2,8 +2,9 @@
 // randomness are those of the node that calls it, so that every run is reproducible, and what it
 // prints is collected.
 import { type Folder, type Pyodide, Python } from "../python/python-respond.ts";
+import type { Helpers } from "../respond/link.ts";
 import { loadWithBlanks } from "./blanks.ts";
-import { type Helpers, loadJavaScript } from "./load-javascript.ts";
+import { loadJavaScript } from "./load-javascript.ts";
 import {
 	type LoadedFunction,
 	noteWrongValue,

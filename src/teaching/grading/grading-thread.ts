@@ -3,9 +3,9 @@
 import { Script } from "node:vm";
 import { parentPort } from "node:worker_threads";
 import { createPython } from "../exercise/load-code.ts";
-import { toCommonJs } from "../exercise/load-javascript.ts";
 import type { Python } from "../python/python-respond.ts";
 import { startInterpreter } from "../respond/interpreter.ts";
+import { toCommonJs } from "../respond/link.ts";
 import { gradeSubmission, type Job } from "./grade-submission.ts";
 
 let python: Python | undefined;
@@ -33,7 +33,7 @@ async function startPython(): Promise<Python> {
 /** V8 names the line of a syntax error in a script, but not in a module. */
 function findSyntaxErrorLine(code: string): number | null {
 	try {
-		void new Script(`() => {${toCommonJs(code)}\n}`, { filename: "file" });
+		void new Script(`() => {${toCommonJs(code, "file")}\n}`, { filename: "file" });
 		return null;
 	} catch (error) {
 		return Number(/^file:(\d+)/.exec((error as Error).stack ?? "")?.[1]) || null;

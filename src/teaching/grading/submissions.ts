@@ -3,7 +3,7 @@
 // the page and the commands find the same submissions.
 import { decodeSource } from "../../common/text-encoding.ts";
 import type { Code, Language } from "../exercise/languages.ts";
-import { type Helpers, pathsOfImport } from "../exercise/load-javascript.ts";
+import { type Helpers, pathsImportedBy } from "../respond/link.ts";
 
 export interface Submission extends Code {
 	/** The path of its main file. */
@@ -29,6 +29,8 @@ const DEFINES_RESPOND: Readonly<Record<Language, RegExp>> = {
 	py: /^\s*(async\s+)?def\s+respond\b|^respond\s*=/m,
 	js: /\b(function|const|let|var)\s+respond\b|\bexports\.respond\b/,
 };
+/** The names that pytest and JavaScript's test runners look for. */
+const TEST_FILE = /(^|\/)test_[^/]*\.py$|_test\.py$|\.(test|spec)\.[cm]?[jt]s$/i;
 const NO_SOURCE = "This is not a Python, TypeScript or JavaScript file (.py, .ts, .js).";
 
 export function isClutter(name: string): boolean {
@@ -77,7 +79,8 @@ export async function readSubmissions(paths: readonly string[], read: ReadFile):
 		for (const path of inside) {
 			if (folder === "" || languageOf(path) !== null) all.push(await readSubmission(path, read));
 		}
-		found.push(...(folder === "" ? separate(all) : chooseInFolder(folder, all)));
+		const candidates = all.filter((each) => definesRespond(each) || !TEST_FILE.test(each.file));
+		found.push(...(folder === "" ? separate(candidates) : chooseInFolder(folder, candidates)));
 	}
 	return found.toSorted((a, b) => a.file.localeCompare(b.file, "en", { numeric: true }));
 }
@@ -128,10 +131,7 @@ async function readText(path: string, read: ReadFile): Promise<string> {
 
 /** The files that the code may import. Those that do not exist cost nothing. */
 function importedPaths({ code, language }: Code, importer: string): string[] {
-	if (language === "js") {
-		const imports = code.matchAll(/\b(?:from|import|require)\s*\(?\s*["']([^"'\n]+)["']/g);
-		return [...imports].flatMap(([, name]) => pathsOfImport(name!, importer));
-	}
+	if (language === "js") return pathsImportedBy(code, importer);
 	const imports = code.matchAll(/^[ \t]*(?:from +([\w.]+) +)?import +\(?\s*([\w., *]+)/gm);
 	const modules = [...imports].flatMap(([, parent, list]) => {
 		const names = list!.split(",").map((item) => item.trim().split(" ")[0]!);

@@ -2,11 +2,14 @@
 // loading is given up after LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
 import { readFileSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { createContext, runInContext, type Context } from "node:vm";
+import { attempt } from "../../common/attempt.ts";
 import { decodeSource } from "../../common/text-encoding.ts";
 import type { UserRespond } from "../../protocol/custom-respond.ts";
 import { functionsOf } from "../../protocol/user-functions.ts";
 import { LOAD_TIMEOUT_MS, Python } from "../python/python-respond.ts";
+import { isAssignmentNode } from "./assignment-node.ts";
 import { startInterpreter } from "./interpreter.ts";
 import { importAfresh } from "./respond-import.ts";
 import { Mounts } from "./respond-mounts.ts";
@@ -28,6 +31,7 @@ let context: Context | undefined;
 
 /** `path` is absolute. Adds the files that it imports to `sources`. Throws whatever they throw. */
 export async function loadRespond(path: string, sources: SourceFiles): Promise<LoadedRespond> {
+	if (!isPython(path) && isAssignmentNode()) return loadLikeChecker(path, sources);
 	if (!isPython(path)) {
 		const exported = await importAfresh(path, sources);
 		const main = exported["default"];
@@ -41,6 +45,28 @@ export async function loadRespond(path: string, sources: SourceFiles): Promise<L
 	};
 	const load = () => interpreter.load(decodeSource(readFileSync(path)), basename(path), folder);
 	return terminateAfter(LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
+}
+
+/**
+ * Node's own loader refuses much that the checker accepts: an enum, UTF-16, an import without its
+ * extension, or the kind of module that the nearest package.json does not name.
+ */
+async function loadLikeChecker(path: string, sources: SourceFiles): Promise<UserRespond> {
+	const { link, pathsImportedBy } = await import("./link.ts");
+	const fileOf = (name: string): string => (name === "" ? path : join(dirname(path), name));
+	const read = (name: string): string => decodeSource(readFileSync(fileOf(name)));
+	const texts = new Map([["", read("")]]);
+	for (const [importer, text] of texts) {
+		for (const name of pathsImportedBy(text, importer)) {
+			if (texts.has(name) || !/\.[cm]?[jt]s$/i.test(name)) continue;
+			// A file that is still missing is watched, too.
+			sources.add(fileOf(name));
+			attempt(() => texts.set(name, read(name)), undefined);
+		}
+	}
+	const { "": code, ...helpers } = Object.fromEntries(texts);
+	const run = await link(code!, helpers, (name) => pathToFileURL(fileOf(name)).href);
+	return terminateAfter(LOAD_TIMEOUT_MS, run);
 }
 
 /** Calls one of the file's functions, and throws if that takes too long. */

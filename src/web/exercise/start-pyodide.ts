@@ -2,7 +2,7 @@
 // Nothing is fetched. That needs some things that Pyodide does not document, so its version is
 // pinned.
 import { type Pyodide, PYODIDE_OPTIONS } from "../../teaching/python/python-respond.ts";
-import { importText } from "../../teaching/exercise/import-text.ts";
+import { importText } from "../../teaching/respond/import-text.ts";
 import type { PythonFiles } from "./python-files.ts";
 
 interface SnapshotMaker extends Pyodide {

@@ -65,3 +65,17 @@ test("a syntax error at the start waits for the next save", { timeout: 300_000 }
 	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { finished: true }, errors: [] });
 	await expect.poll(peerCounts, PATIENCE).toEqual([1, 1]);
 });
+
+test("the nodes run whatever the checker passes, though Node would refuse it", { timeout: 300_000 }, async () => {
+	const folder = bed.folder();
+	const [file, helper] = [join(folder, "respond.ts"), join(folder, "kinds.ts")];
+	const imports = '\uFEFFimport { State } from "gimps-node/respond";\nimport { Kind } from "./kinds";\n';
+	writeFileSync(file, imports + solutionOf("js").replace('=== "PING"', "=== Kind.Ping"), "utf16le");
+	const { ids, assignment, peerCounts } = await startCluster(file, 2);
+	await expect.poll(assignment, PATIENCE).toMatchObject({ errors: [{ at: `${file}:2`, nodes: ids }] });
+	writeFileSync(helper, 'export enum Kind { Ping = "PING" }');
+	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { finished: true }, errors: [] });
+	await expect.poll(peerCounts, PATIENCE).toEqual([1, 1]);
+	writeFileSync(file, "// Mine\nexport default function respond( {\n");
+	await expect.poll(assignment, PATIENCE).toMatchObject({ errors: [{ at: `${file}:3`, is_at_load: true }] });
+});
