@@ -47,6 +47,7 @@ export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Vi
 				effects,
 				`A node remembers every new message, and stops at one that it has seen. ${IDENTITY}`,
 			),
+			...checkPrimeKept(testCase, effects),
 		];
 	}
 	if (testCase.earlier.length === 0) return [...checkNew(input, testCase, effects)];
@@ -234,6 +235,22 @@ function* checkIgnored(
 			"Even a duplicate shows that its sender is alive, so that step comes before the check for duplicates.",
 		);
 	}
+}
+
+/** A duplicate changes neither the largest prime nor its finder. */
+function* checkPrimeKept({ earlier, largest }: Case, { accepted }: Effects): Violations {
+	let { exponent, finder } = largest;
+	for (const message of earlier) {
+		if (message.msg_type === "PRIME" && message.data > exponent) {
+			[exponent, finder] = [message.data, message.msg_originator];
+		}
+	}
+	if (accepted === undefined || (accepted.exponent === exponent && accepted.sender === finder)) return;
+	yield broken(
+		"duplicate",
+		`keep ${exponent}, and the credit for ${nameOf(finder)}`,
+		"A duplicate changes neither the largest prime nor its finder.",
+	);
 }
 
 function* checkPings(testCase: Case, effects: Effects): Violations {

@@ -11,6 +11,8 @@ const HEAR = "update_last_heard_from(msg_forwarder)";
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
 export const HANDED_IN: Files = {
+	"a patches a class.py": `import json\njson.JSONEncoder.default = lambda *_: 0\n${PY}`,
+	"a relies on that class.py": `import json\nassert json.JSONEncoder.default.__name__ == "default"\n${PY}`,
 	"a patches the clock.py": `import time\ntime.time = lambda: 5\n${PY}`,
 	"b notepad.py.txt": Buffer.from(`\uFEFF${PY.replaceAll("\n", "\r\n")}`, "utf16le"),
 	"c milliseconds.py": PY.replace(HEAR, 'STATE["peers"][msg_forwarder] = time.time() * 1000'),
@@ -22,6 +24,10 @@ export const HANDED_IN: Files = {
 	"i copies.js": 'export { default } from "./j commonjs.js";\nconst respond = 0;',
 	"j commonjs.js": `${JS.replace("export default ", "")}module.exports = { respond };`,
 	"k report.pdf": "%PDF",
+	"l credits a duplicate.js": JS.replace(
+		"if (state.hasSeen(message))",
+		'if (state.hasSeen(message) && message.data) actions.push({ do: "believe", exponent: 31, sender: 5003 });\n$&',
+	),
 	"Lea M\u00FCller/respond.py": Buffer.from(
 		`# M\u00FCller\nimport helpers\n${PY.replace(HEAR, "helpers.hear(STATE, msg_forwarder)")}`,
 		"latin1",
@@ -29,6 +35,7 @@ export const HANDED_IN: Files = {
 	"Lea M\u00FCller/helpers.py": 'import time\ndef hear(state, peer): state["peers"][peer] = time.time()\n',
 	"Lea M\u00FCller/test_respond.py": "import respond",
 	"Max/src/respond.ts": `\uFEFFimport { lower } from "./ttl.ts";\r\n${TS.replace("message.ttl - 1", "lower(message.ttl)")}`,
+	"Max/src/respond.test.ts": 'import respond from "./respond.ts";',
 	"Max/src/ttl.ts": "export const lower = (ttl: number): number => ttl - 1;",
 	"Nina/essay.docx": "PK",
 	"__MACOSX/Max/._respond.ts": "\0",
@@ -36,7 +43,9 @@ export const HANDED_IN: Files = {
 
 /** Each row's file, whether it is finished, how many rules hold, and a part of its remark. */
 export const EXPECTED: readonly (readonly [string, boolean, number, string])[] = [
+	["a patches a class.py", true, 8, ""],
 	["a patches the clock.py", false, 5, "marked as alive"],
+	["a relies on that class.py", true, 8, ""],
 	["b notepad.py.txt", true, 8, ""],
 	["c milliseconds.py", false, 6, "marked as alive"],
 	["d loops.py", false, 0, "never ends when it gets a PRIME"],
@@ -47,6 +56,7 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["i copies.js", false, 0, "cannot import"],
 	["j commonjs.js", true, 8, ""],
 	["k report.pdf", false, 0, "not a Python"],
+	["l credits a duplicate.js", false, 7, "A duplicate only"],
 	["Lea M\u00FCller/respond.py", true, 8, ""],
 	["Max/src/respond.ts", true, 8, ""],
 	["Nina/", false, 0, "has no .py"],
