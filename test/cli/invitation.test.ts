@@ -85,7 +85,12 @@ const MBOX_LINE = "From ada@example.org Mon Jan  4 10:00:00 2027\n";
 
 test.for([
 	["HTML", HTML],
+	["a piece of HTML", `<font>${TEXT.replaceAll("\n", "</font>\n<font>")}`],
 	["RTF", RTF],
+	[
+		"a mail with text and HTML",
+		mail(part("text/plain", TEXT), part("text/html", HTML)).replace("mixed", "alternative"),
+	],
 	["text in a code page of Windows", Buffer.from(TEXT.replaceAll("-----", "\u0097\u0097"), "latin1")],
 	["a mail with an encoded body", part("text/plain; charset=utf-8", `Grüße\n${TEXT}`)],
 	["a mail with only HTML", part("text/html", HTML)],
@@ -105,6 +110,11 @@ test.for([
 	["is a saved mail.*attachment", mail(part("text/plain", "I forgot the attachment"))],
 	["damaged.*is an HTML file", HTML.slice(0, 300)],
 	["different invitations", mail(part("text/plain", TEXT), part("application/octet-stream", changed({ to: null })))],
+	["different invitations", mail(part("text/plain", TEXT)) + changed({ to: null })],
+	[
+		"different invitations",
+		mail(part("text/plain", changed({ to: null })), part("text/html", HTML)).replace("mixed", "alternative"),
+	],
 ] as const)("the refusal of a saved file says: %s", async ([message, content]) => {
 	await expect(readSaved(content)).rejects.toThrow(new RegExp(message));
 });

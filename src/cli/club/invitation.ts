@@ -2,6 +2,7 @@
 // between two marker lines, so that it survives being quoted and wrapped in a mail. It comes from
 // somebody else, so only the fields below are read, and none of them is a command or a path.
 import { gunzipSync, gzipSync } from "node:zlib";
+import { attempt } from "../../common/attempt.ts";
 import * as parse from "../../config/values.ts";
 import type { Fact } from "../../gimps/known/list-parser.ts";
 import { formatNetworkKey, parseNetworkKey } from "../../net/network-key.ts";
@@ -55,12 +56,20 @@ export function formatInvitation(invitation: Invitation): string {
 
 /** Reads an invitation as it was written, or as a mail program or a word processor has saved it. */
 export async function readInvitationFile(path: string): Promise<Invitation> {
-	const { kind, text } = await readSavedText(readLimitedSync(path, MAX_FILE_MIB), hasInvitation);
+	const { kind, text, alternatives = [] } = await readSavedText(readLimitedSync(path, MAX_FILE_MIB), hasInvitation);
 	const remedy = "save the invitation itself as plain text, or ask for it as an attachment";
 	if (kind !== null && !hasInvitation(text)) {
 		throw new CommandError(`${path} is ${kind}, in which no invitation can be read: ${remedy}`);
 	}
-	return parseInvitation(text, kind === null ? undefined : `${path} is ${kind}; ${remedy}`);
+	const invitation = parseInvitation(text, kind === null ? undefined : `${path} is ${kind}; ${remedy}`);
+	const json = unpack(bodiesIn(text)[0]!);
+	const isAnother = (body: string): boolean => attempt(() => unpack(body), json) !== json;
+	if (alternatives.some((each) => attempt(() => bodiesIn(each), []).some(isAnother))) throw differentInvitations();
+	return invitation;
+}
+
+function differentInvitations(): CommandError {
+	return new CommandError("this file has different invitations: delete all but the one that you want to use");
 }
 
 function hasInvitation(text: string): boolean {
@@ -72,9 +81,7 @@ export function parseInvitation(text: string, remedyIfDamaged = "ask for it agai
 	const [body, ...others] = bodiesIn(text);
 	if (body === undefined) throw new CommandError("this is not an invitation: give a file from gimps-node invite");
 	// A reply may quote only the beginning.
-	if (others.some((other) => !body.startsWith(other))) {
-		throw new CommandError("this file has different invitations: delete all but the one that you want to use");
-	}
+	if (others.some((other) => !body.startsWith(other))) throw differentInvitations();
 	try {
 		return readFields(JSON.parse(unpack(body)));
 	} catch (error) {

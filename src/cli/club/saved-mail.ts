@@ -6,6 +6,8 @@ export interface SavedText {
 	/** What the file is, as in "an HTML file"; null for plain text. */
 	readonly kind: string | null;
 	readonly text: string;
+	/** Other readings of a mail, which usually repeat the text, perhaps garbled: its HTML, and the raw file. */
+	readonly alternatives?: readonly string[];
 }
 
 /** Formats that are only named, by their first bytes in Latin-1. */
@@ -21,7 +23,7 @@ const MAIL_HEADER = /^(mime-version|content-type|content-transfer-encoding):/im;
 const MESSAGE_SEPARATOR = /^From \S+ .*\d:\d\d.*\r?\n/m;
 /** How deeply mails may be attached to mails. */
 const MAX_ATTACHED_MAILS = 4;
-const HTML_TAG = /<(html|body|div|br|p|pre|span)[\s/>]/i;
+const HTML_TAG = /<(html|body|div|br|p|pre|span|font|table|blockquote)[\s/>]/i;
 /** The characters of an invitation that HTML or RTF may write by name. */
 const NAMED_CHARACTERS: ReadonlyMap<string, string> = new Map([
 	["plus", "+"],
@@ -36,17 +38,24 @@ export async function readSavedText(bytes: Buffer, isWanted: (text: string) => b
 	if (binary !== undefined) return { kind: binary[1], text: "" };
 	const text = decode(bytes);
 	if (!MAIL_HEADER.test(text)) return withoutMarkup(text);
-	const parts = await mailParts(text, isWanted);
+	const raw = withoutMarkup(text).text;
+	const alternatives = [raw];
+	const parts = await mailParts(text, isWanted, alternatives);
 	// If somebody has edited the file, it may no longer be a well-formed mail.
-	return { kind: "a saved mail", text: parts.some(isWanted) ? parts.join("\n") : withoutMarkup(text).text };
+	return { kind: "a saved mail", text: parts.some(isWanted) ? parts.join("\n") : raw, alternatives };
 }
 
 function decode(bytes: Uint8Array): string {
 	return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
-/** The body and the attachments of each message. */
-async function mailParts(file: string, isWanted: (text: string) => boolean, depth = 0): Promise<string[]> {
+/** The body and the attachments of each message. Adds the HTML of each body to `alternatives`. */
+async function mailParts(
+	file: string,
+	isWanted: (text: string) => boolean,
+	alternatives: string[],
+	depth = 0,
+): Promise<string[]> {
 	const { default: PostalMime } = await import("postal-mime");
 	const parts: string[] = [];
 	for (const message of file.split(MESSAGE_SEPARATOR)) {
@@ -54,11 +63,17 @@ async function mailParts(file: string, isWanted: (text: string) => boolean, dept
 		const mail = await PostalMime.parse(message).catch(() => null);
 		if (mail === null) continue;
 		const { text = "", html = "", attachments } = mail;
-		parts.push(isWanted(text) ? text : htmlToText(html));
+		const ofHtml = htmlToText(html);
+		alternatives.push(ofHtml);
+		parts.push(isWanted(text) ? text : ofHtml);
 		for (const { content, mimeType } of attachments) {
 			const attached = typeof content === "string" ? content : decode(new Uint8Array(content));
 			const isMail = mimeType === "message/rfc822" && depth < MAX_ATTACHED_MAILS;
-			parts.push(isMail ? (await mailParts(attached, isWanted, depth + 1)).join("\n") : withoutMarkup(attached).text);
+			parts.push(
+				isMail
+					? (await mailParts(attached, isWanted, alternatives, depth + 1)).join("\n")
+					: withoutMarkup(attached).text,
+			);
 		}
 	}
 	return parts;
