@@ -265,7 +265,7 @@ const CERTIFY_OPTIONS = {
 
 export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	command: "certify <exponent>",
-	describe: "Compute the squarings of a GIMPS certificate modulo 2^EXPONENT - 1",
+	describe: "Compute the squarings of a GIMPS certificate",
 	builder: (yargs) =>
 		withExponent(yargs).example(
 			"$0 certify 110503 --squarings 432 --start M110503.start",
