@@ -19,6 +19,8 @@ const FROM = 750_000;
 const THROTTLE = 15;
 const EXPONENTS = openFrom(FROM, 8);
 const TO = EXPONENTS.at(-1);
+/** A job gets the warning of its time limit after 30 to 60 s. */
+const FRESH_MS = 20_000;
 const STEP_TIMEOUT_MS = 40 * 60_000;
 
 const reason = slurmSkipReason();
@@ -60,7 +62,9 @@ async function hunt(): Promise<void> {
 		"most tests are past their factoring",
 		() => JOBS.filter((job) => halfDoneTests(job).length > 0).length > 2,
 	);
-	await step("each job runs again", () => JOBS.every(isRunning));
+	// A job that is about to requeue itself would be gone before Slurm could preempt it.
+	const isFresh = (job: number): boolean => Date.now() - Date.parse(lines(job, "listening").at(-1)!.time) < FRESH_MS;
+	await step("each job has just started again", () => JOBS.every((job) => isRunning(job) && isFresh(job)));
 
 	const [preempted, crashed, others] = ["n1", "n2", "n3"].map((host) =>
 		JOBS.filter((job) => hostsOf(job).at(-1) === host),
