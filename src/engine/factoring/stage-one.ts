@@ -64,6 +64,7 @@ export class StageOne extends GerbiczSequence {
 	#sumOfBlocks(): Uint8Array {
 		let sum = 0n;
 		for (let start = this.verified.iteration; start < this.iteration; start += this.blockLength) {
+			this.assertCountersAgree();
 			sum += BigInt(`0b0${this.#bitsFrom(start, this.blockLength).join("")}`);
 		}
 		return toBits(sum.toString(2).padStart(this.blockLength, "0"));

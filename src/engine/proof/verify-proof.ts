@@ -247,7 +247,9 @@ async function fold(
 	const { power, hashSize } = file.header;
 	const challenge = new Challenge(final, hashSize);
 	const challenges: bigint[] = [];
-	const saved = await save.read();
+	const stored = await save.read();
+	// With a damaged count of steps, the fold would read beyond the file's end, and blame the proof.
+	const saved = (stored?.position[0] ?? 0) <= 2 * power ? stored : undefined;
 	let [steps = 0] = saved?.position ?? [];
 	let [a = start, b = final] = saved?.values ?? [];
 	let middle: Uint8Array = new Uint8Array();

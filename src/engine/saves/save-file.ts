@@ -149,6 +149,8 @@ export function decodeSave(file: Uint8Array): Save {
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
 	const { kind, exponent, iterations, history, block, checkDue } = header;
+	// The SHA-256 does not show what was damaged before it was computed.
+	if (history === undefined) throw new InvalidSaveError("its header is damaged");
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {

@@ -47,6 +47,8 @@ export interface GerbiczOptions extends SequenceOptions {
 
 export abstract class GerbiczSequence extends Sequence {
 	protected blockLength: number;
+	/** The block length in the save from which the sequence was resumed. */
+	readonly #savedBlockLength: number | undefined;
 	#product: Digits;
 	/**
 	 * True at the end of a block that must be checked. Its residue is then not in #product, which is
@@ -70,6 +72,7 @@ export abstract class GerbiczSequence extends Sequence {
 		const { squarer, resume } = options;
 		const gerbicz = resume?.gerbicz;
 		this.blockLength = gerbicz?.block ?? gerbiczBlockLength(options.iterations);
+		this.#savedBlockLength = gerbicz?.block;
 		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
 		this.#begunCheck = gerbicz?.checking;
 		this.#isCheckDue = gerbicz?.checkDue ?? isCheckDueInOldSave(this, this.verified, this.blockLength);
@@ -163,7 +166,8 @@ export abstract class GerbiczSequence extends Sequence {
 		const maxLength = Math.max(this.exponent, gerbiczBlockLength(this.iterations));
 		const hasMissedFinal = this.iteration > this.iterations && this.#final === undefined;
 		if (this.blockLength < 1 || this.blockLength > maxLength || hasMissedFinal) {
-			throw new DamagedStateError("the state of the error check is impossible", { isInSave: hasMissedFinal });
+			const isInSave = hasMissedFinal || this.blockLength === this.#savedBlockLength;
+			throw new DamagedStateError("the state of the error check is impossible", { isInSave });
 		}
 	}
 

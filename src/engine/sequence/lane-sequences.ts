@@ -83,6 +83,7 @@ export class LaneSequences {
 			for (const [i, point] of points.entries()) if (this.#iterationCounts[i] === nextEnd) this.finalPoints[i] = point;
 			// Continues from the bytes that were read, so that the check also covers the reading.
 			this.#squarer.load(points.map(({ residue }) => residue));
+			for (const point of points) assertIntact(point, "a residue");
 		}
 		if (this.iteration === blockEnd) this.#multiplyIntoProducts();
 		return squarings;

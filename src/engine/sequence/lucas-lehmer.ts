@@ -104,6 +104,9 @@ export class LucasLehmer extends Sequence {
 	}
 
 	protected override point(): Point {
-		return this.#final ?? super.point();
+		const point = this.#final ?? super.point();
+		// Otherwise a shift that has just changed would get a valid checksum.
+		this.assertCountersAgree();
+		return point;
 	}
 }

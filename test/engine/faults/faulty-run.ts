@@ -48,7 +48,7 @@ const SETTINGS = {
 	kernel: "wasm-128",
 	saveIntervalMs: 4,
 	saveBytesPerDay: Number.POSITIVE_INFINITY,
-	memoryBytes: 2 ** 19,
+	memoryBytes: 2 ** 20,
 	slotShare: 1,
 	crashCount: 1,
 	dataDir: null,
@@ -98,11 +98,13 @@ export class FaultyRuns {
 		let fault = "no fault";
 		let count = 0;
 		const outcome = await this.#work(scenario, seed, (moment) => {
-			if (count === flipAt) {
+			if (count >= flipAt && fault === "no fault") {
 				const files = isOnDisk ? targetsOnDisk(this.#dataDir, scenario.group === "PRP") : [];
-				const target: Target = pickByName(files.length > 0 ? files : this.#watcher.targets(), ({ name }) => name);
+				const targets: Target[] = files.length > 0 ? files : this.#watcher.targets();
+				// At the first moments there may be no state yet.
+				const target = targets.length > 0 ? pickByName(targets, ({ name }) => name) : undefined;
 				target?.flip(random);
-				fault = `${target?.name} at "${moment}"`;
+				if (target !== undefined) fault = `${target.name} at "${moment}"`;
 			}
 			if (count++ === stopAt) this.#stop(isKill);
 			if (count > MAX_REPETITIONS * moments.length) throw new Error("it does not end");
@@ -112,7 +114,11 @@ export class FaultyRuns {
 	}
 
 	/** Like run(), but the moment and the piece of state are drawn from those that the aim allows. */
-	async runAimed(scenario: Scenario, { from, at = /./, target }: Aim, seed: number): Promise<RunOutcome> {
+	async runAimed(
+		scenario: Scenario,
+		{ from, at = /./, target, stops = false }: Aim,
+		seed: number,
+	): Promise<RunOutcome> {
 		const random = seeded(seed);
 		const starts = [...(await this.#momentsOf(scenario)).entries()].filter(([, moment]) => from.test(moment));
 		const [start] = starts[Math.floor(random() * starts.length)]!;
@@ -120,7 +126,7 @@ export class FaultyRuns {
 		let fault: string | undefined;
 		let count = 0;
 		const outcome = await this.#work(scenario, seed, (moment) => {
-			if (count === start && isOnDisk) this.#stop(false);
+			if (count === start && (isOnDisk || stops)) this.#stop(false);
 			if (count++ < start || fault !== undefined || !at.test(moment)) return;
 			const all = isOnDisk ? targetsOnDisk(this.#dataDir, true) : this.#watcher.targets({ hasAllNames: true });
 			const targets = all.filter(({ name }) => target.test(name));

@@ -27,6 +27,13 @@ test("a bit that flips anywhere, at any moment, leaves the result right, or with
 	expect(totals["withheld"], "giving up is the exception").toBeLessThan(RUNS / 20);
 });
 
+test.for(["LL", "P-1"])("in the group %s, whose checks are partial, most faults are harmless too", async (group) => {
+	const lines = await inject("--runs", "60", "--group", group);
+	const { totals } = lines.at(-1) as { totals: Record<string, number> };
+	expect(totals["repaired"]).toBeGreaterThan(10);
+	expect(totals["wrong"]! + totals["withheld"]!).toBeLessThan(10);
+});
+
 test("each protection notices the faults that are aimed at it", async () => {
 	expect(await inject("--aimed")).toEqual(Object.keys(PROTECTIONS).map((protection) => ({ protection })));
 });

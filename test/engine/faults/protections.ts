@@ -10,6 +10,8 @@ export interface Aim {
 	/** The bit flips at the next moment that matches this. Default: at once. */
 	readonly at?: RegExp;
 	readonly target: RegExp;
+	/** Whether the work is stopped at the drawn moment although the target is not a file. */
+	readonly stops?: boolean;
 }
 
 interface Protection extends Aim {
@@ -91,6 +93,32 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		message: /the iteration or the shift has changed/,
 		removal: ["sequence/sequence.ts", "if (!agree)", "if (false)"],
 	},
+	"block-in-save": {
+		scenario: PRP,
+		from: WHILE_SQUARING,
+		at: /before SaveStore.write/,
+		target: /^argument\[\].state.gerbicz.block$/,
+		stops: true,
+		runs: 12,
+		message: /the state of the error check is impossible/,
+		removal: ["sequence/gerbicz.ts", " || this.blockLength === this.#savedBlockLength", ""],
+	},
+	"counters-at-jacobi": {
+		scenario: "LL of a composite",
+		from: /before LucasLehmer.check/,
+		runs: 8,
+		target: /^LucasLehmer.shift$/,
+		message: /the iteration or the shift has changed/,
+		removal: ["sequence/lucas-lehmer.ts", "this.assertCountersAgree();", ""],
+	},
+	"checksum-side-by-side": {
+		scenario: "LL side by side",
+		from: /after LaneSequences.\$points/,
+		target: /^returned\[\].residue$/,
+		runs: 30,
+		message: /side by side: a residue has changed/,
+		removal: ["sequence/lane-sequences.ts", 'for (const point of points) assertIntact(point, "a residue");', ""],
+	},
 	"counters-side-by-side": {
 		scenario: "PRP side by side",
 		from: /after LaneSequences.advance/,
@@ -150,6 +178,16 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		runs: 8,
 		message: /its final residue has changed/,
 		removal: ["proof/verify-proof.ts", "!== expected || !isIntact(final)", "< 0"],
+	},
+	"steps-of-fold": {
+		scenario: "verification of a prime's proof",
+		from: /before TransformSquarer.digitsOf/,
+		at: /after StageSave.write/,
+		target: /^file \*.stage, before/,
+		runs: 100,
+		// The save is ignored without a message.
+		message: /^$/,
+		removal: ["proof/verify-proof.ts", "<= 2 * power", "< Infinity"],
 	},
 	"modulus-of-bigint": {
 		scenario: "PRP of M523",

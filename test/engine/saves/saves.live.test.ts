@@ -52,6 +52,11 @@ describe("the save format", () => {
 		expect(() => decodeSave(Buffer.concat([file, Buffer.of(0)]))).toThrow(InvalidSaveError);
 	});
 
+	it("refuses a header that had lost a field before the SHA-256 was computed", () => {
+		const file = Buffer.concat([...encodeSave({ ...save(100), history: undefined as never })]);
+		expect(() => decodeSave(file)).toThrow(InvalidSaveError);
+	});
+
 	it("shows in its first bytes whether the test has finished", () => {
 		expect(summaryOf(Buffer.concat([...encodeSave(save(100))]).subarray(0, 4096))).toEqual({
 			isFinished: false,
