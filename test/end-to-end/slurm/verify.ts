@@ -63,7 +63,7 @@ async function hunt(): Promise<void> {
 		() => JOBS.filter((job) => halfDoneTests(job).length > 0).length > 2,
 	);
 	// A job that is about to requeue itself would be gone before Slurm could preempt it.
-	const isFresh = (job: number): boolean => Date.now() - Date.parse(lines(job, "listening").at(-1)!.time) < FRESH_MS;
+	const isFresh = (job: number): boolean => Date.now() - Date.parse(lines(job, "listening").at(-1).time) < FRESH_MS;
 	await step("each job has just started again", () => JOBS.every((job) => isRunning(job) && isFresh(job)));
 
 	const [preempted, crashed, others] = ["n1", "n2", "n3"].map((host) =>
