@@ -44,7 +44,7 @@ process.stdout.write(
 const hasAutoPrimeNet = existsSync(join(folder, "autoprimenet.py"));
 if (!hasAutoPrimeNet) {
 	process.stdout.write(
-		`To fetch work and send results automatically, put autoprimenet.py into ${folder} (see docs/GIMPS.md).\n`,
+		`To fetch work and send results automatically, put autoprimenet.py into ${folder} (see docs/hunting/gimps.md).\n`,
 	);
 	process.stdout.write(
 		`Otherwise put lines from https://www.mersenne.org/manual_assignment/ into ${join(folder, "worktodo.txt")}.\n`,

@@ -59,15 +59,15 @@ describe.each(pages)("%s", (page) => {
 	});
 });
 
-it("the README's figures of speed are those of docs/BENCHMARKS.md", () => {
+it("the README's figures of speed are those of docs/design/benchmarks.md", () => {
 	const numbersIn = (text: string): string[] => text.match(/\d+([.,]\d+)*/g) ?? [];
-	const measured = numbersIn(textOf("docs/BENCHMARKS.md"));
+	const measured = numbersIn(textOf("docs/design/benchmarks.md"));
 	const [row] = /^\| speed \|.*/m.exec(textOf("README.md"))!;
 	expect(numbersIn(row).filter((number) => !measured.includes(number))).toEqual([]);
 });
 
-it("docs/EXTENSIONS.md has the code and an example of the weight that nodes compute", () => {
-	const text = textOf("docs/EXTENSIONS.md");
+it("docs/protocol/extensions.md has the code and an example of the weight that nodes compute", () => {
+	const text = textOf("docs/protocol/extensions.md");
 	const [, code] = /```js\s([^`]*)```/.exec(text)!;
 	const weights = ["A", "B"].map((key) => weight(fnv1a(key), 300_072).toFixed(3));
 	expect(text).toContain(`300,072 would be ${weights.join(" and ")}`);
@@ -75,8 +75,8 @@ it("docs/EXTENSIONS.md has the code and an example of the weight that nodes comp
 	expect(runInNewContext(`${code} weight(fnv1a(key), 160e6)`, { key })).toBe(weight(fnv1a(key), 160e6));
 });
 
-it("docs/LOGS.md gives the text and the name of each event under its level, and no others", () => {
-	const sections = textOf("docs/LOGS.md")
+it("docs/reference/logs.md gives the text and the name of each event under its level, and no others", () => {
+	const sections = textOf("docs/reference/logs.md")
 		.split(/^## (?=error|warn|info|debug)/m)
 		.slice(1);
 	const documented = sections.flatMap((section) => {
@@ -96,14 +96,14 @@ it("the pages for users name options that exist", async () => {
 	const known = new Set(Object.values((await surface()).words).flat());
 	const documented = [
 		"README.md",
-		"docs/COMMANDS.md",
-		"docs/CONTROL.md",
-		"docs/GIMPS.md",
-		"docs/LAB.md",
-		"docs/LOGS.md",
-		"docs/RUNNING.md",
-		"docs/SEARCH.md",
-		"docs/TEACHING.md",
+		"docs/reference/commands.md",
+		"docs/running/control.md",
+		"docs/hunting/gimps.md",
+		"docs/running/lab.md",
+		"docs/reference/logs.md",
+		"docs/running/networks.md",
+		"docs/design/search.md",
+		"docs/course/classroom.md",
 	].flatMap((page) => {
 		// In a sentence the code starts with the option; in a block the option follows the name of the
 		// program.

@@ -190,7 +190,7 @@ const PARTS: Readonly<Record<string, readonly string[]>> = {
 	"Teaching tools": ["teaching", "teaching/respond", "teaching/python", "simulation"],
 };
 
-describe("the diagram in docs/ARCHITECTURE.md", () => {
+describe("the diagram in docs/design/architecture.md", () => {
 	const drawn = Object.keys(ALLOWED_IMPORTS).filter((folder) => !["common", "platform"].includes(folder));
 	const usedBy = (folder: string): string[] => ALLOWED_IMPORTS[folder]!.filter((other) => drawn.includes(other));
 	const below = (folder: string): string[] => usedBy(folder).flatMap((other) => [other, ...below(other)]);
@@ -208,7 +208,7 @@ describe("the diagram in docs/ARCHITECTURE.md", () => {
 
 	// After changing ALLOWED_IMPORTS, run `npx vitest run test/imports.test.ts --update`.
 	it("is generated from the allowed imports", async () => {
-		const page = join(src, "../docs/ARCHITECTURE.md");
+		const page = join(src, "../docs/design/architecture.md");
 		const importers = drawn.toReversed().filter((folder) => usedBy(folder).length > 0);
 		const diagram = [
 			"flowchart TD",

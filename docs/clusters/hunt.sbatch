@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs gimps-node as a Slurm job array. CLUSTERS.md in the manual explains it.
+# Runs gimps-node as a Slurm job array. hunting/slurm.md in the manual explains it.
 #
 #   sbatch --array=1-100 --time=4:00:00 hunt.sbatch join club.txt [OPTION...]
 #   sbatch --array=1-100 --time=4:00:00 hunt.sbatch work --primenet --user NAME [OPTION...]

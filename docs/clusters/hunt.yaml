@@ -1,4 +1,4 @@
-# Runs a club on Kubernetes. CLUSTERS.md in the manual explains it, and says what was tried.
+# Runs a club on Kubernetes. hunting/kubernetes.md in the manual explains it, and says what was tried.
 # Set the image, the number of replicas, and the size of a pod and its volume.
 apiVersion: v1
 kind: Service

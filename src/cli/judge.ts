@@ -237,7 +237,7 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number, isTermina
 
 function checkReport({ id, sentence, section, outcome }: Verdict["checks"][number]): string {
 	if (outcome.is === "passed") return `  ${paint.green("ok  ")} ${sentence}\n`;
-	const where = paint.dim(`[${id}; read docs/PROTOCOL.md, section ${section}]`);
+	const where = paint.dim(`[${id}; read docs/protocol/base.md, section ${section}]`);
 	if (outcome.is === "not reached") {
 		return `  ${paint.dim("--  ")} ${sentence}\n         not reached: ${outcome.reason}   ${where}\n`;
 	}

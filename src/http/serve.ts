@@ -1,5 +1,5 @@
 // The routes of a dashboard: the HTTP server that shows one or more nodes on a live page. A node
-// with --http runs one for itself, and a cluster runs one for all its nodes. docs/HTTP.md describes
+// with --http runs one for itself, and a cluster runs one for all its nodes. docs/reference/http.md describes
 // the routes for users.
 //   /                              the page (page-files.ts)
 //   /ENDPOINT                      an endpoint of the node in this process, if there is one, such as /state (node-api.ts)

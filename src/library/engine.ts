@@ -1,5 +1,5 @@
 // The entry point `gimps-node/engine`: primality tests, factoring and proofs of Mersenne numbers.
-// The work runs in child processes, so it never blocks the caller. docs/LIBRARY.md has examples.
+// The work runs in child processes, so it never blocks the caller. docs/reference/library.md has examples.
 import "./check-node-version.ts";
 import { createEngine as createPool } from "../engine/create-engine.ts";
 import type * as Inner from "../engine/engine.ts";

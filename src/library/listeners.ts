@@ -103,5 +103,5 @@ class EventPromise<Value> extends Promise<Value> {
 function checkEventName(event: unknown): void {
 	if (typeof event === "string" && Object.hasOwn(LOG_LINES, event)) return;
 	const hint = typeof event === "string" ? didYouMean(event, Object.keys(LOG_LINES)) : "";
-	throw new UsageError(`event must be one of the names in docs/LOGS.md, not ${describeValue(event)}${hint}`);
+	throw new UsageError(`event must be one of the names in docs/reference/logs.md, not ${describeValue(event)}${hint}`);
 }

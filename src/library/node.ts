@@ -1,5 +1,5 @@
 // The entry point `gimps-node`: a whole node inside the caller's process. It is the node of
-// `gimps-node run`, without the signals and the terminal. docs/LIBRARY.md has an example.
+// `gimps-node run`, without the signals and the terminal. docs/reference/library.md has an example.
 import "./check-node-version.ts";
 import { describeValue } from "../common/describe-value.ts";
 import { checkNode, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";

@@ -1,5 +1,5 @@
 // The entry point `gimps-node/protocol`: the base protocol (PING, PONG, PRIME) as a state machine
-// without I/O, for a transport of one's own. It also runs in browsers. docs/LIBRARY.md has an
+// without I/O, for a transport of one's own. It also runs in browsers. docs/reference/library.md has an
 // example.
 import { BASE_RULES, type Input, type Output } from "../protocol/base/events.ts";
 import { PRIME_TTL } from "../protocol/base/limits.ts";

@@ -1,5 +1,5 @@
 // The entry point `gimps-node/simulation`: networks of real nodes in virtual time. The same options
-// and calls give the same results on every machine. docs/LIBRARY.md has an example.
+// and calls give the same results on every machine. docs/reference/library.md has an example.
 import { MAX_VALID_TTL } from "../protocol/base/limits.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { formatValue, wrapCalls } from "../protocol/valid-actions.ts";

@@ -167,7 +167,7 @@ function summarize(message: AnyMessage): MessageSummary {
 }
 
 /**
- * Summarizes a message of the extensions (docs/EXTENSIONS.md); undefined for the base protocol.
+ * Summarizes a message of the extensions (docs/protocol/extensions.md); undefined for the base protocol.
  * Programs may match these texts, so they keep two older words: a "cell" is a block of exponents,
  * and a "page" a signed batch of results.
  */

@@ -11,7 +11,7 @@ export type Tone = "find" | "news" | "peer" | "gone" | "warn" | "error" | "quiet
 interface LogLine {
 	readonly level: "debug" | "info" | "warn" | "error";
 	/**
-	 * The field `msg`: stable, and documented in docs/LOGS.md. By default it is the event's name with
+	 * The field `msg`: stable, and documented in docs/reference/logs.md. By default it is the event's name with
 	 * spaces for hyphens.
 	 */
 	readonly text: string;

@@ -1,5 +1,5 @@
 // The limits and intervals that several files of the shared search use, many with the reason for
-// their value. docs/SEARCH.md explains the rules behind them. In short: a node reserves blocks of
+// their value. docs/design/search.md explains the rules behind them. In short: a node reserves blocks of
 // neighbouring exponents by announcing a lease, tests them, and publishes the results in its
 // journal, a signed append-only log that consists of batches. LEASE, HAVE, WANT and RESULT are the
 // messages that carry all this (protocol/messages/shared.ts).

@@ -1,5 +1,5 @@
 // The tables of the node's database: their definition, their migrations, and how the small ones are
-// read. docs/LEDGER.md describes them for users. Each key publishes its results in a journal, an
+// read. docs/reference/files.md describes them for users. Each key publishes its results in a journal, an
 // append-only chain of signed batches. The table of batches is called "pages".
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";

@@ -8,16 +8,16 @@ function rows(file: string): string[][] {
 	return lines.filter((line) => line.startsWith("| `")).map((line) => line.split("|").map((cell) => cell.trim()));
 }
 
-test("docs/PROTOCOL.md has the points of each violation", () => {
-	const documented = rows("PROTOCOL.md").flatMap(([, code = "", points = ""]) => {
+test("docs/protocol/base.md has the points of each violation", () => {
+	const documented = rows("protocol/base.md").flatMap(([, code = "", points = ""]) => {
 		const name = code.replaceAll("`", "");
 		return name in HOST_PENALTIES ? [[name, Number(points)]] : [];
 	});
 	expect(Object.fromEntries(documented)).toEqual(HOST_PENALTIES);
 });
 
-test("docs/SEARCH.md lists every violation for which a key is rejected", () => {
-	const documented = rows("SEARCH.md").flatMap(([, code = ""]) => code.replaceAll("`", ""));
+test("docs/design/search.md lists every violation for which a key is rejected", () => {
+	const documented = rows("design/search.md").flatMap(([, code = ""]) => code.replaceAll("`", ""));
 	// The type makes the compiler check that this list is complete.
 	const violations: Readonly<Record<KeyFault, true>> = {
 		"false-factor": true,

@@ -73,7 +73,7 @@ test("its pods meet, pass their probes, share a range, and keep their keys", asy
 });
 
 function sectionOfManual(): string {
-	return readFileSync(`${ROOT}docs/CLUSTERS.md`, "utf8").split("## Kubernetes")[1]!;
+	return readFileSync(`${ROOT}docs/hunting/kubernetes.md`, "utf8").split("## Kubernetes")[1]!;
 }
 
 /** This clone stands in for the image, in a read-only root folder with the system's libraries. */

@@ -69,7 +69,11 @@ test.skipIf(skipReason !== undefined)("prints its own version in every folder", 
  * The code samples of the docs, and those of every release. A line that prints ends with a comment
  * that shows its output.
  */
-const pages = ["README.md", "docs/LIBRARY.md", ...globSync("test/promises/releases/*/library.md", { cwd: ROOT })];
+const pages = [
+	"README.md",
+	"docs/reference/library.md",
+	...globSync("test/promises/releases/*/library.md", { cwd: ROOT }),
+];
 const samplesOf = (page: string): string[] =>
 	[...readFileSync(`${ROOT}${page}`, "utf8").matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!);
 const examples = [...new Set(pages.flatMap(samplesOf))];

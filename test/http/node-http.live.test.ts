@@ -208,12 +208,12 @@ describe("endpoints of a node", () => {
 		expect(body).toContain('gimps_node_messages_received_total{type="other",node="5001",name="node 5001"} 436');
 	});
 
-	test("every metric has a help text, and docs/METRICS.md names only existing metrics", async () => {
+	test("every metric has a help text, and docs/reference/metrics.md names only existing metrics", async () => {
 		const { body } = await request(`${http.url}/metrics`);
 		const exposed = new Set([...body.matchAll(/^# TYPE (gimps_node_\w+)/gm)].map(([, metric]) => metric));
 		const explained = new Set([...body.matchAll(/^# HELP (gimps_node_\w+) \S/gm)].map(([, metric]) => metric));
 		expect(explained).toEqual(exposed);
-		const named = ["docs/METRICS.md", "docs/grafana-dashboard.json"].flatMap((file) => [
+		const named = ["docs/reference/metrics.md", "docs/grafana-dashboard.json"].flatMap((file) => [
 			...readFileSync(file, "utf8").matchAll(/gimps_node_\w+/g),
 		]);
 		expect(named.map(([metric]) => metric).filter((metric) => !exposed.has(metric))).toEqual([]);

@@ -11,28 +11,34 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 const hasJq = process.platform !== "win32" && spawnSync("jq", ["--version"]).status === 0;
-if (!hasJq) process.stderr.write("skipped: the jq command of docs/LOGS.md, because it needs jq and a POSIX shell\n");
+if (!hasJq)
+	process.stderr.write(
+		"skipped: the jq command of docs/running/monitoring.md, because it needs jq and a POSIX shell\n",
+	);
 
-test.skipIf(!hasJq)("the command of docs/LOGS.md follows a PRIME through four nodes, as shown there", async () => {
-	const section = readFileSync(`${ROOT}docs/LOGS.md`, "utf8").split("## Follow a PRIME")[1]!;
-	const [, command, , shown] = section.split("```\n");
-	const firstPort = await freePorts(4);
-	const start = (index: number, args: readonly string[]) => {
-		const identity = ["--port", String(firstPort + index), "--id", String(5_001 + index)];
-		const next = index < 3 ? ["--peers", String(firstPort + index + 1)] : [];
-		return bed.node([...identity, ...next, "--links", "0", "--stale-after", "600", ...args]);
-	};
-	const [last, third, second] = [await start(3, []), await start(2, []), await start(1, [])];
-	await Promise.all([third.logged("link opened", { peer: 5_004 }), second.logged("link opened", { peer: 5_003 })]);
-	// 2^13 - 1 is the fifth prime, so the finder has its link by then.
-	const finder = await start(0, ["--workers", "1", "--to", "13", "--generate-every", "1"]);
-	const folder = bed.folder();
-	for (const [index, node] of [finder, second, third, last].entries()) {
-		await node.logged("gossip", { exponent: 13 });
-		writeFileSync(join(folder, `${5_001 + index}.log`), node.log.map((line) => JSON.stringify(line)).join("\n"));
-	}
-	expect(execFileSync("sh", ["-c", command!], { cwd: folder, encoding: "utf8" })).toBe(shown);
-});
+test.skipIf(!hasJq)(
+	"the command of docs/running/monitoring.md follows a PRIME through four nodes, as shown there",
+	async () => {
+		const section = readFileSync(`${ROOT}docs/running/monitoring.md`, "utf8").split("## Follow a PRIME")[1]!;
+		const [, command, , shown] = section.split("```\n");
+		const firstPort = await freePorts(4);
+		const start = (index: number, args: readonly string[]) => {
+			const identity = ["--port", String(firstPort + index), "--id", String(5_001 + index)];
+			const next = index < 3 ? ["--peers", String(firstPort + index + 1)] : [];
+			return bed.node([...identity, ...next, "--links", "0", "--stale-after", "600", ...args]);
+		};
+		const [last, third, second] = [await start(3, []), await start(2, []), await start(1, [])];
+		await Promise.all([third.logged("link opened", { peer: 5_004 }), second.logged("link opened", { peer: 5_003 })]);
+		// 2^13 - 1 is the fifth prime, so the finder has its link by then.
+		const finder = await start(0, ["--workers", "1", "--to", "13", "--generate-every", "1"]);
+		const folder = bed.folder();
+		for (const [index, node] of [finder, second, third, last].entries()) {
+			await node.logged("gossip", { exponent: 13 });
+			writeFileSync(join(folder, `${5_001 + index}.log`), node.log.map((line) => JSON.stringify(line)).join("\n"));
+		}
+		expect(execFileSync("sh", ["-c", command!], { cwd: folder, encoding: "utf8" })).toBe(shown);
+	},
+);
 
 test("a node that starts again logs the largest prime that it continues from", async () => {
 	const args = ["--port", String(await freePorts()), "--data-dir", bed.folder()];

@@ -1,4 +1,4 @@
-// Tests the rates that docs/PROTOCOL.md and docs/EXTENSIONS.md give for each link.
+// Tests the rates that docs/protocol/base.md and docs/protocol/extensions.md give for each link.
 import { expect, it } from "vitest";
 import { ScriptedNode, SECOND } from "../node/scripted-node.ts";
 import { times } from "../node/scripted-peers.ts";

@@ -1,4 +1,4 @@
-// Generates the table of constants at the end of docs/SEARCH.md. After changing one, run
+// Generates the table of constants at the end of docs/design/search.md. After changing one, run
 // `npx vitest run test/search/constants.test.ts --update`.
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -17,7 +17,7 @@ import {
 	RESERVATION_TESTS,
 } from "../../src/search/shared/work/reservations.ts";
 
-const PAGE = fileURLToPath(new URL("../../docs/SEARCH.md", import.meta.url));
+const PAGE = fileURLToPath(new URL("../../docs/design/search.md", import.meta.url));
 const HEADER = "| constant | value |\n|---|---|\n";
 const UNITS = Object.entries({ days: limits.DAY_MS, hours: 3_600_000, minutes: 60_000, s: 1_000 });
 
@@ -36,7 +36,7 @@ function longestShortTest(exponent: number): string {
 	return seconds(count);
 }
 
-it("docs/SEARCH.md has the constants of the source", async () => {
+it("docs/design/search.md has the constants of the source", async () => {
 	const large = limits.MIN_ORDINARY_LONG_EXPONENT;
 	const rows = {
 		"smallest shared exponent": integer(limits.MIN_SHARED_EXPONENT),

@@ -1,5 +1,5 @@
 // Tests the limits of each field in the messages and records of the shared search, as
-// docs/EXTENSIONS.md gives them: the last value that is valid, and the first that is not.
+// docs/protocol/extensions.md gives them: the last value that is valid, and the first that is not.
 import { describe, expect, it } from "vitest";
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { reservationIn, turnIn } from "../../src/search/notices.ts";

@@ -10,7 +10,7 @@ import manifest from "../../package.json" with { type: "json" };
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const scripts: Readonly<Record<string, string>> = manifest.scripts;
 
-const statements = ["docs/BENCHMARKS.md", "docs/SECURITY.md"].flatMap((page) => {
+const statements = ["docs/design/benchmarks.md", "docs/SECURITY.md"].flatMap((page) => {
 	const lines = readFileSync(`${root}${page}`, "utf8").matchAll(/`npm run (simulate\S*) -- ([^`]+)`(.*)/g);
 	return [...lines].map(([, script = "", args = "", text = ""]) => ({ script, args, text }));
 });

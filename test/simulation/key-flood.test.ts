@@ -10,7 +10,7 @@ import type { WireRecord } from "../../src/search/record.ts";
 import { primesBetween } from "../search/primes.ts";
 
 const HONEST = 4;
-/** The space for the journals of all untrusted keys, as stated in docs/SEARCH.md. */
+/** The space for the journals of all untrusted keys, as stated in docs/design/search.md. */
 const MAX_UNTRUSTED_BYTES = 64 * 2 ** 20;
 const seed = Number(process.env["GIMPS_SEED"] ?? 1);
 const OPTIONS = {

@@ -1,5 +1,5 @@
 // Writes the status file of `gimps-node work`, a JSON object that `gimps-node status` and
-// monitoring programs read. docs/GIMPS.md lists its fields.
+// monitoring programs read. docs/reference/status.md lists its fields.
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";

@@ -7,7 +7,7 @@ import type { QueueState } from "../../gimps/workers.ts";
 import { type Progress, type ProgressOptions, progressLine, remainingSeconds } from "../progress.ts";
 import { duration } from "../terminal/format.ts";
 
-/** The usual duration of the search for factors by P-1, as a share of the test (docs/ENGINE.md). */
+/** The usual duration of the search for factors by P-1, as a share of the test (docs/design/engine.md). */
 const P_MINUS_1_SHARE = 0.03;
 /**
  * Both stages of P-1 together take about as long as this many squarings for each unit of the bound

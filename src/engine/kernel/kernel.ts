@@ -6,7 +6,7 @@
 // number, a point. The points are stored as a matrix of vectors. A squaring goes through it twice: the
 // row pass completes the FFT of each row, squares it and transforms it back; the column pass completes
 // the inverse FFT, carries from word to word, and begins the next FFT. reference/ has both passes in
-// plain TypeScript, and docs/ARITHMETIC.md has a picture of the matrix.
+// plain TypeScript, and docs/design/arithmetic.md has a picture of the matrix.
 //
 //   lane      one of the 2, 4 or 8 doubles in a vector
 //   group     a few neighbouring columns, which the column pass processes together

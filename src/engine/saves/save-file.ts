@@ -3,7 +3,7 @@
 // the sequence) as raw bytes, and a SHA-256 of everything before it. A file that is truncated,
 // changed or of another version is rejected as a whole. The header also has the checksums that the
 // points have had since they were made, which reveal damage from before the writing.
-// docs/ENGINE.md has an example.
+// docs/design/engine.md has an example.
 import { createHash } from "node:crypto";
 import { isIntact, type Point } from "../checksums.ts";
 import type { History, RunKind } from "../engine.ts";

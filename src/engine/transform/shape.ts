@@ -8,7 +8,7 @@
 // 4^columnStages and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
 //
 // For example, with L = 4, one shape for 6,144 words has T = 3, F = 1, and two radix-4 stages in each
-// direction: 48 rows and 16 columns. docs/ARITHMETIC.md has a picture.
+// direction: 48 rows and 16 columns. docs/design/arithmetic.md has a picture.
 import { POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
 import { isWide } from "../kernel/kernel.ts";
 

@@ -2,7 +2,7 @@
 import { stat } from "node:fs/promises";
 import { open } from "../../platform/retrying-files.ts";
 
-/** See docs/ENGINE.md. Files with several proofs have an x in POWER, and do not match. */
+/** See docs/design/engine.md. Files with several proofs have an x in POWER, and do not match. */
 const HEADER = /^PRP PROOF\n(?:[A-Z]+=\d+\n)*?POWER=(\d+)\n(?:[A-Z]+=\d+\n)*?NUMBER=M([1-9]\d*)\n/;
 const MAX_HEADER_BYTES = 256;
 

@@ -1,5 +1,5 @@
 // The interface of BaseNode (node.ts), which implements the base protocol: PING, PONG and PRIME, as
-// in docs/PROTOCOL.md. The node does no I/O, so everything that happens to it is an Input, and
+// in docs/protocol/base.md. The node does no I/O, so everything that happens to it is an Input, and
 // everything that it wants done is an Output. A "claim" is a peer's PRIME message whose exponent is
 // yet to be verified.
 import type { Message, Prime } from "./messages.ts";

@@ -1,4 +1,4 @@
-// The limits and intervals of the base protocol (docs/PROTOCOL.md). Some are the defaults of
+// The limits and intervals of the base protocol (docs/protocol/base.md). Some are the defaults of
 // command-line options.
 
 /**

@@ -1,6 +1,6 @@
 // A node of the base protocol: it keeps a list of peers, forwards their announcements of Mersenne
 // primes by flooding with a limited ttl, and searches for the next prime itself. The protocol comes
-// from a classic exercise in peer-to-peer programming; docs/PROTOCOL.md describes it. Sans-I/O:
+// from a classic exercise in peer-to-peer programming; docs/protocol/base.md describes it. Sans-I/O:
 // handle(now, input) returns the outputs to perform. The node has no clock, socket or randomness of
 // its own.
 import { type Dependencies, event, type Input, NO_OUTPUTS, type Options, type Output } from "./events.ts";

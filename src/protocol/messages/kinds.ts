@@ -1,5 +1,5 @@
 // All message types: PING, PONG and PRIME of the base protocol, and this program's extensions
-// (docs/EXTENSIONS.md). To add a type, add a member to AnyMessage and a row to KINDS, and handle it
+// (docs/protocol/extensions.md). To add a type, add a member to AnyMessage and a row to KINDS, and handle it
 // in readers.ts and ../node.ts. A type of the shared search goes into SharedPayload and
 // isSharedType().
 import type { SharedPayload } from "./shared.ts";

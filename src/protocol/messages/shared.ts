@@ -1,4 +1,4 @@
-// The wire format of the messages by which nodes share the search (docs/EXTENSIONS.md). The protocol
+// The wire format of the messages by which nodes share the search (docs/protocol/extensions.md). The protocol
 // only validates them and passes them on; src/search gives them their meaning. Each node publishes
 // its results in a journal, a signed log of numbered batches: HAVE, WANT and RESULT replicate the
 // journals. LEASE reserves blocks of exponents, and PIECE transfers proof files. Each read function

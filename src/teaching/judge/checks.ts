@@ -1,6 +1,6 @@
 // The checks of levels 1 to 7 of the judge, the conformance test for nodes that users write in the
 // course (docs/course). Each has a public id, a level, the rule that it tests, and the section of
-// docs/PROTOCOL.md that explains the rule. Their code is in levels/, and for "always" in judge.ts.
+// docs/protocol/base.md that explains the rule. Their code is in levels/, and for "always" in judge.ts.
 
 /**
  * The chapters of the course that these checks cover, in order. Each is one level, except that
@@ -23,7 +23,7 @@ export const PART_TITLES: Readonly<Record<Part, string>> = {
 export interface Check {
 	readonly level: number;
 	readonly part: Part;
-	/** The section of docs/PROTOCOL.md. */
+	/** The section of docs/protocol/base.md. */
 	readonly section: number;
 	/** The rule, as the report shows it. */
 	readonly sentence: string;

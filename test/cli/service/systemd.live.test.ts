@@ -1,4 +1,4 @@
-// --service and remove-service with a real systemd, and all commands of docs/HUNTING.md.
+// --service and remove-service with a real systemd, and all commands of docs/hunting/club.md.
 import { readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../end-to-end/daemon-process.ts";
@@ -9,7 +9,7 @@ import { SystemdMachine, systemdSkipReason } from "../../end-to-end/systemd-mach
 const EXPONENT = "6972593";
 /** A prime, too. Its proof fits on a small disk. */
 const CARD_EXPONENT = "1257787";
-const HUNTING_COMMANDS = [...readFileSync(`${ROOT}docs/HUNTING.md`, "utf8").matchAll(/^```\n([^`]*)\n```/gm)]
+const HUNTING_COMMANDS = [...readFileSync(`${ROOT}docs/hunting/club.md`, "utf8").matchAll(/^```\n([^`]*)\n```/gm)]
 	.flatMap(([, block = ""]) => block.split("\n"))
 	.map((line) => line.replaceAll(/\d{9}/g, EXPONENT));
 

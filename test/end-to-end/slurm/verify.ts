@@ -1,4 +1,4 @@
-// `npm run verify:slurm` follows docs/CLUSTERS.md on a real Slurm (cluster.ts), as an ordinary user:
+// `npm run verify:slurm` follows docs/hunting/slurm.md on a real Slurm (cluster.ts), as an ordinary user:
 // six jobs on three hosts, time limits, a preemption, a killed host, and an array that shrinks. It needs
 // root and Debian's Slurm, and takes about a quarter of an hour.
 import { strict as assert } from "node:assert";

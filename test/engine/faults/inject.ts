@@ -3,7 +3,7 @@
 // none and a message.
 //   npm run verify:faults -- [--runs N] [--group PRP|LL|P-1] [--seed FIRST] [--verbose]
 // Prints a line of JSON for each wrong result, and one with the totals. The exit code is 1 if a
-// result of the group PRP is wrong; ENGINE.md says which faults the others can miss.
+// result of the group PRP is wrong; design/engine.md says which faults the others can miss.
 //   npm run verify:faults -- --aimed [--without PROTECTION]
 // Runs the faults of protections.ts instead, and prints a line for each protection.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";

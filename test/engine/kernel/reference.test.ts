@@ -1,4 +1,4 @@
-// Checks the reference passes against BigInt, and the examples and figures of docs/ARITHMETIC.md
+// Checks the reference passes against BigInt, and the examples and figures of docs/design/arithmetic.md
 // against the code.
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
@@ -40,7 +40,7 @@ test.each([
 });
 
 describe("ARITHMETIC", () => {
-	const page = readFileSync(new URL("../../../docs/ARITHMETIC.md", import.meta.url), "utf8");
+	const page = readFileSync(new URL("../../../docs/design/arithmetic.md", import.meta.url), "utf8");
 	const cellsOf = (label: string): string[] => page.split(`\n| ${label} |`)[1]!.split(" |\n")[0]!.split("|");
 	const numbersOf = (label: string): number[] => cellsOf(label).map(Number);
 

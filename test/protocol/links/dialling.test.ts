@@ -1,4 +1,4 @@
-// Tests which addresses a node learns, dials and stores, with the numbers of docs/PROTOCOL.md.
+// Tests which addresses a node learns, dials and stores, with the numbers of docs/protocol/base.md.
 import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../../../src/protocol/limits.ts";

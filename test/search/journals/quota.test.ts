@@ -1,4 +1,4 @@
-// Tests how much is stored of the journals of other keys. docs/SEARCH.md names the limits.
+// Tests how much is stored of the journals of other keys. docs/design/search.md names the limits.
 import { expect, test } from "vitest";
 import type { Journal, TrustLevel } from "../../../src/search/shared/events.ts";
 import { MAX_JOURNALS } from "../../../src/search/limits.ts";

@@ -54,7 +54,7 @@ const MAX_STEPS = 150_000;
 const MAX_IDLE_TIMERS = 60;
 const MIN_BEGUN_MS = 5_000;
 const MAX_TESTS_PER_EXPONENT = 3;
-/** The promise of docs/SEARCH.md, section 4. */
+/** The promise of docs/design/search.md, section 4. */
 const TRUSTED_KEYS = { free: 16, perCheck: 32 };
 /** The credit for a prime may move, but not there and back within this time. */
 const MIN_CREDIT_MS = 1_000;

@@ -1,4 +1,4 @@
-// The four routines of the exercise, written down a second time from docs/PROTOCOL.md. The model
+// The four routines of the exercise, written down a second time from docs/protocol/base.md. The model
 // runs in lockstep with one run of a node, and throws as soon as the node does something else.
 // It learns from the node only which peers are connected, and which primes the node has accepted.
 // When a peer may and must be evicted is checked for all simulations, in ../invariants.ts.

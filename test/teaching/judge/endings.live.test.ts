@@ -176,7 +176,7 @@ test.concurrent("the text report shows each level, the messages that prove a fai
 	expect(await judge.ended).toMatchObject({ code: 1 });
 	expect(judge.stdout).toMatch(/^Level 1: answers PING\n {2}FAIL A PING is answered with a PONG on the same link\.\n/);
 	expect(judge.stdout).toMatch(
-		/no PONG within 3 s {3}\[pong; read docs\/PROTOCOL.md, section 3\]\n.*< PING {3}msg_id \d+, forwarder \d+\n/,
+		/no PONG within 3 s {3}\[pong; read docs\/protocol\/base.md, section 3\]\n.*< PING {3}msg_id \d+, forwarder \d+\n/,
 	);
 	expect(judge.stdout).toContain("\nA node kept running, and wrote:\n  | Traceback: of a thread\n");
 	expect(judge.stdout).toMatch(/0 passed, 3 failed, 1 not reached, in \d+ s\n$/);

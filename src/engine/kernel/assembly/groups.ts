@@ -4,7 +4,7 @@
 //
 // A group is a few neighbouring columns, and a segment is a range of groups that one thread takes at a
 // time. A first FFT stage of radix g_bands splits the rows into that many ranges, the bands. The matrix
-// begins at g_main, and its rows are g_pitch bytes apart. docs/ARITHMETIC.md has a picture.
+// begins at g_main, and its rows are g_pitch bytes apart. docs/design/arithmetic.md has a picture.
 import { FLAG_BYTES } from "../tables.ts";
 import { COLUMN_WEIGHTS_BYTES, COMPLEX_BYTES } from "./target.ts";
 

@@ -11,7 +11,7 @@
 //                   (s - u) + a b gives exactly what was lost.
 //
 // For example, with three decimal digits, 123 * 456 is rounded to 56100, and the error is -12.
-// docs/ARITHMETIC.md, "Powers in doubles", proves that each operation is exact. It writes a and c
+// docs/design/arithmetic.md, "Powers in doubles", proves that each operation is exact. It writes a and c
 // for x1 and x0.
 //
 // The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and

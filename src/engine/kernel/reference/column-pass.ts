@@ -5,7 +5,7 @@
 //   matrix = columnPass(rowPass(matrix), p)
 //
 // The number is cut into words of nearly equal size. Each is multiplied by a weight that makes up for
-// the difference (Crandall and Fagin, 1994). docs/ARITHMETIC.md works through an example.
+// the difference (Crandall and Fagin, 1994). docs/design/arithmetic.md works through an example.
 import type { Complex } from "./complex.ts";
 import { cut, fft, inverseFft, transpose } from "./fft.ts";
 
