@@ -8,7 +8,7 @@ import { sanitize } from "../common/printable-name.ts";
 import { continues, type Job, lastJobIn, queuedJobs } from "../control/slurm-queue.ts";
 import { programExponents, programFolder } from "../engine/proof-space.ts";
 import { savedShares } from "../engine/saved-work.ts";
-import { formatShare } from "../http/reading.ts";
+import { formatShare } from "../state/reading.ts";
 import { TestFolder } from "../hunting/cards/test-folder.ts";
 import { recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";

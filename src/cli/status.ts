@@ -9,7 +9,7 @@ import { excerpt } from "../common/printable-name.ts";
 import { optionGroup, UsageError } from "../config/reading.ts";
 import { httpRoot, integer } from "../config/values.ts";
 import { hasChannel } from "../control/channel.ts";
-import { fieldsOf, textOf } from "../http/schema.ts";
+import { fieldsOf, textOf } from "../common/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { huntFoldersReport } from "./hunt-folders.ts";

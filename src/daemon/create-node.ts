@@ -25,8 +25,8 @@ import { createStorage } from "./create-storage.ts";
 import { coreOptions, transportOptions } from "./node-options.ts";
 import type { CreateSwarm } from "./optional-parts.ts";
 import { SoleCopies } from "./sole-copies.ts";
-import { ClubResults } from "./status/club-results.ts";
-import { OwnResults } from "./status/own-results.ts";
+import { ClubResults } from "../state/collect/club-results.ts";
+import { OwnResults } from "../state/collect/own-results.ts";
 import { createVerifier } from "./verifier.ts";
 
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */

@@ -66,7 +66,7 @@ export async function protectRespond(
 	isStopping: () => boolean,
 ): Promise<Respond | undefined> {
 	if (respond === undefined) return undefined;
-	const { guarded, withReloading } = await import("../teaching/respond/respond-file.ts");
+	const { guarded, withReloading } = await import("../respond/respond-file.ts");
 	if (config.respond !== null) return withReloading(respond, config.respond, { write: emit }, isStopping, config.given);
 	// A caller of the library may give a function that has no file.
 	return guarded(respond, "the option respond", (problem) => emit("respond-failed", problem));

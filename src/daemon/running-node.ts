@@ -42,7 +42,7 @@ export function runNode(
 	const respond =
 		file === null
 			? dependencies.respond
-			: import("../teaching/respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
+			: import("../respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);

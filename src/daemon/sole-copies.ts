@@ -14,8 +14,8 @@ import { recordsOf } from "../search/batch.ts";
 import { MAX_BATCHES_PER_WANT } from "../search/limits.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
-import type { ClubResults } from "./status/club-results.ts";
-import type { Machine } from "./status/roster.ts";
+import type { ClubResults } from "../state/collect/club-results.ts";
+import type { Machine } from "../state/collect/roster.ts";
 
 const MAX_NAMED = 10;
 

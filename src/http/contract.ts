@@ -6,7 +6,7 @@
 // NODE_STATE describes the answer of GET /state as an example object, from which schema.ts derives
 // the type, the defaults and a parser. In such an example `[0]` means a list of numbers, NUMBER a
 // number or null, and TIME a timestamp.
-import { type Immutable, parseLike, nullable, NUMBER, NUMBER_OR_NAN, TIME } from "./schema.ts";
+import { type Immutable, parseLike, nullable, NUMBER, NUMBER_OR_NAN, TIME } from "../common/schema.ts";
 
 /**
  * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted.

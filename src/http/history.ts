@@ -7,10 +7,10 @@ import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
 import { readFile } from "../platform/retrying-files.ts";
 import type { NodeState, SeenFinds } from "./contract.ts";
-import { Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "./finds.ts";
-import type { Find } from "./merge-finds.ts";
+import { Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "../reports/finds.ts";
+import type { Find } from "../reports/merge-finds.ts";
 import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
-import { fieldsOf, listOf } from "./schema.ts";
+import { fieldsOf, listOf } from "../common/schema.ts";
 
 /**
  * Polling is needed because a node sends no message when it confirms a prime. It is faster while

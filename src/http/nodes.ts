@@ -7,7 +7,7 @@ import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import type { NodeApi, NodeEvent } from "./node-api.ts";
-import { type Fields, fieldsOf, listOf } from "./schema.ts";
+import { type Fields, fieldsOf, listOf } from "../common/schema.ts";
 
 export interface NodeAddress {
 	/** URL of the node's HTTP server, such as http://127.0.0.1:9001. */

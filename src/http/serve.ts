@@ -20,7 +20,7 @@ import {
 	type NodeView,
 } from "./contract.ts";
 import { EventRoute, type EventStream, UNBUFFERED } from "./event-stream.ts";
-import { findKey, TEST_BROADCAST_EXPONENT } from "./finds.ts";
+import { findKey, TEST_BROADCAST_EXPONENT } from "../reports/finds.ts";
 import { History, type HistoryPart } from "./history.ts";
 import {
 	NO_STORE,

@@ -1,7 +1,7 @@
 // Adds the names of members to log lines, beside the keys and node ids that the lines have: `member`
 // for `key`, and `peer_name`, `originator_name` and `finder_name`. It learns them from the events.
 import { dropOldest } from "../common/drop-oldest.ts";
-import { MAX_READABLE_ID, memberNames } from "../http/member-names.ts";
+import { MAX_READABLE_ID, memberNames } from "../common/member-names.ts";
 import type { EventName, NodeEvents } from "./events.ts";
 
 export const NODE_ID_FIELDS: ReadonlySet<string> = new Set(["peer", "originator", "finder"]);

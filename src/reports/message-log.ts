@@ -4,7 +4,7 @@
 // event-recorder.ts fills it.
 import type { Confirmation, Discovery, LogEntry, MessageEntry, NodeCounters, SeenFinds } from "../http/contract.ts";
 import { countersAtStart } from "../http/contract.ts";
-import { Finds, TEST_BROADCAST_EXPONENT } from "../http/finds.ts";
+import { Finds, TEST_BROADCAST_EXPONENT } from "./finds.ts";
 import { PeerHistory } from "./peer-history.ts";
 
 const MAX_ENTRIES = 200;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ClusterState } from "../../src/http/contract.ts";
-import type { Find } from "../../src/http/merge-finds.ts";
+import type { Find } from "../../src/reports/merge-finds.ts";
 import { CLI, DaemonProcess } from "./daemon-process.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";

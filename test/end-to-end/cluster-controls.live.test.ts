@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ClusterState, LogEntry, MessageEntry, NodeState } from "../../src/http/contract.ts";
-import type { Find } from "../../src/http/merge-finds.ts";
+import type { Find } from "../../src/reports/merge-finds.ts";
 import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 import { until } from "./until.ts";

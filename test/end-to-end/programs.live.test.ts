@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ClusterState, NodeState } from "../../src/http/contract.ts";
-import type { Find } from "../../src/http/merge-finds.ts";
+import type { Find } from "../../src/reports/merge-finds.ts";
 import { DaemonProcess } from "./daemon-process.ts";
 import { freePorts } from "./ports.ts";
 import { isAlive } from "./process-tree.ts";

@@ -12,7 +12,7 @@ import {
 	type SearchState,
 	type SeenFinds,
 } from "../../src/http/contract.ts";
-import { parseLike } from "../../src/http/schema.ts";
+import { parseLike } from "../../src/common/schema.ts";
 import { MessageLog } from "../../src/reports/message-log.ts";
 
 const MAX_LOG_ENTRIES = 200;

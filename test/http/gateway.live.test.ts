@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { Find } from "../../src/http/merge-finds.ts";
+import type { Find } from "../../src/reports/merge-finds.ts";
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { request, eventsUntil } from "./http.ts";

@@ -2,7 +2,7 @@
 // in order.
 import { expect, test } from "vitest";
 import { MessageLog } from "../../src/reports/message-log.ts";
-import { mersenneDigits } from "../../src/daemon/status/node-state.ts";
+import { mersenneDigits } from "../../src/state/collect/create-view.ts";
 
 const entry = (timestamp: number) => ({ error: "not-json", timestamp, received: true }) as const;
 

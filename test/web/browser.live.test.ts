@@ -6,7 +6,7 @@ import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { LogEntry, MessageEntry, NodeState } from "../../src/http/contract.ts";
-import type { Find } from "../../src/http/merge-finds.ts";
+import type { Find } from "../../src/reports/merge-finds.ts";
 import { DaemonProcess } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { until } from "../end-to-end/until.ts";

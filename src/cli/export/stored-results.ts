@@ -6,7 +6,7 @@ import { attempt } from "../../common/attempt.ts";
 import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
 import { isComputedByOthers } from "../../gimps/result.ts";
 import { readRunDetails } from "../../gimps/run-details.ts";
-import { memberNames } from "../../http/member-names.ts";
+import { memberNames } from "../../common/member-names.ts";
 import { BY_PROGRAM, markerOf } from "../../hunting/proofs/prune-proofs.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
 import { recordsOf } from "../../search/batch.ts";

@@ -7,7 +7,7 @@ import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
-import type { Find } from "../../http/merge-finds.ts";
+import type { Find } from "../../reports/merge-finds.ts";
 import { duration, plural } from "./format.ts";
 import type { EventLog } from "./event-log.ts";
 import { formatEvent, timeOfDay } from "./log-sentences.ts";

@@ -3,7 +3,7 @@
 // cluster-picture.ts does the layout.
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode, NodeState } from "../../http/contract.ts";
-import { TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../reports/finds.ts";
 import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../teaching/cluster/cluster.ts";
 import type { ClusterConditions } from "../../teaching/cluster/conditions.ts";

@@ -1,9 +1,9 @@
-// Lays out a club's overview (http/overview.ts) for the terminal.
+// Lays out a club's overview (state/describe/overview.ts) for the terminal.
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
-import type { OverviewTable } from "../../http/overview-parts.ts";
-import { overviewOf } from "../../http/overview.ts";
-import type { ShownState } from "../../http/reading.ts";
+import type { OverviewTable } from "../../state/describe/overview-parts.ts";
+import { overviewOf } from "../../state/describe/overview.ts";
+import type { ShownState } from "../../state/reading.ts";
 import { pad } from "./screen.ts";
 
 type Overview = ReturnType<typeof overviewOf>;

@@ -2,9 +2,9 @@
 // it is an older release or another program, are shown as "?".
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
-import { MAX_READABLE_ID } from "../../http/member-names.ts";
-import { formatTime } from "../../http/overview-parts.ts";
-import { isClubMember } from "../../http/overview.ts";
+import { MAX_READABLE_ID } from "../../common/member-names.ts";
+import { formatTime } from "../../state/describe/overview-parts.ts";
+import { isClubMember } from "../../state/describe/overview.ts";
 import {
 	bestInformed,
 	describeStage,
@@ -15,7 +15,7 @@ import {
 	readState,
 	type ShownSearch,
 	type ShownState,
-} from "../../http/reading.ts";
+} from "../../state/reading.ts";
 import { duration } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines } from "./overview-lines.ts";
 import { pad, truncate } from "./screen.ts";

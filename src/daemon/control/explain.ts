@@ -1,6 +1,6 @@
 // The answer to `status --exponent`: the state of an exponent, and the reasons for it.
-import { formatTime } from "../../http/overview-parts.ts";
-import { formatShare } from "../../http/reading.ts";
+import { formatTime } from "../../state/describe/overview-parts.ts";
+import { formatShare } from "../../state/reading.ts";
 import type { ExponentStatus } from "../../search/shared/exponent-status.ts";
 
 const STATES: Readonly<Record<ExponentStatus["state"], string>> = {

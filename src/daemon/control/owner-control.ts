@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../http/contract.ts";
-import { memberNames } from "../../http/member-names.ts";
-import type { Club } from "../status/club.ts";
+import { memberNames } from "../../common/member-names.ts";
+import type { Club } from "../../state/collect/club.ts";
 import { type DaemonNode, nodeFolder } from "../create-node.ts";
 import { type Answer, refuse, type Request, say, serveChannel } from "../../control/channel.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";

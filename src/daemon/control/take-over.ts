@@ -1,10 +1,10 @@
 // The answer to `drop --take-over`: this node tests exponents that a member who has gone still
 // reserves. Nobody else has to agree, since other nodes leave a reserved exponent alone anyway.
 import { type Answer, refuse, say } from "../../control/channel.ts";
-import { formatShare } from "../../http/reading.ts";
+import { formatShare } from "../../state/reading.ts";
 import type { DaemonNode } from "../create-node.ts";
-import type { ClubView } from "../status/club.ts";
-import { type Machine, machineNames } from "../status/roster.ts";
+import type { ClubView } from "../../state/collect/club.ts";
+import { type Machine, machineNames } from "../../state/collect/roster.ts";
 
 /** `target` is an exponent, or a member as `status` names it. */
 export function takeOver(

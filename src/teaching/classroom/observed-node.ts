@@ -3,7 +3,7 @@
 // receive, and presents it as a NodeView, the same interface through which the page reads our own
 // nodes.
 import { increment, MessageLog } from "../../reports/message-log.ts";
-import { mersenneDigits } from "../../daemon/status/node-state.ts";
+import { mersenneDigits } from "../../state/collect/create-view.ts";
 import { type LinkState, type MessageEntry, NO_SEARCH, type NodeState, type NodeView } from "../../http/contract.ts";
 import { STALE_AFTER_MS } from "../../protocol/base/limits.ts";
 import type { Message, Received } from "../../protocol/base/messages.ts";

@@ -14,7 +14,7 @@ import { failureReport, headingOf, type Report, verdictOf } from "../grading/rep
 import type { Submission, Unreadable } from "../grading/submissions.ts";
 import { GradingError } from "../grading/supervise.ts";
 import { ThreadGrader } from "../grading/thread-grader.ts";
-import type { RespondReport } from "../respond/assignment-node.ts";
+import type { RespondReport } from "../../respond/assignment-node.ts";
 import type { Cluster } from "./cluster.ts";
 import { addressOf } from "./conditions.ts";
 

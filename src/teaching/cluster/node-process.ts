@@ -7,7 +7,7 @@ import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../config/options.ts
 import { environmentName } from "../../config/reading.ts";
 import type { CheckAnswer, CheckRequest } from "../../hunting/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../../peer/link-conditioner.ts";
-import { ASSIGNMENT_VARIABLE, type RespondReport } from "../respond/assignment-node.ts";
+import { ASSIGNMENT_VARIABLE, type RespondReport } from "../../respond/assignment-node.ts";
 
 /** A node of the cluster, whether it is running or not. */
 export interface Member {

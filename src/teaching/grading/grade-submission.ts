@@ -4,7 +4,7 @@ import { evaluate } from "../exercise/evaluate.ts";
 import { feedbackOn } from "../exercise/feedback.ts";
 import { loadCode, type Runtime } from "../exercise/load-code.ts";
 import type { CallInput } from "../exercise/program.ts";
-import type { Python } from "../python/python-respond.ts";
+import type { Python } from "../../respond/python/python-respond.ts";
 import type { Findings } from "./report.ts";
 import type { Submission } from "./submissions.ts";
 

@@ -3,9 +3,9 @@
 import { Script } from "node:vm";
 import { parentPort } from "node:worker_threads";
 import { createPython } from "../exercise/load-code.ts";
-import type { Python } from "../python/python-respond.ts";
-import { startInterpreter } from "../respond/interpreter.ts";
-import { toCommonJs } from "../respond/link.ts";
+import type { Python } from "../../respond/python/python-respond.ts";
+import { startInterpreter } from "../../respond/interpreter.ts";
+import { toCommonJs } from "../../respond/link.ts";
 import { gradeSubmission, type Job } from "./grade-submission.ts";
 
 let python: Python | undefined;

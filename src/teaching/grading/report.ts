@@ -1,6 +1,6 @@
 // The report on one file: which rules hold, and the advice that the page would give. It is plain
 // data, from which the terminal, the dashboard, the page's table and the CSV are all made.
-import { parseLike, NUMBER } from "../../http/schema.ts";
+import { parseLike, NUMBER } from "../../common/schema.ts";
 import { formatCsv } from "../classroom/csv.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";
 

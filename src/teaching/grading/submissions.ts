@@ -3,7 +3,7 @@
 // the page and the commands find the same submissions.
 import { decodeSource } from "../../common/text-encoding.ts";
 import type { Code, Language } from "../exercise/languages.ts";
-import { type Helpers, pathsImportedBy } from "../respond/link.ts";
+import { type Helpers, pathsImportedBy } from "../../respond/link.ts";
 
 export interface Submission extends Code {
 	/** The path of its main file. */

@@ -1,9 +1,9 @@
 // Waits for the report of the worker that grades one submission (grade-submission.ts). Whatever the
 // student's code does, there is a report within a bounded time: the worker may loop, crash, or send
 // anything at all.
-import { fieldsOf, textOf } from "../../http/schema.ts";
+import { fieldsOf, textOf } from "../../common/schema.ts";
 import type { Language } from "../exercise/languages.ts";
-import { LOAD_TIMEOUT_MS } from "../python/python-respond.ts";
+import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
 import { failureReport, parseReport, type Report } from "./report.ts";
 import type { Submission } from "./submissions.ts";
 

@@ -3,7 +3,7 @@
 // thread each time. Python takes seconds to start, so its thread is kept as long as it answers.
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import { fieldsOf } from "../../http/schema.ts";
+import { fieldsOf } from "../../common/schema.ts";
 import type { Job } from "./grade-submission.ts";
 import { failureReport, type Report } from "./report.ts";
 import type { Submission, Unreadable } from "./submissions.ts";

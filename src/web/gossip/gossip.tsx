@@ -7,9 +7,9 @@
 // useRumourGame().
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { findKey, TEST_BROADCAST_EXPONENT } from "../../http/finds.ts";
-import type { Find } from "../../http/merge-finds.ts";
-import { hasNumbers } from "../../http/schema.ts";
+import { findKey, TEST_BROADCAST_EXPONENT } from "../../reports/finds.ts";
+import type { Find } from "../../reports/merge-finds.ts";
+import { hasNumbers } from "../../common/schema.ts";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network, NEWEST_PRIME, type ShownLink } from "../model/network.ts";

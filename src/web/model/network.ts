@@ -6,11 +6,11 @@
 // foreign node, such as a student's program or a phone, has no HTTP interface that the server
 // follows, so the page knows only what the watched nodes report about it (ForeignNode).
 import type { ClusterState } from "../../http/contract.ts";
-import { findKey, readFind } from "../../http/finds.ts";
+import { findKey, readFind } from "../../reports/finds.ts";
 import type { PaceSample } from "../../http/history.ts";
-import type { Find } from "../../http/merge-finds.ts";
-import { type LogLine, nameOfPeer, type ShownState } from "../../http/reading.ts";
-import { fieldsOf, listOf, nullable, NUMBER, numberOf, parseLike, textOf } from "../../http/schema.ts";
+import type { Find } from "../../reports/merge-finds.ts";
+import { type LogLine, nameOfPeer, type ShownState } from "../../state/reading.ts";
+import { fieldsOf, listOf, nullable, NUMBER, numberOf, parseLike, textOf } from "../../common/schema.ts";
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
 

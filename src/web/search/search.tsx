@@ -2,8 +2,8 @@
 // each node is working on, and charts of the progress. The "frontier" of a search is its lowest
 // exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
-import { bestInformed, longTests, type ShownSearch, type ShownState } from "../../http/reading.ts";
-import { parseLike } from "../../http/schema.ts";
+import { bestInformed, longTests, type ShownSearch, type ShownState } from "../../state/reading.ts";
+import { parseLike } from "../../common/schema.ts";
 import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural, sum } from "../common/format.ts";
 import { Memo, Mersenne, useRedraw } from "../common/ui.tsx";
 import { network } from "../model/network.ts";

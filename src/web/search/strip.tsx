@@ -4,7 +4,7 @@
 // lane below it shows which node works where, according to the leases by which nodes reserve
 // exponents.
 import type { StripState } from "../../http/contract.ts";
-import type { ShownSearch, ShownState } from "../../http/reading.ts";
+import type { ShownSearch, ShownState } from "../../state/reading.ts";
 import { formatInt, nodeColour, plural, sum } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";

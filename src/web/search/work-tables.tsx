@@ -7,7 +7,7 @@ import {
 	otherReservations,
 	type ShownState,
 	stageVerb,
-} from "../../http/reading.ts";
+} from "../../state/reading.ts";
 import {
 	formatCompact,
 	formatDate,

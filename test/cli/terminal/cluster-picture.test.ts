@@ -7,7 +7,7 @@ import type { NodeState } from "../../../src/http/contract.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
 import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
-import type { Find } from "../../../src/http/merge-finds.ts";
+import type { Find } from "../../../src/reports/merge-finds.ts";
 
 const PLAIN = createPaint(false);
 const COLOURED = createPaint(true);

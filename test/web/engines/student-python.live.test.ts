@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ClusterState } from "../../../src/http/contract.ts";
 import type { Message } from "../../../src/protocol/respond.ts";
 import { until } from "../../end-to-end/until.ts";
-import { SERVER, solution } from "../../teaching/python/styles.ts";
+import { SERVER, solution } from "../../respond/python/styles.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 
 /** The node's own routines never send a PONG with ttl 3, so such a message comes from this one. */

@@ -1,0 +1,67 @@
+// Publishes what this node is doing (search/member-status.ts) whenever that changes. Only a node of
+// a private network does so, or one whose owner has given it a name.
+import { isDeepStrictEqual } from "node:util";
+import { type Rate, TokenBucket } from "../common/token-bucket.ts";
+import type { NodeConfig } from "../config/options.ts";
+import type { RecentEvents } from "../reports/recent-events.ts";
+import type { MemberStatus } from "../search/member-status.ts";
+import type { DaemonNode } from "./create-node.ts";
+
+/** Less than the time for which an idle node stays after `gimps-node leave`. */
+export const OWN_STATUS_INTERVAL_MS = 500;
+/** A node that gives way to other programs may pause every minute, and each record is kept forever. */
+const PAUSE_RATE: Rate = { burst: 8, perSecond: 1 / 1_800 };
+
+interface Dependencies extends Pick<DaemonNode, "clock" | "core" | "database" | "feed"> {
+	readonly key: string;
+	readonly recent: RecentEvents;
+	readonly isPaused: () => boolean;
+}
+
+export class OwnStatus {
+	readonly #config: NodeConfig;
+	readonly #dependencies: Dependencies;
+	readonly #pauses: TokenBucket;
+	/** The latest that this run has handed to the journal. */
+	#published: MemberStatus | undefined;
+
+	constructor(config: NodeConfig, dependencies: Dependencies) {
+		this.#config = config;
+		this.#dependencies = dependencies;
+		this.#pauses = new TokenBucket(dependencies.clock.now(), PAUSE_RATE);
+	}
+
+	get current(): MemberStatus {
+		const { from, to } = this.#config;
+		return { activity: this.#activity, role: this.#role, from, to };
+	}
+
+	get isPublished(): boolean {
+		const { search, name, "network-key": networkKey } = this.#config;
+		return search === "shared" && (name !== null || networkKey !== null);
+	}
+
+	/** Call this only after the stored results are loaded. */
+	publish(): void {
+		if (!this.isPublished) return;
+		const { clock, database, feed, key } = this.#dependencies;
+		const status = this.current;
+		if (isDeepStrictEqual(status, this.#published ?? database.summaries.get(key)?.status)) return;
+		if (status.activity === "paused" && !this.#pauses.take(clock.now())) return;
+		this.#published = status;
+		feed({ type: "status-changed", status });
+	}
+
+	get #activity(): MemberStatus["activity"] {
+		const { core, isPaused, recent } = this.#dependencies;
+		if (core.isLeaving) return "leaving";
+		// A job is about to exit, and would have to wait until its peers have one more record.
+		if (this.#role !== "job" && recent.latest("range-settled") !== undefined) return "finished";
+		return isPaused() ? "paused" : "working";
+	}
+
+	get #role(): MemberStatus["role"] {
+		if (this.#config["exit-when-done"]) return "job";
+		return this.#config.workers === 0 ? "relay" : "worker";
+	}
+}

@@ -1,0 +1,157 @@
+// Merges the nodes' reports about one prime (finds.ts) into one account of how it spread. The
+// finder announces a prime in a PRIME message, of which the nodes forward copies. Sender and
+// receiver each log a copy: "sent to 2 at 10.0 s" from node 1 and "received from 1 at 10.1 s" from
+// node 2 become the hop {from: 1, to: 2, sent: 10.0, received: 10.1}.
+// Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends
+// stored PRIMEs, such as its largest, as greetings.
+import type { MessageEntry, SeenFind } from "../http/contract.ts";
+
+/**
+ * How one prime or test broadcast spread. Sent to the page and stored in finds.jsonl, so the field
+ * names are fixed. Times are Unix seconds.
+ */
+export interface Find {
+	/** TEST_BROADCAST_EXPONENT for a test broadcast. */
+	readonly exponent: number;
+	/** The finder, or the node that started the test broadcast. */
+	readonly finder: number;
+	readonly msg_id: number;
+	/**
+	 * When it was found. If the finder has not reported that, the earliest time that another node
+	 * reported.
+	 */
+	readonly found: number;
+	/** In the order in which they arrived. */
+	readonly hops: readonly Hop[];
+	/** When each node accepted the prime, by the node's id. Empty for a test broadcast. */
+	readonly agreed: Readonly<Record<string, number>>;
+	/** Those nodes in `agreed` that found the prime, or confirmed it by a test of their own. */
+	readonly tested: readonly number[];
+}
+
+/** One copy of the announcement, on its way from one node to another. */
+export interface Hop {
+	readonly from: number;
+	readonly to: number;
+	readonly ttl: number;
+	/** Each of the two times is null if the node concerned has not reported it. */
+	readonly sent: number | null;
+	readonly received: number | null;
+	/**
+	 * True for the first copy that the receiver got, false for a duplicate or while the receiver has
+	 * not reported it.
+	 */
+	readonly news: boolean;
+}
+
+/** All reports about one prime or test broadcast. */
+export interface FindRecord {
+	readonly exponent: number;
+	/** By the id of the reporting node. */
+	readonly reports: Map<number, SeenFind>;
+	/** The value of Finds.revision at the record's last change. */
+	revision: number;
+}
+
+/** We assume that a node that forwards a broadcast does so within this time. */
+const MAX_FORWARD_DELAY_SECONDS = 2;
+
+/** ORIGINATOR:MSG_ID, which is the same for all copies of one announcement. */
+export function announcementKey({ msg_originator, msg_id }: MessageEntry): string {
+	return `${msg_originator}:${msg_id}`;
+}
+
+/** Returns null while no node has accepted the prime and named its finder. */
+export function mergePrime(record: FindRecord): Find | null {
+	const accepted = [...record.reports].flatMap(([node, report]) =>
+		report.agreed === null ? [] : { node, ...report, at: report.agreed },
+	);
+	// Two nodes may have found the prime at the same time. We credit the one that most nodes name; in
+	// a tie the lower id, as the protocol does.
+	const namedFinders = accepted.flatMap((report) => report.finder ?? []);
+	const votesFor = (id: number): number => namedFinders.filter((named) => named === id).length;
+	const [finder] = [...new Set(namedFinders)].toSorted((a, b) => votesFor(b) - votesFor(a) || a - b);
+	if (finder === undefined) return null;
+	// A finder that was restarted may have announced the prime again. We show its first announcement.
+	const messages = [...record.reports.values()].flatMap((report) => report.messages);
+	const first = messages
+		.filter((message) => message.msg_originator === finder)
+		.toSorted((a, b) => a.timestamp - b.timestamp)[0];
+	const hops = first === undefined ? [] : hopsOf(record, announcementKey(first));
+	return {
+		exponent: record.exponent,
+		finder,
+		msg_id: first?.msg_id ?? 0,
+		found:
+			accepted.find(({ node }) => node === finder)?.at ??
+			Math.min(...hops.map(sentAt), ...accepted.map(({ at }) => at)),
+		hops,
+		agreed: Object.fromEntries(accepted.map(({ node, at }) => [node, at])),
+		tested: accepted.flatMap(({ node, tested }) => (tested || node === finder ? node : [])).toSorted((a, b) => a - b),
+	};
+}
+
+/**
+ * A rumour is a test broadcast, which announces 2^2 - 1. Returns null for the greetings with which
+ * nodes introduce themselves, which look alike.
+ */
+export function mergeRumour(record: FindRecord, announcement: string): Find | null {
+	const [finder = 0, msg_id = 0] = announcement.split(":").map(Number);
+	const hops = hopsOf(record, announcement);
+	const startedAt = record.reports.get(finder)?.agreed ?? null;
+	if (hops.length === 0 || (startedAt === null && hops.every(({ ttl }) => ttl === 0))) return null;
+	return {
+		exponent: record.exponent,
+		finder,
+		msg_id,
+		found: startedAt ?? Math.min(...hops.map(sentAt)),
+		hops,
+		agreed: {},
+		tested: [],
+	};
+}
+
+/**
+ * Returns the hops of one announcement in the order in which they arrived, without the greetings.
+ */
+function hopsOf(record: FindRecord, announcement: string): Hop[] {
+	const hops = pairSendsWithReceipts(record, announcement);
+	const startedAt = Math.min(...hops.map(sentAt));
+	const firstHopTo = new Map(hops.filter((hop) => hop.news).map((hop) => [hop.to, hop]));
+	const isPartOfBroadcast = (hop: Hop): boolean => {
+		if (hop.ttl > 0) return true;
+		// Greetings have ttl 0. So does the last hop of a broadcast, but it is sent right after the
+		// start, or right after a copy with ttl 1 arrived.
+		const previous = firstHopTo.get(hop.from);
+		if (previous === undefined) return sentAt(hop) - startedAt < MAX_FORWARD_DELAY_SECONDS;
+		return previous.ttl === 1 && sentAt(hop) - arrivedAt(previous) < MAX_FORWARD_DELAY_SECONDS;
+	};
+	return hops.filter(isPartOfBroadcast).toSorted((a, b) => arrivedAt(a) - arrivedAt(b));
+}
+
+/**
+ * Joins the sender's and the receiver's log entry of each copy. A broadcast crosses a link only
+ * once in each direction, so repetitions are ignored.
+ */
+function pairSendsWithReceipts({ reports }: FindRecord, announcement: string): Hop[] {
+	const hops = new Map<string, Hop>();
+	for (const [node, { messages }] of reports) {
+		for (const message of messages) {
+			if (announcementKey(message) !== announcement) continue;
+			const { ttl, timestamp } = message;
+			const isReceipt = message.received === true;
+			const ends = isReceipt ? { from: message.msg_forwarder, to: node } : { from: node, to: message.peer };
+			const key = `${ends.from}>${ends.to} ${ttl}`;
+			const hop = hops.get(key) ?? { ...ends, ttl, sent: null, received: null, news: false };
+			if (isReceipt && hop.received === null) {
+				hops.set(key, { ...hop, received: timestamp, news: message.duplicate !== true });
+			}
+			if (!isReceipt && hop.sent === null) hops.set(key, { ...hop, sent: timestamp });
+		}
+	}
+	return [...hops.values()];
+}
+
+// If only one end of a link has reported a hop, its time is used for both ends.
+const sentAt = (hop: Hop): number => hop.sent ?? hop.received ?? 0;
+const arrivedAt = (hop: Hop): number => hop.received ?? hop.sent ?? 0;

@@ -1,0 +1,90 @@
+// Imports the current version of a user's file in JavaScript or TypeScript, and of the user's files
+// that it imports. Node caches ES modules by their URL, so each load adds its own query to the URLs.
+// CommonJS modules are removed from their cache instead.
+import { readFileSync } from "node:fs";
+import module, { type ResolveHookSync } from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { types } from "node:util";
+import { Worker } from "node:worker_threads";
+import { LOAD_TIMEOUT_MS } from "./python/python-respond.ts";
+import { requireCache, type SourceFiles } from "./respond-sources.ts";
+
+/**
+ * `import { type Respond } from "gimps-node/respond"` still imports a module, also in a folder that
+ * does not have this package.
+ */
+const ALIASES: Readonly<Record<string, string>> = { "gimps-node/respond": "data:text/javascript," };
+/** The name of a file in an import, as opposed to that of a package. */
+const FILE_SPECIFIER = /^([./#]|file:)/;
+/** The code of the thread in importEnds(). It reports that the import has ended, in whichever way. */
+const TRIAL_IMPORT = `
+import module from "node:module";
+import { parentPort, workerData } from "node:worker_threads";
+process.argv = workerData.argv;
+module.registerHooks({ resolve: (name, context, next) => next(workerData.aliases[name] ?? name, context) });
+const report = () => parentPort.postMessage("import ended");
+import(workerData.url).then(report, report);`;
+
+let loadCount = 0;
+
+/** Adds the files to `sources`. Throws whatever they throw. */
+export async function importAfresh(path: string, sources: SourceFiles): Promise<Readonly<Record<string, unknown>>> {
+	// Node cannot load such a module again, nor those that it imports.
+	const stuck = sources.paths.find((file) => types.isModuleNamespaceObject(requireCache[file]?.exports));
+	if (stuck !== undefined) {
+		throw new Error(`restart the node to use the new version, because require() has loaded the ES module ${stuck}`);
+	}
+	const query = `?load=${++loadCount}`;
+	const url = pathToFileURL(path).href + query;
+	const tried = readFileSync(path);
+	if (!(await importEnds(url))) {
+		throw new Error("the code outside its functions does not run to its end, so the file was not loaded");
+	}
+	if (!tried.equals(readFileSync(path))) return importAfresh(path, sources);
+	const hooks = module.registerHooks({ resolve: resolveAfresh(query, sources) });
+	return import(url).finally(() => hooks.deregister());
+}
+
+/** Empties the cache of require(). The hook sees the imports of the whole process, and changes only those of this load. */
+function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
+	/** The URLs of the files so far, without the query, which is how require() names its caller. */
+	const loaded = new Set<string>();
+	const requiring = new Set(sources.paths.filter((file) => (requireCache[file]?.children.length ?? 0) > 0));
+	for (const file of sources.paths) delete requireCache[file];
+	return (name, context, next) => {
+		const resolved = next(ALIASES[name] ?? name, context);
+		const { parentURL = "", conditions } = context;
+		const isOurs = name.endsWith(query) || parentURL.endsWith(query) || loaded.has(parentURL);
+		if (!isOurs || !FILE_SPECIFIER.test(name) || !resolved.url.startsWith("file:")) return resolved;
+		const path = fileURLToPath(resolved.url);
+		const url = pathToFileURL(path).href;
+		// An earlier node of this process may have loaded the file.
+		if (!loaded.has(url)) delete requireCache[path];
+		loaded.add(url);
+		sources.addImport(path);
+		if ([...conditions].includes("require")) return resolved;
+		// If import() loads `module.exports = require("./other")` a second time, Node takes the other
+		// file for a circular dependency, and does not run it. require() gets it right.
+		if (requiring.delete(path)) module.createRequire(path)(path);
+		return { ...resolved, url: url + query };
+	};
+}
+
+/** An import cannot be interrupted, so it is first tried in a thread, which can. */
+function importEnds(url: string): Promise<boolean> {
+	// With the last two options, the thread's output is not passed on.
+	const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(TRIAL_IMPORT)}`), {
+		workerData: { url, aliases: ALIASES, argv: process.argv },
+		stdout: true,
+		stderr: true,
+	});
+	const timer = setTimeout(() => void thread.terminate(), LOAD_TIMEOUT_MS);
+	return new Promise<boolean>((resolve, reject) => {
+		// Under `node --watch`, Node sends messages of its own.
+		thread.on("message", (message) => message === "import ended" && resolve(true));
+		thread.on("error", reject).on("exit", () => resolve(false));
+	}).finally(() => {
+		clearTimeout(timer);
+		void thread.terminate();
+	});
+}

@@ -1,0 +1,110 @@
+// The statements of a club's overview: first the club (club-overview.ts), then this node.
+// `gimps-node status` and the page only lay them out, so they cannot disagree.
+import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
+import { type HuntState, LATEST_RESULTS } from "../../http/contract.ts";
+import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
+import { primeBanners } from "./prime-banners.ts";
+import { describeStage, formatShare, type ShownState, type ShownTest } from "../reading.ts";
+
+/** A worker runs several short tests side by side. */
+const MAX_TEST_ROWS = 16;
+/** A false claim of a smaller prime is an exercise, and must not change the page of a class. */
+const MIN_RECORD_EXPONENT = 100_000_000;
+
+/** Whether the node is shown by an overview. Those of a learner's network are shown by their links and messages. */
+export function isClubMember({ club, hunt, search }: ShownState): boolean {
+	if (club == null) return false;
+	if (hunt?.claims.some(({ is_new: isNew, exponent }) => isNew && exponent > MIN_RECORD_EXPONENT) === true) return true;
+	return club.is_private || hunt?.has_long_tests === true || search.from > 2 || search.to !== null;
+}
+
+/** `now` is in Unix seconds. It is null if the node no longer answers, and `state` is outdated. */
+export function overviewOf(state: ShownState, now: number | null) {
+	const { hunt, members = [] } = state;
+	const ownName = members.find((member) => member.state === "own")?.name ?? state.name;
+	const tests = testRows(state, now);
+	return {
+		primes: primeBanners(state),
+		club: clubSummary(state, now),
+		warnings: hunt?.warnings ?? [],
+		members: memberTable(state, now),
+		reserved: reservationTable(state),
+		headline: `${ownName} ${now === null ? "does not answer; this is its last report" : describeActivity(state)}`,
+		tone: toneOf(state, now),
+		tests: {
+			title: "My exponents",
+			columns: ["Number", "Stage", "Finishes"],
+			rows: tests.slice(0, MAX_TEST_ROWS),
+			notes: withOmitted(tests.length - MAX_TEST_ROWS, "status --json lists them"),
+		},
+		results: {
+			title: "My latest results",
+			columns: ["Number", "Result", "When"],
+			rows: (hunt?.results ?? []).map(resultRow),
+			notes: (hunt?.results.length ?? 0) < LATEST_RESULTS ? [] : ["gimps-node results lists the earlier ones."],
+		},
+	};
+}
+
+function toneOf({ hunt, search }: ShownState, now: number | null): Tone {
+	if (now === null || (hunt?.warnings.length ?? 0) > 0) return "bad";
+	return hunt?.paused == null && search.testing.length + search.proof_checks.length > 0 ? "good" : "idle";
+}
+
+function testRows(state: ShownState, now: number | null): OverviewRow[] {
+	const { hunt, search } = state;
+	const isPaused = hunt?.paused != null;
+	const tone = isPaused || now === null ? "idle" : "good";
+	const numberOf = (exponent: number, isCheck: boolean): string => `M${exponent}${isCheck ? " (check)" : ""}`;
+	// A test that a pause has kept from starting is reported as tuning, with no progress.
+	const running = search.testing.filter(({ step }) => !isPaused || step !== "tuning");
+	const waiting = (hunt?.begun ?? []).filter(({ exponent }) => !running.some((test) => test.exponent === exponent));
+	return [
+		...running.map((test): OverviewRow => ({
+			cells: [numberOf(test.exponent, test.purpose !== "search"), describeStage(test), describeEnd(state, test, now)],
+			share: test.step === "waiting" ? 0 : test.stage_done,
+			tone,
+		})),
+		...search.proof_checks.map((check): OverviewRow => ({
+			cells: [`M${check.exponent}`, `checking a proof ${formatShare(check.done)}`, describeEnd(state, check, now)],
+			share: check.done,
+			tone,
+		})),
+		...waiting.map(({ exponent, is_check, done }): OverviewRow => ({
+			cells: [numberOf(exponent, is_check), `waiting at ${formatShare(done)}`, "unknown"],
+			share: done,
+			tone: "idle",
+		})),
+	];
+}
+
+function describeActivity({ awake, hunt, search }: ShownState): string {
+	if (!awake) return "is asleep";
+	if (hunt?.paused != null) {
+		return `is paused (${hunt.paused})${hunt.is_leaving ? ", and leaves after its begun tests" : ""}`;
+	}
+	if (hunt?.is_leaving === true) return "leaves after its begun tests";
+	if (search.workers === 0) return "does not search, but passes on results";
+	if (search.testing.length + search.proof_checks.length > 0) return "is hunting";
+	return search.frontier === null ? "has nothing left to test in its range" : "has no test running";
+}
+
+function describeEnd(
+	{ hunt }: ShownState,
+	test: Partial<ShownTest> & Pick<ShownTest, "to_go">,
+	now: number | null,
+): string {
+	if (now === null || test.step === "waiting") return "unknown";
+	if (hunt?.paused != null) return "unknown while paused";
+	if (test.step === "tuning" || test.to_go === 0) return "not measured yet";
+	const hoursPerDay = hunt?.hours_per_day ?? 24;
+	const end = formatEstimate(now + (test.to_go * 24) / hoursPerDay, now, { isDayOnly: hoursPerDay < 24 });
+	if (end === null) return "unknown";
+	const hours = hoursPerDay < 24 ? `, at ${hoursPerDay} h a day` : "";
+	// Trial factoring says little about the speed of the squarings, which take nearly all the time.
+	return `${end}${hours}${test.stage === "TF" ? " (a first guess)" : ""}`;
+}
+
+function resultRow({ exponent, outcome, value, timestamp }: HuntState["results"][number]): OverviewRow {
+	return { cells: [`M${exponent}`, outcome === "factor" ? `factor ${value}` : outcome, formatTime(timestamp)] };
+}
