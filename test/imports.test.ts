@@ -13,10 +13,7 @@ const src = fileURLToPath(new URL("../src/", import.meta.url));
 const files = typeScriptFiles(src);
 
 const read = (file: string): string => readFileSync(join(src, file), "utf8");
-/** The daemon loads these two parts of `teaching`, and the rest of `teaching` runs daemons. */
-const SUBFOLDERS = ["teaching/python", "teaching/respond"];
-const folderOf = (file: string): string =>
-	SUBFOLDERS.find((folder) => file.startsWith(`${folder}/`)) ?? file.split("/")[0]!;
+const folderOf = (file: string): string => file.split("/")[0]!;
 
 /** The target is another file below src, "node:" or "package". */
 function importsOf(file: string): Import[] {
@@ -40,25 +37,37 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	search: ["common", "protocol"],
 	peer: ["common", "protocol", "net", "node:"],
 	node: ["common", "protocol", "peer", "search"],
-	"teaching/python": ["common", "protocol"],
 	simulation: ["common", "protocol", "search", "node"],
 	net: ["common", "platform", "node:", "package"],
 	engine: ["common", "platform", "node:", "package"],
 	storage: ["common", "platform", "protocol", "search", "node:"],
 	gimps: ["common", "platform", "engine", "search", "storage", "node:", "package"],
-	http: ["common", "platform", "node:", "package"],
+	http: ["common", "platform", "reports", "state", "node:", "package"],
 	config: ["common", "platform", "engine", "net", "search", "node:"],
-	control: ["common", "platform", "config", "http", "storage", "node:"],
-	reports: ["common", "platform", "engine", "http", "net", "node", "peer", "protocol", "node:", "package"],
-	"teaching/respond": ["common", "platform", "protocol", "reports", "teaching/python", "node:", "package"],
+	control: ["common", "platform", "config", "state", "storage", "node:"],
+	reports: ["common", "platform", "engine", "net", "node", "peer", "protocol", "node:", "package"],
+	respond: ["common", "platform", "protocol", "reports", "node:", "package"],
 	hunting: [
 		"common",
 		"platform",
 		"config",
 		"engine",
 		"gimps",
-		"http",
 		"node",
+		"protocol",
+		"reports",
+		"search",
+		"storage",
+		"node:",
+	],
+	state: [
+		"common",
+		"config",
+		"engine",
+		"gimps",
+		"hunting",
+		"node",
+		"peer",
 		"protocol",
 		"reports",
 		"search",
@@ -73,6 +82,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"engine",
 		"gimps",
 		"http",
+		"state",
 		"hunting",
 		"net",
 		"node",
@@ -81,7 +91,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"reports",
 		"search",
 		"storage",
-		"teaching/respond",
+		"respond",
 		"node:",
 		"package",
 	],
@@ -91,7 +101,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"config",
 		"daemon",
 		"engine",
-		"http",
+		"state",
 		"node",
 		"protocol",
 		"reports",
@@ -108,6 +118,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"daemon",
 		"engine",
 		"http",
+		"state",
 		"hunting",
 		"net",
 		"protocol",
@@ -115,23 +126,23 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"search",
 		"simulation",
 		"storage",
-		"teaching/python",
-		"teaching/respond",
+		"respond",
 		"node:",
 		"package",
 	],
 	web: [
+		"reports",
 		"peer",
 		"common",
 		"engine",
 		"http",
+		"state",
 		"node",
 		"protocol",
 		"search",
 		"simulation",
 		"teaching",
-		"teaching/python",
-		"teaching/respond",
+		"respond",
 		"node:",
 		"package",
 	],
@@ -145,6 +156,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"engine",
 		"gimps",
 		"http",
+		"state",
 		"hunting",
 		"net",
 		"protocol",
@@ -156,7 +168,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"package",
 	],
 };
-const PURE = ["common", "search", "protocol", "node", "teaching/python", "simulation"];
+const PURE = ["common", "search", "protocol", "node", "simulation"];
 
 /** Any folder may import a limits.ts, because options take their defaults from these constants. */
 const importsLimits = ({ target }: Import): boolean => target.endsWith("/limits.ts");
@@ -170,6 +182,18 @@ describe("each folder uses only those below it", () => {
 			isFile: true,
 			isTypeOnly: false,
 		});
+	});
+
+	it("no two folders import each other, not even for a type or a limit, or through others", () => {
+		const arrows = imports.map(({ file, target }) => [folderOf(file), folderOf(target)] as const);
+		const usedBy = (folder: string): string[] =>
+			arrows.flatMap(([from, to]) => (from === folder && to !== from ? to : []));
+		const reachesItself = (folder: string): boolean => {
+			const reached = new Set(usedBy(folder));
+			for (const each of reached) for (const next of usedBy(each)) reached.add(next);
+			return reached.has(folder);
+		};
+		expect(Object.keys(ALLOWED_IMPORTS).filter(reachesItself)).toEqual([]);
 	});
 
 	it.each([...new Set(files.map(folderOf))])("%s", (folder) => {
@@ -187,7 +211,7 @@ const PARTS: Readonly<Record<string, readonly string[]>> = {
 	"The shared search": ["node", "search", "storage"],
 	"The arithmetic": ["engine"],
 	"GIMPS tools": ["hunting", "gimps"],
-	"Teaching tools": ["teaching", "teaching/respond", "teaching/python", "simulation"],
+	"Teaching tools": ["teaching", "respond", "simulation"],
 };
 
 describe("the diagram in docs/design/architecture.md", () => {
@@ -239,7 +263,7 @@ it("no files import each other in a circle, not even for types", () => {
 });
 
 describe("the protocol and the search are pure", () => {
-	it.each(files.filter((file) => PURE.includes(folderOf(file)) || file === "peer/driver.ts"))(
+	it.each(files.filter((file) => PURE.includes(folderOf(file)) || /^(peer\/driver|respond\/python)/.test(file)))(
 		"%s has no clock, randomness, timer or process",
 		(file) => {
 			const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");

@@ -4,7 +4,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import type { NodeState } from "../http/contract.ts";
+import type { NodeState } from "../state/node-state.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { rmSync } from "../platform/retrying-files.ts";
 import { HEARTBEAT_MS, remoteHolder } from "../storage/folder-lease.ts";

@@ -4,7 +4,8 @@
 import { join } from "node:path";
 import type { NodeConfig } from "../config/options.ts";
 import { clientAddress } from "../http/client-address.ts";
-import type { NodeControl, NodeView } from "../http/contract.ts";
+import type { NodeControl } from "../http/contract.ts";
+import type { NodeView } from "../state/node-view.ts";
 import type { HttpServer, ServerOptions } from "../http/http.ts";
 import type { Dashboard } from "../http/serve.ts";
 import type { Host } from "../http/visitors.ts";
@@ -88,4 +89,19 @@ function acceptClusterVisitors(transport: Transport): ServerOptions["upgrade"] {
 async function loadWebSockets(transport: Transport): Promise<Upgrade> {
 	const { acceptWebSockets } = await import("../net/websocket.ts");
 	return acceptWebSockets(transport);
+}
+
+/** Turns commands such as POST /sleep into inputs of the core. */
+export function createControl({ core, feed }: DaemonNode): NodeControl {
+	return {
+		rumour: (hops) => {
+			// A "rumour" is a test broadcast. If the core sends it, it uses up this message id.
+			const { messageId } = core.status();
+			feed({ type: "rumour", ...(hops === null ? {} : { ttl: hops - 1 }) });
+			return core.status().messageId === messageId ? null : messageId;
+		},
+		sleep: () => feed({ type: "sleep" }),
+		wakeUp: () => feed({ type: "wake-up" }),
+		reset: () => feed({ type: "reset" }),
+	};
 }

@@ -2,7 +2,7 @@
 // again with a new key if the old one can no longer sign, and stops it on request, at the end of
 // its range, or when another host has taken its folder over.
 import type { NodeConfig } from "../config/options.ts";
-import type { NodeState } from "../http/contract.ts";
+import type { NodeState } from "../state/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
 import { alertOnPrimes } from "../hunting/prime-alert.ts";

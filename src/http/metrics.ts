@@ -2,7 +2,10 @@
 // contract.ts. No values are stored in the metrics: each scrape reads them from the node's state
 // and counters.
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "@prometheus-io/client";
-import { COUNTERS, type NodeCounters, type NodeState, type NodeView, type TestingState } from "./contract.ts";
+import { COUNTERS, type NodeCounters } from "../reports/counters.ts";
+import type { TestingState } from "../reports/observations.ts";
+import type { NodeState } from "../state/node-state.ts";
+import type { NodeView } from "../state/node-view.ts";
 
 type ValuesByLabel = Readonly<Record<string, number>>;
 

@@ -1,7 +1,9 @@
 // The HTTP endpoints of one node: its state, message log, events and metrics, and the commands that
 // change it. serve.ts routes requests here. The endpoints use only the interfaces NodeView and
 // NodeControl, so they can serve our own daemon as well as a user's program that we observe.
-import { NODE_ENDPOINTS, type NodeControl, type NodeEndpoint, type NodeView, type LogEntry } from "./contract.ts";
+import { NODE_ENDPOINTS, type NodeControl, type NodeEndpoint } from "./contract.ts";
+import type { LogEntry } from "../reports/observations.ts";
+import type { NodeView } from "../state/node-view.ts";
 import { EventRoute } from "./event-stream.ts";
 import { NO_STORE, json, type HttpRequest, type HttpResponse, text } from "./http.ts";
 import type { createNodeMetrics } from "./metrics.ts";

@@ -11,14 +11,8 @@
 //   /cluster/...                   the state of a cluster, and commands for it
 import type { ServerResponse } from "node:http";
 import { reachableUrl } from "../platform/own-addresses.ts";
-import {
-	CLUSTER_COMMANDS,
-	type ClusterControl,
-	MAX_DELAY_MS,
-	isNodeEndpoint,
-	type NodeControl,
-	type NodeView,
-} from "./contract.ts";
+import { CLUSTER_COMMANDS, type ClusterControl, MAX_DELAY_MS, isNodeEndpoint, type NodeControl } from "./contract.ts";
+import type { NodeView } from "../state/node-view.ts";
 import { EventRoute, type EventStream, UNBUFFERED } from "./event-stream.ts";
 import { findKey, TEST_BROADCAST_EXPONENT } from "../reports/finds.ts";
 import { History, type HistoryPart } from "./history.ts";

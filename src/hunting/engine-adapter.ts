@@ -19,7 +19,7 @@ import type {
 	TestResult,
 	TriedElsewhere,
 } from "../engine/engine.ts";
-import type { TestingState } from "../http/contract.ts";
+import type { TestingState } from "../reports/observations.ts";
 import type { Input } from "../node/events.ts";
 import { VERSION } from "../platform/version.ts";
 import type { Verdict } from "../protocol/base/events.ts";

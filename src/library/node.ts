@@ -9,7 +9,7 @@ import type { NodeAddresses } from "../daemon/addresses.ts";
 import { EventBus, type NodeEvents } from "../reports/events.ts";
 import { logEvents, type Logger } from "../reports/event-log.ts";
 import { runNode } from "../daemon/running-node.ts";
-import type { NodeState } from "../http/contract.ts";
+import type { NodeState } from "../state/node-state.ts";
 import { withFreePort } from "../platform/any-port.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { isOptionsObject } from "./arguments.ts";

@@ -4,7 +4,7 @@
 import { sourceOf } from "../common/address.ts";
 import type { ConnectionInfo } from "../common/connection.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
-import type { MessageEntry } from "../http/contract.ts";
+import type { MessageEntry } from "./observations.ts";
 import { KEY_REASONS } from "../net/handshake.ts";
 import type { Output } from "../node/events.ts";
 import type { Recipient } from "../protocol/events.ts";

@@ -2,7 +2,7 @@
 // (reports/event-log.ts) and the listeners of the library are subscribers alike. The events of the
 // protocol and the search are declared there; this file adds those of the daemon around them.
 import type { KernelReport, WarningKind } from "../engine/engine.ts";
-import type { MessageEntry } from "../http/contract.ts";
+import type { MessageEntry } from "./observations.ts";
 import type { Output } from "../node/events.ts";
 import type { GossipEvents } from "../peer/gossip-log.ts";
 

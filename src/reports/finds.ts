@@ -4,7 +4,7 @@
 // collects those of all its nodes, and merges the reports about one prime into a Find
 // (merge-finds.ts). Test broadcasts ("rumours"), which users start to watch a message spread, are
 // recorded in the same way.
-import type { MessageEntry, SeenFind } from "../http/contract.ts";
+import type { MessageEntry, SeenFind } from "./observations.ts";
 import { announcementKey, type Find, type FindRecord, mergePrime, mergeRumour } from "./merge-finds.ts";
 import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../common/schema.ts";
 

@@ -4,7 +4,7 @@
 // node 2 become the hop {from: 1, to: 2, sent: 10.0, received: 10.1}.
 // Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends
 // stored PRIMEs, such as its largest, as greetings.
-import type { MessageEntry, SeenFind } from "../http/contract.ts";
+import type { MessageEntry, SeenFind } from "./observations.ts";
 
 /**
  * How one prime or test broadcast spread. Sent to the page and stored in finds.jsonl, so the field

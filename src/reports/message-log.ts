@@ -2,8 +2,9 @@
 // /message_log and /events), the primes that it accepted and the nodes that it met (GET /state),
 // the messages that announced each prime (GET /finds), and its counters (GET /metrics).
 // event-recorder.ts fills it.
-import type { Confirmation, Discovery, LogEntry, MessageEntry, NodeCounters, SeenFinds } from "../http/contract.ts";
-import { countersAtStart } from "../http/contract.ts";
+import type { NodeCounters } from "./counters.ts";
+import type { Confirmation, Discovery, LogEntry, MessageEntry, SeenFinds } from "./observations.ts";
+import { countersAtStart } from "./counters.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "./finds.ts";
 import { PeerHistory } from "./peer-history.ts";
 

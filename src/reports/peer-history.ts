@@ -1,7 +1,7 @@
 // Statistics for up to 64 nodes that this node has talked to. For each: messages exchanged, when it
 // was last seen, and its protocol violations ("faults"). message-log.ts counts each message here,
 // and GET /state reports the result as "acquaintances".
-import type { Acquaintance } from "../http/contract.ts";
+import type { Acquaintance } from "./observations.ts";
 
 const MAX_PEERS = 64;
 const MAX_VIOLATION_KINDS = 16;

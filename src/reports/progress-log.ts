@@ -1,6 +1,6 @@
 // Writes the progress of a node's search to the log, because finds are rare and a test may take
 // months. Two lines look the same only if the node is stuck, and then they say for how long.
-import type { TestingState } from "../http/contract.ts";
+import type { TestingState } from "./observations.ts";
 import type { EventRecorder } from "./event-recorder.ts";
 
 /**

@@ -1,7 +1,8 @@
 // Parses a node's state (GET /state) and the entries of its message log into the form in which the
 // page and `gimps-node status` show them. The node may be an older version, or a user's own
 // program, so any input is accepted: missing fields get defaults, and nothing throws.
-import { type LinkState, NODE_STATE, type SearchState, type TestingState } from "../http/contract.ts";
+import type { TestingState } from "../reports/observations.ts";
+import { type LinkState, NODE_STATE, type SearchState } from "./node-state.ts";
 import { MAX_READABLE_ID, memberNames } from "../common/member-names.ts";
 import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "../common/schema.ts";
 

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { expect, it } from "vitest";
-import type { TestingState } from "../../src/http/contract.ts";
+import type { TestingState } from "../../src/reports/observations.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { IDLE, FakeNode } from "../http/fake-node.ts";
 import { freePorts } from "../end-to-end/ports.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { COMMAND_NAMES } from "../../src/cli/commands.ts";
 import { NODE_OPTIONS } from "../../src/config/options.ts";
-import type { NodeState } from "../../src/http/contract.ts";
+import type { NodeState } from "../../src/state/node-state.ts";
 import { CLI, ROOT } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";

@@ -1,17 +1,9 @@
 // A fake daemon for tests of the HTTP server. Tests can change its state and its log.
-import {
-	type Acquaintance,
-	type LinkState,
-	type LogEntry,
-	NO_SEARCH,
-	NODE_STATE,
-	type NodeControl,
-	type NodeCounters,
-	type NodeState,
-	type NodeView,
-	type SearchState,
-	type SeenFinds,
-} from "../../src/http/contract.ts";
+import type { NodeControl } from "../../src/http/contract.ts";
+import type { NodeCounters } from "../../src/reports/counters.ts";
+import type { Acquaintance, LogEntry, SeenFinds } from "../../src/reports/observations.ts";
+import { type LinkState, NO_SEARCH, NODE_STATE, type NodeState, type SearchState } from "../../src/state/node-state.ts";
+import type { NodeView } from "../../src/state/node-view.ts";
 import { parseLike } from "../../src/common/schema.ts";
 import { MessageLog } from "../../src/reports/message-log.ts";
 

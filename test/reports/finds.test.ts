@@ -1,7 +1,7 @@
 // How a dashboard merges what each node saw of a prime.
 import { describe, expect, test } from "vitest";
 import { MessageLog } from "../../src/reports/message-log.ts";
-import type { MessageEntry } from "../../src/http/contract.ts";
+import type { MessageEntry } from "../../src/reports/observations.ts";
 import { Finds, readFind, readSeenFind } from "../../src/reports/finds.ts";
 import type { Find } from "../../src/reports/merge-finds.ts";
 

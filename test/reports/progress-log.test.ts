@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { toEvent } from "../../src/cli/terminal/log-sentences.ts";
 import { LOG_LINES } from "../../src/reports/log-lines.ts";
 import { createProgressLog } from "../../src/reports/progress-log.ts";
-import type { TestingState } from "../../src/http/contract.ts";
+import type { TestingState } from "../../src/reports/observations.ts";
 
 const MINUTES_PER_TEST = 90 * 1_440;
 

@@ -2,7 +2,8 @@
 // the primes that they find and their logs, and redraws the screen whenever one of them changes.
 // cluster-picture.ts does the layout.
 import { sanitize } from "../../common/printable-name.ts";
-import type { ClusterNode, NodeState } from "../../http/contract.ts";
+import type { ClusterNode } from "../../http/contract.ts";
+import type { NodeState } from "../../state/node-state.ts";
 import { TEST_BROADCAST_EXPONENT } from "../../reports/finds.ts";
 import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../teaching/cluster/cluster.ts";

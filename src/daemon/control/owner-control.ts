@@ -2,7 +2,7 @@
 // Each answer describes the state that the node is in after the command.
 import { setTimeout as sleep } from "node:timers/promises";
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
-import type { NodeState } from "../../http/contract.ts";
+import type { NodeState } from "../../state/node-state.ts";
 import { memberNames } from "../../common/member-names.ts";
 import type { Club } from "../../state/collect/club.ts";
 import { type DaemonNode, nodeFolder } from "../create-node.ts";

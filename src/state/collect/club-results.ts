@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { exportedListPath, readExported } from "../../gimps/exported-list.ts";
-import type { HuntState } from "../../http/contract.ts";
+import type { HuntState } from "../node-state.ts";
 import { memberNames } from "../../common/member-names.ts";
 import type { Core } from "../../node/core.ts";
 import type { PrimeClaim } from "../../search/shared/prime-claims.ts";

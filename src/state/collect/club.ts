@@ -1,14 +1,14 @@
 // Observes the machines of a shared search: who is there, and with which range. It supplies the field
 // `club` of GET /state, and warns if members have parted ways (roster.ts has the rules).
 import type { NodeConfig } from "../../config/options.ts";
-import type { ClubState, SearchState } from "../../http/contract.ts";
+import type { ClubState, SearchState } from "../node-state.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
 import { LARGEST_EXPONENT } from "../../search/exponents.ts";
 import type { SharedStatus } from "../../search/shared/status.ts";
-import type { DaemonNode } from "../../daemon/create-node.ts";
+import type { Sources } from "./sources.ts";
 import { Contacts } from "./contacts.ts";
 import { type Progress, timeLeft } from "./expected-end.ts";
-import type { OwnStatus } from "../../daemon/own-status.ts";
+import type { MemberStatus } from "../../search/member-status.ts";
 import {
 	activityOf,
 	type Elsewhere,
@@ -34,16 +34,21 @@ export interface ClubView {
 	readonly range: OwnRange;
 }
 
+/** What this node publishes about itself. */
+interface OwnStatus {
+	readonly current: MemberStatus;
+}
+
 export class Club {
 	readonly #config: NodeConfig;
-	readonly #node: DaemonNode;
+	readonly #node: Sources;
 	readonly #ownName: string;
 	readonly #ownStatus: OwnStatus;
 	readonly #contacts = new Contacts();
 	/** The keys that were in another range at the last update, and have been logged. */
 	#reported = new Set<string>();
 
-	constructor(config: NodeConfig, node: DaemonNode, ownName: string, ownStatus: OwnStatus) {
+	constructor(config: NodeConfig, node: Sources, ownName: string, ownStatus: OwnStatus) {
 		this.#config = config;
 		this.#node = node;
 		this.#ownName = ownName;

@@ -1,11 +1,11 @@
-// Connects the HTTP API to a daemon. createView() reads the node's state and counters from its
-// components, and createControl() turns commands such as POST /sleep into inputs of the core.
-// http/contract.ts defines both interfaces and their fields.
+// Reads a daemon's state and counters from its parts. ../node-state.ts defines the fields.
 import type { NodeConfig } from "../../config/options.ts";
-import type { LinkState, NodeControl, NodeState, NodeView, TestingState } from "../../http/contract.ts";
+import type { TestingState } from "../../reports/observations.ts";
+import type { LinkState, NodeState } from "../node-state.ts";
+import type { NodeView } from "../node-view.ts";
 import type { CoreStatus } from "../../node/core.ts";
 import type { LinkStatus } from "../../protocol/status.ts";
-import type { DaemonNode } from "../../daemon/create-node.ts";
+import type { Sources } from "./sources.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
 import type { LogLosses } from "../../reports/event-log.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";
@@ -18,7 +18,7 @@ type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
 
 export function createView(
 	config: NodeConfig,
-	daemon: DaemonNode & { readonly club: Club; readonly members: Members; readonly recent: RecentEvents },
+	daemon: Sources & { readonly club: Club; readonly members: Members; readonly recent: RecentEvents },
 	identity: Identity,
 	{ linesLost, linesWithheld }: LogLosses,
 	pauseReason: () => string | null,
@@ -112,18 +112,4 @@ function linkState(link: LinkStatus): LinkState {
 /** The number of decimal digits of 2^exponent - 1. */
 export function mersenneDigits(exponent: number): number {
 	return Math.floor(exponent * Math.LOG10E * Math.LN2) + 1;
-}
-
-export function createControl({ core, feed }: DaemonNode): NodeControl {
-	return {
-		rumour: (hops) => {
-			// A "rumour" is a test broadcast. If the core sends it, it uses up this message id.
-			const { messageId } = core.status();
-			feed({ type: "rumour", ...(hops === null ? {} : { ttl: hops - 1 }) });
-			return core.status().messageId === messageId ? null : messageId;
-		},
-		sleep: () => feed({ type: "sleep" }),
-		wakeUp: () => feed({ type: "wake-up" }),
-		reset: () => feed({ type: "reset" }),
-	};
 }

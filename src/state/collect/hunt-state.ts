@@ -1,7 +1,7 @@
 // Computes the field `hunt` of GET /state.
 import type { NodeConfig } from "../../config/options.ts";
-import type { HuntState, NodeState } from "../../http/contract.ts";
-import type { DaemonNode } from "../../daemon/create-node.ts";
+import type { HuntState, NodeState } from "../node-state.ts";
+import type { Sources } from "./sources.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";
 import { hoursPerDay } from "./club.ts";
 import { distantWork } from "./members.ts";
@@ -11,7 +11,7 @@ const LONG_TEST_SECONDS = 600;
 
 export function huntState(
 	config: NodeConfig,
-	node: DaemonNode & { readonly recent: RecentEvents },
+	node: Sources & { readonly recent: RecentEvents },
 	state: NodeState,
 	paused: string | null,
 	clubWarnings: readonly string[],

@@ -1,11 +1,11 @@
 // The members of a shared search: their list for the node's state, and the events about them.
 import type { NodeConfig } from "../../config/options.ts";
-import type { MemberState } from "../../http/contract.ts";
+import type { MemberState } from "../node-state.ts";
 import { memberNames } from "../../common/member-names.ts";
 import type { LinkStatus } from "../../protocol/status.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
-import type { DaemonNode } from "../../daemon/create-node.ts";
+import type { Sources } from "./sources.ts";
 import { shortKey } from "../../reports/log-lines.ts";
 import type { Club } from "./club.ts";
 import type { Machine } from "./roster.ts";
@@ -21,7 +21,7 @@ const SOON_REACHED = 500_000;
 type Range = Pick<NodeConfig, "from" | "to">;
 
 export class Members {
-	readonly #node: DaemonNode;
+	readonly #node: Sources;
 	readonly #config: NodeConfig;
 	readonly #club: Club;
 	/** By key, as of the last update. `peer` is the id of the key's node, if it is known. */
@@ -34,7 +34,7 @@ export class Members {
 	#isStale = false;
 	#linkChanges = 0;
 
-	constructor(node: DaemonNode, config: NodeConfig, club: Club) {
+	constructor(node: Sources, config: NodeConfig, club: Club) {
 		this.#node = node;
 		this.#config = config;
 		this.#club = club;

@@ -1,6 +1,6 @@
 // The latest results that this node has computed, taken from the stored batches of its journal.
 // Imported factors and checked proofs are in that journal too, but are the work of others.
-import { type HuntState, LATEST_RESULTS } from "../../http/contract.ts";
+import { type HuntState, LATEST_RESULTS } from "../node-state.ts";
 import { type Batch, recordsOf } from "../../search/batch.ts";
 import { claimsPrime, type ResultRecord } from "../../search/record.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";

@@ -1,6 +1,6 @@
 // What each member of a club is doing, as far as this node can tell, and the rows in which the
 // overview lists them. Pure.
-import { type Activity, ACTIVITIES, type ClubMember } from "../../http/contract.ts";
+import { type Activity, ACTIVITIES, type ClubMember } from "../node-state.ts";
 import { memberNames } from "../../common/member-names.ts";
 import { blockOf } from "../../search/blocks.ts";
 import type { MemberStatus } from "../../search/member-status.ts";

@@ -1,11 +1,11 @@
 // Computes most of the field `search` of GET /state from the core: how far the search has come, how
-// fast it is, who works where, and which keys are trusted. http/contract.ts defines the fields.
+// fast it is, who works where, and which keys are trusted. ../node-state.ts defines the fields.
 // Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells"
 // in the API), and reserve blocks by announcing a lease.
-import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../http/contract.ts";
+import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../node-state.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
-import type { DaemonNode } from "../../daemon/create-node.ts";
+import type { Sources } from "./sources.ts";
 import { shortKey } from "../../reports/log-lines.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
 import type { SearchRate } from "../../reports/search-rate.ts";
@@ -26,10 +26,10 @@ export const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
 	trusted: "known",
 };
 
-interface SearchReportOptions extends Pick<DaemonNode, "core" | "workDone"> {
+interface SearchReportOptions extends Pick<Sources, "core" | "workDone"> {
 	readonly searchRate: SearchRate;
 	/** The imported lists of GIMPS results. Their counts are reported as `listed`. */
-	readonly lists: Pick<DaemonNode["lists"], "counts">;
+	readonly lists: Pick<Sources["lists"], "counts">;
 	readonly key: string;
 	/** Bounds of the search range, inclusive. */
 	readonly from: number;

@@ -1,7 +1,8 @@
 // The warnings of `gimps-node status` and of the page. Where the node's state shows a problem, the
 // warning follows from that state and disappears with it, and events only supply the cause. Other
 // failures are shown for an hour.
-import type { HuntState, TestingState } from "../../http/contract.ts";
+import type { TestingState } from "../../reports/observations.ts";
+import type { HuntState } from "../node-state.ts";
 import { EXPORT_HINT } from "../../hunting/proofs/prune-proofs.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";
 

@@ -1,6 +1,6 @@
 // What an overview (overview.ts) says about the club as a whole: its primes, how far its range is,
 // and what its members are doing.
-import type { Activity, ClubMember } from "../../http/contract.ts";
+import type { Activity, ClubMember } from "../node-state.ts";
 import {
 	formatCount,
 	formatEstimate,

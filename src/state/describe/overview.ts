@@ -1,7 +1,7 @@
 // The statements of a club's overview: first the club (club-overview.ts), then this node.
 // `gimps-node status` and the page only lay them out, so they cannot disagree.
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
-import { type HuntState, LATEST_RESULTS } from "../../http/contract.ts";
+import { type HuntState, LATEST_RESULTS } from "../node-state.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
 import { primeBanners } from "./prime-banners.ts";
 import { describeStage, formatShare, type ShownState, type ShownTest } from "../reading.ts";

@@ -1,6 +1,6 @@
 // The banners at the top of `status` and the page: one for each new prime that a member claims. A
 // banner says "found" only if this node has verified the prime itself.
-import type { HuntState } from "../../http/contract.ts";
+import type { HuntState } from "../node-state.ts";
 import { formatCount } from "./overview-parts.ts";
 import { formatShare, type ShownState } from "../reading.ts";
 

@@ -4,7 +4,9 @@
 // nodes.
 import { increment, MessageLog } from "../../reports/message-log.ts";
 import { mersenneDigits } from "../../state/collect/create-view.ts";
-import { type LinkState, type MessageEntry, NO_SEARCH, type NodeState, type NodeView } from "../../http/contract.ts";
+import type { MessageEntry } from "../../reports/observations.ts";
+import { type LinkState, NO_SEARCH, type NodeState } from "../../state/node-state.ts";
+import type { NodeView } from "../../state/node-view.ts";
 import { STALE_AFTER_MS } from "../../protocol/base/limits.ts";
 import type { Message, Received } from "../../protocol/base/messages.ts";
 import { SeenMessages } from "../../protocol/base/seen-messages.ts";

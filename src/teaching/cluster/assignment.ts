@@ -1,6 +1,6 @@
 // Follows the student's file in `gimps-node cluster --respond FILE`. It checks each saved version
 // with the page's checker, and collects the errors that the real nodes have with it. The nodes load
-// the file themselves (../respond/). Once all have done so, they are reset together: a node never
+// the file themselves (src/respond/). Once all have done so, they are reset together: a node never
 // dials a peer that it has evicted, so nothing else would let them meet again.
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,6 +1,6 @@
 // The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary
 // at the top, and further fields at the bottom.
-import type { Standing } from "../../http/contract.ts";
+import type { Standing } from "../../state/node-state.ts";
 import { describeStage, formatShare, longTests, type ShownState } from "../../state/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import {

@@ -3,7 +3,7 @@
 // Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The
 // lane below it shows which node works where, according to the leases by which nodes reserve
 // exponents.
-import type { StripState } from "../../http/contract.ts";
+import type { StripState } from "../../state/node-state.ts";
 import type { ShownSearch, ShownState } from "../../state/reading.ts";
 import { formatInt, nodeColour, plural, sum } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";

@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from "node:util";
 import { array, assert, boolean, integer, property, string } from "fast-check";
 import stringWidth from "string-width";
 import { describe, expect, it } from "vitest";
-import type { NodeState } from "../../../src/http/contract.ts";
+import type { NodeState } from "../../../src/state/node-state.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
 import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
