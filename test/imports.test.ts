@@ -115,7 +115,6 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"common",
 		"platform",
 		"config",
-		"daemon",
 		"engine",
 		"http",
 		"state",
