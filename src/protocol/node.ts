@@ -197,27 +197,31 @@ export class Node {
 		if (this.links.withinRate(now, link, unread.type)) this.#onReceived(now, link, { kind: "unknown", ...unread });
 	}
 
+	/** Applies the rate of the message's kind, and passes the message to its handler. */
 	#onMessage(now: number, link: PeerLink, message: AnyMessage): void {
 		const { msg_type } = message;
+		if (msg_type === "PRIME" && this.#changesNothing(message)) return this.#respond(now, link, message);
+		if (msg_type !== "PING" && msg_type !== "PONG" && msg_type !== "PRIME") {
+			// The base protocol does this for its own messages.
+			this.#toBase(now, { type: "alive", peer: link.peer! });
+			this.#emit({ type: "message-received", message, duplicate: false });
+		}
+		if (!this.links.withinRate(now, link, msg_type)) return;
 		if (msg_type === "PING" || msg_type === "PONG") return this.#respond(now, link, message);
 		if (msg_type === "PRIME") return this.#onPrime(now, link, message);
-		this.#toBase(now, { type: "alive", peer: link.peer! });
-		this.#emit({ type: "message-received", message, duplicate: false });
 		if (msg_type === "KEY" || msg_type === "PROOF") return this.links.onIdentityMessage(now, link, message);
 		if (msg_type === "HAVE") link.version ??= versionOf(message.data);
-		if (this.links.withinRate(now, link, msg_type)) {
-			this.#emit({ type: "shared-message", from: link.recipient, message });
-		}
+		this.#emit({ type: "shared-message", from: link.recipient, message });
 	}
 
-	/**
-	 * A duplicate that changes nothing is cheap, so it skips the checks. Other PRIMEs are
-	 * rate-limited, and signed ones wait for their verification.
-	 */
-	#onPrime(now: number, link: PeerLink, message: PrimeMessage): void {
+	/** A duplicate that changes nothing is cheap, so it skips the rate limit and the checks. */
+	#changesNothing(message: PrimeMessage): boolean {
 		const isDuplicate = this.base.hasSeen(message) && this.base.hasSeen(this.#keys.withoutDoubtfulSignature(message));
-		if (isDuplicate && !this.claims.wouldChangeLargest(message)) return this.#respond(now, link, message);
-		if (!this.links.withinRate(now, link, "PRIME")) return;
+		return isDuplicate && !this.claims.wouldChangeLargest(message);
+	}
+
+	/** A signed PRIME waits for its verification. */
+	#onPrime(now: number, link: PeerLink, message: PrimeMessage): void {
 		if (this.#awaitsSignedCopy(now, link, message)) return void link.heldMessages.push(message);
 		if (!isSigned(message)) return this.#respond(now, link, message);
 		this.#toBase(now, { type: "alive", peer: link.peer! });
@@ -288,7 +292,7 @@ export class Node {
 		for (const message of link.heldMessages.splice(0)) {
 			if (!link.isOpen || message.msg_type === "PING" || message.msg_type === "PONG") continue;
 			// An old PRIME must not pass for an answer that shows that this link still works.
-			if (message.msg_type === "PRIME" && message.msg_forwarder === link.peer) this.#onPrime(now, link, message);
+			if (message.msg_type === "PRIME" && message.msg_forwarder === link.peer) this.#onMessage(now, link, message);
 			else this.#onReceived(now, link, { kind: "message", message });
 		}
 	}

@@ -1,5 +1,6 @@
 // Tests the rates that docs/protocol/base.md and docs/protocol/extensions.md give for each link.
 import { expect, it } from "vitest";
+import { KINDS } from "../../src/protocol/messages/kinds.ts";
 import { ScriptedNode, SECOND } from "../node/scripted-node.ts";
 import { times } from "../node/scripted-peers.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
@@ -29,6 +30,16 @@ it.for([
 		if (effect !== null) expect(node.of(effect)).toHaveLength(allowed);
 		node.now += (1.5 * SECOND) / perSecond;
 	}
+});
+
+it.for(["PING", "PONG"] as const)("a rate for %s needs only its row in KINDS", (type, { onTestFinished }) => {
+	const row = { ...KINDS[type] };
+	onTestFinished(() => void Object.assign(KINDS[type], row));
+	const node = new ScriptedNode({ workers: 0 });
+	const peer = node.connect();
+	Object.assign(KINDS[type], { rate: KINDS.KEY.rate });
+	times(3, () => peer.send(type, null));
+	expect(node.of("dropped")).toEqual([{ type: "dropped", link: peer.link, msg_type: type }]);
 });
 
 it("duplicates of a PRIME do not count towards the rate", () => {

@@ -201,8 +201,9 @@ export class Links extends Map<number, PeerLink> {
 			// This link may time out without a proof. Note who is at the address, so that it is not
 			// redialled while the other link is open.
 			if (direction === "dialled") this.addressBook.tcp.onIdTaken(address, id);
-			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") this.onIdentityMessage(now, link, message);
-			else if (message !== null && link.heldMessages.length < MAX_HELD_MESSAGES) link.heldMessages.push(message);
+			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") {
+				if (this.withinRate(now, link, message.msg_type)) this.onIdentityMessage(now, link, message);
+			} else if (message !== null && link.heldMessages.length < MAX_HELD_MESSAGES) link.heldMessages.push(message);
 		} else this.#bind(now, link, id);
 	}
 
@@ -252,7 +253,6 @@ export class Links extends Map<number, PeerLink> {
 	 * which it answers our KEY.
 	 */
 	onIdentityMessage(now: number, link: PeerLink, message: IdentityMessage): void {
-		if (!this.withinRate(now, link, message.msg_type)) return;
 		if (message.msg_type === "KEY") {
 			return this.#sendIdentity(
 				link,
