@@ -15,8 +15,11 @@ export interface OutboundLine {
 /**
  * One ndjson stream serialises all messages. It is not piped into the sockets, because a message
  * often goes to many links, each with a bounded queue. Other files write JSON lines without the
- * package, which ends them with \r\n on Windows, and read them without it, because its parser
- * neither bounds a line nor survives a bad one (see line-splitter.ts).
+ * package, which ends them with \r\n on Windows.
+ *
+ * Peers' lines are read by line-splitter.ts. ndjson's parser handles a whole chunk at once, so a flood
+ * could not be paused between two lines. It also replaces invalid UTF-8 instead of reporting it, ends
+ * the stream at the line `null`, and scans an unfinished line again with every chunk.
  */
 const serialiser = stringify();
 
