@@ -52,6 +52,17 @@ type CheckLiterals<Given> = {
 		: never;
 };
 
+/** The options that take only certain words, or true and false. */
+type Choice = { [Name in keyof TableOptions]-?: string extends TableOptions[Name] ? never : Name }[keyof TableOptions];
+
+/**
+ * Options that are declared with NodeOptions, so that a choice among them can be any string. Plain
+ * NodeOptions would also admit the misspelt literals that CheckLiterals refuses.
+ */
+type DeclaredOptions<Word> = NodeOptions & {
+	readonly [Name in Choice]?: Word | TableOptions[Name];
+} & (string extends Word ? unknown : TypedOptions);
+
 export interface Node extends AsyncDisposable {
 	/** A copy of the node's state, as GET /state gives it. */
 	status(): NodeStatus;
@@ -85,6 +96,8 @@ export function startNode<const Given extends OptionsOrTexts>(
 	options: (Given & CheckLiterals<Given>) | undefined,
 ): Promise<StartedNode>;
 export function startNode(options?: TypedOptions): Promise<StartedNode>;
+// Generic code, such as retry(startNode, options), sees only the last signature.
+export function startNode<Word extends string = never>(options?: DeclaredOptions<Word>): Promise<StartedNode>;
 export async function startNode(options: unknown = {}): Promise<StartedNode> {
 	if (!isOptionsObject(options)) {
 		throw new UsageError(`options must be an object such as { port: 5001 }, not ${describeValue(options)}`);

@@ -50,7 +50,7 @@ respond({ ...old, peers: [2] }, message);
 const WRONG = [
 	"startNode({ port: true })",
 	'startNode({ search: "shraed" })',
-	'startNode({ ...inferred, kind: "fermat" })',
+	'startNode({ peers: inferred.peers, kind: "fermat" })',
 	"startNode({ port: 1, prot: 1 })",
 	"startNode({ dataDir: null })",
 	"startNode({ exitWhenDone: [1] })",
