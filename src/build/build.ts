@@ -3,16 +3,21 @@
 //
 // With --cluster-first it sends its parent a message as soon as a cluster can start, and then builds
 // the rest without output. It stops when its parent disconnects, and the next build continues.
+// With --only=kernels,python it builds only these folders of dist/, and with --only= none.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { availableParallelism, constants, getPriority, setPriority } from "node:os";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { attempt } from "../common/attempt.ts";
 import { lockBuild } from "../platform/built-files.ts";
 import { type Step, STEPS } from "./steps.ts";
 
+const { values: options } = parseArgs({
+	options: { "cluster-first": { type: "boolean", default: false }, only: { type: "string" } },
+});
 const children = new Set<ChildProcess>();
 process.on("exit", () => children.forEach((child) => child.kill()));
 for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(event, () => process.exit(1));
@@ -20,8 +25,8 @@ for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(ev
 mkdirSync("dist", { recursive: true });
 await lockBuild(() => report("waiting for another build in this folder"));
 await installPackages();
-const outdated = STEPS.filter((step) => !isUpToDate(step));
-const deferred = process.argv.includes("--cluster-first") ? outdated.filter(tryToDefer) : [];
+const outdated = STEPS.filter((step) => isWanted(step) && !isUpToDate(step));
+const deferred = options["cluster-first"] ? outdated.filter(tryToDefer) : [];
 await runSteps(
 	outdated.filter((step) => !deferred.includes(step)),
 	({ title }) => report(`building ${title}`),
@@ -33,6 +38,12 @@ if (deferred.length > 0) {
 	await runSteps(deferred);
 }
 process.exit();
+
+function isWanted({ outputs }: Step): boolean {
+	if (options.only === undefined) return true;
+	const folders = options.only.split(",");
+	return outputs.some((path) => folders.includes(path.split("/")[1]!));
+}
 
 async function installPackages(): Promise<void> {
 	if (arePackagesInstalled()) return;

@@ -1,7 +1,7 @@
 // Prepares a clone, and then runs a command in it:
-//   node src/build/setup.js [--cluster-first] [NAME=VALUE...] [COMMAND ARGS...]
-// It fetches a Node that is new enough, and runs build.ts with it. With --cluster-first the command
-// starts as soon as what a cluster needs is built. Must work on Node 20.19, without any packages.
+//   node src/build/setup.js [--cluster-first | --only=FOLDER,...] [NAME=VALUE...] [COMMAND ARGS...]
+// It fetches a Node that is new enough, and runs build.ts with it, which explains the two options.
+// Must work on Node 20.19, without any packages.
 import { spawn } from "node:child_process";
 import { readFileSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
@@ -14,7 +14,7 @@ if (isInstallInClone()) process.exit();
 
 const parent = process.ppid;
 const argv = process.argv.slice(2);
-const buildOptions = argv[0] === "--cluster-first" ? argv.splice(0, 1) : [];
+const buildOptions = argv[0]?.startsWith("--") ? argv.splice(0, 1) : [];
 let node;
 try {
 	node = currentNode(report);

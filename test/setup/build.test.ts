@@ -1,0 +1,12 @@
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { builtFoldersUsedBy } from "./build.ts";
+
+const root = fileURLToPath(new URL("../../", import.meta.url));
+
+test.each([
+	["test/protocol/rates.test.ts", []],
+	["test/engine/kernel/passes.test.ts", ["kernels"]],
+])("%s waits only for the build of %j", (file, folders) => {
+	expect(builtFoldersUsedBy(root, [file])).toEqual(folders);
+});
