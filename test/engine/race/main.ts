@@ -1,0 +1,154 @@
+// npm run bench:mprime -- RIVAL...: races this clone against each rival, which is an mprime (Prime95
+// for Linux) or a built clone, and prints the ratios of their times with 95 % intervals. With `.` as
+// the rival, it shows the error of the method. mprime runs offline, in a temporary folder. Linux only.
+//
+// Each program starts alone. Then all stay alive on the same cores, and take short turns through
+// SIGSTOP and SIGCONT, so that a change of the machine's speed affects all alike.
+//
+//   --only tf,prp,cores,p-1   the kinds of work; cores: several workers, and several threads. Default: all
+//   --exponents P,P           the exponents for tf, prp and cores
+//   --bits 75,77              the depths for tf
+//   --seconds 5 --rounds 5    each program's time in a round, and the rounds, each of which gives a ratio
+//   --avx2                    restricts all programs to AVX2 and FMA
+//   --untuned                 clones use their default shapes; RIVAL:untuned does that for one of them
+//   --processor-time          for a busy machine; implies --untuned, and leaves out cores
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { availableParallelism, cpus, tmpdir } from "node:os";
+import { basename, join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { Contender, TURN_MS } from "./contender.ts";
+import { mean, withInterval } from "./interval.ts";
+import { commandFor } from "./programs.ts";
+import { listWork, type Work } from "./work.ts";
+
+const { values: options, positionals } = parseArgs({
+	allowPositionals: true,
+	options: {
+		only: { type: "string", default: "tf,prp,cores,p-1" },
+		exponents: { type: "string" },
+		bits: { type: "string" },
+		seconds: { type: "string", default: "5" },
+		rounds: { type: "string", default: "5" },
+		avx2: { type: "boolean", default: false },
+		untuned: { type: "boolean", default: false },
+		"processor-time": { type: "boolean", default: false },
+	},
+});
+const isBusy = options["processor-time"];
+// npm runs scripts in the package's folder, and names the user's in INIT_CWD.
+const rivals = positionals.map((path) => resolve(process.env["INIT_CWD"] ?? ".", path));
+
+/** For each program, ours first: the seconds that the whole work would take, or each stage of P-1. */
+type Round = number[][];
+
+const folder = mkdtempSync(join(tmpdir(), "gimps-race-"));
+const contenders: Contender[] = [];
+// A stopped program would otherwise stay for good.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(130));
+process.on("exit", () => {
+	killAll();
+	rmSync(folder, { recursive: true, maxRetries: 5 });
+});
+try {
+	await main();
+} catch (error) {
+	process.stderr.write(`bench:mprime: ${error instanceof Error ? error.message : String(error)}\n`);
+	process.exit(1);
+}
+
+async function main(): Promise<void> {
+	if (rivals.length === 0) throw new Error("give mprime or a clone, as in: npm run bench:mprime -- ~/mprime/mprime");
+	if (!(Number(options.rounds) >= 1 && Number(options.seconds) > 0))
+		throw new Error("--rounds and --seconds take positive numbers");
+	const kinds = options.only.split(",").filter((kind) => kind !== "cores" || !isBusy);
+	const machine = `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`;
+	console.log(`${machine}${options.avx2 ? ", AVX2 only" : ""}`);
+	console.log(`Seconds of ${isBusy ? "processor" : "wall"} time for the whole work.\n`);
+	const columns = ["work", "ours", ...rivals.flatMap((path) => [basename(path), `ours : ${basename(path)}`])];
+	printRow(columns);
+	printRow(columns.map(() => "---"));
+	for (const work of kinds.flatMap((kind) => listWork(kind, options))) {
+		const rounds: Round[] = [];
+		while (rounds.length < Number(options.rounds)) {
+			await startAll(work);
+			rounds.push(...(await race(work, Number(options.rounds) - rounds.length)));
+			killAll();
+		}
+		printResult(work, rounds);
+	}
+}
+
+async function startAll(work: Work): Promise<void> {
+	const [, lastCore] = /^Cpus_allowed_list:.*\b(\d+)$/m.exec(readFileSync("/proc/self/status", "utf8"))!;
+	const pinning = work.exponents.length * (work.threads ?? 1) === 1 ? ["taskset", "-c", lastCore!] : [];
+	for (const program of [join(import.meta.dirname, "../../.."), ...rivals]) {
+		const path = program.replace(/:untuned$/, "");
+		const settings = { avx2: options.avx2, tunes: path === program && !options.untuned && !isBusy };
+		const command = commandFor(path, work, mkdtempSync(join(folder, "program-")), settings);
+		const contender = new Contender([...pinning, ...command], work, isBusy);
+		contenders.push(contender);
+		await contender.warmUp();
+	}
+}
+
+function killAll(): void {
+	for (const contender of contenders.splice(0)) contender.kill();
+}
+
+/** Long work gives all the rounds. P-1, and any work that ends early, gives one. */
+async function race(work: Work, count: number): Promise<Round[]> {
+	const allRun = (): boolean => contenders.every(({ endedAt }) => endedAt === undefined);
+	if (work.search?.method === "P-1") {
+		while (contenders.some(({ endedAt }) => endedAt === undefined)) await takeTurns();
+		return [contenders.map(secondsOfStages)];
+	}
+	while (allRun() && contenders.some(({ reported }) => reported.from === Infinity)) await takeTurns();
+	const edges = [contenders.map((each) => each.clock())];
+	while (edges.length <= count) {
+		for (let ms = 0; ms < 1_000 * Number(options.seconds) && allRun(); ms += TURN_MS) await takeTurns();
+		edges.push(contenders.map((each) => each.clock()));
+	}
+	while (allRun() && contenders.some(({ reported }, i) => reported.to < edges[count]![i]!)) await takeTurns();
+	if (!allRun()) return [contenders.map((each) => [secondsForAll(each, each.reported)])];
+	return edges
+		.slice(1)
+		.map((ends, round) =>
+			contenders.map((each, i) => [secondsForAll(each, { from: edges[round]![i]!, to: ends[i]! })]),
+		);
+}
+
+/** The order is fixed, so that no program finds its own data in the caches more often than another. */
+async function takeTurns(): Promise<void> {
+	for (const contender of contenders) await contender.takeTurn();
+}
+
+/** Extrapolates from the progress between two times. */
+function secondsForAll(contender: Contender, { from, to }: Contender["reported"]): number {
+	if (from >= to) throw new Error("a program ended before it had reported enough progress: choose longer work");
+	return (to - from) / (contender.doneAt(to) - contender.doneAt(from));
+}
+
+function secondsOfStages(contender: Contender): number[] {
+	const { reported, endedAt } = contender;
+	const first = secondsForAll(contender, reported);
+	const firstEndedAt = reported.to + (1 - contender.doneAt(reported.to)) * first;
+	return [first, endedAt! - firstEndedAt];
+}
+
+function printResult(work: Work, rounds: readonly Round[]): void {
+	const stages = work.search?.method === "P-1" ? [", stage 1", ", stage 2"] : [""];
+	const format = (times: number[]): string => Number(mean(times).toPrecision(3)).toLocaleString("en");
+	for (const [stage, suffix] of stages.entries()) {
+		const timesOf = (program: number): number[] => rounds.map((round) => round[program]![stage]!);
+		const ours = timesOf(0);
+		const comparisons = rivals.flatMap((_, rival) => {
+			const theirs = timesOf(rival + 1);
+			return [format(theirs), withInterval(ours.map((seconds, round) => seconds / theirs[round]!))];
+		});
+		printRow([work.name + suffix, format(ours), ...comparisons]);
+	}
+}
+
+function printRow(cells: readonly string[]): void {
+	console.log(`| ${cells.join(" | ")} |`);
+}

@@ -1,0 +1,63 @@
+// How mprime, or a clone of this repository, is started on a piece of work. Both then print their
+// progress in mprime's format.
+import { existsSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Work } from "./work.ts";
+
+export interface Settings {
+	readonly avx2: boolean;
+	/** Whether a clone measures its lengths and shapes first, as it does before a long test. */
+	readonly tunes: boolean;
+}
+
+/** Prepares the empty folder, and returns the command line. */
+export function commandFor(path: string, work: Work, folder: string, settings: Settings): string[] {
+	if (existsSync(join(path, "dist/kernels"))) {
+		return [
+			process.execPath,
+			join(import.meta.dirname, "run-clone.ts"),
+			path,
+			folder,
+			JSON.stringify({ ...work, ...settings }),
+		];
+	}
+	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
+		throw new Error(`${path} is neither the program mprime nor a clone in which npm run build has run`);
+	}
+	writeFileSync(join(folder, "prime.txt"), mprimeSettings(work, settings));
+	const sections = work.exponents.map((exponent, i) => `[Worker #${i + 1}]\n${assignment(exponent, work)}\n`);
+	writeFileSync(join(folder, "worktodo.txt"), sections.join(""));
+	return [path, "-d", `-W${folder}`];
+}
+
+function assignment(exponent: number, { search }: Work): string {
+	if (search === undefined) return `PRP=1,2,${exponent},-1,99,0`;
+	if (search.method === "TF") return `Factor=${exponent},${search.from},${search.bits}`;
+	return `Pminus1=1,2,${exponent},-1,${search.b1},${"b2" in search ? search.b2 : 0}`;
+}
+
+function mprimeSettings({ exponents, threads = 1, memoryMib = 1_000, search }: Work, { avx2 }: Settings): string {
+	const settings = {
+		UsePrimenet: 0,
+		StressTester: 0,
+		V24OptionsConverted: 1,
+		NumWorkers: exponents.length,
+		CoresPerWorker: threads,
+		HyperthreadTF: 0,
+		Nice: 0,
+		EnableSetPriority: 0,
+		// A single thread stays on the core that the race has chosen.
+		EnableSetAffinity: exponents.length * threads > 1 ? 1 : 0,
+		AutoBench: 0,
+		ProofPower: 0,
+		Memory: memoryMib,
+		Pminus1BestB2: 0,
+		// A few lines a second.
+		OutputIterations: search?.method === "TF" ? 30 : Math.ceil(6e8 / exponents[0]!),
+		PercentPrecision: 6,
+		...(avx2 ? { CpuSupportsAVX512F: 0 } : {}),
+	};
+	return Object.entries(settings)
+		.map(([name, value]) => `${name}=${value}\n`)
+		.join("");
+}

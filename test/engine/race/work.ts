@@ -1,0 +1,71 @@
+// The kinds of work on which programs are raced.
+import { availableParallelism } from "node:os";
+import type { FactorSearch } from "../../../src/engine/engine.ts";
+import { isPrime } from "../../../src/engine/limits.ts";
+
+/** One worker for each exponent. Without `search`, the work is a PRP test. */
+export interface Work {
+	readonly name: string;
+	readonly exponents: readonly number[];
+	readonly threads?: number;
+	readonly memoryMib?: number;
+	readonly search?: FactorSearch;
+}
+
+const SQUARING_EXPONENTS = [
+	216_103, 2_976_229, 24_036_587, 140_000_041, 150_000_001, 160_000_003, 170_000_009, 175_000_003,
+];
+
+export function listWork(kind: string, options: { readonly exponents?: string; readonly bits?: string }): Work[] {
+	const exponents = options.exponents?.split(",").map((text) => primeFrom(Number(text)));
+	const cores = availableParallelism();
+	const trial = (exponent: number, bits: number): Work => {
+		return {
+			name: `trial factoring, M${exponent} to 2^${bits}`,
+			exponents: [exponent],
+			search: { method: "TF", from: bits - 1, bits },
+		};
+	};
+	const pMinusOne = (memoryMib: number, b2: number): Work => {
+		return {
+			name: `P-1, M1000003, B2 ${b2}, ${memoryMib} MiB`,
+			exponents: [1_000_003],
+			memoryMib,
+			search: { method: "P-1", b1: 50_000, b2 },
+		};
+	};
+	switch (kind) {
+		case "tf": {
+			const depths = options.bits?.split(",").map(Number) ?? [70, 75, 77, 81];
+			const shallow =
+				exponents === undefined && options.bits === undefined ? [trial(3_321_937, 57), trial(1_000_000_007, 66)] : [];
+			return [
+				...shallow,
+				...(exponents ?? [160_000_103]).flatMap((exponent) => depths.map((bits) => trial(exponent, bits))),
+			];
+		}
+		case "prp":
+			return (exponents ?? SQUARING_EXPONENTS).map((exponent) => ({
+				name: `PRP, M${exponent}`,
+				exponents: [exponent],
+			}));
+		case "cores":
+			return (exponents ?? [160_000_003]).flatMap((exponent) => {
+				const neighbours = [exponent];
+				while (neighbours.length < cores) neighbours.push(primeFrom(Math.max(...neighbours) + 1));
+				return [
+					{ name: `PRP, M${exponent}, ${cores} workers`, exponents: neighbours },
+					{ name: `PRP, M${exponent}, ${cores} threads`, exponents: [exponent], threads: cores },
+				];
+			});
+		case "p-1":
+			// As many residues fit into these sizes as into 4, 16 and 64 GB at record size.
+			return [pMinusOne(24, 1_000_000), pMinusOne(100, 3_000_000), pMinusOne(400, 12_000_000)];
+		default:
+			throw new Error(`--only: ${kind} is not one of tf, prp, cores and p-1`);
+	}
+}
+
+function primeFrom(start: number): number {
+	return isPrime(start) ? start : primeFrom(start + 1);
+}
