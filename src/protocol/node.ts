@@ -209,7 +209,7 @@ export class Node {
 		if (!this.links.withinRate(now, link, msg_type)) return;
 		if (msg_type === "PING" || msg_type === "PONG") return this.#respond(now, link, message);
 		if (msg_type === "PRIME") return this.#onPrime(now, link, message);
-		if (msg_type === "KEY" || msg_type === "PROOF") return this.links.onIdentityMessage(now, link, message);
+		if (msg_type === "KEY" || msg_type === "PROOF") return this.links.onIdentityMessage(link, message);
 		if (msg_type === "HAVE") link.version ??= versionOf(message.data);
 		this.#emit({ type: "shared-message", from: link.recipient, message });
 	}

@@ -202,7 +202,7 @@ export class Links extends Map<number, PeerLink> {
 			// redialled while the other link is open.
 			if (direction === "dialled") this.addressBook.tcp.onIdTaken(address, id);
 			if (message?.msg_type === "KEY" || message?.msg_type === "PROOF") {
-				if (this.withinRate(now, link, message.msg_type)) this.onIdentityMessage(now, link, message);
+				if (this.withinRate(now, link, message.msg_type)) this.onIdentityMessage(link, message);
 			} else if (message !== null && link.heldMessages.length < MAX_HELD_MESSAGES) link.heldMessages.push(message);
 		} else this.#bind(now, link, id);
 	}
@@ -252,7 +252,7 @@ export class Links extends Map<number, PeerLink> {
 	 * Handles a KEY, with which the peer names its key and asks for a proof of ours, or a PROOF, with
 	 * which it answers our KEY.
 	 */
-	onIdentityMessage(now: number, link: PeerLink, message: IdentityMessage): void {
+	onIdentityMessage(link: PeerLink, message: IdentityMessage): void {
 		if (message.msg_type === "KEY") {
 			return this.#sendIdentity(
 				link,
