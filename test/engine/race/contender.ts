@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../../src/common/attempt.ts";
-import { descendantsOf } from "../../end-to-end/process-tree.ts";
+import { descendants } from "../../end-to-end/process-tree.ts";
 import type { Work } from "./work.ts";
 
 /** A shared machine's speed drifts within a second. Turns of 500 ms give ten times the error. */
@@ -117,7 +117,7 @@ export class Contender {
 
 	#findProcesses(): void {
 		const { pid, exitCode, signalCode } = this.#child;
-		this.#processes = (exitCode ?? signalCode) === null ? [pid!, ...descendantsOf(pid!)] : [];
+		this.#processes = (exitCode ?? signalCode) === null ? [pid!, ...descendants(pid!)] : [];
 	}
 
 	#send(signal: NodeJS.Signals): void {
