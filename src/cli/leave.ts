@@ -5,15 +5,7 @@ import type { Request } from "../control/channel.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import {
-	askNodes,
-	describeNoNode,
-	LOCAL_NODE_OPTIONS,
-	type NodeChoice,
-	runningNodes,
-	textOfAnswers,
-} from "./local-nodes.ts";
-import { isWorkFolder } from "./work/folder-report.ts";
+import { askNodes, describeNoNode, LOCAL_NODE_OPTIONS, type NodeChoice, select, textOfAnswers } from "./local-nodes.ts";
 
 export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "leave",
@@ -53,10 +45,11 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 });
 
 async function send(choice: NodeChoice, request: Request): Promise<void> {
-	if (isWorkFolder(".") && runningNodes(choice).length === 0) {
+	const selection = await select(choice);
+	if (selection.hasWork && selection.runningNodes.length === 0) {
 		throw new CommandError(
-			`${describeNoNode(choice)}; for gimps-node work, use its option --give-back, or edit worktodo.txt`,
+			`${describeNoNode(selection)}; for gimps-node work, use its option --give-back, or edit worktodo.txt`,
 		);
 	}
-	process.stderr.write(textOfAnswers(await askNodes(choice, request)));
+	process.stderr.write(textOfAnswers(await askNodes(selection, request)));
 }

@@ -1,47 +1,85 @@
-// Finds the nodes that run in a data folder, and sends commands to them (control/channel.ts).
+// Chooses among the occupants of a folder (control/occupants.ts) by --node, and sends commands to
+// them (control/channel.ts).
 import { accessSync, constants } from "node:fs";
-import { basename, resolve } from "node:path";
+import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { integer, path } from "../config/values.ts";
 import { type Answer, askNode, hasChannel, refuse, type Request } from "../control/channel.ts";
+import { describeWhereabouts, findOccupants, isRunning, type Occupant, type Place } from "../control/occupants.ts";
 import { explainFileError, isDiskFull, isSystemError } from "../platform/file-error.ts";
 import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { lockHolder } from "../storage/data-folder.ts";
 import { isSilent, remoteHolder } from "../storage/folder-lease.ts";
-import { isInUse, nodeFoldersIn } from "../storage/idle-folders.ts";
+import { isInUse } from "../storage/idle-folders.ts";
 import { folderOfService } from "./service/managers.ts";
 
 export const LOCAL_NODE_OPTIONS = {
 	"data-dir": { help: "data folder of the running node", fallback: "gimps-data", read: path },
 	node: {
-		help: "if several nodes run in that folder: the port of one, or its --id; default: all",
+		help: "one node of that folder, by its port, its --id or the number of its job; default: all",
 		read: integer(0, Number.MAX_SAFE_INTEGER),
 	},
 };
 
 const OTHER_USER = "belongs to another user: run this command as that user";
+const MAX_NAMED_OCCUPANTS = 5;
 
-export interface NodeChoice {
-	readonly "data-dir": string;
+export interface NodeChoice extends Place {
 	readonly node: number | null;
 }
 
-export function chosenFolders({ "data-dir": dataDir, node }: NodeChoice): string[] {
-	return nodeFoldersIn(dataDir).filter((folder) => node === null || basename(folder) === `node-${node}`);
+export interface Selection extends NodeChoice {
+	readonly occupants: readonly Occupant[];
+	/** Those that --node means; without it, all. */
+	readonly chosen: readonly Occupant[];
+	/** The chosen nodes that run here or elsewhere. */
+	readonly runningNodes: readonly Occupant[];
+	/** Whether `dir` itself is a folder of `gimps-node work`. */
+	readonly hasWork: boolean;
 }
 
-/** The folders of the chosen nodes that are running, or that another host has locked. */
-export function runningNodes(choice: NodeChoice): string[] {
-	return chosenFolders(choice).filter(isInUse);
+/**
+ * A folder is named after only one of a node's numbers. Unless a node runs in the folder with the
+ * given number, the running ones are asked for their port and their id.
+ */
+export async function select({ "data-dir": dataDir, dir = ".", node }: NodeChoice): Promise<Selection> {
+	const choice = { "data-dir": dataDir, dir, node };
+	const occupants = await findOccupants(choice);
+	let chosen = occupants.filter(({ number }) => node === null || number === node);
+	if (node !== null && chosen.every(({ state }) => state === "stopped")) {
+		const candidates = occupants.filter(isRunningNode);
+		const answers = await Promise.all(candidates.map(({ folder }) => ask(folder, { command: "state" })));
+		const matches = answers.flatMap(({ state }, index) =>
+			state?.port === node || state?.id === node ? candidates[index]! : [],
+		);
+		if (matches.length > 0) chosen = matches;
+	}
+	const hasWork = occupants.some(({ kind, number }) => kind === "work" && number === null);
+	return { ...choice, occupants, chosen, runningNodes: chosen.filter(isRunningNode), hasWork };
 }
 
-export function describeNoNode({ "data-dir": dataDir, node }: NodeChoice): string {
-	const closed = [dataDir, ...nodeFoldersIn(dataDir)].find(isClosed);
+function isRunningNode(occupant: Occupant): boolean {
+	return occupant.kind === "node" && isRunning(occupant);
+}
+
+export function describeNoNode({ "data-dir": dataDir, node, occupants }: Selection): string {
+	const nodes = occupants.filter(({ kind }) => kind === "node");
+	const closed = [dataDir, ...nodes.map(({ folder }) => folder)].find(isClosed);
 	if (closed !== undefined) return `${resolve(closed)} ${OTHER_USER}`;
+	const problem = `no node${node === null ? "" : ` ${node}`} is running in ${resolve(dataDir)}`;
+	const active = nodes.filter(({ state }) => state !== "stopped");
+	if (active.length > 0) return `${problem}, which has ${listOccupants(active)}`;
 	const serviceFolder = folderOfService("node") ?? resolve(dataDir);
 	const hint = serviceFolder === resolve(dataDir) ? "" : `; your service uses ${serviceFolder}`;
-	return `no node${node === null ? "" : ` ${node}`} is running in ${resolve(dataDir)} (--data-dir chooses another folder${hint})`;
+	return `${problem} (--data-dir chooses another folder${hint})`;
+}
+
+/** As in "node-5001 (runs here), node-3 (job 3 is in the queue)". */
+export function listOccupants(occupants: readonly Occupant[]): string {
+	const named = occupants.slice(0, MAX_NAMED_OCCUPANTS).map((each) => `${each.name} (${describeWhereabouts(each)})`);
+	const more = occupants.length - named.length;
+	return sanitize(named.join(", ")) + (more > 0 ? ` and ${more} more` : "");
 }
 
 /** Whether this user may not look into the folder, and so cannot know what runs there. */
@@ -55,13 +93,13 @@ function isClosed(folder: string): boolean {
 }
 
 /** Throws CommandError if no node is running. A node that cannot be asked counts as refusing. */
-export async function askNodes(choice: NodeChoice, request: Request): Promise<Answer[]> {
-	const folders = runningNodes(choice);
-	if (folders.length === 0) throw new CommandError(describeNoNode(choice));
+export async function askNodes(selection: Selection, request: Request): Promise<Answer[]> {
+	const { runningNodes } = selection;
+	if (runningNodes.length === 0) throw new CommandError(describeNoNode(selection));
 	return Promise.all(
-		folders.map(async (folder) => {
+		runningNodes.map(async ({ name, folder }) => {
 			const answer = await ask(folder, request);
-			const prefix = folders.length > 1 ? `${basename(folder)}: ` : "";
+			const prefix = runningNodes.length > 1 ? `${name}: ` : "";
 			return { ...answer, lines: answer.lines.map((line) => sanitize(prefix + line)) };
 		}),
 	);

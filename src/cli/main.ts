@@ -197,6 +197,8 @@ function describeUnknownName(): string | undefined {
 	const known = Object.keys(aliases);
 	const option = Object.keys(argv).find((name) => !["_", "$0", "--", ...known].includes(name));
 	if (option === undefined) return undefined;
+	const meansNode = ["port", "id"].includes(option) && known.includes("node");
+	if (meansNode) return `unknown option --${option}${didYouMean("--node")}`;
 	// The second rule suggests --base-port for `cluster --port`.
 	const suggestion = closestMatch(option, known) ?? known.find((name) => name.endsWith(`-${option}`));
 	return `unknown option ${withDashes(option)}${didYouMean(suggestion && withDashes(suggestion))}`;

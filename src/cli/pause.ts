@@ -6,9 +6,10 @@ import { hasMarker, setMarker } from "../control/markers.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { isInUse } from "../storage/idle-folders.ts";
 import { type Command, defineCommand } from "./command.ts";
-import { ask, askNodes, describeNoNode, LOCAL_NODE_OPTIONS, runningNodes, textOfAnswers } from "./local-nodes.ts";
-import { checkFolder, currentStatus, isWorkFolder } from "./work/folder-report.ts";
-import { DATA_DIR, WORK_OPTIONS } from "./work/options.ts";
+import { ask, askNodes, describeNoNode, LOCAL_NODE_OPTIONS, select, textOfAnswers } from "./local-nodes.ts";
+import { checkFolder, currentStatus } from "./work/folder-report.ts";
+import { DATA_DIR } from "../control/work-files.ts";
+import { WORK_OPTIONS } from "./work/options.ts";
 
 export const pauseCommand = define("pause", "Pause a node, or the work in a folder, until resume");
 export const resumeCommand = define("resume", "Continue a node, or the work in a folder, after pause");
@@ -21,16 +22,18 @@ function define(command: "pause" | "resume", describe: string): Command {
 		builder: (yargs) =>
 			yargs
 				.example(`$0 ${command}`, "for the node or the work that was started in this folder")
+				.example(`$0 ${command} --node 5002`, "only for the node that was started with --port 5002")
 				.example(`$0 ${command} --dir ~/gimps`, "for gimps-node work --dir ~/gimps"),
 		handler: async (config, argv) => {
 			const { dir } = config;
 			checkFolder(dir);
 			const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
 			const choice = isNodeNamed || dir === "." ? config : { ...config, "data-dir": join(dir, DATA_DIR) };
-			const hasNodes = isNodeNamed || runningNodes(choice).length > 0;
-			const answers = hasNodes ? await askNodes(choice, { command }) : [];
-			const hasWork = !isNodeNamed && isWorkFolder(dir);
-			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(choice)));
+			const selection = await select(choice);
+			const hasNodes = isNodeNamed || selection.runningNodes.length > 0;
+			const answers = hasNodes ? await askNodes(selection, { command }) : [];
+			const hasWork = !isNodeNamed && selection.hasWork;
+			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(selection)));
 			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
 			const text = textOfAnswers(answers);
 			const refusal = isNodeNamed ? undefined : setMarker(join(dir, DATA_DIR), "paused", command === "pause");

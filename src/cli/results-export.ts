@@ -20,7 +20,8 @@ import { ProofSource } from "./export/proof-source.ts";
 import { readStoredResults, type StoredResult, type StoredResults, withSiblings } from "./export/stored-results.ts";
 import { plural } from "./terminal/format.ts";
 import { type Credit, creditFor } from "./work/credit.ts";
-import { DATA_DIR, WORK_OPTIONS } from "./work/options.ts";
+import { DATA_DIR } from "../control/work-files.ts";
+import { WORK_OPTIONS } from "./work/options.ts";
 
 const { user, computer, autoprimenet } = WORK_OPTIONS;
 

@@ -3,12 +3,10 @@
 // that published it. By default a batch is printed only if its key is our own or trusted.
 // Each line says whether its result was verified here, or rests on another node's word.
 import { once } from "node:events";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { attempt } from "../common/attempt.ts";
 import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../config/options.ts";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
-import { lastJobIn } from "../control/slurm-queue.ts";
 import { shortKey } from "../reports/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
 import { readRunDetails } from "../gimps/run-details.ts";
@@ -23,6 +21,7 @@ import { MergedReader } from "../storage/merged-reader.ts";
 import type { BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
 import { namesIn } from "./export/stored-results.ts";
+import { listOccupants, LOCAL_NODE_OPTIONS, select } from "./local-nodes.ts";
 import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
 
 const RESULTS_OPTIONS = optionGroup("Results:", {
@@ -30,8 +29,9 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 		...SHARED_OPTIONS["data-dir"],
 		help: "the node's data folder, or the folder in it that contains ledger.sqlite",
 	},
-	port: { ...NODE_OPTIONS.port, help: "port of one node, if several use the data folder" },
-	id: { ...NODE_OPTIONS.id, help: "id of the node, if it was started with --id" },
+	node: { ...LOCAL_NODE_OPTIONS.node, help: "one node of that folder, by its port, its --id or the number of its job" },
+	port: { ...NODE_OPTIONS.port, help: "like --node, with a port" },
+	id: { ...NODE_OPTIONS.id, help: "like --node, with an id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to print" },
 	all: flagOption("print the results of untrusted and rejected keys as well; with --export, add those of all members"),
@@ -48,7 +48,7 @@ export const resultsCommand = defineCommand(
 		describe: "Print the results that a node has stored, as GIMPS JSON lines",
 		builder: (yargs) =>
 			yargs
-				.example("$0 results --port 5001", "print the results of the whole network that this node has stored")
+				.example("$0 results --node 5001", "print the results of the whole network that this node has stored")
 				.example("$0 results --mine --from 20000 --to 40000", "print the node's own results in a range")
 				.example(
 					"$0 results --export for-gimps --primenet --user NAME",
@@ -58,14 +58,18 @@ export const resultsCommand = defineCommand(
 		handler: async (config, argv) => {
 			checkRange(config);
 			// The port has a default, so `config` does not show whether the user gave one.
-			const isNodeSpecified = "port" in argv || config.id !== null;
+			const byPortOrId = config.id ?? ("port" in argv ? config.port : null);
+			if ("node" in argv && ("port" in argv || "id" in argv)) {
+				throw new UsageError("--node, --port and --id all choose the node: give only one of them");
+			}
+			const node = "node" in argv ? config.node : (byPortOrId ?? config.node);
 			if (config.export === null && "primenet" in argv) {
 				throw new UsageError("--primenet needs --export: give a folder for the results");
 			}
 			if (config.export !== null && config.all && config.mine) {
 				throw new UsageError("--export takes either --all or --mine: leave out one of them");
 			}
-			const folders = findDatabaseFolders(config, isNodeSpecified);
+			const folders = await findDatabaseFolders(config, node);
 			await (config.export === null ? print(config, folders) : exportForGimps(folders, config.export, config));
 		},
 	},
@@ -152,24 +156,23 @@ function excludeUntrusted({ forkedKeys, rejectedKeys, trustedKeys, ownKeys }: Me
 }
 
 /**
- * Without --port and --id, all nodes of the data folder are used. The exception is one on the default
+ * Unless one is named, all nodes of the data folder are used. The exception is one on the default
  * port, which has always been chosen then, unless the others are jobs of a cluster.
  */
-function findDatabaseFolders(
-	{ "data-dir": dataDir, port, id }: Config<typeof RESULTS_OPTIONS>,
-	isNodeSpecified: boolean,
-): string[] {
+async function findDatabaseFolders(
+	{ "data-dir": dataDir, port }: Config<typeof RESULTS_OPTIONS>,
+	node: number | null,
+): Promise<string[]> {
 	if (existsSync(databasePath(dataDir))) return [dataDir];
-	const folder = join(dataDir, `node-${id ?? port}`);
-	const names = isNodeSpecified
-		? []
-		: attempt(() => readdirSync(dataDir), []).filter((name) => name.startsWith("node-"));
-	const all = names.map((name) => join(dataDir, name)).filter((path) => existsSync(databasePath(path)));
-	if (existsSync(databasePath(folder)) && all.every((path) => lastJobIn(path) === undefined)) return [folder];
-	if (all.length > 0) return all;
-	throw new CommandError(
-		`there is no database in ${folder}: give the data folder with --data-dir, and the node with --port or --id`,
-	);
+	const { occupants, chosen } = await select({ "data-dir": dataDir, node });
+	const all = occupants.filter(({ kind, folder }) => kind === "node" && existsSync(databasePath(folder)));
+	const exact = all.find(({ number }) => number === (node ?? port));
+	if (exact !== undefined && (node !== null || all.every(({ job }) => job === undefined))) return [exact.folder];
+	const folders = all.filter((each) => chosen.includes(each)).map(({ folder }) => folder);
+	if (folders.length > 0) return folders;
+	const others = all.length === 0 ? "" : `; this one has ${listOccupants(all)}`;
+	const remedy = `give the node with --node, and the data folder with --data-dir${others}`;
+	throw new CommandError(`there is no database in ${join(dataDir, `node-${node ?? port}`)}: ${remedy}`);
 }
 
 /**

@@ -5,39 +5,32 @@
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
-import { excerpt } from "../common/printable-name.ts";
-import { optionGroup, UsageError } from "../config/reading.ts";
+import { type Config, optionGroup, UsageError } from "../config/reading.ts";
 import { httpRoot, integer } from "../config/values.ts";
 import { hasChannel } from "../control/channel.ts";
-import { fieldsOf, textOf } from "../common/schema.ts";
+import { fieldsOf } from "../common/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
+import { readPublicKey } from "../storage/identity.ts";
 import { huntFoldersReport } from "./hunt-folders.ts";
 import {
-	ask,
 	askNodes,
 	describeNoNode,
+	listOccupants,
 	LOCAL_NODE_OPTIONS,
-	type NodeChoice,
-	runningNodes,
+	select,
+	type Selection,
 	textOfAnswers,
 } from "./local-nodes.ts";
+import { fetchStates } from "./remote-nodes.ts";
 import { withServiceProblems } from "./service/problems.ts";
 import { statusTable } from "./terminal/status-table.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
 import { truncate, openScreen } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
-import { askWork, checkFolder, isWorkFolder, workReport } from "./work/folder-report.ts";
+import { askWork, checkFolder, workReport } from "./work/folder-report.ts";
 
-/**
- * Longer than a dashboard waits for a node that does not answer, so that the other nodes are still
- * shown.
- */
-const ANSWER_TIMEOUT_MS = 8_000;
 const WATCH_INTERVAL_MS = 2_000;
-/** The state of a node has about 10 KB. */
-const MAX_ANSWER_BYTES = 16 * 1_048_576;
-const MAX_NODES = 1_000;
 
 const STATUS_OPTIONS = optionGroup("Status:", {
 	http: { help: "HTTP port or address of a node or a dashboard", fallback: "8080", read: httpRoot },
@@ -55,7 +48,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		yargs
 			.positional("address", {
 				type: "string",
-				describe: "--port of a node in the data folder, or HTTP port or address of a node or a dashboard",
+				describe: "a node as with --node, or the HTTP port or address of a node or a dashboard",
 			})
 			.middleware((argv) => void (argv["http"] = argv["address"] ?? argv["http"]))
 			.option("dir", {
@@ -67,48 +60,33 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			.option("json", switchOption("print JSON, one line for each node"))
 			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C"))
 			.example("$0 status", "show the node that was started in this folder, or the nodes of `npm start`")
-			.example("$0 status 5002", "show only the node that was started with --port 5002")
+			.example("$0 status --node 5002", "show only the node that was started with --port 5002")
 			.example("$0 status --http 8081 --json", "show a node that was started with --http 8081")
 			.example("$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder")
 			.example("$0 status lab7:8080", "show a node on another computer"),
 	handler: async (config, argv) => {
-		const { http: root, exponent } = config;
+		const { exponent } = config;
 		if (exponent !== null && (argv["http"] !== undefined || argv.json)) {
 			throw new UsageError("--exponent asks the node in --data-dir, and prints text: give no address and no --json");
 		}
-		const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
-		const reportNodes = async (maxWidth: number): Promise<string> => {
-			const ofPort = await reportOfPort(config, argv.address, argv.json, maxWidth);
-			if (ofPort !== undefined) return ofPort;
-			if (config.given.has("http")) return nodesReport(root, argv.json, maxWidth);
-			// The nodes of a cluster have no channel, and are shown by its dashboard. Programs that ask
-			// for JSON have always got the node on the default HTTP port.
-			const local = runningNodes(config);
-			const prefersLocal = !argv.json && local.length > 0 && local.every(hasChannel);
-			if (isNodeNamed || prefersLocal) return localReport(config, argv.json, maxWidth);
-			return nodesReport(root, argv.json, maxWidth).catch(
-				ifNoAnswer((message) => {
-					if (local.length > 0) return localReport(config, argv.json, maxWidth);
-					throw new CommandError(`${describeNoNode(config)}; ${message}`);
-				}),
-			);
-		};
-		// Without --dir or an address, the work in the current folder is shown if there is any,
-		// followed by any running nodes.
-		const isFolderGuessed = argv.dir === undefined && argv["http"] === undefined && isWorkFolder(".");
-		const dir = isFolderGuessed ? "." : argv.dir;
-		if (dir !== undefined && argv.watch) checkFolder(dir);
+		const number = /^\d+$/.test(argv.address ?? "") ? Number(argv.address) : null;
+		const query = { config, number, isJson: argv.json, isFolderNamed: argv["data-dir"] !== undefined };
+		if (argv.dir !== undefined && argv.watch) checkFolder(argv.dir);
+		const renderWork = async (dir: string): Promise<string> => workReport(dir, argv.json, await askWork(dir));
 		const renderState = async (maxWidth: number): Promise<string> => {
-			if (dir !== undefined && !argv.watch) checkFolder(dir);
-			if (exponent !== null) return textOfAnswers(await askNodes(config, { command: "explain", exponent }));
-			if (dir === undefined) return reportNodes(maxWidth);
-			const explain = (message: string): string =>
-				argv.json || runningNodes(config).length === 0 ? "" : `${message}\n`;
-			const nodes = isFolderGuessed ? await reportNodes(maxWidth).catch(ifNoAnswer(explain)) : "";
-			return workReport(dir, argv.json, await askWork(dir)) + nodes;
+			if (argv.dir !== undefined && !argv.watch) checkFolder(argv.dir);
+			if (argv.dir !== undefined && exponent === null) return renderWork(argv.dir);
+			const selection = await select({ ...config, node: number ?? config.node });
+			if (exponent !== null) return textOfAnswers(await askNodes(selection, { command: "explain", exponent }));
+			const nodes = findStates(query, selection).then((report) => formatReport(report, argv.json, maxWidth));
+			if (argv["http"] !== undefined || !selection.hasWork) return nodes;
+			// The work in the current folder is followed by any running nodes.
+			const isMissed = !argv.json && selection.runningNodes.length > 0;
+			const ofNodes = await nodes.catch(ifNoAnswer((message) => (isMissed ? `${message}\n` : "")));
+			return (await renderWork(".")) + ofNodes;
 		};
 		const namedFolder = argv.dir ?? (argv["data-dir"] === undefined ? undefined : config["data-dir"]);
-		const isRemote = config.given.has("http") && !/^\d+$/.test(argv.address ?? "");
+		const isRemote = config.given.has("http") && number === null;
 		const shown = { folder: namedFolder && resolve(namedFolder), isJson: argv.json };
 		const render = (maxWidth: number): Promise<string> =>
 			isRemote ? renderState(maxWidth) : withServiceProblems(renderState(maxWidth), shown);
@@ -133,55 +111,84 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
  * Returns a handler for catch() that substitutes another report if no node answers. Any other error
  * is a bug, and is rethrown.
  */
-function ifNoAnswer<Report>(report: (message: string) => Report): (error: unknown) => Report {
+function ifNoAnswer<Result>(report: (message: string) => Result): (error: unknown) => Result {
 	return (error) => {
 		if (error instanceof CommandError) return report(error.message);
 		throw error;
 	};
 }
 
-/**
- * Reports on the node in the data folder that listens for peers on this port. Returns undefined if
- * there is none, so that the address is one for HTTP.
- */
-async function reportOfPort(
-	choice: NodeChoice,
-	address: string | undefined,
-	isJson: boolean,
-	maxWidth: number,
-): Promise<string | undefined> {
-	if (address === undefined || !/^\d+$/.test(address)) return undefined;
-	const port = Number(address);
-	const answers = await Promise.all(runningNodes(choice).map((folder) => ask(folder, { command: "state" })));
-	const state = answers.find((answer) => fieldsOf(answer.state)["port"] === port)?.state;
-	if (state !== undefined) return formatStates([state], isJson, maxWidth);
-
-	// A folder is named after the port of its node, unless that has an --id.
-	const named = { ...choice, node: port };
-	const [folder] = runningNodes(named);
-	if (folder === undefined) return undefined;
-	if (hasChannel(folder)) return localReport(named, isJson, maxWidth);
-	const dashboard = httpRoot(STATUS_OPTIONS.http.fallback);
-	const inCluster = await fetchJson(`${dashboard}/${port}/state`).catch(ifNoAnswer(() => null));
-	return inCluster === null ? localReport(named, isJson, maxWidth) : formatStates([inCluster], isJson, maxWidth);
+interface Query {
+	readonly config: Config<typeof STATUS_OPTIONS>;
+	/** The argument of `status NUMBER`: a node of the folder if there is one, and otherwise an HTTP port. */
+	readonly number: number | null;
+	readonly isJson: boolean;
+	readonly isFolderNamed: boolean;
 }
 
-function formatStates(states: readonly unknown[], isJson: boolean, maxWidth: number): string {
-	return isJson ? states.map((state) => `${JSON.stringify(state)}\n`).join("") : statusTable(states, maxWidth);
+interface Report {
+	/** Not yet validated. */
+	readonly states: readonly unknown[];
+	/** Lines about the nodes that are missing from them. */
+	readonly remarks: string;
 }
 
-async function localReport(choice: NodeChoice, isJson: boolean, maxWidth: number): Promise<string> {
-	const answers = await askNodes(choice, { command: "state" });
-	const problems = textOfAnswers(answers);
-	const states = answers.flatMap(({ state }) => state ?? []);
-	if (isJson) process.stderr.write(problems);
-	return formatStates(states, isJson, maxWidth) + (isJson ? "" : problems);
+/** Throws CommandError if no node answers. */
+async function findStates({ config, number, isJson, isFolderNamed }: Query, selection: Selection): Promise<Report> {
+	const { runningNodes, occupants, node } = selection;
+	const explainNoNode = (message: string): never => {
+		throw new CommandError(`${describeNoNode(selection)}; ${message}`);
+	};
+	if (config.given.has("http") && (number === null || runningNodes.length === 0)) {
+		const report = askOverHttp(config.http, config.node);
+		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
+	}
+	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
+	// The nodes of a cluster have no channel, and are shown by its dashboard.
+	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
+	if (node !== null) {
+		if (haveChannels) return askLocally(selection);
+		return askOverHttp(defaultRoot, node).catch(ifNoAnswer(() => askLocally(selection)));
+	}
+	if (isFolderNamed) return askLocally(selection);
+	if (runningNodes.length === 0) return askOverHttp(defaultRoot, null).catch(ifNoAnswer(explainNoNode));
+	// Programs that ask for JSON have always got the node on the default HTTP port.
+	if (haveChannels && !isJson) return askLocally(selection);
+	return askOverHttp(defaultRoot, null).then(
+		(report) => withOtherNodes(report, selection, defaultRoot),
+		ifNoAnswer(() => askLocally(selection)),
+	);
 }
 
-async function nodesReport(root: string, isJson: boolean, maxWidth: number): Promise<string> {
+async function askLocally(selection: Selection): Promise<Report> {
+	const answers = await askNodes(selection, { command: "state" });
+	return { states: answers.flatMap(({ state }) => state ?? []), remarks: textOfAnswers(answers) };
+}
+
+async function askOverHttp(root: string, node: number | null): Promise<Report> {
 	const { states, silent } = await fetchStates(root);
-	const problems = silent.map((node) => `node ${node} does not answer\n`).join("");
-	return formatStates(states, isJson, maxWidth) + (isJson ? "" : problems);
+	if (node === null) return { states, remarks: silent.map((each) => `node ${each} does not answer\n`).join("") };
+	const chosen = states.map(fieldsOf).filter(({ id, port }) => id === node || port === node);
+	if (chosen.length === 0) throw new CommandError(`no node ${node} answers at ${root}: leave out --node to see all`);
+	return { states: chosen, remarks: "" };
+}
+
+/** Mentions the running nodes of the folder that the report leaves out. Their keys tell which those are. */
+function withOtherNodes({ states, remarks }: Report, selection: Selection, root: string): Report {
+	const keys = new Set(states.map((state) => fieldsOf(state)["key"]));
+	const others = selection.runningNodes.filter(({ folder }) => !keys.has(attempt(() => readPublicKey(folder), null)));
+	if (others.length === 0) return { states, remarks };
+	const remedy = `--data-dir ${selection["data-dir"]} asks them, and --node one of them`;
+	return {
+		states,
+		remarks: `${remarks}this is the answer of ${root}, without ${listOccupants(others)} of this folder: ${remedy}\n`,
+	};
+}
+
+function formatReport({ states, remarks }: Report, isJson: boolean, maxWidth: number): string {
+	if (!isJson) return statusTable(states, maxWidth) + remarks;
+	process.stderr.write(remarks);
+	return states.map((state) => `${JSON.stringify(state)}\n`).join("");
 }
 
 /**
@@ -202,53 +209,4 @@ async function watch(render: (maxWidth: number) => Promise<string>): Promise<nev
 		else draw();
 		await sleep(WATCH_INTERVAL_MS);
 	}
-}
-
-/** Reads the state of a node or, if the address is that of a dashboard, of all its nodes. */
-async function fetchStates(root: string): Promise<{ states: unknown[]; silent: (number | string)[] }> {
-	const single = await fetchJson(`${root}/state`);
-	if (single !== null) return { states: [single], silent: [] };
-	const list = (await fetchJson(`${root}/nodes`, true)) ?? [];
-	const nodes = (list as readonly unknown[]).slice(0, MAX_NODES).map((node) => {
-		const { id, url } = fieldsOf(node);
-		return { id: typeof id === "number" ? id : null, url: excerpt(textOf(url)) };
-	});
-	const answers = await Promise.all(
-		nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`))),
-	);
-	const states = answers.filter((state) => state !== null);
-	if (states.length === 0) {
-		throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
-	}
-	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
-}
-
-/**
- * Returns the JSON object or list at a URL, or null if the server answers with an error status such
- * as 404.
- */
-async function fetchJson(url: string, isList = false): Promise<object | null> {
-	const { origin } = new URL(url);
-	const remedy = "start a cluster, or a node with --http PORT, and give its HTTP port with --http";
-	const chunks: Uint8Array[] = [];
-	let bytes = 0;
-	try {
-		const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
-		if (!response.ok) return null;
-		for await (const chunk of response.body ?? []) {
-			if ((bytes += chunk.length) > MAX_ANSWER_BYTES) break;
-			chunks.push(chunk);
-		}
-	} catch (error) {
-		const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
-		throw new CommandError(`nothing answers at ${origin} (${cause}): ${remedy}`);
-	}
-	const value = attempt((): unknown => {
-		const parsed: unknown = JSON.parse(Buffer.concat(chunks).toString());
-		// Throws if the value is nested too deeply to be printed.
-		JSON.stringify(parsed, null, 1);
-		return parsed;
-	}, null);
-	if (typeof value === "object" && value !== null && Array.isArray(value) === isList) return value;
-	throw new CommandError(`another program answers at ${origin}, not a node: ${remedy}`);
 }

@@ -16,7 +16,6 @@ import type { Respond } from "../protocol/respond.ts";
 import type { LeaseOptions } from "../storage/folder-lease.ts";
 import { readKeysSinceLastMistake } from "../storage/former-keys.ts";
 import { hasIdentity, openIdentity, replaceKey } from "../storage/identity.ts";
-import { idleFoldersBeside } from "../storage/idle-folders.ts";
 import { openNodeDatabase } from "../storage/node-database.ts";
 import { StorageError } from "../storage/types.ts";
 import { addressWarnings } from "./address-warnings.ts";
@@ -36,6 +35,7 @@ import { OWN_STATUS_INTERVAL_MS, OwnStatus } from "./own-status.ts";
 import { createProgressLog } from "../reports/progress-log.ts";
 import type { RecentEvents } from "../reports/recent-events.ts";
 import { SAMPLE_INTERVAL_MS } from "../reports/search-rate.ts";
+import { foldersLeftBehind } from "./left-behind.ts";
 import { loadSwarm, protectRespond } from "./optional-parts.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
@@ -99,7 +99,7 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 		hasThread: given.throttle === 100,
 	});
 	try {
-		for (const idle of hasIdentity(folder) ? [] : idleFoldersBeside(folder)) {
+		for (const idle of hasIdentity(folder) ? [] : await foldersLeftBehind(folder)) {
 			const hint = `to continue them with their key, stop this node, and replace ${folder} with that folder`;
 			emit("tests-left-behind", { folder: idle, hint });
 		}

@@ -1,16 +1,9 @@
-// A node's folder is named after its port or id, so another --port starts a new node. This finds the
-// work that its user may have left behind in that way.
+// Lists the folders of nodes, and tells whether a process uses a folder.
 import { readdirSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { isLocked, lockHolder } from "./data-folder.ts";
 import { remoteHolder } from "./folder-lease.ts";
-
-/** The folders next to this one that have saves of tests, and whose nodes are not running. */
-export function idleFoldersBeside(folder: string): string[] {
-	const others = nodeFoldersIn(dirname(folder)).filter((other) => other !== folder);
-	return others.filter((other) => namesIn(join(other, "tests")).length > 0 && !isInUse(other));
-}
 
 export function nodeFoldersIn(dataDir: string): string[] {
 	return namesIn(dataDir)

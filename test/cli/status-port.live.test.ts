@@ -1,4 +1,6 @@
-// Which node `gimps-node status` shows, if several run in one data folder.
+// Which node a command addresses, if several run in one data folder.
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { afterEach, expect, it } from "vitest";
 import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
@@ -22,4 +24,35 @@ it("status PORT shows the node that listens for peers there, and sends it no HTT
 	for (const { port } of nodes) expect(await portsShown(port)).toEqual([port]);
 	expect(await portsShown(http)).toEqual([nodes[0].port]);
 	expect(nodes.flatMap(({ log }) => log.filter(({ msg }) => msg === "fault"))).toEqual([]);
+});
+
+it("--node takes a port or an id in every command, and a wrong one is answered with the folder's nodes", async () => {
+	const dataDir = bed.folder();
+	const nodes = await Promise.all([bed.node(["--data-dir", dataDir, "--id", "7"]), bed.node(["--data-dir", dataDir])]);
+	await Promise.all(nodes.map((node) => node.logged("node started")));
+	const [chosen, other] = nodes;
+	const run = (command: string, node: number) =>
+		runGimpsNode([...command.split(" "), "--node", String(node)], { dataDir });
+	for (const node of [7, chosen.port]) {
+		expect(JSON.parse((await run("status --json", node)).out)).toMatchObject({ id: 7 });
+		expect(await run("results", node)).toMatchObject({ code: 0, stderr: expect.stringContaining("node-7:") });
+		expect(await run("pause", node)).toMatchObject({ code: 0 });
+	}
+	expect(JSON.parse((await run("status --json", 7)).out).hunt.paused).toBe("until gimps-node resume");
+	expect(JSON.parse((await run("status --json", other.port)).out).hunt.paused).toBeNull();
+	const advice = expect.stringContaining(`has node-7 (runs here), node-${other.port} (runs here)`);
+	for (const command of ["status", "results", "resume", "leave", "drop 9689"]) {
+		expect(await run(command, 8)).toMatchObject({ code: 1, stderr: advice });
+	}
+});
+
+it("the JSON of another program is not taken for the state of a node", async () => {
+	const port = await freePorts();
+	await using server = createServer((_, response) => response.end('{"ok":true,"name":"shop","port":80}'));
+	await once(server.listen(port, "127.0.0.1"), "listening");
+	expect(await runGimpsNode(["status", "--json", "--http", String(port)], { dataDir: bed.folder() })).toEqual({
+		code: 1,
+		out: "",
+		stderr: expect.stringContaining("another program answers"),
+	});
 });

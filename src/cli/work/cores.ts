@@ -8,7 +8,8 @@ import type { Assignment } from "../../gimps/assignment.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { plural } from "../terminal/format.ts";
-import { DATA_DIR, type WORK_OPTIONS } from "./options.ts";
+import { DATA_DIR } from "../../control/work-files.ts";
+import { type WORK_OPTIONS } from "./options.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 

@@ -15,13 +15,8 @@ import { remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
 import { ask } from "../local-nodes.ts";
 import { duration, plural } from "../terminal/format.ts";
-import { DATA_DIR } from "./options.ts";
-import { isStillRunning, STATUS_FILE, type WorkStatus } from "./status-file.ts";
-
-/** True if the folder has a list of assignments, or a status file of `gimps-node work`. */
-export function isWorkFolder(folder: string): boolean {
-	return existsSync(join(folder, "worktodo.txt")) || existsSync(join(folder, DATA_DIR, STATUS_FILE));
-}
+import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
+import { isStillRunning, type WorkStatus } from "./status-file.ts";
 
 /** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {

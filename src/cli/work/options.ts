@@ -7,9 +7,6 @@ import { integer, nodeName, path, shellCommand, workerCount } from "../../config
 import { MAX_FACTORED_EXPONENT } from "../../engine/limits.ts";
 import { PROOF_OPTIONS } from "../proof-choice.ts";
 
-/** The name of the data folder, inside the folder with worktodo.txt. */
-export const DATA_DIR = "gimps-data";
-
 export const WORK_OPTIONS = {
 	...optionGroup("Work:", {
 		dir: { help: "folder with worktodo.txt; results.json.txt is written there", fallback: ".", read: path },

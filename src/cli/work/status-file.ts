@@ -10,8 +10,6 @@ import { VERSION } from "../../platform/version.ts";
 import { type Progress, remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
 
-/** Its name in the data folder. */
-export const STATUS_FILE = "status.json";
 const WRITE_INTERVAL_MS = 5_000;
 /** A status of this age was left by a process that no longer runs. */
 const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;

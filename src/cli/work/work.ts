@@ -23,10 +23,11 @@ import type { OnState } from "../service/types.ts";
 import { withEngine } from "../with-engine.ts";
 import { type Credit, creditFor } from "./credit.ts";
 import { withCores } from "./cores.ts";
-import { DATA_DIR, WORK_OPTIONS } from "./options.ts";
+import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
+import { WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
-import { type Failures, startStatusFile, STATUS_FILE } from "./status-file.ts";
+import { type Failures, startStatusFile } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 
 /**

@@ -4,12 +4,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { isWorkFolder, workReport } from "../../../src/cli/work/folder-report.ts";
+import { select } from "../../../src/cli/local-nodes.ts";
+import { workReport } from "../../../src/cli/work/folder-report.ts";
 import { startStatusFile } from "../../../src/cli/work/status-file.ts";
 import { workProgress } from "../../../src/cli/work/work-progress.ts";
 import { type Assignment, parseLine } from "../../../src/gimps/assignment.ts";
 
-describe("the status of a work folder", () => {
+describe("the status of a work folder", async () => {
 	let folder = "";
 	beforeEach(() => {
 		folder = mkdtempSync(join(tmpdir(), "report-"));
@@ -43,15 +44,15 @@ describe("the status of a work folder", () => {
 			workers: [{ worker: 1, exponent: 89, kind: "LL", percent: 12.5 }],
 		});
 
-	it("shows what is done, left, found and not yet sent", () => {
-		expect(isWorkFolder(folder)).toBe(false);
+	it("shows what is done, left, found and not yet sent", async () => {
+		expect((await select({ "data-dir": folder, dir: folder, node: null })).hasWork).toBe(false);
 		put("worktodo.txt", "# mine\nTest=89\nTest=107\n");
 		const results = ['{"status":"P","exponent":61}', '{"status":"F","exponent":67}', '{"status":"C","exponent":71}'];
 		put("results.json.txt", `${results.join("\n")}\n`);
 		put("results_sent.txt", `${results[0]}\n`);
 		put("proof/71-5.proof", "");
 		put("gimps-data/status.json", status(process.pid));
-		expect(isWorkFolder(folder)).toBe(true);
+		expect((await select({ "data-dir": folder, dir: folder, node: null })).hasWork).toBe(true);
 		expect(workReport(folder, false)).toBe(
 			[
 				`folder   ${folder}: working`,

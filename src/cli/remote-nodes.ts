@@ -1,0 +1,65 @@
+// Reads the states of nodes over HTTP, from a node or a dashboard. Any program may answer at an
+// address, so answers are bounded, and count only if they are the state of a node.
+import { attempt } from "../common/attempt.ts";
+import { excerpt } from "../common/printable-name.ts";
+import { fieldsOf, textOf } from "../common/schema.ts";
+import { CommandError } from "../platform/shutdown.ts";
+
+/**
+ * Longer than a dashboard waits for a node that does not answer, so that the other nodes are still
+ * shown.
+ */
+const ANSWER_TIMEOUT_MS = 8_000;
+/** The state of a node has about 10 KB. */
+const MAX_ANSWER_BYTES = 16 * 1_048_576;
+const MAX_NODES = 1_000;
+
+/** Reads the state of a node or, if the address is that of a dashboard, of all its nodes. */
+export async function fetchStates(root: string): Promise<{ states: unknown[]; silent: (number | string)[] }> {
+	const single = await fetchJson(`${root}/state`);
+	if (single !== null) return { states: [single], silent: [] };
+	const list = (await fetchJson(`${root}/nodes`, true)) ?? [];
+	const nodes = (list as readonly unknown[]).slice(0, MAX_NODES).map((node) => {
+		const { id, url } = fieldsOf(node);
+		return { id: typeof id === "number" ? id : null, url: excerpt(textOf(url)) };
+	});
+	const answers = await Promise.all(
+		nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`))),
+	);
+	const states = answers.filter((state) => state !== null);
+	if (states.length === 0) {
+		throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
+	}
+	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
+}
+
+/**
+ * Returns the state of a node, or the list, at a URL, or null if the server answers with an error status such
+ * as 404.
+ */
+async function fetchJson(url: string, isList = false): Promise<object | null> {
+	const { origin } = new URL(url);
+	const remedy = "start a cluster, or a node with --http PORT, and give its HTTP port with --http";
+	const chunks: Uint8Array[] = [];
+	let bytes = 0;
+	try {
+		const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
+		if (!response.ok) return null;
+		for await (const chunk of response.body ?? []) {
+			if ((bytes += chunk.length) > MAX_ANSWER_BYTES) break;
+			chunks.push(chunk);
+		}
+	} catch (error) {
+		const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
+		throw new CommandError(`nothing answers at ${origin} (${cause}): ${remedy}`);
+	}
+	const value = attempt((): unknown => {
+		const parsed: unknown = JSON.parse(Buffer.concat(chunks).toString());
+		// Throws if the value is nested too deeply to be printed.
+		JSON.stringify(parsed, null, 1);
+		return parsed;
+	}, null);
+	// Every node reports its largest prime, also one that has only the base protocol.
+	if (isList ? Array.isArray(value) : "biggest_prime" in fieldsOf(value)) return value as object;
+	throw new CommandError(`another program answers at ${origin}, not a node: ${remedy}`);
+}

@@ -1,0 +1,16 @@
+// A node's folder is named after its port or id, so another --port starts a new node. This finds the
+// work that its user may have left behind in that way.
+import { readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { findOccupants } from "../control/occupants.ts";
+
+/** The folders next to this one that have saves of tests, which no node and no job will continue. */
+export async function foldersLeftBehind(ownFolder: string): Promise<string[]> {
+	const hasSaves = (folder: string): boolean => attempt(() => readdirSync(join(folder, "tests")).length > 0, false);
+	const others = await findOccupants(
+		{ "data-dir": dirname(ownFolder) },
+		{ only: ({ kind, folder }) => kind === "node" && folder !== ownFolder && hasSaves(folder) },
+	);
+	return others.filter(({ state, mayBeQueued }) => state === "stopped" && !mayBeQueued).map(({ folder }) => folder);
+}
