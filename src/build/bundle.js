@@ -19,6 +19,7 @@ const ENTRY_POINTS = [
 	"engine/transform/team-thread.ts",
 	"protocol/respond.ts",
 	"storage/database-thread.ts",
+	"teaching/grading/grading-process.ts",
 	"teaching/grading/grading-thread.ts",
 ];
 /**

@@ -6,11 +6,11 @@ import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../config/reading.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { isFinished, REQUIRED_RULES } from "../teaching/exercise/rules.ts";
-import { readSubmissionFile, readSubmissionFolder } from "../teaching/grading/disk-submissions.ts";
+import { readClassFolder, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";
 import { BONUS_COUNT, countHeld, formatReportsAsCsv, remarkOf, type Report } from "../teaching/grading/report.ts";
-import type { Submission, Unreadable } from "../teaching/grading/submissions.ts";
+import { type ClassWork, describeClass } from "../teaching/grading/students.ts";
 import { GradingError } from "../teaching/grading/supervise.ts";
-import { ThreadGrader } from "../teaching/grading/thread-grader.ts";
+import { Grader } from "../teaching/grading/grader.ts";
 import { NODE_COMMAND_HINT } from "./command.ts";
 import { adviceLines, ruleLines } from "./terminal/report-lines.ts";
 import { pad } from "./terminal/screen.ts";
@@ -24,11 +24,13 @@ export async function judgeFiles(
 	format: "text" | "csv" | "json",
 	paint: Paint,
 ): Promise<void> {
-	const submissions = await readAll(paths);
+	const found = await readAll(paths);
+	const { submissions, studentCount: students, notes } = found;
 	process.stderr.write(`${NO_SANDBOX}\n`);
+	for (const line of describeClass(found)) process.stderr.write(`${sanitize(line)}\n`);
 	const isDetailed = format === "text" && submissions.length === 1;
 	const showsProgress = process.stderr.isTTY && submissions.length > 1;
-	const grader = new ThreadGrader();
+	const grader = new Grader();
 	const reports: Report[] = [];
 	try {
 		for (const submission of submissions) {
@@ -40,11 +42,13 @@ export async function judgeFiles(
 		throw error instanceof GradingError ? new CommandError(error.message) : error;
 	} finally {
 		if (showsProgress) process.stderr.write("\r\u001B[K");
+		await grader.close();
 	}
 	const passed = reports.every(({ statuses }) => isFinished(statuses));
 	if (format === "csv") process.stdout.write(formatReportsAsCsv(reports));
-	else if (format === "json") process.stdout.write(`${JSON.stringify({ passed, files: reports.map(toJson) })}\n`);
-	else {
+	else if (format === "json") {
+		process.stdout.write(`${JSON.stringify({ passed, files: reports.map(toJson), students, notes })}\n`);
+	} else {
 		const [first] = reports as [Report];
 		const lines = isDetailed
 			? [...ruleLines(first, paint), "", ...adviceLines(first, paint, Infinity)]
@@ -54,19 +58,25 @@ export async function judgeFiles(
 	process.exitCode = passed ? 0 : 1;
 }
 
-async function readAll(paths: readonly string[]): Promise<(Submission | Unreadable)[]> {
-	const all: (Submission | Unreadable)[] = [];
+async function readAll(paths: readonly string[]): Promise<ClassWork> {
+	const all: ClassWork[] = [];
 	for (const path of paths) {
 		const stats = statSync(path, { throwIfNoEntry: false });
 		if (stats === undefined) {
 			throw new UsageError(`judge: there is no file ${path}. For a whole program, ${NODE_COMMAND_HINT}`);
 		}
-		all.push(...(stats.isDirectory() ? await readSubmissionFolder(path) : [await readSubmissionFile(path)]));
+		if (stats.isDirectory()) all.push(await readClassFolder(path));
+		else all.push({ studentCount: 1, submissions: [await readSubmissionFile(path)], notes: [] });
 	}
-	if (all.length === 0) {
+	const studentCount = all.reduce((sum, each) => sum + each.studentCount, 0);
+	if (studentCount === 0) {
 		throw new UsageError(`judge: ${paths.join(", ")} has no files: give a folder with .py, .ts or .js files`);
 	}
-	return all;
+	return {
+		studentCount,
+		submissions: all.flatMap((each) => each.submissions),
+		notes: all.flatMap((each) => each.notes),
+	};
 }
 
 function toJson(report: Report): object {

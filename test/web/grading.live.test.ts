@@ -9,7 +9,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
-import { HANDED_IN, writeFolder } from "../teaching/grading/handed-in.ts";
+import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder } from "../teaching/grading/handed-in.ts";
 import { accessibilityViolations, launch, noBrowser } from "./browser.ts";
 
 describe.skipIf(noBrowser !== null)("grading in the page", () => {
@@ -32,6 +32,7 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		await page.getByLabel("A folder").setInputFiles(submissions);
 		await page.locator("a[download], [role=alert]").waitFor();
 		expect(await page.getByRole("alert").allTextContents()).toEqual([]);
+		expect(await page.getByText(/^Found \d+ students\.$/).count()).toBe(1);
 		const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("as CSV").click()]);
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
 		expect(await accessibilityViolations(page)).toEqual([]);
@@ -43,6 +44,13 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		const command = bed.run(["judge", "--csv", submissions]);
 		await command.ended;
 		expect(await gradeInPage(submissions)).toBe(command.stdout.replaceAll(`${folder}/`, ""));
+	});
+
+	test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
+		const submissions = join(folder, "limits");
+		for (const [files] of AT_THE_LIMITS) writeFolder(submissions, files);
+		const expected = AT_THE_LIMITS.map(([, rules, bonus, remark]) => [rules, bonus, expect.stringMatching(remark)]);
+		expect(gradesIn(await gradeInPage(submissions))).toEqual(expected);
 	});
 
 	test("a submission reaches no file, no server and no other grade", { timeout: 300_000 }, async () => {

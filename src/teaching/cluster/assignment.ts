@@ -13,7 +13,7 @@ import { readSubmissionFile } from "../grading/disk-submissions.ts";
 import { failureReport, headingOf, type Report, verdictOf } from "../grading/report.ts";
 import type { Submission, Unreadable } from "../grading/submissions.ts";
 import { GradingError } from "../grading/supervise.ts";
-import { ThreadGrader } from "../grading/thread-grader.ts";
+import { Grader } from "../grading/grader.ts";
 import type { RespondReport } from "../../respond/assignment-node.ts";
 import type { Cluster } from "./cluster.ts";
 import { addressOf } from "./conditions.ts";
@@ -44,7 +44,7 @@ export class Assignment {
 	onReport: (report: Report) => void = () => {};
 	onError: (error: NodeError) => void = () => {};
 	readonly #cluster: Cluster;
-	readonly #grader = new ThreadGrader();
+	readonly #grader = new Grader();
 	/** For each node, its errors since it last read the file. */
 	readonly #errors = new Map<number, Omit<NodeError, "nodes">[]>();
 	/** The nodes that have loaded a version since the last reset. */

@@ -1,46 +1,50 @@
-// Reads submissions (submissions.ts) from this machine's files.
-import { readdir, readFile, stat } from "node:fs/promises";
+// Reads submissions (submissions.ts) and classes (students.ts) from this machine's files.
+import { isUtf8 } from "node:buffer";
+import { type PathLike, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { join, sep } from "node:path";
-import {
-	isClutter,
-	MAX_SOURCE_BYTES,
-	readSubmission,
-	readSubmissions,
-	type Submission,
-	type Unreadable,
-} from "./submissions.ts";
-
-/** Symbolic links may form a circle. */
-const MAX_DEPTH = 8;
+import { attempt } from "../../common/attempt.ts";
+import { MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
+import { type ClassWork, readClass } from "./students.ts";
+import { readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
 export function readSubmissionFile(file: string): Promise<Submission | Unreadable> {
 	return readSubmission(file.replaceAll(sep, "/"), readSource);
 }
 
 /** The names of the submissions begin with that of the folder. */
-export async function readSubmissionFolder(folder: string): Promise<(Submission | Unreadable)[]> {
-	const found = await readSubmissions(await listFiles(folder, 0), (path) => readSource(join(folder, path)));
-	return found.map((each) => ({ ...each, file: join(folder, each.file).replaceAll(sep, "/") }));
+export function readClassFolder(folder: string): Promise<ClassWork> {
+	const root = join(folder, "/")
+		.replaceAll(sep, "/")
+		.replace(/^\.\/$/, "");
+	// An archive from Windows may unpack to names that are not UTF-8. Only their bytes can open them.
+	const rawPaths = new Map<string, Buffer>();
+	const list = (path: string): string[] => {
+		const parent = rawPaths.get(path) ?? Buffer.from(path || "./");
+		return readdirSync(parent, { withFileTypes: true, encoding: "buffer" }).map((entry) => {
+			const raw = Buffer.concat([parent, entry.name]);
+			const isFolder = entry.isSymbolicLink() ? isFollowed(raw, parent, path === root) : entry.isDirectory();
+			const slash = isFolder ? "/" : "";
+			const name = entry.name.toString(isUtf8(entry.name) ? "utf8" : "latin1") + slash;
+			if (!isUtf8(raw)) rawPaths.set(path + name, Buffer.concat([raw, Buffer.from(slash)]));
+			return name;
+		});
+	};
+	return readClass(root, { list, read: (path) => readSource(rawPaths.get(path) ?? path) });
 }
 
-async function listFiles(folder: string, depth: number): Promise<string[]> {
-	const paths: string[] = [];
-	for (const name of await readdir(folder)) {
-		if (isClutter(name)) continue;
-		const stats = await stat(join(folder, name)).catch(() => null);
-		if (stats?.isDirectory() !== true) paths.push(name);
-		else if (depth < MAX_DEPTH) {
-			const inside = await listFiles(join(folder, name), depth + 1).catch(() => []);
-			// An empty folder is a student who has handed in nothing.
-			paths.push(...(inside.length === 0 ? [""] : inside).map((path) => `${name}/${path}`));
-		}
-	}
-	return paths;
+/** A lecturer's link may lead to any folder. A student's must not lead to other people's work, or in a circle. */
+function isFollowed(link: Buffer, parent: Buffer, isAtTop: boolean): boolean {
+	return attempt(() => {
+		if (!statSync(link).isDirectory()) return false;
+		const [from, to] = [realpathSync(parent) + sep, realpathSync(link) + sep];
+		return !from.startsWith(to) && (isAtTop || to.startsWith(from));
+	}, false);
 }
 
-async function readSource(path: string): Promise<Uint8Array> {
-	const stats = await stat(path);
+async function readSource(path: PathLike): Promise<Uint8Array | null> {
+	const stats = attempt(() => statSync(path, { throwIfNoEntry: false }), undefined);
+	if (stats === undefined) return null;
 	if (!stats.isFile()) throw new Error("it is not a regular file");
-	if (stats.size > MAX_SOURCE_BYTES) throw new Error(`it has more than ${MAX_SOURCE_BYTES / 1e6} MB`);
-	return readFile(path);
+	if (stats.size > MAX_SOURCE_BYTES) throw new Error(TOO_LARGE);
+	return readFileSync(path);
 }

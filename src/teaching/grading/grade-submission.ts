@@ -1,10 +1,14 @@
 // The side of grading that runs in a worker, together with the student's code: a thread of a
 // command, or a Web Worker of the page. supervise.ts is the other side.
-import { evaluate } from "../exercise/evaluate.ts";
+import { evaluate, type Outcome } from "../exercise/evaluate.ts";
 import { feedbackOn } from "../exercise/feedback.ts";
-import { loadCode, type Runtime } from "../exercise/load-code.ts";
+import { createPython, loadCode, type Runtime } from "../exercise/load-code.ts";
 import type { CallInput } from "../exercise/program.ts";
-import type { Python } from "../../respond/python/python-respond.ts";
+import type { LoadedFunction } from "../exercise/loaded-function.ts";
+import type { Routine } from "../exercise/rules.ts";
+import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../respond/python/python-respond.ts";
+import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
+import { PythonMemory } from "./python-memory.ts";
 import type { Findings } from "./report.ts";
 import type { Submission } from "./submissions.ts";
 
@@ -12,46 +16,106 @@ export interface Job {
 	readonly submission: Submission;
 	/** Hints need experiments on the code, which take up to some seconds. */
 	readonly wantsHints: boolean;
+	/** These had to be stopped in an earlier job. They are not run again, and their rules fail. */
+	readonly failedRoutines: readonly Routine[];
 }
 
 export type WorkerMessage =
 	/** The student's code is entered. `call` is null while its file is loaded. */
 	| { readonly type: "calling"; readonly call: CallInput | null }
-	| { readonly type: "findings"; readonly findings: Partial<Findings> }
-	/** The worker has failed through no fault of the submission. */
+	| {
+			readonly type: "findings";
+			readonly findings: Partial<Findings>;
+			readonly hasTimedOut: boolean;
+			readonly isReusable: boolean;
+	  }
+	/** The worker cannot go on. That is the submission's fault only if its code has been entered. */
 	| { readonly type: "broken"; readonly reason: string };
 
 interface Dependencies {
-	readonly startPython: () => Promise<Python>;
+	readonly startInterpreter: () => Promise<Pyodide>;
 	readonly post: (message: WorkerMessage) => void;
 	/** Finds a JavaScript syntax error for which the engine has named no line. */
 	readonly findSyntaxErrorLine?: (code: string) => number | null;
 }
 
-export async function gradeSubmission({ submission, wantsHints }: Job, dependencies: Dependencies): Promise<void> {
-	const { startPython, post, findSyntaxErrorLine } = dependencies;
-	const { code, language, helpers } = submission;
-	let runtime: Runtime = { language: "js", helpers };
-	if (language === "py") {
+interface Interpreter {
+	readonly python: Python;
+	readonly memory: PythonMemory;
+	readonly gc: { collect(): number };
+}
+
+export class SubmissionChecker {
+	readonly #dependencies: Dependencies;
+	#interpreter: Interpreter | undefined;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** Ends with the message "findings" or "broken". */
+	async check(job: Job): Promise<void> {
+		const { post, findSyntaxErrorLine } = this.#dependencies;
+		const { code, language } = job.submission;
 		try {
-			const python = await startPython();
-			runtime = { language, python, folder: python.startAfresh(helpers) };
+			const outcome = await this.#evaluate(job);
+			const findings = findingsOf(outcome, job);
+			const { python, memory } = this.#interpreter ?? {};
+			if (outcome.type === "hang" && python !== undefined) {
+				findings.title += ` ${describeTimeLimit(outcome.call === null ? LOAD_TIMEOUT_MS : python.timeoutMs)}`;
+			}
+			if (outcome.type === "load-error" && language === "js") findings.line ??= findSyntaxErrorLine?.(code) ?? null;
+			const isReusable = python?.isBroken !== true && memory?.isLarge !== true;
+			post({ type: "findings", findings, hasTimedOut: outcome.type === "hang", isReusable });
 		} catch (error) {
-			return post({ type: "broken", reason: (error as Error).message || String(error) });
+			post({ type: "broken", reason: (error instanceof Error && error.message) || String(error) });
 		}
 	}
-	const onCall = (call: CallInput | null): void => post({ type: "calling", call });
-	const outcome = await evaluate({
-		task: "exercise",
-		code,
-		language,
-		load: (text) => {
-			onCall(null);
-			return loadCode(text, runtime);
-		},
-		observer: { onCall, onReturn: () => {} },
-		skips: wantsHints ? ["simulation"] : ["simulation", "repair"],
-	});
+
+	async #evaluate({ submission, wantsHints, failedRoutines }: Job): Promise<Outcome> {
+		const { code, language, helpers } = submission;
+		let runtime: Runtime = { language: "js", helpers };
+		if (language === "py") {
+			const { python } = (this.#interpreter ??= await this.#startPython());
+			runtime = { language, python, folder: python.startAfresh(helpers) };
+		}
+		const onCall = (call: CallInput | null): void => {
+			// Each case imports the file again. The variables of earlier cases must not count as its memory.
+			if (this.#interpreter?.memory.isLarge === true) this.#interpreter.gc.collect();
+			this.#dependencies.post({ type: "calling", call });
+		};
+		return evaluate({
+			task: "exercise",
+			code,
+			language,
+			load: async (text) => {
+				onCall(null);
+				return withFailing(failedRoutines, await loadCode(text, runtime));
+			},
+			observer: { onCall, onReturn: () => {} },
+			skips: wantsHints ? ["simulation"] : ["simulation", "repair"],
+		});
+	}
+
+	async #startPython(): Promise<Interpreter> {
+		const { startInterpreter, post } = this.#dependencies;
+		const memory = new PythonMemory(() => post({ type: "broken", reason: OUT_OF_MEMORY }));
+		const pyodide = await startInterpreter();
+		return { python: createPython(pyodide), memory, gc: pyodide.pyimport("gc") as Interpreter["gc"] };
+	}
+}
+
+function withFailing(routines: readonly Routine[], loaded: LoadedFunction): LoadedFunction {
+	for (const name of routines) {
+		const fail = (): never => {
+			throw new Error(`${name} had to be stopped`);
+		};
+		Object.assign(loaded.respond.routines ?? {}, { [name]: fail });
+	}
+	return loaded;
+}
+
+function findingsOf(outcome: Outcome, { submission, wantsHints }: Job): Omit<Findings, "statuses"> & Partial<Findings> {
 	const {
 		tone,
 		title,
@@ -70,14 +134,18 @@ export async function gradeSubmission({ submission, wantsHints }: Job, dependenc
 	if (offer?.type === "move") {
 		details.push({ label: "To do", text: `Rename the file: its code belongs in a .${offer.language} file.` });
 	} else if (advice !== "") details.push({ label: "To do", text: advice });
-	const isUnplaced = outcome.type === "load-error" && line === null && language === "js";
-	const findings = {
+	return {
 		...(outcome.type === "result" && { statuses: outcome.statuses }),
 		isError: tone === "error",
-		title: title.replace(/^Line \d+: /, ""),
-		line: isUnplaced ? (findSyntaxErrorLine?.(code) ?? null) : line,
+		title: withCause(title.replace(/^Line \d+: /, ""), submission),
+		line,
 		details,
 		hints: wantsHints ? [...hints] : [],
 	};
-	post({ type: "findings", findings });
+}
+
+/** The language's own words for an exceeded limit would send the student on a wrong search. */
+function withCause(title: string, { omission }: Submission): string {
+	if (omission !== "" && /No module named|cannot import/.test(title)) return omission;
+	return /\bMemoryError\b/.test(title) ? `${title}. ${OUT_OF_MEMORY}` : title;
 }

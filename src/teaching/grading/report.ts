@@ -1,6 +1,7 @@
 // The report on one file: which rules hold, and the advice that the page would give. It is plain
 // data, from which the terminal, the dashboard, the page's table and the CSV are all made.
 import { parseLike, NUMBER } from "../../common/schema.ts";
+import { sanitize } from "../../common/printable-name.ts";
 import { formatCsv } from "../classroom/csv.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";
 
@@ -70,8 +71,9 @@ export function formatReportsAsCsv(reports: readonly Report[]): string {
 	const rows = reports.map((report) => {
 		const { file, statuses } = report;
 		const { required, bonus } = countHeld(report);
+		const remark = remarkOf(report).replaceAll(/[^\t\n]+/g, sanitize);
 		const ticks = ALL_RULES.map(({ id }) => Number(statuses[id] === "holds"));
-		return [file, isFinished(statuses) ? "yes" : "no", required, bonus, ...ticks, remarkOf(report)];
+		return [sanitize(file), isFinished(statuses) ? "yes" : "no", required, bonus, ...ticks, remark];
 	});
 	return formatCsv([["file", "finished", "rules", "bonus", ...ALL_RULES.map(({ id }) => id), "remark"], ...rows]);
 }

@@ -2,10 +2,13 @@
 // student's code does, there is a report within a bounded time: the worker may loop, crash, or send
 // anything at all.
 import { fieldsOf, textOf } from "../../common/schema.ts";
+import { HARD_RULES, type Routine } from "../exercise/rules.ts";
 import type { Language } from "../exercise/languages.ts";
 import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
+import type { Job } from "./grade-submission.ts";
+import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
 import { failureReport, parseReport, type Report } from "./report.ts";
-import type { Submission } from "./submissions.ts";
+import type { Submission, Unreadable } from "./submissions.ts";
 
 /** For one call. Python stops a long call itself and names the line, unless it is stuck in C. */
 const CALL_LIMIT_MS: Readonly<Record<Language, number>> = { js: 2_000, py: 4_000 };
@@ -25,52 +28,91 @@ export interface WorkerListener {
 	readonly onMessage: (message: unknown) => void;
 	/** The worker has ended, or has had an uncaught error. */
 	readonly onCrash: (reason: string) => void;
+	readonly onOutOfMemory: () => void;
+}
+
+/** What came of one job. */
+export interface Run {
+	readonly report: Report;
+	/** The function in which the code was stopped: "" if that was while it loaded, null if it was not. */
+	readonly stoppedIn: string | null;
+	/** The worker has ended its job, and has nothing left that could harm the next one. */
+	readonly isReusable: boolean;
+}
+
+interface Dependencies {
+	/** Sends the job to a worker. */
+	readonly start: (listener: WorkerListener) => void;
+	/** Returns how much time the worker has had since the last call. */
+	readonly elapsedMs: () => number;
+	/** The worker has gone on to another of the student's functions; "" stands for loading the file. */
+	readonly onEnter?: (name: string) => void;
 }
 
 /**
- * `start` sends the job to a worker. `elapsedMs` returns how much time the worker has had since it
- * was last called. The caller must terminate the worker unless it has sent its findings.
- * Rejects with a GradingError.
+ * Grades a submission in as many jobs as it needs. If the code is stopped in a routine of hard mode,
+ * it is checked again without running that routine, which therefore costs only its own bonus.
  */
-export function supervise(
-	{ file, language }: Submission,
-	start: (listener: WorkerListener) => void,
-	elapsedMs: () => number,
-): Promise<Report> {
-	let timer: ReturnType<typeof setInterval>;
-	return new Promise<Report>((resolve, reject) => {
-		/** undefined until the student's code runs; null while its file is loaded. */
-		let call: unknown;
-		let callMs = 0;
-		let totalMs = 0;
-		const fail = (text: string): void =>
-			call === undefined ? reject(new GradingError(text)) : resolve(failureReport(file, text));
-		timer = setInterval(() => {
-			const ms = elapsedMs();
-			callMs += ms;
-			totalMs += ms;
-			if (call === undefined) {
-				if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
-			} else if (callMs > (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language]) fail(describeHang(call));
-			else if (totalMs > TOTAL_LIMIT_MS) {
-				fail(`The code is too slow: it was stopped after ${TOTAL_LIMIT_MS / 1_000} s.`);
-			}
-		}, POLL_INTERVAL_MS);
-		start({
-			onMessage: (message) => {
-				const fields = fieldsOf(message);
-				if (fields["type"] === "findings") resolve(parseReport(file, fields["findings"]));
-				else if (fields["type"] === "broken") fail(textOf(fields["reason"], 1_000));
-				else if (fields["type"] === "calling") {
-					if (call === undefined) totalMs = 0;
-					call = fields["call"] ?? null;
-					callMs = 0;
-				}
-			},
-			onCrash: (reason) =>
-				fail(call === undefined ? `the checker did not start: ${reason}` : `The code has ended its check: ${reason}`),
-		});
-	}).finally(() => clearInterval(timer));
+export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
+	if ("reason" in submission) return failureReport(submission.file, submission.reason);
+	const failedRoutines: Routine[] = [];
+	let first: Report | undefined;
+	for (;;) {
+		const { report, stoppedIn } = await run({ submission, wantsHints: false, failedRoutines });
+		first ??= report;
+		if (stoppedIn === null) return { ...first, statuses: report.statuses };
+		const routine = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine;
+		if (routine === undefined || failedRoutines.includes(routine)) return report;
+		failedRoutines.push(routine);
+	}
+}
+
+/** The caller must end the worker unless it is reusable. Rejects with a GradingError. */
+export function supervise({ file, language }: Submission, { start, elapsedMs, onEnter }: Dependencies): Promise<Run> {
+	const { promise, resolve, reject } = Promise.withResolvers<Run>();
+	/** undefined until the student's code runs; null while its file is loaded. */
+	let call: unknown;
+	let callMs = 0;
+	let totalMs = 0;
+	const fail = (text: string): void => {
+		if (call === undefined) reject(new GradingError(text));
+		else resolve({ report: failureReport(file, text), stoppedIn: nameOf(call), isReusable: false });
+	};
+	const checkTime = (): void => {
+		const ms = elapsedMs();
+		callMs += ms;
+		totalMs += ms;
+		const limitMs = (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language];
+		if (call === undefined) {
+			if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
+		} else if (callMs > limitMs) fail(`${describeHang(call)} ${describeTimeLimit(limitMs)}`);
+		else if (totalMs > TOTAL_LIMIT_MS) fail(`The code is too slow: it was stopped after ${TOTAL_LIMIT_MS / 1_000} s.`);
+	};
+	const onMessage = (message: unknown): void => {
+		const { type, findings, hasTimedOut, isReusable, reason, call: next = null } = fieldsOf(message);
+		if (type === "findings") {
+			const stoppedIn = hasTimedOut === true ? nameOf(call) : null;
+			resolve({ report: parseReport(file, findings), stoppedIn, isReusable: isReusable === true });
+		} else if (type === "broken") fail(textOf(reason, 1_000));
+		else if (type === "calling") {
+			if (call === undefined) totalMs = 0;
+			if (call === undefined || nameOf(next) !== nameOf(call)) onEnter?.(nameOf(next));
+			call = next;
+			callMs = 0;
+		}
+	};
+	start({
+		onMessage,
+		onCrash: (reason) =>
+			fail(call === undefined ? `the checker did not start: ${reason}` : `The code has ended its check: ${reason}`),
+		onOutOfMemory: () => fail(OUT_OF_MEMORY),
+	});
+	const timer = setInterval(checkTime, POLL_INTERVAL_MS);
+	return promise.finally(() => clearInterval(timer));
+}
+
+function nameOf(call: unknown): string {
+	return textOf(fieldsOf(call)["name"]);
 }
 
 function describeHang(call: unknown): string {

@@ -3,21 +3,19 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { BONUS_COUNT, countHeld, formatReportsAsCsv, remarkOf, type Report } from "../../teaching/grading/report.ts";
-import {
-	MAX_SOURCE_BYTES,
-	readSubmissions,
-	type Submission,
-	type Unreadable,
-} from "../../teaching/grading/submissions.ts";
+import { describeClass } from "../../teaching/grading/students.ts";
 import { GradingError } from "../../teaching/grading/supervise.ts";
 import { plural } from "../common/format.ts";
 import { TableHead } from "../common/ui.tsx";
+import { readChosenFiles } from "./chosen-files.ts";
 import { gradeInSandbox } from "./sandbox.ts";
 import "./grading.css";
 
 interface Progress {
 	readonly reports: readonly Report[];
 	readonly total: number;
+	/** How many students were found, and what was assumed. */
+	readonly notes: readonly string[];
 	/** Why grading has stopped; "" if it has not. */
 	readonly error: string;
 }
@@ -32,10 +30,12 @@ export function Grading() {
 		const files = [...input.files!];
 		// The same folder can then be chosen again.
 		input.value = "";
-		const submissions = await readFiles(files);
+		const found = await readChosenFiles(files);
+		const { submissions } = found;
+		const notes = describeClass(found);
 		const reports: Report[] = [];
 		const show = (error = ""): void => {
-			if (run === latestRun.current) setProgress({ reports: [...reports], total: submissions.length, error });
+			if (run === latestRun.current) setProgress({ reports: [...reports], total: submissions.length, notes, error });
 		};
 		show(submissions.length === 0 ? "There are no files in this folder" : "");
 		try {
@@ -55,8 +55,9 @@ export function Grading() {
 			<a href="#exercise">Exercise</a>
 			<h1>Grade submissions</h1>
 			<p>
-				Choose a folder with one file or one folder for each student, in Python, TypeScript or JavaScript. Nothing is
-				uploaded. Each submission runs on its own, without access to your files or the network.
+				Choose the unpacked download of your learning platform, or a folder with one file or one folder for each
+				student, in Python, TypeScript or JavaScript. The browser leaves out folders that are completely empty. Nothing
+				is uploaded. Each submission runs on its own, without access to your files or the network.
 			</p>
 			<p class="wrap">
 				<label>
@@ -77,20 +78,7 @@ export function Grading() {
 	);
 }
 
-/** The names of the submissions begin with that of the chosen folder, as those of the command do. */
-async function readFiles(files: readonly File[]): Promise<(Submission | Unreadable)[]> {
-	const folder = /^[^/]*\//.exec(files[0]?.webkitRelativePath ?? "")?.[0] ?? "";
-	const byPath = new Map(files.map((file) => [file.webkitRelativePath.slice(folder.length) || file.name, file]));
-	const found = await readSubmissions([...byPath.keys()], async (path) => {
-		const file = byPath.get(path);
-		if (file === undefined) throw new Error("there is no such file");
-		if (file.size > MAX_SOURCE_BYTES) throw new Error(`it has more than ${MAX_SOURCE_BYTES / 1e6} MB`);
-		return new Uint8Array(await file.arrayBuffer());
-	});
-	return found.map((each) => ({ ...each, file: folder + each.file }));
-}
-
-function Results({ reports, total, error, isBusy }: Progress & { readonly isBusy: boolean }) {
+function Results({ reports, total, notes, error, isBusy }: Progress & { readonly isBusy: boolean }) {
 	const finished = reports.filter(({ statuses }) => isFinished(statuses)).length;
 	const isComplete = reports.length === total && total > 0;
 	// Half of a surrogate pair, which an error text may have, cannot be part of a URL.
@@ -115,6 +103,11 @@ function Results({ reports, total, error, isBusy }: Progress & { readonly isBusy
 					{error}.
 				</p>
 			)}
+			<ul class="notes">
+				{notes.map((note) => (
+					<li key={note}>{note}</li>
+				))}
+			</ul>
 			<table>
 				<TableHead names={["File", "Finished", "Rules", "Bonus", "Remark"]} />
 				<tbody>

@@ -1,7 +1,5 @@
 // What the exercise's worker (../exercise/worker.ts) does for the grading of files (sandbox.ts).
-import { createPython } from "../../teaching/exercise/load-code.ts";
-import { gradeSubmission, type WorkerMessage } from "../../teaching/grading/grade-submission.ts";
-import type { Submission } from "../../teaching/grading/submissions.ts";
+import { type Job, SubmissionChecker, type WorkerMessage } from "../../teaching/grading/grade-submission.ts";
 import type { PythonFiles } from "../exercise/python-files.ts";
 import { startPyodide, withSnapshot } from "../exercise/start-pyodide.ts";
 
@@ -9,7 +7,7 @@ export type SandboxCommand =
 	| { readonly type: "snapshot"; readonly python: PythonFiles }
 	| {
 			readonly type: "grade";
-			readonly submission: Submission;
+			readonly job: Job;
 			readonly python: PythonFiles | null;
 			/** For the WorkerMessages. */
 			readonly port: MessagePort;
@@ -21,16 +19,13 @@ export async function executeInSandbox(command: SandboxCommand): Promise<void> {
 	if (command.type === "snapshot") {
 		return postMessage(await withSnapshot(command.python).catch((error: unknown) => ({ reason: String(error) })));
 	}
-	const { submission, python, port } = command;
+	const { job, python, port } = command;
 	// Bound now, so that code which replaces the method does not get hold of the port.
 	const post: (message: WorkerMessage) => void = port.postMessage.bind(port);
 	if (await canFetch()) {
 		return post({ type: "broken", reason: "This browser does not keep submissions off the network" });
 	}
-	const startPython = async () => createPython(await startPyodide(python!));
-	await gradeSubmission({ submission, wantsHints: false }, { startPython, post }).catch((error: unknown) =>
-		post({ type: "broken", reason: String(error) }),
-	);
+	await new SubmissionChecker({ startInterpreter: () => startPyodide(python!), post }).check(job);
 }
 
 /** The policy forbids every URL. One in memory shows that it is in force, without any traffic. */

@@ -1,9 +1,10 @@
 // Grades other people's code in the browser. Each submission runs in a new Web Worker, which has no
 // access to files, to the page or to other submissions, and is terminated afterwards. A content
 // security policy keeps it off the network; the worker refuses to run the code without one.
-import { failureReport, type Report } from "../../teaching/grading/report.ts";
+import type { Job } from "../../teaching/grading/grade-submission.ts";
+import type { Report } from "../../teaching/grading/report.ts";
 import type { Submission, Unreadable } from "../../teaching/grading/submissions.ts";
-import { GradingError, supervise } from "../../teaching/grading/supervise.ts";
+import { GradingError, gradeWith, type Run, supervise } from "../../teaching/grading/supervise.ts";
 import { loadInterpreter, type PythonFiles } from "../exercise/python-files.ts";
 import type { Command } from "../exercise/worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
@@ -20,17 +21,17 @@ let locking: Promise<void> | undefined;
 let snapshot: Promise<PythonFiles> | undefined;
 
 /** Rejects with a GradingError if the browser cannot grade, or Python cannot be loaded. */
-export async function gradeInSandbox(submission: Submission | Unreadable): Promise<Report> {
-	if ("reason" in submission) return failureReport(submission.file, submission.reason);
-	await (locking ??= leaveNetwork());
-	const python = submission.language === "py" ? await (snapshot ??= makeSnapshot()) : null;
-	const report = await gradeInWorker(submission, python);
-	// A browser does not tell processor time, so a busy machine may make any code look endless once.
-	const seemsEndless = report.isError && /never (ends|finishes)/.test(report.title);
-	return seemsEndless ? gradeInWorker(submission, python) : report;
+export function gradeInSandbox(submission: Submission | Unreadable): Promise<Report> {
+	return gradeWith(submission, async (job) => {
+		await (locking ??= leaveNetwork());
+		const python = job.submission.language === "py" ? await (snapshot ??= makeSnapshot()) : null;
+		const run = await runInWorker(job, python);
+		// A browser does not tell processor time, so a busy machine may make any code look endless once.
+		return run.stoppedIn === null ? run : runInWorker(job, python);
+	});
 }
 
-async function gradeInWorker(submission: Submission, python: PythonFiles | null): Promise<Report> {
+async function runInWorker(job: Job, python: PythonFiles | null): Promise<Run> {
 	const worker = new InlineWorker();
 	// The student's code can post on the worker's own channel, but has no reference to this one.
 	const { port1, port2 } = new MessageChannel();
@@ -41,19 +42,18 @@ async function gradeInWorker(submission: Submission, python: PythonFiles | null)
 		return Math.min(readAt - before, MAX_COUNTED_GAP_MS);
 	};
 	try {
-		return await supervise(
-			submission,
-			({ onMessage, onCrash }) => {
+		return await supervise(job.submission, {
+			start: ({ onMessage, onCrash }) => {
 				port1.addEventListener("message", ({ data }) => onMessage(data));
 				port1.start();
 				worker.addEventListener("error", (event) => {
 					event.preventDefault();
 					onCrash(event.message || "the browser did not start a worker");
 				});
-				worker.postMessage({ type: "grade", submission, python, port: port2 } satisfies Command, [port2]);
+				worker.postMessage({ type: "grade", job, python, port: port2 } satisfies Command, [port2]);
 			},
 			elapsedMs,
-		);
+		});
 	} finally {
 		worker.terminate();
 		port1.close();

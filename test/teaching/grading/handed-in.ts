@@ -62,6 +62,58 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["Nina/", false, 0, "has no .py"],
 ];
 
+const MODULES = Array.from({ length: 60 }, (_, index) => `m${index}`);
+const EVICT =
+	'def evict_stale_peers():\n    STATE["peers"] = {p: t for p, t in STATE["peers"].items() if time.time() - t <= 10}';
+
+/** Submissions at or beyond a limit, each with how many rules and bonus rules hold, and its remark. */
+export const AT_THE_LIMITS: readonly (readonly [Files, number, number, RegExp])[] = [
+	[{ "a.js": "export default () => new Array(2 ** 31 - 1).fill(true);" }, 0, 0, /limit/],
+	[{ "b.js": `${JS}export function evict_stale_peers() { for (;;); }` }, 8, 1, /evict_stale_peers never ends.* 2 s/],
+	[
+		{ "c.py": `import time\n${PY}\n${EVICT}\ndef send_pings_to_everyone():\n    while True: pass` },
+		8,
+		3,
+		/never ends.* 1 s/,
+	],
+	[{ "d.py": `${PY}\ndef evict_stale_peers(): bytearray(2 ** 30)` }, 8, 1, /512 MiB/],
+	[{ "e.py": `table = bytearray(20_000_000)\n${PY}` }, 8, 1, /^$/],
+	[{ "f.py": `open("seen.txt", "w").close()\n${PY}` }, 8, 1, /^$/],
+	[{ "g.py": `import os\nassert not os.path.exists("seen.txt")\n${PY}` }, 8, 1, /^$/],
+	[
+		{
+			"h/respond.py": `import ${MODULES.join(", ")}\n${PY}`,
+			...Object.fromEntries(MODULES.map((name) => [`h/${name}.py`, ""])),
+		},
+		0,
+		0,
+		/limit of 50 files/,
+	],
+	[{ "i/respond.js": `import "./table.js";\n${JS}`, "i/table.js": "\n".repeat(1_000_001) }, 0, 0, /table\.js.* 1 MB/],
+	[{ [`${"j/".repeat(17)}respond.js`]: JS }, 0, 0, /limit of 16 folders/],
+	[
+		{
+			"k/respond.ts": 'export { default } from "./test/teaching/judge/solutions/respond.ts";',
+			"k/test/teaching/judge/solutions/respond.ts": TS,
+		},
+		0,
+		0,
+		/came with the repository/,
+	],
+	[{ "l.js": 'throw new Error("\\x1b[2J\\x9b");' }, 0, 0, /\?\[2J\?$/],
+	[{ "m.js": JS }, 8, 1, /^$/],
+];
+
+/** The same three columns of a CSV whose file names have no commas. */
+export function gradesIn(csv: string): [number, number, string][] {
+	const rows = csv
+		.trim()
+		.split("\r\n")
+		.slice(1)
+		.map((row) => row.split(","));
+	return rows.map((cells) => [Number(cells[2]), Number(cells[3]), cells.slice(16).join(",")]);
+}
+
 export function writeFolder(folder: string, files: Files): string {
 	for (const [path, content] of Object.entries(files)) {
 		mkdirSync(dirname(join(folder, path)), { recursive: true });

@@ -1,9 +1,13 @@
 // `gimps-node judge FILE...`, with files as students hand them in.
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../../end-to-end/test-bed.ts";
-import { EXPECTED, HANDED_IN, writeFolder } from "./handed-in.ts";
+import { seedsOf } from "../../simulation/seeds.ts";
+import { generateClass, prefixed } from "./classes.ts";
+import { AT_THE_LIMITS, EXPECTED, gradesIn, HANDED_IN, writeFolder } from "./handed-in.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -25,6 +29,65 @@ test("each submission of a folder gets its own verdict", { timeout: 300_000 }, a
 	}));
 	expect(JSON.parse(stdout)).toMatchObject({ passed: false, files: rows });
 	expect([code, stderr]).toEqual([1, expect.stringContaining("no sandbox")]);
+});
+
+test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
+	const folder = writeFolder(bed.folder(), {
+		"z.js": "for (const all = []; ; ) all.push(new Uint8Array(1e8).fill(1));",
+	});
+	for (const [files] of AT_THE_LIMITS) writeFolder(folder, files);
+	const { code, stdout } = await judge("--csv", folder);
+	const expected = AT_THE_LIMITS.map(([, rules, bonus, remark]) => [rules, bonus, expect.stringMatching(remark)]);
+	expect([code, gradesIn(stdout)]).toEqual([1, [...expected, [0, 0, expect.stringContaining("limit")]]]);
+});
+
+test("each student of a generated class has the grade of their own files alone", { timeout: 600_000 }, async () => {
+	const [together, alone] = [bed.folder(), bed.folder()];
+	const classes = seedsOf([2, 4, 8]).map((seed) => ({ seed, ...generateClass(seed) }));
+	const folders = classes.map(({ seed, files }) => writeFolder(join(together, `${seed}`), files));
+	const students = classes.flatMap(({ seed, students: all }) => all.map((student) => ({ seed, ...student })));
+	const mainFiles = students.map(({ seed, id, work }) => {
+		const files = prefixed(`${seed}/${id}/`, { ...work, "nothing.txt": "" });
+		return join(writeFolder(alone, files), Object.keys(files)[0]!);
+	});
+	const { stdout, stderr } = await judge("--json", ...folders, ...mainFiles);
+	const rows = (JSON.parse(stdout) as { files: { file: string; rules: object }[] }).files;
+	expect(stderr).toContain(`Found ${2 * students.length} students.`);
+	for (const [index, { seed, id }] of students.entries()) {
+		const own = rows.filter(
+			({ file }) => file.startsWith(`${together}/${seed}/`) && file.includes(id, together.length),
+		);
+		expect(
+			own.map(({ rules }) => rules),
+			`seed ${seed}, student ${id}`,
+		).toEqual([rows[students.length + index]!.rules]);
+	}
+});
+
+test("git takes a student's file, and no file of this repository counts as one", { timeout: 300_000 }, async () => {
+	const clone = bed.folder();
+	for (const part of [".gitignore", "bin", "docs", "src", "test", "vitest.config.ts"]) {
+		cpSync(new URL(`../../../${part}`, import.meta.url), join(clone, part), { recursive: true });
+	}
+	const grades = async () => gradesIn((await judge("--csv", clone)).stdout);
+	expect(await grades()).toEqual([[0, 0, expect.stringContaining("came with the repository")]]);
+
+	writeFolder(clone, { "respond.py": starterOf("respond.py"), "respond.js": solutionOf("js") });
+	const git = (...args: string[]): string => execFileSync("git", args, { cwd: clone, encoding: "utf8", stdio: "pipe" });
+	git("init");
+	expect(git("add", "-A", "--dry-run")).toMatch(/'respond\.js'[^]*'respond\.py'/);
+	expect(await grades()).toEqual([[8, 1, ""]]);
+});
+
+test("links and names that are not UTF-8 neither hide a student nor give credit", async ({ skip }) => {
+	skip(process.platform !== "linux", "only Linux has such names");
+	const folder = writeFolder(bed.folder(), { "ann/report.pdf": "", "bob/respond.js": solutionOf("js") });
+	symlinkSync("..", join(folder, "ann/up"));
+	symlinkSync("../bob", join(folder, "ann/work"));
+	const raw = (path: string): Buffer => Buffer.concat([Buffer.from(folder), Buffer.from(path, "latin1")]);
+	mkdirSync(raw("/M\u00FCller"));
+	writeFileSync(raw("/M\u00FCller/respond.js"), solutionOf("js"));
+	expect(gradesIn((await judge("--csv", folder)).stdout).map(([rules]) => rules)).toEqual([0, 8, 8]);
 });
 
 test("one file gets the rules and the advice, and the exit code says whether it is finished", async () => {

@@ -30,7 +30,10 @@ def use_folder(new):
 
 
 def write_folder(path, text):
-    """Creates a folder in memory. `text` is a JSON object with the content of each file by its path."""
+    """Creates a folder in memory. `text` is a JSON object with the content of each file by its path.
+    It becomes the current folder, so that the code does not see the files that other code has written."""
+    os.mkdir(path)
+    os.chdir(path)
     for name, content in json.loads(text).items():
         file = pathlib.Path(path, name)
         file.parent.mkdir(parents=True, exist_ok=True)

@@ -1,0 +1,102 @@
+// Grades submissions for the commands, one at a time, in a child process for each language
+// (grading-process.ts). A thread alone would not do: it cannot be stopped inside a built-in function,
+// and some failed allocations abort its whole process. Either costs only one submission's grade.
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { extname } from "node:path";
+import type { Language } from "../exercise/languages.ts";
+import type { Job } from "./grade-submission.ts";
+import type { ProcessMessage } from "./grading-process.ts";
+import { OUT_OF_MEMORY } from "./limits.ts";
+import { failureReport, type Report } from "./report.ts";
+import type { Submission, Unreadable } from "./submissions.ts";
+import { GradingError, gradeWith, type Run } from "./supervise.ts";
+
+const MAIN = new URL(`./grading-process${extname(import.meta.url)}`, import.meta.url);
+/** What V8 prints before it aborts for lack of memory. */
+const FAILED_ALLOCATION = /out of memory|invalid (\w+ )?(size|length)/i;
+
+export class Grader {
+	readonly #processes = new Map<Language, ChildProcess>();
+
+	/** One call at a time. Rejects with a GradingError. */
+	grade(submission: Submission | Unreadable): Promise<Report> {
+		return gradeWith(submission, (job) => this.#run(job));
+	}
+
+	/**
+	 * Hints come from experiments on changed copies of the code, which are slow and may hang. So they
+	 * get a run of their own, which cannot change the verdict.
+	 */
+	async withHints(submission: Submission | Unreadable, report: Report): Promise<Report> {
+		if ("reason" in submission || !Object.values(report.statuses).includes("fails")) return report;
+		const run = await this.#run({ submission, wantsHints: true, failedRoutines: [] });
+		return { ...report, hints: run.report.hints };
+	}
+
+	/** Ends the child processes. Without this call they end when this process does. */
+	async close(): Promise<void> {
+		await Promise.all([...this.#processes.values()].map(end));
+	}
+
+	async #run(job: Job): Promise<Run> {
+		const { language } = job.submission;
+		let child = this.#processes.get(language);
+		if (child?.connected !== true) {
+			child = fork(MAIN, { execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
+			this.#processes.set(language, child);
+		}
+		let run: Run | undefined;
+		try {
+			keepAlive(child, true);
+			run = await runIn(child, job);
+			return run;
+		} finally {
+			if (run?.isReusable === true) keepAlive(child, false);
+			else {
+				this.#processes.delete(language);
+				await end(child);
+			}
+		}
+	}
+}
+
+function runIn(child: ChildProcess, job: Job): Promise<Run> {
+	const { promise, resolve, reject } = Promise.withResolvers<Run>();
+	let running: string | undefined;
+	let isOutOfMemory = false;
+	const onOutput = (text: Buffer): void => void (isOutOfMemory ||= FAILED_ALLOCATION.test(String(text)));
+	const onMessage = (message: ProcessMessage): void => {
+		if (message.type === "entered") running = message.name;
+		else if (message.type === "done") resolve(message.run);
+		else if (message.type === "broken") reject(new GradingError(message.reason));
+	};
+	const onError = ({ message }: Error): void => reject(new GradingError(`the checker did not start: ${message}`));
+	const onClose = (code: number | null, signal: string | null): void => {
+		const ending = `its process ended with ${signal ?? `code ${code}`}`;
+		if (running === undefined) return onError(new Error(ending));
+		const title = isOutOfMemory ? OUT_OF_MEMORY : `The check was cut short: ${ending}.`;
+		resolve({ report: failureReport(job.submission.file, title), stoppedIn: running, isReusable: false });
+	};
+	child.stderr?.on("data", onOutput);
+	child.on("message", onMessage).on("error", onError).on("close", onClose);
+	// If the job cannot be sent, one of the events above says why.
+	child.send(job, () => {});
+	return promise.finally(() => {
+		child.stderr?.off("data", onOutput);
+		child.off("message", onMessage).off("error", onError).off("close", onClose);
+	});
+}
+
+/** An idle child must not keep this process from exiting. */
+function keepAlive(child: ChildProcess, isNeeded: boolean): void {
+	for (const handle of [child, child.channel, child.stderr]) {
+		if (isNeeded) process.ref(handle);
+		else process.unref(handle);
+	}
+}
+
+async function end(child: ChildProcess): Promise<void> {
+	child.ref();
+	if (child.kill("SIGKILL")) await once(child, "exit");
+}

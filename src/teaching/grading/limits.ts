@@ -1,0 +1,17 @@
+// What one submission may use. docs/course/lecturers.md states these limits, and the report on a
+// submission names the one that it has exceeded.
+
+/** For each file. The original's whole node.py has about a hundredth of this. */
+export const MAX_SOURCE_BYTES = 1_000_000;
+export const MAX_IMPORTED_FILES = 50;
+/** Levels below the chosen folder: enough for a clone inside a few unpacked archives. */
+export const MAX_DEPTH = 16;
+/** With this limit, grading fits into a machine or CI job with 2 GiB. */
+export const MAX_MEMORY_MIB = 512;
+
+export const TOO_LARGE = `it has more than ${MAX_SOURCE_BYTES / 1e6} MB`;
+export const OUT_OF_MEMORY = `The code needs more memory than the limit of ${MAX_MEMORY_MIB} MiB.`;
+
+export function describeTimeLimit(limitMs: number): string {
+	return `The time limit is ${limitMs / 1_000} s.`;
+}

@@ -1,0 +1,36 @@
+// Limits the memory of Python in a worker that grades. Pyodide has no option for that, but its heap
+// can grow only through WebAssembly.Memory.grow(), which is replaced here for the whole worker.
+import { MAX_MEMORY_MIB } from "./limits.ts";
+
+interface Memory {
+	readonly buffer: ArrayBuffer;
+	grow: (this: Memory, pages: number) => number;
+}
+declare const WebAssembly: { readonly Memory: { readonly prototype: Memory } };
+
+const MIB = 2 ** 20;
+const PAGE_BYTES = 2 ** 16;
+/** Emscripten asks for up to this much more than it needs. */
+const RESERVE_MIB = 96;
+/** Several times what the interpreter needs for an ordinary solution. */
+const LARGE_MIB = 100;
+
+export class PythonMemory {
+	/** The heap never shrinks, so a large one is not passed on to the next submission. */
+	isLarge = false;
+
+	constructor(onExceeded: () => void) {
+		const { prototype } = WebAssembly.Memory;
+		const { grow } = prototype;
+		const admit = (mib: number): void => {
+			this.isLarge ||= mib > LARGE_MIB;
+			if (mib <= MAX_MEMORY_MIB + RESERVE_MIB) return;
+			onExceeded();
+			throw new RangeError("out of memory");
+		};
+		prototype.grow = function (pages) {
+			admit((this.buffer.byteLength + pages * PAGE_BYTES) / MIB);
+			return grow.call(this, pages);
+		};
+	}
+}

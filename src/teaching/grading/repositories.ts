@@ -1,0 +1,45 @@
+// Recognizes a clone of this repository or of the original exercise, and the files that came with
+// it. It goes by paths, so that it works for every release, and without a .git folder.
+import { type Code, withoutComments } from "../exercise/languages.ts";
+
+/** All paths are relative to the clone's root. */
+export interface Repository {
+	/** A folder with any of these paths is a clone. */
+	readonly landmark: RegExp;
+	readonly cameWithIt: (path: string) => boolean;
+	/** A file that came with it, but which students may fill in. */
+	readonly skeleton: string;
+}
+
+const OUR_FILES = /^(archives|bin|coverage|dist|docs|src\/[^/]+|test)\/|^vitest\.config\.ts$/;
+const OUR_SOLUTIONS = /(^|\/)test\/(\w+\/)?judge\/solutions\//;
+const RESPOND_FILE = /\/respond\.\w+$/;
+/** Any other respond file is a student's, even in one of our folders. */
+const OUR_RESPOND_FILES = /^(archives|coverage|dist|test\/[^/]+)\/|^src\/protocol\/respond\.ts$/;
+
+export const REPOSITORIES: readonly Repository[] = [
+	{
+		landmark: /^(bin\/gimps-node\.js$|docs\/course\/starters\/|src\/teaching\/|test\/(\w+\/)?judge\/solutions\/)/,
+		cameWithIt: (path) => (RESPOND_FILE.test(path) ? OUR_RESPOND_FILES : OUR_FILES).test(path),
+		skeleton: "docs/course/starters/respond.ts",
+	},
+	{
+		landmark: /^backendy_stuff\//,
+		cameWithIt: (path) => /^(backendy_stuff|frontend)\//.test(path),
+		skeleton: "node.py",
+	},
+];
+
+const EMPTY_RESPOND = {
+	py: /^def respond\((?:[^()]|\([^()]*\))*\):\s*pass\s*(?:^\S|(?![^]))/m,
+	js: /\brespond\([^()]*\): Action\[\] \{\s*const actions: Action\[\] = \[\];\s*return actions;/,
+};
+
+/** Whether `respond` is still as one of the skeletons has it. */
+export function isSkeleton(source: Code): boolean {
+	return EMPTY_RESPOND[source.language].test(withoutComments(source));
+}
+
+export function isOurSolution(path: string): boolean {
+	return OUR_SOLUTIONS.test(path);
+}
