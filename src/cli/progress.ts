@@ -4,6 +4,7 @@ import { RemainingTime } from "../common/remaining-time.ts";
 import type { FactorProgress, StepProgress, TestProgress } from "../engine/engine.ts";
 import { duration, plural } from "./terminal/format.ts";
 import { canDraw } from "./terminal/style.ts";
+import { isBacklogged } from "../platform/output.ts";
 
 /**
  * For output that is not a terminal. The first line comes sooner, to show that the work has
@@ -41,6 +42,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 	function show(progress: Progress, extra: ExtraParts = () => []): void {
 		if ("iteration" in progress && progress.resumedAt > 0) logResumeOnce(progress);
 		if (canDraw({ isTerminal: stream.isTTY === true })) {
+			if (isBacklogged(stream)) return;
 			// Some terminals, such as serial lines, report a width of 0.
 			stream.write(CLEAR_LINE + cutAtComma(format(progress, extra), (stream.columns || 80) - 1));
 			isDrawn = true;

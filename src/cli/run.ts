@@ -8,7 +8,7 @@ import { EventBus } from "../reports/events.ts";
 import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../peer/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
-import { CommandError, exitOnOutputError, onStopSignal } from "../platform/shutdown.ts";
+import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { StorageError } from "../storage/types.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import { createPaint, chooseStyle } from "./terminal/style.ts";
@@ -50,12 +50,10 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 		import("../daemon/running-node.ts"),
 		import("../reports/log.ts"),
 	]);
-	// A node keeps running if nobody reads its log.
-	process.stdout.off("error", exitOnOutputError);
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const show = style === "json" ? undefined : createLogFormatter(createPaint(style === "coloured"));
 	const events = new EventBus(config.id ?? config.port);
-	const { end: closeLog, ...logLosses } = openLog(events, { level: config["log-level"], show });
+	const logLosses = openLog(events, { level: config["log-level"], show });
 
 	events.subscribe((name) => {
 		if (name === "left") onState("left");
@@ -80,8 +78,6 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 		if ((await node.stopped) === "gave-up") process.exitCode = 1;
 	} catch (error) {
 		throw new CommandError(explainStartError(error as Error, config), { cause: error });
-	} finally {
-		await closeLog();
 	}
 	process.exit();
 }

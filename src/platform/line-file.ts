@@ -4,7 +4,7 @@
 import { writeSync } from "node:fs";
 import { isSystemError } from "./file-error.ts";
 
-interface LineFileEvents {
+export interface LossEvents {
 	readonly onLost?: () => void;
 	/** Called when a line could be written again. lines: how many were dropped before it. */
 	readonly onRecovered: (lines: number) => void;
@@ -14,12 +14,12 @@ interface LineFileEvents {
  * Returns the function that writes a line, which must already end with its line break. file: a file
  * descriptor.
  */
-export function lineWriter(file: number, { onLost, onRecovered }: LineFileEvents): (line: string) => void {
+export function lineWriter(file: number, { onLost, onRecovered }: LossEvents): (line: string | Buffer) => void {
 	/** Whether the last line was written only in part, and so lacks its line break. */
 	let isTorn = false;
 	let lost = 0;
 	return (line) => {
-		const bytes = Buffer.from(isTorn ? `\n${line}` : line);
+		const bytes = Buffer.from(isTorn ? `\n${line.toString()}` : line);
 		let written = 0;
 		try {
 			while (written < bytes.length) written += writeSync(file, bytes, written);
@@ -34,12 +34,4 @@ export function lineWriter(file: number, { onLost, onRecovered }: LineFileEvents
 		lost = 0;
 		if (lines > 0) onRecovered(lines);
 	};
-}
-
-/**
- * Handles the errors of an output stream. If its reader has gone, as in `gimps-node | head`, the
- * program continues without it.
- */
-export function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
-	if (error.code !== "EPIPE" && error.code !== "ERR_STREAM_DESTROYED") throw error;
 }

@@ -1,9 +1,9 @@
 // The ways in which a command stops: with a one-line error (CommandError), on Ctrl-C or another
-// signal after saving its work, when its parent process exits, or when nobody reads its output any
-// more. Also keeps long-running commands alive under nohup and on a full disk.
-import { fstatSync, readFileSync } from "node:fs";
+// signal after saving its work, or when its parent process exits. Also keeps long-running commands
+// alive under nohup.
+import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
-import { lineWriter, ignoreClosedPipe } from "./line-file.ts";
+import { protectOutput, stopWaitingForReaders } from "./output.ts";
 import { processStat } from "./process-stat.ts";
 
 /**
@@ -37,8 +37,7 @@ export function installProcessHandlers(): void {
 		});
 		process.channel.unref();
 	}
-	process.stdout.on("error", exitOnOutputError);
-	surviveFullDisk(process.stderr, 2);
+	protectOutput();
 	if (survivesHangUp) process.on("SIGHUP", () => {});
 	// By default Node opens its debugger on SIGUSR1, and anyone who can connect to that can run code.
 	// The command `work` has its own handler.
@@ -50,8 +49,12 @@ export function installProcessHandlers(): void {
  * nohup, closing the terminal calls it too.
  */
 export function onStopSignal(handler: () => void): void {
-	for (const signal of ["SIGINT", "SIGTERM", "SIGBREAK"] as const) process.on(signal, handler);
-	if (!survivesHangUp) process.on("SIGHUP", handler);
+	const onSignal = (): void => {
+		stopWaitingForReaders();
+		handler();
+	};
+	for (const signal of ["SIGINT", "SIGTERM", "SIGBREAK"] as const) process.on(signal, onSignal);
+	if (!survivesHangUp) process.on("SIGHUP", onSignal);
 }
 
 /**
@@ -123,40 +126,4 @@ export async function untilInterrupted<T>(
 	} finally {
 		clearTimeout(messageTimer);
 	}
-}
-
-/**
- * The default handler for errors of stdout. It exits silently if the reader has gone, as in
- * `gimps-node status | head`.
- */
-export function exitOnOutputError(error: NodeJS.ErrnoException): void {
-	if (error.code === "EPIPE") process.exit();
-	process.stderr.write(`gimps-node: cannot write its output: ${error.message}\n`);
-	process.exit(1);
-}
-
-/**
- * Keeps the process running if nobody reads its output or the disk is full. For long-running
- * commands that also write to files.
- */
-export function ignoreOutputErrors(): void {
-	process.stdout.off("error", exitOnOutputError);
-	for (const stream of [process.stdout, process.stderr]) stream.on("error", ignoreClosedPipe);
-	surviveFullDisk(process.stdout, 1);
-}
-
-/**
- * If the stream is redirected to a file, makes it drop lines while the disk is full. Node's own
- * implementation would stop for good at the first error.
- */
-function surviveFullDisk(stream: NodeJS.WriteStream, descriptor: number): void {
-	const stats = attempt(() => fstatSync(descriptor), undefined);
-	if (stats === undefined || stats.isFIFO() || stats.isSocket() || stream.isTTY) return;
-	const onRecovered = (lines: number): void => writeLine(`the disk was full: ${lines} lines are missing here\n`);
-	const writeLine = lineWriter(descriptor, { onRecovered });
-	const write = (text: Buffer, _encoding: string, done: () => void): void => {
-		writeLine(text.toString());
-		done();
-	};
-	Object.assign(stream, { _write: write });
 }

@@ -19,7 +19,7 @@ async function droppedLines(node: RunningNode): Promise<number> {
 }
 
 test("lines of an unread log are dropped and counted, and the node can be stopped", async () => {
-	const node = await bed.node(["--log-level", "debug"]);
+	const node = await bed.node(["--log-level", "debug", "--stale-after", "600"]);
 	const peer = connect(node.port, "127.0.0.1").on("error", () => {});
 	const noise = { id: 1, isOn: true };
 	const sendPings = (): void => {
@@ -40,6 +40,8 @@ test("lines of an unread log are dropped and counted, and the node can be stoppe
 	// This lets a slow reader catch up.
 	noise.isOn = false;
 	node.child.stdout!.resume();
+	// Parsing megabytes of the log at every look would make the reader slower still.
+	await until("the loss is reported", () => node.stdout.includes("lines lost"));
 	const { lines } = await node.logged("lines lost");
 	expect(Number(lines)).toBeGreaterThan(0);
 	node.child.stdout!.pause();

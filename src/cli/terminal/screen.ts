@@ -3,6 +3,7 @@
 import ansiEscapes from "ansi-escapes";
 import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
+import { isBacklogged } from "../../platform/output.ts";
 
 export interface Size {
 	readonly columns: number;
@@ -53,6 +54,8 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 	// The screen is closed before Node prints an uncaught error, which would otherwise disappear
 	// together with the alternate screen.
 	process.on("SIGCONT", redraw).on("exit", close).on("uncaughtExceptionMonitor", close);
+	// A terminal that is gone cannot be read, or be given its old mode back.
+	stdin.on("error", () => {});
 	// In raw mode the terminal does not echo typed characters over the output.
 	if (stdin.isTTY) stdin.setRawMode(true).on("data", onInput).unref();
 	return {
@@ -60,9 +63,9 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 			const { columns, rows } = stdout;
 			return columns > 0 && rows > 0 ? { columns, rows } : DEFAULT_SIZE;
 		},
-		/** The lines must fit the size. */
+		/** The lines must fit the size. They are skipped while the terminal is busy with earlier ones. */
 		draw: (lines: readonly string[]): void => {
-			if (!isOpen) return;
+			if (!isOpen || isBacklogged(stdout)) return;
 			const changed = Array.from({ length: Math.max(lines.length, drawn.length) }, (_, row) => row)
 				.filter((row) => lines[row] !== drawn[row])
 				.map((row) => `${ansiEscapes.cursorTo(0, row)}${ansiEscapes.eraseLine}${lines[row] ?? ""}`);

@@ -14,6 +14,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Address } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
 import { CommandError, onStopSignal } from "../../platform/shutdown.ts";
+import { ignoreOutputErrors } from "../../platform/output.ts";
 import { waitForExit } from "../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import { readLines, sendMessage } from "./lines.ts";
@@ -70,6 +71,7 @@ export async function attendClass(options: StudentOptions): Promise<void> {
 		throw new CommandError(`no class answers at ${address} (${message}): ${CHECK_COMMAND}, and the network connection`);
 	});
 	const student = new Student(options);
+	ignoreOutputErrors();
 	onStopSignal(() => void student.exit());
 	const keys = studentKeys(name, options.dataFolder);
 	while (socket !== null) {
