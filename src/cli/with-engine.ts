@@ -1,7 +1,7 @@
 // Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The
 // engine saves its state when the user presses Ctrl-C. Unless the task needs no lock, the data
 // folder is locked while the engine runs, so that two processes never use the same save file. If
-// another host takes the folder over, the task is aborted.
+// the folder is lost, the task is aborted.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
@@ -51,8 +51,11 @@ async function lockDataDir(options: TaskOptions, onLost: (error: StorageError) =
 	const { dataDir, folderOption = "--data-dir", protects, onLog } = options;
 	const onWait = (holder: string, seconds: number): void =>
 		onLog?.(`${holder} has locked ${dataDir}, but shows no sign of life: taking the folder over in ${seconds} s`);
+	const onAway = (seconds: number): void =>
+		onLog?.(`${dataDir} is out of reach: writes are held, and the work ends unless it is back in ${seconds} s`);
+	const onBack = (): void => onLog?.(`${dataDir} can be reached again`);
 	try {
-		return await lockFolder(dataDir, { protects, onWait, onLost });
+		return await lockFolder(dataDir, { protects, onWait, onAway, onBack, onLost });
 	} catch (error) {
 		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
 		throw new CommandError(`${error.message}: stop that process first, or give another folder with ${folderOption}`);

@@ -7,6 +7,7 @@ import { hasMarker, setMarker } from "./markers.ts";
 import { type MachineProbes, machineProbes } from "../platform/machine-probes.ts";
 import { slurmJob } from "../platform/slurm.ts";
 import { watchFolder } from "../platform/watch-folder.ts";
+import { isOutOfReach } from "../platform/write-fence.ts";
 
 /** How often the options for pauses are checked, if any is given. */
 const CHECK_INTERVAL_MS = 10_000;
@@ -55,7 +56,8 @@ export function createPauses(
 	let stopWatching: (() => void) | undefined;
 	/** The user's wish, if the disk refuses to store it or it must end with this process. */
 	let unstoredWish: boolean | undefined;
-	const isPauseWanted = (): boolean => unstoredWish ?? hasMarker(dataDir, "paused");
+	const isPauseWanted = (): boolean =>
+		unstoredWish ?? (hasMarker(dataDir, "paused") || (isUserPause && isOutOfReach(dataDir)));
 	/** Returns the reason if the wish will not outlast this process. */
 	const storeWish = (isPause: boolean): string | undefined => {
 		const refusal = setMarker(dataDir, "paused", isPause);

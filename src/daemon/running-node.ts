@@ -1,10 +1,11 @@
 // Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it
-// again with a new key if the old one can no longer sign, and stops it on request, at the end of
-// its range, or when another host has taken its folder over.
+// again if its key can no longer sign or its disk was mounted again, and stops it on request, at
+// the end of its range, or when it has lost its folder.
 import type { NodeConfig } from "../config/options.ts";
 import type { NodeState } from "../state/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
+import { nodeFolder } from "./create-node.ts";
 import { alertOnPrimes } from "../hunting/prime-alert.ts";
 import { RecentEvents } from "../reports/recent-events.ts";
 import type { LeaseOptions } from "../storage/folder-lease.ts";
@@ -49,9 +50,15 @@ export function runNode(
 	const recent = new RecentEvents(dependencies.events);
 	const { emit } = dependencies.events;
 	let loss: Error | undefined;
+	let remount = Promise.withResolvers<void>();
 	const lease: LeaseOptions = {
 		signal: stopping.signal,
 		onWait: (holder, seconds) => emit("folder-locked", { holder, seconds_to_go: seconds }),
+		onAway: (seconds) => emit("folder-away", { folder: nodeFolder(config), seconds_to_go: seconds }),
+		onBack: (isRemounted) => {
+			emit("folder-back", { folder: nodeFolder(config) });
+			if (isRemounted) remount.resolve();
+		},
 		onLost: (error) => {
 			loss = error;
 			emit("folder-lost", { reason: error.message });
@@ -77,9 +84,10 @@ export function runNode(
 				void daemon.gaveUp().then(() => stop("gave-up"));
 			}
 			void daemon.left().then(() => stop("requested"));
-			const reason = await Promise.race([stopRequested, daemon.keySpent()]);
+			const reason = await Promise.race([stopRequested, daemon.keySpent(), remount.promise]);
 			await daemon.stop();
 			if (reason !== undefined) return reason;
+			remount = Promise.withResolvers();
 			await (starting = start());
 		}
 	};

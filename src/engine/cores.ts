@@ -2,7 +2,6 @@
 // for each test. Separate tests usually get the most done. But a test on more threads ends sooner,
 // needs less disk, and is less often lost when its owner quits. So long tests get as many threads
 // as cost little speed, which is measured once and stored in cores.json.
-import { mkdir } from "node:fs/promises";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -10,6 +9,7 @@ import { readIfPresent, writeAtomically } from "../platform/atomic-file.ts";
 import { explainIfRefused } from "../platform/file-error.ts";
 import { physicalCores } from "../platform/physical-cores.ts";
 import { freeDiskBytes, memoryBytes } from "../platform/resources.ts";
+import { ensureFolder } from "../platform/retrying-files.ts";
 import { createEngine } from "./create-engine.ts";
 import { EngineError, type EngineOptions } from "./engine.ts";
 import { isPrime, MAX_TRANSFORM_EXPONENT } from "./limits.ts";
@@ -74,7 +74,7 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 		const reason = byMemory < cores ? "the memory allows no more" : whyNoThreads;
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
 	}
-	await mkdir(dataDir, { recursive: true });
+	ensureFolder(dataDir);
 	const power = powerWithin(exponent, proof.power ?? defaultPower(exponent), proof.diskGib * 2 ** 30);
 	const byDisk = await testsThatFit(dataDir, exponent, power, freeBytesOf);
 	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk));

@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { isDiskFull } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
+import { retryAfterOutage } from "../platform/write-fence.ts";
 import type { FolderOptions } from "./worktodo-file.ts";
 
 /** Enough for many results, and for a new copy of a list with a few hundred assignments. */
@@ -29,13 +30,13 @@ export function createDiskReserve({ folder, dataDir, signal, log }: FolderOption
 			}
 		},
 		/**
-		 * Repeats the action until it no longer fails for lack of space, or the signal is aborted.
-		 * onWait is called before each wait.
+		 * Repeats the action until it no longer fails for lack of space or of the disk itself, or the
+		 * signal is aborted. onWait is called before each wait for space.
 		 */
 		retryWhileFull: async <T>(action: () => T | Promise<T>, onWait?: () => void): Promise<T> => {
 			for (;;) {
 				try {
-					const result = await action();
+					const result = await retryAfterOutage(folder, signal, action);
 					isFull = false;
 					return result;
 				} catch (error) {

@@ -2,10 +2,11 @@
 // results.json.txt, and files in proof/. It adds only results that the folder does not have yet, so
 // an export can be repeated at any time, and nothing is uploaded twice.
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { createReadStream, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
+import { ensureFolder } from "../platform/retrying-files.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import { type ByteString, fromByteString, toByteString } from "./byte-string.ts";
 import { withFileLock } from "./file-lock.ts";
@@ -106,7 +107,7 @@ export class ExportFolder {
 	}
 
 	#withLock(action: () => Promise<void>): Promise<void> {
-		mkdirSync(this.path, { recursive: true });
+		ensureFolder(this.path);
 		return withFileLock(this.#file, { log: this.#log }, action);
 	}
 

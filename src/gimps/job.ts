@@ -25,6 +25,7 @@ import {
 	type GimpsResultOptions,
 } from "./result.ts";
 import type { RecordOptions, WorkFolder } from "./work-folder.ts";
+import { checkFences } from "../platform/write-fence.ts";
 
 /**
  * If a line asks for P-1 although no bounds would pay off, GIMPS's server still expects a result.
@@ -104,7 +105,9 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	const hasSaveFile = (): boolean => job.engine.resumableKinds(exponent).includes(kind);
 	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind);
 	// A test that has begun is resumed without a search for factors.
-	if (!hasSaveFile() && (await findFactor(job, assignment))) return;
+	const isBegun = hasSaveFile();
+	checkFences(job.folder.path);
+	if (!isBegun && (await findFactor(job, assignment))) return;
 	const result = await test(job, assignment, { confirm: false });
 	const isUnconfirmed = "isUnconfirmed" in result;
 	await record(job, gimpsResult(result, job.credit), { isUnconfirmed });

@@ -16,6 +16,7 @@ import { EngineError, type TestKind } from "../engine/engine.ts";
 import { importUnfinishedTest, logUnsupportedWork } from "../engine/prime95-import.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { rmSync } from "../platform/retrying-files.ts";
+import { checkFences } from "../platform/write-fence.ts";
 import { type Assignment, formatLine, serverId, type TestAssignment } from "./assignment.ts";
 import { type ByteString, fromByteString, toByteString } from "./byte-string.ts";
 import { createDiskReserve } from "./disk-reserve.ts";
@@ -261,6 +262,8 @@ export class WorkFolder {
 		//    which must not resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
 		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
+		// An absent disk would have seemed to have no such files.
+		checkFences(this.path);
 		this.#pendingRecordings.delete(recording);
 		// If this fails, the next process replays the recording, and finds that it is complete.
 		attempt(() => this.#saveRecordings(), undefined);

@@ -12,6 +12,7 @@ import type { Assignment } from "./assignment.ts";
 import { type EngineRequest, type JobDependencies, nameOf, runJob } from "./job.ts";
 import type { GimpsResult } from "./result.ts";
 import { type WaitingLines, WorkQueue } from "./work-queue.ts";
+import { isOutage } from "../platform/write-fence.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -167,8 +168,8 @@ export class Workers {
 			});
 			if (assignment.type === "test") this.#lines.begun.delete(assignment.exponent);
 		} catch (error) {
-			// A preempted line is still in the file, and is taken again later.
-			if (error === preempt.signal.reason) {
+			// In both cases the line is still in the file, and is taken again later.
+			if (error === preempt.signal.reason || isOutage(error, this.#options.folder.path)) {
 				this.#lines.begun.add(assignment.exponent);
 				this.#freedJobNumbers.push(number);
 				return;

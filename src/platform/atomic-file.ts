@@ -2,10 +2,11 @@
 // one, never a part. The new content goes to a temporary file, which is normally synced to the
 // disk, and then renamed over the old one.
 import { chmodSync, chownSync, type Stats } from "node:fs";
-import { type FileHandle, mkdir } from "node:fs/promises";
+import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isSystemError } from "./file-error.ts";
 import {
+	ensureFolder,
 	isUnsyncable,
 	open,
 	readFile,
@@ -36,7 +37,7 @@ export async function writeAtomically(
 	backupPath?: string,
 ): Promise<void> {
 	const folder = dirname(path);
-	await mkdir(folder, { recursive: true });
+	ensureFolder(folder);
 	const temporary = `${path}.${process.pid}.tmp`;
 	const file = await open(temporary, "w");
 	try {

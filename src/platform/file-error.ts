@@ -4,6 +4,7 @@ import { existsSync, readlinkSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { FenceError } from "./write-fence.ts";
 
 /** Whether the operating system caused the error, such as a full disk or a missing permission. */
 export function isSystemError(error: unknown): error is Error & { readonly code: string } {
@@ -43,7 +44,7 @@ function codeOf({ code, errno }: NodeJS.ErrnoException): string | undefined {
  */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
 	const { message } = error as Error;
-	if (path === undefined) return message;
+	if (path === undefined || error instanceof FenceError) return message;
 	const code = codeOf(error as Error);
 	return (
 		obstacleAt(path, isFolder) ??

@@ -1,10 +1,16 @@
-// Keeps a process from writing to a folder that another host has taken over. The folder's lease
-// (storage/folder-lease.ts) is a file with a random token of its holder. Before each write, the
-// functions of retrying-files.ts read that file, and fail if the token is gone. No clock is asked,
-// because none can be trusted to show that the process or its machine was suspended.
+// Keeps a process from writing to a folder unless it can see that the folder is still its own. The
+// folder's lease (storage/folder-lease.ts) is a file with a random token of its holder. Before each
+// write, the functions of retrying-files.ts read that file, and fail unless they find the token. No
+// clock is asked, because none can be trusted to show that the process or its machine was suspended.
+//
+// Another token means that another host has taken the folder, for good. A lease that cannot be read
+// means only that the folder is out of reach: its disk may come back.
 import { resolve, sep } from "node:path";
-import { isSystemError } from "./file-error.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../common/attempt.ts";
 import { readTextSync } from "./locked-files.ts";
+
+const LOOK_INTERVAL_MS = 500;
 
 /** Plain data, so that a child process can obey the fences of its parent. The paths are absolute. */
 export interface Fence {
@@ -14,12 +20,28 @@ export interface Fence {
 	readonly token: string;
 }
 
-/** By the path of the lease. Like a lock, a fence belongs to the whole process. */
-const fences = new Map<string, { readonly fence: Fence; readonly onLost: () => void }>();
+export type Tenure = "held" | "out-of-reach" | "taken";
 
-/** `onLost` is called whenever a write is refused. */
-export function addFence(fence: Fence, onLost: () => void = () => {}): void {
-	fences.set(fence.leaseFile, { fence, onLost });
+/** It has the fields of an error of the system, so that it is handled like any failure of the disk. */
+export class FenceError extends Error {
+	readonly code = "ESTALE";
+	readonly syscall = "write";
+	readonly path: string;
+	readonly isTemporary: boolean;
+
+	constructor(folder: string, tenure: Exclude<Tenure, "held">) {
+		super(`${folder} ${tenure === "taken" ? "no longer belongs to this process" : "is out of reach"}`);
+		this.path = folder;
+		this.isTemporary = tenure === "out-of-reach";
+	}
+}
+
+/** By the path of the lease. Like a lock, a fence belongs to the whole process. */
+const fences = new Map<string, { readonly fence: Fence; readonly look: () => Tenure }>();
+
+/** The holder of the lease passes its own `look`, to learn of a change as soon as a write does. */
+export function addFence(fence: Fence, look: () => Tenure = () => readTenure(fence)): void {
+	fences.set(fence.leaseFile, { fence, look });
 }
 
 export function removeFence(leaseFile: string): void {
@@ -32,22 +54,55 @@ export function fencesAround(path: string): Fence[] {
 	return Array.from(fences.values(), ({ fence }) => fence).filter(({ folder }) => inside.startsWith(folder + sep));
 }
 
-/** Throws a system error if the path is in a lost folder, or if the lease cannot be read. */
+export function readTenure({ leaseFile, token }: Fence): Tenure {
+	const text = attempt(() => readTextSync(leaseFile), "");
+	if (text === "") return "out-of-reach";
+	return text.includes(token) ? "held" : "taken";
+}
+
+/** Throws FenceError if the path must not be written now. */
 export function checkFences(path: string): void {
-	for (const fence of fencesAround(path)) {
-		if (hasToken(fence)) continue;
-		fences.get(fence.leaseFile)?.onLost();
-		const message = `${fence.folder} no longer belongs to this process`;
-		throw Object.assign(new Error(message), { code: "ESTALE", syscall: "write", path: fence.folder });
+	const refusal = refusalAt(path);
+	if (refusal !== undefined) throw refusal;
+}
+
+/** While this is true, a file that seems to be missing may well exist. */
+export function isOutOfReach(path: string): boolean {
+	return refusalAt(path)?.isTemporary === true;
+}
+
+/** Whether an operation in this folder has failed only because the folder was out of reach. */
+export function isOutage(error: unknown, folder: string): boolean {
+	return error instanceof FenceError ? error.isTemporary : isOutOfReach(folder);
+}
+
+/** Resolves when the folder is back, or lost. Rejects with the signal's reason if it has to wait. */
+export async function untilInReach(folder: string, signal?: AbortSignal): Promise<void> {
+	while (isOutOfReach(folder)) {
+		await sleep(LOOK_INTERVAL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
 	}
 }
 
-/** A missing lease is lost, too: another host may have taken the folder, and released it since. */
-export function hasToken({ leaseFile, token }: Fence): boolean {
-	try {
-		return readTextSync(leaseFile).includes(token);
-	} catch (error) {
-		if (isSystemError(error) && (error.code === "ENOENT" || error.code === "ENOTDIR")) return false;
-		throw error;
+/** Runs the action, and repeats it after each outage of the folder that has made it fail. */
+export async function retryAfterOutage<T>(
+	folder: string | null,
+	signal: AbortSignal | undefined,
+	action: () => T | Promise<T>,
+): Promise<T> {
+	for (;;) {
+		try {
+			return await action();
+		} catch (error) {
+			if (folder === null || !isOutage(error, folder)) throw error;
+			await untilInReach(folder, signal);
+		}
 	}
+}
+
+function refusalAt(path: string): FenceError | undefined {
+	for (const { folder, leaseFile } of fencesAround(path)) {
+		const tenure = fences.get(leaseFile)!.look();
+		if (tenure !== "held") return new FenceError(folder, tenure);
+	}
+	return undefined;
 }

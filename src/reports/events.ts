@@ -52,6 +52,9 @@ interface DaemonEvents {
 	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };
 	/** Another host has taken the node's folder over. The node stops next. */
 	readonly "folder-lost": { readonly reason: string };
+	/** The folder cannot be read. The node writes nothing meanwhile, and stops after this time. */
+	readonly "folder-away": { readonly folder: string; readonly seconds_to_go: number };
+	readonly "folder-back": { readonly folder: string };
 	readonly "tests-left-behind": Hint & { readonly folder: string };
 	/** `peer` is the id of the key's node, if it is known. */
 	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };

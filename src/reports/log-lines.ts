@@ -165,6 +165,7 @@ export const LOG_LINES = {
 			isRateLimited: true,
 			sentence: "published {results} results of its former key {key} again",
 		},
+		"folder-back": { tone: "news", sentence: "can reach {folder} again" },
 		"keeping-recovered": { text: "keeping again", tone: "news", sentence: "can write to its database again" },
 		"table-reached": { tone: "peer", sentence: "searches for nodes of the network {join}" },
 		relaying: { tone: "peer", sentence: "relays messages between nodes that cannot connect to each other: {hint}" },
@@ -195,6 +196,10 @@ export const LOG_LINES = {
 		"table-missed": {
 			text: "table unreachable",
 			sentence: "finds no other nodes, because no DHT bootstrap node answers",
+		},
+		"folder-away": {
+			text: "folder out of reach",
+			sentence: "cannot reach {folder}: it holds its writes, and stops unless the folder is back in {seconds_to_go}",
 		},
 		"folder-locked": {
 			sentence: "takes its folder over in {seconds_to_go}, unless {holder} shows a sign of life",

@@ -2,17 +2,17 @@
 // lock is SQLite's lock on an empty database. The operating system releases it when the process ends,
 // even after a crash, and a second attempt in the same process fails too. Other hosts are kept out
 // by a lease (folder-lease.ts).
-import { accessSync, constants, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { accessSync, constants, existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
-import { type Lease, type LeaseOptions, takeLease } from "./folder-lease.ts";
+import { forgetLostLease, type Lease, type LeaseOptions, takeLease } from "./folder-lease.ts";
 import { StorageError } from "./types.ts";
 import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./sqlite.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
-import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
+import { ensureFolder, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
 /** isLocked() takes the lock for an instant, which must not make a start fail. */
 const LOCK_WAIT_MS = 250;
@@ -24,7 +24,7 @@ const PROBE_WAIT_MS = 10;
  */
 export function makeFolder(folder: string, description = "the data folder"): void {
 	try {
-		mkdirSync(folder, { recursive: true });
+		ensureFolder(folder);
 		accessSync(folder, constants.W_OK | constants.X_OK);
 	} catch (error) {
 		throw new StorageError("unusable", `cannot use ${description}: ${explainFileError(error, folder, true)}`);
@@ -39,6 +39,7 @@ export type FolderLock = Lease;
  * another process uses it.
  */
 export async function lockFolder(folder: string, options: LeaseOptions = {}): Promise<FolderLock> {
+	forgetLostLease(folder);
 	makeFolder(folder);
 	const pidFile = join(folder, "lock.pid");
 	let database: DatabaseSync | undefined;

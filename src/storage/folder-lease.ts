@@ -7,8 +7,9 @@
 //   monotonic clock, so the clocks need not agree.
 // - The old holder may only have been suspended. It reads the file before each write
 //   (platform/write-fence.ts), and so finds out in time.
+// - A holder that cannot read the file writes nothing, and keeps looking: the disk may come back.
 import { randomUUID } from "node:crypto";
-import { closeSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -18,7 +19,7 @@ import { isSystemError } from "../platform/file-error.ts";
 import { isOnLocalDisk } from "../platform/local-disk.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 import { renameSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
-import { addFence, type Fence, hasToken, removeFence } from "../platform/write-fence.ts";
+import { addFence, type Fence, fencesAround, readTenure, removeFence, type Tenure } from "../platform/write-fence.ts";
 import { StorageError } from "./types.ts";
 
 export const HEARTBEAT_MS = 5_000;
@@ -31,6 +32,10 @@ const LEASE_MS = 30_000;
  * once only the last one stays (Fischer's algorithm), and a write of the old holder can end meanwhile.
  */
 const SETTLE_MS = 2_000;
+/** How long a holder waits for a folder that is out of reach. A file server can restart meanwhile. */
+const OUTAGE_MS = 600_000;
+/** The same if the disk is there, and shows that the folder or the lease was deleted. */
+const DELETION_MS = 20_000;
 const WATCH_INTERVAL_MS = 250;
 /** A heartbeat overwrites the file in place, which needs no free space if its length stays the same. */
 const FILE_LENGTH = 512;
@@ -61,6 +66,10 @@ export interface LeaseOptions {
 	readonly signal?: AbortSignal | undefined;
 	/** Called once if the holder is silent, with the seconds until its folder is taken over. */
 	readonly onWait?: ((holder: string, seconds: number) => void) | undefined;
+	/** Called when the folder goes out of reach, with the seconds until it counts as lost. */
+	readonly onAway?: ((seconds: number) => void) | undefined;
+	/** Called when it is back. If its disk was mounted again, files that were open are useless now. */
+	readonly onBack?: ((isRemounted: boolean) => void) | undefined;
 	/** Called once. From then on, every write to the folder fails. */
 	readonly onLost?: ((error: StorageError) => void) | undefined;
 }
@@ -109,11 +118,20 @@ export async function takeLease(folder: string, options: LeaseOptions): Promise<
 	}
 }
 
-/** The holder of the lease, if the system's lock cannot tell whether it still runs. It may have crashed. */
+/** Lets this process start again in a folder that it has lost. */
+export function forgetLostLease(folder: string): void {
+	const fence = fencesAround(folder).find(({ leaseFile }) => leaseFile === leaseFileIn(folder));
+	if (fence !== undefined && readTenure(fence) !== "held") removeFence(fence.leaseFile);
+}
+
+/** The holder of the lease, if it is on another host or in another container. It may have crashed. */
 export function remoteHolder(folder: string): Holder | undefined {
 	return attempt(() => {
 		const holder = parse(readLease(folder));
-		return holder !== undefined && isBeyondLock(holder, placeOf(folder)) ? holder : undefined;
+		if (holder === undefined) return undefined;
+		const here = placeOf(folder);
+		const hasOtherName = holder.host !== here.host && holder.folderInode === here.folderInode;
+		return hasOtherName || isBeyondLock(holder, here) ? holder : undefined;
 	}, undefined);
 }
 
@@ -133,7 +151,9 @@ function isBeyondLock(holder: Place, here: Place): boolean {
 	const isSameMount = holder.boot === here.boot && holder.device === here.device;
 	if (!isLocalDisk && !isSameMount) return true;
 	const isCopy = holder.folderInode !== here.folderInode;
-	return !isCopy && (holder.host !== here.host || holder.lockInode !== here.lockInode);
+	// A local disk has one kernel, whose lock all containers obey, whatever their host names are.
+	const isOtherHost = !isLocalDisk && holder.host !== here.host;
+	return !isCopy && (isOtherHost || holder.lockInode !== here.lockInode);
 }
 
 function placeOf(folder: string): Place {
@@ -161,43 +181,88 @@ async function watchLease(folder: string, text: string, forMs: number, signal?: 
 }
 
 /** Starts the heartbeat and the fence. Returns the function that releases the lease. */
-function hold(folder: string, self: Holder, { protects = folder, onLost }: LeaseOptions): () => void {
+function hold(folder: string, self: Holder, { protects = folder, onAway, onBack, onLost }: LeaseOptions): () => void {
 	const fence: Fence = { folder: resolve(protects), leaseFile: leaseFileIn(folder), token: self.token };
-	let isLost = false;
-	const lose = (): void => {
-		if (isLost) return;
-		isLost = true;
+	const opened = openFolder(folder);
+	let { device } = self;
+	let tenure: Tenure = "held";
+	let beats = 0;
+	/** Heartbeats are counted in place of time, so that a suspension does not use up the wait. */
+	let missedBeats = 0;
+
+	const lose = (cause: string): void => {
+		tenure = "taken";
 		clearInterval(timer);
-		const successor = attempt(() => parse(readLease(folder)), undefined);
-		const cause =
-			successor === undefined
-				? "was used by another host while this process was suspended, or its lock.lease was deleted"
-				: `was taken over by ${describe(successor)}, which saw no sign of life from this one`;
 		onLost?.(new StorageError("lost", `the data folder ${folder} ${cause}; nothing more was written to it`));
 	};
-	let beats = 0;
+	const patienceMs = (): number => (opened.showsDeletion() ? DELETION_MS : OUTAGE_MS);
+	const look = (): Tenure => {
+		const before = tenure;
+		if (before !== "taken") tenure = readTenure(fence);
+		if (tenure === before) return tenure;
+		missedBeats = 0;
+		if (tenure === "out-of-reach") onAway?.(patienceMs() / 1_000);
+		else if (tenure === "held") reportReturn();
+		else {
+			const successor = attempt(() => parse(readLease(folder)), undefined);
+			lose(`was taken over by ${describe(successor)}, which saw no sign of life from this one`);
+		}
+		return tenure;
+	};
+	const currentDevice = (): string => attempt(() => String(statSync(folder, { bigint: true }).dev), device);
+	const reportReturn = (): void => {
+		const before = device;
+		device = currentDevice();
+		onBack?.(device !== before);
+	};
 	const beat = (): void => {
-		// If the disk fails, another host may take the folder, which the fence then notices.
-		if (attempt(() => renew(fence.leaseFile, { ...self, beats: ++beats, time: Date.now() }), false)) return;
-		if (!attempt(() => hasToken(fence), true)) lose();
+		if (look() === "held") {
+			// A disk can be mounted again between two looks.
+			if (currentDevice() !== device) reportReturn();
+			// If this keeps failing, another host may take the folder, which the fence then notices.
+			attempt(() => renew(fence.leaseFile, { ...self, device, beats: ++beats, time: Date.now() }), undefined);
+		} else if (tenure === "out-of-reach" && missedBeats++ * HEARTBEAT_MS >= patienceMs()) {
+			lose(
+				opened.showsDeletion()
+					? "or its lock.lease was deleted"
+					: `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`,
+			);
+		}
 	};
 	const timer = setInterval(beat, HEARTBEAT_MS).unref();
-	addFence(fence, lose);
+	addFence(fence, look);
 	return () => {
 		clearInterval(timer);
+		const isHeld = look() === "held";
 		attempt(() => rmSync(fence.leaseFile, { force: true }), undefined);
-		// Work that was under way may still try to write, so a lost folder keeps its fence.
-		if (!isLost) removeFence(fence.leaseFile);
+		opened.close();
+		// Work that was under way may still try to write, so a folder that is lost or away keeps its fence.
+		tenure = "taken";
+		if (isHeld) removeFence(fence.leaseFile);
+	};
+}
+
+/** An open folder can still be examined when its path leads nowhere. Not every system can open one. */
+function openFolder(folder: string): { readonly showsDeletion: () => boolean; readonly close: () => void } {
+	const descriptor = attempt(() => openSync(folder, "r"), undefined);
+	if (descriptor === undefined) return { showsDeletion: () => false, close: () => {} };
+	const showsDeletion = (): boolean => {
+		const { nlink, dev, ino } = fstatSync(descriptor);
+		if (nlink === 0) return true;
+		const atPath = statSync(folder);
+		return atPath.dev === dev && atPath.ino === ino && readLease(folder) === undefined;
+	};
+	return {
+		showsDeletion: () => attempt(showsDeletion, false),
+		close: () => attempt(() => closeSync(descriptor), undefined),
 	};
 }
 
 /** Reads and writes through one descriptor, and so cannot overwrite a lease that has just replaced ours. */
-function renew(file: string, self: Holder): boolean {
+function renew(file: string, self: Holder): void {
 	const descriptor = openSync(file, "r+");
 	try {
-		if (!readFileSync(descriptor, "utf8").includes(self.token)) return false;
-		writeSync(descriptor, encode(self), 0);
-		return true;
+		if (readFileSync(descriptor, "utf8").includes(self.token)) writeSync(descriptor, encode(self), 0);
 	} finally {
 		// NFS sends a change to its server when the file is closed.
 		closeSync(descriptor);

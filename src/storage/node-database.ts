@@ -7,7 +7,7 @@ import { extname } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import { hasRoomForThread } from "../platform/thread-limit.ts";
-import { checkFences } from "../platform/write-fence.ts";
+import { checkFences, untilInReach } from "../platform/write-fence.ts";
 import { JournalSummaries, summarize } from "../search/journal-summaries.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
 import type { Want } from "../search/payloads.ts";
@@ -29,7 +29,7 @@ interface Server {
 	readonly thread: Worker | undefined;
 }
 
-interface OpenOptions extends Pick<LeaseOptions, "signal" | "onWait" | "onLost"> {
+interface OpenOptions extends Omit<LeaseOptions, "protects"> {
 	/** Created if it is missing. */
 	readonly folder: string;
 	/** Receives one line for the log if a damaged database was moved aside. */
@@ -105,6 +105,7 @@ export class NodeDatabase {
 	readonly #lock: FolderLock;
 	/** The requests that wait for a reply, oldest first. */
 	readonly #pending: PromiseWithResolvers<unknown>[] = [];
+	readonly #closeRequested = new AbortController();
 	#closing: Promise<void> | undefined;
 	/**
 	 * Once this is set, all further requests reject with it: the database is closed, or a bug has
@@ -135,10 +136,16 @@ export class NodeDatabase {
 	 * nothing was written; a later change may still succeed.
 	 */
 	async write(change: Change, { durable = true }: { readonly durable?: boolean } = {}): Promise<void> {
-		this.#assertNotLost();
-		await this.#request({ type: "write", change: { ...change, durable, batches: (change.batches ?? []).map(toRow) } });
+		this.#assertHeld();
+		const rows = { ...change, durable, batches: (change.batches ?? []).map(toRow) };
+		await this.#request({ type: "write", change: rows }).catch((error: unknown) => {
+			this.#assertHeld();
+			throw error;
+		});
 		// A change that was written during a takeover may be missing there, so it must not be announced.
-		this.#assertNotLost();
+		// Nor may it be written twice, so the answer waits until we know whose the folder is.
+		await untilInReach(this.#folder, this.#closeRequested.signal).catch(() => {});
+		this.#assertHeld();
 		this.summaries.delete(change.dropKeys ?? []);
 		for (const { batch } of change.batches ?? []) this.summaries.add(summarize(batch));
 	}
@@ -172,6 +179,7 @@ export class NodeDatabase {
 
 	/** Completes the pending writes and unlocks the folder. May be called repeatedly. */
 	close(): Promise<void> {
+		this.#closeRequested.abort();
 		this.#closing ??= this.#close().finally(() => shutDown(this.#server, this.#lock));
 		return this.#closing;
 	}
@@ -183,7 +191,7 @@ export class NodeDatabase {
 		await closed;
 	}
 
-	#assertNotLost(): void {
+	#assertHeld(): void {
 		try {
 			checkFences(this.#folder);
 		} catch (error) {

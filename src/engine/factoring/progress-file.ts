@@ -44,7 +44,7 @@ export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFi
 			if (refusal !== undefined) onWarning(`M${exponent}: cannot save: ${refusal}`, "save-failed");
 		},
 		async remove(): Promise<void> {
-			if (path !== undefined) await rm(path, { force: true });
+			if (path !== undefined) await explainIfRefused(rm(path, { force: true }));
 		},
 	};
 }

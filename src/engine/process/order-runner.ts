@@ -5,10 +5,11 @@
 //     most tasks:     waiting -> running
 //     a small test:   waiting -> running (search for factors) -> grouping -> running (with its group)
 import { trySetPriority } from "../../platform/priority.ts";
+import { FenceError, isOutOfReach, retryAfterOutage } from "../../platform/write-fence.ts";
 import { checksumOfResult } from "../checksums.ts";
 import { EngineError, NotAProofError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
-import { hasSave } from "../saves/saves.ts";
+import { hasSave, SHORT_TEST_SECONDS } from "../saves/saves.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import { ExponentTest, type TestContext } from "../task/exponent-test.ts";
 import type { Capabilities } from "./capabilities.ts";
@@ -86,7 +87,9 @@ export function createOrderRunner(
 		task.state = "running";
 		try {
 			abort.signal.throwIfAborted();
-			const result = await step(contextFor(task));
+			const result = await retryAfterOutage(dataDir, abort.signal, () =>
+				step({ ...contextFor(task), dataDir: folderFor(task) }),
+			);
 			if (result === undefined) return false;
 			finish(task, { type: "result", id, result });
 		} catch (error) {
@@ -96,6 +99,17 @@ export function createOrderRunner(
 			else throw error;
 		}
 		return true;
+	}
+
+	/**
+	 * Work must not start while its saves are out of reach, so this throws then. The exception is a
+	 * short test, which can do without them.
+	 */
+	function folderFor({ order }: Task): string | null {
+		if (dataDir === null || !isOutOfReach(dataDir)) return dataDir;
+		const needsNoFiles = order.type === "test" && order.proof === undefined;
+		if (needsNoFiles && costs.testSeconds(order.exponent) < SHORT_TEST_SECONDS) return null;
+		throw new FenceError(dataDir, "out-of-reach");
 	}
 
 	function contextFor({ id, abort }: Task): TestContext {

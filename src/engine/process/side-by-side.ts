@@ -48,7 +48,7 @@ export async function testGroup(
 		for (const test of isReliable ? run.activeTests() : []) {
 			const result = run.resultOf(test);
 			if (result.prime) continue;
-			await test.store?.remove();
+			await explainIfRefused(test.store?.remove());
 			finish(test.task, { type: "result", id: test.task.id, result });
 		}
 	} catch (error) {

@@ -13,10 +13,10 @@
 // At record size this takes half an hour or more, so it can be stopped and resumed. The file itself
 // keeps the finished middles, and a save beside it the brackets of the one in the making.
 import { constants } from "node:fs";
-import { type FileHandle, mkdir } from "node:fs/promises";
+import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { sync } from "../../platform/atomic-file.ts";
-import { open, rm } from "../../platform/retrying-files.ts";
+import { ensureFolder, open, rm } from "../../platform/retrying-files.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { plainBytes, type StageContext, StageSave } from "../saves/stage-save.ts";
 import type { Squarer } from "../squaring/squarer.ts";
@@ -45,7 +45,7 @@ export async function buildProof(path: string, source: ProofSource, context: Sta
 	const header = Buffer.from(encodeHeader(power, `M${squarer.exponent}`));
 	const length = Math.ceil(squarer.exponent / 8);
 	const save = new StageSave(savePathOf(path), plainBytes(squarer.exponent), context);
-	await mkdir(dirname(path), { recursive: true });
+	ensureFolder(dirname(path));
 	await using file = await open(path, constants.O_RDWR | constants.O_CREAT);
 	if (!header.equals(await readAt(file, 0, header.length))) {
 		await file.truncate(0);

@@ -7,7 +7,7 @@
 // result until residue-audit.ts has found the error. Nor has it one if the proof's check stays
 // inconclusive.
 import { existsSync } from "node:fs";
-import { copyFile, mkdir } from "node:fs/promises";
+import { copyFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { DamagedStateError } from "../checksums.ts";
@@ -25,7 +25,8 @@ import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.t
 import { sync, syncFolder } from "../../platform/atomic-file.ts";
 import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { freeDiskBytes } from "../../platform/resources.ts";
-import { open, rename } from "../../platform/retrying-files.ts";
+import { ensureFolder, open, rename } from "../../platform/retrying-files.ts";
+import { checkFences, retryAfterOutage } from "../../platform/write-fence.ts";
 import type { Save } from "../saves/save-file.ts";
 import type { SaveStore } from "../saves/saves.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
@@ -136,7 +137,7 @@ export class Prover {
 		for (;;) {
 			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
-				return await this.#proveOnce(claim, isLastTry);
+				return await retryAfterOutage(this.#context.dataDir, signal, () => this.#proveOnce(claim, isLastTry));
 			} catch (error) {
 				if (error instanceof FailedProofError) return { failure: error.message };
 				if (signal.aborted || !(isSystemError(error) || error instanceof EngineError)) throw error;
@@ -217,7 +218,7 @@ export class Prover {
 			return bytes;
 		};
 		// If the target's folder cannot be made, the log says so before the long work on the proof.
-		await mkdir(dirname(this.#pathFor(power)), { recursive: true });
+		ensureFolder(dirname(this.#pathFor(power)));
 		// After errors, the proof is built with a longer Fourier transform where possible.
 		const squarer =
 			result.errors > 0
@@ -273,6 +274,7 @@ export class Prover {
 		const files = Array.from({ length: MAX_PROOF_POWER }, (_, i) => this.#pathFor(MAX_PROOF_POWER - i));
 		const existing = files.find((path) => existsSync(path));
 		if (existing === undefined) {
+			checkFences(this.#folder);
 			return this.#isLossLogged ? undefined : this.#log("too few residues are left: no proof");
 		}
 		const verdict = await verifyProof(existing, this.#context);

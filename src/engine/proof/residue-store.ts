@@ -7,16 +7,19 @@
 // enough, the power is lowered: the points of a lower power are every second one, so half of the
 // files are freed.
 import { hash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { readIfPresent, sync } from "../../platform/atomic-file.ts";
 import { attempt } from "../../common/attempt.ts";
 import type { OnWarning } from "../engine.ts";
 import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
-import { open, renameSync, rm, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { ensureFolder, open, renameSync, rm, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { checkFences, isOutage } from "../../platform/write-fence.ts";
 
 /** How many residues may wait in memory. Each has up to 35 MB. */
 const MAX_PENDING = 8;
+/** A lower power does not bring an absent disk back, so smaller residues may then use as much memory. */
+const MAX_PENDING_BYTES = MAX_PENDING * 35e6;
 
 interface ResidueStoreOptions {
 	readonly folder: string;
@@ -48,6 +51,8 @@ export class ResidueStore {
 		let { power } = options;
 		const isMissing = (point: number): boolean => point <= options.resumedAt && !existsSync(this.#path(point));
 		while (power > 0 && proofPoints(options.exponent, power).some(isMissing)) power--;
+		// On an absent disk, all files would have seemed to be missing.
+		if (power < options.power) checkFences(options.folder);
 		this.#setPower(power);
 	}
 
@@ -80,6 +85,8 @@ export class ResidueStore {
 	add(iteration: number, bytes: Uint8Array): void {
 		this.#pending.set(iteration, Buffer.concat([bytes, hash("sha256", bytes, "buffer")]));
 		this.#writePending();
+		const fitsInMemory = this.#pending.size * bytes.length <= MAX_PENDING_BYTES;
+		if (this.#writeError !== undefined && isOutage(this.#writeError, this.folder) && fitsInMemory) return;
 		// This ends at power 3 at the latest, all of whose residues fit into memory.
 		while (this.#pending.size > MAX_PENDING) {
 			this.#lowerPower("residues cannot be written");
@@ -177,7 +184,7 @@ export class ResidueStore {
 		for (const [iteration, content] of this.#pending) {
 			const path = this.#path(iteration);
 			try {
-				mkdirSync(folder, { recursive: true });
+				ensureFolder(folder);
 				// This need not be atomic, since the hash at the end of the file shows whether it is
 				// complete.
 				writeFileSync(path, content);

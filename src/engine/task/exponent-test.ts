@@ -168,7 +168,7 @@ export class ExponentTest {
 		if (outcome !== undefined && "failure" in outcome) return this.#withdraw(first, outcome.failure);
 		// The final save of a long test or an unconfirmed prime stays on disk, so that its result
 		// survives a crash.
-		await this.#removeFiles({ keepsSaves: result.seconds >= SHORT_TEST_SECONDS || isUnconfirmed });
+		await explainIfRefused(this.#removeFiles({ keepsSaves: result.seconds >= SHORT_TEST_SECONDS || isUnconfirmed }));
 		return { ...result, ...(outcome && { proof: outcome }), ...(isUnconfirmed && { isUnconfirmed }) };
 	}
 

@@ -1,10 +1,10 @@
 // The working directory of one test by another program. Beside the program's own files it holds
 // test.json, with what the node needs to continue the test.
-import { existsSync, mkdirSync, readdirSync, readFileSync, statfsSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statfsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
-import { rm } from "../../platform/retrying-files.ts";
+import { ensureFolder, rm } from "../../platform/retrying-files.ts";
 import { lockWhenFree } from "./supervisor.ts";
 
 const STATE_FILE = "test.json";
@@ -39,7 +39,7 @@ export class TestFolder {
 	}
 
 	write(state: TestState): void {
-		mkdirSync(this.path, { recursive: true });
+		ensureFolder(this.path);
 		writeAtomicallySync(join(this.path, STATE_FILE), `${JSON.stringify(state)}\n`);
 	}
 

@@ -1,11 +1,12 @@
 // A trial starts a new test on a program, and ends it at its first reported iteration. That shows
 // within seconds whether the program can compute now, but not whether its results are right.
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Program, recognise } from "./recognise.ts";
 import { runProgram } from "./run-program.ts";
 import { TestFolder } from "./test-folder.ts";
+import { ensureFolder } from "../../platform/retrying-files.ts";
 
 interface TrialOptions {
 	readonly nice: number;
@@ -37,7 +38,7 @@ export async function runTrial(
 	await folder.untilUnused();
 	await folder.remove();
 	try {
-		mkdirSync(folder.path, { recursive: true });
+		ensureFolder(folder.path);
 		const ending = await runProgram(program, run, {
 			nice,
 			signal: AbortSignal.any([signal, computes.signal]),

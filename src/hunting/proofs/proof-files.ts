@@ -11,8 +11,8 @@
 //   <hash>.exported           empty; `results --export` has copied the proof
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested or verified; never deleted
 import { createHash } from "node:crypto";
-import { createReadStream, existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
-import { link, mkdir, readdir, stat } from "node:fs/promises";
+import { createReadStream, existsSync, readdirSync, statSync } from "node:fs";
+import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import {
@@ -26,7 +26,8 @@ import { MAX_PROOF_POWER, powerForSpeed, residueDiskBytes, residueFolder } from 
 import { planProof } from "../../engine/proof-space.ts";
 import type { Input } from "../../node/events.ts";
 import { isSystemError } from "../../platform/file-error.ts";
-import { copyFile, open, rename, rm, writeFile } from "../../platform/retrying-files.ts";
+import { copyFile, ensureFolder, open, rename, rm, writeFile } from "../../platform/retrying-files.ts";
+import { retryAfterOutage } from "../../platform/write-fence.ts";
 import { PROOF_PIECE_BYTES } from "../../search/limits.ts";
 import type { Proof } from "../../search/payloads.ts";
 import { isResidueOfPrime } from "../../search/record.ts";
@@ -74,7 +75,7 @@ export class ProofFiles {
 	constructor(options: ProofFilesOptions) {
 		this.#options = options;
 		const { folder } = options;
-		mkdirSync(folder, { recursive: true });
+		ensureFolder(folder);
 		this.#downloads = new Set(readdirSync(folder).flatMap((name) => /^(.+)\.part$/.exec(name)?.[1] ?? []));
 		this.interrupted = [...this.#downloads].map((hash) => ({ hash, bytes: statSync(this.#path(hash, "part")).size }));
 	}
@@ -119,20 +120,20 @@ export class ProofFiles {
 	 * `prime` is the exponent, if it gives one. The file also keeps its old name until removeNew(),
 	 * because after a crash the test continues from its last save and looks there.
 	 */
-	async addOwn({ file, power }: ProofSummary, prime?: number, isByProgram = false): Promise<Proof | undefined> {
-		try {
-			const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
-			// The proof can be published even if the disk has no room for its copy or its marker.
-			if (prime !== undefined) await this.#keepForever(file, prime).catch((error: unknown) => this.#report(error));
-			await addName(file, this.#path(hash, "proof"));
-			await writeFile(this.#path(hash, "own"), isByProgram ? BY_PROGRAM : "").catch((error: unknown) =>
-				this.#report(error),
-			);
-			await this.#makeRoom();
-			return { power, bytes: size, hash };
-		} catch (error) {
-			return this.#report(error);
-		}
+	addOwn(proof: ProofSummary, prime?: number, isByProgram = false): Promise<Proof | undefined> {
+		const add = (): Promise<Proof> => this.#addOwn(proof, prime, isByProgram);
+		return retryAfterOutage(this.#options.folder, undefined, add).catch((error: unknown) => this.#report(error));
+	}
+
+	async #addOwn({ file, power }: ProofSummary, prime: number | undefined, isByProgram: boolean): Promise<Proof> {
+		const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
+		// The proof can be published even if the disk has no room for its copy or its marker.
+		const report = (error: unknown): undefined => this.#report(error);
+		if (prime !== undefined) await this.#keepForever(file, prime).catch(report);
+		await writeFile(this.#path(hash, "own"), isByProgram ? BY_PROGRAM : "").catch(report);
+		await addName(file, this.#path(hash, "proof"));
+		await this.#makeRoom();
+		return { power, bytes: size, hash };
 	}
 
 	/** Removes the .new files of the exponents whose tests will not be continued. */
@@ -278,7 +279,7 @@ export class ProofFiles {
 
 	async #keepForever(file: string, exponent: number): Promise<void> {
 		const folder = join(this.#options.folder, "primes");
-		await mkdir(folder, { recursive: true });
+		ensureFolder(folder);
 		await copyFile(file, join(folder, `M${exponent}.proof`));
 	}
 
