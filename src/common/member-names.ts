@@ -1,5 +1,6 @@
 // What a member is called in `status`, `results`, the log and on the page. Anybody can sign any name,
 // so one that could be taken for another member's is followed by the start of its key. Pure.
+import { defaultName } from "./node-names.ts";
 
 interface Member {
 	/** The key, or its first eight characters. */
@@ -50,6 +51,18 @@ export function memberNames(members: readonly Member[] = []): (key: string) => s
 		const isAmbiguous = form === "" || counts.get(form)! > 1 || OUR_OWN_FORMS.test(name.normalize("NFKC"));
 		return isAmbiguous ? `${name} (${key})` : name;
 	};
+}
+
+/** What people see of a node: its port or chosen id, and its name, as in "5001 Cole". */
+export function nodeLabel(id: number | null, name: string): string {
+	if (id === null || id > MAX_READABLE_ID) return /^\d+( |$)/.test(name) ? `"${name}"` : name || String(id ?? "?");
+	return name === "" || name === String(id) ? String(id) : `${id} ${name}`;
+}
+
+/** `name` comes from memberNames(). A member that has published none goes by the default name of its id. */
+export function memberLabel(key: string, id: number | null, name: string): string {
+	const hasDefaultName = id !== null && id <= MAX_READABLE_ID && name === `key ${key.slice(0, 8)}`;
+	return nodeLabel(id, hasDefaultName ? defaultName(id) : name);
 }
 
 /** Equal for names that look alike. A small version of the skeleton of Unicode's UTS #39. */

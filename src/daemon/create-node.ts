@@ -108,7 +108,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		afterInput: () => conditions.check(),
 	});
 	const conditions = new Conditions(peer.driver);
-	const clubResults = new ClubResults({ core, database }, identity.publicKey, nodeFolder(config));
+	const clubResults = new ClubResults({ database }, nodeFolder(config));
 
 	return {
 		...peer,

@@ -177,7 +177,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const address = await transport.listen();
 	const { recent } = dependencies;
 	const ownStatus = new OwnStatus(config, { ...node, key, recent, isPaused: () => control.pauseReason !== null });
-	const club = new Club(config, node, name, ownStatus);
+	const club = new Club(config, node, { id, name }, ownStatus);
 	const members = new Members(node, config, club);
 	const view = createView(
 		config,

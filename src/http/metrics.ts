@@ -1,5 +1,5 @@
 // The Prometheus metrics of a node, for GET /metrics. The gauges are listed here, the counters in
-// contract.ts. No values are stored in the metrics: each scrape reads them from the node's state
+// reports/counters.ts. No values are stored in the metrics: each scrape reads them from the node's state
 // and counters.
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "@prometheus-io/client";
 import { COUNTERS, type NodeCounters } from "../reports/counters.ts";

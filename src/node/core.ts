@@ -2,7 +2,9 @@
 // protocol (`node`) and the search for primes: it routes each input to one or both of them, passes
 // outputs that are meant for the other one across, and returns the remaining outputs to the caller.
 // events.ts lists the inputs and outputs, and peer/driver.ts performs the outputs.
+import { type Candidate, compareCandidates } from "../protocol/credit.ts";
 import type { NodeInput } from "../protocol/events.ts";
+import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Node } from "../protocol/node.ts";
 import type { ProtocolStatus } from "../protocol/status.ts";
 import type { SoloInput, SoloOutput, SoloSearch } from "../search/alone.ts";
@@ -101,6 +103,29 @@ export class Core {
 		return (this.#shared === null ? [] : primeClaims(this.#shared)).map((claim) =>
 			primes.isTested(claim.exponent) ? { ...claim, isVerifiedHere: true } : claim,
 		);
+	}
+
+	/**
+	 * Who is credited with a prime; undefined if nobody is known. The protocol keeps that up to date for
+	 * the largest one. For the others this node may lack the finder's PRIME, so the journals supply
+	 * candidates too.
+	 */
+	finderOf({ exponent, testers }: Pick<PrimeClaim, "exponent" | "testers">): Candidate | undefined {
+		const { primes } = this.#node.base;
+		const announced = this.#node.announcedFinder(exponent);
+		if (announced !== undefined && exponent === primes.largest.exponent) return announced;
+		const evidenceFor = (key: string): number => this.#shared?.finders.scoreOf(exponent, key) ?? 0;
+		let candidates: Candidate[] = testers.map((key) => ({ key, id: idOfKey(key) }));
+		if (announced !== undefined && (primes.isVerified(exponent) || testers.includes(announced.key ?? ""))) {
+			// A key without evidence may only have repeated the test of the announced prime.
+			candidates = [announced, ...candidates.filter(({ key }) => key !== announced.key && evidenceFor(key!) > 0)];
+		}
+		return candidates.sort((a, b) => compareCandidates(a, b, evidenceFor))[0];
+	}
+
+	/** By peer id, also of the peers to which there is no link. */
+	get peerKeys(): ReadonlyMap<number, string> {
+		return this.#node.peerKeys;
 	}
 
 	isFetchingProof(exponent: number): boolean {

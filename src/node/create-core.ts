@@ -69,5 +69,7 @@ export function createParts(options: CoreOptions, dependencies: CoreDependencies
 	}
 	const shared = new SharedSearch(searchOptions, dependencies);
 	const evidenceFor = (exponent: number, key: string): number => shared.finders.scoreOf(exponent, key);
-	return { node: new Node({ ...options, key: searchOptions.key }, { ...dependencies, evidenceFor }), shared };
+	const contestedPrimes = (): number[] => shared.finders.contested();
+	const node = new Node({ ...options, key: searchOptions.key }, { ...dependencies, evidenceFor, contestedPrimes });
+	return { node, shared };
 }

@@ -39,6 +39,8 @@ export interface NodeDependencies extends Omit<Base.Dependencies, "rules" | "isR
 	 * How much evidence there is that this key found the prime, from 0 up. By default there is none.
 	 */
 	readonly evidenceFor?: (exponent: number, key: string) => number;
+	/** The primes that several keys say they have found. By default there are none. */
+	readonly contestedPrimes?: () => readonly number[];
 	/** Returns 32 random bytes in base64url, for a peer to sign. */
 	readonly challenge: () => string;
 	/** Signs the text with this node's key. Returns the signature in base64url. */

@@ -1,6 +1,7 @@
 // Hands the primes of the search to the base protocol: those that this node has found, those that
 // it has confirmed for another node, and those of earlier runs. The base protocol expects only the
 // next prime in order, but a search can find any prime, and one that a peer has already announced.
+import { isKnownMersenne } from "../common/known-primes.ts";
 import type { Input as BaseInput } from "./base/events.ts";
 import type { BaseNode } from "./base/node.ts";
 import type { Claims } from "./claims.ts";
@@ -11,7 +12,7 @@ import { isSigned, type PrimeMessage } from "./messages/kinds.ts";
 import { MIN_SHARED_EXPONENT } from "./limits.ts";
 import type { Outbox } from "./outbox.ts";
 
-interface Dependencies extends Pick<NodeDependencies, "secondsPerCheck"> {
+interface Dependencies extends Pick<NodeDependencies, "contestedPrimes" | "secondsPerCheck"> {
 	readonly base: BaseNode;
 	readonly claims: Claims;
 	readonly keys: Keys;
@@ -132,6 +133,39 @@ export class Finds {
 		this.#base.primes.markVerified(exponent, /* isTested */ true);
 		this.#base.primes.reported.add(exponent);
 		this.#dependencies.emit(event("prime-confirmed", { exponent, finder: null }));
+	}
+
+	/**
+	 * The PRIME that names the finder: the credited one or, for a prime that this node has not accepted,
+	 * the best signed one. Undefined if none has arrived.
+	 */
+	announcementOf(exponent: number): PrimeMessage | undefined {
+		const credited = this.#base.primes.creditedMessage(exponent);
+		if (credited !== undefined && (isSigned(credited) || !isSubstitute(credited))) return credited;
+		const { keys } = this.#dependencies;
+		const signed = keys.signedPrimesFor(exponent);
+		if (signed.length === 0) return undefined;
+		return signed.reduce((best, each) => (keys.rules.takesPrecedence(each, best) ? each : best));
+	}
+
+	/** The search may have new evidence of who found an accepted prime, so its signed PRIMEs are compared again. */
+	reviewCredit(now: number, exponent: number): void {
+		for (const claim of this.#dependencies.keys.signedPrimesFor(exponent)) {
+			this.#toBase(now, { type: "verdict", claim, verdict: "known" });
+		}
+	}
+
+	/**
+	 * The base protocol repeats only the largest prime. Nodes that were apart may have different finders
+	 * for smaller ones too, and need each other's PRIMEs to choose the same.
+	 */
+	settleContested(now: number): void {
+		for (const exponent of this.#dependencies.contestedPrimes?.() ?? []) {
+			if (this.#base.primes.creditedMessage(exponent) !== undefined) this.reviewCredit(now, exponent);
+			else if (!isKnownMersenne(exponent) || exponent > this.#base.primes.largest.exponent) continue;
+			const message = this.announcementOf(exponent);
+			if (message !== undefined && isSigned(message)) this.#dependencies.outbox.sendCredited(message);
+		}
 	}
 
 	/**

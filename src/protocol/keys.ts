@@ -4,10 +4,12 @@
 // verified. Verification is asynchronous: the output "verify" requests it, and node.ts receives the
 // answer as the input "verified".
 import { dropOldest } from "../common/drop-oldest.ts";
+import { isKnownMersenne } from "../common/known-primes.ts";
 import type { Rules } from "./base/events.ts";
 import type { Message } from "./base/messages.ts";
+import { candidateOf, compareCandidates } from "./credit.ts";
 import type { NodeDependencies, NodeOptions, NodeOutput } from "./events.ts";
-import { MAX_CLAIMS, MAX_PENDING_SIGNATURES } from "./limits.ts";
+import { MAX_CLAIMS, MAX_PENDING_SIGNATURES, MIN_SHARED_EXPONENT } from "./limits.ts";
 import type { Signature } from "./links/key-proof.ts";
 import type { PeerLink } from "./links/peer-link.ts";
 import { isSigned, type PrimeMessage, primeText, type SignedPrimeMessage, unsigned } from "./messages/kinds.ts";
@@ -30,10 +32,10 @@ export class Keys {
 	 */
 	readonly peerKeys = new Map<number, string>();
 	/**
-	 * By key: the highest PRIME that it has signed. These are the candidates for the credit if
-	 * evidence of who found the largest prime arrives later.
+	 * The PRIMEs that may get the credit if evidence arrives later. A key has one for each known prime
+	 * of the shared search, and of its others the highest.
 	 */
-	readonly #highestSigned = new Map<string, PrimeMessage>();
+	readonly #candidates = new Map<string, PrimeMessage>();
 	/** The latest valid signatures, each after its text. */
 	readonly #valid = new Set<string>();
 	readonly #pending = new Map<number, Verification>();
@@ -42,14 +44,11 @@ export class Keys {
 
 	constructor({ key, advertise }: NodeOptions, dependencies: NodeDependencies, emit: (output: NodeOutput) => void) {
 		const { sign, evidenceFor = () => 0 } = dependencies;
-		// The order of credit for a prime: a signed PRIME beats an unsigned one, then more evidence
-		// from the search wins, and then the lower id.
-		const scoreOf = (message: PrimeMessage): number =>
-			isSigned(message) ? 1 + evidenceFor(message.data, message.msg_originator_key) : 0;
 		this.#emit = emit;
 		this.rules = {
 			takesPrecedence: (a, b) =>
-				scoreOf(a) === scoreOf(b) ? a.msg_originator < b.msg_originator : scoreOf(a) > scoreOf(b),
+				compareCandidates(candidateOf(a), candidateOf(b), (each) => evidenceFor(a.data, each)) < 0,
+			hasEvidence: (message) => isSigned(message) && evidenceFor(message.data, message.msg_originator_key) > 0,
 			// A signed message is remembered by its key, so that an unsigned forgery with the same ids
 			// cannot make it look like a duplicate.
 			originatorOf: (message) =>
@@ -69,18 +68,20 @@ export class Keys {
 
 	reset(): void {
 		this.peerKeys.clear();
-		this.#highestSigned.clear();
+		this.#candidates.clear();
 		this.#pending.clear();
 	}
 
-	/** Remembers a PRIME with a valid signature, unless it is below the largest known prime. */
+	/** Remembers a PRIME with a valid signature, unless it can no longer get the credit. */
 	rememberSigned(message: SignedPrimeMessage, largestExponent: number): void {
 		const key = message.msg_originator_key;
 		dropOldest(this.#valid.add(signedText(message)), MAX_CLAIMS);
-		if (message.data >= Math.max(largestExponent, this.#highestSigned.get(key)?.data ?? 0)) {
-			this.#highestSigned.set(key, message);
+		if (message.data >= MIN_SHARED_EXPONENT && isKnownMersenne(message.data)) {
+			this.#candidates.set(`${key} ${message.data}`, message);
+		} else if (message.data >= Math.max(largestExponent, this.#candidates.get(key)?.data ?? 0)) {
+			this.#candidates.set(key, message);
 		}
-		dropOldest(this.#highestSigned, MAX_CLAIMS);
+		dropOldest(this.#candidates, MAX_CLAIMS);
 	}
 
 	/**
@@ -94,7 +95,7 @@ export class Keys {
 
 	/** The remembered PRIMEs for this exponent, at most one per key. */
 	signedPrimesFor(exponent: number): PrimeMessage[] {
-		return [...this.#highestSigned.values()].filter(({ data }) => data === exponent);
+		return [...this.#candidates.values()].filter(({ data }) => data === exponent);
 	}
 
 	/**

@@ -18,6 +18,7 @@ import type { Message } from "./base/messages.ts";
 import { BaseNode } from "./base/node.ts";
 import type { Routine } from "./base/routines.ts";
 import { Claims } from "./claims.ts";
+import { type Candidate, candidateOf } from "./credit.ts";
 import { type CustomRespondDependencies, isReplaced, runCustomRespond, runCustomRoutine } from "./custom-respond.ts";
 import { event, type NodeDependencies, type NodeInput, type NodeOptions, type NodeOutput } from "./events.ts";
 import { Finds } from "./finds.ts";
@@ -95,6 +96,17 @@ export class Node {
 
 	status(): ProtocolStatus {
 		return protocolStatus(this.base, this.links, this.claims);
+	}
+
+	/** Whom the PRIMEs that have arrived name as the finder of this prime. */
+	announcedFinder(exponent: number): Candidate | undefined {
+		const message = this.#finds.announcementOf(exponent);
+		return message && candidateOf(message);
+	}
+
+	/** By peer id: the key that it has proved, or has signed a PRIME with. */
+	get peerKeys(): ReadonlyMap<number, string> {
+		return this.#keys.peerKeys;
 	}
 
 	#dispatch(now: number, input: NodeInput): void {
@@ -410,16 +422,12 @@ export class Node {
 			peer !== null && this.base.peers.has(peer) && this.links.allTo(peer).length === 1;
 		if (routine === "evict") this.links.evict(now, (link) => isUsers && isLastOfPeer(link));
 		else if (routine === "catchUp") this.#catchUp(now);
+		else if (routine === "ping" && !this.#isRespondInCharge) this.#finds.settleContested(now);
 	}
 
-	/**
-	 * Runs every 30 s by default. The search may have new evidence of who found the largest prime, so
-	 * its signed announcements are compared again.
-	 */
+	/** Runs every 30 s by default. */
 	#catchUp(now: number): void {
-		for (const claim of this.#keys.signedPrimesFor(this.base.primes.largest.exponent)) {
-			this.#toBase(now, { type: "verdict", claim, verdict: "known" });
-		}
+		this.#finds.reviewCredit(now, this.base.primes.largest.exponent);
 		if (!this.#isRespondInCharge) this.#outbox.introduceNewPeers(now);
 	}
 

@@ -125,6 +125,16 @@ export class Outbox {
 		if (to.length > 0) this.#dependencies.emit({ type: "send", to, message });
 	}
 
+	/** Sends the credited PRIME of a contested prime to each peer with a key, once for each change of the finder. */
+	sendCredited(message: Prime): void {
+		for (const link of this.#dependencies.links.values()) {
+			if (link.peer === null || link.provedKey === null) continue;
+			link.findersSent ??= new Map();
+			if (link.findersSent.get(message.data) !== message.msg_originator) this.#replay(link, message);
+			link.findersSent.set(message.data, message.msg_originator);
+		}
+	}
+
 	// Introductions
 
 	/**

@@ -47,12 +47,19 @@ const STRIP_STATE = {
 	holders: [[0]],
 };
 
+/** What to show people for a node, as in "5001 Cole" (common/member-names.ts). Absent for older nodes. */
+const LABEL: { readonly label?: string } = { label: "" };
+const FINDER_LABEL: { readonly finder_label?: string | null } = { finder_label: nullable("") };
+
 /** A key that takes part in the shared search. */
 const MEMBER_STATE = {
 	/** The first eight characters, as in `standing`, `leases` and `reservations`. */
 	key: "",
 	/** The name that the key has signed; empty if none. Two members may choose the same. */
 	name: "",
+	...LABEL,
+	/** The id of its node; null if that is unknown. Absent for older nodes. */
+	...({ id: NUMBER } as { readonly id?: number | null }),
 	state: "stranger" as Standing,
 	/**
 	 * What the key has published. tests: first tests. factors: without those from imported lists.
@@ -68,10 +75,10 @@ const MEMBER_STATE = {
 };
 
 /**
- * What a machine of a club is doing. working: it holds a lease or a reservation. idle: it holds
- * neither, although its range is not done. relaying: it has no workers. silent: it is neither
- * connected nor renews a lease, and has not said that it leaves. rejected: its key is "wrong" or
- * "forked".
+ * What a machine of a club is doing. working: it holds a lease or a reservation, or searches without
+ * one, as among the smallest exponents. idle: none of that was seen, although its range is not done.
+ * relaying: it has no workers. silent: it is neither connected nor renews a lease, and has not said
+ * that it leaves. rejected: its key is "wrong" or "forked".
  */
 export const ACTIVITIES = [
 	"working",
@@ -99,6 +106,7 @@ const CLUB_STATE = {
 		{
 			/** Followed by the start of a key if it could be taken for another name. */
 			name: "",
+			...LABEL,
 			is_own: false,
 			machines: [{ activity: "silent" as Activity, count: 1 }],
 			/** Null if they have this node's range, have not published theirs, or have gone. */
@@ -113,7 +121,7 @@ const CLUB_STATE = {
 	],
 	members_omitted: 0,
 	/** The reservations of other machines: at most 64, those of silent ones first. */
-	reservations: [{ exponent: 0, member: "", activity: "silent" as Activity, done: 0, expires: TIME }],
+	reservations: [{ exponent: 0, member: "", ...LABEL, activity: "silent" as Activity, done: 0, expires: TIME }],
 	reservations_omitted: 0,
 };
 
@@ -265,7 +273,15 @@ const HUNT_STATE = {
 	 * is_verified: by a test or a proof check of this node, whatever others say.
 	 */
 	claims: [
-		{ exponent: 0, finder: nullable(""), is_own: false, is_new: false, is_verified: false, is_contradicted: false },
+		{
+			exponent: 0,
+			finder: nullable(""),
+			...FINDER_LABEL,
+			is_own: false,
+			is_new: false,
+			is_verified: false,
+			is_contradicted: false,
+		},
 	],
 	claims_omitted: 0,
 	/** How many exponents have a result of a member that `results --export` has not written on this node. */
@@ -290,6 +306,8 @@ export const NODE_STATE = {
 	biggest_prime: 0,
 	/** The node that found it. */
 	biggest_prime_sender: NUMBER_OR_NAN,
+	/** Its label; null for 2^2 - 1, which nobody has found. */
+	...FINDER_LABEL,
 	msg_id: 0,
 	awake: true,
 	/** Decimal digits of 2^biggest_prime - 1. */

@@ -3,7 +3,7 @@
 // program, so any input is accepted: missing fields get defaults, and nothing throws.
 import type { TestingState } from "../reports/observations.ts";
 import { type LinkState, NODE_STATE, type SearchState } from "./node-state.ts";
-import { MAX_READABLE_ID, memberNames } from "../common/member-names.ts";
+import { MAX_READABLE_ID, memberNames, nodeLabel } from "../common/member-names.ts";
 import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "../common/schema.ts";
 
 /**
@@ -19,6 +19,7 @@ export function readState(raw: unknown, clockOffset = 0) {
 	const fields = fieldsOf(raw);
 	const { links, acquaintances, ...state } = parseLike(NODE_STATE, raw, clockOffset);
 	const id = firstReported(state.id, state.port, 0);
+	const isIdReported = "id" in fields || "port" in fields;
 	/** When each peer was last seen. */
 	const peers = new Map<number, number>();
 	for (const [peer, rawTime] of Object.entries(fieldsOf(fields["peers"]))) {
@@ -33,6 +34,8 @@ export function readState(raw: unknown, clockOffset = 0) {
 		...state,
 		id,
 		name: state.name || String(id),
+		label:
+			state.members?.find((member) => member.state === "own")?.label || nodeLabel(isIdReported ? id : null, state.name),
 		search: readSearch(state.search),
 		peers,
 		biggest_prime_sender: firstReported(state.biggest_prime_sender, id),
@@ -140,7 +143,7 @@ export function describeStage({ stage, step, stage_done, program = "" }: ShownTe
 
 /**
  * The reservations that `reporter` knows, without the tests that are running in one of `states`.
- * `holder` is a node's name if one is known.
+ * `holder` is a node's label if one is known.
  */
 export function otherReservations(reporter: ShownState, states: readonly ShownState[]) {
 	const nameOf = memberNames(reporter.members);
@@ -149,7 +152,8 @@ export function otherReservations(reporter: ShownState, states: readonly ShownSt
 		const node = states.find((state) => key !== "" && state.key.startsWith(key));
 		if (node?.search.testing.some((test) => test.exponent === exponent) === true) return [];
 		const isConnected = key !== "" && [...reporter.ways.values()].some((link) => link.key.startsWith(key));
-		return { ...reservation, isConnected, holder: node?.name ?? nameOf(key) };
+		const label = (node ?? reporter.members?.find((member) => member.key === key))?.label;
+		return { ...reservation, isConnected, holder: label || nameOf(key) };
 	});
 }
 

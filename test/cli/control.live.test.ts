@@ -38,13 +38,13 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	const first = await start(dir, HUNT);
 	expect(statSync(join(dir, "node-1", "control")).mode & 0o077).toBe(0);
 	await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
-	expect(await command(dir, "status")).toMatch(/^0 Exponents.*\nAda is hunting\n.*M136279841/s);
+	expect(await command(dir, "status")).toMatch(/^0 Largest prime.* Ada is searching\n.*M136279841/s);
 	await expect.poll(() => command(dir, "pause"), LIMIT).toMatch(/^0 the node has paused/);
 	expect(await command(dir, "drop 11")).toMatch(/^1 .*has not begun M11/);
 	expect(await command(dir, `drop M${EXPONENT}`)).toMatch(/^0 the node has dropped/);
 	await first.stop();
 	const second = await start(dir, HUNT);
-	expect(await command(dir, "status")).toMatch(/\nAda is paused.*\n$/);
+	expect(await command(dir, "status")).toMatch(/ Ada is paused(?!.*My exponents)/s);
 	expect(await command(dir, `status --exponent ${EXPONENT}`)).toContain("you have dropped it");
 	expect(await command(dir, "drop 11 --undo")).toMatch(/^1 .*was not dropped/);
 	expect(await command(dir, `drop ${EXPONENT} --undo`)).toMatch(/^0 the node may test/);
@@ -56,7 +56,7 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	);
 	await second.stop();
 	const third = await start(dir, HUNT);
-	expect(await command(dir, "status")).toMatch(/\nAda is paused.*, and leaves.*M136279841 +waiting at/s);
+	expect(await command(dir, "status")).toMatch(/ Ada is paused.*, and leaves.*M136279841 +waiting at/s);
 	expect(await command(dir, "leave --undo")).toBe("0 the node stays\n");
 	expect(third.status().hunt?.is_leaving).toBe(false);
 	await command(dir, `drop ${EXPONENT}`);
@@ -120,8 +120,9 @@ it("a member has one name in status, results and the log, even with another's na
 		.poll(async () => (await ada.state()).members!.map(({ tests }) => tests).toSorted((a, b) => a - b), LIMIT)
 		.toEqual([0, 0, 1]);
 	const status = await command(dir, "status");
-	for (const name of names) {
-		expect([status.includes(`${name}: tcp`), status.includes(`\n  ${name}  `)], status).toEqual([true, true]);
+	for (const label of [`${other.status().id} ${names[0]}`, names[1]]) {
+		// It has a row among the connections, and one among the members.
+		expect(status.split(`\n  ${label}  `), status).toHaveLength(3);
 	}
 	expect(status).not.toContain("8293947881612219");
 	expect(await command(dir, "status --exponent 21701")).toContain(
@@ -137,7 +138,7 @@ it("tells a suspended node from a killed one", LIMIT, async () => {
 	const data = join(dir, "gimps-data");
 	const node = await bed.node(["--data-dir", data]);
 	const folder = join(data, `node-${node.port}`);
-	expect(await command(data, "status")).toMatch(/^0 .*awake/s);
+	expect(await command(data, "status")).toMatch(/^0 .*This node/s);
 	node.child.kill("SIGSTOP");
 	await expect.poll(() => processStat(node.pid)?.isStopped, LIMIT).toBe(true);
 	expect(await command(data, "pause")).toMatch(/^1 .*is suspended/);
@@ -181,7 +182,7 @@ it.skipIf(noBrowser)("the page says all well only while the node and its peer an
 		.getByText("Ada does not answer")
 		.waitFor()
 		.finally(() => ada.child.kill("SIGCONT"));
-	await page.getByText("Ada is hunting").waitFor();
+	await page.getByText("Ada is searching").waitFor();
 
 	// No test can wait for a prime of this size, so a copy of the state gets one.
 	const state = await ada.state();

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { afterEach, expect, it } from "vitest";
+import { defaultName } from "../../src/common/node-names.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { runGimpsNode } from "./gimps-node.ts";
@@ -55,4 +56,19 @@ it("the JSON of another program is not taken for the state of a node", async () 
 		out: "",
 		stderr: expect.stringContaining("another program answers"),
 	});
+});
+
+it("status opens with the largest prime and its finder, whom both nodes call alike, and never idle", async () => {
+	const dataDir = bed.folder();
+	const finder = await bed.node(["--data-dir", dataDir, "--workers", "1", "--generate-every", "600"]);
+	const peer = await bed.node(["--data-dir", dataDir, "--name", "Ada", "--peers", String(finder.port)]);
+	const status = async (port: number, ...args: string[]) =>
+		(await runGimpsNode(["status", String(port), ...args], { dataDir })).out;
+	const label = `${finder.port} ${defaultName(finder.port)}`;
+	const opening = (node: string, peers: string): RegExp =>
+		new RegExp(`^Largest prime +2\\^3 - 1 \\(1 digit\\), found by ${label}\nThis node +${node}.*\nPeers +${peers}\n`);
+	await expect.poll(() => status(finder.port)).toMatch(opening(`${label} searches again`, `${peer.port} Ada`));
+	await expect.poll(() => status(peer.port)).toMatch(opening(`${peer.port} Ada does not search`, label));
+	const [own] = JSON.parse(await status(finder.port, "--json")).club.members;
+	expect(own).toMatchObject({ label, machines: [{ activity: "working" }] });
 });

@@ -66,23 +66,29 @@ it("the table shows what each node tests, and the progress of the whole search",
 	const one = new FakeNode(5_001, {
 		name: "Euclid\u001b[31m",
 		biggest_prime: 44_497,
+		biggest_prime_digits: 13_395,
 		search: { ...search, standing: [untrusted], gaps, testing, verified_here: 7, on_others_word: 443 },
 	});
 	const two = new FakeNode(5_002, { awake: false, search: { ...search, frontier: null, records: 0 } });
 	const lines = await status([one.state(), two.state()]);
-	expect(lines[0]).toMatch(
-		/^node +name +state +largest +frontier +testing +done +to go +tests\/s +twice +peers +keys$/,
-	);
-	expect(lines[1]).toMatch(
-		/^5001 +Euclid\?\[31m +awake +M44497 +61553 +M61603 \+1 +LL 43\.00 % +57 s +3\.2 +4 % +0 +2 trusted, 1 untrusted \(2 of 5\), 1 forked$/,
-	);
-	expect(lines[2]).toMatch(/^5002 +node 5002 +asleep +M2 +all done +nothing /);
-	expect(lines).toContain("         7 verified by that node, 443 on other nodes' word");
-	expect(lines).toContain("gaps     61568 to 61575 (being tested)");
-	expect(lines).toContain("lists    33,012 exponents with a factor, 4 tested by others, 20,000 factored by others");
+	expect(lines.join("\n")).toMatchInlineSnapshot(`
+		"Largest prime  2^44497 - 1 (13,395 digits), found by 5001 Euclid?[31m
+
+		Node              Largest      Found by          Tests  Peers  Activity
+		5001 Euclid?[31m  2^44497 - 1  5001 Euclid?[31m  0      0      M61603 LL 43.00 %, 57 s to go, 1 more
+		5002 node 5002    2^2 - 1                        0      0      is asleep
+
+		Exponents      from 2 upwards, according to 5001 Euclid?[31m
+		Done           0 factored, 0 tested once, 0 double-checked, 0 prime, 0 disputed
+		               7 verified by 5001 Euclid?[31m, 443 on other nodes' word
+		Gaps           61568 to 61575 (being tested)
+		Other nodes    2 trusted, 1 not yet trusted, 1 rejected
+		Imported       33,012 exponents with a factor, 4 tested by others, 20,000 factored by others
+		"
+	`);
 	const narrow = await status([one.state(), two.state()], 80);
-	expect(narrow[0]).toMatch(/^node +name +state +largest +testing +done +to go +peers$/);
-	expect(narrow.slice(0, 3).filter((line) => line.length > 80)).toEqual([]);
+	expect(narrow[2]).toMatch(/^Node +Largest +Activity$/);
+	expect(narrow.filter((line) => line.length > 80)).toEqual([]);
 });
 
 it("each test of months is listed with its stage, and so are the reservations of other machines", async () => {
@@ -96,24 +102,24 @@ it("each test of months is listed with its stage, and so are the reservations of
 		{ exponent: 160_000_391, key: "abcdefgh", done: 0.412, last_seen: seenAt },
 	];
 	const node = new FakeNode(5_001, { key: "own-key", search: { ...IDLE, workers: 2, testing, reservations } });
-	expect((await status([node.state()])).filter((line) => /^(tests|reserved| ) +M/.test(line))).toEqual([
-		"tests    M160000103 PRP 12.34 %, 26 d to go, on node 5001",
-		"         M160000217 gcd 50.00 %, 30 d to go, on node 5001",
-		"reserved M160000391 41.20 %, by key abcdefgh, last seen 2 d ago",
+	expect((await status([node.state()])).filter((line) => /^(Long tests|Reserved| ) +M/.test(line))).toEqual([
+		"Long tests     M160000103 PRP 12.34 %, 26 d to go, on 5001 node 5001",
+		"               M160000217 gcd 50.00 %, 30 d to go, on 5001 node 5001",
+		"Reserved       M160000391 41.20 %, by key abcdefgh, last seen 2 d ago",
 	]);
 });
 
 it("the check of a proof is listed with its progress", async () => {
 	const search = { ...IDLE, proof_checks: [{ exponent: 160_000_103, done: 0.25, to_go: 7_200 }] };
 	expect(await status([new FakeNode(5_001, { search }).state()])).toContain(
-		"proofs   M160000103 25.00 % checked, 2 h to go, on node 5001",
+		"Proofs         M160000103 25.00 % checked, 2 h to go, on 5001 node 5001",
 	);
 });
 
 it("columns stay aligned below names with wide characters", async () => {
 	const states = ["素数", "Noll"].map((name, index) => new FakeNode(5_001 + index, { name }).state());
-	const [, wide, narrow] = await status(states);
-	expect(wide!.indexOf("awake") + "素数".length).toBe(narrow!.indexOf("awake"));
+	const [wide, narrow] = (await status(states)).slice(3);
+	expect(wide!.indexOf("2^") + "素数".length).toBe(narrow!.indexOf("2^"));
 });
 
 // States as older versions report them: commit 2fa68cd had no shared search, and a node of the base
@@ -148,11 +154,16 @@ const OLDER_STATES = {
 } as const;
 
 it("values that an older node or another program does not report are shown as unknown", async () => {
-	const [, row, ...rest] = await status([OLDER_STATES["2fa68cd"]]);
-	expect(row).toMatch(/^5001 +Lehmer +awake +M4423 +\? +M9689 +LL 10\.00 % +1 s +\? +\? +1 +\?$/);
-	expect(rest).toEqual(["links", "         5002: tcp", ""]);
+	expect((await status([OLDER_STATES["2fa68cd"]])).slice(0, 4)).toMatchInlineSnapshot(`
+		[
+		  "Largest prime  2^4423 - 1 (1,332 digits), found by 5001 Lehmer",
+		  "This node      5001 Lehmer is searching: M9689 LL 10.00 %, 1 s to go",
+		  "Peers          5002",
+		  "Work done      3 tests since its start",
+		]
+	`);
 	const lines = await status(Object.values(OLDER_STATES));
-	expect(lines[2]).toMatch(/^5001 +node +asleep +M17 +\? +\? +\? +\? +0 +\?$/);
+	expect(lines[4]).toMatch(/^5001 node +2\^17 - 1 +5002 +\? +0 +is asleep$/);
 	expect(lines.join("\n")).not.toMatch(/undefined|NaN|null/);
 });
 
@@ -167,5 +178,5 @@ it("a node that does not answer is named below the others", async () => {
 	const { code, out } = await runGimpsNode(["status", new URL(cluster.url).host], { dataDir: tmpdir() });
 	await Promise.all([cluster.close(), http.close()]);
 	expect(code).toBe(0);
-	expect(out).toMatch(/^5001 +node 5001 +awake[^]*^node 5002 does not answer$/m);
+	expect(out).toMatch(/^This node +5001 [^]*^node 5002 does not answer$/m);
 });

@@ -69,7 +69,9 @@ test("status prints the state of a node as a table and as JSON", async () => {
 	// Options can precede the command.
 	const [table, json] = [bed.run(["status", "--http", http]), bed.run(["--http", http, "status", "--json"])];
 	expect([(await table.ended).code, (await json.ended).code]).toEqual([0, 0]);
-	expect(table.stdout).toMatch(new RegExp(`^node +name .*\\n${node.port} +Sophie Germain +awake +M2 +\\d+ +nothing `));
+	expect(table.stdout).toMatch(
+		new RegExp(`^Largest prime +none found yet\\nThis node +${node.port} Sophie Germain does not search`),
+	);
 	const state: NodeState = JSON.parse(json.stdout);
 	expect(state).toMatchObject({ id: node.port, biggest_prime: 2, awake: true });
 });

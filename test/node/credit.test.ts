@@ -306,3 +306,20 @@ it("a fetched journal brings back a largest prime that has no statement", () => 
 	node.pass(10 * MINUTE);
 	expect(node.core.status().largest.exponent).toBe(110_503);
 });
+
+it.for([false, true])("a thief with a lower id does not get an earlier prime (it names itself: %s)", (namesItself) => {
+	const primes = [9_689, 9_941, 11_213, 19_937, 21_701, 23_209];
+	const node = new ScriptedNode(NO_WORK);
+	const [finder, thief] = [node.trusted("finder"), node.author("thief")];
+	for (const p of primes) {
+		node.carrier.sendSigned(p, finder.key, { msg_originator: 7_000 });
+		node.learn(p);
+		finder.publish(ll(p), [p, "C", finder.key]);
+	}
+	node.pass(MINUTE);
+	if (namesItself) thief.publish(ll(9_689), [9_689, "C", thief.key]);
+	node.carrier.sendSigned(9_689, thief.key, { msg_originator: 77 });
+	node.pass(MINUTE);
+	expect(node.events("finder-settled")).toEqual([]);
+	expect(node.core.finderOf({ exponent: 9_689, testers: [thief.key, finder.key] })?.id).toBe(7_000);
+});

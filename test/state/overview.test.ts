@@ -14,7 +14,9 @@ function overview(fields: object = {}, search: object = {}, now: number | null =
 }
 
 it.each([
-	["is hunting", overview()],
+	["is searching", overview()],
+	["is searching", overview({}, { testing: [], above: 521 })],
+	["searches again in 4 s", overview({}, { testing: [], next_look: NOW + 4 })],
 	["is asleep", overview({ awake: false })],
 	["is paused (blender is running)", overview({ hunt: { paused: "blender is running" } })],
 	["leaves after its begun tests", overview({ hunt: { is_leaving: true } })],

@@ -3,6 +3,7 @@
 // becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
 import { sanitize } from "../../common/printable-name.ts";
 import { attempt } from "../../common/attempt.ts";
+import { nodeLabel } from "../../common/member-names.ts";
 import { LOG_LINES, shortKey, type Tone } from "../../reports/log-lines.ts";
 import { NODE_ID_FIELDS } from "../../reports/log-names.ts";
 import { duration } from "./format.ts";
@@ -45,10 +46,8 @@ export function createLogFormatter(paint: Paint): (line: string) => string {
 		const record = parseRecord(line);
 		if (record === null) return line;
 		const { node, name } = record;
-		if (typeof name === "string") names[node] = name;
-		const event = toEvent(record, names);
-		// Two nodes may have the same name, so the id is shown as well.
-		return formatEvent(event, { [node]: `${node} ${names[node] ?? ""}`.trimEnd() }, paint);
+		if (typeof name === "string") names[node] = nodeLabel(node, name);
+		return formatEvent(toEvent(record, names), names, paint);
 	};
 }
 
@@ -95,7 +94,7 @@ function sentenceOf(record: LogRecord, names: NamesById): string {
 		const member = record.msg === LOG_LINES["member-named"].text ? "" : toText(record["member"]);
 		if (field === "key" && member !== "") return `${shortKey(toText(value))} (${member})`;
 		if ((NODE_ID_FIELDS.has(field) || field === "forwarder") && typeof value === "number") {
-			return names[value] ?? toText(record[`${field}_name`] ?? value);
+			return names[value] ?? nodeLabel(value, toText(record[`${field}_name`]));
 		}
 		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);
 		return field === "key" ? shortKey(toText(value)) : toText(value);

@@ -3,6 +3,7 @@ import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import type { OverviewTable } from "../../state/describe/overview-parts.ts";
 import { overviewOf } from "../../state/describe/overview.ts";
+import { connectionTable } from "../../state/describe/summary.ts";
 import type { ShownState } from "../../state/reading.ts";
 import { pad } from "./screen.ts";
 
@@ -12,9 +13,9 @@ const current = (state: ShownState): Overview => overviewOf(state, Date.now() / 
 
 export function overviewLines(state: ShownState): string[] {
 	const overview = current(state);
-	const { headline, tests, results } = overview;
+	const { tests, results } = overview;
 	const ownTables = [tests, results].filter(({ rows }) => rows.length > 0);
-	return [...primeLines(state), ...clubLines(state), "", sanitize(headline), ...ownTables.flatMap(tableLines)];
+	return [...clubLines(state), ...ownTables.flatMap(tableLines)];
 }
 
 /** These come first in every layout. */
@@ -39,9 +40,11 @@ export function clubLines(state: ShownState): string[] {
 
 /** The part of the overview that also matters for a node that is not in a club. */
 export function briefOverviewLines(state: ShownState): string[] {
-	const { headline, warnings, members } = current(state);
-	const activity = state.hunt?.paused == null ? [] : [sanitize(headline)];
-	return [...activity, ...warnings.map(asWarning), ...(members.rows.length > 1 ? tableLines(members) : [])];
+	const { warnings, members } = current(state);
+	// Until then the nodes are among the smallest exponents, about which they publish nothing.
+	const sharesWork = members.rows.length > 1 && state.search.records > 0;
+	const tables = [connectionTable(state, Date.now() / 1_000), ...(sharesWork ? [members] : [])];
+	return [...warnings.map(asWarning), ...tables.filter(({ rows }) => rows.length > 0).flatMap(tableLines)];
 }
 
 const asWarning = (text: string): string => sanitize(`Warning: ${text}`);

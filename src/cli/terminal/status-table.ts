@@ -2,54 +2,33 @@
 // it is an older release or another program, are shown as "?".
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
-import { MAX_READABLE_ID } from "../../common/member-names.ts";
-import { formatTime } from "../../state/describe/overview-parts.ts";
+import { formatCount, formatTime } from "../../state/describe/overview-parts.ts";
 import { isClubMember } from "../../state/describe/overview.ts";
+import { describeActivity, describeLargest, describePeers, finderLabel } from "../../state/describe/summary.ts";
 import {
 	bestInformed,
 	describeStage,
 	formatShare,
 	longTests,
-	nameOfPeer,
 	otherReservations,
 	readState,
-	type ShownSearch,
 	type ShownState,
 } from "../../state/reading.ts";
-import { duration } from "./format.ts";
+import { duration, plural } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines } from "./overview-lines.ts";
 import { pad, truncate } from "./screen.ts";
 
-/**
- * "largest" is the node's largest prime, "frontier" the lowest unresolved exponent, and "twice" the
- * share of the node's tests that checked a result.
- */
-const COLUMNS = [
-	"node",
-	"name",
-	"state",
-	"largest",
-	"frontier",
-	"testing",
-	"done",
-	"to go",
-	"tests/s",
-	"twice",
-	"peers",
-	"keys",
-];
+const COLUMNS = ["Node", "Largest", "Found by", "Tests", "Peers", "Activity"];
 /**
  * If the table is wider than the terminal, these columns are left out one by one, in this order.
  */
-const OPTIONAL_COLUMNS = ["twice", "keys", "tests/s", "frontier", "to go", "peers"];
+const OPTIONAL_COLUMNS = ["Tests", "Peers", "Found by"];
 const GAP = "  ";
 const MAX_NAME_WIDTH = 24;
+const TITLE_WIDTH = 15;
 const UNKNOWN = "?";
 
-/**
- * Returns the overview for a member of a club. Otherwise returns a row for each node, followed by
- * the progress of the whole search. reports: the nodes' answers, not yet validated.
- */
+/** `reports` are the answers of the nodes, not yet validated. */
 export function statusTable(reports: readonly unknown[], maxWidth: number): string {
 	const states = reports.map((state) => readState(state));
 	return statusLines(states, maxWidth)
@@ -58,22 +37,36 @@ export function statusTable(reports: readonly unknown[], maxWidth: number): stri
 }
 
 function statusLines(states: readonly ShownState[], maxWidth: number): string[] {
-	const single = states.length === 1 ? states[0] : undefined;
-	if (single !== undefined && isClubMember(single)) return overviewLines(single);
+	const [leader] = states.toSorted((a, b) => b.biggest_prime - a.biggest_prime);
+	if (leader === undefined) return [];
 	const best = bestInformed(states);
-	const primes = best === undefined ? [] : primeLines(best);
-	const nodes = nodeLines(states, maxWidth);
+	const opening = [...primeLines(best ?? leader), ...titled("Largest prime", [describeLargest(leader)])];
+	const search = [...searchSummary(states), ...testLines(states), ...reservationLines(states)];
+	if (states.length === 1) {
+		// The overview has a table of the tests.
+		const activity = isClubMember(leader) ? describeActivity(leader, Date.now() / 1_000) : activityOf(leader);
+		const summary = [
+			...opening,
+			...titled("This node", [`${leader.label} ${activity}`]),
+			...titled("Peers", [describePeers(leader)]),
+		];
+		if (isClubMember(leader)) return [...summary, "", ...overviewLines(leader)];
+		return [...summary, ...workLines(leader), ...briefOverviewLines(leader), ...asParagraph(search)];
+	}
 	// Several nodes of a club that share a data folder.
-	if (best?.club?.is_private === true) return [...primes, ...clubLines(best), "", ...nodes, ...testLines(states)];
-	return [
-		...primes,
-		...nodes,
-		...searchSummary(states),
-		...testLines(states),
-		...reservationLines(states),
-		...linkLines(states),
-		...(single === undefined ? [] : briefOverviewLines(single)),
-	];
+	const rest = best?.club?.is_private === true ? [...clubLines(best), ...asParagraph(testLines(states))] : search;
+	return [...opening, "", ...nodeLines(states, maxWidth), ...asParagraph(rest)];
+}
+
+function asParagraph(lines: readonly string[]): string[] {
+	return lines.length === 0 ? [] : ["", ...lines];
+}
+
+function workLines({ reported, search }: ShownState): string[] {
+	return titled(
+		"Work done",
+		reported.has("search.tests_done") ? [`${plural(search.tests_done, "test")} since its start`] : [],
+	);
 }
 
 function nodeLines(states: readonly ShownState[], maxWidth: number): string[] {
@@ -92,70 +85,29 @@ function columnsThatFit(widths: readonly number[], maxWidth: number): number[] {
 	return shown;
 }
 
-function nodeName({ id, name }: ShownState): string {
-	return id > MAX_READABLE_ID ? sanitize(name) : `node ${id}`;
-}
-
-function conditionOf({ awake, hunt }: ShownState): string {
-	if (!awake) return "asleep";
-	if (hunt?.paused != null) return "paused";
-	return hunt?.is_leaving === true ? "leaving" : "awake";
-}
-
 function rowOf(state: ShownState): string[] {
-	const { search, reported } = state;
-	const ifReported = (field: string, text: string | number | null): string =>
-		reported.has(field) ? String(text) : UNKNOWN;
+	const ifReported = (field: string, text: string): string => (state.reported.has(field) ? text : UNKNOWN);
 	return [
-		String(state.id),
-		truncate(sanitize(state.name), MAX_NAME_WIDTH),
-		ifReported("awake", conditionOf(state)),
-		ifReported("biggest_prime", `M${state.biggest_prime}`),
-		ifReported("search.frontier", search.frontier ?? "all done"),
-		...testCells(state),
-		ifReported("search.tests_per_second", search.tests_per_second),
-		ifReported("search.share_done_twice", `${(100 * search.share_done_twice).toFixed(0)} %`),
-		ifReported("peers", state.peers.size),
-		ifReported("search.keys", keysOf(search)),
+		truncate(sanitize(state.label), MAX_NAME_WIDTH),
+		ifReported("biggest_prime", `2^${state.biggest_prime} - 1`),
+		truncate(sanitize(finderLabel(state)), MAX_NAME_WIDTH),
+		ifReported("search.tests_done", formatCount(state.search.tests_done)),
+		ifReported("peers", String(state.linked.length)),
+		// The test says as much, and the row has little room.
+		activityOf(state).replace(/^is searching: /, ""),
 	];
 }
 
-/**
- * Returns three cells: the first test and the number of others, its progress, and its remaining
- * time.
- */
-function testCells({
-	reported,
-	search: { testing, workers },
-	awake,
-	hunt,
-}: ShownState): [test: string, done: string, toGo: string] {
-	if (!reported.has("search.testing")) return [UNKNOWN, "", ""];
-	const [first, ...more] = testing;
-	if (first === undefined) return [workers === 0 || !awake ? "nothing" : "nothing now", "", ""];
-	const { exponent, purpose, to_go: toGo } = first;
-	const test = purpose === "search" ? `M${exponent}` : `M${exponent} (${purpose})`;
-	return [
-		more.length === 0 ? test : `${test} +${more.length}`,
-		describeStage(first),
-		hunt?.paused == null ? duration(toGo) : "",
-	];
-}
-
-function keysOf({ keys, standing }: ShownSearch): string {
-	// A key is trusted ("known") once enough of the results that it signed are confirmed. "(2 of 3)"
-	// is the progress of the best untrusted key ("stranger").
-	const bestConfirmed = Math.max(0, ...standing.map(({ confirmed = 0 }) => confirmed));
-	const needed = standing.find(({ state }) => state === "stranger")?.confirmed_needed;
-	const parts = [
-		keys.known > 0 ? `${keys.known} trusted` : "",
-		keys.stranger > 0
-			? `${keys.stranger} untrusted${needed === undefined ? "" : ` (${bestConfirmed} of ${needed})`}`
-			: "",
-		keys.wrong > 0 ? `${keys.wrong} rejected` : "",
-		keys.forked > 0 ? `${keys.forked} forked` : "",
-	];
-	return parts.filter((part) => part !== "").join(", ") || "none";
+/** What the node does, with its first test. */
+function activityOf(state: ShownState): string {
+	const activity = describeActivity(state, Date.now() / 1_000);
+	const [first, ...more] = state.search.testing;
+	if (first === undefined) return activity;
+	const purpose = first.purpose === "search" ? "" : " (check)";
+	const parts = [`M${first.exponent}${purpose} ${describeStage(first)}`];
+	if (state.hunt?.paused == null && first.to_go > 0) parts.push(`${duration(first.to_go)} to go`);
+	if (more.length > 0) parts.push(`${more.length} more`);
+	return `${activity}: ${parts.join(", ")}`;
 }
 
 /** Lists the long tests for which the table has no room, and the checks of proofs. */
@@ -165,16 +117,16 @@ function testLines(states: readonly ShownState[]): string[] {
 		return tests.length < 2
 			? []
 			: tests.map(
-					(test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on ${nodeName(state)}`,
+					(test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on ${state.label}`,
 				);
 	});
 	const proofs = states.flatMap((state) =>
 		(state.hunt?.paused == null ? state.search.proof_checks : []).map(
 			({ exponent, done, to_go: toGo }) =>
-				`M${exponent} ${formatShare(done)} checked, ${duration(toGo)} to go, on ${nodeName(state)}`,
+				`M${exponent} ${formatShare(done)} checked, ${duration(toGo)} to go, on ${state.label}`,
 		),
 	);
-	return [...titled("tests", running), ...titled("proofs", proofs)];
+	return [...titled("Long tests", running), ...titled("Proofs", proofs)];
 }
 
 /** Lists the exponents that other machines have reserved. */
@@ -187,44 +139,42 @@ function reservationLines(states: readonly ShownState[]): string[] {
 		return `M${exponent} ${formatShare(done)}, by ${holder}, ${isConnected ? "connected" : `last seen ${silence} ago`}${expiry}`;
 	});
 	const omitted = reporter.search.reservation_count - reporter.search.reservations.length;
-	return titled("reserved", omitted > 0 ? [...lines, `and ${omitted} more`] : lines);
+	return titled("Reserved", omitted > 0 ? [...lines, `and ${omitted} more`] : lines);
 }
 
 function titled(title: string, lines: readonly string[]): string[] {
-	return lines.map((line, index) => sanitize(pad(index === 0 ? title : "", 9) + line));
+	return lines.map((line, index) => sanitize(pad(index === 0 ? title : "", TITLE_WIDTH) + line));
 }
 
-/**
- * If the table has a single node, returns a line for each of its links (`ways`), which says how the
- * peer is reached.
- */
-function linkLines([state, ...others]: readonly ShownState[]): string[] {
-	if (state === undefined || others.length > 0 || state.ways.size === 0) return [];
-	const shown = [...state.ways].map(([peer, { text, key }]) => {
-		const name = nameOfPeer(state, peer);
-		if (name !== undefined) return `         ${name}: ${text}`;
-		return `         ${peer}: ${text}${key === "" ? "" : `, key ${key}`}`;
-	});
-	return ["links", ...shown].map(sanitize);
-}
-
-/** Returns the progress of the whole search. */
+/** The progress of the whole search. Empty while the nodes are among the exponents that they do not share. */
 function searchSummary(states: readonly ShownState[]): string[] {
 	const best = bestInformed(states);
 	if (best === undefined) return [];
-	const { gaps, from, to, settled, listed, verified_here, on_others_word } = best.search;
-	const basis = `         ${verified_here} verified by that node, ${on_others_word} on other nodes' word`;
-	const shown = gaps.map((gap) => `${gap.from} to ${gap.below - 1}${gap.is_held ? " (being tested)" : ""}`);
+	const { gaps, from, to, settled, listed, keys, records, verified_here, on_others_word } = best.search;
+	if (records === 0 && listed === null && !isClubMember(best)) return [];
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
+	const done = [
+		`${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
+	];
+	if (best.reported.has("search.verified_here")) {
+		done.push(`${verified_here} verified by ${best.label}, ${on_others_word} on other nodes' word`);
+	}
+	const trust = Object.entries({
+		trusted: keys.known,
+		"not yet trusted": keys.stranger,
+		rejected: keys.wrong + keys.forked,
+	});
+	const others = trust.flatMap(([level, count]) => (count === 0 ? [] : `${count} ${level}`));
+	// Long tests are chosen at random from a wide window, so the spaces between them mean nothing.
+	const hasLongTests = best.hunt?.has_long_tests === true || best.search.reservations.length > 0;
+	const open = hasLongTests
+		? []
+		: gaps.map((gap) => `${gap.from} to ${gap.below - 1}${gap.is_held ? " (being tested)" : ""}`);
 	return [
-		"",
-		`range    from ${from} ${to === null ? "upwards" : `to ${to}`}, according to ${nodeName(best)}`,
-		`done     ${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
-		...(best.reported.has("search.verified_here") ? [basis] : []),
-		// Long tests are chosen at random from a wide window, so the spaces between them mean nothing.
-		...(best.hunt?.has_long_tests === true || best.search.reservations.length > 0
-			? []
-			: [`gaps     ${shown.join(", ") || "none"}`]),
-		...(listed === null ? [] : [`lists    ${listed}`]),
+		...titled("Exponents", [`from ${from} ${to === null ? "upwards" : `to ${to}`}, according to ${best.label}`]),
+		...titled("Done", done),
+		...titled("Gaps", open),
+		...titled("Other nodes", others.length === 0 ? [] : [others.join(", ")]),
+		...titled("Imported", listed === null ? [] : [listed]),
 	];
 }

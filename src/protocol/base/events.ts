@@ -50,6 +50,8 @@ export interface Rules {
 	 * of `b`.
 	 */
 	readonly takesPrecedence: (a: Prime, b: Prime) => boolean;
+	/** Whether more than the message itself says that its originator found the prime. */
+	readonly hasEvidence?: (message: Prime) => boolean;
 	/** What identifies the originator when duplicates are detected. */
 	readonly originatorOf: (message: Message) => Originator;
 	/**

@@ -28,7 +28,7 @@ export class BaseNode {
 		this.#dependencies = dependencies;
 		this.messageId = options.firstMessageId;
 		this.routines = new Routines(options.timing, dependencies.random);
-		this.primes = new Primes(options, dependencies.rules.takesPrecedence, (output) => this.#emit(output));
+		this.primes = new Primes(options, dependencies.rules, (output) => this.#emit(output));
 	}
 
 	handle(now: number, input: Input): Output[] {

@@ -16,7 +16,7 @@ interface Credit {
 export class Primes {
 	readonly #ownId: number;
 	readonly #searchesUpTo: number;
-	readonly #takesPrecedence: Rules["takesPrecedence"];
+	readonly #rules: Rules;
 	readonly #emit: (output: Output) => void;
 	/**
 	 * The verified exponents. The value is true if this node tested the exponent, and false if it
@@ -39,12 +39,12 @@ export class Primes {
 
 	constructor(
 		{ id: ownId, searchesUpTo }: Pick<Options, "id" | "searchesUpTo">,
-		takesPrecedence: Rules["takesPrecedence"],
+		rules: Rules,
 		emit: (output: Output) => void,
 	) {
 		this.#ownId = ownId;
 		this.#searchesUpTo = searchesUpTo ?? Infinity;
-		this.#takesPrecedence = takesPrecedence;
+		this.#rules = rules;
 		this.#emit = emit;
 		this.largest = { exponent: 2, finder: ownId, message: null };
 	}
@@ -157,10 +157,11 @@ export class Primes {
 
 	/**
 	 * The finder of the largest prime can change at any time, as when a split network rejoins. That
-	 * of a smaller prime can change only soon after the find.
+	 * of a smaller prime can change only soon after the find, or with evidence.
 	 */
 	#takesOverCredit(now: number, message: Prime, previous: Credit): boolean {
-		const mayChange = message.data === this.largest.exponent || now - previous.firstAcceptedAt < FOUND_TOGETHER_MS;
-		return mayChange && this.#takesPrecedence(message, previous.message);
+		const isRecent = now - previous.firstAcceptedAt < FOUND_TOGETHER_MS;
+		const mayChange = message.data === this.largest.exponent || isRecent || this.#rules.hasEvidence?.(message) === true;
+		return mayChange && this.#rules.takesPrecedence(message, previous.message);
 	}
 }

@@ -45,6 +45,8 @@ export class PeerLink extends Liveness {
 	pingedAt: number | null = null;
 	/** The exponent of the largest known Mersenne prime that this node has forwarded on the link. */
 	largestForwarded = 2;
+	/** By exponent: the finder of a contested prime whose PRIME this node has sent on the link. */
+	findersSent: Map<number, number> | null = null;
 	readonly #buckets = new Map<MessageType | "forward", TokenBucket>();
 
 	constructor(now: number, opened: LinkOpened, prover: Prover) {

@@ -11,8 +11,8 @@ const MAX_CLAIMANTS = 256;
 
 export interface PrimeClaim {
 	readonly exponent: number;
-	/** The key that is credited with it; null if only checks of its proof have arrived. */
-	readonly finder: string | null;
+	/** The keys that have run its test, as opposed to checking a proof. */
+	readonly testers: readonly string[];
 	/** False for a Mersenne prime that was known before. */
 	readonly isNew: boolean;
 	/** Whether this node has run the test, or checked a proof. */
@@ -22,7 +22,7 @@ export interface PrimeClaim {
 }
 
 /** Known primes are listed only in the node's range. The order is unspecified. */
-export function primeClaims({ evidence, finders, journals }: SharedSearch): PrimeClaim[] {
+export function primeClaims({ evidence, journals }: SharedSearch): PrimeClaim[] {
 	const { knowledge, trust } = evidence;
 	const isTrusted = (key: number): boolean => key === OWN || trust.isTrusted(key);
 	const claimants = [...knowledge.claimedPrimes.keys()]
@@ -33,17 +33,12 @@ export function primeClaims({ evidence, finders, journals }: SharedSearch): Prim
 	return [...exponents].flatMap((exponent) => {
 		const isNew = !isKnownMersenne(exponent);
 		if (!knowledge.needsResidue(exponent) || !(isNew || knowledge.isInRange(exponent))) return [];
-		// The table has the latest result first.
 		const entries = knowledge.table.of(exponent).filter(({ key }) => !trust.isRejected(key));
-		const { claims = [], denials = [] } = Object.groupBy(entries.toReversed(), (entry) =>
+		const { claims = [], denials = [] } = Object.groupBy(entries, (entry) =>
 			isPrimeEntry(entry) ? "claims" : "denials",
 		);
 		const testers = claims.filter((entry) => !isByProof(entry)).map(({ key }) => journals.table.get(key).key);
-		const [finder = null] = testers
-			.map((key) => ({ key, score: finders.scoreOf(exponent, key) }))
-			.sort((a, b) => b.score - a.score)
-			.map(({ key }) => key);
 		const isVerifiedHere = claims.some(({ key }) => key === OWN);
-		return { exponent, finder, isNew, isVerifiedHere, isContradicted: denials.length > 0 };
+		return { exponent, testers, isNew, isVerifiedHere, isContradicted: denials.length > 0 };
 	});
 }

@@ -149,6 +149,7 @@ export class SharedSearch {
 			hasProof: (exponent) => this.proofs.isOffered(exponent),
 		});
 		this.finders = new Finders({
+			residueCount: (key) => this.evidence.knowledge.table.residueCountOf(key),
 			...common,
 			trust: this.evidence.trust,
 			leases: this.scheduler.leases,

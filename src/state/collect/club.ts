@@ -1,9 +1,11 @@
 // Observes the machines of a shared search: who is there, and with which range. It supplies the field
 // `club` of GET /state, and warns if members have parted ways (roster.ts has the rules).
 import type { NodeConfig } from "../../config/options.ts";
-import type { ClubState, SearchState } from "../node-state.ts";
+import type { ClubState, NodeState, SearchState } from "../node-state.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
+import { idOfKey } from "../../protocol/links/key-proof.ts";
 import { LARGEST_EXPONENT } from "../../search/exponents.ts";
+import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
 import type { SharedStatus } from "../../search/shared/status.ts";
 import type { Sources } from "./sources.ts";
 import { Contacts } from "./contacts.ts";
@@ -14,6 +16,7 @@ import {
 	type Elsewhere,
 	idleElsewhere,
 	type Machine,
+	machineLabels,
 	machineNames,
 	memberRows,
 	type OwnRange,
@@ -25,6 +28,8 @@ const MAX_RESERVATIONS = 64;
 const MAX_NAMED_IN_WARNING = 5;
 /** The rest of the range is divided into this many intervals, since tests grow longer. */
 const ESTIMATE_INTERVALS = 16;
+/** A peer that has found a prime within this time is taken to be searching still. */
+const RECENT_FIND_SECONDS = 60;
 const MOVED_ON_HINT = "to take part, ask for the club's latest invitation, and run gimps-node join with it";
 const IDLE_HINT = "have them join with the club's latest invitation";
 
@@ -42,16 +47,18 @@ interface OwnStatus {
 export class Club {
 	readonly #config: NodeConfig;
 	readonly #node: Sources;
-	readonly #ownName: string;
+	readonly #self: Pick<NodeState, "id" | "name">;
 	readonly #ownStatus: OwnStatus;
 	readonly #contacts = new Contacts();
+	/** The id that each key was last seen with. */
+	#ids = new Map<string, number | null>();
 	/** The keys that were in another range at the last update, and have been logged. */
 	#reported = new Set<string>();
 
-	constructor(config: NodeConfig, node: Sources, ownName: string, ownStatus: OwnStatus) {
+	constructor(config: NodeConfig, node: Sources, self: Pick<NodeState, "id" | "name">, ownStatus: OwnStatus) {
 		this.#config = config;
 		this.#node = node;
-		this.#ownName = ownName;
+		this.#self = self;
 		this.#ownStatus = ownStatus;
 	}
 
@@ -88,7 +95,7 @@ export class Club {
 	warnings({ machines, range }: ClubView): string[] {
 		const [searching] = searchingElsewhere(machines, range);
 		if (searching !== undefined) {
-			const name = machineNames(machines)(searching.machine);
+			const name = machineLabels(machines)(searching.machine);
 			return [`This node's range is done, but ${name} searches ${searching.range}: ${MOVED_ON_HINT}.`];
 		}
 		return Array.from(
@@ -105,6 +112,7 @@ export class Club {
 		const { machines, range, shared } = view;
 		const rows = memberRows(machines, range);
 		const nameOf = machineNames(machines);
+		const labelOf = machineLabels(machines);
 		const byKey = new Map(machines.map((machine) => [machine.key, machine]));
 		const ownExponents = new Set(shared.begun.map(({ exponent }) => exponent));
 		const reservations = shared.reservations
@@ -114,7 +122,14 @@ export class Club {
 				// This node has taken it over.
 				if (!machine.isPresent && ownExponents.has(exponent)) return [];
 				const expires = Math.round(expiresAt / 1_000);
-				return { exponent, member: nameOf(machine), activity: activityOf(machine, range), done, expires };
+				return {
+					exponent,
+					member: nameOf(machine),
+					label: labelOf(machine),
+					activity: activityOf(machine, range),
+					done,
+					expires,
+				};
 			})
 			.sort((a, b) => Number(b.activity === "silent") - Number(a.activity === "silent"));
 		return {
@@ -128,8 +143,8 @@ export class Club {
 	}
 
 	#machines(shared: SharedStatus): Machine[] {
-		const { clock, core, database, tests } = this.#node;
-		const { links, peers } = core.status();
+		const { clock, core, database, recorder, tests } = this.#node;
+		const { awake, largest, links, pauseEndsAt, peers } = core.status();
 		const now = unixSeconds(clock.now());
 		const seenAt = new Map(peers.map(({ id, lastSeenAt }) => [id, unixSeconds(lastSeenAt)]));
 		const peerIds = new Map(links.flatMap(({ provedKey, peer }) => (provedKey === null ? [] : [[provedKey, peer]])));
@@ -149,6 +164,13 @@ export class Club {
 				return { key, isConnected: peer !== undefined, lastSign, leaseEnd: leases.get(key)?.until };
 			});
 		const presence = this.#contacts.update(now, sightings);
+		this.#updateIds([...trustByKey.keys()], peerIds);
+		// Every node tests the smallest exponents itself, and publishes neither leases nor results for them.
+		const hasSmallLeft = (shared.frontier ?? Infinity) < MIN_SHARED_EXPONENT;
+		const isAmongSmall = hasSmallLeft && largest.exponent < MIN_SHARED_EXPONENT;
+		const recentFinds = recorder.messageLog.acceptedPrimes.filter(
+			({ timestamp }) => now - timestamp < RECENT_FIND_SECONDS,
+		);
 		return Array.from(trustByKey, ([key, trust]): Machine => {
 			const { name = "", status, tests: tested = 0, factors = 0, checks = 0 } = database.summaries.get(key) ?? {};
 			const lease = leases.get(key);
@@ -156,8 +178,10 @@ export class Club {
 			if (trust === "own") {
 				return {
 					...common,
-					name: this.#config.name ?? (name || this.#ownName),
+					name: this.#config.name ?? (name || this.#self.name),
 					status: this.#ownStatus.current,
+					id: this.#self.id,
+					searchesUnleased: awake && !core.hasGivenUp && (hasSmallLeft || pauseEndsAt !== null),
 					isConnected: false,
 					isPresent: true,
 					leasedBlocks: lease?.blocks ?? tests.running().map(({ exponent }) => exponent),
@@ -165,8 +189,28 @@ export class Club {
 					lastContact: now,
 				};
 			}
-			return { ...common, ...presence.get(key)!, name, status, leasedBlocks: lease?.blocks ?? [] };
+			const id = this.#ids.get(key) ?? null;
+			const searchesUnleased =
+				recentFinds.some(({ finder }) => finder === id) || (isAmongSmall && status?.activity === "working");
+			return {
+				...common,
+				...presence.get(key)!,
+				id,
+				name,
+				status,
+				searchesUnleased,
+				leasedBlocks: lease?.blocks ?? [],
+			};
 		});
+	}
+
+	#updateIds(keys: readonly string[], linked: ReadonlyMap<string, number>): void {
+		const announced = new Map(Array.from(this.#node.core.peerKeys, ([id, key]) => [key, id]));
+		const idOf = (key: string): number | null => {
+			const seen = linked.get(key) ?? announced.get(key) ?? this.#ids.get(key);
+			return seen ?? (this.#config.join === null ? null : idOfKey(key));
+		};
+		this.#ids = new Map(keys.map((key) => [key, idOf(key)]));
 	}
 
 	/** The counts are estimates, but their sum is 0 only if the range is done. */

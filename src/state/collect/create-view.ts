@@ -10,6 +10,7 @@ import { unixSeconds } from "../../peer/system-clock.ts";
 import type { LogLosses } from "../../reports/event-log.ts";
 import type { RecentEvents } from "../../reports/recent-events.ts";
 import type { Club } from "./club.ts";
+import { findersOf } from "./finders.ts";
 import { huntState } from "./hunt-state.ts";
 import type { Members } from "./members.ts";
 import { createSearchReport, toThreeDigits } from "./search-state.ts";
@@ -68,9 +69,12 @@ export function createView(
 		state: () => {
 			const state = stateOf(core.status());
 			const observed = club.observe();
+			const { ofLargest, ...claims } = findersOf(daemon, state, observed?.machines ?? []);
+			const hunt = huntState(config, daemon, state, pauseReason(), observed === null ? [] : club.warnings(observed));
 			return {
 				...state,
-				hunt: huntState(config, daemon, state, pauseReason(), observed === null ? [] : club.warnings(observed)),
+				finder_label: ofLargest,
+				hunt: { ...hunt, ...claims },
 				club: observed && club.state(observed, state.search.testing),
 			};
 		},

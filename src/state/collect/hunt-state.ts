@@ -15,7 +15,7 @@ export function huntState(
 	state: NodeState,
 	paused: string | null,
 	clubWarnings: readonly string[],
-): HuntState {
+): Omit<HuntState, "claims" | "claims_omitted"> {
 	const { clock, core, driver, lists, ownResults, recent } = node;
 	const { frontier, from, mode, standing, testing } = state.search;
 	const candidates = [...state.discoveries, ...state.confirmations, ...ownResults.latest].map(
@@ -46,7 +46,7 @@ export function huntState(
 		})),
 		results: ownResults.latest,
 		primes: [...new Set(candidates)].filter(isVerifiedPrime),
-		...node.clubResults.state(),
+		unreported: node.clubResults.unreported,
 		warnings: warningsOf({
 			now: performance.now(),
 			recent,

@@ -1,9 +1,8 @@
 // The members of a shared search: their list for the node's state, and the events about them.
 import type { NodeConfig } from "../../config/options.ts";
 import type { MemberState } from "../node-state.ts";
-import { memberNames } from "../../common/member-names.ts";
+import { memberLabel, memberNames } from "../../common/member-names.ts";
 import type { LinkStatus } from "../../protocol/status.ts";
-import { idOfKey } from "../../protocol/links/key-proof.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
 import type { Sources } from "./sources.ts";
 import { shortKey } from "../../reports/log-lines.ts";
@@ -71,19 +70,18 @@ export class Members {
 	}
 
 	#updateList(machines: readonly Machine[]): void {
-		const { core, recorder } = this.#node;
-		const { links } = core.status();
+		const { recorder } = this.#node;
 		const previous = this.#members;
 		this.#members = new Map();
 		const listed = ORDER.flatMap((wanted) => machines.filter(({ trust }) => trust === wanted)).slice(0, MAX_MEMBERS);
 		const nameOf = memberNames(listed);
-		for (const { key, trust, name, tests, factors, checks, lastContact } of listed) {
+		for (const { key, id: peer, trust, name, tests, factors, checks, lastContact } of listed) {
 			const old = previous.get(key);
-			const link = links.find(({ provedKey }) => provedKey === key);
-			const peer = link?.peer ?? old?.peer ?? (this.#config.join === null ? null : idOfKey(key));
 			const state = {
 				key: shortKey(key),
 				name,
+				label: memberLabel(key, peer, nameOf(key)),
+				id: peer,
 				state: STANDINGS[trust],
 				tests,
 				factors,

@@ -1,7 +1,7 @@
 // What each member of a club is doing, as far as this node can tell, and the rows in which the
 // overview lists them. Pure.
 import { type Activity, ACTIVITIES, type ClubMember } from "../node-state.ts";
-import { memberNames } from "../../common/member-names.ts";
+import { memberLabel, memberNames } from "../../common/member-names.ts";
 import { blockOf } from "../../search/blocks.ts";
 import type { MemberStatus } from "../../search/member-status.ts";
 import type { KeyStatus } from "../../search/shared/status.ts";
@@ -19,6 +19,8 @@ export type Range = Pick<MemberStatus, "from" | "to">;
 /** One key of the club. Times are Unix seconds. */
 export interface Machine {
 	readonly key: string;
+	/** The id of its node, if that is known. */
+	readonly id: number | null;
 	readonly trust: KeyStatus["trust"];
 	readonly name: string;
 	/** Undefined if it has published none, as with earlier releases. */
@@ -31,6 +33,8 @@ export interface Machine {
 	readonly isPresent: boolean;
 	readonly leasedBlocks: readonly number[];
 	readonly hasReservation: boolean;
+	/** Whether it searches where no lease is needed, or pauses between two searches. */
+	readonly searchesUnleased: boolean;
 	/** For how long it has been connected without a lease. */
 	readonly idleSeconds: number;
 	readonly lastContact: number | null;
@@ -53,7 +57,8 @@ export function activityOf(machine: Machine, own: OwnRange): Activity {
 	if (status?.role === "relay") return "relaying";
 	if (status?.activity === "finished" && !hasReservation) return "finished";
 	if (machine.leasedBlocks.length > 0 || hasReservation) return "working";
-	return isRangeDone ? "finished" : "idle";
+	if (isRangeDone) return "finished";
+	return machine.searchesUnleased ? "working" : "idle";
 }
 
 function isRejected({ trust }: Machine): boolean {
@@ -72,9 +77,16 @@ export function machineNames(machines: readonly Machine[]): (machine: Machine) =
 	return ({ key, name }) => nameOf(name === "" ? key : firstByName.get(name)!.key);
 }
 
+/** The same with the port or id of each machine, for people. */
+export function machineLabels(machines: readonly Machine[]): (machine: Machine) => string {
+	const nameOf = machineNames(machines);
+	return (machine) => memberLabel(machine.key, machine.id, nameOf(machine));
+}
+
 /** One row for the machines of each name and range: this node's first, then the most active. */
 export function memberRows(machines: readonly Machine[], own: OwnRange): ClubMember[] {
 	const nameOf = machineNames(machines);
+	const labelOf = machineLabels(machines);
 	const rangeOf = (machine: Machine): Range | null => (machine.isPresent ? otherRangeOf(machine, own) : null);
 	const groupOf = (machine: Machine): string => (JOB_NAME.test(machine.name) ? ALL_JOBS : nameOf(machine));
 	const groups = Map.groupBy(machines, (each) => JSON.stringify([groupOf(each), rangeOf(each), isRejected(each)]));
@@ -83,6 +95,7 @@ export function memberRows(machines: readonly Machine[], own: OwnRange): ClubMem
 		const sum = (field: "tests" | "factors" | "checks"): number => group.reduce((all, each) => all + each[field], 0);
 		return {
 			name: (group.length === 1 ? nameOf : groupOf)(group[0]!),
+			label: (group.length === 1 ? labelOf : groupOf)(group[0]!),
 			is_own: group.some(({ trust }) => trust === "own"),
 			machines: ACTIVITIES.flatMap((activity) => {
 				const count = activities.get(activity)?.length ?? 0;
@@ -128,7 +141,8 @@ export function idleElsewhere(machines: readonly Machine[], own: OwnRange): Else
 	return othersPresent(machines).flatMap((machine) => {
 		const { status, tests, idleSeconds, hasReservation } = machine;
 		if (status === undefined) {
-			const isIdle = hasPlenty && tests > 0 && !hasReservation && idleSeconds >= IDLE_AFTER_SECONDS;
+			const isIdle =
+				hasPlenty && tests > 0 && !hasReservation && !machine.searchesUnleased && idleSeconds >= IDLE_AFTER_SECONDS;
 			return isIdle ? { machine, range: "" } : [];
 		}
 		const isIdle = status.activity === "finished" && otherRangeOf(machine, own) !== null;

@@ -1,5 +1,6 @@
 // What an overview (overview.ts) says about the club as a whole: its primes, how far its range is,
 // and what its members are doing.
+import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
 import type { Activity, ClubMember } from "../node-state.ts";
 import {
 	formatCount,
@@ -51,9 +52,9 @@ function shareDone(done: number, left: number | null): number | null {
 function primesFact({ hunt, search }: ShownState): Fact {
 	const { claims = [], primes: verified = [] } = hunt ?? {};
 	const named = new Map(verified.map((exponent) => [exponent, ""]));
-	for (const { exponent, finder, is_verified: isVerified } of claims) {
+	for (const { exponent, finder, finder_label: label, is_verified: isVerified } of claims) {
 		if (exponent < search.from || exponent > (search.to ?? exponent)) continue;
-		const remarks = [...(finder === null ? [] : [finder]), ...(isVerified ? [] : ["not verified here"])];
+		const remarks = [...(finder === null ? [] : [label ?? finder]), ...(isVerified ? [] : ["not verified here"])];
 		named.set(exponent, remarks.length === 0 ? "" : ` (${remarks.join(", ")})`);
 	}
 	const shown = [...named].sort(([a], [b]) => b - a).slice(0, MAX_NAMED_PRIMES);
@@ -88,11 +89,15 @@ function describeEnd({ club, search }: ShownState, now: number | null): string {
 
 export function memberTable(state: ShownState, now: number | null): OverviewTable {
 	const { members = [], members_omitted: omitted = 0 } = state.club ?? {};
+	const hasSmall = state.search.isShared && state.search.from < MIN_SHARED_EXPONENT;
+	const uncounted = hasSmall
+		? [`Tests below ${formatCount(MIN_SHARED_EXPONENT)} are not counted: each node runs those itself.`]
+		: [];
 	return {
 		title: "Members",
 		columns: ["Name", "State", "Tests", "Factors", "Checks", "Last contact"],
 		rows: members.map((member) => memberRow(member, state.started, now)),
-		notes: withOmitted(omitted, "machines that are given the same --name share one row"),
+		notes: [...withOmitted(omitted, "machines that are given the same --name share one row"), ...uncounted],
 	};
 }
 
@@ -102,7 +107,7 @@ function memberRow(member: ClubMember, startedAt: number, now: number | null): O
 	const states = machines.map(({ activity, count }) => (total === 1 ? activity : `${formatCount(count)} ${activity}`));
 	return {
 		cells: [
-			total === 1 ? name : `${name} (${formatCount(total)} machines)`,
+			total === 1 ? member.label || name : `${name} (${formatCount(total)} machines)`,
 			states.join(", ") + (range === null ? "" : `, in the range ${describeRange(range)}`),
 			...[tests, factors, checks].map(formatCount),
 			describeContact(member, startedAt, now),
@@ -128,10 +133,10 @@ export function reservationTable({ club, search }: ShownState): OverviewTable {
 	return {
 		title: "Reserved by others",
 		columns: ["Number", "Member", "Last reported", "Expires"],
-		rows: shown.map(({ exponent, member, activity, done, expires }) => ({
+		rows: shown.map(({ exponent, member, label, activity, done, expires }) => ({
 			cells: [
 				`M${exponent}`,
-				activity === "working" ? member : `${member}, ${activity}`,
+				(label || member) + (activity === "working" ? "" : `, ${activity}`),
 				formatShare(done),
 				formatTime(expires),
 			],

@@ -3,6 +3,7 @@
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { type HuntState, LATEST_RESULTS } from "../node-state.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
+import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
 import { describeStage, formatShare, type ShownState, type ShownTest } from "../reading.ts";
 
@@ -20,8 +21,7 @@ export function isClubMember({ club, hunt, search }: ShownState): boolean {
 
 /** `now` is in Unix seconds. It is null if the node no longer answers, and `state` is outdated. */
 export function overviewOf(state: ShownState, now: number | null) {
-	const { hunt, members = [] } = state;
-	const ownName = members.find((member) => member.state === "own")?.name ?? state.name;
+	const { hunt } = state;
 	const tests = testRows(state, now);
 	return {
 		primes: primeBanners(state),
@@ -29,7 +29,7 @@ export function overviewOf(state: ShownState, now: number | null) {
 		warnings: hunt?.warnings ?? [],
 		members: memberTable(state, now),
 		reserved: reservationTable(state),
-		headline: `${ownName} ${now === null ? "does not answer; this is its last report" : describeActivity(state)}`,
+		headline: `${state.label} ${now === null ? "does not answer; this is its last report" : describeActivity(state, now)}`,
 		tone: toneOf(state, now),
 		tests: {
 			title: "My exponents",
@@ -76,17 +76,6 @@ function testRows(state: ShownState, now: number | null): OverviewRow[] {
 			tone: "idle",
 		})),
 	];
-}
-
-function describeActivity({ awake, hunt, search }: ShownState): string {
-	if (!awake) return "is asleep";
-	if (hunt?.paused != null) {
-		return `is paused (${hunt.paused})${hunt.is_leaving ? ", and leaves after its begun tests" : ""}`;
-	}
-	if (hunt?.is_leaving === true) return "leaves after its begun tests";
-	if (search.workers === 0) return "does not search, but passes on results";
-	if (search.testing.length + search.proof_checks.length > 0) return "is hunting";
-	return search.frontier === null ? "has nothing left to test in its range" : "has no test running";
 }
 
 function describeEnd(

@@ -30,13 +30,13 @@ export function primeBanners(state: ShownState): PrimeBanner[] {
 function describe(claim: Claim, { search }: ShownState): string {
 	const digits = formatCount(Math.floor(claim.exponent * Math.log10(2)) + 1);
 	if (claim.is_verified) {
-		const finder = claim.is_own ? "this node" : claim.finder;
+		const finder = claim.is_own ? "this node" : (claim.finder_label ?? claim.finder);
 		const credit = finder === null ? "" : `Found by ${finder}. `;
 		return `${credit}It has ${digits} digits and has passed its test, which this node has verified.`;
 	}
 	const check = search.proof_checks.find(({ exponent }) => exponent === claim.exponent);
 	return [
-		`Claimed by ${claim.finder ?? "an unknown member"}. It has ${digits} digits. This node has not verified it.`,
+		`Claimed by ${claim.finder_label ?? claim.finder ?? "an unknown member"}. It has ${digits} digits. This node has not verified it.`,
 		...(check === undefined ? [] : [`It is checking the proof: ${formatShare(check.done)}.`]),
 		...(claim.is_contradicted ? ["Another member's result contradicts it."] : []),
 	].join(" ");

@@ -8,16 +8,16 @@ const BOB = { key: "bbbbbbbb", name: "Bob" };
 const RESERVED = { reservations: [{ exponent: 11, key: BOB.key, last_seen: 1 }] };
 
 function status(fields: object = {}, search: object = {}): string {
-	const usual = { mode: "shared", workers: 2, settled: {}, testing: [TEST, TEST], proof_checks: [TEST] };
+	const usual = { mode: "shared", workers: 2, records: 1, settled: {}, testing: [TEST, TEST], proof_checks: [TEST] };
 	return statusTable([{ name: "Ada", awake: true, members: [BOB], search: { ...usual, ...search }, ...fields }], 200);
 }
 
 it("gives no remaining time in a pause", () => {
-	expect(status()).toMatch(/awake.*30 d/);
-	expect(status({ hunt: { is_leaving: true } })).toMatch(/leaving.*30 d/);
+	expect(status()).toMatch(/is searching.*30 d/);
+	expect(status({ hunt: { is_leaving: true } })).toMatch(/leaves.*30 d/);
 	const paused = status({ hunt: { paused: "until 22:00" } });
 	expect(paused).toContain("Ada is paused (until 22:00)");
-	expect(paused).not.toMatch(/awake|30 d/);
+	expect(paused).not.toMatch(/searching|30 d/);
 });
 
 it("does not say when a connected peer was last seen", () => {
@@ -27,9 +27,9 @@ it("does not say when a connected peer was last seen", () => {
 
 it("does not call the space between long tests a gap, for an older node either", () => {
 	const gaps = [{ from: 160_000_000, below: 160_060_000 }];
-	expect(status({}, { gaps })).toContain("gaps     160000000 to 160059999\n");
-	expect(status({ hunt: { has_long_tests: true } }, { gaps })).not.toContain("gaps");
-	expect(status({}, { gaps, ...RESERVED })).not.toContain("gaps");
+	expect(status({}, { gaps })).toContain("Gaps           160000000 to 160059999\n");
+	expect(status({ hunt: { has_long_tests: true } }, { gaps })).not.toContain("Gaps");
+	expect(status({}, { gaps, ...RESERVED })).not.toContain("Gaps");
 });
 
 it.each([true, false])("prints names and causes as plain text (long tests: %s)", (has_long_tests) => {

@@ -26,7 +26,8 @@ describe.for([0, 1])("a node with %i workers", (workers) => {
 		const { node, ben, pass } = withClaim({ workers });
 		for (const name of ["cleo", "dan"]) node.author(name).publish(checked(NEW, ONE));
 		pass(20 * SECOND);
-		const claim = { exponent: NEW, finder: ben.key, isNew: true, isContradicted: false };
+		const claim = { exponent: NEW, testers: [ben.key], isNew: true, isContradicted: false };
+		expect(node.core.finderOf(claim)?.key).toBe(ben.key);
 		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: false }]);
 		expect(node.of("check-proof")).toEqual([{ type: "check-proof", exponent: NEW, hash: proof(NEW)[4] }]);
 		expect(node.events("prime-confirmed")).toEqual([]);

@@ -203,6 +203,16 @@ describe("the credit goes", () => {
 		["an untrusted key with three witnesses against one", "bob", { Joe: ["Ann", "bob"], Kim: ["bob"], Lea: ["bob"] }],
 		["a trusted key with one witness against two", "Ann", { Joe: ["Ann"], Kim: ["bob"], Lea: ["bob"] }],
 		["a key that names itself", "bob", { bob: ["bob"], ann: ["eve", "ann"] }],
+		[
+			"the one with an untrusted witness, of two that name themselves",
+			"bob",
+			{ ann: ["ann"], bob: ["bob"], eve: ["bob"] },
+		],
+		[
+			"a trusted key before one with untrusted witnesses",
+			"Bob",
+			{ ann: ["ann"], Bob: ["Bob"], eve: ["ann"], fay: ["ann"] },
+		],
 		["a trusted key that names itself", "Bob", { ann: ["ann"], Bob: ["Bob"] }],
 		[
 			"the sixth key of a witness before one that names itself",

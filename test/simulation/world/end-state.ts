@@ -80,11 +80,13 @@ export function disagreement(
 	const [own, theirs] = [a.node.base.primes.largest, b.node.base.primes.largest];
 	const isSettled = one.options.searchOptions.to !== null && other.options.searchOptions.to !== null;
 	if (isSettled && own.exponent < theirs.exponent) return `it lacks the prime ${theirs.exponent} of its peer`;
-	// Nodes with keys also weigh signatures and leases, of which they may know different ones.
 	const isCreditDisputed = own.exponent === theirs.exponent && own.exponent > 2 && own.finder !== theirs.finder;
-	const hasSignature = [own.message, theirs.message].some((message) => message !== null && isSigned(message));
-	if (isSettled && isCreditDisputed && !hasSignature && a.shared === null && b.shared === null) {
-		return `it credits another node with ${own.exponent}`;
+	// A node that searches alone has no key and is sent no signatures, so it goes by the lower id.
+	const isSignatureUnseen =
+		(a.shared === null || b.shared === null) &&
+		[own, theirs].some(({ message }) => message !== null && isSigned(message));
+	if (isSettled && isCreditDisputed && !isSignatureUnseen) {
+		return `it credits ${own.finder} with ${own.exponent}, and its peer ${theirs.finder}`;
 	}
 	if (a.shared === null || b.shared === null) return null;
 	if (link.provedKey !== other.daemon.key) return "it has no proof of the key of its peer";

@@ -20,6 +20,8 @@ const LEASE = { leasedBlocks: [25_000] };
 function machine(status: Partial<MemberStatus> | null, fields: Partial<Machine> = {}): Machine {
 	return {
 		key: "b".repeat(43),
+		id: null,
+		searchesUnleased: false,
 		trust: "trusted",
 		name: "Bob",
 		status:
@@ -40,6 +42,7 @@ function machine(status: Partial<MemberStatus> | null, fields: Partial<Machine> 
 it.for([
 	["working", machine({}, LEASE), OPEN],
 	["working", machine(null, { hasReservation: true }), OPEN],
+	["working", machine(null, { searchesUnleased: true }), OPEN],
 	["idle", machine({}), OPEN],
 	["paused", machine({ activity: "paused" }, LEASE), OPEN],
 	["silent", machine({ activity: "paused" }, GONE), OPEN],

@@ -62,6 +62,11 @@ export class Trust {
 		return this.levelOf(key) === "trusted";
 	}
 
+	/** Whether the key is trusted without confirmations, so that other nodes may not trust it. */
+	isRoot(key: number): boolean {
+		return this.#roots.has(key);
+	}
+
 	isRejected(key: number): boolean {
 		return this.levelOf(key) === "rejected";
 	}

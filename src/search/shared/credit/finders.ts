@@ -4,11 +4,16 @@
 // when the prime was first announced. Witnesses publish these keys as a statement in their journals
 // (signed logs), for the nodes that join later. The protocol asks scoreOf() for each key that
 // claims the prime, and credits the one with the highest score.
+//
+// All nodes must reach the same ranking from the same journals, so a node weighs its own key as the
+// others will. Only what it has witnessed itself counts for more here than elsewhere.
 import { type Batch, recordsOf } from "../../batch.ts";
 import { blockOf } from "../../blocks.ts";
+import { isKnownMersenne } from "../../exponents.ts";
 import { isPrimeEntry } from "../../knowledge/evaluation.ts";
 import { NOBODY, type PackedRecords } from "../../knowledge/table.ts";
 import {
+	CONFIRMATIONS_FOR_TRUST,
 	EVICTION_FRACTION,
 	LEASE_PROPAGATION_MS,
 	MAX_TRUST_CHECK_MS,
@@ -32,23 +37,27 @@ import { OWN, type Trust } from "../checks/trust.ts";
 
 interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journals" | "secondsPerTest"> {
 	readonly isTestedHere: (exponent: number) => boolean;
-	readonly trust: Pick<Trust, "isRejected" | "isTrusted" | "trustedKeys">;
+	/** How many residues the journal with this number has. */
+	readonly residueCount: (key: number) => number;
+	readonly trust: Pick<Trust, "isRejected" | "isRoot" | "isTrusted" | "trustedKeys">;
 	readonly leases: Pick<Leases, "holders" | "reserves">;
 }
 
 /** A limit is needed because anybody can claim false primes. */
 const MAX_OBSERVATIONS = 4_096;
 const MAX_STORED_OBSERVATIONS = 16;
-/**
- * Only a key's statements about the highest primes are remembered, because the protocol revises the
- * credit only for the largest prime.
- */
+/** Of a key's statements about primes that are not on the list of known ones, the highest are kept. */
 const MAX_STATEMENTS_PER_KEY = 4;
 /**
  * The points for a statement in which a key names itself first. They are less than any witness
  * gives, so they only break ties.
  */
 const SELF_CLAIM_POINTS = { trusted: 1 / 2, untrusted: 1 / 4 };
+/**
+ * Untrusted witnesses together give less than this, and only to a key that names itself. Keys cost
+ * nothing, so they may decide only what the lower id would decide otherwise.
+ */
+const UNTRUSTED_WITNESS_POINTS = 1 / 8;
 
 /** What this node saw when a prime was first announced to it. */
 interface Observation {
@@ -67,6 +76,8 @@ export class Finders {
 	readonly #observations = new Map<number, Observation>();
 	/** The statements in each journal, by the journal's number. */
 	readonly #statements = new Map<number, readonly FinderRecord[]>();
+	/** By exponent and key: the journals whose statements name that key first. */
+	readonly #firstPlaces = new Map<number, Map<string, Set<number>>>();
 	/**
 	 * The latest observations that are not in a statement yet. The agenda stores them, because the
 	 * check of a large prime may outlast this run.
@@ -114,18 +125,50 @@ export class Finders {
 	 * place in its statement, 11 for second, and so on.
 	 */
 	scoreOf(exponent: number, key: string): number {
-		const { journals, trust } = this.#dependencies;
-		const number = journals.table.find(key)?.number;
-		const isTrusted = number !== undefined && trust.isTrusted(number);
+		const number = this.#dependencies.journals.table.find(key)?.number;
+		const isTrusted = number !== undefined && this.#hasEarnedTrust(number, exponent);
 		// Anybody can lease exponents without testing them. So a witness gives an untrusted key 6
 		// points less, and thus fewer than any trusted one.
 		const firstPlacePoints = isTrusted ? 2 * MAX_FINDERS : MAX_FINDERS;
-		const namesItself = number !== undefined && this.#keysNamedBy(number, exponent)[0] === key;
-		let score = namesItself ? SELF_CLAIM_POINTS[isTrusted ? "trusted" : "untrusted"] : 0;
+		let score = 0;
+		if (this.#namesItself(exponent, key)) {
+			const { trust } = this.#dependencies;
+			const namers = this.#firstPlaces.get(exponent)!.get(key)!;
+			const witnesses = [...namers].filter((each) => each !== number && !trust.isRejected(each)).length;
+			score += SELF_CLAIM_POINTS[isTrusted ? "trusted" : "untrusted"];
+			score += (UNTRUSTED_WITNESS_POINTS * witnesses) / (witnesses + 1);
+		}
 		for (const keys of this.#testimonies(exponent, number)) {
 			if (keys.includes(key)) score += firstPlacePoints - keys.indexOf(key);
 		}
 		return score;
+	}
+
+	/** The primes that several keys say they have found, as after a split of the network. */
+	contested(): number[] {
+		const exponents: number[] = [];
+		for (const [exponent, named] of this.#firstPlaces) {
+			if (named.size < 2) continue;
+			const [, rival] = [...named.keys()].filter((key) => this.#namesItself(exponent, key));
+			if (rival !== undefined) exponents.push(exponent);
+		}
+		return exponents;
+	}
+
+	#namesItself(exponent: number, key: string): boolean {
+		const number = this.#dependencies.journals.table.find(key)?.number;
+		return number !== undefined && this.#keysNamedBy(number, exponent)[0] === key;
+	}
+
+	/**
+	 * A node trusts its own key from the start, and one without workers trusts all. Here such a key
+	 * counts only once it has published enough for other nodes to trust it too. A new prime is the
+	 * exception: a rival for that is far more likely a thief than a second finder.
+	 */
+	#hasEarnedTrust(number: number, exponent: number): boolean {
+		const { residueCount, trust } = this.#dependencies;
+		if (trust.isRoot(number) && isKnownMersenne(exponent)) return residueCount(number) >= CONFIRMATIONS_FOR_TRUST;
+		return trust.isTrusted(number);
 	}
 
 	/**
@@ -171,7 +214,16 @@ export class Finders {
 	addStatement(number: number, statement: FinderRecord): void {
 		const others = (this.#statements.get(number) ?? []).filter(({ exponent }) => exponent !== statement.exponent);
 		const highestFirst = [...others, statement].sort((a, b) => b.exponent - a.exponent);
-		this.#statements.set(number, highestFirst.slice(0, MAX_STATEMENTS_PER_KEY));
+		const known = highestFirst.filter(({ exponent }) => isKnownMersenne(exponent));
+		const unknown = highestFirst.filter(({ exponent }) => !isKnownMersenne(exponent));
+		const kept = [...known, ...unknown.slice(0, MAX_STATEMENTS_PER_KEY)];
+		this.forget(number);
+		this.#statements.set(number, kept);
+		for (const { exponent, keys } of kept) {
+			const named = this.#firstPlaces.get(exponent) ?? new Map<string, Set<number>>();
+			const namers = named.get(keys[0]!) ?? new Set();
+			this.#firstPlaces.set(exponent, named.set(keys[0]!, namers.add(number)));
+		}
 	}
 
 	/**
@@ -196,6 +248,13 @@ export class Finders {
 	}
 
 	forget(number: number): void {
+		for (const { exponent, keys } of this.#statements.get(number) ?? []) {
+			const named = this.#firstPlaces.get(exponent)!;
+			const namers = named.get(keys[0]!)!;
+			namers.delete(number);
+			if (namers.size === 0) named.delete(keys[0]!);
+			if (named.size === 0) this.#firstPlaces.delete(exponent);
+		}
 		this.#statements.delete(number);
 	}
 
