@@ -53,6 +53,14 @@ const browserRuntime: Plugin = {
 	},
 };
 
+/** Exports the text of an inline worker, so that a frame can start it without a second copy in the page. */
+const workerSource: Plugin = {
+	name: "worker source",
+	// An exported constant would be copied to each place that uses it.
+	transform: (code, id) =>
+		id.endsWith("?worker&inline") ? `${code}\nexport const readSource = () => jsContent;` : null,
+};
+
 /**
  * The files of all bundles. Vite bundles each worker on its own, before the page that starts it.
  */
@@ -106,6 +114,13 @@ export default defineConfig(({ mode }) => {
 			plugins: () => [polyfills, browserRuntime, listFiles],
 			rollupOptions: { checks },
 		},
-		plugins: [polyfills, tooOldNotice(isStandalone), listFiles, isStandalone && singleFile, licenses(isStandalone)],
+		plugins: [
+			polyfills,
+			workerSource,
+			tooOldNotice(isStandalone),
+			listFiles,
+			isStandalone && singleFile,
+			licenses(isStandalone),
+		],
 	};
 });

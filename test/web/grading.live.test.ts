@@ -86,4 +86,19 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		]);
 		expect(requests).toEqual([]);
 	});
+
+	test("the page outlives an allocation that aborts the JavaScript engine", { timeout: 300_000 }, async () => {
+		const submissions = writeFolder(join(folder, "aborts"), {
+			"a.js": '"a".repeat(2 ** 27 + 4).split("");',
+			"b.js": solutionOf("js"),
+		});
+		const page = await browser.newPage();
+		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
+		// Playwright gives up a page when one of its frames crashes, so the text is read directly.
+		const devTools = await page.context().newCDPSession(page);
+		const text = async (): Promise<unknown> =>
+			(await devTools.send("Runtime.evaluate", { expression: "document.body.innerText" })).result.value;
+		await page.getByLabel("A folder").setInputFiles(submissions);
+		await expect.poll(text, { timeout: 280_000, interval: 500 }).toContain("1 of 2 submissions finished");
+	});
 });

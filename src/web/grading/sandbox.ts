@@ -2,7 +2,7 @@
 // access to files, to the page or to other submissions, and is terminated afterwards. A content
 // security policy keeps it off the network; the worker refuses to run the code without one.
 import type { Job } from "../../teaching/grading/grade-submission.ts";
-import type { Report } from "../../teaching/grading/report.ts";
+import { failureReport, type Report } from "../../teaching/grading/report.ts";
 import type { Submission, Unreadable } from "../../teaching/grading/submissions.ts";
 import { GradingError, gradeWith, type Run, supervise } from "../../teaching/grading/supervise.ts";
 import { loadInterpreter, type PythonFiles } from "../exercise/python-files.ts";
@@ -10,13 +10,16 @@ import type { Command } from "../exercise/worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
 import InlineWorker from "../exercise/worker.ts?worker&inline";
 import type { SnapshotAnswer } from "./sandbox-worker.ts";
+import { WorkerFrame } from "./worker-frame.ts";
 
 /** Allows only code that is in memory already. Workers inherit it, and it cannot be withdrawn. */
 const POLICY =
-	"default-src 'none'; script-src blob: data: 'wasm-unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'";
+	"default-src 'none'; script-src blob: data: 'unsafe-inline' 'wasm-unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'";
 /** A timer that is later than this was held up by the browser, as in a hidden tab. */
 const MAX_COUNTED_GAP_MS = 1_000;
+const FRAME_ENDED = "The browser stopped running the code, as it does when its memory limit is exceeded.";
 
+let idleFrame: WorkerFrame | undefined;
 let locking: Promise<void> | undefined;
 let snapshot: Promise<PythonFiles> | undefined;
 
@@ -24,15 +27,46 @@ let snapshot: Promise<PythonFiles> | undefined;
 export function gradeInSandbox(submission: Submission | Unreadable): Promise<Report> {
 	return gradeWith(submission, async (job) => {
 		await (locking ??= leaveNetwork());
-		const python = job.submission.language === "py" ? await (snapshot ??= makeSnapshot()) : null;
-		const run = await runInWorker(job, python);
+		const runJob = job.submission.language === "py" ? runPython : runJavaScript;
+		const run = await runJob(job);
 		// A browser does not tell processor time, so a busy machine may make any code look endless once.
-		return run.stoppedIn === null ? run : runInWorker(job, python);
+		return run.stoppedIn === null ? run : runJob(job);
 	});
 }
 
-async function runInWorker(job: Job, python: PythonFiles | null): Promise<Run> {
+/** Python's memory is limited inside the worker, which can therefore share the page's process. */
+async function runPython(job: Job): Promise<Run> {
+	const python = await (snapshot ??= makeSnapshot());
 	const worker = new InlineWorker();
+	return runInWorker(job, python, (command, port, onError) => {
+		worker.addEventListener("error", (event) => {
+			event.preventDefault();
+			onError(event.message);
+		});
+		worker.postMessage(command, [port]);
+	}).finally(() => worker.terminate());
+}
+
+async function runJavaScript(job: Job): Promise<Run> {
+	const frame = idleFrame ?? new WorkerFrame();
+	idleFrame = undefined;
+	try {
+		const run = await runInWorker(job, null, frame.startWorker.bind(frame));
+		const isAlive = await frame.endWorker();
+		if (isAlive && run.isReusable) idleFrame ??= frame;
+		return isAlive || run.stoppedIn === null
+			? run
+			: { ...run, report: failureReport(job.submission.file, FRAME_ENDED) };
+	} finally {
+		if (idleFrame !== frame) frame.remove();
+	}
+}
+
+async function runInWorker(
+	job: Job,
+	python: PythonFiles | null,
+	startWorker: WorkerFrame["startWorker"],
+): Promise<Run> {
 	// The student's code can post on the worker's own channel, but has no reference to this one.
 	const { port1, port2 } = new MessageChannel();
 	let readAt = performance.now();
@@ -46,16 +80,12 @@ async function runInWorker(job: Job, python: PythonFiles | null): Promise<Run> {
 			start: ({ onMessage, onCrash }) => {
 				port1.addEventListener("message", ({ data }) => onMessage(data));
 				port1.start();
-				worker.addEventListener("error", (event) => {
-					event.preventDefault();
-					onCrash(event.message || "the browser did not start a worker");
-				});
-				worker.postMessage({ type: "grade", job, python, port: port2 } satisfies Command, [port2]);
+				const command: Command = { type: "grade", job, python, port: port2 };
+				startWorker(command, port2, (message) => onCrash(message || "the browser did not start a worker"));
 			},
 			elapsedMs,
 		});
 	} finally {
-		worker.terminate();
 		port1.close();
 	}
 }

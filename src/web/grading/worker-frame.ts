@@ -1,0 +1,45 @@
+// Runs the exercise's worker inside a sandboxed iframe. When a worker's JavaScript exhausts its
+// memory, Chromium ends the whole process. It gives such a frame a process of its own, so the page
+// and the grades so far survive.
+import type { Command } from "../exercise/worker.ts";
+import { readSource } from "../exercise/worker.ts?worker&inline";
+// oxlint-disable-next-line import/default -- Vite creates this module
+import script from "./frame.js?raw";
+
+/** No event tells that a frame's process has ended. Its main thread is idle, and so answers at once. */
+const ANSWER_TIMEOUT_MS = 5_000;
+
+export class WorkerFrame {
+	readonly #element = document.createElement("iframe");
+	readonly #loaded = new Promise((resolve) => this.#element.addEventListener("load", resolve));
+
+	constructor() {
+		this.#element.setAttribute("sandbox", "allow-scripts");
+		document.body.append(Object.assign(this.#element, { hidden: true, srcdoc: `<script>${script}</script>` }));
+	}
+
+	/** `port` is the one in the command. */
+	startWorker(command: Command, port: MessagePort, onError: (message: string) => void): void {
+		this.#send({ source: readSource(), command }, [port], (answer) => answer !== null && onError(answer));
+	}
+
+	/** Returns false if the frame does not answer any more. */
+	endWorker(): Promise<boolean> {
+		return new Promise((resolve) => {
+			this.#send({}, [], () => resolve(true));
+			setTimeout(() => resolve(false), ANSWER_TIMEOUT_MS);
+		});
+	}
+
+	remove(): void {
+		this.#element.remove();
+	}
+
+	#send(message: object, ports: readonly MessagePort[], onAnswer: (answer: string | null) => void): void {
+		const { port1, port2 } = new MessageChannel();
+		port1.addEventListener("message", ({ data }: MessageEvent<string | null>) => onAnswer(data));
+		port1.start();
+		// A sandboxed frame has no origin that could be named.
+		void this.#loaded.then(() => this.#element.contentWindow?.postMessage(message, "*", [port2, ...ports]));
+	}
+}
