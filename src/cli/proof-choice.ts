@@ -9,6 +9,7 @@ import type { ProofOptions } from "../engine/engine.ts";
 import * as powers from "../engine/proof-power.ts";
 import { planProof } from "../engine/proof-space.ts";
 import { makeFolder } from "../storage/data-folder.ts";
+import { freeDiskBytes } from "../platform/resources.ts";
 
 const GIB = 2 ** 30;
 
@@ -36,7 +37,10 @@ interface ProofRequest {
  * Returns the proof's options, if any, and a description for the user. Rejects if the power is too
  * high for the exponent, or a folder is not writable.
  */
-export async function chooseProof({ exponent, power: requested, diskGib, file, dataDir, workers = 1 }: ProofRequest) {
+export async function chooseProof(
+	{ exponent, power: requested, diskGib, file, dataDir, workers = 1 }: ProofRequest,
+	freeBytesOf = freeDiskBytes,
+) {
 	const maxPower = powers.maxPower(exponent);
 	if (requested !== null && requested > maxPower) {
 		throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
@@ -44,7 +48,10 @@ export async function chooseProof({ exponent, power: requested, diskGib, file, d
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
 	makeFolder(dataDir);
-	const { power, diskBytes } = await planProof({ dataDir, exponent, workers, wanted, maxBytes: diskGib * GIB });
+	const { power, diskBytes } = await planProof(
+		{ dataDir, exponent, workers, wanted, maxBytes: diskGib * GIB },
+		freeBytesOf,
+	);
 	const lowered =
 		power === wanted
 			? ""

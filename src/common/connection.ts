@@ -15,6 +15,8 @@ export interface ConnectionInfo {
 	 * too.
 	 */
 	readonly host: string;
+	/** If a name with several IP addresses was dialled: the others, at which further nodes may listen. */
+	readonly otherHosts?: readonly string[] | undefined;
 	/**
 	 * The channel binding: a value that is unique to an encrypted connection and the same at both
 	 * ends, in base64url. Proofs of identity include it.

@@ -280,6 +280,8 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 export type NodeConfig = Config<typeof NODE_OPTIONS> & {
 	/** Only the command join has this option (cli/club/join.ts). */
 	readonly job?: number | null;
+	/** Set by join if `advertise` is the address that this machine happens to have now. */
+	readonly followsOwnAddress?: boolean;
 };
 export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
 

@@ -2,7 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
-import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
+import { rmSync, syncFolderSync, writeFileSync } from "../platform/retrying-files.ts";
+import { isOutOfReach } from "../platform/write-fence.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { StorageError } from "../storage/types.ts";
 
@@ -14,12 +15,13 @@ export function hasMarker(folder: string, marker: Marker): boolean {
 
 /** Returns the reason if the disk refuses. */
 export function setMarker(folder: string, marker: Marker, isSet: boolean): string | undefined {
-	if (hasMarker(folder, marker) === isSet) return undefined;
+	if (hasMarker(folder, marker) === isSet && !isOutOfReach(folder)) return undefined;
 	try {
 		if (isSet) {
 			makeFolder(folder);
 			writeFileSync(join(folder, marker), "");
 		} else rmSync(join(folder, marker), { force: true });
+		syncFolderSync(folder);
 		return undefined;
 	} catch (error) {
 		if (error instanceof StorageError) return error.message;

@@ -1,9 +1,12 @@
 // Waits for states of a node, such as "the search is done". They change only with an input of the
 // core, so they are checked after each, and a timer runs only while one of them holds.
+import { setTimeout as sleep } from "node:timers/promises";
 import type { CoreDriver } from "../node/create-driver.ts";
 
 /** While a condition holds, this is how often we look whether it has lasted, and is stored. */
 const POLL_INTERVAL_MS = 100;
+/** A command may wait twice for the disk, and gives up on its answer after 20 s. */
+const WRITE_WAIT_MS = 8_000;
 
 interface Wait {
 	readonly condition: () => boolean;
@@ -34,6 +37,14 @@ export class Conditions {
 			this.#waits.add({ condition, durationMs, resolve, since: null });
 			this.check();
 		});
+	}
+
+	/** Waits until all that the core has stored so far is written. False if the disk fails, or takes too long. */
+	async untilStored(): Promise<boolean> {
+		const isStored = this.#driver.checkpoint();
+		const deadline = performance.now() + WRITE_WAIT_MS;
+		while (!isStored() && !this.#driver.isStorageFailing && performance.now() < deadline) await sleep(10);
+		return isStored();
 	}
 
 	/** Call this whenever a condition may have become true. */

@@ -97,6 +97,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 		"store-piece": ({ hash, at, bytes }) => proofs.storePiece(hash, at, bytes),
 		"check-proof": ({ exponent, hash, isHashOnly }) =>
 			isHashOnly ? proofs.keep(exponent, hash) : proofs.check(exponent, hash),
+		"proof-delivered": ({ hash }) => proofs.markDelivered(hash),
 		"drop-proof": ({ hash }) => proofs.drop(hash),
 	};
 	const engines = [searchEngine, checkEngine, proofEngine];

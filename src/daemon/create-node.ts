@@ -120,7 +120,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		recorder,
 		ownResults,
 		soleCopies: new SoleCopies(
-			{ clock, clubResults, core, database, proofs: computing.proofs },
+			{ clock, clubResults, core, database, proofs: computing.proofs, untilStored: () => conditions.untilStored() },
 			identity.publicKey,
 			nodeFolder(config),
 		),

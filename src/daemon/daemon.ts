@@ -3,13 +3,13 @@
 // order. create-node.ts builds and connects the components in between.
 import { hostname } from "node:os";
 import { join, resolve as absolute } from "node:path";
-import { isLoopback } from "../common/address.ts";
+import { formatAddress, isLoopback, parseAddress } from "../common/address.ts";
 import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "../config/options.ts";
 import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import type { KernelReport, OnWarning } from "../engine/engine.ts";
-import { reachableUrl } from "../platform/own-addresses.ts";
+import { reachableUrl, watchOwnAddress } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
@@ -230,6 +230,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);
 	if (ownStatus.isPublished) timers.push(setInterval(() => ownStatus.publish(), OWN_STATUS_INTERVAL_MS).unref());
+	if (config.followsOwnAddress === true) timers.push(followOwnAddress(config, node));
 	// The owner of a node that has never had company knows where its results are.
 	const isMember = (): boolean => {
 		const isInvited = config.join !== null || config["network-key"] !== null || config.peers.length > 0;
@@ -288,6 +289,7 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 	const { database, driver } = node;
 	const restored = restoreCore(database.restored, identity.publicKey, readKeysSinceLastMistake(nodeFolder(config)));
 	node.start({ type: "start", restored });
+	if (node.soleCopies.hasDelivered) driver.feed({ type: "peers-expected" });
 	node.transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
@@ -297,6 +299,14 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 		driver.feed({ type: "files-found", saves, downloads: node.proofs.interrupted });
 	}
 	driver.feed({ type: "loaded" });
+}
+
+function followOwnAddress({ advertise, port }: NodeConfig, { feed, recorder }: DaemonNode): NodeJS.Timeout {
+	return watchOwnAddress(parseAddress(advertise ?? "")?.host, (host) => {
+		const address = formatAddress({ host, port });
+		recorder.write("address-changed", { address });
+		feed({ type: "address-changed", address });
+	});
 }
 
 async function warnOfSoleCopies({ recorder, soleCopies }: DaemonNode): Promise<void> {
@@ -317,6 +327,7 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: stri
 	await new Promise((resolve) => setImmediate(resolve));
 	const linksClosed = node.stop();
 	node.tests.cancelAll();
+	node.proofs.close();
 	await Promise.all([linksClosed, httpServers.close(), ...node.engines.map((engine) => engine.close())]);
 	try {
 		// The folder is still locked. A key with a fork or a mistake is retired by the next start.

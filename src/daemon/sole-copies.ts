@@ -1,6 +1,7 @@
 // Finds the results and proofs of this node that no peer has, so that an owner who leaves does not
-// delete their only copy. delivered.json remembers how much of the journal has reached a peer, and
-// proof-files.ts marks the proofs that one has fetched. In a club the peers that had a copy may have
+// delete their only copy. delivered.json remembers how much of the journal a peer has confirmed as
+// stored, and proof-files.ts marks such proofs. What was only sent does not count.
+// In a club the peers that had a copy may have
 // gone since, so the members who remain count too.
 import { join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -10,6 +11,7 @@ import type { ProofFiles } from "../hunting/proofs/proof-files.ts";
 import type { Core } from "../node/core.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readTextSync } from "../platform/locked-files.ts";
+import { isOutOfReach } from "../platform/write-fence.ts";
 import { recordsOf } from "../search/batch.ts";
 import { MAX_BATCHES_PER_WANT } from "../search/limits.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
@@ -22,6 +24,7 @@ const MAX_NAMED = 10;
 interface Dependencies {
 	readonly clock: { readonly now: () => number };
 	readonly core: Core;
+	readonly untilStored: () => Promise<unknown>;
 	readonly database: Pick<NodeDatabase, "batches">;
 	readonly proofs: Pick<ProofFiles, "unexported" | "unsent">;
 	readonly clubResults: Pick<ClubResults, "unreported">;
@@ -39,7 +42,7 @@ export class SoleCopies {
 	readonly #key: string;
 	readonly #folder: string;
 	readonly #file: string;
-	/** The last batch that a peer has had, according to the file. */
+	/** The last batch that a peer has confirmed, according to the file. */
 	#storedSeq: number;
 
 	constructor(node: Dependencies, key: string, folder: string) {
@@ -49,6 +52,11 @@ export class SoleCopies {
 		this.#file = join(folder, "delivered.json");
 		const seq: unknown = attempt(() => JSON.parse(readTextSync(this.#file))[key], 0);
 		this.#storedSeq = isCount(seq) ? seq : 0;
+	}
+
+	/** Whether peers have had a part of this node's journal before this run. */
+	get hasDelivered(): boolean {
+		return this.#storedSeq > 0;
 	}
 
 	get remedy(): string {
@@ -69,11 +77,14 @@ export class SoleCopies {
 
 	/** Null if peers have everything. */
 	async find(): Promise<Undelivered | null> {
-		const results = await this.#results();
+		const { results, isComplete } = await this.#results();
 		const proofs = (await this.#node.proofs.unsent()).filter((exponent) => !this.#isConfirmed(exponent));
 		const primes = results.filter(claimsPrime).map(({ exponent }) => `the prime M${exponent}`);
 		const others = results.filter((record) => !claimsPrime(record)).map(({ exponent }) => `M${exponent}`);
-		return summarize(results.length, [...new Set([...primes, ...others])], proofs);
+		const found = summarize(results.length, [...new Set([...primes, ...others])], proofs);
+		if (isComplete && !isOutOfReach(this.#folder)) return found;
+		const unknown = "its latest work, which cannot be read from its disk now";
+		return { results: 0, proofs: 0, ...found, what: found === null ? unknown : `${found.what}, or ${unknown}` };
 	}
 
 	/**
@@ -102,18 +113,23 @@ export class SoleCopies {
 		return summarize(isAlone ? clubResults.unreported : 0, ["all that were not exported"], keptProofs);
 	}
 
-	async #results(): Promise<ResultRecord[]> {
-		const { core, database } = this.#node;
+	/** `isComplete` is false if batches that no peer has confirmed cannot be read, or are not written yet. */
+	async #results(): Promise<{ readonly results: ResultRecord[]; readonly isComplete: boolean }> {
+		const { core, database, untilStored } = this.#node;
+		const unsigned = core.unpublishedResults.filter((record) => !isComputedByOthers(record));
+		const lastSeq = core.ownBatchCount;
+		await untilStored();
 		const results: ResultRecord[] = [];
 		let seq = Math.max(this.#storedSeq, core.deliveredSeq) + 1;
-		while (seq <= core.ownBatchCount) {
+		while (seq <= lastSeq) {
+			const count = Math.min(MAX_BATCHES_PER_WANT, lastSeq + 1 - seq);
 			// The database reports its own failures.
-			const read = await database.batches([[this.#key, seq, MAX_BATCHES_PER_WANT]]).catch(() => null);
+			const read = await database.batches([[this.#key, seq, count]]).catch(() => null);
 			if (read === null || read.batches.length === 0) break;
 			results.push(...read.batches.flatMap(recordsOf).filter((record) => !isComputedByOthers(record)));
 			seq += read.batches.length;
 		}
-		return [...results, ...core.unpublishedResults.filter((record) => !isComputedByOthers(record))];
+		return { results: [...results, ...unsigned], isComplete: seq > lastSeq };
 	}
 
 	/** Whether another key has checked the proof or repeated the test, or has found a factor. */

@@ -6,7 +6,9 @@
 // can resume, and 2^power for its proof, with which others can verify the result quickly.
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { freeDiskBytes } from "../platform/resources.ts";
+import { checkFences, retryAfterOutage } from "../platform/write-fence.ts";
 import { powerWithin, proofFileBytes, residueDiskBytes, residueFolder } from "./proof-power.ts";
 import { testsFolder } from "./saves/saves.ts";
 import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
@@ -15,6 +17,7 @@ import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
 const MAX_SHARE_OF_SPACE = 0.9;
 /** A test has two saves and writes a third, each with three residues. */
 const RESIDUES_IN_SAVES = 9;
+const FULL_DISK_POLL_MS = 1_000;
 
 interface ProofSpaceRequest {
 	/** An existing folder. */
@@ -42,6 +45,26 @@ export async function planProof(
 	const power = powerWithin(exponent, wanted, diskBytes);
 	storePlan(dataDir, { exponent, bytes: bytesOfProof(exponent, power) }, workers);
 	return { power, diskBytes };
+}
+
+/**
+ * For planProof(): waits while the disk is absent or completely full. A plan made at such a moment would
+ * leave a test of months without its proof. `onWait` is called once, if the disk is full.
+ */
+export function freeBytesOnceUsable(
+	signal: AbortSignal | undefined,
+	onWait: (reason: string) => void,
+): typeof freeDiskBytes {
+	return async (folder) => {
+		for (let isFirstLook = true; ; isFirstLook = false) {
+			const bytes = await retryAfterOutage(folder, signal, () =>
+				freeDiskBytes(folder).finally(() => checkFences(folder)),
+			);
+			if (bytes > 0) return bytes;
+			if (isFirstLook) onWait("the disk is full: the test waits until there is room for its proof");
+			await sleep(FULL_DISK_POLL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
+		}
+	};
 }
 
 /** The free bytes that no other job has planned with, and the part of them that this job may use. */

@@ -38,7 +38,7 @@ export interface JobDependencies {
 	readonly folder: WorkFolder;
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
 	/** Chooses the proof that the PRP test of this exponent makes, if any. */
-	readonly proofFor: (exponent: number) => Promise<ProofOptions | undefined>;
+	readonly proofFor: (exponent: number, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
 	readonly log: (line: string) => void;
 }
 
@@ -157,7 +157,7 @@ function test(
 	{ confirm }: { readonly confirm: boolean },
 ): Promise<TestResult> {
 	return job.compute(async (options) => {
-		const proof = kind === "PRP" && !confirm ? await job.proofFor(exponent) : undefined;
+		const proof = kind === "PRP" && !confirm ? await job.proofFor(exponent, options.signal) : undefined;
 		return job.engine.test(exponent, { kind, factorFirst: false, confirm, ...options, ...(proof && { proof }) });
 	});
 }

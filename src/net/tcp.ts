@@ -1,15 +1,15 @@
 // The TCP side of the transport (transport.ts): listens on a port, dials addresses, and runs the
 // TLS handshake if the network is private. Each dial ends in exactly one event, connected() or
 // dialFailed().
-import { lookup } from "node:dns";
 import { once } from "node:events";
-import { type AddressInfo, createServer, type LookupFunction, type Server, Socket } from "node:net";
-import { type Address, formatAddress, isAllowedFrom, parseAddress, parseHost, type Reach } from "../common/address.ts";
+import { type AddressInfo, createServer, type Server, Socket } from "node:net";
+import { type Address, formatAddress, parseAddress, parseHost, type Reach } from "../common/address.ts";
 import { type ConnectionGate, PendingConnections } from "./admission.ts";
 import { bindingOf, type Direction, secure } from "./handshake.ts";
 import { MAX_LINKS, READ_AHEAD_BYTES, type TransportLimits } from "./limits.ts";
 import type { Connection } from "./link.ts";
 import type { NetworkKey } from "./network-key.ts";
+import { createLookup } from "./name-lookup.ts";
 
 /** What the transport gives to its two sources of connections, TCP and the DHT. */
 export interface ConnectorDependencies {
@@ -48,6 +48,7 @@ export class Tcp {
 	 */
 	readonly #handshakes: PendingConnections<Socket>;
 	#server: Server | undefined;
+	#bound: Address | undefined;
 
 	constructor(dependencies: ConnectorDependencies) {
 		this.#dependencies = dependencies;
@@ -75,7 +76,8 @@ export class Tcp {
 		// server continues to listen.
 		server.on("error", (error: NodeJS.ErrnoException) => this.#dependencies.refused("", error.code ?? error.message));
 		const bound = server.address() as AddressInfo;
-		return { host: bound.address, port: bound.port };
+		this.#bound = { host: bound.address, port: bound.port };
+		return this.#bound;
 	}
 
 	/**
@@ -87,14 +89,16 @@ export class Tcp {
 		const socket = new Socket(SOCKET_OPTIONS).on("error", () => {});
 		this.#dials.add(socket);
 		const target = parseAddress(address);
-		// A peer's host name must not resolve to anything nearer than that peer, or a peer on the
-		// internet could make this node connect to local services.
+		let hostsOfName: readonly string[] = [];
 		if (target === undefined || refusal !== undefined) socket.destroy(new Error(refusal ?? "not an address"));
-		else if (learnedFrom === null) socket.connect(target);
-		else socket.connect({ ...target, autoSelectFamily: true, lookup: filteredLookup(learnedFrom) });
+		else {
+			const onFound = (hosts: readonly string[]): void => void (hostsOfName = hosts);
+			const lookup = createLookup({ port: target.port, bound: this.#bound, learnedFrom, onFound });
+			socket.connect({ ...target, autoSelectFamily: true, lookup });
+		}
 		const outcome = await this.#establish(socket, "dialled");
 		this.#dials.delete(socket);
-		if (typeof outcome !== "string") return this.#onConnected(outcome, "dialled", address);
+		if (typeof outcome !== "string") return this.#onConnected(outcome, "dialled", address, hostsOfName);
 		this.#dependencies.dialFailed(address, outcome);
 	}
 
@@ -158,9 +162,12 @@ export class Tcp {
 	 * binding: with TLS, a secret that only the two ends know, which ties a proof of identity to this
 	 * connection.
 	 */
-	#onConnected(stream: Socket, direction: Direction, address: string): void {
+	#onConnected(stream: Socket, direction: Direction, address: string, hostsOfName: readonly string[] = []): void {
 		const host = parseHost(stream.remoteAddress ?? "") ?? "";
-		this.#dependencies.connected({ stream, direction, address, host, binding: bindingOf(stream) });
+		// Those of the other family, IPv4 or IPv6, are most likely the same machines again.
+		const otherHosts = hostsOfName.filter((other) => other !== host && other.includes(":") === host.includes(":"));
+		const connection = { stream, direction, address, host, binding: bindingOf(stream) };
+		this.#dependencies.connected(otherHosts.length === 0 ? connection : { ...connection, otherHosts });
 	}
 }
 
@@ -171,18 +178,4 @@ async function waitForConnect(socket: Socket): Promise<void> {
 	if (socket.localPort !== socket.remotePort || socket.localAddress !== socket.remoteAddress) return;
 	socket.destroy();
 	throw new Error("ECONNREFUSED");
-}
-
-/**
- * A DNS lookup that omits the addresses that the peer may not direct us to. It returns a list, as a
- * socket with autoSelectFamily expects.
- */
-function filteredLookup(learnedFrom: Reach): LookupFunction {
-	return (name, options, callback) =>
-		lookup(name, { ...options, all: true }, (error, found) => {
-			if (error !== null) return callback(error, []);
-			const allowed = found.filter(({ address }) => isAllowedFrom(learnedFrom, parseHost(address) ?? ""));
-			if (allowed.length > 0) return callback(null, allowed);
-			callback(Object.assign(new Error("the name resolves only to forbidden addresses"), { code: "EFORBIDDEN" }), []);
-		});
 }

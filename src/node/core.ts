@@ -234,6 +234,7 @@ export class Core {
 			case "closed":
 			case "dial-failed":
 			case "addresses-found":
+			case "address-changed":
 			case "verified":
 			case "rumour":
 			case "sleep":

@@ -26,12 +26,12 @@ export interface RestoredCore {
 export type Input =
 	// Start and stop. "start" is the first input, exactly once.
 	| { readonly type: "start"; readonly restored: RestoredCore }
-	| Only<SharedInput, "restored-records" | "files-found" | "loaded" | "stop">
+	| Only<SharedInput, "restored-records" | "files-found" | "peers-expected" | "loaded" | "stop">
 	// The clock, and commands of the user. "rumour" starts a test broadcast.
 	| Only<NodeInput, "timer" | "rumour" | "sleep" | "wake-up" | "reset">
 	| Only<SharedInput, "leave" | "hold" | "drop-test" | "take-over" | "download-proof">
 	// Connections
-	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found">
+	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found" | "address-changed">
 	| Only<SharedInput, "drained">
 	// Storage, proof files, and imported lists of known factors
 	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "proof-kept" | "factors-listed">
@@ -80,7 +80,10 @@ export type EngineOutput = Only<NodeOutput, "check"> | Only<SharedOutput, "test"
  * Proof files, which show that a long test was computed correctly. They are named by their hash,
  * and transferred in pieces.
  */
-export type ProofOutput = Only<SharedOutput, "read-piece" | "store-piece" | "check-proof" | "drop-proof">;
+export type ProofOutput = Only<
+	SharedOutput,
+	"read-piece" | "store-piece" | "check-proof" | "drop-proof" | "proof-delivered"
+>;
 
 /** For logs, counters and the web page. Nothing has to be done. */
 type ReportOutput = Only<NodeOutput, "message-received" | "dropped" | "fault" | "event"> | Only<SharedOutput, "event">;

@@ -11,6 +11,9 @@ const VPN_ADAPTER = /^(u?tun|tap|wg|ppp|ipsec|zt|cscotun|gpd)\d*|vpn|tailscale|w
 /** What the system reports for a tunnel, which has no hardware address. */
 const NO_MAC = "00:00:00:00:00:00";
 
+/** Shorter than links take to time out, so that the next ones are greeted with the new address. */
+const WATCH_INTERVAL_MS = 4_000;
+
 type Interfaces = Readonly<
 	Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal" | "mac">[] | undefined>
 >;
@@ -20,6 +23,22 @@ type Interfaces = Readonly<
  */
 export function ownAddresses(): string[] {
 	return rankAddresses(attempt(networkInterfaces, {}), readDefaultRoutes);
+}
+
+/** Calls back whenever the likeliest address is another than before, until the timer is cleared. */
+export function watchOwnAddress(first: string | undefined, onChange: (address: string) => void): NodeJS.Timeout {
+	let current = first;
+	let lastList = "";
+	const look = (): void => {
+		// Reading the routes takes a child process on some systems, so that waits for a change.
+		const list = rankAddresses(attempt(networkInterfaces, {}), () => []).join();
+		if (list === lastList) return;
+		lastList = list;
+		const [address = current] = ownAddresses();
+		if (address !== undefined && address !== current) onChange(address);
+		current = address;
+	};
+	return setInterval(look, WATCH_INTERVAL_MS).unref();
 }
 
 /**

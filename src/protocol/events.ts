@@ -75,6 +75,8 @@ export type NodeInput =
 	 * search.
 	 */
 	| { readonly type: "addresses-found"; readonly addresses: readonly string[]; readonly isBack: boolean }
+	/** Replaces the option `advertise`. */
+	| { readonly type: "address-changed"; readonly address: string }
 	| { readonly type: "received"; readonly link: number; readonly received: Received }
 	| { readonly type: "closed"; readonly link: number; readonly reason: string }
 	/** Answers "verify". */

@@ -39,11 +39,14 @@ export class Keys {
 	/** The latest valid signatures, each after its text. */
 	readonly #valid = new Set<string>();
 	readonly #pending = new Map<number, Verification>();
+	/** The address that this node puts into its PRIMEs. */
+	advertise: string | null;
 	#lastRequestId = 0;
 	readonly #emit: (output: NodeOutput) => void;
 
 	constructor({ key, advertise }: NodeOptions, dependencies: NodeDependencies, emit: (output: NodeOutput) => void) {
 		const { sign, evidenceFor = () => 0 } = dependencies;
+		this.advertise = advertise;
 		this.#emit = emit;
 		this.rules = {
 			takesPrecedence: (a, b) =>
@@ -58,7 +61,7 @@ export class Keys {
 				return peerKey === undefined || peerKey === message.msg_originator_key;
 			},
 			addOptionalFields: (message): PrimeMessage => {
-				const prime = advertise === null ? message : { ...message, msg_originator_addr: advertise };
+				const prime = this.advertise === null ? message : { ...message, msg_originator_addr: this.advertise };
 				return key === null
 					? prime
 					: { ...prime, msg_originator_key: key, msg_originator_sig: sign(primeText(prime, key)) };

@@ -44,6 +44,13 @@ export const MAX_HELD_MESSAGES = 2 * MAX_INTRODUCTIONS;
  * average, so three hops reach most of 1,000 nodes.
  */
 export const DIALLED_LINKS = 8;
+/** A node that has lost a peer dials it again at least this often. */
+export const MAX_REDIAL_DELAY_MS = 30_000;
+/**
+ * So a node that starts meets such a peer within this time. The margin is for a dial that still has to
+ * time out, and for the greeting.
+ */
+export const FIRST_PEER_TIMEOUT_MS = MAX_REDIAL_DELAY_MS + 10_000;
 /**
  * The minimum and maximum of links over the DHT (distributed hash table). Even six random links per
  * node would keep a million nodes connected.

@@ -134,6 +134,9 @@ export class Node {
 				return this.links.onDialFailed(now, input.address, input.reason);
 			case "addresses-found":
 				return this.links.addressBook.addDhtNodes(now, input.addresses, input.isBack);
+			case "address-changed":
+				this.#keys.advertise = input.address;
+				return this.#outbox.renewHello();
 			case "closed":
 				return this.links.onClosed(now, this.links.get(input.link), input.reason);
 			case "found":

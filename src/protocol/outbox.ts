@@ -50,6 +50,18 @@ export class Outbox {
 		this.#hello = dependencies.base.createPrime(/* ttl */ 0, /* exponent */ 2);
 	}
 
+	/** The hello carries this node's address, so the peers get a new one when that has changed. */
+	renewHello(): void {
+		const { base, links } = this.#dependencies;
+		this.#hello = base.createPrime(/* ttl */ 0, /* exponent */ 2);
+		if (base.awake) {
+			this.#sendPrime(
+				base.peers.linked().flatMap((id) => links.linkTo(id) ?? []),
+				this.#hello,
+			);
+		}
+	}
+
 	reset(): void {
 		this.#hello = this.#dependencies.base.createPrime(/* ttl */ 0, /* exponent */ 2);
 		this.introductions.clear();

@@ -55,6 +55,8 @@ interface DaemonEvents {
 	/** The folder cannot be read. The node writes nothing meanwhile, and stops after this time. */
 	readonly "folder-away": { readonly folder: string; readonly seconds_to_go: number };
 	readonly "folder-back": { readonly folder: string };
+	/** This machine has a new address, which the node advertises from now on. */
+	readonly "address-changed": { readonly address: string };
 	readonly "tests-left-behind": Hint & { readonly folder: string };
 	/** `peer` is the id of the key's node, if it is known. */
 	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };

@@ -165,6 +165,7 @@ export const LOG_LINES = {
 			isRateLimited: true,
 			sentence: "published {results} results of its former key {key} again",
 		},
+		"address-changed": { tone: "news", sentence: "now advertises the address {address}" },
 		"folder-back": { tone: "news", sentence: "can reach {folder} again" },
 		"keeping-recovered": { text: "keeping again", tone: "news", sentence: "can write to its database again" },
 		"table-reached": { tone: "peer", sentence: "searches for nodes of the network {join}" },

@@ -484,6 +484,7 @@ export class SimulatedDaemon implements Host {
 				"store-piece": ({ hash, at, bytes }) => this.#proofs.storePiece(hash, at, bytes),
 				"check-proof": ({ exponent, hash, isHashOnly }) =>
 					isHashOnly ? this.#proofs.keep(exponent, hash) : this.#proofs.check(exponent, hash),
+				"proof-delivered": () => {},
 				"drop-proof": ({ hash }) => this.#proofs.drop(hash),
 			},
 		};

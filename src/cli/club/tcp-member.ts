@@ -5,7 +5,7 @@ import { lookup } from "node:dns/promises";
 import { existsSync, renameSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { formatAddress, isLoopback, parseAddress } from "../../common/address.ts";
+import { formatAddress, isLoopback, isName, parseAddress } from "../../common/address.ts";
 import type { NodeConfig } from "../../config/options.ts";
 import { ownAddresses } from "../../platform/own-addresses.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
@@ -30,18 +30,24 @@ export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 	if (isLocal) return { ...config, peers };
 	const allInterfaces = usesIpv6 ? "::" : "0.0.0.0";
 	const host = given.has("host") ? config.host : allInterfaces;
-	const ownHost = ["0.0.0.0", "::"].includes(host) ? ownAddresses()[0] : host;
+	const isWildcard = ["0.0.0.0", "::"].includes(host);
+	const ownHost = isWildcard ? ownAddresses()[0] : host;
 	const detected = ownHost === undefined ? null : formatAddress({ host: ownHost, port });
-	return { ...config, peers, host, advertise: config.advertise ?? detected };
+	const followsOwnAddress = isWildcard && config.advertise === null;
+	return { ...config, peers, host, advertise: config.advertise ?? detected, followsOwnAddress };
 }
 
-/** On Debian a machine's own name resolves to a loopback address. */
+/**
+ * Whether the address is that of this node, and of no other. On Debian a machine's own name resolves
+ * to a loopback address. Any other name may get the addresses of further members at any time.
+ */
 async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
 	const { host, port } = parseAddress(peer)!;
 	if (port !== ownPort) return false;
-	const found = await lookup(host, { all: true }).catch(() => []);
-	const own = ownAddresses();
-	return found.some(({ address }) => isLoopback(address) || own.includes(address));
+	const found = (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address);
+	const ownNames = ["localhost", hostname().toLowerCase().split(".")[0]];
+	const isSharedName = isName(host) && !ownNames.includes(host.split(".")[0]);
+	return !isSharedName && found.some((address) => isLoopback(address) || ownAddresses().includes(address));
 }
 
 /**

@@ -10,6 +10,7 @@ import { noteJob } from "../../control/slurm-queue.ts";
 import { runOnPrime } from "../../hunting/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
+import { freeBytesOnceUsable } from "../../engine/proof-space.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
 import { resultSentence } from "../../gimps/result.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
@@ -136,7 +137,7 @@ async function work(
 		exitWhenDone,
 		credit,
 		engine,
-		proofFor: (exponent) => proofFor(exponent, config, log),
+		proofFor: (exponent, stop) => proofFor(exponent, config, log, stop),
 		folder,
 		isPaused: () => pauses.reason !== undefined,
 		signal,
@@ -252,19 +253,20 @@ function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: L
 	return AutoPrimeNet.find({ folder: dir, dataDir: join(dir, DATA_DIR), file: autoprimenet, flags, log });
 }
 
-async function proofFor(exponent: number, config: WorkConfig, log: Log): Promise<ProofOptions | undefined> {
+async function proofFor(
+	exponent: number,
+	config: WorkConfig,
+	log: Log,
+	signal?: AbortSignal,
+): Promise<ProofOptions | undefined> {
 	const { dir, workers, "proof-power": wanted, "proof-disk": diskGib } = config;
 	const power = wanted === null ? null : Math.min(wanted, maxPower(exponent));
 	// AutoPrimeNet uploads proofs from this folder.
 	const file = (chosen: number): string => join(dir, "proof", `${exponent}-${chosen}.proof`);
-	const { proof, description } = await chooseProof({
-		exponent,
-		power,
-		diskGib,
-		file,
-		workers,
-		dataDir: join(dir, DATA_DIR),
-	});
+	const { proof, description } = await chooseProof(
+		{ exponent, power, diskGib, file, workers, dataDir: join(dir, DATA_DIR) },
+		freeBytesOnceUsable(signal, (reason) => log(`M${exponent}: ${reason}`)),
+	);
 	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
 	log(
 		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`,

@@ -1,6 +1,5 @@
 // Carries out the commands of a node's owner (channel.ts), and its rules for pauses (pauses.ts).
 // Each answer describes the state that the node is in after the command.
-import { setTimeout as sleep } from "node:timers/promises";
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../state/node-state.ts";
 import { memberNames } from "../../common/member-names.ts";
@@ -21,8 +20,6 @@ const NOT_SHARED = refuse(
 
 const CANNOT_STORE =
 	"the node cannot write to its database now: until it can, it stores and announces no change, and does not exit by itself";
-/** Shorter than an idle node takes to leave. */
-const WRITE_WAIT_MS = 1_000;
 
 export class OwnerControl {
 	readonly #node: DaemonNode;
@@ -122,7 +119,7 @@ export class OwnerControl {
 			case "drop":
 				return this.#onceStored(this.#drop(request.exponent, !request.undo));
 			case "take-over":
-				return this.#takeOver(request.target, club);
+				return this.#onceStored(this.#takeOver(request.target, club));
 			case "download-proof":
 				if (this.#node.core.status().links.length === 0) return refuse("no peer is connected");
 				this.#node.feed({ type: "download-proof", key: request.key, proof: request.proof });
@@ -138,14 +135,9 @@ export class OwnerControl {
 		}
 	}
 
-	/** Waits a moment for the write that a command has caused, so that the answer can tell if it fails. */
+	/** An answer waits for the write that its command has caused, so that it stays true after a crash. */
 	async #onceStored(answer: Answer): Promise<Answer> {
-		const { driver } = this.#node;
-		const isStored = driver.checkpoint();
-		for (let waitedMs = 0; waitedMs < WRITE_WAIT_MS && !isStored() && !driver.isStorageFailing; waitedMs += 10) {
-			await sleep(10);
-		}
-		if (answer.isRefused === true || !driver.isStorageFailing) return answer;
+		if (answer.isRefused === true || (await this.#node.conditions.untilStored())) return answer;
 		return say(...answer.lines, CANNOT_STORE);
 	}
 

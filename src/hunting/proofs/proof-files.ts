@@ -7,7 +7,7 @@
 //   <hash>.proof              complete, and offered to peers: our own, verified, or passed on without workers
 //   <hash>.own                marks a proof of this node, and says whether another program made it
 //   <hash>.verified           the residue that the proof was found to prove
-//   <hash>.sent               empty; a peer has fetched this proof of ours
+//   <hash>.sent               empty; a peer has confirmed that it has stored this proof of ours
 //   <hash>.exported           empty; `results --export` has copied the proof
 //   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested or verified; never deleted
 import { createHash } from "node:crypto";
@@ -23,17 +23,22 @@ import {
 	type TestProgress,
 } from "../../engine/engine.ts";
 import { MAX_PROOF_POWER, powerForSpeed, residueDiskBytes, residueFolder } from "../../engine/proof-power.ts";
-import { planProof } from "../../engine/proof-space.ts";
+import { freeBytesOnceUsable, planProof } from "../../engine/proof-space.ts";
 import type { Input } from "../../node/events.ts";
 import { isSystemError } from "../../platform/file-error.ts";
-import { copyFile, ensureFolder, open, rename, rm, writeFile } from "../../platform/retrying-files.ts";
-import { retryAfterOutage } from "../../platform/write-fence.ts";
+import { copyFile, ensureFolder, open, rename, rm, writeFile, writeFileSync } from "../../platform/retrying-files.ts";
+import { retryAfterOutage, untilInReach } from "../../platform/write-fence.ts";
+import { sync, syncFolder } from "../../platform/atomic-file.ts";
 import { PROOF_PIECE_BYTES } from "../../search/limits.ts";
 import type { Proof } from "../../search/payloads.ts";
 import { isResidueOfPrime } from "../../search/record.ts";
 import type { KeepOutcome, PartialDownload, ProofVerdict } from "../../search/shared/events.ts";
 import { looksLikeProofOf, readBytes, readHeader } from "./proof-header.ts";
 import { BY_PROGRAM, type Marker, type PruneOptions, pruneProofs, removeProof } from "./prune-proofs.ts";
+import { attempt } from "../../common/attempt.ts";
+
+/** Another program may fill the disk for a while, as a download or a backup does. */
+const SHORTAGE = { lookEveryMs: 60_000, lastingMs: 6 * 3_600_000 };
 
 interface ProofFilesOptions extends Partial<Pick<PruneOptions, "isChecked" | "emit">> {
 	/** A folder in the data folder of the engine that runs the tests. */
@@ -71,6 +76,9 @@ export class ProofFiles {
 	 * one has ended.
 	 */
 	#queue: Promise<void> = Promise.resolve();
+	readonly #closed = new AbortController();
+	/** Set while the disk is too full for all unexported proofs. */
+	#shortage: { readonly since: number; readonly timer: NodeJS.Timeout } | undefined;
 
 	constructor(options: ProofFilesOptions) {
 		this.#options = options;
@@ -80,16 +88,25 @@ export class ProofFiles {
 		this.interrupted = [...this.#downloads].map((hash) => ({ hash, bytes: statSync(this.#path(hash, "part")).size }));
 	}
 
+	/** Ends all waits for the disk. */
+	close(): void {
+		this.#closed.abort();
+		clearTimeout(this.#shortage?.timer);
+	}
+
 	/**
 	 * Plans the proof of a new test. With power n it is verified about 2^n times faster than the
 	 * test; a higher n needs more disk. Undefined if none fits.
 	 */
 	async plan(exponent: number, testSeconds: number, minPower = 0): Promise<ProofOptions | undefined> {
 		const { folder, maxBytes, workers = 1, onPlan } = this.#options;
+		await untilInReach(folder, this.#closed.signal);
 		const finished = this.#finishedProof(exponent);
 		if (finished !== undefined && finished.power >= minPower) return finished;
 		const wanted = Math.max(minPower, powerForSpeed(exponent, testSeconds));
-		const { power } = await planProof({ dataDir: dirname(folder), exponent, workers, wanted, maxBytes });
+		const onWait = (reason: string): void => this.#options.onFailure(new Error(`M${exponent}: ${reason}`));
+		const request = { dataDir: dirname(folder), exponent, workers, wanted, maxBytes };
+		const { power } = await planProof(request, freeBytesOnceUsable(this.#closed.signal, onWait));
 		onPlan?.({
 			exponent,
 			power,
@@ -112,7 +129,7 @@ export class ProofFiles {
 	}
 
 	#planWith(exponent: number, power: number): ProofOptions {
-		return { power, file: join(this.#options.folder, `M${exponent}-${power}.new`) };
+		return { power, file: join(this.#options.folder, `M${exponent}-${power}.new`), waitsForDiskSpace: true };
 	}
 
 	/**
@@ -156,13 +173,10 @@ export class ProofFiles {
 	readPiece(id: number, hash: string, offset: number): void {
 		void readBytes(this.#path(hash, "proof"), offset, PROOF_PIECE_BYTES)
 			.catch(() => Buffer.alloc(0))
-			.then(async (piece) => {
-				if (piece.length > 0) await this.#markIfSent(hash, offset + piece.length).catch(() => {});
-				return this.#options.feed({ type: "piece-read", id, bytes: piece.toString("base64url") });
-			});
+			.then((piece) => this.#options.feed({ type: "piece-read", id, bytes: piece.toString("base64url") }));
 	}
 
-	/** The exponents of this node's own proofs that no peer has fetched, ascending. */
+	/** The exponents of this node's own proofs that no peer has confirmed, ascending. */
 	unsent(): Promise<number[]> {
 		return this.#exponentsWith((has) => has("own") && !has("sent"));
 	}
@@ -184,9 +198,9 @@ export class ProofFiles {
 	}
 
 	/** If the marker cannot be written, the proof counts as one that no peer has. */
-	async #markIfSent(hash: string, sentBytes: number): Promise<void> {
-		if (!existsSync(this.#path(hash, "own")) || sentBytes < (await stat(this.#path(hash, "proof"))).size) return;
-		await writeFile(this.#path(hash, "sent"), "");
+	markDelivered(hash: string): void {
+		if (!existsSync(this.#path(hash, "own")) || existsSync(this.#path(hash, "sent"))) return;
+		attempt(() => writeFileSync(this.#path(hash, "sent"), ""), undefined);
 	}
 
 	storePiece(hash: string, offset: number, base64url: string): void {
@@ -270,9 +284,12 @@ export class ProofFiles {
 		return (await hashFile(path)) === hash ? null : "wrong-file";
 	}
 
-	/** Makes a download available to peers. */
+	/** Makes a download available to peers, and durable: its source may then delete its own copy. */
 	async #offer(hash: string): Promise<void> {
+		const file = await open(this.#path(hash, "part"), "r+");
+		await sync(file).finally(() => file.close());
 		await rename(this.#path(hash, "part"), this.#path(hash, "proof"));
+		await syncFolder(this.#options.folder);
 		this.#downloads.delete(hash);
 		await this.#makeRoom();
 	}
@@ -287,7 +304,14 @@ export class ProofFiles {
 	#makeRoom(): Promise<void> {
 		const { folder, maxBytes, workers = 1, isChecked = () => false, emit = () => {} } = this.#options;
 		this.#enqueue(async () => {
-			this.overLimit = await pruneProofs({ folder, maxBytes, workers, isChecked, emit });
+			const since = this.#shortage?.since ?? performance.now();
+			clearTimeout(this.#shortage?.timer);
+			this.#shortage = undefined;
+			const isShortageLasting = (): boolean => {
+				this.#shortage ??= { since, timer: setTimeout(() => void this.#makeRoom(), SHORTAGE.lookEveryMs).unref() };
+				return performance.now() - since >= SHORTAGE.lastingMs;
+			};
+			this.overLimit = await pruneProofs({ folder, maxBytes, workers, isChecked, isShortageLasting, emit });
 		});
 		return this.#queue;
 	}

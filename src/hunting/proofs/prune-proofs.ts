@@ -1,6 +1,6 @@
 // Deletes stored proofs when they take too much space: first exported ones that no peer needs, then
 // those of other nodes, then the node's own, each group oldest first. Deleting a proof that was not
-// exported is logged.
+// exported is logged. It may be the last copy, so a full disk costs it only if it stays full.
 // A card fills the limit within days, so its proofs stay beyond it until they are checked or exported,
 // as long as the disk has room. proof-files.ts describes the files.
 import { readdir, readFile, stat } from "node:fs/promises";
@@ -28,12 +28,14 @@ export interface PruneOptions {
 	readonly workers: number;
 	/** Whether the result no longer depends on this node's proof. */
 	readonly isChecked: (exponent: number) => boolean;
+	/** Asked before an unexported proof is deleted only because the disk is nearly full. */
+	readonly isShortageLasting: () => boolean;
 	readonly emit: Emit;
 }
 
 /** Returns how many proofs it has kept beyond `maxBytes`. */
 export async function pruneProofs(
-	{ folder, maxBytes, workers, isChecked, emit }: PruneOptions,
+	{ folder, maxBytes, workers, isChecked, isShortageLasting, emit }: PruneOptions,
 	freeBytesOf = freeDiskBytes,
 ): Promise<number> {
 	const proofs = await listProofs(folder, isChecked);
@@ -43,7 +45,8 @@ export async function pruneProofs(
 	let overLimit = 0;
 	for (const { path, rank, size } of proofs) {
 		wantedBytes += size;
-		if (wantedBytes <= Math.min(maxBytes, diskBytes)) {
+		const isUnexported = rank === RANK.unexported || rank === RANK.foreign;
+		if (wantedBytes <= maxBytes && (wantedBytes <= diskBytes || (isUnexported && !isShortageLasting()))) {
 			keptBytes += size;
 			continue;
 		}
@@ -51,7 +54,8 @@ export async function pruneProofs(
 			const { exponent } = await readHeader(path);
 			const checked = isChecked(exponent);
 			const hasRoom = keptBytes + size <= diskBytes - workers * maxBytes;
-			if (!checked && hasRoom && (await readFile(markerOf(path, "own"), "utf8")) === BY_PROGRAM) {
+			const mayExceedLimit = !checked && (await readFile(markerOf(path, "own"), "utf8")) === BY_PROGRAM;
+			if (mayExceedLimit && (hasRoom || !isShortageLasting())) {
 				keptBytes += size;
 				overLimit++;
 				continue;

@@ -92,12 +92,23 @@ export class AddressBook {
 	onIdentified(now: number, link: PeerLink, id: number): string | null {
 		const address = link.redialAddress;
 		if (address !== null) {
+			this.#addOtherHosts(now, link);
 			return link.path === "tcp" ? this.tcp.onAnswered(address, id) : this.onDhtLinkOpened(now, address);
 		}
 		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if
 		// it restarts without its data.
 		this.#addGuesses(now, link, { id, wasLinked: true });
 		return null;
+	}
+
+	/** If each node dialled only one address of a configured name, they could form separate groups. */
+	#addOtherHosts(now: number, { opened: { address, otherHosts = [] } }: PeerLink): void {
+		if (this.tcp.entries.get(address)?.kind !== "configured") return;
+		for (const host of otherHosts) {
+			const other = formatAddress({ host, port: parseAddress(address)!.port });
+			const id = this.tcp.entries.get(other)?.id ?? null;
+			this.tcp.addLearned(now, other, { id, wasLinked: false, learnedFrom: reachOf(host) });
+		}
 	}
 
 	/**

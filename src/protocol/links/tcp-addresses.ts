@@ -8,7 +8,8 @@
 // The first nodes that a node learns of are its neighbours' neighbours, among which messages do not
 // spread far. So a node with enough links still replaces its oldest learned link with a random new
 // one from time to time. This is called "rotation".
-import { nearer, type Reach } from "../../common/address.ts";
+import { isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
+import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
 
 export const MAX_LEARNED_ADDRESSES = 256;
 /**
@@ -20,7 +21,7 @@ export const MAX_UNPROVEN_DIALS_PER_MINUTE = 20;
  * The delay before a redial is random, up to a cap. The cap is this fraction of the time that the
  * peer has been absent, within the two bounds.
  */
-export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: 30_000 };
+export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: MAX_REDIAL_DELAY_MS };
 /**
  * When a link that lasted this long closes, the peer's absence is counted from 0 again. A shorter
  * link does not reset the backoff.
@@ -193,12 +194,16 @@ export class TcpAddresses {
 
 	/**
 	 * The address leads to this node's own id. A configured one is tried again much later, and a
-	 * learned one is dropped.
+	 * learned one is dropped. A name may lead elsewhere next time, as that of a load balancer does, so
+	 * its pause starts short and doubles.
 	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);
-		if (entry?.kind === "configured") entry.dueAt = now + GIVE_UP_MS;
-		else this.entries.delete(address);
+		if (entry?.kind === "configured") {
+			const { host } = parseAddress(address)!;
+			const doubledMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), GIVE_UP_MS);
+			entry.dueAt = now + (isName(host) && host !== "localhost" ? doubledMs : GIVE_UP_MS);
+		} else this.entries.delete(address);
 		this.#updateNextDue();
 	}
 

@@ -302,9 +302,10 @@ export class Fetcher {
 		this.#store(appended.filter(({ journal }) => journal !== table.own));
 	}
 
+	/** Durably, because the next HAVE tells their owner that it may delete its own copy. */
 	#store(appended: readonly Appended[]): void {
 		const batches = appended.map(({ batch, hash }) => ({ batch, hash }));
-		if (batches.length > 0) this.#dependencies.emit({ type: "store", change: { batches }, isDurable: false });
+		if (batches.length > 0) this.#dependencies.emit({ type: "store", change: { batches }, isDurable: true });
 	}
 
 	/**

@@ -2,11 +2,13 @@
 // after a start. Its folder may have been restored from a backup, and it cannot tell: peers then
 // have later batches, and using their numbers again would fork the journal.
 //
-// Nearly every start is an ordinary one, so the wait is short, unlike that after a known loss
-// (recovery.ts). Tests run meanwhile, and their results are stored unsigned. If the peers with the
+// Nearly every start is an ordinary one, so the wait ends soon after the first peer has answered,
+// unlike that after a known loss (recovery.ts).
+// Tests run meanwhile, and their results are stored unsigned. If the peers with the
 // later batches are switched off, the journal does fork, and forked-journals.ts saves its results.
 import { WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Common } from "./dependencies.ts";
+import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
 /** After the first greeting, that partner and those dialled with it get this long to answer. */
 const ANSWER_MS = 2_000;
@@ -33,11 +35,11 @@ export class HeadCheck {
 		this.#dependencies = dependencies;
 	}
 
-	/** Call this once batches can be fetched. `partnerTimeoutMs` is the wait for a first partner. */
-	start(now: number, partnerTimeoutMs: number): void {
+	/** Call this once batches can be fetched. */
+	start(now: number): void {
 		if (!this.isWaiting) return;
 		this.#storedSeq = this.#lastSeq = this.#dependencies.table.own.seq;
-		this.#endsAt = now + partnerTimeoutMs;
+		this.#endsAt = now + FIRST_PEER_TIMEOUT_MS;
 		this.timerAt = now;
 	}
 

@@ -133,12 +133,10 @@ export class Journals {
 		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
 	}
 
-	/** The last batch of this node's journal that any partner has had in this run. */
+	/** The last batch of this node's journal that any partner has confirmed in this run. */
 	get deliveredSeq(): number {
 		const { own } = this.table;
-		const seqs = this.partners
-			.active()
-			.map((each) => (this.partners.hasOwnJournal(each) ? own.seq : each.confirmedSeq));
+		const seqs = this.partners.active().map((partner) => this.partners.confirmedSeqOf(partner));
 		return Math.min(own.seq, Math.max(this.#deliveredToFormerPartners, ...seqs));
 	}
 
@@ -169,7 +167,7 @@ export class Journals {
 	start(now: number): void {
 		this.fetcher.isStarted = true;
 		this.recovery.start(now);
-		this.#headCheck.start(now, RECONNECT_MS);
+		this.#headCheck.start(now);
 		this.announcer.start(now);
 	}
 
@@ -211,10 +209,11 @@ export class Journals {
 		const partner = this.partners.get(link);
 		if (partner?.isActive === true) {
 			// A partner that exits waits for the batches that it has requested, and may not confirm them.
+			// There is no point in waiting for its return, but neither is it known to have them.
 			const { key, seq } = this.table.own;
 			const hasAll = this.partners.hasOwnJournal(partner) || partner.heads.get(key) >= seq;
 			this.#lastPartner = { leftAt: now, seq: hasAll ? seq : null };
-			this.#deliveredToFormerPartners = hasAll ? seq : this.deliveredSeq;
+			this.#deliveredToFormerPartners = Math.max(this.deliveredSeq, partner.confirmedSeq);
 		}
 		this.partners.remove(link);
 		this.server.onUnlinked(link);

@@ -91,6 +91,11 @@ export class Partners {
 		return checksum === this.#table.checksum || confirmedSeq >= own.seq;
 	}
 
+	/** The last batch of this node's journal that is on the partner's disk, by its own statement. */
+	confirmedSeqOf({ checksum, confirmedSeq }: PartnerState): number {
+		return checksum === this.#table.checksum ? this.#table.own.seq : confirmedSeq;
+	}
+
 	/** The active partners. If two links lead to the same peer, only the newer one is listed. */
 	active(): readonly PartnerState[] {
 		if (this.#active !== null) return this.#active;

@@ -5,6 +5,7 @@
 // more of it for a while. If it finds no peer, it gives up its key.
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
+import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
 /**
  * The journal counts as complete after this long without a new batch. Waiting for an announced
@@ -19,11 +20,6 @@ const DELIVERY_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 1_000;
 /** If a poll is this late, the node was asleep or suspended. */
 const MAX_POLL_DELAY_MS = 5_000;
-/**
- * How long to wait for the first peer. A peer that is still redialling this node over TCP waits up
- * to about 30 s between dials.
- */
-const FIRST_PEER_TIMEOUT_MS = 40_000;
 
 interface Dependencies extends Pick<Common, "emit" | "partners" | "table"> {
 	/** The node may sign batches again. */

@@ -143,7 +143,7 @@ export class Server {
 		this.serve(now);
 	}
 
-	#onPieceRead(now: number, to: Partner, piece: Required<ProofPiece>): void {
+	#onPieceRead(now: number, to: Partner, piece: ProofPiece & { readonly bytes: string }): void {
 		this.#isReading = false;
 		if (this.#dependencies.partners.get(to.link) !== undefined) {
 			this.#send(now, to, { msg_type: "PIECE", data: piece }, piece.bytes.length);

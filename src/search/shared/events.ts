@@ -350,6 +350,8 @@ export type SharedOutput =
 	| { readonly type: "check-proof"; readonly exponent: number; readonly hash: string; readonly isHashOnly?: true }
 	/** Deletes a proof file that is incomplete, invalid or no longer needed. */
 	| { readonly type: "drop-proof"; readonly hash: string }
+	/** A partner has confirmed that this proof file is on its disk. */
+	| { readonly type: "proof-delivered"; readonly hash: string }
 	| SharedEventOutput;
 
 /** One transaction of the database. Fields that are left out change nothing. */

@@ -231,6 +231,7 @@ const PROOF_HANDLERS: Handlers<ProofOutput> = {
 	"read-piece": ({ id }) => feedLater({ type: "piece-read", id, bytes: "" }),
 	"store-piece": () => {},
 	"check-proof": ({ exponent }) => feedLater({ type: "proof-checked", exponent, verdict: { type: "failed" } }),
+	"proof-delivered": () => {},
 	"drop-proof": () => {},
 };
 

@@ -22,7 +22,9 @@ it.each([
 	{ maxBytes: 400, free: 1e6, kept: [11, 13, 17, 19], logged: [29] },
 	{ maxBytes: 100, free: 1e6, kept: [11, 19], logged: [17, 13, 29, "proofs-over-limit"] },
 	{ maxBytes: 300, free: 0, kept: [13, 17, 19], logged: [11, 29] },
-])("keeps $kept with a limit of $maxBytes and $free bytes free", async ({ maxBytes, free, kept, logged }) => {
+	{ maxBytes: 300, free: 0, isBrief: true, kept: [11, 13, 17, 19], logged: [29, "proofs-over-limit"] },
+	{ maxBytes: 700, free: -500, isBrief: true, kept: [11, 13, 17, 19, 29], logged: [] },
+])("keeps $kept with a limit of $maxBytes and $free bytes free", async ({ maxBytes, free, isBrief, kept, logged }) => {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-prune-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));
 	for (const [exponent, markers] of Object.entries(MARKERS)) {
@@ -35,7 +37,10 @@ it.each([
 	const events: unknown[] = [];
 	const emit = (name: string, fields: object): void => void events.push("exponent" in fields ? fields.exponent : name);
 	const isChecked = (exponent: number): boolean => exponent === CHECKED;
-	await pruneProofs({ folder, maxBytes, workers: 1, isChecked, emit }, async () => free);
+	await pruneProofs(
+		{ folder, maxBytes, workers: 1, isChecked, isShortageLasting: () => isBrief !== true, emit },
+		async () => free,
+	);
 	expect(new Set(readdirSync(folder).map((name) => Number.parseInt(name)))).toEqual(new Set(kept));
 	expect(events).toEqual(logged);
 });

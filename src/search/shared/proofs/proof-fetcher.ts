@@ -134,7 +134,8 @@ export class ProofFetcher {
 	 * Stores a piece if it was requested. A piece of the wrong length, such as an empty one, means
 	 * that the partner does not have the file.
 	 */
-	onPiece(now: number, from: Partner, { hash, at, bytes = "" }: ProofPiece): void {
+	onPiece(now: number, from: Partner, { hash, at, bytes = "", stored }: ProofPiece): void {
+		if (stored === true) return this.#dependencies.emit({ type: "proof-delivered", hash });
 		for (const download of this.#downloads.values()) {
 			const { proof, source } = download;
 			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes) {
@@ -190,9 +191,19 @@ export class ProofFetcher {
 		}
 	}
 
-	/** Ends the download of a valid proof. The file stays on the disk, and is served to others. */
+	/**
+	 * Ends the download of a valid proof. The file stays on the disk, and is served to others. Its source
+	 * gets a receipt, and so knows that it no longer has the only copy.
+	 */
 	finish(exponent: number): void {
+		const download = this.#downloads.get(exponent);
 		this.#downloads.delete(exponent);
+		if (download?.source === undefined || !this.#isConnected(download.source)) return;
+		const { source, proof } = download;
+		// The receipt counts towards the rate limit of the link.
+		this.#bucketEmptyAt.set(source.link, (this.#bucketEmptyAt.get(source.link) ?? 0) + REQUEST_RATE.intervalMs);
+		const data = { hash: proof.hash, at: 0, bytes: "", stored: true } as const;
+		this.#dependencies.emit({ type: "send", to: [source], payload: { msg_type: "PIECE", data } });
 	}
 
 	/** Ends the download, if there is one, and deletes what has arrived. */
